@@ -10,11 +10,8 @@ export interface BenchContext {
   readonly seed: number
   /** The commit to compare with (`--against`), for benchmarks that compare builds. */
   readonly against: string | undefined
-  /**
-   * Returns whether `--only` selects a part of the benchmark. `part` is the name prefix that the cases of that part
-   * share.
-   */
-  isSelected(part: string): boolean
+  /** Returns whether `--only` selects the case, or group of cases, with this name. Always true without `--only`. */
+  isSelected(caseName: string): boolean
 }
 
 /** One benchmark, listed in `registry.ts`. */
@@ -23,11 +20,8 @@ export interface Bench {
   readonly name: string
   /** One-line description, shown in the list of benchmarks. */
   readonly summary: string
-  /**
-   * Set if `--only` can select individual parts of the benchmark, which is useful when a full run takes most of an
-   * hour.
-   */
-  readonly hasParts?: true
+  /** Set if `--only` can select individual cases, which is useful when a full run takes most of an hour. */
+  readonly hasSelectableCases?: true
   /** Set if the benchmark supports `--against`, which measures another commit in the same run. */
   readonly comparesBuilds?: true
   /** Resolves once all measurements are done and everything that the benchmark started has stopped. */

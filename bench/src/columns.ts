@@ -1,7 +1,7 @@
 import Table from 'cli-table3'
 
 const outerBorders = ['top', 'bottom'].flatMap((edge) => [edge, `${edge}-left`, `${edge}-mid`, `${edge}-right`])
-const chars = Object.fromEntries([...outerBorders, 'left', 'left-mid', 'right', 'right-mid'].map((part) => [part, '']))
+const chars = Object.fromEntries([...outerBorders, 'left', 'left-mid', 'right', 'right-mid'].map((name) => [name, '']))
 
 /** Formats rows as lines of aligned columns. Headings, if there are any, are underlined. */
 export function formatColumns(

@@ -8,8 +8,8 @@ import type { Contender } from './rounds.ts'
 export const inputCount = 16
 
 /**
- * Benchmarks implementations against each other on inputs of `inputBytes` bytes. The first contender is StrataKV's
- * implementation.
+ * Benchmarks implementations (contenders) against each other on inputs of `inputBytes` bytes. The first one is
+ * StrataKV's.
  */
 export type Compare = (name: string, inputBytes: number, contenders: readonly Contender[]) => void
 

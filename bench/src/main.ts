@@ -42,7 +42,7 @@ async function main(args: string[]): Promise<number> {
     return 2
   }
   const filters = values.only?.split(',')
-  if (filters !== undefined && bench.hasParts !== true) {
+  if (filters !== undefined && bench.hasSelectableCases !== true) {
     console.error(`${bench.name} does not support --only: it measures all its cases together`)
     return 2
   }
@@ -51,7 +51,8 @@ async function main(args: string[]): Promise<number> {
     console.error(`${bench.name} does not support --against: it does not compare builds`)
     return 2
   }
-  const isSelected = (part: string): boolean => filters === undefined || filters.some((word) => part.includes(word))
+  const isSelected = (caseName: string): boolean =>
+    filters === undefined || filters.some((word) => caseName.includes(word))
   const quick = values.quick === true
   const json = values.json === true
   const report = createReport({

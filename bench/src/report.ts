@@ -52,7 +52,7 @@ export interface ReportOptions {
   readonly bench: string
   readonly seed: number
   readonly quick: boolean
-  /** Print JSON lines. */
+  /** Whether to print JSON lines in addition to the table. */
   readonly json: boolean
   /** Writes one line, given without its newline. */
   writeJson(line: string): void

@@ -63,7 +63,7 @@ function timeNs(contender: Contender, count: number): number {
   const result = contender.run(count)
   const elapsedNs = Number(process.hrtime.bigint() - startNs)
   // Use the result, so that the work cannot be optimized away.
-  if (Number.isNaN(result)) throw new Error(`${contender.impl} returned no result`)
+  if (Number.isNaN(result)) throw new Error(`${contender.impl} returned NaN instead of a result`)
   return elapsedNs
 }
 

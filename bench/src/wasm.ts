@@ -16,10 +16,11 @@ import { measureInRounds } from './rounds.ts'
 import { compareLz4, lz4Notes } from './wasm-lz4.ts'
 
 const notes = [
-  'stratakv: the implementation that the package selects. For JavaScript arrays: the WASM kernel for CRC-32 below 512 B and for CRC-64,',
-  '@node-rs/crc32 (an optional peer dependency) for longer CRC-32, TypeScript for key encoding. In WASM memory: the kernel in place,',
-  '  or, for 512 B and more, createChecksum on a view, as the README recommends.',
-  'stratakv-kernel: the kernel alone, with the copies it needs. reference: plain TypeScript on JavaScript arrays.',
+  'stratakv: the implementation that @stratakv/wasm selects. For JavaScript arrays: the WASM kernel for CRC-32 below',
+  '  512 B and for CRC-64, @node-rs/crc32 (optional dependency) for longer CRC-32, TypeScript for key encoding.',
+  '  For data in WASM memory: the kernel in place or, for 512 B and more, createChecksum on a view of that memory.',
+  'stratakv-kernel: always the WASM kernel, including any copies into and out of WASM memory.',
+  'reference: plain TypeScript on JavaScript arrays.',
   'Native libraries read JavaScript arrays in every case.',
 ]
 

@@ -36,7 +36,7 @@ interface ApiModeSuiteOptions {
   readonly apiMode: ApiMode
   /** Command-line arguments that select the API mode in the test program. */
   readonly apiModeArgs: readonly string[]
-  readonly slowReason?: string
+  readonly fastSkipReason?: string
 }
 
 /** Creates a suite that runs one of the API V1 test programs under another API version, with pre-split regions. */
@@ -47,12 +47,12 @@ function createApiModeSuite({
   command,
   apiMode,
   apiModeArgs,
-  slowReason,
+  fastSkipReason,
 }: ApiModeSuiteOptions): Suite {
   return {
     name,
     languages: [language],
-    ...(slowReason !== undefined && { slowReason }),
+    ...(fastSkipReason !== undefined && { fastSkipReason }),
     run: ({ programs, reporter }) =>
       withFreshNode(
         reporter,
@@ -78,16 +78,16 @@ const defaultKeyspaceMode: ApiMode = { version: 'v2' }
 
 /** Checks that three applications in one cluster are isolated from each other's keys. */
 const keyspaceIsolationSuite: Suite = {
-  name: 'neighbors',
+  name: 'isolation',
   languages: ['go'],
   run: ({ programs, reporter }) =>
     withFreshNode(
       reporter,
-      'neighbors',
+      'isolation',
       async ({ pdAddress }) => {
         await createKeyspace(pdAddress, keyspace)
-        const args = ['neighbors', '--pd', pdAddress, '--api', 'v2', '--keyspace', keyspace]
-        await runChecks(reporter, 'neighbors', programs.get('clientsHead'), args)
+        const args = ['isolation', '--pd', pdAddress, '--api', 'v2', '--keyspace', keyspace]
+        await runChecks(reporter, 'isolation', programs.get('clientsHead'), args)
       },
       { config: serverConfig(defaultKeyspaceMode) },
     ),
@@ -110,7 +110,7 @@ export const apiVersionSuites: readonly Suite[] = [
     command: 'raw',
     apiMode: defaultKeyspaceMode,
     apiModeArgs: ['--api', 'v2'],
-    slowReason: 'raw-head-v2-keyspace sends the same requests',
+    fastSkipReason: 'raw-head-v2-keyspace sends the same requests',
   }),
   createApiModeSuite({
     name: 'raw-head-v2',
@@ -118,7 +118,7 @@ export const apiVersionSuites: readonly Suite[] = [
     command: 'raw',
     apiMode: defaultKeyspaceMode,
     apiModeArgs: ['--api', 'v2'],
-    slowReason: 'raw-head-v2-keyspace sends the same requests',
+    fastSkipReason: 'raw-head-v2-keyspace sends the same requests',
   }),
   createApiModeSuite({
     name: 'raw-head-v2-keyspace',
@@ -141,7 +141,7 @@ export const apiVersionSuites: readonly Suite[] = [
     command: 'raw',
     apiMode: namedKeyspaceMode,
     apiModeArgs: ['--keyspace', keyspace],
-    slowReason: 'raw-head-v2-keyspace uses the same keys',
+    fastSkipReason: 'raw-head-v2-keyspace covers the same keys with client-go',
   }),
   createApiModeSuite({
     name: 'txn-rust-v2-keyspace',
@@ -150,7 +150,7 @@ export const apiVersionSuites: readonly Suite[] = [
     command: 'txn',
     apiMode: namedKeyspaceMode,
     apiModeArgs: ['--keyspace', keyspace],
-    slowReason: 'txn-head-v2-keyspace uses the same keys',
+    fastSkipReason: 'txn-head-v2-keyspace covers the same keys with client-go',
   }),
   createApiModeSuite({
     name: 'raw-java-v2',
@@ -159,7 +159,7 @@ export const apiVersionSuites: readonly Suite[] = [
     command: 'raw',
     apiMode: defaultKeyspaceMode,
     apiModeArgs: ['--api', 'v2'],
-    slowReason: 'raw-head-v2-keyspace sends the same requests',
+    fastSkipReason: 'raw-head-v2-keyspace sends the same requests',
   }),
   keyspaceIsolationSuite,
 ]

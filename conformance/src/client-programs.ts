@@ -40,7 +40,7 @@ export interface Toolchain {
   build(conformanceDir: string): Promise<BuiltPrograms>
 }
 
-/** The test programs that were built. A suite may only request programs of the languages that it declares. */
+/** The test programs that were built. A suite may only request programs of the toolchains in its `languages`. */
 export class ClientPrograms {
   private readonly built: BuiltPrograms
 
@@ -50,7 +50,7 @@ export class ClientPrograms {
 
   get(name: ProgramName): ClientProgram {
     const program = this.built[name]
-    if (!program) throw new Error(`the program ${name} was not built: the suite does not declare its language`)
+    if (!program) throw new Error(`the program ${name} was not built: add its toolchain to the suite's languages`)
     return program
   }
 }

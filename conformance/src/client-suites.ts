@@ -10,7 +10,8 @@ export interface SuiteContext {
   /** If true, suites run their long variants instead of the short ones that CI uses. */
   readonly long: boolean
   /**
-   * False with `--fast`, because CI runs that mode alongside other work. Latencies are then printed but not checked.
+   * Whether exceeding a latency limit fails a check. False with `--fast`, which CI runs alongside other work;
+   * latencies are then only printed.
    */
   readonly checksLatency: boolean
   /** Seed for randomized suites, used to reproduce a failure. */
@@ -25,7 +26,7 @@ export interface Suite {
   /** The toolchains of all programs that the suite runs. The suite is skipped if any of these toolchains is missing. */
   readonly languages: readonly Language[]
   /** If set, `--fast` skips the suite and prints this reason. */
-  readonly slowReason?: string
+  readonly fastSkipReason?: string
   run(context: SuiteContext): Promise<void>
 }
 
@@ -93,13 +94,13 @@ function clientSuite(
   command: string,
   {
     extraArgs = () => [],
-    slowReason,
-  }: { readonly extraArgs?: (programs: ClientPrograms) => readonly string[]; readonly slowReason?: string } = {},
+    fastSkipReason,
+  }: { readonly extraArgs?: (programs: ClientPrograms) => readonly string[]; readonly fastSkipReason?: string } = {},
 ): Suite {
   return {
     name,
     languages: [language],
-    ...(slowReason !== undefined && { slowReason }),
+    ...(fastSkipReason !== undefined && { fastSkipReason }),
     run: ({ programs, reporter }) =>
       withFreshNode(reporter, name, (node) =>
         runChecks(reporter, name, programs.get(program), [command, '--pd', node.pdAddress, ...extraArgs(programs)]),
@@ -150,11 +151,11 @@ export const clientSuites: readonly Suite[] = [
   clientSuite('raw-head', 'go', 'clientsHead', 'raw'),
   createFaultInjectionSuite('raw-head-faults', 'clientsHead'),
   clientSuite('txn-2022', 'go', 'clients2022', 'txn', {
-    slowReason: 'txn-head runs the same checks, and ycsb-txn covers this client-go revision',
+    fastSkipReason: 'txn-head runs the same checks, and ycsb-txn covers this client-go revision',
   }),
   clientSuite('txn-head', 'go', 'clientsHead', 'txn'),
   clientSuite('pessimistic-2022', 'go', 'clients2022', 'pessimistic', {
-    slowReason: 'pessimistic-head runs the same checks',
+    fastSkipReason: 'pessimistic-head runs the same checks',
   }),
   clientSuite('pessimistic-head', 'go', 'clientsHead', 'pessimistic'),
   // Runs one worker on each client-go revision, to check that the revisions interoperate.

@@ -18,7 +18,7 @@ const maxWriterStopMs = 60_000
 export interface ClusterUnderTest {
   /** Address of PD, for clients. */
   readonly pdAddress: string
-  /** Root directory of the cluster's data and of the writer's journal. `remove` deletes it. */
+  /** Root directory of the cluster's data and of the writer's journal of acknowledged writes. `remove` deletes it. */
   readonly directory: string
   /**
    * Shuts all processes down gracefully.

@@ -24,22 +24,22 @@ interface KillSuiteOptions {
   readonly writer: ProgramName
   readonly killCount: number
   readonly longRunKillCount: number
-  readonly slowReason?: string
+  readonly fastSkipReason?: string
 }
 
 /**
  * Repeatedly kills the node under load with SIGKILL and restarts it on the same directory and ports, then verifies
  * every acknowledged write. Verification always uses client-go, regardless of the writer.
  */
-function killSuite({ name, api, language, writer: writerName, slowReason, ...options }: KillSuiteOptions): Suite {
+function killSuite({ name, api, language, writer: writerName, fastSkipReason, ...options }: KillSuiteOptions): Suite {
   return {
     name,
     languages: language === 'go' ? ['go'] : [language, 'go'],
-    ...(slowReason === undefined ? {} : { slowReason }),
+    ...(fastSkipReason === undefined ? {} : { fastSkipReason }),
     run: ({ programs, reporter, long }) =>
       withFreshNode(reporter, name, async (node) => {
         const killCount = long ? options.longRunKillCount : options.killCount
-        // The writer keeps the journal outside the data directory, independent of the node.
+        // The writer records each acknowledged write in this journal, outside the node's data directory.
         const journal = join(node.dataDir, '..', 'journal')
         const targetArgs = ['--pd', node.pdAddress, '--mode', api, '--journal', journal]
         const lines: string[] = []
@@ -119,7 +119,7 @@ export const killSuites: readonly Suite[] = [
         writer: language,
         killCount: 1,
         longRunKillCount: 5,
-        slowReason: 'crash recovery does not depend on which client wrote the data',
+        fastSkipReason: 'crash recovery does not depend on which client wrote the data',
       }),
     ),
   ),

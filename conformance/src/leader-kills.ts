@@ -18,7 +18,7 @@ function leaderKillSuite(api: Api): Suite {
   return {
     name,
     languages: ['go'],
-    slowReason: 'kills stores for a full minute',
+    fastSkipReason: 'kills stores for a full minute',
     run: (context) =>
       runUnderClusterLoad(context, { name, api }, async ({ cluster, gapMonitor, clock }) => {
         const { reporter, long, checksLatency } = context

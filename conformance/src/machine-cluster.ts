@@ -20,7 +20,7 @@ export interface Machine {
   readonly storeAddress: string
 }
 
-/** A self-contained cluster of three machines, each started with one command as an operator would. */
+/** A self-contained cluster of three machines, each started with one command, as in production. */
 export class MachineCluster implements ClusterUnderTest {
   readonly directory: string
   /** PD address of the first machine. Clients discover the other members through it. */
@@ -90,9 +90,7 @@ export class MachineCluster implements ClusterUnderTest {
     return process.start(this.#clock)
   }
 
-  /**
-   * Stops the machines one at a time, as an operator would. The machines that stop last cannot transfer their leaders.
-   */
+  /** Stops the machines gracefully, one at a time. Those that stop last cannot transfer their region leaders. */
   async stop(): Promise<void> {
     for (const { process } of this.machines) {
       const exitStatus = await process.stop('SIGTERM')

@@ -20,7 +20,7 @@ function machineKillSuite(api: Api): Suite {
   return {
     name,
     languages: ['go'],
-    ...(api === 'raw' && { slowReason: 'kill-machine-txn does the same with transactions' }),
+    ...(api === 'raw' && { fastSkipReason: 'kill-machine-txn does the same with transactions' }),
     run: (context) =>
       runUnderLoad(
         context,

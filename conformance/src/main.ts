@@ -81,8 +81,8 @@ async function main(args: string[]): Promise<number> {
 
   const clock = systemClock()
   const reporter = new TestReporter((line) => console.log(line))
-  const selected = suites.filter(({ name, slowReason }) =>
-    only.length === 0 ? !(values.fast && slowReason !== undefined) : only.includes(name),
+  const selected = suites.filter(({ name, fastSkipReason }) =>
+    only.length === 0 ? !(values.fast && fastSkipReason !== undefined) : only.includes(name),
   )
   const built = await buildPrograms(reporter, new Set(selected.flatMap(({ languages }) => languages)))
   const runnable = selected.filter(({ languages }) => languages.every((language) => built.languages.has(language)))
@@ -102,8 +102,8 @@ async function main(args: string[]): Promise<number> {
   }
   await Promise.all(Array.from({ length: values.fast ? fastConcurrency : 1 }, runWorker))
   if (values.fast && only.length === 0) {
-    for (const { name, slowReason } of suites)
-      if (slowReason !== undefined) console.log(`     ${name}: not in --fast: ${slowReason}`)
+    for (const { name, fastSkipReason } of suites)
+      if (fastSkipReason !== undefined) console.log(`     ${name}: skipped by --fast: ${fastSkipReason}`)
   }
   console.log(reporter.summary())
   return reporter.exitCode

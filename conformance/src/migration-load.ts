@@ -61,7 +61,7 @@ export class MigrationLoad {
   /** Starts the program, and resolves when it has written all records through API V1. */
   static async start(program: ClientProgram, options: MigrationLoadOptions): Promise<MigrationLoad> {
     const load = new MigrationLoad(program, options)
-    await load.#nextReport('no records were loaded')
+    await load.#nextReport('exited before loading the records')
     return load
   }
 
@@ -82,7 +82,7 @@ export class MigrationLoad {
   async end(apiVersion: LoadApiVersion): Promise<number> {
     this.#program.writeLine(`end ${apiVersion}`)
     await this.#collectPhaseReport()
-    const line = await this.#nextReport('the keys were not compared')
+    const line = await this.#nextReport('exited before verifying the keys')
     await this.#program.exited
     return 'checked' in line ? line.checked : 0
   }
@@ -93,7 +93,7 @@ export class MigrationLoad {
   }
 
   async #collectPhaseReport(): Promise<void> {
-    const line = await this.#nextReport('the phase results were not reported')
+    const line = await this.#nextReport('exited before reporting the phase results')
     if ('phase' in line) this.phases.push(line)
   }
 

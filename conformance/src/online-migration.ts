@@ -7,7 +7,7 @@ import { commandPath } from './process-startup.ts'
 import { type ClusterProcess, StrataCluster } from './strata-cluster.ts'
 
 const maxCommandMs = 15 * 60_000
-/** Maximum number of commit attempts. A commit is aborted if a store is down, and is then retried. */
+/** Maximum number of attempts to commit the migration. An attempt is aborted if a store is down. */
 const maxCommitAttempts = 10
 /** API V1 clients must be idle for this long before the migration can be committed. */
 const idleMs = 11_000
@@ -53,7 +53,7 @@ function onlineMigrationSuite(finalAction: 'commit' | 'rollback'): Suite {
   return {
     name,
     languages: ['go'],
-    ...(finalAction === 'rollback' && { slowReason: 'online-migration-commit covers all phases except the last' }),
+    ...(finalAction === 'rollback' && { fastSkipReason: 'online-migration-commit covers all phases except the last' }),
     async run({ programs, reporter, long: isLong, checksLatency, recordCount }: SuiteContext) {
       const clock = systemClock()
       const defaultSize = isLong ? longRunSize : shortRunSize

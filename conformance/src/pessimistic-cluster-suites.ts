@@ -3,7 +3,7 @@ import { fastElectionConfig } from './cluster-load.ts'
 import { StrataCluster } from './strata-cluster.ts'
 import type { TestReporter } from './test-reporter.ts'
 
-/** The line that a test program prints to ask the runner to kill the leader of the first region. */
+/** The line that a test program prints to make the runner kill the store that leads the first region. */
 const killLeaderRequestLine = 'note kill-leader'
 
 interface ClusterSuiteOptions {
@@ -16,7 +16,7 @@ interface ClusterSuiteOptions {
 /** Creates a suite that runs one test program against three stores, one process each. */
 export function clusterSuite(
   name: string,
-  argsOf: (long: boolean) => readonly string[],
+  programArgs: (long: boolean) => readonly string[],
   { config = '', after }: ClusterSuiteOptions = {},
 ): Suite {
   return {
@@ -28,10 +28,16 @@ export function clusterSuite(
         cluster = await StrataCluster.start({ storeCount: 3, config: fastElectionConfig + config })
         const { pdAddress } = cluster
         const pendingKills: Promise<unknown>[] = []
-        await runChecks(reporter, name, programs.get('clientsHead'), [...argsOf(long), '--pd', pdAddress], (line) => {
-          if (line === killLeaderRequestLine)
-            pendingKills.push(cluster!.leader().then((leader) => leader.stop('SIGKILL')))
-        })
+        await runChecks(
+          reporter,
+          name,
+          programs.get('clientsHead'),
+          [...programArgs(long), '--pd', pdAddress],
+          (line) => {
+            if (line === killLeaderRequestLine)
+              pendingKills.push(cluster!.leader().then((leader) => leader.stop('SIGKILL')))
+          },
+        )
         await Promise.all(pendingKills)
         await after?.(cluster, reporter)
         // A killed store cannot shut down cleanly.

@@ -26,7 +26,7 @@ function plannedRestartSuite(api: Api): Suite {
   return {
     name,
     languages: ['go'],
-    ...(api === 'raw' && { slowReason: 'planned-restart-txn does the same with transactions' }),
+    ...(api === 'raw' && { fastSkipReason: 'planned-restart-txn does the same with transactions' }),
     run: (context) =>
       runUnderClusterLoad(
         context,

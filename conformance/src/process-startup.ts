@@ -22,7 +22,7 @@ export interface StartupOptions extends ProgramOptions {
 }
 
 /**
- * Runs `node` with `args`, and resolves when the process logs that it is ready. Its output is appended to `log`.
+ * Runs Node.js with `args`, and resolves when the process logs that it is ready. Its output is appended to `log`.
  *
  * @throws ProgramFailedError if the process exits first
  */

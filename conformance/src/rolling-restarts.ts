@@ -20,7 +20,7 @@ function rollingRestartSuite(api: Api): Suite {
   return {
     name,
     languages: ['go'],
-    ...(api === 'raw' && { slowReason: 'rolling-restart-txn does the same with transactions' }),
+    ...(api === 'raw' && { fastSkipReason: 'rolling-restart-txn does the same with transactions' }),
     run: (context) =>
       runUnderClusterLoad(context, { name, api }, async ({ cluster, gapMonitor, clock }) => {
         const { reporter, long, checksLatency } = context

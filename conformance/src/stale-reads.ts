@@ -25,12 +25,12 @@ async function checkClusterResolvedTs({ pdAddress }: StrataCluster, reporter: Te
   let firstResolvedTs = 0
   while (clock.now() < deadline) {
     const response = await fetch(`http://${pdAddress}/pd/api/v1/min-resolved-ts`)
-    const { is_real_time: isKnown, min_resolved_ts: resolvedTs } = (await response.json()) as ClusterResolvedTs
+    const { is_real_time: isRealTime, min_resolved_ts: resolvedTs } = (await response.json()) as ClusterResolvedTs
     if (firstResolvedTs > 0 && resolvedTs > firstResolvedTs) {
       reporter.pass(name)
       return
     }
-    if (isKnown && firstResolvedTs === 0) firstResolvedTs = resolvedTs
+    if (isRealTime && firstResolvedTs === 0) firstResolvedTs = resolvedTs
     await sleep(clock, pollIntervalMs)
   }
   reporter.fail(name, `min_resolved_ts was stuck at ${firstResolvedTs} for ${maxWaitMs / 1000} s`)

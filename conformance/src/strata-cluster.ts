@@ -9,7 +9,7 @@ import { commandPath, LogTail, maxStartMs, maxStopMs, startAndWaitForReady } fro
 const pollIntervalMs = 50
 
 export interface ClusterProcessOptions extends ProgramOptions {
-  /** Arguments for Node itself. */
+  /** Arguments for the Node.js runtime. */
   readonly nodeArgs?: readonly string[]
   /** Called if the process exits after it became ready, other than through `stop`. */
   readonly onUnexpectedExit?: (error: ProgramFailedError) => void
@@ -78,7 +78,7 @@ export interface StrataClusterOptions {
   readonly config?: string
 }
 
-/** PD and stores, one process each, as an operator would run them. */
+/** PD and stores, one process each, as in a real deployment. */
 export class StrataCluster {
   readonly pdAddress: string
   readonly directory: string
@@ -116,7 +116,7 @@ export class StrataCluster {
       const deadline = clock.now() + maxStartMs
       while (voterCount(await cluster.#firstRegion()) < options.storeCount) {
         if (clock.now() > deadline)
-          throw new Error(`the first region has fewer than ${options.storeCount} replicas after ${maxStartMs / 1000} s`)
+          throw new Error(`the first region has fewer than ${options.storeCount} voters after ${maxStartMs / 1000} s`)
         await sleep(clock, pollIntervalMs)
       }
       return cluster
@@ -135,7 +135,7 @@ export class StrataCluster {
     return this.stores[index]!
   }
 
-  /** Returns the client address of one of `stores`. */
+  /** Returns the address at which `store` serves clients. */
   addressOf(store: ClusterProcess): string {
     return this.#storeAddresses[this.stores.indexOf(store)]!
   }
@@ -169,7 +169,7 @@ export class StrataCluster {
 
   async #request(path: string): Promise<unknown> {
     const response = await fetch(`http://${this.pdAddress}/pd/api/v1/${path}`)
-    if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`)
+    if (!response.ok) throw new Error(`PD request ${path} failed: ${response.status} ${await response.text()}`)
     return response.json()
   }
 }

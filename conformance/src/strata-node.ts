@@ -9,7 +9,7 @@ import { commandPath, LogTail, maxStopMs, startAndWaitForReady } from './process
 export interface StrataNodeOptions {
   /** Where the temporary data directory is created. Default: the system's temporary directory. */
   readonly parentDir?: string
-  /** Arguments for Node itself, for example `--cpu-prof`. */
+  /** Arguments for the Node.js runtime, for example `--cpu-prof`. */
   readonly nodeArgs?: readonly string[]
   /** Additional arguments for the `stratakv` command. */
   readonly serverArgs?: readonly string[]

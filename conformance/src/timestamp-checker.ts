@@ -71,7 +71,7 @@ export class TimestampChecker {
     this.#longestGapMs = Math.max(this.#longestGapMs, now - this.#lastResponseAt)
     this.#lastResponseAt = now
     if (timestamp <= maxBeforeRequest) this.#violations.push(`${timestamp} was returned after ${maxBeforeRequest}`)
-    if (this.#seen.has(timestamp)) this.#violations.push(`${timestamp} was returned twice`)
+    if (this.#seen.has(timestamp)) this.#violations.push(`timestamp ${timestamp} was returned twice`)
     this.#seen.add(timestamp)
     if (timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp
   }

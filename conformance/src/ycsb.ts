@@ -13,7 +13,7 @@ const maxRunMs = 30 * 60_000
  */
 const longRunSeconds = 165
 
-/** The proportions of the standard workloads. */
+/** The operation mix of each standard YCSB workload. */
 const workloads = {
   a: { read: 0.5, update: 0.5, readmodifywrite: 0 },
   b: { read: 0.95, update: 0.05, readmodifywrite: 0 },
@@ -25,7 +25,7 @@ type Workload = keyof typeof workloads
 
 /** The summary that go-ycsb prints on exit. */
 export interface YcsbOutcome {
-  /** Operations per second across all kinds. */
+  /** Operations per second across all operation types. */
   readonly opsPerSecond: number
   readonly operationCount: number
   readonly seconds: number
@@ -137,7 +137,7 @@ function ycsbSuite(api: Api, apiMode?: ApiMode): Suite {
     name,
     languages: ['go'],
     ...(apiMode !== undefined && {
-      slowReason: 'ycsb-raw sends the same requests, and raw-head-v2-keyspace uses API V2',
+      fastSkipReason: 'ycsb-raw sends the same requests, and raw-head-v2-keyspace uses API V2',
     }),
     run: (context) =>
       withFreshNode(

@@ -48,7 +48,7 @@ export async function bundleWorker(outfile: string, bug: PlantedBug | undefined)
   })
   if (pending.size > 0) {
     throw new Error(
-      `the simulator does not load ${[...pending.values()].join(', ')}; update the limit or planted bug that names it`,
+      `the simulator does not load ${[...pending.values()].join(', ')}; update sim/src/limits.ts or the planted bug`,
     )
   }
 }

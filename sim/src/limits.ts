@@ -19,8 +19,8 @@ export const tinyConfig = {
 } satisfies Record<string, readonly number[]>
 
 /**
- * The size keys of {@link tinyConfig} whose minimum {@link injectLimits} lowers to one byte, by the source file that
- * defines them.
+ * The byte-size config keys in {@link tinyConfig} whose minimum {@link injectLimits} lowers to one byte, indexed by the
+ * source file that defines them.
  */
 const loweredMinimums: Readonly<Record<string, keyof typeof tinyConfig>> = {
   'server/src/config/raft-keys.ts': 'raftstore.raft-max-size-per-msg',
@@ -135,7 +135,7 @@ export const filesWithLimits = Object.keys({ ...tinyLimits, ...loweredMinimums }
 /** Limit overrides, keyed by `file#name`. An omitted limit has its production value. */
 export type LimitValues = Readonly<Record<string, number>>
 
-/** Modules with injected limits register here as they load. */
+/** Source files with injected limits register their setters here as they load. */
 const registry = globalThis as { limitSetters?: ((values: LimitValues) => void)[] }
 
 export function randomizeLimits(draw: (id: string, values: readonly number[]) => number | undefined): LimitValues {
@@ -157,7 +157,7 @@ export function randomizeLimits(draw: (id: string, values: readonly number[]) =>
 export function setLimits(values: LimitValues): void {
   if (registry.limitSetters === undefined && Object.keys(values).length > 0) {
     throw new Error(
-      'internal limits can be overridden only in the bundle; run the seed with a SeedRunner, or without tiny-limits',
+      "internal limits can be overridden only in the simulator's bundle; use a SeedRunner, or disable tiny-limits",
     )
   }
   for (const set of registry.limitSetters ?? []) set(values)

@@ -9,15 +9,15 @@ import { cpuSeconds, SeedRunner } from './seed-runner.ts'
 const usage = `npm run sim -- [options]
   --seed N        the first seed (default: random; with --bugs: 1)
   --seeds N       number of seeds (default: 10; with --seed: 1; with --bugs: up to 500 per bug)
-  --seconds S     run seeds for this long
+  --seconds S     run seeds for S seconds of real time
   --kept          run the regression seeds in sim/seeds
   --keep-going    do not stop at a failing seed
   --feature A,B   force these features
   --without A,B   forbid these features
   --only          enable only the forced features, with no random additions
   --fault NAME    inject only this fault; also pass --feature for the feature that provides it
-  --rounds N      faults per seed (default 3)
-  --bug NAME      plant this bug; with --bugs, a list of the bugs to plant
+  --rounds N      rounds per seed, each with one fault (default: 3)
+  --bug NAME      plant (inject) this known bug; with --bugs, a comma-separated list
   --bugs          plant each known bug in turn, and fail unless all are caught
   --log           print the seed's settings and the stores' logs on standard error`
 

@@ -10,6 +10,7 @@ export class Nemesis {
   readonly context: FeatureContext
   /** Number of injected faults, by name. */
   readonly faults = new Map<string, number>()
+  /** Number of events that features have counted with `FeatureContext.count`, by name. */
   readonly events = new Map<string, number>()
   readonly #features: readonly FeatureInstance[]
   readonly #onlyFault: string | undefined
@@ -59,7 +60,7 @@ export class Nemesis {
     }
   }
 
-  /** Restores network and disks, and starts every machine that is down. */
+  /** Restores the network and the disks, resumes paused processes, and starts every machine that is down. */
   heal(): void {
     const { network, machines, pdMachines } = this.context.cluster
     this.context.cluster.logger.info('faults healed')

@@ -38,7 +38,9 @@ export interface SeedReport {
   readonly simulatedMs: number
   /** Number of injected faults, by name. */
   readonly faults: ReadonlyMap<string, number>
+  /** Number of other events that features have counted, such as requested splits, by name. */
   readonly events: ReadonlyMap<string, number>
+  /** Number of workload operations, by outcome. `done` means succeeded, and `unknown` means undetermined. */
   readonly calls: { readonly done: number; readonly failed: number; readonly unknown: number }
   readonly messageCount: number
   readonly snapshotCount: number
@@ -56,6 +58,7 @@ const clientCallTimeoutMs = 120_000
 /** Time allowed for the stores to finish their commands after the last client call. */
 const commandDrainTimeoutMs = 15_000
 const convergenceTimeoutMs = 240_000
+/** Time allowed for flow control to recover after the workloads have stopped. */
 const maxThrottledMs = 60_000
 
 /**

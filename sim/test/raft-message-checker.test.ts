@@ -31,7 +31,7 @@ describe('RaftMessageChecker', () => {
     wire.observe(1, 3, encodeRaftMessage(1, { entries: [entry('a')] }))
     expect(wire.violations).toEqual([])
     wire.observe(1, 3, encodeRaftMessage(1, { entries: [entry('b')] }))
-    expect(wire.violations).toEqual(['region 7 has two entries at index 10 of term 5'])
+    expect(wire.violations).toEqual(['region 7 has conflicting entries at index 10 of term 5'])
   })
 
   it('ignores tombstone messages', () => {

@@ -5,7 +5,7 @@ import { type NativeChecksum, nativeChecksumCheck } from './native-checksum.ts'
 /**
  * Minimum input length in bytes at which the native library computes CRC-32 faster than WASM. A native call has a fixed
  * overhead of about 100 ns, but a lower cost per byte, because it uses carry-less multiplication instructions. Measured
- * with `bench wasm`: see README.
+ * with `bench wasm`: see wasm/README.md.
  */
 const minNativeCrc32Bytes = 512
 /**
@@ -23,7 +23,7 @@ export interface ChecksumDeps {
 
 const checksumDepsCheck = is.object<ChecksumDeps>({ kernels: kernelsCheck, native: is.optional(nativeChecksumCheck) })
 
-/** Creates a `Checksum` that uses the kernels for short inputs and the native library for long ones. */
+/** Creates a `Checksum` that uses the WASM kernels for short inputs and the native library for long ones. */
 export function createChecksum(deps: ChecksumDeps): Checksum {
   checkArgument('deps', deps, checksumDepsCheck)
   const { kernels, native } = deps

@@ -1,6 +1,9 @@
 import { StrataError } from '@stratakv/core'
 
-/** `truncated`: the input ends before the last group. `marker`: a marker byte is below F7. `padding`: a padding byte is not zero. */
+/**
+ * `truncated`: the input ends before the last group is complete. `marker`: a marker byte is below 0xF7. `padding`: a
+ * padding byte is not zero.
+ */
 export type MemcomparableErrorKind = 'truncated' | 'marker' | 'padding'
 
 /** The bytes are not a memcomparable encoding. */
@@ -26,7 +29,7 @@ export class KernelMemoryError extends StrataError {
   readonly maxMemoryBytes: number
 
   constructor(memoryBytes: number, maxMemoryBytes: number) {
-    super(`kernel memory of ${memoryBytes} bytes exceeds its limit of ${maxMemoryBytes} bytes`)
+    super(`cannot grow WebAssembly memory to ${memoryBytes} bytes: maxMemoryBytes is ${maxMemoryBytes}`)
     this.memoryBytes = memoryBytes
     this.maxMemoryBytes = maxMemoryBytes
   }

@@ -47,14 +47,15 @@ export interface KernelsOptions {
 }
 
 /**
- * An instance of the WASM kernels. The first 80 KiB of its linear memory are reserved for lookup tables and for an 11
- * KiB staging area through which JavaScript byte arrays are copied. The rest is an arena that the caller manages. Calls
- * are synchronous and stateless. The memory is freed when the instance is garbage-collected.
+ * An instance of the WASM kernels: the checksum, key encoding and LZ4 routines. The first 80 KiB of its linear memory
+ * are reserved for lookup tables and for an 11 KiB scratch buffer through which JavaScript byte arrays are copied. The
+ * rest is an arena that the caller manages. Calls are synchronous and stateless. The memory is freed when the instance
+ * is garbage-collected.
  *
  * Pointers are offsets into `memory`. An out-of-bounds range fails an assertion.
  */
 export interface Kernels {
-  /** Linear memory, for sharing with other modules. Growing it detaches all existing views. */
+  /** Linear memory, for sharing with other WebAssembly modules. Growing it detaches all existing views. */
   readonly memory: WasmMemory
   /** First byte of the arena. Do not write below it. */
   readonly arenaStart: number
@@ -67,7 +68,8 @@ export interface Kernels {
   reserveArena(arenaBytes: number): void
 
   /**
-   * Checksums of JavaScript byte arrays, which are copied into the memory 11 KiB at a time. Seeds and results are as in core's `Checksum`.
+   * Checksums of JavaScript byte arrays, which are copied into the memory 11 KiB at a time. Seeds and results are as in
+   * core's `Checksum`.
    */
   crc32(data: Uint8Array, seed?: number): number
   crc32c(data: Uint8Array, seed?: number): number
@@ -91,9 +93,10 @@ export interface Kernels {
   compareAt(left: number, leftLength: number, right: number, rightLength: number): number
 
   /**
-   * Compresses the bytes at `source` to an LZ4 block at `target`, and returns its length. The target needs space for
-   * `lz4CompressBound(length)` bytes, which may all be overwritten, and must not overlap the source. `acceleration` is
-   * as in core's `Compressor`. The first LZ4 call compiles the LZ4 module, which takes well under a millisecond.
+   * Compresses the bytes at `source` to an LZ4 block at `target`, and returns the block's length. The target needs
+   * space for `lz4CompressBound(length)` bytes, which may all be overwritten, and must not overlap the source.
+   * `acceleration` is as in core's `Compressor`. The first LZ4 call compiles the LZ4 module, which takes well under a
+   * millisecond.
    */
   lz4CompressAt(source: number, length: number, target: number, acceleration?: number): number
   /**

@@ -4,7 +4,7 @@ import { assert, CompressedBlockError, checkArgument, is, maxCompressorRawBytes 
 export const minLz4MatchBytes = 4
 /**
  * The LZ4 format requires that the last 5 bytes of the input are encoded as literals, and that no match starts within
- * its last 12 bytes. Decoders may rely on both rules.
+ * its last 12 bytes (`LASTLITERALS` and `MFLIMIT` in liblz4). Decoders may rely on both rules.
  */
 export const lz4LastLiterals = 5
 export const lz4LastMatchStart = 12

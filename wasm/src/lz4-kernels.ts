@@ -10,11 +10,12 @@ const errorKinds: readonly CompressedBlockErrorReason[] = ['truncated', 'distanc
  * matches assembly/.
  */
 export interface Lz4Kernels {
+  /** Offset in the block of the last decompression error. */
   readonly lz4FaultOffset: WasmGlobal
   readonly lz4TailBytes: WasmGlobal
   readonly arenaStart: WasmGlobal
   lz4Compress(source: number, length: number, target: number, acceleration: number): number
-  /** Omits the last `lz4TailBytes` literals of the block. */
+  /** Like `lz4Compress`, but omits the block's final literals, and stores their length in `lz4TailBytes`. */
   lz4CompressHead(source: number, length: number, target: number, acceleration: number): number
   lz4Decompress(source: number, length: number, target: number, rawLength: number): number
 }

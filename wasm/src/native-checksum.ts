@@ -14,7 +14,7 @@ interface HostProcess {
   getBuiltinModule?(id: 'node:module'): { createRequire(from: string): (id: string) => unknown }
 }
 
-/** A bundle in CommonJS format has this instead of `import.meta`. */
+/** A bundle in CommonJS format has `__filename` instead of `import.meta.url`. */
 declare const __filename: string
 
 /**

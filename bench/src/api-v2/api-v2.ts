@@ -14,8 +14,8 @@ const callerCounts = [4, 128]
 const loadCallerCount = 64
 
 /**
- * `goal` is the target throughput of V2 relative to V1. It is below 1 because V2 writes need a timestamp, and V2 reads
- * must seek to the newest version.
+ * `goal` is the target throughput of API V2 relative to V1. It is below 1 because V2 writes need a timestamp, and V2
+ * reads must seek to the newest version.
  */
 const operations = [
   { name: 'raw-put', goal: 0.9 },

@@ -23,7 +23,7 @@ export const changesBench: Bench = {
   name: 'changes',
   summary:
     'change data capture: rows per second and lag from acknowledgement to consumer, against etcd’s watch; subscriber overhead',
-  hasParts: true,
+  hasSelectableCases: true,
   run,
 }
 

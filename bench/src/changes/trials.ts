@@ -44,7 +44,7 @@ export async function measureRowsPerSecond(
   }
 }
 
-/** Estimates when writing began, so that the startup time of the writer process is not measured. */
+/** Estimates when writing began, to exclude the startup time of the writer process. */
 function firstWriteAt(acknowledgedAtMs: readonly number[], startedAt: number): number {
   return Math.max(startedAt, Math.min(...acknowledgedAtMs.slice(0, callerCount)))
 }

@@ -9,7 +9,7 @@ export interface Pair {
   readonly value: Uint8Array
 }
 
-/** A position in a store's history: a timestamp, or etcd's revision. */
+/** A position in a change feed: a timestamp in StrataKV, a revision in etcd. */
 export type Position = bigint
 
 export interface Subscription {
@@ -18,7 +18,7 @@ export interface Subscription {
   stop(): Promise<void>
 }
 
-/** A store with a change feed. Both implementations are called from Node, over the same gRPC client. */
+/** A client of a server with a change feed. StrataKV and etcd are both called with the same Node.js gRPC client. */
 export interface WatchedStore {
   /** Returns the current position. All subsequent writes are ordered after it. */
   position(): Promise<Position>

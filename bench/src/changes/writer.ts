@@ -1,4 +1,4 @@
-// A child process that writes to a store for a fixed duration and prints the results as one JSON object.
+// A child process that writes to StrataKV or etcd for a fixed duration and prints the results as one JSON object.
 import { parseArgs } from 'node:util'
 import { seededRandom, sleep, systemClock } from '@stratakv/core'
 import { openWatchedStore, type Pair, type Target, type WriteKind } from './watched-store.ts'
@@ -7,8 +7,8 @@ import { openWatchedStore, type Pair, type Target, type WriteKind } from './watc
 export interface WriterResult {
   readonly writesPerSecond: number
   /**
-   * When each write was acknowledged, in milliseconds on the machine's monotonic clock, which all processes share. The keys of write `n` begin
-   * with `n` and a slash.
+   * When each write was acknowledged, in milliseconds on the machine's monotonic clock, which all processes share. The
+   * keys of write `n` begin with `n` and a slash.
    */
   readonly acknowledgedAtMs: readonly number[]
 }

@@ -1,6 +1,6 @@
-// Load generator that uses @stratakv/client. It mirrors go-kv, which uses client-go: the same operations, keys and
-// metrics, printed as one JSON object at the end. Without --address, it opens an embedded node on --data-dir and calls
-// it in process.
+// Load generator that uses @stratakv/client. It has the same operations, keys and metrics as the client-go driver in
+// bench/go-kv, and prints the metrics as one JSON object at the end. Without --address, it opens an embedded node on
+// --data-dir and calls it in process.
 import { parseArgs } from 'node:util'
 import type { TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
@@ -85,7 +85,7 @@ function createOperation(client: Client): (index: number, value: Uint8Array) => 
   }
 }
 
-/** Keeps `callerCount` operations in flight until the duration has elapsed, or a load has written every record. */
+/** Keeps `callerCount` operations in flight until the duration has elapsed, or all records are loaded. */
 async function drive(run: (index: number, value: Uint8Array) => Promise<void>, durationMs: number) {
   const isLoad = operation === 'load' || operation === 'txn-load'
   const startedAt = clock.now()

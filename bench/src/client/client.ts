@@ -17,6 +17,7 @@ const callerCounts = [1, 64]
 interface Case {
   readonly name: string
   readonly operation: Operation
+  /** The operation that loads the initial records. */
   readonly load: Operation
 }
 
@@ -152,7 +153,7 @@ function reportResults(report: Report, name: string, results: ReadonlyMap<Varian
     return values[Math.floor(values.length / 2)]!
   }
   const throughput = (variant: Variant) => medianOf(variant, (result) => result.opsPerSecond)
-  const perCore = (variant: Variant) => medianOf(variant, (result) => result.operations / result.cpuSeconds)
+  const opsPerCpuSecond = (variant: Variant) => medianOf(variant, (result) => result.operations / result.cpuSeconds)
   for (const variant of results.keys()) {
     const extraColumns = {
       'p50 ms': medianOf(variant, (result) => result.p50Ms).toFixed(3),
@@ -170,14 +171,14 @@ function reportResults(report: Report, name: string, results: ReadonlyMap<Varian
   }
   report.ratio({ case: name, ratio: throughput('in-process') / throughput('grpc'), against: 'grpc', better: 'higher' })
   for (const variant of results.keys()) {
-    const value = perCore(variant)
+    const value = opsPerCpuSecond(variant)
     report.measure({ case: `${name}/core`, impl: variant, value, unit: 'ops/cpu-s', better: 'higher' })
   }
   if (results.has('client-go')) {
     // The relevant comparison is between the TypeScript client over gRPC and client-go, on the same server.
     report.ratio({
       case: `${name}/core`,
-      ratio: perCore('grpc') / perCore('client-go'),
+      ratio: opsPerCpuSecond('grpc') / opsPerCpuSecond('client-go'),
       against: 'client-go',
       better: 'higher',
     })

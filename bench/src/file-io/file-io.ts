@@ -202,10 +202,10 @@ function quantile(values: readonly number[], fraction: number): number {
 function shuffled<Item>(items: readonly Item[], random: Random): Item[] {
   const order = [...items]
   for (let last = order.length - 1; last > 0; last--) {
-    const drawn = randomBelow(random, last + 1)
+    const randomIndex = randomBelow(random, last + 1)
     const moved = order[last]!
-    order[last] = order[drawn]!
-    order[drawn] = moved
+    order[last] = order[randomIndex]!
+    order[randomIndex] = moved
   }
   return order
 }

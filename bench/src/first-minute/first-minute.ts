@@ -24,9 +24,9 @@ const cases = {
 } as const
 type Case = keyof typeof cases
 
-/** A file with many dependents and many dependencies. */
+/** The file that `test-again` changes. It has many dependents and many dependencies. */
 const changedFile = 'packages/raftstore/src/replica/replica.ts'
-/** Startup timeout. It is long because the oldest commits take minutes to build before they start. */
+/** Startup timeout. It is long because `npm start` builds for minutes in old commits, which `--against` may select. */
 const maxStartMs = 600_000
 
 async function run({ report, quick, against }: BenchContext): Promise<void> {

@@ -32,8 +32,9 @@ const defaultStoreCount = 3
 
 /**
  * The size and SST write rate of a simulated small, slow disk. On a disk of this size, a store uses 4 MiB memtables.
- * Write stalls are triggered by the number of flushed memtables, not by their size, so they last as long as they would
- * with 32 MiB memtables at 12 MiB/s. Scaling both down lets nine stores run concurrently without saturating the CPU.
+ * Write stalls are triggered by the number of flushed memtables, not by their size, so stalls last as long as they
+ * would with 32 MiB memtables at 12 MiB/s. Scaling down the memtables and the write rate lets nine stores (three per
+ * variant) run concurrently without saturating the CPU.
  */
 const diskBytes = MiB(256)
 const sstBytesPerSecond = MiB(1.5)
@@ -78,7 +79,9 @@ const metrics: readonly Metric[] = [
   { name: 'elections', unit: 'elections', better: 'lower', getValue: ({ elections }) => elections },
   { name: 'read-p99', unit: 'ms', better: 'lower', getValue: ({ readP99Ms }) => readP99Ms },
   { name: 'qps-swing', unit: 'of the mean', better: 'lower', getValue: qpsCoefficientOfVariation },
+  // The peak compaction backlog, in level-0 files.
   { name: 'debt-max', unit: 'files', better: 'lower', getValue: ({ level0Files }) => Math.max(...level0Files) },
+  // Writes rejected with ServerIsBusy.
   { name: 'refused', unit: 'writes', better: 'lower', getValue: ({ rejected }) => rejected },
   { name: 'failed', unit: 'writes', better: 'lower', getValue: ({ failed }) => failed },
 ]
@@ -88,7 +91,7 @@ export const flowControlBench: Bench = {
   name: 'flow-control',
   summary:
     'Write load above compaction throughput: flow control compared with engine write stalls, three replicas each',
-  hasParts: true,
+  hasSelectableCases: true,
   run,
 }
 
@@ -132,7 +135,7 @@ async function run(context: BenchContext): Promise<void> {
       mkdirSync(serverDirectory)
       const cluster = await startStrataCluster(serverDirectory, storeCount, {
         storeEnv: slowDisk.throttleSstWrites(sstBytesPerSecond, diskBytes),
-        // With leader balancing off, every leader change is an election.
+        // With leader balancing off, there are no leader transfers, so every leader change is an election.
         config: `[schedule]\nleader-schedule-limit = 0\n[storage.flow-control]\n${config}\n`,
       })
       running.push({ impl, cluster })
@@ -229,7 +232,7 @@ function reportResults({ report, quick }: BenchContext, loadName: string, result
   }
   for (const { impl, seconds } of results) {
     const count = seconds.filter(({ written }) => written === 0).length
-    report.note(`${loadName}: ${impl} has ${count} of ${seconds.length} seconds without a write.`)
+    report.note(`${loadName}: ${impl} has ${count} of ${seconds.length} seconds without a successful write.`)
     if (impl === 'off' && count === 0 && !quick)
       report.note(
         `${loadName} is not a valid comparison: the engine's write stalls never blocked all writes for a full second.`,

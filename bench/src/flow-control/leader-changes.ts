@@ -7,8 +7,8 @@ interface RegionsJson {
 }
 
 /**
- * Counts leader changes as seen by PD, until `until` settles. Leader balancing must be off, so that each change is an
- * election.
+ * Counts leader changes as seen by PD, until the given promise settles. Leader balancing must be off, so that each
+ * change is an election.
  */
 export async function countLeaderChanges(pdAddress: string, until: Promise<unknown>): Promise<number> {
   const clock = systemClock()

@@ -32,7 +32,7 @@ export interface Timeline {
   readonly seconds: readonly TimelineSecond[]
   readonly written: number
   readonly rejected: number
-  /** Writes that timed out after a minute. */
+  /** Writes that failed with an error other than ServerIsBusy, such as the one-minute timeout. */
   readonly failed: number
   readonly p99Ms: number
   readonly p999Ms: number

@@ -15,7 +15,7 @@ import { type IdleStore, newNetwork, openIdleStore } from './idle-store.ts'
 export const idleRegionsBench: Bench = {
   name: 'idle-regions',
   summary: '10,000 idle regions: CPU, memory and the time to open a store; with one replica and with three',
-  hasParts: true,
+  hasSelectableCases: true,
   run,
 }
 
@@ -24,7 +24,7 @@ const cases = { 'one-replica': 1, 'three-replicas': 3 } as const
 async function run({ report, quick, seed, isSelected }: BenchContext): Promise<void> {
   const regionCount = quick ? 300 : 10_000
   const idleSeconds = quick ? 2 : 60
-  // An election among three replicas takes at least ten ticks, so a quick run uses a shorter tick.
+  // With three replicas, the election timeout is at least ten ticks, so a quick run uses a shorter tick.
   const tickMs = quick ? 100 : 1000
   report.begin({ regions: regionCount, idleSeconds, engine: 'leveldb', log: 'raft-engine', tickMs })
   for (const [name, replicaCount] of Object.entries(cases)) {

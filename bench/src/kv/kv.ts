@@ -84,8 +84,8 @@ interface Comparison {
 }
 
 /**
- * Runs one workload on fresh servers that share a disk. The servers take turns, so that changes in machine performance
- * affect all of them equally.
+ * Runs one workload on fresh servers that share a disk. The load alternates between them, so that changes in machine
+ * performance affect all of them equally.
  */
 async function compare(comparison: Comparison): Promise<void> {
   const { workload, driver, report, seed, roundCount, durationMs, recordCount } = comparison

@@ -10,7 +10,7 @@ export interface ServerUnderTest extends Pick<ServerProcess, 'stop'> {
   readonly impl: string
   /** The address that the driver connects to. */
   readonly address: string
-  /** `storage.api-version`, which clients must know; default: 1. */
+  /** `storage.api-version`, which clients must match. Default: 1. */
   readonly apiVersion?: 2
 }
 

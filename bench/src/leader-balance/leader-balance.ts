@@ -7,13 +7,14 @@ export const leaderBalanceBench: Bench = {
   name: 'leader-balance',
   summary:
     'leader rebalancing after a store restart: simulated time, transfers and CPU; adaptive policy and PD 6.1 policy',
-  hasParts: true,
+  hasSelectableCases: true,
   run,
 }
 
 interface Variant {
   readonly impl: string
   readonly placement: Partial<PdConfig>
+  /** The configuration of `balance-leader-scheduler`. */
   readonly settings: { readonly batch?: number }
 }
 
@@ -35,6 +36,7 @@ function createBatchVariant(batch: number): Variant {
   return { impl: `batch-${batch}`, placement: { leaderBalance: 'tikv-6.1', leaderScheduleLimit }, settings: { batch } }
 }
 
+/** Simulated time for which one scheduling pass keeps PD busy. */
 const passMs = 15
 
 async function run({ report, quick, seed, isSelected }: BenchContext): Promise<void> {
@@ -50,7 +52,7 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
   for (const [index, { name, storeCount, transferMs }] of clusters.slice(0, quick ? 1 : undefined).entries()) {
     if (!isSelected(name)) continue
     const regions = createEvenRegions(regionCounts[index]!, storeCount)
-    let ours: number | undefined
+    let adaptiveSeconds: number | undefined
     for (const { impl, placement, settings } of variants) {
       const result = await rebalanceLeaders({
         ...{ storeCount, regions, transferMs, passMs, placement, settings, seed },
@@ -72,9 +74,9 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
         extraColumns: { moves: transferCount.toString(), 'moved twice': repeatedTransferCount.toString() },
       })
       report.measure({ case: `cpu/${name}`, impl, value: cpuMicrosPerTransfer, unit: 'us/move', better: 'lower' })
-      if (ours === undefined) ours = balancedSeconds
+      if (adaptiveSeconds === undefined) adaptiveSeconds = balancedSeconds
       else {
-        const ratio = ours / balancedSeconds
+        const ratio = adaptiveSeconds / balancedSeconds
         report.ratio({ case: `time-to-balance/${name}`, ratio, against: impl, better: 'lower' })
       }
     }

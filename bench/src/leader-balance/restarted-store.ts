@@ -14,6 +14,7 @@ export interface RestartedStoreCase {
   /** Time for which one scheduling pass keeps PD busy, in milliseconds. */
   readonly passMs: number
   readonly placement: Partial<PdConfig>
+  /** The configuration of `balance-leader-scheduler`. */
   readonly settings: { readonly batch?: number }
   readonly seed: number
 }

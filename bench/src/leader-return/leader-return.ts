@@ -30,6 +30,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     regions: regionCount,
     valueBytes,
     recordCount,
+    // The limit is the peak write throughput, which is measured first.
     load: 'half of the limit',
     steadySeconds,
   })

@@ -59,7 +59,7 @@ const metrics = [
 export const pessimisticLockBench: Bench = {
   name: 'pessimistic-lock',
   summary: 'In-memory compared with persisted pessimistic locks: three replicas, high and low contention',
-  hasParts: true,
+  hasSelectableCases: true,
   run,
 }
 

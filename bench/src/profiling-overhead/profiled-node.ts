@@ -8,6 +8,7 @@ import { decodeProfile, mergeProfiles, type StackNode, stackTree } from '@strata
 import { StorageNode } from '@stratakv/server'
 import { memoryNodeConfig } from '../memory-node.ts'
 
+/** `on` and `off` switch the profiler, `begin` and `end` delimit a measurement, and `stop` closes the node. */
 export type Command = 'on' | 'off' | 'begin' | 'end' | 'stop'
 
 /** The resource usage of the process since `begin`. */

@@ -16,7 +16,7 @@ export const profilingOverheadBench: Bench = {
 }
 
 /**
- * The profiling interval. A trial lasts equally long, so that each trial encodes and writes one profile. This is the
+ * The profiling interval. A trial lasts one interval, so that it encodes and writes one profile. This is the
  * shortest interval that a node allows. The default interval is one minute, so the results overstate the overhead of
  * the default configuration.
  */
@@ -34,7 +34,7 @@ const opsPerSecond = 1000
  */
 const warmupMs = 2000
 
-/** Which node has its profiler on. */
+/** Which node has its profiler on. `neither again` repeats `neither`, to measure the noise. */
 type Variant = 'neither' | 'neither again' | 'first' | 'second'
 
 /** The results of both nodes in one trial. */
@@ -102,6 +102,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     const name = metric === 'cpuMs' ? 'cpu' : 'p99'
     for (const [impl, firstVariant, secondVariant] of [
       ['profiler on', 'first', 'second'],
+      // An A/A test: the profiler is off in both trials, so any change is noise.
       ['null pair', 'neither', 'neither again'],
     ] as const) {
       const pairs = rounds.map((trials) =>

@@ -26,7 +26,8 @@ class LoadRun {
   /** Last index of each region. */
   private readonly lastIndexes: Float64Array
   private readonly samples: { readonly scheduledStart: number; readonly elapsed: number }[] = []
-  private readonly purges: { readonly from: number; readonly done: number; readonly loopDelayMs: number }[] = []
+  private readonly purges: { readonly startedAt: number; readonly finishedAt: number; readonly loopDelayMs: number }[] =
+    []
   private readonly startsAt: number
   private readonly warmupEndsAt: number
   private readonly endsAt: number
@@ -66,10 +67,11 @@ class LoadRun {
     const latencies = this.samples.map((sample) => sample.elapsed).sort((left, right) => left - right)
     const quantile = (fraction: number): number =>
       latencies[Math.max(0, Math.ceil(latencies.length * fraction) - 1)] ?? 0
-    const purges = this.purges.filter(({ done }) => done > this.warmupEndsAt)
+    const purges = this.purges.filter(({ finishedAt }) => finishedAt > this.warmupEndsAt)
     const overlapping = this.samples.filter((sample) => {
       return purges.some(
-        ({ from, done }) => sample.scheduledStart < done && sample.scheduledStart + sample.elapsed > from,
+        ({ startedAt, finishedAt }) =>
+          sample.scheduledStart < finishedAt && sample.scheduledStart + sample.elapsed > startedAt,
       )
     })
     return {
@@ -142,12 +144,12 @@ class LoadRun {
   private async purge(): Promise<void> {
     const delay = monitorEventLoopDelay({ resolution: 1 })
     delay.enable()
-    const from = this.clock.now()
+    const startedAt = this.clock.now()
     const regions = await this.engine.purge()
     delay.disable()
     // There are no samples if the purge finished within one event-loop iteration.
     const loopDelayMs = delay.count === 0 ? 0 : delay.max / 1e6
-    this.purges.push({ from, done: this.clock.now(), loopDelayMs })
+    this.purges.push({ startedAt, finishedAt: this.clock.now(), loopDelayMs })
     await this.compact(regions.map((region) => region - 1))
   }
 

@@ -1,6 +1,6 @@
 /**
- * The workload for one engine. `conformance/raft-engine-rs/src/bench.rs` runs the same workload on the Rust crate, with
- * one thread per writer.
+ * The workload for one engine. `conformance/raft-engine-rs/src/bench.rs` runs the same workload on the Rust raft-engine
+ * crate, with one thread per writer.
  */
 export interface Load {
   readonly regions: number
@@ -8,7 +8,7 @@ export interface Load {
   readonly writers: number
   readonly entryBytes: number
   readonly kind: 'incompressible' | 'json'
-  /** Maximum number of entries per write. A write appends at least one entry to one region and puts a 20-byte state. */
+  /** Maximum entries per write. A write appends at least one entry to one region and puts its 20-byte Raft state. */
   readonly maxEntries: number
   readonly seed: number
   readonly warmupMs: number
@@ -21,6 +21,7 @@ export interface Load {
    */
   readonly keep: number
   readonly compactMs: number
+  /** Interval between purges of obsolete log files. */
   readonly purgeMs: number
   readonly targetFileSize: number
   readonly purgeThreshold: number

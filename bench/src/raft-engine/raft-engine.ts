@@ -20,7 +20,7 @@ export const raftEngineBench: Bench = {
   name: 'raft-engine',
   summary:
     'the multi-Raft log against LevelDB and RocksDB behind the same interface, and against the raft-engine crate',
-  hasParts: true,
+  hasSelectableCases: true,
   run,
 }
 
@@ -31,7 +31,7 @@ const workloads = [256, 4096].flatMap((entryBytes) => {
 const realDisk: Disk = { suffix: '', syncDelayUs: 0 }
 const delayedDisk: Disk = { suffix: '/1ms-sync', syncDelayUs: 1000 }
 
-/** The memtables for this many live entries must fit in 1 GiB. */
+/** Goal: Raft Engine's memtables (its in-memory index) fit in 1 GiB with this many live entries. */
 const liveEntries = 10_000_000
 const maxMemtableBytes = 2 ** 30
 

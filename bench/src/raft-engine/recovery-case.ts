@@ -11,14 +11,14 @@ export interface RecoveryCase {
   readonly name: string
   readonly fill: Fill
   readonly options: EngineOptions
-  /** The engines that share the file format. They open the same files. */
+  /** The engines that use Raft Engine's file format. They all open the same files. */
   readonly variants: readonly Variant[]
   readonly roundCount: number
   readonly random: SeededRandom
   readonly report: Report
 }
 
-/** Target: recovery takes at most twice as long as with the Rust crate. */
+/** Target: recovery takes at most twice as long as with the Rust raft-engine crate. */
 const crateGoal = 2
 
 /** Measures the time to open a cleanly closed log. Returns the goals that were missed. */
@@ -32,7 +32,7 @@ export async function compareRecovery(benchCase: RecoveryCase): Promise<readonly
       const result = await variant.recover(options)
       if (result.regions !== fill.regions || result.entries !== Math.ceil(fill.entries / fill.regions) * fill.regions) {
         throw new Error(
-          `${variant.name} recovered ${result.entries} entries in ${result.regions} regions, which differs from what was written`,
+          `${variant.name} did not recover what was written: ${result.entries} entries in ${result.regions} regions`,
         )
       }
       results.get(variant.name)!.push(result)

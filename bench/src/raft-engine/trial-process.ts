@@ -4,7 +4,7 @@ import { runLoad } from './load-run.ts'
 import { openEngine } from './open-engine.ts'
 import type { Fill, MemoryResult, RecoverResult, Trial } from './trial.ts'
 
-/** Size of each write batch when filling a log, as in the Rust crate's recovery benchmark. */
+/** Size of each write batch when filling a log, as in the Rust raft-engine crate's recovery benchmark. */
 const fillBatchBytes = 2 ** 20
 const payloadPoolSize = 4096
 const clock = systemClock()

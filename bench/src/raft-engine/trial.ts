@@ -17,7 +17,7 @@ export interface Fill {
   readonly seed: number
 }
 
-/** The result of a recovery. The benchmark program for the Rust crate prints the same field names. */
+/** The result of a recovery. The benchmark program for the Rust raft-engine crate prints the same field names. */
 export interface RecoverResult {
   readonly openMs: number
   readonly regions: number

@@ -45,8 +45,8 @@ export function createNodeVariant(name: VariantName, nodeArguments: readonly str
 }
 
 /**
- * Returns the variant for the Rust crate, which runs the binary that the conformance suites build. If the toolchain is
- * not installed, returns the reason in `missing`.
+ * Returns the variant for the Rust raft-engine crate, which runs the binary that the conformance suites build. If the
+ * toolchain is not installed, returns the reason in `missing`.
  */
 export async function createCrateVariant(): Promise<Variant | { readonly missing: string }> {
   const found = await raftEngineToolchain.find()

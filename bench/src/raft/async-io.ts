@@ -40,7 +40,7 @@ const disks: readonly Disk[] = [
 export const asyncIoBench: Bench = {
   name: 'async-io',
   summary: 'store-io-pool-size 0, 1 and 2: three stores with a hundred regions on disks with different sync latencies',
-  hasParts: true,
+  hasSelectableCases: true,
   run,
 }
 
@@ -68,7 +68,7 @@ async function run(context: BenchContext): Promise<void> {
         report.note(`${disk.name}: skipped, because throttling the disk needs a C compiler.`)
       else await measure(context, poolSizes, disk, disk.delayUs === 0 ? {} : slowDisk!.delaySyncs(disk.delayUs).env)
     }
-    report.note('inline is pool size 0: the store blocks while its log is written.')
+    report.note('inline is pool size 0: the store blocks while its Raft log is written.')
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }

@@ -9,7 +9,7 @@ const pollIntervalMs = 50
 export interface StrataClusterOptions {
   /** Default: the build of this commit. */
   readonly build?: BaselineBuild | undefined
-  /** Environment of the stores. */
+  /** Additional environment variables for the store processes. */
   readonly storeEnv?: Readonly<Record<string, string>>
   /** Additional configuration in TOML, including the table headers. */
   readonly config?: string

@@ -18,7 +18,7 @@ const callerCounts = [32, 256]
 export const raftBench: Bench = {
   name: 'raft',
   summary: 'Writes to three replicas compared with a three-member etcd; single-replica Raft compared with no Raft',
-  hasParts: true,
+  hasSelectableCases: true,
   comparesBuilds: true,
   run,
 }
@@ -56,8 +56,8 @@ async function run(context: BenchContext): Promise<void> {
 }
 
 /**
- * Compares the clusters, which share a disk and take turns under load. Measures maximum throughput first, and then
- * latency at half of the slowest cluster's throughput.
+ * Compares the clusters, which share a disk and are under load one at a time. Measures maximum throughput first, and
+ * then latency at half of the slowest cluster's throughput.
  */
 async function compare(
   context: BenchContext,

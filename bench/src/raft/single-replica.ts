@@ -78,7 +78,7 @@ export async function measureOverhead({ report, quick, seed }: BenchContext): Pr
   }
 }
 
-/** @returns the latency of each write in ms, including the read if it is read back */
+/** @returns the latency of each write in ms, including the read that follows it if `readsBack` is set */
 async function runWrites(
   { kv, region }: Variant,
   { callerCount, readsBack }: Load,

@@ -19,7 +19,7 @@ const callerCounts = [1, 32]
  */
 export const requestCostBench: Bench = {
   name: 'request-cost',
-  summary: 'function calls, files and promises of one request in the node',
+  summary: 'function calls, source files executed and promises created per request in the node',
   run,
 }
 
@@ -55,7 +55,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
             report.measure({ case: `${name}/${callerCount}/${unit}`, impl: 'stratakv', value, unit, better: 'lower' })
           }
           if (process.env.STRATA_BENCH_PROFILE === undefined) continue
-          report.note(`Calls of ${name}/${callerCount} by file:`)
+          report.note(`Function calls per request in ${name}/${callerCount}, by source file:`)
           for (const [path, callCount] of executedFiles.toSorted(([, left], [, right]) => right - left)) {
             report.note(`${(callCount / requestCount).toFixed(1).padStart(7)}  ${path}`)
           }

@@ -32,7 +32,7 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
   const roundCount = quick ? 2 : 15
   const root = tmpfsDirectory()
   report.begin({
-    operation: 'start, one put and one get over a new gRPC connection, stop, until it has exited',
+    operation: 'start, one put and one get over a new gRPC connection, then a complete shutdown',
     rounds: roundCount,
     statistic: 'median of rounds, all variants once per round in random order',
     stratakv: 'in memory; the client queries PD for the region and the store first',
@@ -43,7 +43,7 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
   const directory = mkdtempSync(join(root, 'stratakv-bench-start-'))
   using baselineClone = against === undefined ? undefined : await Clone.createAndBuild(against)
   const loadedMs: number[] = []
-  /** Times until the command reports that it is ready, for this commit and for the `--against` commit. */
+  /** Times until the playground reports readiness, for this commit (`ours`) and the `--against` commit (`theirs`). */
   const readyMs = { ours: [] as number[], theirs: [] as number[] }
   const variants: Record<Case | 'etcd', () => Promise<Trial>> = {
     'in-process': warmNodeTrial,
@@ -90,10 +90,11 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
     report.measure({ case: 'process-ready', impl: against, value: theirs, unit: 'ms', better: 'lower' })
     report.ratio({ case: 'process-ready', ratio: ours / theirs, against, better: 'lower' })
   }
-  report.note('process-ready: the same command, until it reports that it is ready.')
+  report.note('process-ready: `stratakv playground --memory`, from process start until it reports readiness.')
   for (const [name, description] of Object.entries(cases)) report.note(`${name}: ${description}.`)
   report.note(
-    `Loading the packages in a fresh process took ${median(loadedMs).toFixed(0)} ms. etcd is a process in every case.`,
+    `Loading the packages in a fresh process took ${median(loadedMs).toFixed(0)} ms. ` +
+      'etcd always runs as a separate process.',
   )
 
   function reportResults(name: Case, impl: string, measured: readonly Trial[]): number {

@@ -35,8 +35,9 @@ export interface ProcessTrial extends Trial {
 }
 
 /**
- * Runs `stratakv playground --memory` as a separate process, including its start-up. @param command path of the built
- * command
+ * Runs `stratakv playground --memory` as a separate process, including its start-up.
+ *
+ * @param command path of the built `stratakv` executable
  */
 export async function playgroundTrial(command: string): Promise<ProcessTrial> {
   const startedAt = clock.now()

@@ -24,7 +24,7 @@ const clientCounts = [1, 10]
  */
 export const tsoBench: Bench = {
   name: 'tso',
-  summary: 'TSO throughput per PD CPU second with 1,000 gRPC callers, and the rate of durable writes',
+  summary: 'TSO throughput per PD CPU second with 1,000 gRPC callers, and the fsync rate of PD',
   run,
 }
 
@@ -33,7 +33,7 @@ interface RoundResult {
   readonly perSecond: number
   /** Timestamps allocated per second of PD's CPU time. */
   readonly perCpuSecond: number
-  readonly durableWritesPerMinute: number
+  readonly syncsPerMinute: number
   /** Latency of obtaining one timestamp. */
   readonly p50Ms: number
   readonly p99Ms: number
@@ -85,7 +85,7 @@ function reportResults(report: BenchContext['report'], name: string, rounds: rea
     'p99 ms': medianOf(({ p99Ms }) => p99Ms).toFixed(2),
   }
   const [perCpuSecond, perSecond] = [medianOf((round) => round.perCpuSecond), medianOf((round) => round.perSecond)]
-  const durableWrites = medianOf((round) => round.durableWritesPerMinute)
+  const syncsPerMinute = medianOf((round) => round.syncsPerMinute)
   const impl = 'stratakv'
   report.measure({ case: `${name}/core`, impl, value: perCpuSecond, unit: 'timestamps/CPU s', better: 'higher' })
   report.measure({
@@ -96,7 +96,7 @@ function reportResults(report: BenchContext['report'], name: string, rounds: rea
     better: 'higher',
     extraColumns,
   })
-  report.measure({ case: `${name}/disk`, impl, value: durableWrites, unit: 'durable writes/min', better: 'lower' })
+  report.measure({ case: `${name}/disk`, impl, value: syncsPerMinute, unit: 'durable writes/min', better: 'lower' })
 }
 
 interface Clients extends AsyncDisposable {
@@ -134,7 +134,7 @@ async function measure(
       // A client serves its callers in order, so each timestamp must exceed the previous one, whichever caller
       // received it.
       if (timestamp <= lastTimestamps[clientIndex]!)
-        throw new Error(`timestamp ${timestamp} was returned after ${lastTimestamps[clientIndex]}`)
+        throw new Error(`TSO is not increasing: got ${timestamp} after ${lastTimestamps[clientIndex]}`)
       lastTimestamps[clientIndex] = timestamp
       const now = performance.now()
       latenciesMs.push(now - requestedAt)
@@ -148,7 +148,7 @@ async function measure(
   return {
     perSecond: latenciesMs.length / seconds,
     perCpuSecond: latenciesMs.length / (after.cpuSeconds - before.cpuSeconds),
-    durableWritesPerMinute: ((after.durableWriteCount - before.durableWriteCount) / seconds) * 60,
+    syncsPerMinute: ((after.durableWriteCount - before.durableWriteCount) / seconds) * 60,
     p50Ms: latenciesMs[Math.floor(latenciesMs.length * 0.5)]!,
     p99Ms: latenciesMs[Math.floor(latenciesMs.length * 0.99)]!,
   }

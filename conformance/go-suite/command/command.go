@@ -10,9 +10,9 @@ import (
 	"go.uber.org/zap"
 	"stratakv/conformance/go-suite/bank"
 	"stratakv/conformance/go-suite/counters"
+	"stratakv/conformance/go-suite/isolation"
 	"stratakv/conformance/go-suite/journal"
 	"stratakv/conformance/go-suite/migration"
-	"stratakv/conformance/go-suite/neighbors"
 	"stratakv/conformance/go-suite/rawapi"
 	"stratakv/conformance/go-suite/revision"
 	"stratakv/conformance/go-suite/txnapi"
@@ -23,7 +23,7 @@ const usage = `usage: PROGRAM COMMAND --pd HOST:PORT [flags]
   raw              every method of the raw API
   txn              optimistic transactions, scans, what dead clients leave behind
   pessimistic      pessimistic transactions: locks, waits, deadlocks
-  neighbors        three applications in one cluster of API V2, each with its own keys
+  isolation        three applications in one cluster of API V2, each with its own keys
   leader-change    what happens to pessimistic locks when the leader changes
   stale-reads      older data, read from any replica
   bank             money moves between contended accounts, and leaders change every second
@@ -74,8 +74,8 @@ func Main(rev revision.Revision) {
 		os.Exit(txnapi.Run(*pd, api, rev))
 	case "pessimistic":
 		os.Exit(txnapi.RunPessimistic(*pd, api, rev))
-	case "neighbors":
-		os.Exit(neighbors.Run(*pd, api, rev))
+	case "isolation":
+		os.Exit(isolation.Run(*pd, api, rev))
 	case "leader-change":
 		os.Exit(txnapi.RunLeaderChange(*pd, rev))
 	case "stale-reads":

@@ -12,7 +12,7 @@ import {
   writeRecords,
 } from './history.ts'
 
-// Each checker returns descriptions of the anomalies that it finds. An inconclusive history also counts as an anomaly.
+// Each checker returns descriptions of the anomalies that it finds. An inconclusive check also counts as an anomaly.
 
 const maxPorcupineMs = 600_000
 
@@ -89,7 +89,7 @@ export function* findChangeAnomalies(history: ChaosHistory, final: FinalState): 
   if (minNextTs <= final.timestamp) yield `inconclusive: the stream did not reach ${final.timestamp}`
 
   // A CAS that timed out may be applied after the final read and still get a lower timestamp than that read, because
-  // stores prefetch timestamps. Such writes are excluded from the comparison.
+  // stores prefetch timestamps. Such writes are excluded from the comparison with the final state.
   const lateWrites = new Set(
     history.registers
       .filter(({ key, outcome, found }) => outcome === 'unknown' && found === final.registers.get(key))

@@ -25,7 +25,7 @@ export interface RecordedTxn extends HistoryTxn {
   readonly minStartTs: Timestamp
 }
 
-/** A batch of `changes()`, with keys and values as strings. */
+/** A batch from the client's change stream (`changes()`), with keys and values as strings. */
 export interface RecordedBatch {
   readonly changes: readonly { readonly key: string; readonly value: string; readonly timestamp: Timestamp }[]
   readonly checkpoint: Timestamp

@@ -45,7 +45,7 @@ let fail: (error: unknown) => void = () => {}
 const failure = new Promise<never>((_, reject) => {
   fail = reject
 })
-// An uncaught exception in the client is also an anomaly. Catch it so that the history is still saved.
+// An uncaught exception in the client library is also an anomaly. Catch it so that the history is still saved.
 process.on('uncaughtException', (error) => fail(error.stack ?? error))
 const nodes = cluster.machines.map((machine) => new ChaosNode(machine, cluster.directory, clock, fail))
 const workloads = new Workloads(clock, random)

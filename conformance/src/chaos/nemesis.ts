@@ -24,7 +24,7 @@ export interface NemesisDeps {
   readonly waitForRecovery: () => Promise<void>
 }
 
-/** Injects outages, clock jumps and region changes, in three independent sequences that overlap. */
+/** Injects outages, clock jumps, and region splits and merges, in three concurrent loops. */
 export class Nemesis {
   /** Number of faults of each kind whose effect was observed. */
   readonly counts: Record<FaultKind, number> = {
@@ -138,7 +138,7 @@ export class Nemesis {
         ({ start_key, end_key }) => start_key < boundary && (end_key === '' || boundary <= end_key),
       )
       const right = regions.find(({ start_key }) => start_key === boundary)
-      assert(left && (left.end_key === boundary) === (right !== undefined), 'PD has a gap in its regions')
+      assert(left && (left.end_key === boundary) === (right !== undefined), 'PD reports a region hole')
       return { left: left.id, right: right?.id }
     }
     try {

@@ -64,7 +64,7 @@ export class Workloads {
   readonly unexpectedErrors: string[] = []
   readonly #clock: Clock
   readonly #random: SeededRandom
-  /** Start time of the latest acknowledged write to each slot. A slot is identified by its key in generation 0. */
+  /** Start time of the latest acknowledged write to each key slot (see `slotCount`), by its key in generation 0. */
   readonly #lastWriteStartedAt = new Map<string, number>()
   /** The last value that any caller observed in each register. It is the expected value of the next CAS. */
   readonly #lastSeen = new Map<string, string>()
@@ -117,7 +117,7 @@ export class Workloads {
     throw new Error('the change stream ended')
   }
 
-  /** @throws unless every slot of both workloads has an acknowledged write that began at `since` or later */
+  /** @throws unless every key slot of both workloads has an acknowledged write that began at time `since` or later */
   assertWritten(since: number): void {
     for (const mode of ['raw', 'txn'] as const) {
       for (let slot = 0; slot < slotCount; slot++) {

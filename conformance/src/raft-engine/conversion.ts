@@ -13,13 +13,12 @@ import { randomScript } from './random-script.ts'
 import type { Script } from './script.ts'
 
 /**
- * Checks format conversion. `writer` writes a log directory, our tools convert it to each format version, and every
+ * Checks format conversion. `writer` writes a log directory, `convertLog` converts it to each format version, and every
  * reader of that version must find the original contents.
  *
  * The directory includes rewrite queue files, and atomic groups if the writer creates them. The version 1 output must
  * not contain atomic groups, because the Rust crate raft-engine 0.2.0 reads that version and does not support them.
- * Although the writer
- * ends with a crash, our log checker must find no problem in the original or the converted directory.
+ * Although the writer ends with a crash, `checkLog` must find no problem in the original or the converted directory.
  */
 export async function checkConversion(
   writer: LogImplementation,

@@ -8,9 +8,10 @@ import { join } from 'node:path'
 export interface DirectorySummary {
   /** The format versions of the non-empty files. */
   readonly formatVersions: ReadonlySet<number>
+  /** Number of compressed batches, in both queues. */
   readonly compressedCount: number
   readonly uncompressedCount: number
-  /** Batches in the rewrite queue. */
+  /** Number of batches in the rewrite queue. */
   readonly rewrittenCount: number
   /** Whether a batch in the rewrite queue has an atomic group marker. */
   readonly hasAtomicGroups: boolean

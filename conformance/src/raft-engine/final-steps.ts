@@ -35,7 +35,7 @@ export function createAtomicGroupPurgeSteps(model: LogModel): Script {
 
 /** Returns a step that appends `count` entries of `dataBytes` bytes each to region 1. */
 export function createAppendStep(model: LogModel, count: number, dataBytes: number): Step {
-  const firstIndex = model.nextIndex(1) ?? model.floorIndex(1) + 1
+  const firstIndex = model.nextIndex(1) ?? model.logStartIndex(1) + 1
   const entries = Array.from({ length: count }, (_, seed) => {
     return { kind: 'incompressible', seed, length: dataBytes } as const
   })

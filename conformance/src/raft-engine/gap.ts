@@ -12,10 +12,10 @@ import { randomScript } from './random-script.ts'
 import type { Script } from './script.ts'
 
 /**
- * Checks the handling of a gap in the file sequence numbers. After a crash, the newer crate can leave recycled files
- * whose sequence numbers are separated from those of the live log by a gap. On recovery, the crate silently drops the
- * files before the gap. An accidentally deleted file leaves the same kind of gap, so our engine rejects such a
- * directory unless the recovery mode is `tolerate-any-corruption`.
+ * Checks the handling of a gap in the file sequence numbers. After a crash, the Rust crate raft-engine 0.4.2 can leave
+ * recycled files whose sequence numbers are separated from those of the live log by a gap. On recovery, the crate
+ * silently drops the files before the gap. An accidentally deleted file leaves the same kind of gap, so our engine
+ * rejects such a directory unless the recovery mode is `tolerate-any-corruption`.
  */
 export async function checkFileSequenceGap(writer: LogImplementation, seed: number): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-exchange-gap-'))

@@ -10,7 +10,7 @@ export interface LogImplementation {
   readonly name: string
   /** Format versions that the implementation reads and writes. */
   readonly formatVersions: readonly (1 | 2)[]
-  /** Can rewrite a queue on demand. */
+  /** Whether the implementation supports the `rewrite-append` and `rewrite-rewrite` steps. */
   readonly rewritesOnDemand: boolean
   /** If false, the implementation mistakes atomic group markers for region data. */
   readonly supportsAtomicGroups: boolean

@@ -15,7 +15,10 @@ export interface Scenario {
   readonly formatVersions: readonly (1 | 2)[]
   /** Requires a writer that can rewrite queues on demand. */
   readonly needsOnDemandRewrite?: boolean
-  /** Whether data is rewritten. Rewritten data may reappear after a purge: see `firstDifferenceAfterPurge`. */
+  /**
+   * Whether data is copied to the rewrite queue. If so, deleted data may reappear after a purge: see
+   * `firstDifferenceAfterPurge`.
+   */
   readonly rewritesData: boolean
   readonly overwritesLogTails: boolean
   /**
@@ -63,7 +66,7 @@ export const scenarios: readonly Scenario[] = [
     maxDataBytes: 20_000,
     reopenEvery: 50,
     firstFormatVersion: 1,
-    findMissingProperty: ({ formatVersions }) => (formatVersions.has(1) ? undefined : 'no file of version 1'),
+    findMissingProperty: ({ formatVersions }) => (formatVersions.has(1) ? undefined : 'no file has format version 1'),
   },
   {
     name: 'crashed',
@@ -220,7 +223,7 @@ export async function runInteropCase(testCase: InteropCase): Promise<readonly Lo
     await writer.run(dir, [...script, ...finalSteps], join(directory, 'written.script'))
     const summary = await summarizeDirectory(dir)
     failIf(scenario.findMissingProperty(summary, writer))
-    failIf(summary.formatVersions.has(formatVersion) ? undefined : `no file of version ${formatVersion}`)
+    failIf(summary.formatVersions.has(formatVersion) ? undefined : `no file has format version ${formatVersion}`)
     const compressed = summary.compressedCount > 0
     failIf(
       compressed === testCase.compressed ? undefined : `wrong number of compressed batches: ${summary.compressedCount}`,
@@ -228,11 +231,11 @@ export async function runInteropCase(testCase: InteropCase): Promise<readonly Lo
     const found = await verifyWithAllReaders(directory, dir, readers, model.dump(), scenario.rewritesData)
 
     for (const implementation of readers) {
-      const continuedDir = join(directory, `continued-${implementation.name}`)
-      await cp(dir, continuedDir, { recursive: true })
+      const appendedDir = join(directory, `continued-${implementation.name}`)
+      await cp(dir, appendedDir, { recursive: true })
       // Data that reappeared after a purge is part of the log for the next writer.
       const nextModel = LogModel.from(found)
-      const continuation = randomScript({
+      const appendScript = randomScript({
         random: random.fork(`continue ${implementation.name}`),
         model: nextModel,
         open: openOptions,
@@ -241,10 +244,10 @@ export async function runInteropCase(testCase: InteropCase): Promise<readonly Lo
         writeCount: 30,
         maxDataBytes: 20_000,
       })
-      await implementation.run(continuedDir, continuation, join(directory, `continued-${implementation.name}.script`))
-      await verifyWithAllReaders(directory, continuedDir, readers, nextModel.dump(), scenario.rewritesData).catch(
+      await implementation.run(appendedDir, appendScript, join(directory, `continued-${implementation.name}.script`))
+      await verifyWithAllReaders(directory, appendedDir, readers, nextModel.dump(), scenario.rewritesData).catch(
         (error: unknown) => {
-          throw new InteropError(`continued by ${implementation.name}: ${errorMessage(error)}`, { cause: error })
+          throw new InteropError(`appended to by ${implementation.name}: ${errorMessage(error)}`, { cause: error })
         },
       )
     }

@@ -35,7 +35,7 @@ export class LogModel {
     return model
   }
 
-  /** Index after the last entry; undefined when there is none. */
+  /** Returns the index after the last entry, or `undefined` if the region has no entries. */
   nextIndex(region: number): number | undefined {
     const log = this.regions.get(region)
     return log === undefined || log.payloads.length === 0 ? undefined : log.first + log.payloads.length
@@ -45,7 +45,7 @@ export class LogModel {
    * Returns the index of the first entry or, if the log is fully compacted, the index after the last compacted entry.
    * Returns 0 if the region has no log.
    */
-  floorIndex(region: number): number {
+  logStartIndex(region: number): number {
     return this.regions.get(region)?.first ?? 0
   }
 
@@ -118,7 +118,7 @@ export function firstDifference(expected: readonly RegionDump[], actual: readonl
       ([key, value], index) => region.pairs[index]?.[0] !== key || region.pairs[index]?.[1] !== value,
     )
     return [
-      `region ${region.region} is ${describeRegion(region)}, should be ${describeRegion(expectedRegion)}`,
+      `region ${region.region} has ${describeRegion(region)}, expected ${describeRegion(expectedRegion)}`,
       differingEntry === undefined ? '' : `; entry ${differingEntry[0]} differs or is missing`,
       differingPair === undefined ? '' : `; key ${differingPair[0]} differs or is missing`,
     ].join('')
@@ -158,5 +158,5 @@ export function firstDifferenceAfterPurge(
 }
 
 function describeRegion({ first, last, pairs }: RegionDump): string {
-  return `${first === null ? 'no entries' : `[${first}, ${last}]`} and ${pairs.length} keys`
+  return `${first === null ? 'no entries' : `entries [${first}, ${last}]`} and ${pairs.length} keys`
 }

@@ -16,7 +16,7 @@ export interface RandomScriptOptions {
   /**
    * If true, a compaction occasionally empties a log, which then continues at a higher index, as after a snapshot.
    * Never set this if queues are rewritten: if the file with the Compact command is purged, the compacted entries can
-   * reappear and leave a hole in the log, which makes the crate panic.
+   * reappear and leave a hole in the log, which makes the Rust crate raft-engine panic.
    */
   readonly emptiesLogs: boolean
   /** Maximum size of an entry's data, in bytes. */
@@ -67,7 +67,7 @@ function randomChange(
   const overlap = overwritesTail ? randomBelow(random, next - first) : 0
   // An empty log restarts at a higher index, as after a snapshot. Lower indexes are avoided: raft-engine 0.2.0 accepts
   // an append to the compacted range, but then panics on recovery.
-  const firstIndex = next === undefined ? model.floorIndex(region) + 1 + randomBelow(random, 1_000) : next - overlap
+  const firstIndex = next === undefined ? model.logStartIndex(region) + 1 + randomBelow(random, 1_000) : next - overlap
   const entries = Array.from({ length: 1 + randomBelow(random, 6) }, () => randomData(random, maxDataBytes))
   return { type: 'append', region, firstIndex, term: 1 + randomBelow(random, 300), entries }
 }

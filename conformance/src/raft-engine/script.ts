@@ -29,11 +29,12 @@ export type Step =
   /** Writes one batch. */
   | { readonly type: 'write'; readonly changes: readonly ScriptChange[]; readonly sync: boolean }
   | { readonly type: 'purge' }
-  /** Copies a whole queue into the rewrite queue. Only the newer crate supports this. */
+  /** Rewrites the whole append queue or rewrite queue. Only the Rust crate raft-engine 0.4.2 supports this. */
   | { readonly type: 'rewrite-append' | 'rewrite-rewrite' }
   /** Exits without closing the engine. Must be the last step. */
   | { readonly type: 'crash' }
 
+/** The steps that a Raft Engine implementation runs on one log directory. */
 export type Script = readonly Step[]
 
 /**

@@ -60,7 +60,7 @@ async function runInteropSuite({ programs, reporter, long, seed }: SuiteContext)
         for (const seed of seeds) {
           for (const reader of await runInteropCase({ ...testCase, implementations, seed })) readers.add(reader.name)
         }
-        reporter.pass(name, `read and continued by ${[...readers].join(', ')}`)
+        reporter.pass(name, `read and appended to by ${[...readers].join(', ')}`)
       } catch (error) {
         reporter.fail(name, errorMessage(error))
       }

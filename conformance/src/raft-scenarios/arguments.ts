@@ -9,7 +9,7 @@ export class ScenarioCommandError extends StrataError {
   readonly code = 'SCENARIO_COMMAND'
 }
 
-/** A command's arguments, all of which must be consumed. */
+/** The arguments of a scenario command. Its handler must consume all of them: see `assertAllConsumed`. */
 export class Arguments {
   readonly #command: ScenarioCommand
   readonly #consumedKeys = new Set<string>()

@@ -29,14 +29,14 @@ const changeTypesByPrefix: Readonly<Record<string, ConfChangeType>> = {
   u: 'update-node',
 }
 
-/** Parses whitespace-separated changes such as `v1 l2 r3`. The text may span several lines or be empty. */
+/** Parses whitespace-separated conf changes such as `v1 l2 r3`. The text may span several lines or be empty. */
 export function parseChanges(text: string): ConfChangeSingle[] {
   return text
     .split(/\s+/)
     .filter((token) => token !== '')
     .map((token) => {
       const type = changeTypesByPrefix[token[0]!]
-      if (type === undefined || !/^.\d+$/.test(token)) throw new ScenarioCommandError(`invalid change: ${token}`)
+      if (type === undefined || !/^.\d+$/.test(token)) throw new ScenarioCommandError(`invalid conf change: ${token}`)
       return { type, nodeId: Number(token.slice(1)) }
     })
 }

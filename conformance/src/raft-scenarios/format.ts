@@ -17,7 +17,6 @@ import {
 import { scenarioConfChanges } from './conf-changes.ts'
 
 /** Formats a Ready as in etcd's scenario files. */
-
 export function formatReady(ready: Ready): string {
   const { softState, hardState, readStates, entries, snapshot, committedEntries, messages, mustSync } = ready
   let text = ''

@@ -301,7 +301,8 @@ const handlers: Readonly<Record<string, Handler>> = {
   'transfer-leadership': (environment, args) => {
     const from = args.integer('from')
     const to = args.integer('to')
-    if (from === undefined || to === undefined) throw new ScenarioCommandError('a transfer requires from=.. and to=..')
+    if (from === undefined || to === undefined)
+      throw new ScenarioCommandError('transfer-leadership requires from=.. and to=..')
     environment.node(from).raft.transferLeader(to)
   },
   'report-unreachable': (environment, args) => {

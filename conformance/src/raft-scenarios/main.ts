@@ -14,7 +14,7 @@ const sharedDirectory = fileURLToPath(new URL('../../../../shared/conformance/et
 async function main(directories: readonly string[]): Promise<number> {
   if (directories.length === 0) {
     if ((await stat(sharedDirectory).catch(() => undefined)) === undefined) {
-      console.log('skipped: no directory of scenario files was given, and there is none next to this checkout')
+      console.log(`skipped: no scenario directory was given, and ${sharedDirectory} does not exist`)
       return 0
     }
     return main([sharedDirectory])
@@ -24,7 +24,7 @@ async function main(directories: readonly string[]): Promise<number> {
   for (const directory of directories) {
     const files = await scenarioFiles(directory)
     if (files === undefined || files.length === 0) {
-      console.error(`${directory}: no scenario files (*.txt) there`)
+      console.error(`no scenario files (*.txt) found in ${directory}`)
       return 2
     }
     for (const file of files) {

@@ -2,7 +2,7 @@ import { type Checksum, type Clock, type FileSystem, type Random, systemClock, s
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
 
-/** The real implementations with which the public functions run. */
+/** The production dependencies of this package's public API. */
 export function systemDeps(): { fs: FileSystem; clock: Clock; random: Random; checksum: Checksum } {
   return {
     fs: createNodeFileSystem(),

@@ -337,7 +337,7 @@ describe('a corrupted engine', () => {
     await flip(table, (size) => size >> 1)
     const broken = await readFile(table)
     const { repairs, findings, facts } = await examine({ repair: true })
-    expect(repairs).toMatchObject([expect.stringContaining('was rebuilt from its readable parts')])
+    expect(repairs).toMatchObject([expect.stringContaining('was rebuilt from its readable data')])
     expect(findings.filter(({ severity }) => severity === 'error')).toEqual([])
     // A block of the raw keys is lost, and nothing else.
     expect(facts.records!.values).toBeLessThan(3002)
@@ -404,7 +404,7 @@ describe('corrupted records', () => {
       'info LOCK_WITHOUT_PRIMARY',
       'info VALUE_ORPHANED',
     ])
-    expect(findings[0]!.detail).toContain('written at 10')
+    expect(findings[0]!.detail).toContain('with start_ts 10')
   })
 
   it('are counted instead of listed when there are many', async () => {
@@ -469,7 +469,7 @@ describe('a directory with custom parts', () => {
     await create({ raftLog })
     await rm(join(dataDir, 'STRATAKV'))
     expect(await codes(true)).toEqual(['NOT_CHECKED'])
-    await expect(StorageNode.open({ dataDir })).rejects.toThrow('another implementation has written')
+    await expect(StorageNode.open({ dataDir })).rejects.toThrow('written by a different log engine')
   })
 
   it('still reports missing directories and a foreign pd/', async () => {

@@ -37,14 +37,14 @@ export interface ApiMigrationDeps extends CopyFenceDeps {
   readonly v1: ApiVersion
   readonly rawV1: RawRequestHandler
   readonly rawV2: RawRequestHandler
-  /** Ensures that subsequent API V2 raw writes get timestamps above this one. */
+  /** Ensures that subsequent API V2 raw writes get timestamps above `timestamp`. */
   readonly advanceTimestampFloor: (timestamp: bigint) => void
   readonly regionById: (id: RegionId) => Region | undefined
   readonly leaderRegions: () => readonly Region[]
   /** Registers an observer of this store's regions. Returns a function that unregisters it. */
   readonly registerObserver: (observer: RegionObserver) => () => void
   readonly split: (region: Region, keys: readonly Uint8Array[]) => Promise<unknown>
-  /** Creates a client whose requests carry this string as `Context.request_source`. */
+  /** Creates a client whose requests carry `requestSource` as `Context.request_source`. */
   readonly createClient: (requestSource: string) => Pick<TikvClient, 'raw' | 'close'>
 }
 
@@ -77,6 +77,7 @@ export class ApiMigration implements MigratingStore {
   #completedRanges = new KeyRangeSet()
   /** Hex-encoded sample of the keys that block the migration, found in the `preparing` phase. */
   #blockers: readonly string[] = []
+  /** `step` of the latest migration state passed to `enter`. */
   #step = 0
 
   constructor(deps: ApiMigrationDeps) {
@@ -151,6 +152,7 @@ export class ApiMigration implements MigratingStore {
   report(): Omit<StoreReport, 'step' | 'done'> {
     const { tracker, copier } = this.#copySession ?? {}
     return {
+      // The stored report calls API V1 clients `v1Callers`, dirty keys `waitingCount`, and blockers `obstacles`.
       v1Callers: this.v1Clients.latest(maxReportedClients),
       watchedSeconds: this.v1Clients.watchedSeconds,
       comparedCount: copier?.comparedCount ?? 0,
@@ -207,6 +209,7 @@ export class ApiMigration implements MigratingStore {
     const tracker = new CopyTracker()
     const clients = {
       copy: createClient(internalRequestSource({ kind: 'copy', migrationId })),
+      // `pass` requests are forwarded API V2 requests.
       pass: createClient(internalRequestSource({ kind: 'pass', migrationId })),
     }
     const copier = new KeyCopier({ ...this.#deps, tracker, client: clients.copy.raw })

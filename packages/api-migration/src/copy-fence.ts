@@ -7,7 +7,7 @@ export interface CopyFenceDeps {
   readonly kv: Kv
   readonly placementDriver: Pick<PlacementDriver, 'timestamps'>
   /** Stores keys and values without encoding them. */
-  readonly rawStored: RawRequestHandler
+  readonly rawUnencoded: RawRequestHandler
   /** Resolves when the writes currently in flight on this store have finished. */
   readonly awaitWritesInFlight: () => Promise<void>
 }
@@ -27,12 +27,12 @@ const rawVersions = v2().rawVersions!
  *
  * A copy sent by a former leader of the source region may still be in flight when the new leader verifies the key, and
  * would then restore an old value. To prevent this, each destination region has a fence timestamp below which copies
- * are rejected. The new leader raises the fence by sending a `batchDelete` first.
+ * are rejected. The new source leader raises the fence by sending a `batchDelete` first.
  */
 export function createFencedCopyHandler({
   kv,
   placementDriver,
-  rawStored,
+  rawUnencoded,
   awaitWritesInFlight,
 }: CopyFenceDeps): RawRequestHandler {
   const fences = new Map<RegionId, Leadership & { readonly timestamp: Timestamp }>()
@@ -49,7 +49,7 @@ export function createFencedCopyHandler({
     async batchDelete(request) {
       await raiseFence(request.context.kv.regionId, await leadershipOf(request.context.kv))
       await awaitWritesInFlight()
-      return rawStored.batchDelete(request)
+      return rawUnencoded.batchDelete(request)
     },
     async batchPut(request) {
       const { context, pairs } = request
@@ -60,17 +60,17 @@ export function createFencedCopyHandler({
       const fence = fences.get(regionId)!.timestamp
       if (pairs.some(({ key }) => rawVersions.splitVersionKey(key).timestamp < fence))
         throw new StaleCopyError(regionId)
-      return rawStored.batchPut({ ...request, context: { ...context, kv: { ...context.kv, term } } })
+      return rawUnencoded.batchPut({ ...request, context: { ...context, kv: { ...context.kv, term } } })
     },
-    get: (request) => rawStored.get(request),
-    batchGet: (request) => rawStored.batchGet(request),
-    getKeyTtl: (request) => rawStored.getKeyTtl(request),
-    scan: (request) => rawStored.scan(request),
-    batchScan: (request) => rawStored.batchScan(request),
-    checksum: (request) => rawStored.checksum(request),
-    put: (request) => rawStored.put(request),
-    delete: (request) => rawStored.delete(request),
-    deleteRange: (request) => rawStored.deleteRange(request),
-    compareAndSwap: (request) => rawStored.compareAndSwap(request),
+    get: (request) => rawUnencoded.get(request),
+    batchGet: (request) => rawUnencoded.batchGet(request),
+    getKeyTtl: (request) => rawUnencoded.getKeyTtl(request),
+    scan: (request) => rawUnencoded.scan(request),
+    batchScan: (request) => rawUnencoded.batchScan(request),
+    checksum: (request) => rawUnencoded.checksum(request),
+    put: (request) => rawUnencoded.put(request),
+    delete: (request) => rawUnencoded.delete(request),
+    deleteRange: (request) => rawUnencoded.deleteRange(request),
+    compareAndSwap: (request) => rawUnencoded.compareAndSwap(request),
   }
 }

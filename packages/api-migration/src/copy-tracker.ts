@@ -97,7 +97,7 @@ export class CopyTracker implements RegionObserver {
   }
 
   /**
-   * Starts tracking writes in this range. Only one range can be compared at a time. Returns `first` if this is the
+   * Starts tracking writes in this range. Only one range can be compared at a time. Returns `'first'` if this is the
    * first attempt on the range since the store became leader.
    */
   beginComparing(range: KeyRange): 'first' | 'again' {
@@ -122,7 +122,7 @@ export class CopyTracker implements RegionObserver {
     return this.#comparedRanges.has(key) || keyInRange(key, start, end)
   }
 
-  /** Resets the range, so that it is compared again from the start. */
+  /** Discards the comparison progress and dirty keys of `range`, so that it is compared again. */
   invalidate(range: KeyRange): void {
     this.#comparedRanges.remove(range)
     this.#startedRanges.remove(range)

@@ -31,16 +31,16 @@ export function migrationAwareVersion(
 }
 
 /**
- * Rejects a range deletion outside TiDB's keys during the migration, because it could delete the API V2 copies. @throws
- * TxnDuringMigrationError
+ * Rejects a range deletion outside TiDB's keys during the migration, because it could delete the API V2 copies.
+ * @throws TxnDuringMigrationError
  */
 export function checkRangeDeletion(range: KeyRange): void {
   if (rangeModeOf(range) !== 'tidb') throw new TxnDuringMigrationError('a range deletion', range.start)
 }
 
 /**
- * Returns the API version that the cluster migrates from. A store already configured for API V2 needs it only to delete
- * the old data.
+ * Returns the API version that the cluster migrates from. A store already configured for API V2 needs that version only
+ * to delete the API V1 data.
  */
 export function sourceApiVersion(configured: ApiVersion): ApiVersion {
   return configured.name === 'V2' ? v1() : configured

@@ -1,6 +1,6 @@
 import { StrataError, toHex } from '@stratakv/core'
 
-/** An API V1 request writes a key in a range that API V2 reserves. */
+/** An API V1 request writes a key that is reserved for API V2 or TiDB. */
 export class ReservedKeyError extends StrataError {
   readonly code = 'API_MIGRATION_RESERVED_KEY'
   readonly key: Uint8Array
@@ -44,7 +44,7 @@ export class MigrationEndedError extends StrataError {
   }
 }
 
-/** A transactional write outside TiDB's keys arrived during the migration. No client could read it afterwards. */
+/** A transactional write of a non-TiDB key was rejected, because no client could read it after the migration. */
 export class TxnDuringMigrationError extends StrataError {
   readonly code = 'API_MIGRATION_TXN'
   readonly key: Uint8Array
@@ -57,8 +57,8 @@ export class TxnDuringMigrationError extends StrataError {
 }
 
 /**
- * A migration write carries a value that was read before a leader or epoch change. The sending store reads the key
- * again and retries.
+ * The write of an API V2 copy carries a value that was read before a leader or epoch change. The sending store reads
+ * the key again and retries.
  */
 export class StaleCopyError extends StrataError {
   readonly code = 'API_MIGRATION_STALE_COPY'

@@ -1,12 +1,12 @@
 /**
  * A raw request that a store sends as part of the migration:
- * - `copy`: reads or writes copies in the API V2 encoding;
+ * - `copy`: reads or writes the API V2 copies of API V1 keys;
  * - `pass`: forwards an API V2 client's request as an API V1 request.
  */
 export interface InternalRequest {
   readonly kind: 'copy' | 'pass'
   /**
-   * Sequence number of the migration. Requests with another number come from a store with stale state and are rejected.
+   * Sequence number of the migration. A store rejects the request unless this matches its current migration.
    */
   readonly migrationId: number
 }

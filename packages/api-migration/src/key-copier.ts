@@ -33,7 +33,7 @@ export interface KeyCopierDeps {
   readonly leaderRegions: () => readonly Region[]
 }
 
-/** Maximum number of dirty keys copied in one batch. */
+/** Maximum number of dirty keys (recently written, so their copies are stale) that one batch copies. */
 const dirtyBatchSize = 1000
 /**
  * Page size for scanning copies. Larger than a page of source keys, because recently written keys have several versions
@@ -54,7 +54,9 @@ const rawVersions = targetVersion.rawVersions!
  */
 export class KeyCopier {
   readonly #deps: KeyCopierDeps
+  /** Number of keys compared with their API V2 copies. */
   comparedCount = 0
+  /** Number of API V2 copies written, including tombstones. */
   copiedCount = 0
 
   constructor(deps: KeyCopierDeps) {
@@ -166,8 +168,9 @@ export class KeyCopier {
   }
 
   /**
-   * Raises the fence of every destination region (see `createFencedCopyHandler`). The previous leader may have crashed with writes
-   * in flight, and a write that arrived after the comparison could shadow a verified copy.
+   * Raises the fence timestamp of every destination region, below which it rejects copies (`createFencedCopyHandler`).
+   * The previous leader may have crashed with writes in flight, and a write that arrived after the comparison could
+   * shadow a verified copy.
    */
   async #fenceDelayedCopies(range: KeyRange): Promise<void> {
     const { placementDriver, client } = this.#deps

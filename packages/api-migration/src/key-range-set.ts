@@ -44,7 +44,7 @@ export class KeyRangeSet {
     return range !== undefined && (range.end.length === 0 || compareBytes(key, range.end) < 0)
   }
 
-  /** The parts of `range` that are not in the set, in order. */
+  /** The subranges of `range` that are not in the set, in order. */
   gaps(range: KeyRange): readonly KeyRange[] {
     let gaps: readonly KeyRange[] = isEmpty(range) ? [] : [range]
     for (const covered of this.#ranges) gaps = gaps.flatMap((gap) => subtract(gap, covered))
@@ -65,13 +65,13 @@ export function isEmpty(range: KeyRange): boolean {
   return end.length > 0 && compareBytes(start, end) >= 0
 }
 
-/** The parts of `range` that are outside `removed`: none, one or two. */
+/** The subranges of `range` that are outside `removed`: none, one or two. */
 export function subtract(range: KeyRange, removed: KeyRange): readonly KeyRange[] {
   if (isEmpty(intersection(range, removed))) return [range]
   const before = { start: range.start, end: removed.start }
-  const parts = removed.start.length === 0 || isEmpty(before) ? [] : [before]
+  const subranges = removed.start.length === 0 || isEmpty(before) ? [] : [before]
   const after = { start: removed.end, end: range.end }
-  return removed.end.length === 0 || isEmpty(after) ? parts : [...parts, after]
+  return removed.end.length === 0 || isEmpty(after) ? subranges : [...subranges, after]
 }
 
 /** True if `range` ends strictly before `key`, so that it neither overlaps nor adjoins a range that starts at `key`. */

@@ -43,8 +43,8 @@ export interface StoreReport {
 export const migrationRecordPrefix = '/stratakv/api-move/'
 const reportPrefix = `${migrationRecordPrefix}stores/`
 /**
- * Prefix of the records in which stores announce that they have the `api-migration` module. Each holds the store's
- * start timestamp, so it becomes invalid when the store restarts without the module.
+ * Prefix of the records in which stores announce that they have the `api-migration` module. Each holds the start
+ * time of the store's process, so it becomes invalid when the store restarts without the module.
  */
 const announcementPrefix = '/stratakv/api-migration-module/'
 
@@ -57,7 +57,7 @@ export function storeIdOfReport(recordName: string): StoreId | undefined {
   return recordName.startsWith(reportPrefix) ? Number(recordName.slice(reportPrefix.length)) : undefined
 }
 
-/** Records in PD that the store has the module until its next restart. */
+/** Records in PD that the store has the `api-migration` module. The record is valid until the store restarts. */
 export async function announceModule(records: ClusterRecords, storeId: StoreId, startTimestamp: number): Promise<void> {
   const [name, text] = [`${announcementPrefix}${storeId}`, `${startTimestamp}`]
   for (;;) {
@@ -67,8 +67,8 @@ export async function announceModule(records: ClusterRecords, storeId: StoreId, 
 }
 
 /**
- * Describes each store that has not announced the module since it last started. This only gives the operator an early
- * error. Safety does not depend on it: such a store never reports, so the migration cannot leave `preparing`.
+ * Describes each store that has not announced the module since it last started. This only gives the user an early
+ * error. Safety does not depend on it: such a store writes no `StoreReport`, so the migration cannot leave `preparing`.
  */
 export async function describeStoresWithoutModule(
   records: ClusterRecords,

@@ -29,8 +29,8 @@ export interface MigratingStore {
    */
   enter(state: MigrationState): Promise<void>
   /**
-   * Does one batch of the phase's work in the regions that the store leads. Resolves to `idle` if there was nothing to
-   * do. Calls do not overlap, and start only after all stores have applied the state.
+   * Does one batch of the phase's work in the regions that the store leads. Resolves to `'idle'` if there was nothing
+   * to do. Calls do not overlap, and start only after all stores have applied the state.
    */
   runBatch(phase: MigrationPhase): Promise<'worked' | 'idle'>
   /** Returns the ranges in which the phase's work is complete. */
@@ -58,7 +58,8 @@ export interface MigrationRunnerOptions {
   /** Poll interval while raw requests are blocked for the commit. */
   readonly commitPollIntervalMs: number
   /**
-   * Timeout after which a commit is aborted. Must be less than the maximum time for which raw requests can be blocked.
+   * Timeout after which the migration's commit is aborted. Must be less than the time for which `RawRequestRouter`
+   * blocks a raw request before failing it.
    */
   readonly commitTimeoutMs: number
   /** Delay before retrying after a failure. */
@@ -76,6 +77,7 @@ export const defaultMigrationRunnerOptions: MigrationRunnerOptions = {
 /** Pause after each batch, as a multiple of the batch's duration. This leaves two thirds of the time to clients. */
 const pauseFactor = 2
 
+/** Maximum time that `close` waits for the running batch. */
 const maxCloseWaitMs = 500
 
 /** Minimum interval between reports to PD. It does not apply after a step change or while requests are blocked. */
@@ -283,8 +285,8 @@ export class MigrationRunner {
   }
 
   /**
-   * Raw requests can be blocked only briefly. After the timeout the cluster returns to `copying`, and the commit can be
-   * retried.
+   * Returns a `copying` state if the commit has timed out, because raw requests must not stay blocked for long. The
+   * commit can then be retried.
    */
   #abortCommitIfTimedOut(view: MigrationView): MigrationState | undefined {
     const { state } = view
@@ -294,7 +296,7 @@ export class MigrationRunner {
     const reason =
       laggingStoreIds.length > 0
         ? `no response from store ${laggingStoreIds.join(', ')}`
-        : 'the last changes could not be copied'
+        : 'timed out copying the latest writes'
     return enterPhase(state, 'copying', `the last commit was aborted: ${reason}`)
   }
 }

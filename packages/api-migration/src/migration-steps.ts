@@ -66,7 +66,7 @@ export function enterPhase(state: MigrationState, phase: MigrationPhase, note?: 
 const minV1IdleSeconds = 10
 
 /**
- * Describes the commit blockers that waiting will not resolve: active API V1 clients, and keys that cannot be migrated.
+ * Describes the commit blockers that need user action: active API V1 clients, and keys that cannot be migrated.
  */
 export function persistentBlockers(view: MigrationView): readonly string[] {
   const { storeIds, reports } = view

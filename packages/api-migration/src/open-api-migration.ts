@@ -20,8 +20,11 @@ const maxCopyBatchBytes = KiB(256)
 export interface ApiMigrationHandle {
   /** Serves all raw requests of clients and other stores. */
   readonly requests: RawRequestHandler
-  /** Records the sender of an API V1 raw request. @param peer `host:port`, or `in-process` */
-  recordCall(context: Pick<RequestContext, 'apiVersion' | 'requestSource'> | undefined, peer: string): void
+  /**
+   * Records the sender of a raw request if it is an API V1 client.
+   * @param clientAddress `host:port`, or `in-process`
+   */
+  recordCall(context: Pick<RequestContext, 'apiVersion' | 'requestSource'> | undefined, clientAddress: string): void
   /** True once the cluster uses API V2, regardless of the config. */
   readonly isCommitted: boolean
   /** True once the cluster uses API V2 and all API V1 data is deleted. */
@@ -51,16 +54,16 @@ const phaseLogMessages: Readonly<Record<MigrationState['phase'], string>> = {
 
 export function openApiMigration(store: Store, { clock, records, logger }: OpenApiMigrationDeps): ApiMigrationHandle {
   const { kv, checksum, placementDriver, storage, raftStore, storeId, split } = store
-  const isMigrated = storage.apiVersion.name === 'V2'
+  const isConfiguredForV2 = storage.apiVersion.name === 'V2'
   const v1 = sourceApiVersion(storage.apiVersion)
   const migration = new ApiMigration({
     ...{ kv, clock, checksum, placementDriver, split },
     v1,
-    rawV1: isMigrated ? storage.rawStoreFor(v1) : storage.raw,
+    rawV1: isConfiguredForV2 ? storage.rawStoreFor(v1) : storage.raw,
     // No key size limit: a copy's key is longer than the original key, so the usual limit would reject the copies of
     // the longest keys.
-    rawStored: storage.rawStoreFor(plainV1(), Number.POSITIVE_INFINITY),
-    rawV2: isMigrated ? storage.raw : storage.rawStoreFor(v2()),
+    rawUnencoded: storage.rawStoreFor(plainV1(), Number.POSITIVE_INFINITY),
+    rawV2: isConfiguredForV2 ? storage.raw : storage.rawStoreFor(v2()),
     advanceTimestampFloor: (timestamp) => storage.rawWritesInFlight.advanceMinTs(timestamp),
     awaitWritesInFlight: () => storage.awaitWritesInFlight(),
     regionById: (id) => raftStore.view(id)?.region,
@@ -105,9 +108,9 @@ export function openApiMigration(store: Store, { clock, records, logger }: OpenA
       const isV2Served = phase === 'copying' || phase === 'stopping' || phase === 'committed' || phase === 'finished'
       return isV2Served ? 'V2' : v1.name
     },
-    recordCall(context, peer) {
+    recordCall(context, clientAddress) {
       if (context?.apiVersion !== 2 && parseInternalRequest(context?.requestSource) === undefined)
-        migration.v1Clients.recordCall(peer)
+        migration.v1Clients.recordCall(clientAddress)
     },
     start: () => runner.start(),
     async close() {

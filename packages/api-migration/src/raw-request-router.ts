@@ -34,13 +34,13 @@ const maxWaitingRequests = 20_000
 /** Maximum time that a request waits for the next phase. */
 const maxWaitMs = 15_000
 
-/** Routes each raw request to the data that is authoritative in the current phase. */
+/** Routes each raw request to the handler for its API version and the current migration phase. */
 export class RawRequestRouter implements RawRequestHandler {
   readonly #deps: RawRequestRouterDeps
   #phase: MigrationPhase = 'none'
   #migrationId = 0
   #inFlight: InFlightRequests = { count: 0, onDrained: undefined }
-  /** Resolves when the requests of all earlier states have finished. The state can change again before it resolves. */
+  /** Resolves when all requests started under earlier states have finished. The state may change again meanwhile. */
   #drained: Promise<void> = Promise.resolve()
   readonly #waiting = new Set<() => void>()
 

@@ -39,6 +39,7 @@ export class RegionTasks {
     return findBlockers(snapshot, range).finally(() => snapshot.release())
   }
 
+  /** Deletes the API V2 copies in the region. Resolves to the region's whole range. */
   async removeCopies({ id, epoch, startKey, endKey }: Region): Promise<KeyRange> {
     const regionRange = { start: startKey, end: endKey }
     const copiesRange = intersection(regionRange, migrationTargetRange)

@@ -31,6 +31,7 @@ export class V1ClientTracker {
     }
   }
 
+  /** How long this tracker has been monitoring requests. */
   get watchedSeconds(): number {
     return this.#secondsSince(this.#startedAt)
   }

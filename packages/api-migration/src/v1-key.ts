@@ -14,6 +14,7 @@ import { decodeBytes, encodeBytes } from '@stratakv/wasm'
  */
 export type V1KeyKind = 'raw' | 'tidb' | 'reserved'
 
+/** Size of a memcomparable group: eight data bytes and a marker byte. */
 const groupBytes = 9
 const timestampBytes = 8
 
@@ -92,9 +93,9 @@ export function toV2Range(range: KeyRange): KeyRange {
 }
 
 /**
- * Returns the range of API V1 raw keys whose API V2 copies are in a region, or `undefined` if there are none. The
- * region's boundaries may be outside the target range.
- * @throws MalformedRawDataError if a boundary within the target range is not a valid API V2 key
+ * Returns the range of API V1 raw keys whose API V2 copies are in the encoded `range`, or `undefined` if there are
+ * none. `range` may extend beyond `migrationTargetRange`.
+ * @throws MalformedRawDataError if a boundary within `migrationTargetRange` is not a valid API V2 key
  */
 export function toV1Range(range: KeyRange): KeyRange | undefined {
   const { start, end } = range
@@ -104,7 +105,7 @@ export function toV1Range(range: KeyRange): KeyRange | undefined {
   return { start: from === 'before' ? emptyBytes : from, end: to === 'after' ? emptyBytes : to }
 }
 
-/** Converts a region boundary to an API V1 raw key, or reports that it is before or after the target range. */
+/** Converts a region boundary to an API V1 raw key, or reports that it is before or after `migrationTargetRange`. */
 function toV1Boundary(boundary: Uint8Array): Uint8Array | 'before' | 'after' {
   if (compareBytes(boundary, migrationTargetRange.start) <= 0) return 'before'
   if (compareBytes(boundary, migrationTargetRange.end) >= 0) return 'after'

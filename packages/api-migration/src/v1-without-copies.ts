@@ -7,7 +7,7 @@ import { migrationTargetRange, v1KeyKindOf } from './v1-key.ts'
 export interface V1WithoutCopiesDeps {
   readonly v1: RawRequestHandler
   readonly kv: Kv
-  /** Returns this store's view of a region. */
+  /** Returns this store's local metadata of a region, which may be stale. */
   readonly regionById: (id: RegionId) => Region | undefined
 }
 

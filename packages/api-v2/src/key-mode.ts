@@ -20,7 +20,7 @@ export function keyModeOf(key: Uint8Array): KeyMode | undefined {
 /**
  * Returns the mode shared by all keys in a range, or `undefined` if the keys have no mode or different modes. The
  * bounds may be memcomparable-encoded or not, and in either order, as in a reverse scan. An empty bound is unbounded,
- * so such a range always spans several modes.
+ * so a range with one always spans several modes.
  *
  * The upper bound may be the exclusive end of the mode: the next byte value, optionally padded with zeros. This is more
  * permissive than TiKV 6.1, which rejects the transactional range `[t, u)` and the full range of the last keyspace,

@@ -4,10 +4,10 @@ import { checkArgument, is, StrataError } from '@stratakv/core'
  * The phase of a cluster's migration from API V1 to API V2. Until `committed`, the V1 data is authoritative and the V2
  * data is a copy. These values are stored in PD.
  * - `none`: no migration has started, or the last one was rolled back.
- * - `preparing`: the stores reject writes that cannot be migrated, check the existing keys, and split regions around
- *   the target range.
+ * - `preparing`: the stores reject writes that cannot be migrated, check the existing keys, and split regions at the
+ *   boundaries of the range that the V2 copies will be written to.
  * - `copying`: V1 and V2 clients work on the same keys, and the stores keep the V2 copies up to date.
- * - `stopping`: raw requests are blocked while the last changes are copied.
+ * - `stopping`: raw requests are blocked while the latest writes are copied.
  * - `committed`: the V2 data is authoritative. V1 clients are rejected, and the remaining V1 data is deleted.
  * - `finished`: all V1 data has been deleted.
  * - `returning`: the migration is being rolled back. V2 clients are rejected, and the copies are deleted.

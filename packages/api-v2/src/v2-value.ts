@@ -21,8 +21,8 @@ export function encodeV2Value(value: Uint8Array, expiresAtUnixSeconds: number): 
 }
 
 /**
- * Returns `undefined` for a tombstone or an expired value. Unlike in V1TTL, an explicit expiry time of 0 counts as
- * expired.
+ * Returns `undefined` for a tombstone or an expired value. A stored expiry time of 0 counts as expired, whereas in
+ * V1TTL it means no expiry.
  */
 export function decodeV2Value(stored: Uint8Array, nowUnixSeconds: number): RawValue | undefined {
   const flags = stored[stored.length - 1]

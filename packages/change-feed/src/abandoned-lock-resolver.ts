@@ -12,7 +12,7 @@ import {
 } from '@stratakv/core'
 import type { ResolvedTimestamps } from './resolved-timestamps.ts'
 
-/** What an {@link AbandonedLockResolver} uses. The caller owns all of it. */
+/** The dependencies of an {@link AbandonedLockResolver}. The caller owns them. */
 export interface AbandonedLockResolverDeps {
   readonly clock: Clock
   readonly logger: Pick<Logger, 'warn'>
@@ -38,12 +38,13 @@ const concurrency = 16
  * the resolved timestamp until its key is read. CDC subscribers cannot resolve the lock themselves, because it may be
  * in another keyspace.
  *
- * A transaction is checked once two consecutive polls have seen its locks, so short transactions cause no extra RPCs.
+ * A transaction's status is checked only after two consecutive polls have seen its locks, so short transactions cause
+ * no extra RPCs.
  */
 export class AbandonedLockResolver {
   readonly #deps: AbandonedLockResolverDeps
   readonly #abort = new AbortController()
-  /** The start timestamps that the previous poll saw. */
+  /** The start timestamps of the locks that the previous poll saw. */
   #lastSeenStartTimestamps = new Map<RegionId, ReadonlySet<Timestamp>>()
   readonly #queue = new Map<RegionId, { readonly region: Region; readonly maxTs: Timestamp }>()
   readonly #inFlight = new Set<RegionId>()

@@ -103,8 +103,8 @@ export class ChangeCapture {
   }
 
   /**
-   * Publishes a resolved timestamp: no further change of the region will commit at or below it. The observers must
-   * already have been notified of every write in the engine.
+   * Publishes a resolved timestamp: no further change of the region will commit at or below it. The store's region
+   * observers must already have been notified of every write in the engine.
    */
   resolve(regionId: RegionId, timestamp: Timestamp): void {
     checkArgument('regionId', regionId, is.unsigned)
@@ -115,7 +115,7 @@ export class ChangeCapture {
   async #initialize(subscription: Subscription): Promise<void> {
     try {
       await this.#scans.run(subscription, () => this.#register(subscription))
-      // Send the current resolved timestamp now. If a lock blocks it from advancing, `resolve` is not called again
+      // Send the current resolved timestamp now. If a lock keeps it from advancing, `resolve` is not called again
       // until that lock is released.
       subscription.resolve(this.#deps.resolvedTs(subscription.request.regionId) ?? 0n)
       if (!subscription.isEnded) this.#deps.requestResolvedTs()

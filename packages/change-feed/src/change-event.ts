@@ -1,7 +1,7 @@
 import type { LogIndex, RegionId, StrataError, Timestamp } from '@stratakv/core'
 import type { ChangeRow } from './change-row.ts'
 
-/** Identifies a subscription within a stream. The client chooses the request id. */
+/** Identifies a subscription within a stream. The client chooses the request ID. */
 export interface SubscriptionId {
   readonly regionId: RegionId
   readonly requestId: number

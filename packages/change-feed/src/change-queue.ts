@@ -4,7 +4,7 @@ import type { ChangeEvent, SubscriptionId } from './change-event.ts'
 export interface ChangeQueueOptions {
   /** The memory quota shared by all streams of the store. */
   readonly sharedQuota: ByteQuota
-  /** Memory limit for this stream, so that one slow reader cannot use up the shared quota. */
+  /** Memory limit for this stream, so that one slow subscriber cannot use up the shared quota. */
   readonly maxStreamBytes: number
   /**
    * Called when events are ready to be sent. `urgency` is `soon` if only a few rows are queued, so the sender may wait
@@ -20,8 +20,8 @@ export interface ChangeQueueOptions {
  */
 const fractionUnderPressure = 1 / 16
 /**
- * High-water mark of the queue, above which incremental scans pause. It is enough to keep a fast reader busy while the
- * next page is read.
+ * High-water mark of the queue, above which incremental scans pause. It is enough to keep a fast subscriber busy while
+ * the next page is read.
  */
 const scanHighWaterBytes = 4 * 1024 * 1024
 /** Queued size at which rows are sent immediately instead of being batched. */
@@ -87,7 +87,8 @@ export class ChangeQueue {
   }
 
   /**
-   * Resolves when a scan may read its next page, or when the queue is closed. Returns `undefined` if it need not wait.
+   * Resolves when a scan may read its next page, or when the queue is closed. Returns `undefined` if the scan need not
+   * wait.
    */
   waitForCapacity(): Promise<void> | undefined {
     if (this.#queuedBytes < scanHighWaterBytes || this.#isClosed) return undefined
@@ -103,7 +104,7 @@ export class ChangeQueue {
   /**
    * Queues a resolved timestamp after all queued events. If the last queued event is a `resolved` event, the timestamp
    * is merged into that event. If a `resolved` event is queued further ahead, the new timestamp is dropped, so a slow
-   * reader receives fewer timestamps. Dropping is safe, because a later timestamp supersedes the dropped one.
+   * subscriber gets fewer timestamps. Dropping is safe, because a later timestamp supersedes the dropped one.
    */
   resolve(id: SubscriptionId, timestamp: Timestamp): void {
     const last = this.#events.at(-1)

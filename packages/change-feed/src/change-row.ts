@@ -1,10 +1,10 @@
 import type { Timestamp } from '@stratakv/core'
 
 /**
- * The transaction stage of a change.
+ * The transaction stage of a change (`cdcpb.Event.LogType`).
  * - `prewrite`: a transaction has locked the key and is about to change it.
- * - `commit`: the transaction of an earlier `prewrite` is committed. Unless the value is a short value, only the
- *   prewrite row carries it.
+ * - `commit`: the transaction of an earlier `prewrite` is committed. This row repeats the value only if it is a
+ *   short value (inlined in the write record).
  * - `rollback`: the transaction of an earlier `prewrite` was rolled back.
  * - `committed`: a self-contained change without a `prewrite`: a raw write, a one-phase commit, or a change committed
  *   before the subscription.

@@ -2,7 +2,7 @@ import { compareBytes, type EngineIterator, type KeyRange, type MaybePromise } f
 import { isVersionOf, type Steps, versionsEnd, wait } from '@stratakv/mvcc'
 import type { ChangeRow } from './change-row.ts'
 
-/** An incremental scan: reads, page by page, the changes of a region from before a subscription started. */
+/** An incremental scan: reads, page by page, a region's changes between a subscription's checkpoint and its start. */
 export interface ChangeScan {
   /**
    * Returns the next rows, possibly none; `undefined` at the end. Visits a bounded number of records, so that it does
@@ -35,7 +35,7 @@ export function* skipVersions(cursor: EngineIterator, key: Uint8Array): Steps<vo
 /** The intersection of two ranges; `undefined` if it is empty. */
 export function intersectRanges(left: KeyRange, right: KeyRange): KeyRange | undefined {
   const start = compareBytes(left.start, right.start) >= 0 ? left.start : right.start
-  const isLeftEnd = right.end.length === 0 || (left.end.length > 0 && compareBytes(left.end, right.end) <= 0)
-  const end = isLeftEnd ? left.end : right.end
+  const leftEndsFirst = right.end.length === 0 || (left.end.length > 0 && compareBytes(left.end, right.end) <= 0)
+  const end = leftEndsFirst ? left.end : right.end
   return end.length > 0 && compareBytes(start, end) >= 0 ? undefined : { start, end }
 }

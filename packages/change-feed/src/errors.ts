@@ -34,10 +34,9 @@ export class ScanCorruptionError extends StrataError {
   readonly code = 'CHANGE_FEED_SCAN_CORRUPTION'
   readonly regionId: RegionId
   constructor(regionId: RegionId, cause: Error) {
-    super(
-      `cannot read the changes of region ${regionId}: ${cause.message}. Repair the data or subscribe to a range without it`,
-      { cause },
-    )
+    super(`cannot read the changes of region ${regionId}: ${cause.message}. Repair or exclude the corrupt keys`, {
+      cause,
+    })
     this.regionId = regionId
   }
 }

@@ -35,7 +35,7 @@ export interface CaptureSource {
   /** Like `Kv.snapshot`: throws or rejects with a RegionError. */
   snapshot(context: KvContext): MaybePromise<IndexedSnapshot>
   /**
-   * Fetches the GC safe point from PD. It must send a new request, and not reuse a cached value or a request in flight.
+   * Fetches the GC safe point from PD. Must send a new request, not reuse a cached value or a request in flight.
    */
   safePoint(): Promise<Timestamp>
 }

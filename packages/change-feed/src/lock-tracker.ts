@@ -7,7 +7,7 @@ const entryOverheadBytes = 96
 /**
  * Returns the start timestamp of a put or delete lock. Returns `undefined` for pessimistic locks and locks of kind
  * `lock`, which change no data. Also returns `undefined` for bytes that are not a lock, since raw API V1 clients may
- * write anything to this column family.
+ * write anything to the lock column family.
  */
 export function dataLockStartTs(record: Uint8Array): Timestamp | undefined {
   try {

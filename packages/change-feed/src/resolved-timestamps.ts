@@ -60,9 +60,10 @@ interface LeaderRegion {
   latest: ResolvedRegion | undefined
 }
 
-/** A region whose timestamp is about to advance. */
+/** A region whose resolved timestamp is about to advance. */
 interface Candidate {
   readonly tracked: LeaderRegion
+  /** The region's epoch version when `advance` started. */
   readonly version: number
   /**
    * Upper bound for the new resolved timestamp: the timestamp from PD, lowered to the `minLockTs` of the writes that
@@ -124,15 +125,15 @@ export class ResolvedTimestamps implements RegionObserver {
     return () => this.#listeners.delete(listener)
   }
 
-  /** The current state of each region that this store leads, to be sent to its followers. */
+  /** The latest resolved timestamp of each region that this store leads, to be sent to the region's followers. */
   *states(): Generator<ResolvedRegion> {
     for (const { latest } of this.#tracked.values()) if (latest !== undefined) yield latest
   }
 
   /**
-   * The local leader regions whose timestamps may be held back by locks, with the start timestamps of those locks.
-   * `startTimestamps` is `undefined` while the locks are unknown: either the lock scan is still running, or the locks
-   * exceed `maxLockBytes`.
+   * The regions that this store leads where locks may hold back the resolved timestamp, with those locks' start
+   * timestamps. `startTimestamps` is `undefined` while the locks are unknown: either the lock scan is still running, or
+   * the locks exceed `maxLockBytes`.
    */
   *lockedRegions(): Generator<{
     readonly region: Region
@@ -228,7 +229,7 @@ export class ResolvedTimestamps implements RegionObserver {
     if (tracked === undefined) return
     if (tracked.region.epoch.version !== region.epoch.version) tracked.latest = undefined
     tracked.region = region
-    // Filtering is enough only if the lock scan has finished. A scan that started before the split would keep adding
+    // After a split, `retainRange` is enough only if the lock scan has finished. A running scan would keep adding
     // locks on keys that the region no longer owns, and those locks would never be removed.
     if (type === 'split' && tracked.locks.isComplete) tracked.locks.retainRange(region)
     // A merge needs a rescan, because the source region's leader may have been on another store, in which case this
@@ -260,8 +261,8 @@ export class ResolvedTimestamps implements RegionObserver {
   }
 
   /**
-   * Returns the leader view if the region's term and version are unchanged since `advance` started, and its locks have
-   * been scanned.
+   * Returns the leader view if the region's term and epoch version are unchanged since `advance` started, and its locks
+   * have been scanned.
    */
   #validLeaderView({ tracked, version }: Candidate): LeaderView | undefined {
     const { region, term, locks } = tracked
@@ -312,8 +313,7 @@ export class ResolvedTimestamps implements RegionObserver {
         if (!this.#isClosed) this.#deps.onError(error as Error, tracked.region.id)
       }
     }
-    // Clear this in the same tick in which the queue was found empty, so that the next `#scheduleScan` starts a new
-    // run.
+    // Clear this synchronously after finding the queue empty, so that the next `#scheduleScan` starts a new run.
     this.#scanning = undefined
   }
 

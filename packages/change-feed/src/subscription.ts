@@ -22,9 +22,9 @@ export interface SubscriptionRequest extends SubscriptionId {
   readonly epoch: RegionEpoch
   /** The subscription covers changes committed after this timestamp. */
   readonly checkpoint: Timestamp
-  /** The kind of keys to capture. With API V1, `transactional` means all transactional keys. */
+  /** The API V2 key mode to capture, or `transactional` for all transactional keys, as API V1 has no key modes. */
   readonly mode: KeyMode | 'transactional'
-  /** The part of the region to capture, as unencoded user keys. An empty end is unbounded. */
+  /** The key range to capture within the region, as unencoded user keys. An empty end is unbounded. */
   readonly range: KeyRange
   readonly includeOldValues: boolean
 }
@@ -161,8 +161,9 @@ export class Subscription {
   }
 
   /**
-   * Ends the subscription. @param error sent to the subscriber as the last event. Omit it if the subscriber has
-   * disconnected; its queued events are then dropped
+   * Ends the subscription.
+   * @param error sent to the subscriber as the last event. Omit it if the subscriber has disconnected; its queued
+   * events are then dropped
    */
   end(error?: StrataError): void {
     if (this.#isEnded) return

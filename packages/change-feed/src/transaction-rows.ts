@@ -67,8 +67,8 @@ export function lockRow(
 }
 
 /**
- * Builds the `committed` row of a put or delete record. `value` is the value from CF default, if the record has no
- * short value.
+ * Builds the `committed` row of a write record of kind put or delete. `value` is the value from CF default, if the
+ * record has no short value.
  */
 export function committedRow(
   key: Uint8Array,

@@ -525,7 +525,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     test('resolves locks in a range that has none', async (client) => {
       await client.txn((txn) => txn.put('k', 'v'))
       const report = await client.resolveLocksBefore(await client.timestamp(), { prefix: 'no such' })
-      expect(report).toEqual({ removedCount: 0, aliveCount: 0, oldestAliveStartTs: undefined })
+      expect(report).toEqual({ resolvedCount: 0, aliveCount: 0, oldestAliveStartTs: undefined })
     })
 
     test('rejects calls once closed', async (client) => {

@@ -33,6 +33,7 @@ export class AdaptivePageSize {
     return this.#count
   }
 
+  /** Adjusts `count` to the average pair size in a response. */
   observe(pairs: readonly KeyValue[]): void {
     if (pairs.length === 0) return
     const bytes = pairs.reduce((total, { key, value }) => total + key.length + value.length, 0)
@@ -52,8 +53,8 @@ export class AdaptivePageSize {
 }
 
 /**
- * Splits a request whose response may have been too large. Returns `undefined` if the error has another cause or the
- * request has only one key.
+ * Splits the keys of a request into smaller batches if `error` may mean that the response was too large. Returns
+ * `undefined` if the error has another cause or the request has only one key.
  */
 export function splitOversizedRequest<T>(error: unknown, keys: readonly T[]): readonly (readonly T[])[] | undefined {
   if (keys.length <= 1 || !mayBeTooLarge(error)) return undefined

@@ -141,7 +141,7 @@ class BatchConnection {
   /** No new stream is opened before this time. */
   #reopenAt: Instant = 0
   #failureCount = 0
-  /** True while the transport's buffer is full. */
+  /** True while the stream's write buffer is full. */
   #isBlocked = false
   #isFlushScheduled = false
   #queue: PendingCommand[] = []
@@ -318,7 +318,7 @@ class BatchConnection {
     this.#inFlight.clear()
     this.#queue = []
     this.#stopTimer()
-    const reason = cause === undefined ? 'the server ended it' : cause.message
+    const reason = cause === undefined ? 'closed by the server' : cause.message
     for (const entry of sent) {
       // One unsupported command terminates the whole stream, so resend each command as a unary call.
       if (cause?.status === rpcStatus.unimplemented) this.#sendUnary(entry)

@@ -118,8 +118,8 @@ export const keyRangeShape: Shape<KeyRangeInput> = { start: boundCheck, end: bou
 export const keyRangeInputCheck = is.object<KeyRangeInput>(keyRangeShape)
 
 /**
- * Validates `range` and copies its bounds into `slab`. `name` is the argument name to report in errors. @throws
- * InvalidArgumentError
+ * Validates `range` and copies its bounds into `slab`. `name` is the argument name to report in errors.
+ * @throws InvalidArgumentError
  */
 export function toByteRange(
   slab: ByteSlab,

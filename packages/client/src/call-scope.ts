@@ -47,7 +47,7 @@ export interface CallScopeOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Maximum number of backoffs listed in a BackoffExhaustedError. Earlier ones are only counted. */
+/** Maximum number of backoffs listed in a BackoffExhaustedError. Older backoffs are only counted. */
 const maxHistoryLength = 16
 
 /**

@@ -163,8 +163,8 @@ export interface TikvClient extends AsyncDisposable {
     options?: ResolveLocksOptions,
   ): Promise<ResolveLocksResult>
   /**
-   * Closes the client, so that new calls fail with ClosedError. Background commits of secondary keys get
-   * `txn.background.closeTimeoutMs` to finish. Calls still in flight after that may fail. Idempotent.
+   * Closes the client, so that new calls fail with ClosedError. Waits up to `txn.background.closeTimeoutMs` for
+   * background commits of secondary keys. Calls still in flight after that may fail. Idempotent.
    */
   close(): Promise<void>
 }

@@ -52,6 +52,6 @@ export class NotSentError extends ClientError {
   readonly code = 'CLIENT_NOT_SENT'
 
   constructor(cause: RpcStatusError) {
-    super(`not sent: ${cause.message}`, { cause })
+    super(`request not sent: ${cause.message}`, { cause })
   }
 }

@@ -108,7 +108,7 @@ export class InvalidTimestampError extends RegionRejectedError {
 
 /**
  * A region error that led to a retry. It appears in the `history` and `cause` of other errors.
- * `label` is client-go's name for the kind of error.
+ * `label` names the kind of error, with client-go's name if it has one.
  */
 export class RetryableRegionError extends ClientError {
   readonly code = 'CLIENT_RETRYABLE_REGION_ERROR'

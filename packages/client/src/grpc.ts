@@ -48,8 +48,7 @@ const validOptions = is.options<ConnectOptions>({
  * Connects to the cluster with these PD endpoints. The connections keep the process alive until the client is closed.
  *
  * @throws InvalidArgumentError, PdUnavailableError if no endpoint responds (immediately if all refuse the
- * connection), KeyspaceNotFoundError,
- * KeyspaceNotEnabledError. No connection is left open on failure.
+ * connection), KeyspaceNotFoundError, KeyspaceNotEnabledError. No connection is left open on failure.
  */
 export async function connect(options: ConnectOptions, ...extraArgs: []): Promise<TikvClient> {
   checkArgument('options', options, validOptions)

@@ -52,8 +52,8 @@ export const validRawClientOptions = is.options<RawClientOptions>({
 })
 
 /**
- * Like {@link toByteRange}, but stricter, so that an accidentally undefined bound cannot widen a deletion. @throws
- * InvalidArgumentError
+ * Like {@link toByteRange}, but stricter, so that an accidentally undefined bound cannot widen a deletion.
+ * @throws InvalidArgumentError
  */
 export function rangeToDelete(slab: ByteSlab, range: KeyRangeInput, { allowAll }: RawDeleteRangeOptions): KeyRange {
   const { start, end } = toByteRange(slab, range)

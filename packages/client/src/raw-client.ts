@@ -256,7 +256,7 @@ export class RawClient {
     })
   }
 
-  /** Deletes all keys. Like `batchPut`, it may use several requests and is not atomic. */
+  /** Deletes the given keys. Like `batchPut`, it may use several requests and is not atomic. */
   batchDelete(keys: readonly Bytes[], options: RawWriteOptions = noOptions, ...extraArgs: []): Promise<void> {
     return this.#run(kinds.batchDelete, options, extraArgs, async (scope) => {
       const keyBytes = this.#writeSlab.copyKeys(keys)
@@ -478,7 +478,7 @@ export class RawClient {
 /** Powers of two from 16 bytes to 16 MiB. */
 const sizeBuckets = Array.from({ length: 21 }, (_, index) => 16 * 2 ** index)
 
-/** Size function for key-only requests, which returns 0 so that only the key count limits them. */
+/** Size function for requests without values. It returns 0, so that only the key count limits such requests. */
 const zeroSize = () => 0
 
 /**

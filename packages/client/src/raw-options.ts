@@ -3,7 +3,7 @@ import type { ReadFrom } from './follower-reader.ts'
 
 /** Options of every raw call. */
 export interface RawCallOptions {
-  /** Aborting ends the call with CallAbortedError, or with UndeterminedError if it is a write that may have been executed. */
+  /** Aborting ends the call with CallAbortedError, or with UndeterminedError if a write may have been executed. */
   readonly signal?: AbortSignal | undefined
   /**
    * `default`, `lock` or `write`. Default: the client's `raw.columnFamily`. Rejected in a keyspace, because API V2 has

@@ -50,7 +50,7 @@ export class RawRangeExecutor {
     this.#checksum = { method: tikvMethods.rawChecksum, timeoutMs: rangeTimeoutMs }
   }
 
-  /** Reads one page: at most `maxCount` pairs from the beginning of `range` (from its end, in reverse), all in one region. */
+  /** Reads a page from one region: up to `maxCount` pairs from the start of `range` (its end, if `scan.reverse`). */
   async readPage(
     scope: CallScope,
     range: KeyRange,
@@ -126,13 +126,13 @@ export class RawRangeExecutor {
   }
 
   /**
-   * Visits the regions of a range in order, each with its part of the range. A region whose route is stale is looked up
+   * Visits the regions of a range in order, passing each its subrange. A region whose route is stale is looked up
    * again.
    */
   async #forEachRegion(
     scope: CallScope,
     range: KeyRange,
-    visit: (region: Region, part: KeyRange) => Promise<'done' | 'stale-route'>,
+    visit: (region: Region, subrange: KeyRange) => Promise<'done' | 'stale-route'>,
   ): Promise<void> {
     let rest: KeyRange | undefined = isEmpty(range) ? undefined : range
     while (rest !== undefined) {

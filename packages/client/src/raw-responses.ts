@@ -9,8 +9,8 @@ export function throwIfServerError(kind: CallKind, response: { readonly error: s
 }
 
 /**
- * Converts the pairs of a response, passing keys and values through `toOwned`. @throws ServerError if a pair has an
- * error
+ * Converts the pairs of a response, passing keys and values through `toOwned`.
+ * @throws ServerError if a pair has an error
  */
 export function toOwnedPairs(
   kind: CallKind,

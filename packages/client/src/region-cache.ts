@@ -148,7 +148,7 @@ export class RegionCache {
     for (const { region, leader } of routes) this.insert(this.#deps.createRoute(region, leader))
   }
 
-  /** Caches a region unless a newer one is known. Returns the cached entry, or `route` itself if it was not cached. */
+  /** Caches a region unless a newer one is known. Returns the cached entry, or `route` if it was not cached. */
   insert(route: RegionRoute): RegionRoute {
     const cached = this.#byId.get(route.id)
     if (cached !== undefined && hasOlderEpoch(route, cached)) return route

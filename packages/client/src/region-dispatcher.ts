@@ -365,8 +365,8 @@ export class RegionDispatcher implements RegionRequests {
       ({ id, epoch }) =>
         id === route.id && (epoch.version < route.epoch.version || epoch.confVer < route.epoch.confVer),
     )
-    // If the store's epoch is older than ours, it is a follower that has not applied the change yet, so keep the
-    // route.
+    // If the store's epoch is older than the route's, its peer is a follower that has not applied the epoch change yet,
+    // so keep the route.
     if (!isStoreBehind) {
       this.#cache.invalidate(route)
       for (const region of regions) {

@@ -15,7 +15,7 @@ import {
  * - `follow-leader`: retry on the leader named in the error.
  * - `next-peer`: try another peer, which may be the leader.
  * - `update-cache`: cache the current regions listed in the error.
- * - `reload-region`: the region has left this store, so reload it from PD.
+ * - `reload-region`: the cached route may be stale, so reload the region from PD.
  * - `reload-store`: like `reload-region`, and also reload the store's address.
  * - `fail`: the error is not retryable.
  */

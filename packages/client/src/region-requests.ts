@@ -23,13 +23,13 @@ export interface RegionGroup {
 
 /**
  * The region's route is stale (after a split, merge or peer move), so the caller must locate its keys again. The
- * backoff has already been applied.
+ * caller need not back off first.
  */
 export type StaleRoute = 'stale-route'
 
 /**
  * Sends requests to regions, like client-go's `RegionRequestSender`. It locates the region and its leader, and retries
- * region errors within the scope's backoff budget. Data errors (key errors, error messages) are left in the response
+ * region errors within the scope's backoff budget. Other errors (key errors, `error` strings) are left in the response
  * for the caller.
  *
  * A request's context may carry options such as isolation, resolved and committed locks, and priority. It is never

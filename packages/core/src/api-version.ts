@@ -57,22 +57,22 @@ export interface ApiVersion {
   /** The same check as `checkKeys`, for ranges. */
   checkRanges(requestVersion: number, kind: CommandKind, command: string, ranges: readonly KeyRange[]): void
   /**
-   * Resolves the column family name `requested` in a raw request.
+   * Returns the column family to use for a raw request whose `cf` field is `requested`.
    * @throws InvalidColumnFamilyError, ColumnFamilyDeprecatedError
    */
   rawColumnFamily(requested: string): ColumnFamily
   /** Encodes a raw key for storage, without the timestamp that `rawVersions` appends. May return `key` itself. */
   encodeRawKey(key: Uint8Array): Uint8Array
   /**
-   * The inverse of `encodeRawKey`. Returns a new array if raw keys are versioned (`rawVersions` is set). @throws
-   * MalformedRawDataError
+   * The inverse of `encodeRawKey`. Returns a new array if raw keys are versioned (`rawVersions` is set).
+   * @throws MalformedRawDataError
    */
   decodeRawKey(stored: Uint8Array): Uint8Array
   /** Encodes a raw value for storage. May return `value` itself. @throws TtlNotEnabledError */
   encodeRawValue(value: Uint8Array, expiresAtUnixSeconds: number): Uint8Array
   /**
-   * Decodes a stored raw value. Returns `undefined` if it is deleted, or expired at `nowUnixSeconds`. @throws
-   * MalformedRawDataError
+   * Decodes a stored raw value. Returns `undefined` if it is deleted, or expired at `nowUnixSeconds`.
+   * @throws MalformedRawDataError
    */
   decodeRawValue(stored: Uint8Array, nowUnixSeconds: number): RawValue | undefined
 }

@@ -38,7 +38,7 @@ export function checkArgument(name: string, value: unknown, check: Check): void 
 
 /**
  * Rejects arguments beyond the `count` that a function accepts. The function collects the extra arguments with the rest
- * parameter `...extraArgs: []`, which leaves its type unchanged.
+ * parameter `...extraArgs: []`, whose empty tuple type keeps extra arguments a compile error.
  * @throws InvalidArgumentError
  */
 export function checkNoExtraArguments(count: number, extraArgs: readonly unknown[]): void {

@@ -16,8 +16,8 @@ export abstract class StrataError extends Error {
 
   /**
    * Makes `instanceof` also recognize errors from another copy of the packages, as when a plugin imports its own copy
-   * instead of the one bundled into the `stratakv` command. Such an error matches if the class and all its base classes
-   * have the same names.
+   * instead of the one bundled into the `stratakv` command. Such an error is matched by name: the class and all its
+   * base classes must have the same names in both copies.
    */
   static override [Symbol.hasInstance](value: unknown): boolean {
     if (!(value instanceof Error)) return false
@@ -38,7 +38,7 @@ function sourceName({ name }: { readonly name: string }): string {
   return name.replace(/^_|(?<=Error)\$?\d+$/g, '')
 }
 
-/** The classes of an object or prototype, such as `Object/Error/StrataError/ClosedError/`. */
+/** The class names in an object's prototype chain, such as `Object/Error/StrataError/ClosedError/`. */
 function classPath(object: object | null): string {
   if (object === null) return ''
   const name = Object.hasOwn(object, 'constructor') ? `${sourceName(object.constructor)}/` : ''

@@ -18,8 +18,8 @@ export class TooManyFieldsError extends StrataError {
 }
 
 /**
- * Counts and limits the fields that a decoder reads from one untrusted message. A size limit alone does not bound memory, because two bytes
- * on the wire can become an object of a hundred bytes.
+ * Counts and limits the fields that a decoder reads from one untrusted message. A size limit alone does not bound
+ * memory, because two bytes on the wire can become an object of a hundred bytes.
  */
 export class FieldBudget {
   readonly #maxCount: number
@@ -35,8 +35,8 @@ export class FieldBudget {
   }
 
   /**
-   * Counts `count` fields or list elements against the limit. Call it before allocating them. @throws
-   * TooManyFieldsError
+   * Counts `count` fields or list elements against the limit. Call it before allocating them.
+   * @throws TooManyFieldsError
    */
   take(count: number): void {
     this.#usedCount += count

@@ -9,7 +9,7 @@ export interface FileSystemSupports {
   readonly link: boolean
   /** True when `allocate` reserves disk blocks. Otherwise `allocate` only makes the file longer. */
   readonly allocate: boolean
-  /** True when synced files survive the process. False for a volatile file system, such as one in memory. */
+  /** True when synced files outlive the process. False for a volatile file system, such as one in memory. */
   readonly durable: boolean
 }
 
@@ -75,7 +75,8 @@ export interface FileSystem {
   stat(path: string): Promise<FileStatus | undefined>
   /**
    * Renames a file or a directory, atomically even across a power failure. A file replaces an existing file at `to`. A
-   * directory keeps its contents, and nothing may exist at `to`. @throws FileNotFoundError
+   * directory moves with its contents, and requires that `to` does not exist.
+   * @throws FileNotFoundError
    */
   rename(from: string, to: string): Promise<void>
   /** Creates a hard link. @throws FileNotFoundError, FileExistsError */
@@ -108,8 +109,8 @@ export interface File {
   readonly path: string
   sizeBytes(): Promise<number>
   /**
-   * Reads from `offset` until `target` is full or the file ends. Returns the number of bytes read: less than `target.length` only at
-   * the end of the file, and 0 beyond it.
+   * Reads from `offset` until `target` is full or the file ends. Returns the number of bytes read: less than
+   * `target.length` only at the end of the file, and 0 beyond it.
    */
   readAt(target: Uint8Array, offset: number): Promise<number>
   /**

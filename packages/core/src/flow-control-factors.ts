@@ -17,7 +17,7 @@ export interface CompactionBacklog {
   readonly pendingCompactionBytes: number
 }
 
-/** The backlog levels at which an engine delays writes (`slow`) and stops them until the backlog shrinks (`stop`). */
+/** The backlog sizes at which an engine delays writes (`slow`) and stops them until the backlog shrinks (`stop`). */
 export interface WriteStallThreshold {
   readonly slow: number
   readonly stop: number

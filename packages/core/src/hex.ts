@@ -21,7 +21,7 @@ export function toHex(bytes: Uint8Array): string {
   return text.toUpperCase()
 }
 
-/** Decodes a hex string in either case. @throws InvalidHexError */
+/** Decodes an uppercase or lowercase hex string. @throws InvalidHexError */
 export function fromHex(text: string): Uint8Array {
   if (typeof text !== 'string' || !/^(?:[0-9a-fA-F]{2})*$/.test(text)) throw new InvalidHexError(text)
   const bytes = new Uint8Array(text.length / 2)

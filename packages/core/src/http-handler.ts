@@ -36,8 +36,8 @@ export type HttpHandler = (request: HttpRequest) => MaybePromise<HttpResponse | 
  * Who may call an HTTP route:
  *
  * - `anyone`: for responses that contain no cluster data, such as static files and the sign-in form.
- * - `scrapers`: for metrics and status without user keys. Unauthenticated as in TiKV 6.1, because Prometheus and TiKV's
- *   tools send no token.
+ * - `scrapers`: for metrics and status endpoints that expose no user keys. Unauthenticated as in TiKV 6.1, because
+ *   Prometheus and TiKV's tools send no token.
  * - `pd-clients`: for PD's HTTP API. Unauthenticated as in PD, whose clients send no token.
  * - `admin`: for everything that exposes keys or modifies state. Unless the port listens on loopback only, the
  *   caller needs the cluster token or a client certificate.

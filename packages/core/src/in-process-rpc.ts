@@ -26,7 +26,7 @@ export class InProcessAddressInUseError extends StrataError {
 }
 
 /** An in-flight call that can be terminated. */
-interface RunningCall {
+interface InFlightCall {
   terminate(error: RpcStatusError): void
 }
 
@@ -43,7 +43,7 @@ class Server implements InProcessServer {
   readonly address: string
   readonly bindings: ReadonlyMap<string, MethodBinding>
   /** In-flight calls, each mapped to the {@link Rpc} that started it. */
-  readonly calls = new Map<RunningCall, Rpc>()
+  readonly calls = new Map<InFlightCall, Rpc>()
   readonly #unregister: (server: Server) => void
   isClosed = false
 
@@ -189,7 +189,7 @@ class InProcessRpc implements Rpc {
 }
 
 /** A unary call: the handler's call context and the caller's pending result. */
-class UnaryCall extends CallSignal implements RpcCall, RunningCall {
+class UnaryCall extends CallSignal implements RpcCall, InFlightCall {
   readonly #options: RpcCallOptions | undefined
   #reject: ((error: RpcStatusError) => void) | undefined
 

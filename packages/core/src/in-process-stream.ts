@@ -193,7 +193,7 @@ class Pipe<T> {
   }
 }
 
-/** Tracks active streams, so that closing a server or a caller can terminate them. */
+/** Tracks active streams, so that closing a server or an RPC client can terminate them. */
 export interface StreamHost {
   readonly clock: Clock
   /** Unregisters a call that has ended. */

@@ -203,7 +203,7 @@ class InProcessTransport implements Transport {
         hasSourceFailed = true
         throw new SnapshotInterruptedError(from, { cause })
       } finally {
-        // Not awaited, because a source that hangs must not keep the receiver waiting.
+        // Not awaited, because a chunk iterator that hangs must not keep the receiver waiting.
         if (!isAtEnd) source.return?.().catch(() => {})
       }
     }
@@ -215,7 +215,7 @@ class InProcessTransport implements Transport {
       if (outcome === 'accepted') return hasSourceFailed ? 'source-failed' : 'accepted'
       received.catch(() => {})
     } catch {
-      // The receiver rejected the snapshot, unless the source failed or a transport was closed.
+      // The receiver rejected the snapshot, unless reading its content failed or a transport was closed.
       if (hasSourceFailed) return 'source-failed'
       if (!this.#isClosed && !target.#isClosed) return 'rejected'
     } finally {

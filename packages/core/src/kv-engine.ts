@@ -44,10 +44,10 @@ export interface IterateOptions {
 }
 
 /**
- * An iterator over one column family, as of the time it was created. It is invalid until the first seek. Seeks and
- * steps return whether it is positioned on an entry. A step past either end returns false, after which only a seek
- * makes it valid again. Calls on one iterator must not run concurrently. After `close`, `valid` is false and every
- * other call throws ClosedError.
+ * An iterator over one column family, as of the time it was created. It is invalid until the first seek. The seeks,
+ * `next` and `prev` return whether it is positioned on an entry. Moving past either end returns false, after which only
+ * a seek makes it valid again. Calls on one iterator must not run concurrently. After `close`, `valid` is false and
+ * every other call throws ClosedError.
  */
 export interface EngineIterator {
   /** True while the iterator is positioned on an entry. */
@@ -149,8 +149,8 @@ export class EngineCorruptionError extends StrataError {
 }
 
 /**
- * An earlier write failed partway, so the engine rejects all writes until it is reopened. The rejected batch was not
- * written.
+ * An earlier write failed partway, so the engine rejects all writes until it is reopened. A batch that is rejected
+ * with this error was not written.
  */
 export class EnginePoisonedError extends StrataError {
   readonly code = 'ENGINE_POISONED'

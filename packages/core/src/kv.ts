@@ -89,7 +89,8 @@ export interface Kv {
   /**
    * Writes the changes atomically, except that a `delete-range` is not atomic (see `KvEngine.deleteRange`). Resolves
    * once the changes are durable and visible to later snapshots. `onStage` is called synchronously while the region
-   * processes the write, so it must be fast and must not throw. The Kv owns the buffers until the promise settles.
+   * processes the write, so it must be fast and must not throw. The Kv owns the key and value buffers until the
+   * promise settles.
    *
    * Rejects with a RegionError if the changes were not and never will be written, and with a WriteOutcomeUnknownError
    * if they may take effect, now or later. Any other error is a bug in the implementation, and callers must treat the

@@ -6,9 +6,9 @@ import type { Timestamp } from './timestamp.ts'
 export interface LockWait {
   /** The user key, not encoded. */
   readonly key: Uint8Array
-  /** The waiting transaction. */
+  /** Start timestamp of the waiting transaction. */
   readonly startTs: Timestamp
-  /** The transaction that holds the lock. */
+  /** Start timestamp of the transaction that holds the lock. */
   readonly lockTs: Timestamp
   /** When the wait times out. The implementation may apply a shorter timeout of its own. */
   readonly deadline: Instant

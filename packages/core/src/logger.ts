@@ -1,6 +1,6 @@
 import { checkArgument, is } from './arguments.ts'
 
-/** Fields that are logged with a message. The names `time`, `level` and `message` are reserved for the line itself. */
+/** Fields that are logged with a message. `time`, `level` and `message` are reserved: the logger sets them. */
 export type LogFields = Readonly<Record<string, unknown>> & {
   /** The subsystem that logs, such as `raftstore`, `pd` or `gc`. Default: `server`. */
   readonly component?: string
@@ -9,7 +9,7 @@ export type LogFields = Readonly<Record<string, unknown>> & {
   readonly message?: never
 }
 
-/** The severity of a message. As a threshold, `fatal` drops all messages of a {@link Logger}. */
+/** The severity of a message. A {@link Logger} has no `fatal` method, so setting that level drops all messages. */
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'fatal'
 
 /** All levels, from the least to the most severe. */

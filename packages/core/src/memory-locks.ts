@@ -38,7 +38,7 @@ export interface LockRemoval {
  * can acquire a lock between a check and the following `acquire`.
  *
  * An instance is bound to the term and epoch version of its snapshot. Once either has changed, `get` and `scan` throw a
- * StaleCommandError or an EpochNotMatchError. If they reported that there is no lock instead, a prewrite would treat
+ * StaleCommandError or an EpochNotMatchError. If they returned no lock instead of throwing, a prewrite would treat
  * its lock as lost when the lock has only moved to another region or leader.
  *
  * An in-memory lock may be lost at any time, for example when the store stops. The lock's transaction then fails if
@@ -59,8 +59,8 @@ export interface MemoryLocks {
   scan(start: Uint8Array, end: Uint8Array, limit: number): readonly MemoryLockEntry[]
   /**
    * Acquires all locks or none. A new lock replaces an existing lock on the same key. Returns `rejected` if the memory
-   * limit is reached, a leader transfer or merge is in progress, or the region has changed. The caller then falls back
-   * to writing the locks through Raft, which fails with a region error if the region has changed.
+   * limit is reached, a leader transfer or merge is in progress, or the term or epoch version has changed. The caller
+   * then falls back to writing the locks through Raft, which in the last case fails with a region error.
    */
   acquire(locks: readonly MemoryLockEntry[]): 'acquired' | 'rejected'
   /**

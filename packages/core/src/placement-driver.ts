@@ -46,7 +46,7 @@ export interface StoreStats {
   readonly keysWritten: number
   readonly bytesRead: number
   readonly keysRead: number
-  /** Start of the interval that the four counters above cover, in Unix seconds. */
+  /** Start of the interval that the read and write counters above cover, in Unix seconds. */
   readonly intervalStart: number
   readonly intervalEnd: number
   /**
@@ -205,16 +205,16 @@ export interface PlacementDriver {
   /** The region whose range contains `key`, an encoded or raw key. */
   regionByKey(key: Uint8Array): Promise<RegionWithLeader | undefined>
   /**
-   * The region directly before the one that `regionByKey` finds. Resolves to `undefined` if there is no such region or
-   * PD does not know it.
+   * The region directly before the one that contains `key` (PD's GetPrevRegion). Resolves to `undefined` if there is no
+   * such region or PD does not know it.
    */
   regionBefore(key: Uint8Array): Promise<RegionWithLeader | undefined>
   regionById(id: RegionId): Promise<RegionWithLeader | undefined>
   /** The first `limit` regions that overlap `[start, end)`, in key order. A `limit` of 0 means no limit. */
   regionsInRange(start: Uint8Array, end: Uint8Array, limit: number): Promise<readonly RegionWithLeader[]>
   /**
-   * Allocates `count` consecutive timestamps and returns the last. They are greater than all earlier ones, even across
-   * restarts.
+   * Allocates `count` consecutive timestamps and returns the last. They are greater than all previously allocated
+   * timestamps, even across restarts.
    */
   timestamps(count: number): Promise<Timestamp>
   /**
@@ -239,8 +239,8 @@ export interface PlacementDriver {
   updateGcSafePoint(safePoint: Timestamp, caller?: string): Promise<Timestamp>
   /**
    * Sets a service safe point, which retains for `ttlSeconds` all versions needed by reads at `safePoint` or later. A
-   * TTL of 0 or less removes the service's safe point. A safe point below the current minimum is ignored. Resolves to
-   * the minimum service safe point after the call, which is how far GC may advance. The service `gc_worker` always
+   * TTL of 0 or less removes the service's safe point. A `safePoint` below the minimum service safe point is ignored.
+   * Resolves to that minimum after the call, which is how far GC may advance. The service `gc_worker` always
    * exists, never expires (its TTL is `Infinity`), and starts at 0.
    */
   updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint>

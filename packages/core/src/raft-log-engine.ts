@@ -26,9 +26,9 @@ export type RaftLogChange =
   /** Stores a value, e.g. the hard state. Values should be small, because the engine keeps them in memory. */
   | { readonly type: 'put'; readonly regionId: RegionId; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly type: 'delete'; readonly regionId: RegionId; readonly key: Uint8Array }
-  /** Drops the entries below `index`. If that empties the log, its next entry may have any index. */
+  /** Drops the entries below `index`. If that empties the log, the next append may start at any index. */
   | { readonly type: 'compact'; readonly regionId: RegionId; readonly index: LogIndex }
-  /** Drops the region with all its entries and values. */
+  /** Drops the region with all its log entries and key-value pairs. */
   | { readonly type: 'clean'; readonly regionId: RegionId }
 
 export interface RaftLogWriteOptions {
@@ -57,7 +57,7 @@ export type RaftLogValue = readonly [key: Uint8Array, value: Uint8Array]
  * Stores the Raft logs of all regions of a store, plus a few small key-value pairs per region.
  *
  * A region's log indexes run from `firstIndex` to `lastIndex` without gaps. A region exists from its first append or
- * put until `clean`. If it has no entries or values left, it may disappear when the engine is reopened.
+ * put until `clean`. If it has no entries or key-value pairs left, it may disappear when the engine is reopened.
  *
  * Reads see every write that has resolved, and never a partial write. Returned bytes never change, and the caller must
  * not modify them. After `close`, every call throws ClosedError.
@@ -102,7 +102,7 @@ export interface RaftLogEngine {
   /** The IDs of all regions, in ascending order. */
   regions(): RegionId[]
   /**
-   * Reclaims disk space that no region needs any more. Call it periodically (TiKV does every 10 s). Resolves to the
+   * Reclaims disk space that no region needs any more. Call it periodically (every 10 s in TiKV). Resolves to the
    * regions that should compact their logs because their old entries prevent a lot of space from being reclaimed. If a
    * purge is already running, resolves immediately to an empty list.
    */

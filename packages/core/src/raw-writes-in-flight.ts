@@ -7,8 +7,8 @@ import type { Timestamp } from './timestamp.ts'
  *
  * To check that a PD timestamp `t` is resolved for a region, call `advanceMinTs(t)` and then `minInFlightTs`, with no
  * `await` in between. If `minInFlightTs` returns undefined or a timestamp above `t`, no further raw write to the region
- * can appear at or below `t`. This holds only while the store leads the region and after it has applied an entry of its
- * own term, because earlier leaders may have left unapplied writes in the log.
+ * can appear at or below `t`. This holds only while the store leads the region and after it has applied an entry of the
+ * current term, because earlier leaders may have left unapplied writes in the log.
  */
 export interface RawWritesInFlight {
   /** Ensures that all further raw writes on this store get timestamps greater than `timestamp`. */

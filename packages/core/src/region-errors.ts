@@ -179,7 +179,7 @@ export class RaftEntryTooLargeError extends RegionError {
   readonly entryBytes: number
   readonly limitBytes: number
 
-  /** @param limitName names the exceeded limit in the message */
+  /** @param limitName the name of the exceeded limit, shown in the error message */
   constructor(regionId: RegionId, entryBytes: number, limitBytes: number, limitName = 'raftstore.raft-entry-max-size') {
     super(`raft entry is too large, region ${regionId}, entry size ${entryBytes}, limit ${limitBytes} (${limitName})`)
     this.regionId = regionId
@@ -212,7 +212,7 @@ export class StoreDiskFullError extends RegionError {
   }
 }
 
-/** The store serves no more requests, because it was closed or has failed. `cause` is the failure. */
+/** The store serves no more requests, because it was closed or has failed. If it failed, `cause` is the error. */
 export class StoreStoppedError extends RegionError {
   readonly code = 'REGION_STORE_STOPPED'
   readonly storeId: StoreId

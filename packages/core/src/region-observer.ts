@@ -28,7 +28,7 @@ export type RegionChange =
   | { readonly type: 'split'; readonly region: Region; readonly created: readonly Region[] }
   | { readonly type: 'merge'; readonly region: Region; readonly source: Region }
 
-/** Writes to a region just before a handover (a leader transfer or merge). Resolves and rejects like `Kv.write`. */
+/** Writes changes to a region just before a handover (leader transfer or merge). Settles like `Kv.write`. */
 export type WriteBeforeHandover = (changes: readonly Modify[]) => Promise<void>
 
 /**
@@ -54,8 +54,8 @@ export interface RegionObserver {
   onBecomeLeader?(region: Region, term: Term, isFirstLeader: boolean): void
   /**
    * This store is no longer the region's leader: another replica was elected, the region was merged into another, or
-   * the local replica was removed. The next leader may already have served reads and writes. Writes started here may
-   * still take effect.
+   * the local replica was removed. The next leader may already have served reads and writes. Writes proposed on this
+   * store may still take effect.
    */
   onLoseLeadership?(region: Region): void
   /**

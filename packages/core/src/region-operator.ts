@@ -17,10 +17,10 @@ export interface PeerChange {
 
 /** An operator step that PD asks a region to execute. The leader may ignore it without responding. */
 export type RegionOperatorStep =
-  /** Changes one member, without a joint configuration. */
+  /** Adds, promotes or removes one peer, without a joint configuration. */
   | { readonly type: 'change-peer'; readonly change: PeerChange }
   /**
-   * Changes several members (ConfChangeV2). Two or more changes enter a joint configuration, an empty list exits the
+   * Changes several peers (ConfChangeV2). Two or more changes enter a joint configuration, an empty list exits the
    * joint configuration, and a single change is applied directly. `add-learner` for a voter demotes it.
    */
   | { readonly type: 'change-peers'; readonly changes: readonly PeerChange[] }

@@ -14,7 +14,7 @@ export type LogIndex = number & { readonly brand?: 'LogIndex' }
 /** A random 64-bit ID, which is too large for a `number`. */
 export type ClusterId = bigint
 
-/** Role of a peer, as in metapb.PeerRole. The last two exist only in a joint configuration. */
+/** Role of a peer, as in metapb.PeerRole. Incoming and demoting voters exist only in a joint configuration. */
 export type PeerRole = 'voter' | 'learner' | 'incoming-voter' | 'demoting-voter'
 
 export interface Peer {

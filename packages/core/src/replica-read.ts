@@ -14,8 +14,8 @@ export interface ReplicaRead {
  * Checks transactional follower reads on the leader. A follower cannot run this check itself, because only the leader's
  * store knows the in-flight async commit writes and chooses their commit timestamps.
  *
- * In a node, the `RaftStore` carries the requests and responses between the stores. Both methods are called
- * synchronously during a poll round, so they must be fast and must not throw.
+ * In a node, the `RaftStore` carries the ReadIndex requests and responses between the stores. Both methods are
+ * called synchronously during a poll round, so they must be fast and must not throw.
  */
 export interface ReplicaReadGuard {
   /**

@@ -12,7 +12,7 @@ export interface MessageCodec<T> {
    *
    * @param budget limits the number of decoded fields, and is set for untrusted input. A codec whose messages can
    * contain an unbounded number of objects must count those objects against the budget.
-   * @throws if the bytes are malformed; TooManyFieldsError
+   * @throws a codec-specific error if the bytes are malformed; TooManyFieldsError if `budget` is exceeded
    */
   decode(bytes: Uint8Array, budget?: FieldBudget): T
 }
@@ -31,7 +31,7 @@ export interface MethodDefinition<Req, Res> {
 export interface RpcCall {
   /** Returns the first value of a request header. `name` must be lowercase. */
   metadata(name: string): string | undefined
-  /** The caller's address, for logs. */
+  /** The caller's address (the gRPC peer, not a Raft peer), for logs. */
   readonly peer: string
   /** Aborted when the caller cancels, its deadline passes, or the connection breaks. */
   readonly signal: AbortSignal
@@ -47,7 +47,7 @@ export interface RpcStream<Req, Res> extends RpcCall {
    * once. This method is absent if the server has no such quota.
    */
   retainMessage?(): () => void
-  /** Sets the callback for the end of the caller's messages. The handler can still write until it calls `end` or `fail`. */
+  /** Sets the callback for the caller's half-close. The handler can still write until it calls `end` or `fail`. */
   onHalfClose(notify: () => void): void
   /**
    * Sends a message. Returns false if the send buffer is full; the handler should then stop writing until `onDrain`
@@ -73,8 +73,8 @@ export type UnaryHandler<Req, Res> = (request: Req, call: RpcCall) => MaybePromi
 export type StreamHandler<Req, Res> = (stream: RpcStream<Req, Res>) => void
 
 /**
- * A method with its handler. Create bindings with {@link unary} and {@link streaming}, which check that the types
- * match.
+ * A method with its handler. Create bindings with {@link unary} and {@link streaming}, which check that the handler's
+ * request and response types match the method's.
  */
 export type MethodBinding =
   | {

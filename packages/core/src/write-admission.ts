@@ -10,8 +10,8 @@ export interface AdmissionRequest {
   readonly writeBytes: number
   /**
    * The first key of the request or the start of its range, as the client sent it: not encoded, and with the keyspace
-   * prefix in API V2. The other keys are in the same region, but need not have the same prefix. Undefined for garbage
-   * collection and for a request without keys. Do not modify it, and copy it to keep it after the call.
+   * prefix in API V2. The request's other keys are in the same region, but need not share a prefix with it. Undefined
+   * for garbage collection and for a request without keys. Do not modify it, and copy it to keep it after the call.
    */
   readonly firstKey: Uint8Array | undefined
   /**
@@ -35,7 +35,7 @@ export interface AdmissionRejection {
 export type WritePurpose = 'normal' | 'release'
 
 /**
- * Flow control for writes: decides whether a write may start, for example by the engine's compaction backlog or by
+ * Admission control: decides whether a write may start, for example based on the engine's compaction backlog or on
  * a tenant's quota. It never accesses the engine's data.
  */
 export interface WriteAdmission {

@@ -12,9 +12,9 @@ import type { RegionId } from './region.ts'
 export type UnknownOutcomeReason = 'failure' | 'replica-gone' | 'deadline'
 
 const reasonMessages: Record<UnknownOutcomeReason, string> = {
-  failure: 'the store failed or was closed while it was in flight',
+  failure: 'the store failed or was closed while the write was in flight',
   'replica-gone': 'the replica that proposed it was removed or replaced',
-  deadline: 'its deadline passed while it was in flight',
+  deadline: 'the deadline passed while the write was in flight',
 }
 
 /**

@@ -24,11 +24,11 @@ class StoreNotFoundError extends StrataError {
 
 /** The dashboard's HTTP client for PD and the stores. Each method rejects if its target is unreachable. */
 export interface ClusterAccess {
-  /** `path` starts with `/pd/api/` and includes the query. */
+  /** Sends a GET request to PD. `path` starts with `/pd/api/` and includes the query. */
   requestPlacementDriver(path: string, signal?: AbortSignal): Promise<HttpResponse>
   /** Sends a GET request to a store's status port. `path` includes the query. */
   requestStore(storeId: number, path: string, signal?: AbortSignal): Promise<HttpResponse>
-  /** POSTs `body` as JSON to a store's status port, with operator privileges. */
+  /** POSTs `body` as JSON to a store's status port, with `admin` access. */
   postToStore(storeId: number, path: string, body: unknown, signal?: AbortSignal): Promise<HttpResponse>
 }
 

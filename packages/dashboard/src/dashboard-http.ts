@@ -15,12 +15,12 @@ const storePaths = new Set([
   'profiles/files',
 ])
 
-/** The paths under `/dashboard/api/data/` that a store serves. */
+/** The paths under `/dashboard/api/data/` that are proxied to a store. */
 const dataPaths = new Set(['keys', 'key', 'value'])
 
 /**
  * Serves the dashboard under `/dashboard/`. The browser talks only to the node that served the pages, which proxies to
- * the others:
+ * PD and the stores:
  *
  * - `GET /dashboard/api/pd/stores` maps to PD's `/pd/api/v1/stores`, and likewise for other PD paths.
  * - `GET /dashboard/api/stores/3/locks` maps to `/locks` on the status port of store 3.

@@ -11,7 +11,7 @@ import { signInRoutes } from './sign-in-http.ts'
 const dashboardKeys = {
   'dashboard.data-changes': keyTypes.flag(
     false,
-    'Allows operators to put and delete keys on the Data page of the dashboard. Otherwise the page is read-only.',
+    'Allows putting and deleting keys on the Data page of the dashboard. Otherwise the page is read-only.',
   ),
 } as const
 
@@ -19,7 +19,7 @@ const dashboardKeys = {
 export interface Dashboard {
   /**
    * The dashboard's URL on the status port, or on the PD port of a standalone PD. `undefined` until that port is open.
-   * It includes the cluster token if one is required, so show it only to operators.
+   * It includes the cluster token if one is required, so show it only to administrators.
    */
   readonly url: string | undefined
 }

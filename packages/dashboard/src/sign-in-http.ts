@@ -3,7 +3,7 @@ import type { ClusterAuth } from '@stratakv/server'
 import { signInPage } from './sign-in-page.ts'
 
 /**
- * Exchanges the token for a session cookie:
+ * Exchanges the cluster token for a session cookie:
  *
  * - `GET /dashboard/?token=TOKEN`, the URL that a node prints at startup, redirects to the same URL without the token.
  * - `GET /dashboard/sign-in` serves the sign-in form, and `POST` submits it. The dashboard redirects there when a
@@ -11,13 +11,13 @@ import { signInPage } from './sign-in-page.ts'
  *
  * Other query parameters are preserved, so users arrive at the view they requested.
  *
- * @param index serves `/dashboard/` without a token
+ * @param index serves `/dashboard/` when the URL has no `token` parameter
  */
 export function signInRoutes(auth: ClusterAuth, index: HttpRoute['handle']): HttpRoute[] {
-  const exchange = async (presented: string, query: URLSearchParams): Promise<HttpResponse> => {
+  const exchange = async (presentedToken: string, query: URLSearchParams): Promise<HttpResponse> => {
     let cookie: string | undefined
     try {
-      cookie = await auth.createSession(presented)
+      cookie = await auth.createSession(presentedToken)
     } catch (error) {
       if (!(error instanceof StrataError)) throw error
       return signInPage('unknown')

@@ -5,7 +5,7 @@ import { analyzeProfiles, exportProfile } from '../pages/profiles/profile-analys
 import { describeBox, formatChange } from '../pages/profiles/profile-format.ts'
 import {
   chartRange,
-  comparedProfiles,
+  comparisonSelection,
   cropRange,
   encodeBaseline,
   parseProfileView,
@@ -50,7 +50,7 @@ describe('the view in the URL', () => {
 
   it('determines the comparison target', () => {
     const selected = { fromMs: now, toMs: now + minute, storeId: 2 }
-    const compared = (query: string) => comparedProfiles(viewOf(query), selected)
+    const compared = (query: string) => comparisonSelection(viewOf(query), selected)
     expect(compared('')).toBeUndefined()
     expect(compared('compareWith=day')).toEqual({ fromMs: now - 24 * hour, toMs: now - 24 * hour + minute, storeId: 2 })
     expect(compared('compareWith=before')).toEqual({ fromMs: now - minute, toMs: now, storeId: 2 })

@@ -9,7 +9,7 @@ const iterationsPerRound = 20_000
  */
 const maxRoundsPerMs = 200
 
-/** Busy-loops for `burnMs`. This function's name appears in CPU profiles taken meanwhile. */
+/** Busy-loops for `burnMs`. This function's name appears in CPU profiles. The result is meaningless. */
 export function burnCpu(clock: Clock, burnMs: number): number {
   const end = clock.now() + burnMs
   let value = 1

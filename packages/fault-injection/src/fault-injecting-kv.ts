@@ -26,7 +26,7 @@ import {
 } from '@stratakv/core'
 import type { DiskFault } from './fault-rule.ts'
 
-/** Called before every read and write of a region's data. Returns the fault, or `undefined` when the operation is to succeed. */
+/** Called before every read and write of a region's data. Returns the fault to inject, or `undefined` for none. */
 export type PickDiskFault = (operation: 'read' | 'write') => DiskFault | undefined
 
 /** Placeholder file name in injected disk errors. */

@@ -13,14 +13,14 @@ export interface StreamRules {
 
 export interface FaultInjectingStreamDeps {
   readonly gate: FreezeGate
-  /** If omitted, the stream can only be frozen. */
+  /** If omitted, freezing is the only fault that affects the stream. */
   readonly rules?: StreamRules
 }
 
 /**
- * A stream that can be frozen and whose messages are subject to fault rules. Order is preserved, so a delayed message
- * blocks later ones. On these streams, clients match responses to requests by their order, so no more responses are
- * sent after a dropped request or response.
+ * Wraps a server-side RPC stream so that it can be frozen (no messages pass in either direction) and its messages are
+ * subject to fault rules. Order is preserved, so a delayed message blocks later ones. Clients match responses to
+ * requests by their order, so no later request gets a response once a request or response has been dropped.
  */
 export class FaultInjectingStream<Req, Res> implements RpcStream<Req, Res> {
   readonly #stream: RpcStream<Req, Res>
@@ -31,7 +31,7 @@ export class FaultInjectingStream<Req, Res> implements RpcStream<Req, Res> {
    * messages that it has already buffered.
    */
   #inbox: (() => DeliveryResult)[] = []
-  /** Messages that the handler wrote while the stream was frozen. `write` returns false then, so that the handler pauses. */
+  /** Messages that the handler wrote while the stream was frozen. `write` then returns false for backpressure. */
   #outbox: (() => void)[] = []
   #receive: (message: Req) => void = () => {}
   #notifyDrain: () => void = () => {}

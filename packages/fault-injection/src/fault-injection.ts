@@ -15,7 +15,7 @@ export interface FaultOptions {
    * a node with such an address fails to open.
    */
   readonly exposed?: boolean
-  /** Rules that apply once the store has started, or from the beginning on a standalone PD. */
+  /** Rules that apply once the store has started, or from module setup on a standalone PD. */
   readonly rules?: readonly (FaultRule | string)[]
 }
 
@@ -26,8 +26,8 @@ const maxGeneratedSeed = 1_000_000
 
 /**
  * The module `faults` injects RPC and disk faults, for tests. Control it through `node.module(...)`, or through
- * `/faults` on the status port. List it first, so that its faults apply before the interceptors of other modules. There
- * is deliberately no config key for it, so a config file cannot enable it by mistake.
+ * `/faults` on the status port. List it first in `modules`, so that its faults apply before the interceptors of other
+ * modules. There is deliberately no config key for it, so a config file cannot enable it by mistake.
  *
  * Opening the node throws FaultsExposedError if it would listen on a non-loopback address without `exposed`, and
  * FaultRuleError if one of `rules` is invalid.

@@ -102,7 +102,7 @@ export function isDiskRule(rule: FaultRule): rule is DiskFaultRule {
   return 'on' in rule
 }
 
-/** True for faults that apply only to store commands: region errors and `undetermined`. */
+/** True for faults that apply only to commands (store RPCs that target a region): region errors and `undetermined`. */
 export function isCommandOnly(rule: DelayRule | CallFaultRule): boolean {
   return rule.fault === 'undetermined' || (regionFaults as readonly string[]).includes(rule.fault)
 }

@@ -33,7 +33,7 @@ export type CallFaultAction = { readonly ruleId: number } & (
 export interface ActiveFault {
   readonly id: number
   readonly rule: FaultRule
-  /** The rule as one line of text. `add` accepts the same text. */
+  /** The rule as one line of text. `FaultTable.add` accepts the same text. */
   readonly text: string
   /** Number of calls or disk operations that matched the rule. */
   readonly matchedCount: number
@@ -196,7 +196,7 @@ function matches(pattern: string, path: string): boolean {
   return new RegExp(`^${parts.join('.*')}$`).test(pattern.includes('/') ? path : nameOf(path))
 }
 
-/** Counts a matching call and decides whether the rule fires. Draws a random number only when the probability is below 1. */
+/** Counts a match and decides whether the rule fires. Draws a random number only if the probability is below 1. */
 function shouldFire(state: CallRuleState | DiskRuleState): boolean {
   const { after = 0, times = Number.POSITIVE_INFINITY, probability = 1 } = state.rule
   state.matchedCount++

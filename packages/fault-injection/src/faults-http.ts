@@ -10,8 +10,8 @@ import type { Faults, FreezeTarget } from './node-faults.ts'
  * - `POST /faults` adds a rule, given as a JSON object or a JSON string, or an array of rules. If any rule is invalid,
  *   none is added.
  * - `DELETE /faults/ID` removes a rule. `DELETE /faults` removes all rules and thaws the node.
- * - `POST /faults/freeze` and `POST /faults/thaw` freeze and thaw the node, or one component with `?part=store` or
- *   `?part=pd`.
+ * - `POST /faults/freeze` and `POST /faults/thaw` freeze (pause) and thaw (resume) the node, or one component with
+ *   `?part=store` or `?part=pd`.
  */
 export function faultRoutes(faults: Faults): HttpRoute[] {
   const report = () => jsonResponse(200, { seed: faults.seed, frozen: faults.frozen, rules: faults.list() })

@@ -11,15 +11,15 @@ export type FreezeTarget = 'store' | 'pd' | 'node'
 export interface Faults {
   readonly seed: number
   /**
-   * Adds a rule, effective from the next call. The string form looks like `KvPrewrite: ServerIsBusy 10%`. @throws
-   * FaultRuleError
+   * Adds a rule, effective from the next call. The string form looks like `KvPrewrite: ServerIsBusy 10%`.
+   * @throws FaultRuleError
    */
   add(rule: FaultRule | string): ActiveFault
   /** Adds all rules, or none if one of them is invalid. @throws FaultRuleError */
   addAll(rules: readonly (FaultRule | string)[]): readonly ActiveFault[]
   /** Removes a rule. Returns false when there is none with this id. */
   remove(id: number): boolean
-  /** Removes all rules, thaws the node and resets the RNG sequence. */
+  /** Removes all rules, thaws the node and restarts the random number sequence from `seed`. */
   clear(): void
   /** All rules, in evaluation order. */
   list(): readonly ActiveFault[]
@@ -27,8 +27,8 @@ export interface Faults {
    * Stops responding while keeping connections open, as if the process were suspended. Incoming calls are queued and
    * executed after `thaw`. The status port and HTTP/2 pings keep working.
    */
-  freeze(part?: FreezeTarget): void
-  thaw(part?: FreezeTarget): void
+  freeze(target?: FreezeTarget): void
+  thaw(target?: FreezeTarget): void
   readonly frozen: readonly ('store' | 'pd')[]
 }
 
@@ -92,12 +92,12 @@ export class NodeFaults implements Faults {
     return this.#table.list()
   }
 
-  freeze(part: FreezeTarget = 'node'): void {
-    for (const name of componentsOf(part)) this.gates[name].freeze()
+  freeze(target: FreezeTarget = 'node'): void {
+    for (const name of componentsOf(target)) this.gates[name].freeze()
   }
 
-  thaw(part: FreezeTarget = 'node'): void {
-    for (const name of componentsOf(part)) this.gates[name].thaw()
+  thaw(target: FreezeTarget = 'node'): void {
+    for (const name of componentsOf(target)) this.gates[name].thaw()
   }
 
   get frozen(): readonly ('store' | 'pd')[] {
@@ -137,7 +137,7 @@ export class NodeFaults implements Faults {
   }
 }
 
-function componentsOf(part: FreezeTarget): readonly ('store' | 'pd')[] {
-  checkArgument('part', part, is.oneOf('store', 'pd', 'node'))
-  return part === 'node' ? ['store', 'pd'] : [part]
+function componentsOf(target: FreezeTarget): readonly ('store' | 'pd')[] {
+  checkArgument('target', target, is.oneOf('store', 'pd', 'node'))
+  return target === 'node' ? ['store', 'pd'] : [target]
 }

@@ -7,11 +7,14 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
  * request id under which Rust later reports the completion.
  */
 export interface NativeDisk {
+  /** True if io_uring was set up. */
   readonly hasRing: boolean
   readonly ringSetupError: string | null
+  /** True if this platform supports O_DIRECT. */
   readonly hasDirect: boolean
   /** Maximum number of calls in flight. The name must match `max_pending_calls` in binding.rs. */
   readonly maxPendingCalls: number
+  /** Sets whether this object keeps the event loop alive, like `ref` and `unref` in Node. */
   keepAlive(alive: boolean): void
   open(slot: number, path: string, mode: number): void
   isDirect(file: number): boolean

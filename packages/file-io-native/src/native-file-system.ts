@@ -19,9 +19,9 @@ import { NativeCalls } from './native-calls.ts'
 import { NativeFile } from './native-file.ts'
 
 /**
- * How files are read and written. `native`: through the page cache, on threads of this package. `native-direct`:
- * bypassing the page cache, with O_DIRECT (Linux only). `native-uring`: through the page cache, with io_uring (Linux
- * only).
+ * How files are read and written. `native`: through the page cache, on this package's thread pool.
+ * `native-direct`: bypassing the page cache, with O_DIRECT (Linux only). `native-uring`: through the page cache, with
+ * io_uring (Linux only).
  */
 export type NativeBackend = 'native' | 'native-direct' | 'native-uring'
 
@@ -48,7 +48,8 @@ export interface NativeFileSystem extends FileSystem, AsyncDisposable {
   readonly fallback: string | undefined
   /**
    * Whether this file bypasses the page cache. Can be false even with `native-direct`, because not every OS file system
-   * supports O_DIRECT. @throws AssertionError if the file was not opened by this instance
+   * supports O_DIRECT.
+   * @throws AssertionError if the file was not opened by this instance
    */
   isDirect(file: File): boolean
   /**

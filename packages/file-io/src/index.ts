@@ -1,6 +1,6 @@
 /**
  * An implementation of the `FileSystem` interface of `@stratakv/core` on `node:fs`. Its file locks are released by the
- * OS when the holder dies. It has no cache, and syncs only on request.
+ * OS when the holding process exits. It has no cache of its own, and calls fsync only on request.
  *
  * @packageDocumentation
  */

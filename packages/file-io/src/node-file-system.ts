@@ -164,7 +164,7 @@ async function withFileErrors<T>(path: string, operation: string, body: () => Pr
   }
 }
 
-/** The name and kind of an entry. A symbolic link has the kind of its target. Broken links, sockets and devices count as files. */
+/** A symbolic link has the kind of its target. Broken links, sockets and devices count as files. */
 async function toDirectoryEntry(parent: string, entry: Dirent): Promise<DirectoryEntry> {
   if (!entry.isSymbolicLink()) return { name: entry.name, kind: entry.isDirectory() ? 'directory' : 'file' }
   try {

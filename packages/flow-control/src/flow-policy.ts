@@ -7,7 +7,7 @@ export interface FlowObservation {
   readonly backlogs: readonly CompactionBacklog[]
   /** True while the engine removes a range of keys: see `FlowControlFactors.rangeDeletionCount`. */
   readonly isDeletingRange: boolean
-  /** Bytes charged for client writes, minus refunds. */
+  /** Bytes of client writes that were charged to the rate limiter, minus refunds. */
   readonly chargedBytes: number
   /** True if a write was delayed or rejected because of the limits. If false, client demand was fully met. */
   readonly wasLimitReached: boolean

@@ -10,8 +10,8 @@ import {
 import { formatBytes } from './format-bytes.ts'
 
 /**
- * The backlog levels, per LSM tree, at which throttling starts. The fields are those of TiKV's `storage.flow-control`
- * section, in camel case.
+ * The compaction backlog sizes, per LSM tree, at which throttling starts. The fields are those of TiKV's
+ * `storage.flow-control` section, in camel case.
  */
 export interface FlowThresholds {
   /** Immutable memtables that are not flushed yet. Default 5. */
@@ -102,7 +102,7 @@ const stallThresholdRatio = 3 / 4
 /**
  * Lowers the flow control thresholds so that they are below the engine's write stall thresholds, at which the engine
  * itself slows or stops writes. Otherwise the engine would always stall first and flow control would never act. The
- * default thresholds do not allow for stalls, because they come from TiKV, which disables RocksDB's write stalls.
+ * defaults may be too high, because they come from TiKV, which disables RocksDB's write stalls.
  *
  * @throws FlowThresholdError
  */

@@ -3,8 +3,8 @@ import { shutdownMessage } from './shutdown.ts'
 
 /**
  * Tracks the in-flight requests that a graceful shutdown must wait for. An open stream does not count as in flight,
- * because clients keep streams such as BatchCommands and Tso open indefinitely. Only requests that have not been
- * answered yet count.
+ * because clients keep streams such as BatchCommands and Tso open indefinitely. Only requests that still await
+ * a response count.
  */
 export class ActiveCalls {
   readonly streams = new Set<Pick<RpcStream<never, never>, 'fail'>>()
@@ -21,7 +21,7 @@ export class ActiveCalls {
 
   /**
    * Waits until no request is in flight, then ends all streams. The streams stay open until then, because an in-flight
-   * write needs the Raft streams to complete.
+   * write cannot complete without the Raft streams.
    */
   async drain(): Promise<void> {
     while (this.#inFlightCount > 0) {

@@ -10,8 +10,8 @@ export interface WaitingCall {
 const maxCallsPerIteration = 64
 
 /**
- * Runs unary handlers, a limited number per event loop iteration. Further calls wait until the server has read its
- * pending input, and are dropped if their clients have canceled them by then.
+ * Runs unary handlers, a limited number per event loop iteration. Further calls wait until the server has read the
+ * pending data from its sockets, and are dropped if their clients have canceled them by then.
  *
  * Without this, an overloaded server might never recover: clients time out and retry, and the server would work through
  * the abandoned calls first, reaching the new ones only after those had timed out too.
@@ -24,7 +24,7 @@ export class CallScheduler {
   /** Calls run in the current iteration. */
   #runCount = 0
 
-  /** @param schedule calls `run` in the next iteration, after pending input has been read */
+  /** @param schedule calls `run` in the next iteration, after pending socket data has been read */
   constructor(schedule: (run: () => void) => void) {
     this.#schedule = schedule
   }

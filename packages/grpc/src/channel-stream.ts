@@ -36,18 +36,18 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
 
   write(message: Req): boolean {
     if (this.isFinished || this.#isHalfClosed) return true
-    let parts: readonly Buffer[] = []
+    let chunks: readonly Buffer[] = []
     this.runOrAbort(() => {
-      parts = frameMessage(this.method.request.encode(message))
+      chunks = frameMessage(this.method.request.encode(message))
     })
     if (this.stream === undefined) {
-      this.#pendingFrames.push(...parts)
-      for (const part of parts) this.#pendingBytes += part.length
+      this.#pendingFrames.push(...chunks)
+      for (const chunk of chunks) this.#pendingBytes += chunk.length
       return this.#pendingBytes < pendingHighWaterMark
     }
     if (!this.stream.writable) return true
     let hasCapacity = true
-    for (const part of parts) hasCapacity = this.stream.write(part)
+    for (const chunk of chunks) hasCapacity = this.stream.write(chunk)
     return hasCapacity
   }
 
@@ -96,7 +96,7 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
     if (this.#isPaused) stream.pause()
     const wasAboveHighWaterMark = this.#pendingBytes >= pendingHighWaterMark
     let hasCapacity = true
-    for (const part of this.#pendingFrames) hasCapacity = stream.write(part)
+    for (const chunk of this.#pendingFrames) hasCapacity = stream.write(chunk)
     this.#pendingFrames = []
     this.#pendingBytes = 0
     if (this.#isHalfClosed) stream.end()

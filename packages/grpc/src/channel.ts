@@ -1,6 +1,6 @@
 /**
- * The gRPC client. It implements core's `Rpc`, which calls stores and PD by `host:port`. Importing it does not load
- * the server.
+ * The gRPC client. It implements the `Rpc` interface of `@stratakv/core`, which calls stores and PD by `host:port`.
+ * Importing it does not load the gRPC server.
  *
  * @packageDocumentation
  * @example
@@ -105,7 +105,7 @@ export function grpcRpc(deps: GrpcRpcDeps, options: GrpcRpcOptions = {}): Rpc {
 
 /** The connections to one address. */
 interface ConnectionPool {
-  readonly list: readonly ChannelConnection[]
+  readonly connections: readonly ChannelConnection[]
   lastUsedIndex: number
 }
 
@@ -162,7 +162,8 @@ class GrpcRpc implements Rpc {
     for (const call of [...this.#context.activeCalls]) {
       call.abort(new RpcStatusError(rpcStatus.cancelled, 'the channel was closed'))
     }
-    for (const { list } of this.#poolsByAddress.values()) for (const connection of list) connection.close()
+    for (const { connections } of this.#poolsByAddress.values())
+      for (const connection of connections) connection.close()
     this.#poolsByAddress.clear()
   }
 
@@ -171,10 +172,10 @@ class GrpcRpc implements Rpc {
     let pool = this.#poolsByAddress.get(address)
     if (pool === undefined) {
       const open = () => new ChannelConnection(this.#deps, this.#options, address)
-      pool = { list: Array.from({ length: this.#options.connectionsPerAddress }, open), lastUsedIndex: 0 }
+      pool = { connections: Array.from({ length: this.#options.connectionsPerAddress }, open), lastUsedIndex: 0 }
       this.#poolsByAddress.set(address, pool)
     }
-    pool.lastUsedIndex = (pool.lastUsedIndex + 1) % pool.list.length
-    return pool.list[pool.lastUsedIndex]!
+    pool.lastUsedIndex = (pool.lastUsedIndex + 1) % pool.connections.length
+    return pool.connections[pool.lastUsedIndex]!
   }
 }

@@ -11,7 +11,7 @@ export class AddressInUseError extends StrataError {
   }
 }
 
-/** Listening failed for another reason: the address is invalid, belongs to another machine, or is not permitted. */
+/** Listening failed because the address is invalid, belongs to another machine, or is not permitted. */
 export class ListenError extends StrataError {
   readonly code = 'GRPC_LISTEN'
   /** `host:port`. */

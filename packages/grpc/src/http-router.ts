@@ -36,7 +36,7 @@ export class HttpRouter<Route extends Pick<HttpRoute, 'method' | 'path'> = HttpR
     return match && { route: match[0], params: match[1] as RoutedRequest['params'] }
   }
 
-  /** Returns status 405 if `path` has routes, for a request that matched none of them. Otherwise `undefined`. */
+  /** For a request that matched no route: a 405 response if `path` supports other methods, else `undefined`. */
   methodNotAllowed(path: string): HttpResponse | undefined {
     const allowed = methods.filter((method) => this.find(method, path) !== undefined)
     if (allowed.length === 0) return undefined

@@ -77,7 +77,7 @@ export interface PdClientDeps {
   readonly clock: Clock
   readonly random: Random
   /**
-   * Called whenever a call is about to fail because its retry budget is exhausted. While this returns true, the call is
+   * Called whenever a call is about to fail because its retry budget is exhausted. If it returns true, the call is
    * retried instead.
    */
   readonly keepRetrying?: (error: PdUnavailableError) => boolean
@@ -415,7 +415,7 @@ export class PdClient implements PlacementDriver {
     } catch (error) {
       return Promise.reject(error)
     }
-    return this.#tsoClient.take(count, options?.signal)
+    return this.#tsoClient.getTimestamps(count, options?.signal)
   }
 
   async advanceTxnSafePoint(target: Timestamp): Promise<Timestamp> {
@@ -497,7 +497,7 @@ export class PdClient implements PlacementDriver {
     const { rpc } = this.#deps
     const options = { timeoutMs: this.#timeoutMs, skipBackoff: true }
     return this.#callOnLeader(undefined, async ({ address, clusterId }) => {
-      // etcd requests carry no cluster ID, so a node of another cluster would serve them. Send a PD request first to
+      // etcd requests carry no cluster ID, so another cluster's PD would serve them. Send a PD request first to
       // verify the cluster ID.
       await rpc.unary(address, pdMethods.isBootstrapped, { header: RequestHeader.create({ clusterId }) }, options)
       return rpc.unary(address, method, request, options)

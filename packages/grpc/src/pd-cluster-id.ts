@@ -16,8 +16,9 @@ export interface EndpointClusterInfo {
  * as a majority of the endpoints belong to one cluster. Otherwise all endpoints that respond must agree.
  *
  * @param endpoints distinct addresses
- * @param query resolves to `undefined` for an endpoint that has no cluster yet
- * @throws NoPdLeaderError if no endpoint reports a cluster ID, PdClusterMismatchError
+ * @param query resolves to `undefined` for an endpoint that does not know its cluster ID yet
+ * @throws NoPdLeaderError if no endpoint reports a cluster ID
+ * @throws PdClusterMismatchError if the endpoints disagree and no cluster has a majority
  */
 export function identifyCluster(
   endpoints: readonly string[],

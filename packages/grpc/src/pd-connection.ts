@@ -14,7 +14,7 @@ import { PdClient, type PdClientOptions, PdUnavailableError, validEndpoints } fr
 /** If PD has not responded after this time, a warning is logged. */
 const warnAfterMs = 2000
 
-/** What a connection to PD uses. The caller owns `rpc` and closes it. */
+/** Dependencies of a connection to PD. The caller owns `rpc` and closes it. */
 export interface AwaitPlacementDriverDeps {
   readonly rpc: Rpc
   readonly clock: Clock

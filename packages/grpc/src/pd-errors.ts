@@ -35,7 +35,7 @@ function isConnectionRefused({ cause }: Error): boolean {
   return (cause as NodeJS.ErrnoException | undefined)?.code === 'ECONNREFUSED'
 }
 
-/** The response came from another cluster's PD: the address was reassigned, or the data was wiped. */
+/** The response came from another cluster's PD: the address was reassigned, or PD's data was wiped. */
 export class PdClusterMismatchError extends StrataError {
   readonly code = 'PD_CLIENT_CLUSTER_MISMATCH'
   readonly endpoint: string

@@ -97,7 +97,8 @@ export class PdMembers {
   /**
    * The last known leader. If there is none, queries the members.
    * @throws NoPdLeaderError when no member knows a leader
-   * @throws PdClusterMismatchError when all addresses belong to other clusters, or the endpoints do not agree on one
+   * @throws PdClusterMismatchError when all addresses belong to other clusters, or the endpoints report different
+   * cluster IDs without a majority
    */
   leader(): PdLeader | Promise<PdLeader> {
     if (this.#leader !== undefined) return this.#leader
@@ -153,7 +154,7 @@ export class PdMembers {
   /**
    * Searches for the leader, or joins the search that is in progress.
    * @param failedAddress address of a leader that is suspected to have failed. The search accepts this address as the
-   * leader only if the member at that address says so itself
+   * leader only if the member at that address reports itself as the leader
    */
   #refresh(failedAddress = this.#failedLeaderAddress): Promise<PdLeader> {
     this.#pendingSearch ??= this.#search(failedAddress)

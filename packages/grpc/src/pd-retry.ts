@@ -13,7 +13,7 @@ const maxElectionWaitMs = 100
 export function isTransient(error: unknown): boolean {
   if (!(error instanceof RpcStatusError)) return false
   const { status } = error
-  // PD returns FAILED_PRECONDITION for a wrong cluster ID. That means a node of another cluster has taken over the
+  // PD returns FAILED_PRECONDITION for a wrong cluster ID. That means another cluster's PD has taken over the
   // leader's address, so a retry can find the real leader.
   if (status === rpcStatus.failedPrecondition) return true
   return status === rpcStatus.unavailable || status === rpcStatus.deadlineExceeded || status === rpcStatus.cancelled

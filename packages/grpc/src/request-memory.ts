@@ -7,8 +7,8 @@ import { type Clock, type Instant, KiB, maxMessageFields, RpcStatusError, rpcSta
 export const objectOverheadBytes = 128
 
 /**
- * Requests up to this size are always admitted, so that heartbeats and point reads keep working. Their number is
- * bounded by the limits on streams and commands.
+ * Requests up to this size are always admitted, so that heartbeats and point reads keep working. The number of
+ * such requests is bounded by the limits on streams and commands.
  */
 const smallRequestBytes = KiB(16)
 /**

@@ -47,7 +47,7 @@ export interface RpcServerOptions {
    */
   readonly maxConcurrentStreams: number
   /**
-   * Maximum open connections. At the limit, a new connection evicts the connection that has sent the fewest bytes.
+   * Maximum open connections. At the limit, a new connection evicts the one whose client has sent the fewest bytes.
    * Default: unlimited.
    */
   readonly maxConnectionCount?: number
@@ -101,8 +101,8 @@ const maxUnreadBytes = MiB(256)
 const maxUnreadConnectionBytes = MiB(64)
 
 /**
- * Idle timeout of an HTTP/1.1 connection during a request or response. It is long enough for a request for a one-minute
- * profile, which sends no response bytes until profiling has finished.
+ * Idle timeout of an HTTP/1.1 connection during a request or response. It is long enough to collect a one-minute
+ * profile, during which no response bytes are sent.
  */
 const http1IdleMs = 90_000
 

@@ -37,7 +37,7 @@ export interface ServerContext {
 export interface IncomingCall {
   readonly stream: ServerHttp2Stream
   readonly headers: IncomingHttpHeaders
-  /** `address:port` of the client. */
+  /** `address:port` of the client (the gRPC peer, not a Raft peer). */
   readonly peer: string
 }
 
@@ -64,6 +64,7 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
   #abortController: AbortController | undefined
   #isAborted = false
   #isClosed = false
+  /** Whether the call counts as in flight, so that a graceful shutdown waits for it. */
   #isBusy = false
   /** Bytes of responses that the client has not read yet. */
   #unreadBytes = 0
@@ -140,7 +141,7 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
     return this.#abortController.signal
   }
 
-  /** Whether the outcome is final. Later messages are dropped. */
+  /** Whether the call's status has been decided. Later messages are dropped. */
   protected get isFinished(): boolean {
     return this.#outcome !== undefined
   }
@@ -262,9 +263,9 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
       )
       return
     }
-    let parts: readonly Buffer[]
+    let buffers: readonly Buffer[]
     try {
-      parts = frameMessage(this.method.response.encode(message))
+      buffers = frameMessage(this.method.response.encode(message))
     } catch (cause) {
       if (!(cause instanceof StrataError && cause.code === 'PROTO_TOO_LARGE')) throw cause
       this.finish(new RpcStatusError(rpcStatus.resourceExhausted, cause.message, { cause }))
@@ -272,9 +273,9 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
     }
     const { stream } = this
     if (!stream.headersSent) stream.respond(responseHeaders, { waitForTrailers: true })
-    for (const [index, part] of parts.entries()) {
-      this.#addUnreadBytes(part.length)
-      stream.write(part, index === parts.length - 1 ? onConsumed : undefined)
+    for (const [index, buffer] of buffers.entries()) {
+      this.#addUnreadBytes(buffer.length)
+      stream.write(buffer, index === buffers.length - 1 ? onConsumed : undefined)
     }
   }
 

@@ -23,7 +23,7 @@ export interface ServerConnectionOptions {
   readonly maxConcurrentStreams: number
 }
 
-/** The HTTP/2 side of one client's connection. It ends with its socket. */
+/** The HTTP/2 side of one client's connection. It ends when its socket closes. */
 export class ServerConnection {
   readonly #clock: Clock
   readonly #socket: Socket
@@ -44,7 +44,7 @@ export class ServerConnection {
       // Disable Node's session memory limit, whose default of 10 MB would reject a single large response. Memory is
       // already bounded by the receive windows and by `UnreadResponses`.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
-      // Error messages are sent in headers.
+      // No limit, because gRPC sends error messages, which can be long, in headers.
       maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER,
     })
     deferSessionDestroy(session)
@@ -57,7 +57,7 @@ export class ServerConnection {
     this.#schedulePing()
   }
 
-  /** Sends GOAWAY. Calls in flight continue. Resolves when the socket closes after the last one. */
+  /** Sends GOAWAY. Calls in flight continue. Resolves when the socket closes, after the last call. */
   goAway(): Promise<void> {
     this.#session.close()
     return new Promise((resolve) => this.#socket.once('close', () => resolve()))

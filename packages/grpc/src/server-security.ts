@@ -4,8 +4,9 @@ import { createSecureContext } from 'node:tls'
 import { checkArgument, InvalidArgumentError, is, StrataError } from '@stratakv/core'
 
 export interface ServerSecurityOptions {
-  /** PEM files: the server certificate followed by any intermediates, and its private key. */
+  /** PEM file with the server certificate, followed by any intermediate certificates. */
   readonly certPath: string
+  /** PEM file with the certificate's private key. */
   readonly keyPath: string
   /** CA certificates for verifying clients. If set, every client must present a certificate. */
   readonly caPath?: string
@@ -23,7 +24,7 @@ export interface ServerSecurityDeps {
    */
   readonly onReloadError: (error: SecurityFilesError) => void
   /** Called when a client is rejected: its certificate is missing or invalid, or it offers no supported protocol. */
-  readonly onRejected: (peer: string, reason: string) => void
+  readonly onRejected: (clientAddress: string, reason: string) => void
 }
 
 const validDeps = is.having<ServerSecurityDeps>({ onReloadError: is.function, onRejected: is.function })
@@ -34,7 +35,7 @@ const validOptions = is.object<ServerSecurityOptions>({
   allowedCommonNames: is.arrayOf(is.string),
 })
 
-/** The certificate, key or CA file is unreadable, or the files do not match. */
+/** The certificate, key or CA file is unreadable or invalid, or the key does not match the certificate. */
 export class SecurityFilesError extends StrataError {
   readonly code = 'GRPC_SECURITY_FILES'
   readonly paths: readonly string[]
@@ -121,14 +122,14 @@ export class ServerSecurity {
     return [certificate.subject?.CN ?? []].flat()
   }
 
-  /** True when a certificate with these common names may be used. */
+  /** Whether a client whose certificate has these common names is accepted. */
   isAllowed(names: readonly string[]): boolean {
     const { allowedCommonNames } = this.#options
     return allowedCommonNames.length === 0 || names.some((name) => allowedCommonNames.includes(name))
   }
 
-  reportRejected(peer: string, reason: string): void {
-    this.#deps.onRejected(peer, reason)
+  reportRejected(clientAddress: string, reason: string): void {
+    this.#deps.onRejected(clientAddress, reason)
   }
 
   async #reloadIfChanged(): Promise<void> {

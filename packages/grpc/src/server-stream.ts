@@ -136,7 +136,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
     this.#notifyIfDrained()
   }
 
-  /** Calls the handler's `onDrain` once both this stream and its connection are below their limits. */
+  /** Calls the handler's `onDrain` once this stream has no unread messages and its connection is below its limit. */
   #notifyIfDrained(): void {
     if (!this.#isBlocked || this.#cancelLimitWait !== undefined || this.#unreadCount > 0) return
     this.#isBlocked = false

@@ -25,8 +25,8 @@ export interface SharedPort {
   readonly port: number
   /** Number of open connections, HTTP/1.1 and HTTP/2 together. */
   readonly connectionCount: number
-  /** Returns the connection whose remote `address:port` is `peer`. */
-  connectionOf(peer: string): Socket | undefined
+  /** Returns the connection whose remote `address:port` is `clientAddress`. */
+  connectionOf(clientAddress: string): Socket | undefined
   /** Stops accepting connections. Open ones are kept. */
   stopListening(): Promise<void>
   /** Destroys all open connections and resolves when they have closed. */
@@ -98,8 +98,8 @@ export async function listenShared(
     get connectionCount() {
       return sockets.size
     },
-    connectionOf: (peer) =>
-      [...sockets].find(({ remoteAddress, remotePort }) => `${remoteAddress}:${remotePort}` === peer),
+    connectionOf: (clientAddress) =>
+      [...sockets].find(({ remoteAddress, remotePort }) => `${remoteAddress}:${remotePort}` === clientAddress),
     stopListening: () =>
       new Promise((resolve) => {
         // Not awaited: the `close` callback only runs once all open connections have ended.

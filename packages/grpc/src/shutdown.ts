@@ -1,8 +1,8 @@
 import type { Http2Session } from 'node:http2'
 
 /**
- * The error message of calls that fail because their server is shutting down. Other stores match on it, so it must not
- * change.
+ * The error message of calls that fail because their server is shutting down. Other stores compare against this text,
+ * so it must not change.
  */
 export const shutdownMessage = 'the server shuts down'
 

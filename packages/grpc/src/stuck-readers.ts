@@ -10,7 +10,7 @@ const checkIntervalMs = 10_000
 
 /**
  * Closes connections whose clients read none of their responses while the memory quota for responses is under pressure.
- * A client that is only slow, or that blocks no other client, stays connected.
+ * A client that is only slow, or whose unread responses are within its limit, stays connected.
  *
  * @returns a function that stops the checks
  */
@@ -19,15 +19,15 @@ export function closeStuckReaders(
   unread: UnreadResponses,
   port: Pick<SharedPort, 'connectionOf'>,
 ): () => void {
-  /** Bytes sent so far to each connection that was blocking others at the last check, by its `address:port`. */
+  /** Bytes sent so far to each connection that was over its limit at the last check, by `address:port`. */
   let previousBytesWritten = new Map<string, number>()
   const check = () => {
     const bytesWritten = new Map<string, number>()
-    for (const peer of unread.blockingConnections) {
-      const socket = port.connectionOf(peer)
+    for (const clientAddress of unread.blockingConnections) {
+      const socket = port.connectionOf(clientAddress)
       if (socket === undefined) continue
-      if (previousBytesWritten.get(peer) === socket.bytesWritten) socket.destroy()
-      else bytesWritten.set(peer, socket.bytesWritten)
+      if (previousBytesWritten.get(clientAddress) === socket.bytesWritten) socket.destroy()
+      else bytesWritten.set(clientAddress, socket.bytesWritten)
     }
     previousBytesWritten = bytesWritten
     timer = clock.after(checkIntervalMs, check)

@@ -17,8 +17,8 @@ export interface TlsAcceptor {
 
 export interface TlsAcceptorOptions {
   /**
-   * If true, a client that offers both protocols gets HTTP/1.1. gRPC clients offer only HTTP/2, while curl and browsers
-   * offer both.
+   * If true, a client that offers both HTTP/1.1 and HTTP/2 in ALPN gets HTTP/1.1. gRPC clients offer only HTTP/2,
+   * while curl and browsers offer both.
    */
   readonly servesHttp1: boolean
   /**
@@ -29,8 +29,8 @@ export interface TlsAcceptorOptions {
 }
 
 /**
- * @param onSecureConnection receives each TLS connection of an authenticated client, or of any client with
- * `allowsUnauthenticated`
+ * @param onSecureConnection receives each TLS connection of an authenticated client, or of any client if
+ * `allowsUnauthenticated` is set
  */
 export function createTlsAcceptor(
   security: ServerSecurity,

@@ -28,7 +28,7 @@ const maxBatchTimestamps = 10_000
  */
 const maxInFlight = 4
 /**
- * Maximum timestamps per caller. They must all have the same physical part, so the range of the logical part is the
+ * Maximum timestamps per call. They must all have the same physical part, so the range of the logical part is the
  * limit.
  */
 const maxCount = logicalCount - 1
@@ -69,8 +69,8 @@ export interface TsoClientOptions {
 
 /**
  * The TSO client: fetches timestamps over one Tso stream. Concurrent callers, and those that arrive while requests are
- * in flight, share one request. If the stream breaks, pending requests are resent on a new one; a lost timestamp is
- * harmless.
+ * in flight, share one request. If the stream breaks, pending requests are resent on a new one; timestamps
+ * in lost responses are never used, which is harmless.
  */
 export class TsoClient {
   readonly #deps: TsoClientDeps
@@ -99,7 +99,7 @@ export class TsoClient {
   }
 
   /** Resolves to the last of `count` consecutive timestamps. Callers are served in the order of their calls. */
-  take(count: number, signal?: AbortSignal): Promise<Timestamp> {
+  getTimestamps(count: number, signal?: AbortSignal): Promise<Timestamp> {
     if (this.#isClosed) return Promise.reject(new ClosedError('PD client'))
     if (!Number.isInteger(count) || count < 1 || count > maxCount) {
       return Promise.reject(new PdCountError('timestamps', count, maxCount))

@@ -12,7 +12,7 @@ export interface UnreadResponsesOptions {
 
 /**
  * Fraction of `maxConnectionBytes` that a connection may use once half of the total limit is used. This keeps memory
- * available for clients that do read.
+ * available for clients that read their responses.
  */
 const fractionUnderPressure = 1 / 16
 

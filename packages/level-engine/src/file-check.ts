@@ -27,7 +27,7 @@ const maxBlockBytes = 1024 * 1024 * 1024
 
 export const logBlockBytes = 32 * 1024
 export const logHeaderBytes = 7
-const maxLogType = 4
+const maxRecordType = 4
 
 interface BlockHandle {
   readonly offset: number
@@ -174,7 +174,7 @@ export function checkLog(checksum: Checksum, file: Uint8Array): FileCorruption |
     }
     if (length > remainingBytes - logHeaderBytes) return corruption(at, 'record extends past the end of its block')
     if (at + logHeaderBytes + length > file.length) return undefined
-    if (type > maxLogType) return corruption(at, `unknown record type ${type}`)
+    if (type > maxRecordType) return corruption(at, `unknown record type ${type}`)
     if (unmask(view.getUint32(0, true)) !== checksum.crc32c(file.subarray(at + 6, at + logHeaderBytes + length))) {
       return {
         ...corruption(at, 'record checksum mismatch'),
@@ -208,7 +208,7 @@ function isValidRecordAt(checksum: Checksum, file: Uint8Array, at: number): bool
   const view = new DataView(file.buffer, file.byteOffset + at, logHeaderBytes)
   const end = at + logHeaderBytes + view.getUint16(4, true)
   const type = view.getUint8(6)
-  if (type === 0 || type > maxLogType || end > file.length) return false
+  if (type === 0 || type > maxRecordType || end > file.length) return false
   return unmask(view.getUint32(0, true)) === checksum.crc32c(file.subarray(at + 6, end))
 }
 

@@ -2,8 +2,8 @@ import { type ColumnFamily, compareBytes } from '@stratakv/core'
 
 /**
  * One-byte key prefix of each column family. **Do not change these values**: they are stored in users' databases (see
- * FORMAT.md). They are ASCII letters, so that a key's column family is easy to see in a dump. Keys with the prefix `00`
- * hold the engine's own metadata.
+ * FORMAT.md). They are ASCII letters, so that a key's column family is easy to see in a dump. Keys with the prefix byte
+ * 0x00 hold the engine's own metadata.
  */
 const columnFamilyPrefixes: Readonly<Record<ColumnFamily, number>> = {
   default: 0x64,
@@ -20,18 +20,18 @@ export const formatVersion = 1
 
 /** The key under which LevelDB stores `key` of `cf`, in a new array. */
 export function toDiskKey(cf: ColumnFamily, key: Uint8Array): Uint8Array {
-  const encoded = new Uint8Array(key.length + 1)
-  encoded[0] = columnFamilyPrefixes[cf]
-  encoded.set(key, 1)
-  return encoded
+  const diskKey = new Uint8Array(key.length + 1)
+  diskKey[0] = columnFamilyPrefixes[cf]
+  diskKey.set(key, 1)
+  return diskKey
 }
 
 /**
  * The inverse of {@link toDiskKey}. Returns a view as a plain `Uint8Array`, which is three times as fast to create as a
  * `Buffer.subarray`.
  */
-export function fromDiskKey(encoded: Uint8Array): Uint8Array {
-  return new Uint8Array(encoded.buffer, encoded.byteOffset + 1, encoded.length - 1)
+export function fromDiskKey(diskKey: Uint8Array): Uint8Array {
+  return new Uint8Array(diskKey.buffer, diskKey.byteOffset + 1, diskKey.length - 1)
 }
 
 /** The inclusive start of a range, as a disk key. An empty or omitted `start` means the start of `cf`. */

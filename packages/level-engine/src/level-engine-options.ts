@@ -8,9 +8,9 @@ export interface LevelEngineOptions {
   readonly path: string
   /**
    * `inline` (default): `get` and `getMany` return synchronously, and every seek of an iterator except its first runs
-   * on the event loop. This is two to four times as fast if the data is in the block cache or page cache, but a cache
-   * miss blocks the event loop. `threaded`: reads run on the libuv thread pool and return promises. Use it for data
-   * much larger than memory on a slow disk.
+   * on the event loop. This is two to four times as fast as `threaded` if the data is in the block cache or page cache,
+   * but a cache miss blocks the event loop. `threaded`: reads run on the libuv thread pool and return promises. Use it
+   * for data much larger than memory on a slow disk.
    */
   readonly reads?: ReadMode
   /** Size of LevelDB's block cache. Affects only performance. Default 64 MiB. */

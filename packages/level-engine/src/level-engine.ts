@@ -55,7 +55,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
   readonly #walSyncer: WalSyncer
   readonly #queue: WriteQueue
   /**
-   * The current version of the database, which all new readers share. Created on demand and discarded by every write.
+   * The read view (lazy snapshot) that all new readers share. Created on demand and discarded by every write.
    */
   #currentVersion: LevelVersion | undefined
   /** True while LevelDB is writing. */
@@ -81,14 +81,14 @@ class LevelEngine implements KvEngine, IteratorOwner {
     checkArgument('cf', cf, is.columnFamily)
     checkBytes('key', key)
     this.#checkOpen()
-    const encoded = toDiskKey(cf, key)
-    if (!this.#isWriting) return read(this, encoded)
+    const diskKey = toDiskKey(cf, key)
+    if (!this.#isWriting) return read(this, diskKey)
     // During a write, a read without a snapshot may already see the new data while a snapshot read does not. So this
     // read uses the same version as the snapshot readers. Otherwise a caller could see a write with one kind of read
     // and then miss it with the other.
     const version = this.acquireVersion()
     try {
-      return read(this, encoded, version)
+      return read(this, diskKey, version)
     } finally {
       version.release()
     }
@@ -262,21 +262,21 @@ class LevelEngineSnapshot implements EngineSnapshot, IteratorOwner {
   }
 }
 
-/** The members of the engine that a read needs. */
+/** The fields of the engine that a read needs. */
 type ReadContext = Pick<LevelEngine, 'db' | 'path' | 'reads'>
 
 /**
- * Reads a value. The caller may release `version` immediately, because LevelDB keeps the snapshot of a running read.
+ * Reads a value. The caller may release `version` immediately, because a snapshot stays open until its reads finish.
  */
-function read(context: ReadContext, encoded: Uint8Array, version?: LevelVersion): MaybePromise<Uint8Array | undefined> {
-  return context.reads === 'inline' ? readInline(context, encoded, version) : readThreaded(context, encoded, version)
+function read(context: ReadContext, diskKey: Uint8Array, version?: LevelVersion): MaybePromise<Uint8Array | undefined> {
+  return context.reads === 'inline' ? readInline(context, diskKey, version) : readThreaded(context, diskKey, version)
 }
 
-function readInline(context: ReadContext, encoded: Uint8Array, version?: LevelVersion): Uint8Array | undefined {
+function readInline(context: ReadContext, diskKey: Uint8Array, version?: LevelVersion): Uint8Array | undefined {
   const snapshot = version?.snapshot
   try {
     // abstract-level is faster without an options object.
-    return snapshot === undefined ? context.db.getSync(encoded) : context.db.getSync(encoded, readOptions(snapshot))
+    return snapshot === undefined ? context.db.getSync(diskKey) : context.db.getSync(diskKey, readOptions(snapshot))
   } catch (thrown) {
     throw fromLevelError(context.path, 'read', thrown)
   }
@@ -288,11 +288,11 @@ function readInline(context: ReadContext, encoded: Uint8Array, version?: LevelVe
  */
 async function readThreaded(
   context: ReadContext,
-  encoded: Uint8Array,
+  diskKey: Uint8Array,
   version?: LevelVersion,
 ): Promise<Uint8Array | undefined> {
   try {
-    return await context.db.get(encoded, readOptions(version?.snapshot))
+    return await context.db.get(diskKey, readOptions(version?.snapshot))
   } catch (thrown) {
     throw fromLevelError(context.path, 'read', thrown)
   }
@@ -320,9 +320,9 @@ async function readManyThreaded(
   cf: ColumnFamily,
   keys: readonly Uint8Array[],
 ): Promise<(Uint8Array | undefined)[]> {
-  const encoded = keys.map((key) => toDiskKey(cf, key))
+  const diskKey = keys.map((key) => toDiskKey(cf, key))
   try {
-    return await context.db.getMany(encoded, readOptions(version.snapshot))
+    return await context.db.getMany(diskKey, readOptions(version.snapshot))
   } catch (thrown) {
     throw fromLevelError(context.path, 'read', thrown)
   }

@@ -41,9 +41,9 @@ export class LevelFlowControlFactors implements FlowControlFactors {
    */
   static async watch(directory: string): Promise<LevelFlowControlFactors> {
     const name = (await readFile(join(directory, 'CURRENT'), 'latin1')).trim()
-    const signals = new LevelFlowControlFactors(await open(join(directory, name)))
-    await signals.#read()
-    return signals
+    const factors = new LevelFlowControlFactors(await open(join(directory, name)))
+    await factors.#read()
+    return factors
   }
 
   get rangeDeletionCount(): number {

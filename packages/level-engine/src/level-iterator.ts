@@ -21,8 +21,8 @@ type Entry = [key: Uint8Array, value: Uint8Array]
 type Direction = 'forward' | 'backward'
 
 /**
- * Default number of entries in the first read after a seek. The fixed overhead of a read equals the cost of about 20
- * entries.
+ * Default number of entries in the first read after a seek. The fixed overhead of a read equals the cost of reading
+ * about 20 entries.
  */
 const defaultFirstReadCount = 16
 

@@ -32,8 +32,8 @@ export class LevelTables {
   }
 
   /**
-   * Applies the records in `bytes`, which begin at `offset` in the manifest. Returns the offset after the last complete record. The next call
-   * must begin there.
+   * Applies the records in `bytes`, which begin at `offset` in the MANIFEST. Returns the offset after the last complete
+   * record. The next call must begin there.
    */
   apply(bytes: Uint8Array, offset: number): number {
     let end = 0

@@ -3,7 +3,8 @@ import type { LevelDatabase } from './write-queue.ts'
 export type LevelSnapshot = ReturnType<LevelDatabase['snapshot']>
 
 /**
- * The state of the database between two writes, shared by all snapshots and iterators created in that interval.
+ * A lazy snapshot: the state of the database between two writes, shared by all snapshots and iterators created in that
+ * interval. It is unrelated to LevelDB's own `Version`, which is a set of SST files.
  *
  * A LevelDB snapshot costs about as much as two point reads, and most readers finish before the next write. So a
  * version starts without a snapshot, and its readers read the database directly. Before the next write, `pin` takes the
@@ -34,7 +35,7 @@ export class LevelVersion {
   }
 
   /**
-   * Must be called before the database changes. Takes the snapshot and returns true if the version is still referenced.
+   * Must be called before the database changes. If the version is still in use, takes the snapshot and returns true.
    * Otherwise returns false, and the version must not be used again.
    */
   pin(): boolean {

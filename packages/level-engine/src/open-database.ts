@@ -15,7 +15,7 @@ import type { LevelDatabase } from './write-queue.ts'
  */
 const tableFileBytes = MiB(8)
 
-/** An open database with its WAL syncer and flow control signals. */
+/** An open database with its WAL syncer and flow control factors. */
 export interface OpenedDatabase {
   readonly db: LevelDatabase
   readonly walSyncer: WalSyncer
@@ -106,7 +106,7 @@ async function checkFormat(db: LevelDatabase, path: string): Promise<void> {
   } else if (storedVersion.length !== 1 || storedVersion[0] !== formatVersion) {
     throw createCorruptionError(
       path,
-      `its format is version ${storedVersion.join(' ')}, but this engine supports only ${formatVersion}`,
+      `its format is version ${storedVersion.join(' ')}, but this engine supports only version ${formatVersion}`,
     )
   }
 }

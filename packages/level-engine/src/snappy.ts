@@ -25,9 +25,9 @@ export function decompressSnappy(compressed: Uint8Array, maxLength: number): Uin
   }
   let length = 0
   for (let scale = 1, more = true; more; scale *= 128) {
-    const part = readByte()
-    length += (part & 0x7f) * scale
-    more = part >= 0x80
+    const varintByte = readByte()
+    length += (varintByte & 0x7f) * scale
+    more = varintByte >= 0x80
     // An input byte expands to at most 64 bytes. Reject a larger declared length before allocating.
     if (length > maxLength || length > compressed.length * maxExpansion)
       throw new SnappyDecodeError('declared length is too large')

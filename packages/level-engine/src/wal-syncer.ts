@@ -48,8 +48,8 @@ export class WalSyncer {
   }
 
   /**
-   * Makes all previous writes durable. No write may be in flight. `newestIsSynced` is true if LevelDB synced the last
-   * write itself.
+   * Makes all previous writes durable. No write may be in flight. `newestIsSynced` is true if LevelDB itself synced
+   * the newest WAL with the last write.
    */
   async makeDurable(newestIsSynced: boolean): Promise<void> {
     if (this.#switched) await this.#syncAll()

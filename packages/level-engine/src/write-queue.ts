@@ -14,7 +14,7 @@ import type { WalSyncer } from './wal-syncer.ts'
 
 export type LevelDatabase = ClassicLevel<Uint8Array, Uint8Array>
 
-/** Maximum changes per group. Encoding a change costs about 2 us on the event loop. */
+/** Maximum key changes per write group. Encoding a change costs about 2 us on the event loop. */
 const maxGroupChangeCount = 4096
 
 /**
@@ -59,7 +59,7 @@ interface Waiter {
 /**
  * Group commit for LevelDB. One write is in flight at a time, and batches that arrive meanwhile form the next group.
  * They are encoded on arrival, so that the disk does not wait for encoding. A group is synced if any of its batches
- * requests it. Promises settle in call order.
+ * has `sync` set. Promises settle in call order.
  *
  * The queue itself is unbounded: each caller awaits its promise, and `WriteAdmission` limits the number of writes.
  */

@@ -86,17 +86,17 @@ export class DiskFile {
     if (this.#pendingBytes > maxPendingBytes) this.#writeBack()
   }
 
-  /** Number of additional pages that {@link reserve} would use. */
-  pagesForReserve(endBytes: number): number {
+  /** Number of additional pages that {@link preallocate} would use. */
+  pagesForPreallocation(endBytes: number): number {
     const end = pageCount(endBytes)
     return end <= this.#reservedPages
       ? 0
       : end - this.#reservedPages - this.#live.countAllocatedPages(this.#reservedPages, end)
   }
 
-  /** Reserves all pages below `endBytes`, and makes the file at least that long. */
-  reserve(endBytes: number): void {
-    this.#addUsedPages(this.pagesForReserve(endBytes))
+  /** Preallocates all pages below `endBytes`, and makes the file at least that long. */
+  preallocate(endBytes: number): void {
+    this.#addUsedPages(this.pagesForPreallocation(endBytes))
     this.#reservedPages = Math.max(this.#reservedPages, pageCount(endBytes))
     if (endBytes > this.#live.sizeBytes) this.resize(endBytes)
   }
@@ -124,7 +124,7 @@ export class DiskFile {
 
   /**
    * Returns one possible state of the file after a power failure at this point. `usage` belongs to the new disk.
-   * Preallocated pages are not kept.
+   * Preallocation is lost: only written pages count as used.
    */
   afterPowerFailure(random: Random, usage: DiskUsage): DiskFile {
     const content = this.#durable.clone()

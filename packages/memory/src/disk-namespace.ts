@@ -34,7 +34,7 @@ export interface DirectoryEntryUpdate {
 /**
  * An atomic change to one or two directory entries. It can survive a crash only if all earlier changes that it depends
  * on, such as changes to the same name, also survive. A change depends on every earlier change whose `writeSet`
- * intersects its `dependencies`.
+ * intersects its `dependencies`. Both sets hold keys from `entryKey`, `contentsKey` and `nameKey`.
  */
 interface NamespaceChange {
   /** Sequence number of the change on this disk, starting at 0. */
@@ -169,6 +169,7 @@ function contentsKey(directory: DiskDirectory): string {
   return `inside ${directory.id}`
 }
 
+/** The dependency key for the link to `directory` from its parent. */
 function nameKey(directory: DiskDirectory): string {
   return `name of ${directory.id}`
 }

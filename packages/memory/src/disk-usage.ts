@@ -10,7 +10,7 @@ export class DiskUsage {
     this.#capacityPages = Math.floor(capacityBytes / pageBytes)
   }
 
-  /** @throws NoSpaceError with `path`, unless `pages` more pages are free */
+  /** @throws NoSpaceError for `path` if fewer than `pages` pages are free */
   assertFreeSpace(pages: number, path: string): void {
     if (pages > 0 && this.usedPages + pages > this.#capacityPages) throw new NoSpaceError(path)
   }

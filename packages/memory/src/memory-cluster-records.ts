@@ -1,6 +1,6 @@
 import { type ClusterRecord, type ClusterRecords, checkArgument, is } from '@stratakv/core'
 
-/** Creates in-memory {@link ClusterRecords}. */
+/** Creates in-memory {@link ClusterRecords}: a stand-in for the small key-value store in PD. */
 export function createMemoryClusterRecords(): ClusterRecords {
   const records = new Map<string, ClusterRecord>()
   let revision = 0

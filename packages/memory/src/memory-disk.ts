@@ -132,12 +132,12 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   async createDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
     await undefined
-    const parts = splitPath(path)
+    const components = splitPath(path)
     let directory = this.#namespace.root
-    for (const [index, name] of parts.entries()) {
+    for (const [index, name] of components.entries()) {
       const node = directory.entries.get(name)
       if (node?.kind === 'file') {
-        throw index === parts.length - 1
+        throw index === components.length - 1
           ? new FileExistsError(path)
           : new FileIoError(path, 'createDirectory', 'ENOTDIR')
       }
@@ -323,14 +323,14 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   #resolve(path: string, operation: string): ResolvedPath {
-    const parts = splitPath(path)
-    const name = parts.pop()
+    const components = splitPath(path)
+    const name = components.pop()
     // The root has no name that could be opened, moved or removed.
     if (name === undefined) throw new FileIoError(path, operation, 'EISDIR')
     const directories = [this.#namespace.root]
     let directory = this.#namespace.root
-    for (const part of parts) {
-      const node = directory.entries.get(part)
+    for (const component of components) {
+      const node = directory.entries.get(component)
       if (node === undefined) throw new FileNotFoundError(path)
       if (node.kind === 'file') throw new FileIoError(path, operation, 'ENOTDIR')
       directories.push(node)
@@ -356,10 +356,10 @@ function checkRenameTarget(source: DiskNode, target: ResolvedPath, path: string)
  * equals `/a`.
  */
 function splitPath(path: string): string[] {
-  const parts: string[] = []
-  for (const part of path.split('/')) {
-    if (part === '..') parts.pop()
-    else if (part !== '' && part !== '.') parts.push(part)
+  const components: string[] = []
+  for (const component of path.split('/')) {
+    if (component === '..') components.pop()
+    else if (component !== '' && component !== '.') components.push(component)
   }
-  return parts
+  return components
 }

@@ -2,7 +2,7 @@ import { assert, ClosedError, checkArgument, checkBytes, concatBytes, type File,
 import type { DiskFile } from './disk-file.ts'
 import type { DiskUsage } from './disk-usage.ts'
 
-/** The part of the disk that an open file uses. */
+/** The operations of the simulated disk that an open file needs. */
 export interface FileHost {
   readonly usage: DiskUsage
   /** Counts a sync and notifies the listeners before and after `persist`, which makes the changes durable. */
@@ -71,8 +71,8 @@ export class MemoryFile implements File {
     assertOffset(offset)
     assertOffset(offset + lengthBytes)
     await this.#begin('allocate')
-    this.#host.usage.assertFreeSpace(this.#file.pagesForReserve(offset + lengthBytes), this.path)
-    this.#file.reserve(offset + lengthBytes)
+    this.#host.usage.assertFreeSpace(this.#file.pagesForPreallocation(offset + lengthBytes), this.path)
+    this.#file.preallocate(offset + lengthBytes)
   }
 
   async truncate(sizeBytes: number): Promise<void> {

@@ -23,11 +23,11 @@ import {
   toHex,
 } from '@stratakv/core'
 
-/** The entries and values of one region. Immutable: a write replaces it. */
+/** One region's log entries and key-value pairs. Immutable: a write replaces it. */
 interface RegionLog {
   readonly firstIndex: LogIndex
   readonly entries: readonly Uint8Array[]
-  /** Values indexed by hex-encoded key. */
+  /** Key-value pairs, indexed by hex-encoded key. */
   readonly values: ReadonlyMap<string, RaftLogValue>
 }
 

@@ -9,8 +9,9 @@ import { decodeWrite, isFenced } from './write-record.ts'
 
 /**
  * Maximum number of versions of a key that a descending scan steps through (oldest to newest) before it seeks to the
- * newest visible version instead. The limit is twice `stepsBeforeSeek`, because any step may find the result, and
- * because after a seek the cursor has to move back over the same versions (TiKV `reader/scanner/backward.rs`).
+ * newest visible version instead. It is twice the forward limit (`stepsBeforeSeek` in version-cursor.ts), because any
+ * step may find the result, and because after a seek the cursor has to move back over the same versions (TiKV's
+ * `REVERSE_SEEK_BOUND`).
  */
 const stepsBeforeSeekBackward = 16
 

@@ -345,7 +345,7 @@ export class KeyTooLargeError extends MvccError {
 }
 
 /**
- * The request is inconsistent. TiKV responds to such a request with a free-form message, or does not respond at all.
+ * The request is invalid. TiKV responds to such a request with a free-form message, or does not respond at all.
  * Protocol: `abort`.
  */
 export class InvalidTxnRequestError extends MvccError {

@@ -21,7 +21,7 @@ export interface GarbageScanOptions {
   readonly safePoint: Timestamp
   /** Maximum number of keys to scan, with or without garbage. Limits how long the scan blocks the event loop. */
   readonly maxKeyCount: number
-  /** The kind of versioned records to scan. Default: transactional write records. */
+  /** The format of the versioned records to scan. Default: transactional write records. */
   readonly versions?: VersionedRecordFormat
 }
 
@@ -58,7 +58,7 @@ const garbageScanOptionsCheck = is.having<GarbageScanOptions>({
 
 /**
  * Finds keys with versions that no reader at or above the safe point can see. Only records at or below the
- * safe point matter: a key has garbage if the newest of them is not a put, or if there is more than one.
+ * safe point matter: a key has garbage if the newest of them is not live (a put), or if there is more than one.
  * @throws MvccCorruptionError
  */
 export function scanGarbage(source: EngineReader, scan: GarbageScanOptions): MaybePromise<GarbagePage> {

@@ -170,7 +170,7 @@ export function encodeLock(lock: Lock): Uint8Array {
 
 /**
  * Decodes a stored lock. Byte strings of the result are views into `record`. Decoding stops without an error
- * at an unknown tag, because newer versions may add fields at the end.
+ * at an unknown tag, because newer releases may add fields at the end.
  * @throws MvccCorruptionError
  */
 export function decodeLock(record: Uint8Array): Lock {

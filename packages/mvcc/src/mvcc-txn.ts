@@ -91,8 +91,8 @@ export class MvccTxn {
 
   /**
    * Completes a one-phase commit: the deferred locks become commit records, without ever having been written as locks.
-   * A pessimistic lock is removed before the record is put, whereas a two-phase commit removes its lock afterwards. CDC
-   * uses this order to distinguish one-phase from two-phase commits.
+   * A pessimistic lock is removed before the commit record is put, whereas a two-phase commit removes its lock
+   * afterwards. CDC uses this order to distinguish one-phase from two-phase commits.
    */
   commitDeferred(commitTs: Timestamp): void {
     checkArgument('commitTs', commitTs, is.bigint)

@@ -129,7 +129,7 @@ export class MvccReader {
     return loadValue(this.source, key, record)
   }
 
-  /** Finds the outcome of the transaction that started at `startTs` on `key`. Reads all newer records of the key. */
+  /** Finds the outcome of the transaction that started at `startTs` on `key`. Reads all records since `startTs`. */
   commitRecord(key: Uint8Array, startTs: Timestamp): MaybePromise<CommitRecord> {
     checkBytes('key', key)
     checkArgument('startTs', startTs, is.bigint)

@@ -78,7 +78,7 @@ export class RecordReader {
 
   compactBytes(): Uint8Array {
     const zigzag = this.varintNumber()
-    if (zigzag % 2 === 1) throw this.corrupted('a length is negative')
+    if (zigzag % 2 === 1) throw this.corrupted('negative length prefix')
     return this.bytes(zigzag / 2)
   }
 }

@@ -2,7 +2,7 @@ import { checkArgument, is, physicalMs, type Timestamp } from '@stratakv/core'
 import type { Lock } from './lock-record.ts'
 
 /**
- * True if the lock's TTL has expired at `currentTs`. The lock is still alive in the millisecond in which its TTL ends.
+ * True if the lock's TTL has expired at `currentTs`. At exactly `startTs` + TTL, it has not expired yet.
  */
 export function isExpired(lock: Lock, currentTs: Timestamp): boolean {
   checkArgument('lock', lock, is.anyObject)

@@ -52,7 +52,7 @@ export function createWrite(kind: WriteKind, startTs: Timestamp, shortValue?: Ui
 
 const protectedRollbackShortValue = 0x70
 
-/** Creates a rollback record. A later rollback of the same key may remove it, unless it is protected. */
+/** Creates a rollback record. A later rollback of the same key may collapse (remove) it, unless it is protected. */
 export function createRollback(startTs: Timestamp, isProtected: boolean): Write {
   checkArgument('startTs', startTs, is.bigint)
   checkArgument('isProtected', isProtected, is.boolean)
@@ -136,7 +136,7 @@ export function encodeWrite(write: Write): Uint8Array {
 
 /**
  * Decodes a stored write record. The short value is a view into `record`. Decoding stops without an error at
- * an unknown tag, because newer versions may add fields at the end.
+ * an unknown tag, because newer releases may add fields at the end.
  * @throws MvccCorruptionError
  */
 export function decodeWrite(record: Uint8Array): Write {

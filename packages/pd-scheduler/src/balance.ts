@@ -9,7 +9,7 @@ import { type RegionState, withMovedPeer } from './regions/region-state.ts'
 import { canAcceptReplica } from './replica-move.ts'
 import { leaderCandidates } from './store-filters.ts'
 
-/** Maximum number of a store's follower regions, and of its leader regions, sampled to find one that can move. */
+/** Maximum number of regions sampled from a store's followers, and again from its leaders, to find one to move. */
 const maxRegionsSampled = 64
 const defaultToleranceRatio = 0.02
 

@@ -26,8 +26,8 @@ export interface CheckResult {
 }
 
 /**
- * Runs the checkers, which inspect individual regions and plan repairs, splits at rule boundaries, and merges. Each
- * checker can be paused.
+ * Runs the checkers, which inspect individual regions and plan replica repairs, merges, and splits at the boundaries of
+ * placement rules and region labels. Each checker can be paused.
  */
 export class CheckerController {
   readonly #clock: Clock
@@ -85,7 +85,7 @@ function leaveJointState(state: RegionState, view: ClusterView): OperatorPlan {
   return { desc: 'leave-joint-state', kind: 'replica', state, ...placement, leaderCandidateIds }
 }
 
-/** Rules and labels apply to whole regions, so a region that crosses one of their boundaries is split there. */
+/** Placement rules and region labels apply to whole regions, so a region is split at their key range boundaries. */
 function splitAtBoundaries(state: RegionState, view: ClusterView): OperatorPlan | undefined {
   const { region } = state
   const labelBoundaries = view.labels.boundaries(region)

@@ -24,7 +24,7 @@ export interface StoreView {
   /** False if the store has been flapping. Balancers transfer no leaders to it until it has stayed up for a while. */
   readonly isStable: boolean
   /**
-   * True if one of the store's labels has the label property `reject-leader`, so that the store should have no leaders.
+   * True if one of the store's labels has the label property `reject-leader`: the store should have no leaders.
    */
   readonly isLeaderRejected: boolean
   /** True if one scheduler, such as evict-leader, has exclusive control of this store's leaders. */
@@ -64,7 +64,7 @@ export interface ClusterView {
   readonly rules: RuleIndex
   /** Region labels, as opposed to store labels. */
   readonly labels: RegionLabels
-  /** The traffic of regions and stores. */
+  /** Read and write flow statistics of regions and stores. */
   readonly flows: FlowStats
   store(id: StoreId): StoreView | undefined
   influence(id: StoreId): StoreInfluence

@@ -62,6 +62,7 @@ class CustomSchedulerInstance implements SchedulerInstance {
   readonly kind: Scheduler['kind']
   readonly maxRunning?: number
   readonly settings = {}
+  /** The stores that the scheduler keeps leaders off, according to its `avoidsLeadersOn`. */
   avoidedStores: readonly StoreId[] = []
   readonly #scheduler: Scheduler
   readonly #intervalMs: number
@@ -80,7 +81,7 @@ class CustomSchedulerInstance implements SchedulerInstance {
     const idle = { plans: [], nextRunMs: this.#intervalMs, hasFixedInterval: true }
     try {
       const avoided = view.stores.filter((store) =>
-        synchronous('avoidsLeadersOn', this.#scheduler.avoidsLeadersOn?.(store)),
+        requireSynchronous('avoidsLeadersOn', this.#scheduler.avoidsLeadersOn?.(store)),
       )
       const plans = this.#collectPlans(view, context)
       this.#avoid(avoided.map(({ id }) => id))
@@ -99,12 +100,13 @@ class CustomSchedulerInstance implements SchedulerInstance {
     }
   }
 
+  /** Keeps the same array if the IDs are unchanged, because PD detects changes by identity. */
   #avoid(ids: readonly StoreId[]): void {
     if (ids.join() !== this.avoidedStores.join()) this.avoidedStores = ids
   }
 
   #collectPlans(view: ClusterView, context: ScheduleContext): OperatorPlan[] {
-    const candidates = synchronous('plan', this.#scheduler.plan(view, context))
+    const candidates = requireSynchronous('plan', this.#scheduler.plan(view, context))
     checkArgument('the result of plan', candidates, is.iterable)
     const plans: OperatorPlan[] = []
     const regionIds = new Set<number>()
@@ -121,7 +123,7 @@ class CustomSchedulerInstance implements SchedulerInstance {
       regionIds.add(region.id)
       if (view.hasOperator(region.id) || !view.hasLeaderStream(state) || isSchedulingDenied(region, view.labels))
         continue
-      // An operator keeps its plan, so it must not see later changes to the scheduler's objects.
+      // Copy the plan: the operator retains it, and the custom scheduler may modify its own objects later.
       const { voters, learners = [], leaderCandidateIds } = plan
       plans.push({ ...plan, voters: [...voters], learners: [...learners], leaderCandidateIds: [...leaderCandidateIds] })
       if (plans.length >= context.freeSlots) break
@@ -131,7 +133,7 @@ class CustomSchedulerInstance implements SchedulerInstance {
 }
 
 /** @throws InvalidArgumentError if `result` is a promise */
-function synchronous<T>(method: string, result: T): T {
+function requireSynchronous<T>(method: string, result: T): T {
   if (!isPromise(result)) return result
   // An unhandled rejection would terminate the process.
   result.then(undefined, () => undefined)
@@ -157,7 +159,7 @@ function checkPlan(plan: OperatorPlan, kind: Scheduler['kind'], view: ClusterVie
     if (!condition) throw new InvalidArgumentError('plan', `for region ${state.region.id} ${reason}`)
   }
   check(plan.kind === kind, `has the kind ${plan.kind}, but the scheduler has the kind ${kind}`)
-  check(view.regions.byId(state.region.id) === state, 'has a state that is not from the current view')
+  check(view.regions.byId(state.region.id) === state, 'has a region state that is not from the current view')
   check(voters.length > 0, 'has no voters')
   check(new Set([...voters, ...learners]).size === voters.length + learners.length, 'has two peers on one store')
   check(leader === undefined || voters.includes(leader), `has its leader on store ${leader}, which has no voter`)

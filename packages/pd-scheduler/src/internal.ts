@@ -1,6 +1,6 @@
 /**
  * The checkers, operator state machines, region cache and JSON formats from which `@stratakv/pd-server` builds its
- * coordinator. They do not check their arguments, and may change in any release.
+ * coordinator. These exports do not check their arguments, and may change in any release.
  *
  * @packageDocumentation
  */
@@ -17,7 +17,7 @@ export { buildSteps, storesNeedingPeers } from './operator-plan.ts'
 export { isVoter } from './operator-step.ts'
 export { checkRelatedOptions, hasOnlyKnownOptions, pdOptionNames, resolvePdConfig } from './pd-config.ts'
 export { isLabelKey, isLabelValue } from './pd-option.ts'
-export { allowsStore, defaultRule } from './placement/placement-rule.ts'
+export { defaultRule, matchesLabelConstraints } from './placement/placement-rule.ts'
 export { RangeIndex } from './placement/range-index.ts'
 export { noRegionLabels } from './placement/region-label.ts'
 export { readRegionLabelRule, regionLabelRuleJson } from './placement/region-label-format.ts'

@@ -40,7 +40,7 @@ export function jsonInteger(message: string, min = Number.MIN_SAFE_INTEGER) {
   return v.message(v.pipe(v.number(), v.safeInteger(), v.minValue(min)), message)
 }
 
-/** Optional fields that default to Go's zero values. */
+/** Schemas for optional fields that default to Go's zero values. */
 export const goField = {
   string: v.optional(v.string('{field} should be a string'), ''),
   integer: v.optional(jsonInteger('{field} should be an integer'), 0),

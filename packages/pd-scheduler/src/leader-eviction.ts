@@ -25,8 +25,8 @@ export interface EvictedStore {
 export const maxConcurrentEvictions = 64
 
 /**
- * Poll interval once a store has been drained. A new leader on that store is still detected immediately, from its
- * heartbeat.
+ * Poll interval while no more leaders can be evicted. A new leader on a drained store is still detected immediately,
+ * from its region heartbeat.
  */
 const idleIntervalMs = 500
 
@@ -102,8 +102,8 @@ export function evictLeaders(
 }
 
 /**
- * Returns the stores to which the region's leader may be transferred: those with a caught-up follower that their state
- * and the placement rules allow to lead. Empty while another scheduler, such as grant-leader, controls the leader.
+ * Returns the stores to which the region's leader may be transferred: those that have a caught-up follower, can accept
+ * leaders and satisfy the placement rules. Empty while another scheduler, such as grant-leader, controls the leader.
  */
 export function leaderTargets(view: ClusterView, state: RegionState): StoreView[] {
   checkArgument('view', view, is.anyObject)
@@ -140,10 +140,10 @@ function pickTargetStore(
   if (followers.length === 0) return 'no-replica'
   const leaderCountOf = (id: StoreId) => leaderCount(view, id) + (plannedCounts.get(id) ?? 0)
   const allowed = followers.filter((id) => canHoldLeaders(view.store(id)) && rulesAllowLeader(state, id, view))
-  // The leader must be evicted, so if no other store is eligible, fall back to one that is flapping or on which a
-  // custom scheduler avoids leaders.
-  const stable = allowed.filter((id) => isPreferredForLeaders(view.store(id)!))
-  const [first, ...others] = stable.length > 0 ? stable : allowed
+  // The leader must be evicted, so if no other store is eligible, fall back to one that is flapping or that a
+  // custom scheduler wants to keep free of leaders.
+  const preferred = allowed.filter((id) => isPreferredForLeaders(view.store(id)!))
+  const [first, ...others] = preferred.length > 0 ? preferred : allowed
   if (first === undefined) return 'no-store'
   return others.reduce((best, id) => (leaderCountOf(id) < leaderCountOf(best) ? id : best), first)
 }

@@ -105,8 +105,8 @@ function findTransfers(view: ClusterView, random: Random, params: SearchParams):
   const targets = new Map(params.targets.filter(params.isTarget).map((store) => [store.id, store]))
   const transfers: PlannedLeaderTransfer[] = []
   const planned = new Set<RegionId>()
-  // Iterate over the regions of either the source or the target stores, whichever set is smaller, because a larger
-  // fraction of its regions is suitable.
+  // Scan the regions of the source stores or of the target stores, whichever stores are fewer, because a larger
+  // fraction of their regions is suitable.
   const scansSources = sources.size <= targets.size
   const byScore = [...(scansSources ? sources : targets).values()].sort((left, right) =>
     scansSources ? loads.score(right) - loads.score(left) : loads.score(left) - loads.score(right),
@@ -159,7 +159,7 @@ export function revalidateTransfer(
   return createTransferPlan(state, target, 'balance-leader')
 }
 
-/** True if the region is healthy, is not hot, has no operator, and its leader has a heartbeat stream. */
+/** True if the region is in `ranges`, healthy and not hot, has no operator, and its leader has a heartbeat stream. */
 export function canTransferLeader(state: RegionState, view: ClusterView, ranges: readonly KeyRange[]): boolean {
   return (
     !view.hasOperator(state.region.id) &&

@@ -52,7 +52,7 @@ export class OperatorController {
     return this.#running.get(id)
   }
 
-  /** Running operators, then finished ones, newest first. */
+  /** The running operators, followed by the finished ones with the most recently finished first. */
   records(now: Instant): OperatorRecord[] {
     this.#pruneRecords(now)
     return [...this.runningRecords(), ...[...this.#finished.values()].reverse()]
@@ -81,8 +81,8 @@ export class OperatorController {
   }
 
   /**
-   * Advances the region's operator on a heartbeat. @returns the operator, running or just finished; `undefined` if
-   * there is none
+   * Advances the region's operator on a heartbeat.
+   * @returns the operator, running or just finished; `undefined` if there is none
    */
   onHeartbeat(state: RegionState, now: Instant): Operator | undefined {
     const operator = this.#running.get(state.region.id)

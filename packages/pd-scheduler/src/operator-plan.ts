@@ -58,7 +58,7 @@ export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], useJoi
     steps.push(leaveJointStep(region))
   }
 
-  // Without joint consensus a voter cannot become a learner. It is removed, and the next check of the region adds a learner.
+  // Without joint consensus a voter cannot become a learner. It is removed, and the rule checker adds a learner later.
   const demoted = region.peers.filter((peer) => isVoter(peer) && learners.includes(peer.storeId)).map(toStepPeer)
   const removedInsteadOfDemoted = useJointConsensus ? [] : demoted.map(({ storeId }) => storeId)
   const keptStores = new Set([...voters, ...learners].filter((storeId) => !removedInsteadOfDemoted.includes(storeId)))

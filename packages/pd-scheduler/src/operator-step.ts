@@ -30,13 +30,14 @@ export type OperatorStep =
   | { readonly type: 'leave-joint'; readonly promote: readonly StepPeer[]; readonly demote: readonly StepPeer[] }
   | {
       readonly type: 'split-region'
+      /** The region before the split. */
       readonly from: Region
       readonly policy: 'scan' | 'approximate' | 'use-keys'
       readonly keys: readonly Uint8Array[]
     }
   /** The source side of a merge. The step finishes when the region disappears, which its own heartbeats cannot show. */
   | { readonly type: 'merge-into'; readonly target: Region }
-  /** The target side of a merge: the region absorbs `source`. No command is sent. */
+  /** The target side of a merge: the region absorbs `source`. `from` is the target before the merge. Sends nothing. */
   | { readonly type: 'merge-from'; readonly source: Region; readonly from: Region }
 
 export function peerOn(region: Region, storeId: StoreId): Peer | undefined {
@@ -196,6 +197,7 @@ export function stepTargets(step: OperatorStep): readonly StoreId[] {
   }
 }
 
+/** Slow steps add a peer, which needs a Raft snapshot. All other steps are fast. */
 const minFastStepTimeoutMs = 10_000
 const fastStepTimeoutMsPerMiB = 100
 const minSlowStepTimeoutMs = 600_000

@@ -36,7 +36,7 @@ export interface OperatorRecord {
   readonly finishedAt: Instant | undefined
 }
 
-/** Resend intervals of unfinished steps. Steps that move no data are resent sooner. */
+/** Resend intervals of unfinished steps. Fast steps, which move no data, are resent sooner. */
 const fastStepResendMs = 2000
 const slowStepResendMs = 5000
 

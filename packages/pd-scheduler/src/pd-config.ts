@@ -35,7 +35,7 @@ export const pdOptions = {
   isolationLevel: stringOption(
     'replication.isolation-level',
     '',
-    'One of location-labels. Two replicas of a region are never placed in the same location at this level, even if the region then lacks a replica. "" = no constraint.',
+    'One of location-labels. Two replicas of a region are never placed in the same location at this level, even if the region is then under-replicated. "" = no constraint.',
   ),
   strictlyMatchLabel: booleanOption(
     'replication.strictly-match-label',
@@ -152,7 +152,7 @@ export const pdOptions = {
   highSpaceRatio: fractionOption(
     'schedule.high-space-ratio',
     0.7,
-    'Only for formula v1: while disk usage is below this fraction, the score depends only on region size. Must be below low-space-ratio.',
+    'Only for region-score-formula-version "v1": while disk usage is below this fraction, the region score depends only on region size. Must be below low-space-ratio.',
   ),
   regionScoreFormulaVersion: enumOption(
     'schedule.region-score-formula-version',
@@ -163,7 +163,7 @@ export const pdOptions = {
   tolerantSizeRatio: numberOption(
     'schedule.tolerant-size-ratio',
     0,
-    'Stores are balanced only when they differ by more than this fraction of their mean load. 0 = 2%. With leader-balance = "tikv-6.1", leader balancing reads it as a number of regions instead, as in PD.',
+    'Balancing starts only when store loads differ by more than this fraction of the mean load. 0 = 2%. With leader-balance = "tikv-6.1", leader balancing reads it as a number of regions instead, as in PD.',
   ),
   enableJointConsensus: booleanOption(
     'schedule.enable-joint-consensus',
@@ -242,7 +242,7 @@ export const pdOptions = {
     'Maximum amount by which a reset-ts request may advance the TSO. Backup restore tools send such requests; pd-ctl does not.',
   ),
   useRegionStorage: ignored(
-    booleanOption('pd-server.use-region-storage', true, 'Regions are saved with all other metadata.'),
+    booleanOption('pd-server.use-region-storage', true, 'Region metadata is stored with all other PD metadata.'),
   ),
   flowRoundByDigit: ignored(
     countOption('pd-server.flow-round-by-digit', 3, 'Region traffic is shown as reported, without rounding.', {

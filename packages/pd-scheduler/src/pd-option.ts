@@ -9,7 +9,7 @@ export interface PdOption<T, Key extends string = string> {
   readonly default: T
   /** The user-facing description, usually one sentence. */
   readonly doc: string
-  /** The value type. Durations are in milliseconds. */
+  /** The value type. `flag` is a boolean, and `names` is a list of label keys. Durations are in milliseconds. */
   readonly type: 'number' | 'flag' | 'duration' | 'names' | 'labels' | 'text'
   /** Describes the allowed values, for error messages. */
   readonly expected: string

@@ -14,7 +14,7 @@ export function replacementReason(
   return isReportedDown && store.state === 'Down' ? 'down' : undefined
 }
 
-/** True if the peer is neither down nor pending and its store is up or offline, so that it counts toward a quorum. */
+/** True if the peer is neither down nor pending and its store is `Up` or `Offline` (being decommissioned). */
 export function isPeerHealthy({ downPeers, pendingPeers }: RegionState, peer: Peer, view: ClusterView): boolean {
   if (downPeers.some((down) => down.peer.id === peer.id)) return false
   if (pendingPeers.some((pending) => pending.id === peer.id)) return false

@@ -1,7 +1,7 @@
 import type { Peer, StoreId } from '@stratakv/core'
 import type { ClusterView } from './cluster-view.ts'
 import { isJoint, isVoter } from './operator-step.ts'
-import { allowsStore, hasRole } from './placement/placement-rule.ts'
+import { hasRole, matchesLabelConstraints } from './placement/placement-rule.ts'
 import { fitRegion, isSatisfied } from './placement/region-fit.ts'
 import { isSchedulingDenied } from './placement/region-label.ts'
 import type { RegionState } from './regions/region-state.ts'
@@ -27,7 +27,9 @@ export function isHealthyAndReplicated(state: RegionState, view: ClusterView): b
   // Fast path: nearly all regions have a single rule, which needs no search for the best fit.
   return (
     region.peers.length === rule.count &&
-    region.peers.every((peer, index) => hasRole(rule, peer, leader.id) && allowsStore(rule, stores[index]!.labels))
+    region.peers.every(
+      (peer, index) => hasRole(rule, peer, leader.id) && matchesLabelConstraints(rule, stores[index]!.labels),
+    )
   )
 }
 

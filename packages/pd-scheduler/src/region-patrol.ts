@@ -3,8 +3,8 @@ import type { RegionState } from './regions/region-state.ts'
 import type { RegionLookup } from './regions/regions-info.ts'
 
 /**
- * Number of regions checked per round. At this rate, a pass (one scan of all regions) over a million regions takes
- * about eight minutes. Regions are also checked on each heartbeat.
+ * Number of regions checked per round. At two rounds a second, a pass (one scan of all regions) over a million regions
+ * takes about eight minutes. Regions are also checked on each heartbeat.
  */
 const regionsPerRound = 1024
 /**
@@ -42,9 +42,9 @@ export class RegionPatrol {
 
   /**
    * Lets the next pass start without waiting for `minPassIntervalMs`. Called when a checked region needs an operator: a
-   * limit may have blocked that operator, so the region should be checked again soon.
+   * schedule limit or store limit may have blocked that operator, so the region should be checked again soon.
    */
-  onWorkFound(): void {
+  onOperatorNeeded(): void {
     this.#needsRescan = true
   }
 

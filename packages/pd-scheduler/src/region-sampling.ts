@@ -4,7 +4,7 @@ import type { RegionList } from './regions/region-list.ts'
 import type { RegionState } from './regions/region-state.ts'
 
 /**
- * Yields each region of a list once, starting at a random position so that immovable regions cannot starve the others.
+ * Yields each region of a list once, from a random position, so that unschedulable regions cannot starve the others.
  * @param maxCount maximum number of regions to visit
  */
 export function* sampleRegions(

@@ -3,7 +3,7 @@ import type { ClusterView } from './cluster-view.ts'
 import type { OperatorPlan } from './operator-plan.ts'
 import { isVoter } from './operator-step.ts'
 import { isPeerHealthy, replacementReason } from './peer-health.ts'
-import { allowsStore, type PlacementRule } from './placement/placement-rule.ts'
+import { matchesLabelConstraints, type PlacementRule } from './placement/placement-rule.ts'
 import { fitRegion, isRuleSatisfied, type RegionFit, type RuleFit } from './placement/region-fit.ts'
 import { isHealthyAndReplicated, placementOf, storeIds } from './region-health.ts'
 import type { RegionState } from './regions/region-state.ts'
@@ -171,7 +171,9 @@ class RuleCheck {
    */
   #selectStoreBySwap(rule: PlacementRule): NewPeer | undefined {
     for (const { rule: other, peers } of this.#fit.fits) {
-      const hasEligibleStore = storesOf(this.#view, storeIds(peers)).some(({ labels }) => allowsStore(rule, labels))
+      const hasEligibleStore = storesOf(this.#view, storeIds(peers)).some(({ labels }) =>
+        matchesLabelConstraints(rule, labels),
+      )
       const found = other !== rule && hasEligibleStore ? this.#selectStore(peers, other) : undefined
       if (found !== undefined) return found
     }

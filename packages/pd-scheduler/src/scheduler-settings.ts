@@ -12,7 +12,7 @@ export function parseSetting<Schema extends v.GenericSchema>(
   return parseOrThrow(schema, value, (reason) => new InvalidSchedulerError(scheduler, reason))
 }
 
-/** Rejects settings that have other fields than these, with PD's message. @throws InvalidSchedulerError */
+/** Rejects settings with a field that is not in `fields`, with PD's message. @throws InvalidSchedulerError */
 export function checkKnownSettings(scheduler: string, fields: readonly string[], settings: object): void {
   parseSetting(scheduler, v.array(v.picklist(fields, 'config item not found')), Object.keys(settings))
 }

@@ -43,7 +43,7 @@ export interface ScheduleResult {
   readonly settings?: SchedulerSettings
   /**
    * Delay until the next run. With 0, the scheduler runs again immediately, and its view then includes the operator
-   * influence of `plans`. It also runs early if an operator of its kind finishes.
+   * influence of `plans`. It runs before the delay has elapsed if an operator of its kind finishes.
    */
   readonly nextRunMs: number
   /**
@@ -75,8 +75,9 @@ export interface Scheduler {
   /** Time between runs, in ms. While there is work, a finished operator also triggers a run. Default: 1000. */
   readonly intervalMs?: number
   /**
-   * True for stores to which balancers should transfer no leaders, so that they do not undo this scheduler's transfers.
-   * Such a store still gets leaders that are evicted from another store and have no other target. Called before each run.
+   * True for stores to which the balance schedulers should transfer no leaders, so that they do not undo this
+   * scheduler's transfers. Such a store still gets leaders that are evicted from another store and have no other
+   * target. Called before each run.
    */
   avoidsLeadersOn?(store: StoreView): boolean
   /**
@@ -91,8 +92,9 @@ export interface Scheduler {
 }
 
 /**
- * A scheduler with its settings, as PD runs it. It inspects the whole cluster and plans operators, for example to balance the stores or to evict
- * leaders. It does no I/O and reads no clock, so its plans depend only on the view, the context and its earlier runs.
+ * A scheduler with its settings, as PD runs it. It inspects the whole cluster and plans operators, for example to
+ * balance the stores or to evict leaders. It does no I/O and reads no clock, so its plans depend only on the view, the
+ * context and its earlier runs.
  */
 export interface SchedulerInstance {
   /** PD's name, such as `balance-leader-scheduler`. */
@@ -106,11 +108,11 @@ export interface SchedulerInstance {
    */
   readonly maxRunning?: number
   /**
-   * Stores whose leaders only this scheduler may move, such as evicted stores. Other schedulers transfer no leaders to
-   * or from them.
+   * Stores on which leader transfer is paused, such as the stores of evict-leader. Only this scheduler may transfer
+   * leaders to or from them.
    */
   readonly pausedStores?: readonly StoreId[]
-  /** Stores that get leaders only as a last resort. A change is signaled by a new array. */
+  /** Stores to which other schedulers move leaders only as a last resort. To change it, assign a new array. */
   readonly avoidedStores?: readonly StoreId[]
   plan(view: ClusterView, context: ScheduleContext): ScheduleResult
 }

@@ -46,7 +46,7 @@ const idleRegion = {
 }
 
 const storeFields = Object.fromEntries(Object.keys(healthyStore).map((field) => [field, () => undefined]))
-const isDescription = is.object<ClusterDescription>({
+const isClusterDescription = is.object<ClusterDescription>({
   stores: is.arrayOf(is.object<Record<string, unknown>>({ id: is.integer(1), ...storeFields })),
   regions: is.arrayOf(
     is.having({
@@ -63,7 +63,7 @@ const isDescription = is.object<ClusterDescription>({
  * @throws InvalidArgumentError, InvalidPdConfigError, InvalidRegionError, StaleRegionError
  */
 export function createClusterView(cluster: ClusterDescription): ClusterView {
-  checkArgument('cluster', cluster, isDescription)
+  checkArgument('cluster', cluster, isClusterDescription)
   const config = resolvePdConfig(cluster.config)
   const regions = new RegionsInfo()
   for (const region of cluster.regions) {

@@ -1,7 +1,7 @@
 import type { RegionRange, StoreId } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core'
 import type { ClusterView, StoreView } from './cluster-view.ts'
-import { allowsStore, labelValue, type PlacementRule, type RuleRole } from './placement/placement-rule.ts'
+import { labelValue, matchesLabelConstraints, type PlacementRule, type RuleRole } from './placement/placement-rule.ts'
 import { regionScore } from './region-score.ts'
 
 /** Why a store cannot accept a replica. `isTemporary` is true if the condition may clear by itself. */
@@ -49,7 +49,7 @@ export function canBeLeaderTarget(store: StoreView | undefined): store is StoreV
   return canHoldLeaders(store) && isPreferredForLeaders(store)
 }
 
-/** False if the store should get leaders only as a last resort. */
+/** False if the store is flapping or a custom scheduler keeps leaders off it, which makes it a last resort. */
 export function isPreferredForLeaders({ isStable, isLeaderAvoided }: StoreView): boolean {
   return isStable && !isLeaderAvoided
 }
@@ -61,8 +61,8 @@ export function canHoldLeaders(store: StoreView | undefined): store is StoreView
 }
 
 /**
- * Scores how isolated a store is from `others`, based on location labels. One difference at a higher level outweighs
- * any number of differences at lower levels (pd v6.1.0, server/core/store.go, DistinctScore).
+ * Scores how isolated a store is from `others`, based on location labels. One difference at a higher level (such as
+ * zone) outweighs any number at lower levels (pd v6.1.0, server/core/store.go, DistinctScore).
  */
 export function distinctScore(
   store: StoreView,
@@ -95,7 +95,8 @@ export function selectTargetStore(
   let best: { store: StoreView; distinctScore: number; score: number } | undefined
   let maxIsolationScore = 0
   for (const store of view.stores) {
-    if (excluded.has(store.id) || !allowsStore(rule, store.labels) || !isIsolated(store, otherStores, rule)) continue
+    if (excluded.has(store.id) || !matchesLabelConstraints(rule, store.labels) || !isIsolated(store, otherStores, rule))
+      continue
     const rejection = filterTargetStore(store, sizeMiB, view)
     if (rejection !== undefined && !rejection.isTemporary) continue
     const isolationScore = distinctScore(store, otherStores, rule.locationLabels)
@@ -139,16 +140,18 @@ export function leaderCount(view: ClusterView, id: StoreId): number {
 }
 
 /**
- * The stores among `ids` that can hold a region's leader, sorted by ascending leader count, with flapping and avoided stores last.
- * If a rule with the role `leader` matches some of these stores, only those are returned; otherwise, those that match a
- * `voter` rule.
+ * The stores among `ids` that can hold a region's leader, sorted by ascending leader count. Stores that are flapping,
+ * or that a custom scheduler keeps leaders off, come last. If a rule with the role `leader` matches some of these
+ * stores, only those are returned; otherwise, those that match a `voter` rule.
  */
 export function leaderCandidates(view: ClusterView, ids: readonly StoreId[], region: RegionRange): StoreId[] {
   const eligible = ids.map((id) => view.store(id)).filter(canHoldLeaders)
   const rules = view.rules.forRegion(region)
   // A region that crosses a rule boundary has no rules until it is split, so any store qualifies.
   const storesForRole = (role: RuleRole) =>
-    eligible.filter(({ labels }) => rules?.some((rule) => rule.role === role && allowsStore(rule, labels)) ?? true)
+    eligible.filter(
+      ({ labels }) => rules?.some((rule) => rule.role === role && matchesLabelConstraints(rule, labels)) ?? true,
+    )
   const leaderStores = storesForRole('leader')
   return (leaderStores.length > 0 ? leaderStores : storesForRole('voter'))
     .sort(

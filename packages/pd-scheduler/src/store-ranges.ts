@@ -23,7 +23,7 @@ const storeIdText = v.pipe(
   v.regex(/^[1-9]\d{0,14}$/, ({ input }) => `"${input}" is not a valid store id`),
 )
 
-/** Reads the stores and their key ranges from saved settings, in order of the stores' ids. @throws InvalidSchedulerError */
+/** Reads the stores and their key ranges from saved settings, sorted by store id. @throws InvalidSchedulerError */
 export function parseStoreRanges(scheduler: string, settings: SchedulerSettings): StoreRanges[] {
   const json = parseSetting(scheduler, anyJsonObject('missing store id'), settings[storeRangesField])
   const stores = Object.entries(json).map(
@@ -38,8 +38,8 @@ export function parseStoreRanges(scheduler: string, settings: SchedulerSettings)
 }
 
 /**
- * Parses and checks the store id in a request such as `{"store_id": 4}`. @throws InvalidSchedulerError,
- * StoreNotFoundError
+ * Parses and checks the store id in a request such as `{"store_id": 4}`.
+ * @throws InvalidSchedulerError, StoreNotFoundError
  */
 export function parseRequestedStoreId(scheduler: string, request: SchedulerSettings, view: ClusterView): StoreId {
   const id = parseSetting(scheduler, jsonInteger('missing store id'), request.store_id)
@@ -57,8 +57,9 @@ export function withStore(current: SchedulerSettings, id: StoreId, ranges: unkno
 }
 
 /**
- * Returns a copy of the settings without the given store. @returns undefined if it was the last store @throws
- * SchedulerStoreNotFoundError
+ * Returns a copy of the settings without the given store.
+ * @returns undefined if it was the last store
+ * @throws SchedulerStoreNotFoundError
  */
 export function withoutStore(
   scheduler: string,

@@ -50,8 +50,8 @@ export class StoreStability {
     }
     if (history.isHealthy === isHealthy) return
     if (!isHealthy) {
-      const wasShort = now - history.since < Math.max(flapThresholdMs, 2 * this.#waitMs(history))
-      history.flapCount = wasShort ? history.flapCount + 1 : 0
+      const isFlap = now - history.since < Math.max(flapThresholdMs, 2 * this.#waitMs(history))
+      history.flapCount = isFlap ? history.flapCount + 1 : 0
     }
     history.isHealthy = isHealthy
     history.since = now

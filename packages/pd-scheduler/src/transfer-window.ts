@@ -1,7 +1,7 @@
 import type { StoreId } from '@stratakv/core'
 import type { StoreView } from './cluster-view.ts'
 
-/** Initial number of concurrent transfers per store. It doubles with each round of fast transfers. */
+/** Initial number of concurrent transfers per store. In slow start, it doubles with each round of fast transfers. */
 const initialWindow = 8
 /**
  * Maximum window. At 50 ms per transfer it allows 2,500 transfers per second; a larger window would only lengthen
@@ -16,8 +16,8 @@ const minWindow = 4
 /** A transfer is slow if it takes more than twice the shortest duration plus this slack, which absorbs noise. */
 const transferSlackMs = 10
 /**
- * Transfers that take at least this long are ignored as samples: their first command was lost and resent, which does
- * not indicate congestion.
+ * Transfers that take at least this long are ignored as samples: their operator step was lost and PD resent it, which
+ * does not indicate congestion.
  */
 const resendThresholdMs = 2000
 /** A store is slow if one of its latency metrics exceeds 1.5 times the baseline plus this slack. */
@@ -27,7 +27,7 @@ const slowStoreExpiryMs = 30_000
 /** Amount by which each healthy store heartbeat raises the latency-based window limit. */
 const windowIncrement = 16
 
-/** A store whose client latency is above its baseline. */
+/** A store whose commit latency or event loop delay is well above its baseline. */
 export interface SlowStore {
   readonly storeId: StoreId
   readonly metric: 'commitLatencyMs' | 'loopDelayMs'
@@ -42,7 +42,7 @@ interface StoreHistory {
   reportedAtMs: number
   /** True if the transfer rate was at least `busyTransfersPerSecond` in the interval before the last heartbeat. */
   wasBusy: boolean
-  /** Number of finished transfers at the store's last heartbeat. */
+  /** Number of transfers that had finished in the whole cluster at the store's last heartbeat. */
   finishedCount: number
   /** The baseline of each latency metric while no transfers are running, in ms. */
   readonly baselines: Map<SlowStore['metric'], number>
@@ -57,7 +57,7 @@ interface StoreHistory {
 export class TransferWindow {
   /** The window allowed by transfer durations. */
   #durationLimit = initialWindow
-  /** The window allowed by client latency. */
+  /** The window allowed by the latency metrics that stores report. */
   #latencyLimit = maxWindow
   #isSlowStart = true
   #minDurationMs = Number.POSITIVE_INFINITY
@@ -110,7 +110,7 @@ export class TransferWindow {
     this.#finishedInRound = -this.#durationLimit
   }
 
-  /** Records the client latency in a store's latest heartbeat. A heartbeat that was already seen is ignored. */
+  /** Records the latency metrics in a store's latest heartbeat. A heartbeat that was already seen is ignored. */
   observe(store: StoreView): void {
     const history = this.#stores.get(store.id) ?? {
       reportedAtMs: 0,

@@ -9,7 +9,7 @@ import { StoreStability } from './store-stability.ts'
 
 /** Defines when a store is unhealthy and when it has recovered. */
 export interface EvictionPolicy {
-  /** PD's operator description for the transfers. */
+  /** The `desc` of the operators that transfer the leaders. */
   readonly desc: string
   /** Selects the stores whose leaders should be evicted now. */
   selectUnhealthy(stores: readonly StoreView[]): readonly StoreView[]

@@ -72,7 +72,7 @@ describe('region patrol', () => {
     expect(round()).toEqual([])
     await clock.advance(5000)
     expect(round()).toEqual([1, 2, 3])
-    patrol.onWorkFound()
+    patrol.onOperatorNeeded()
     expect(round()).toEqual([1, 2, 3])
     expect(round()).toEqual([])
     patrol.seek(new Uint8Array([0x62]))

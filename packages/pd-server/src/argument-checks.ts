@@ -19,8 +19,8 @@ export const isStoreLimitType = is.oneOf('add-peer', 'remove-peer')
 export const isLabels = is.arrayOf(is.having<StoreLabel>({ key: is.string, value: is.string }))
 export const isKeyRange = is.having({ startKey: is.bytes, endKey: is.bytes })
 export const isFileSystem = is.implementing('FileSystem', 'open', 'stat', 'lock', 'rename')
-export const isDriver = is.implementing('EmbeddedPlacementDriver', 'tryTimestamps', 'reportRegion')
-export const isMember = is.implementing('PlacementDriverMember', 'addMember', 'subscribe')
+export const isEmbeddedPlacementDriver = is.implementing('EmbeddedPlacementDriver', 'tryTimestamps', 'reportRegion')
+export const isPdMember = is.implementing('PlacementDriverMember', 'addMember', 'subscribe')
 
 export const isStoreMeta = is.object<StoreMeta>({
   id: isId,

@@ -30,7 +30,7 @@ export interface ClusterRegistryDeps {
   readonly clock: Clock
   /** The region cache. Bootstrap adds the first region to it, and store removal reads peer counts from it. */
   readonly regions: RegionsInfo
-  /** Returns the current placement config. */
+  /** Returns the current PD config. */
   readonly pdConfig: () => PdConfig
 }
 

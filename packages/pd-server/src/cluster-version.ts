@@ -21,7 +21,7 @@ export function releaseSeries(version: string): string {
   return `${major(version)}.${minor(version)}`
 }
 
-/** True if a store of `version` may join the cluster. An older store must be of the cluster's release series. */
+/** True if a store of `version` may join the cluster. An older store must share the cluster's `major.minor`. */
 export function isCompatibleVersion(cluster: string, version: string): boolean {
   return compare(cluster, version) <= 0 || releaseSeries(cluster) === releaseSeries(version)
 }

@@ -48,7 +48,7 @@ export class InvalidMetadataError extends StrataError {
   }
 }
 
-/** The file was written by a newer StrataKV. */
+/** The metadata file was written by a newer StrataKV. */
 export class MetadataVersionError extends StrataError {
   readonly code = 'PD_METADATA_VERSION'
   readonly path: string
@@ -91,7 +91,7 @@ export class PdBusyError extends StrataError {
   }
 }
 
-/** The requested count is out of range. */
+/** The requested number of ids, timestamps or splits is out of range. */
 export class InvalidCountError extends StrataError {
   readonly code = 'PD_INVALID_COUNT'
   readonly resource: string
@@ -115,7 +115,7 @@ export class InvalidTimestampError extends StrataError {
   }
 }
 
-/** The string is not a valid cluster version. */
+/** The cluster version is malformed, or incompatible with the versions of the stores. */
 export class InvalidVersionError extends StrataError {
   readonly code = 'PD_INVALID_VERSION'
   readonly text: string

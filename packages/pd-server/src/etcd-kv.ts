@@ -15,11 +15,9 @@ import type { SerialQueue } from './serial-queue.ts'
 export interface EtcdKeyValue {
   readonly key: Uint8Array
   readonly value: Uint8Array
-  /**
-   * `createRevision` is the revision at which the key was created, and `modRevision` is the revision of its last
-   * change.
-   */
+  /** The revision at which the key was created. */
   readonly createRevision: number
+  /** The revision of the key's last change. */
   readonly modRevision: number
   /** Number of writes to the key since it was created, starting at 1. */
   readonly version: number
@@ -114,7 +112,7 @@ export class EtcdKv {
     return toRangeResponse(this.#entriesInRange(range, new Map()), limit)
   }
 
-  /** @throws PdLimitError, and errors of the metadata store */
+  /** @throws PdLimitError, or an error from committing the metadata */
   async put(key: Uint8Array, value: Uint8Array): Promise<EtcdKeyValue | undefined> {
     checkArgument('key', key, is.bytes)
     checkArgument('value', value, is.bytes)
@@ -132,8 +130,8 @@ export class EtcdKv {
   }
 
   /**
-   * Runs a transaction atomically and durably. @throws PdLimitError, InvalidEtcdRequestError, and errors of the
-   * metadata store
+   * Runs a transaction atomically and durably.
+   * @throws PdLimitError, InvalidEtcdRequestError, or an error from committing the metadata
    */
   async transact(
     transaction: EtcdTransaction,

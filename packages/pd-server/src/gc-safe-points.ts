@@ -53,7 +53,7 @@ export interface GcState {
 export interface AdvanceTxnSafePointResult {
   readonly oldTxnSafePoint: Timestamp
   readonly newTxnSafePoint: Timestamp
-  /** Describes the barrier that kept the safe point below the target. Empty if no barrier blocked it. */
+  /** Describes the barrier that kept the transaction safe point below the target. Empty if none did. */
   readonly blocker: string
 }
 
@@ -84,9 +84,9 @@ export interface GcSafePointsDeps {
  * Manages the cluster-wide (null keyspace) GC safe points. Reads return only durable state.
  *
  * It serves three generations of clients. TiKV 6.1 uses the GC safe point and service safe points. TiDB and older
- * client-go use an etcd key for the transaction safe point. The newest client-go uses GC states with barriers. All of
- * them see the same data: a barrier is stored as a service safe point, and the transaction safe point is always that
- * etcd key.
+ * client-go use an etcd key for the transaction safe point. Newer client-go uses PD's GC state API, which has GC
+ * barriers. All of them see the same data: a barrier is stored as a service safe point, and the transaction safe point
+ * is always stored under that etcd key.
  */
 export class GcSafePoints {
   readonly #deps: GcSafePointsDeps
@@ -119,7 +119,7 @@ export class GcSafePoints {
   }
 
   /**
-   * Passes control of the safe point to the application, or back to built-in GC. Resolves when the change is durable.
+   * Passes control of the GC safe point to the application, or back to built-in GC. Resolves once this is durable.
    */
   async setExternal(isExternal: boolean): Promise<void> {
     checkArgument('isExternal', isExternal, is.boolean)
@@ -260,7 +260,10 @@ export class GcSafePoints {
     })
   }
 
-  /** @throws InvalidSafePointError when `timestamp` is below the transaction safe point; InvalidServiceError, PdLimitError */
+  /**
+   * @throws InvalidSafePointError if `timestamp` is below the transaction safe point
+   * @throws InvalidServiceError, PdLimitError
+   */
   async setBarrier(id: string, timestamp: Timestamp, ttlSeconds: bigint): Promise<GcBarrier> {
     checkArgument('id', id, is.string)
     checkArgument('timestamp', timestamp, is.uint64)

@@ -42,8 +42,8 @@ export class IdAllocator {
   }
 
   /**
-   * Returns the first of `count` consecutive ids. @throws InvalidCountError, or a write error, in which case the ids
-   * are skipped
+   * Returns the first of `count` consecutive ids.
+   * @throws InvalidCountError, or the error from persisting a new window, in which case the ids are skipped
    */
   async allocate(count: number): Promise<number> {
     if (!Number.isInteger(count) || count < 1 || count > maxIdCount)

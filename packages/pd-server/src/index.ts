@@ -1,6 +1,6 @@
 /**
  * An embeddable Placement Driver (PD). It manages the cluster id, id allocation, timestamps, stores, regions and safe
- * points, and persists them on a `FileSystem`. It runs `@stratakv/pd-scheduler` to repair and balance regions. It
+ * points, and persists them on a `FileSystem`. It runs `@stratakv/pd-scheduler` to repair and balance regions. PD
  * runs standalone ({@link openPlacementDriver}) or as one of several Raft-replicated members
  * ({@link PlacementDriverMember}). Its gRPC services and HTTP API are in `@stratakv/pd-server/service`.
  *
@@ -125,6 +125,6 @@ export type { OverriddenOption, PersistOptions } from './schedule/persist-option
 export type { RegionLabeler } from './schedule/region-labeler.ts'
 export type { ReplicationProgress } from './schedule/replication.ts'
 export type { RuleManager } from './schedule/rule-manager.ts'
-export type { SchedulerActivity, SchedulerStatus } from './schedule/scheduler-controller.ts'
+export type { SchedulerDiagnosticStatus, SchedulerStatus } from './schedule/scheduler-controller.ts'
 export type { SchedulerSet } from './schedule/scheduler-set.ts'
 export type { StoreHeartbeatStats, StoreRecord, StoreSettings } from './stores.ts'

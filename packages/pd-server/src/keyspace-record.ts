@@ -12,7 +12,7 @@ const keyspaceStates: readonly KeyspaceState[] = ['enabled', 'disabled', 'archiv
 /** Settings of a keyspace for clients and tools. */
 export type KeyspaceConfig = Readonly<Record<string, string>>
 
-/** A named, disjoint part of the key space of API V2. */
+/** A named key prefix that isolates one application's data in API V2. */
 export interface Keyspace {
   /** Below 2^24. */
   readonly id: number

@@ -71,7 +71,7 @@ export interface CreateKeyspaceRequest {
 export type KeyspaceConfigChange = ReadonlyMap<string, string | undefined>
 
 /**
- * Manages the cluster's keyspaces: named, disjoint parts of the API V2 key space. Changes are durable before they are
+ * Manages the cluster's keyspaces: named, disjoint key prefixes in API V2. Changes are durable before they are
  * acknowledged. The semantics are those of PD 8 (pkg/keyspace/keyspace.go).
  */
 export class Keyspaces {

@@ -13,7 +13,7 @@ import {
   recoverMetadata,
 } from './metadata-format.ts'
 
-/** Name of the file in the store's directory. */
+/** Name of the metadata file in PD's data directory. */
 export const metadataFileName = 'metadata.log'
 
 export interface MetadataStoreOptions {
@@ -108,7 +108,7 @@ export class MetadataStore implements Metadata {
 
   /**
    * Commits the changes atomically, and resolves when they are durable. Commits become visible and resolve in the order
-   * of the calls. The store takes ownership of the values.
+   * of the calls. The metadata store takes ownership of the values.
    * @throws PdBusyError, PdLimitError, MetadataPoisonedError, ClosedError
    */
   commit(changes: readonly MetadataChange[]): Promise<void> {
@@ -138,8 +138,8 @@ export class MetadataStore implements Metadata {
   }
 
   /**
-   * Atomically replaces all entries with `state`. Must not be called while a commit is in flight. The store takes
-   * ownership of the values.
+   * Atomically replaces all entries with `state`. Must not be called while a commit is in flight. The metadata store
+   * takes ownership of the values.
    * @throws MetadataPoisonedError, ClosedError
    */
   async replace(state: ReadonlyMap<string, Uint8Array>): Promise<void> {

@@ -17,9 +17,9 @@ import {
 } from './placement-driver.ts'
 
 /**
- * Opens a standalone PD in `directory`, creating a new cluster if it is empty. Resolves when PD is ready to serve and
- * the first TSO window is persisted.
- * @throws FileLockedError when another process has it open
+ * Opens a standalone PD in `directory`, creating a new cluster if the directory is empty. Resolves when PD is ready to
+ * serve and the first TSO window is persisted.
+ * @throws FileLockedError when another process has locked the directory
  * @throws GroupDirectoryError when the directory belongs to a member of a multi-member PD
  * @throws InvalidArgumentError, InvalidPdConfigError before anything is written
  * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file is corrupted,

@@ -19,7 +19,7 @@ export const metadataKeys = {
   clusterVersion: 'cluster_version',
   store: (id: number) => `raft/s/${padId(id)}`,
   storePrefix: 'raft/s/',
-  /** The weights, limits and destroyed flag of one store. */
+  /** The weights, store limits and physically-destroyed flag of one store. */
   storeSettings: (id: number) => `schedule/store/${padId(id)}`,
   storeSettingsPrefix: 'schedule/store/',
   region: (id: number) => `raft/r/${padId(id)}`,
@@ -65,7 +65,7 @@ export interface EntrySource {
   /** Path of the file, for errors. */
   readonly path: string
   get(key: string): Uint8Array | undefined
-  /** The entries whose key begins with `prefix`, in order. */
+  /** The entries whose key begins with `prefix`, sorted by key. */
   entries(prefix: string): [key: string, value: Uint8Array][]
 }
 

@@ -116,8 +116,8 @@ export interface PlacementDriverOptions {
   /** Scheduling and replication options. Omitted options have PD's defaults. */
   readonly placement?: Partial<PdConfig>
   /**
-   * Custom schedulers, which run next to the built-in ones unless a user has removed them. Pass the same list to every
-   * member, because only the leader's schedulers run.
+   * Custom schedulers, which run next to the built-in ones. A user can remove them at run time. Pass the same list to
+   * every member, because only the leader's schedulers run.
    */
   readonly schedulers?: readonly Scheduler[]
   /** Key Visualizer options. */
@@ -156,7 +156,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /** Runs the checkers and schedulers, and dispatches operators to the stores. */
   readonly coordinator: Coordinator
   readonly etcd: EtcdKv
-  /** The records in {@link EmbeddedPlacementDriver.etcd}, which remote stores reach through `PdClient.records`. */
+  /** Access to {@link EmbeddedPlacementDriver.etcd} for in-process stores. Remote stores use `PdClient.records`. */
   readonly records: ClusterRecords
   readonly gc: GcSafePoints
   readonly keyspaces: Keyspaces
@@ -468,7 +468,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return this.reportStore(stats)
   }
 
-  /** @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
+  /** Handles a store heartbeat. @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
   async reportStore(report: StoreHeartbeatStats): Promise<void> {
     checkArgument('report', report, isStoreStats)
     this.#checkOpen()
@@ -535,7 +535,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Drops a region from the cache until its next heartbeat, to recover from a bad entry.
+   * Drops a region from the cache until its next heartbeat, to recover from an incorrect cache entry.
    * @returns false if the region is unknown
    */
   dropCachedRegion(id: RegionId): boolean {

@@ -10,7 +10,10 @@ export class SerialQueue {
   #waitingCount = 0
   #tail: Promise<unknown> = Promise.resolve()
 
-  /** @param maxWaiting maximum number of queued jobs; further ones fail with {@link PdBusyError} */
+  /**
+   * @param description names the jobs in error messages, such as `timestamp requests`
+   * @param maxWaiting maximum number of queued jobs; further ones fail with {@link PdBusyError}
+   */
   constructor(description: string, maxWaiting: number) {
     this.#description = description
     this.#maxWaiting = maxWaiting

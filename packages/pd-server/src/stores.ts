@@ -127,7 +127,7 @@ function addressesOf({ address, peerAddress }: StoreMeta): string[] {
   return (peerAddress === '' ? [address] : [address, peerAddress]).filter((each) => !each.endsWith(':0'))
 }
 
-/** False for TiFlash nodes, which hold only learners. */
+/** False for TiFlash stores, which hold only learners. */
 export function canHoldVoters({ labels }: StoreMeta): boolean {
   return !labels.some(({ key, value }) => key === 'engine' && value.startsWith('tiflash'))
 }
@@ -148,7 +148,7 @@ export function storeStateName(
   return sinceHeartbeatMs > downMs ? 'Down' : sinceHeartbeatMs > disconnectedAfterMs ? 'Disconnected' : 'Up'
 }
 
-/** Default store limit for TiFlash nodes: twice that of other stores. */
+/** Default store limit for TiFlash stores, in replicas per minute: twice the default of other stores. */
 const tiFlashDefaultStoreLimit = 30
 
 /**

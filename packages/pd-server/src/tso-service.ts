@@ -24,7 +24,10 @@ export interface TsoServiceDeps {
   checkLeadership(): void
 }
 
-/** Maximum number of callers waiting for a window or for the next millisecond. Further ones get {@link PdBusyError}. */
+/**
+ * Maximum number of callers waiting for a TSO window to be persisted or for the physical time to advance. Further
+ * callers get {@link PdBusyError}.
+ */
 const maxWaiters = 65_536
 
 interface Waiter {
@@ -81,7 +84,10 @@ export class TsoService {
     return result.timestamp
   }
 
-  /** The last of `count` timestamps. @throws InvalidCountError, PdBusyError, ClosedError, PdNotLeaderError, MetadataPoisonedError */
+  /**
+   * Allocates `count` consecutive timestamps and returns the last one.
+   * @throws InvalidCountError, PdBusyError, ClosedError, PdNotLeaderError, MetadataPoisonedError
+   */
   async allocate(count: number): Promise<Timestamp> {
     const timestamp = this.tryAllocate(count)
     if (timestamp !== undefined) return timestamp

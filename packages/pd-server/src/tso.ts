@@ -12,14 +12,14 @@ export interface TsoOptions {
    */
   readonly renewThresholdMs: number
   /**
-   * Minimum interval between two forced increments of the physical part. It is incremented by 1 ms when the logical
+   * Minimum interval between two forced increments of the physical part. A forced increment adds 1 ms when the logical
    * part is exhausted and the clock has not advanced. The interval limits how fast timestamps drift ahead of a clock
    * that has stopped or stepped backward.
    */
   readonly forcedStepMs: number
 }
 
-/** As in PD: 3 s windows (`tso-save-interval`) and a step every 50 ms (`tso-update-physical-interval`). */
+/** `windowMs` and `forcedStepMs` match PD's defaults for `tso-save-interval` and `tso-update-physical-interval`. */
 export const defaultTsoOptions: TsoOptions = { windowMs: 3000, renewThresholdMs: 1000, forcedStepMs: 50 }
 
 /**
@@ -111,7 +111,7 @@ export class TsoAllocator {
     return remainingMs <= this.#options.renewThresholdMs ? this.#physicalMs + this.#options.windowMs : undefined
   }
 
-  /** Must be called when a window has been persisted. */
+  /** Must be called after a window has been persisted. */
   onWindowSaved(endMs: number): void {
     this.#windowEndMs = Math.max(this.#windowEndMs, endMs)
   }

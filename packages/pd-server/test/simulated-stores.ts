@@ -51,7 +51,7 @@ interface PendingCommand {
 const firstTerm = 6
 const downAfterMs = 10_000
 const regionIntervalMs = 30_000
-const storeIntervalMs = 10_000
+const heartbeatIntervalMs = 10_000
 
 /**
  * Simulated stores that hold regions, crash, restart and execute operator steps. There is no data and no Raft: only the
@@ -186,7 +186,7 @@ export class SimulatedStores {
       else for (const key of step.keys) await this.splitAt(regionId, key)
     }
     for (const each of this.regions.values()) this.#advanceRegion(each)
-    if (this.now - this.#storesReportedAtMs >= storeIntervalMs) {
+    if (this.now - this.#storesReportedAtMs >= heartbeatIntervalMs) {
       this.#storesReportedAtMs = this.now
       for (const { id, isAlive } of this.stores.values()) {
         const state = this.#sample.pd.storeRecord(id)?.meta.state

@@ -25,13 +25,13 @@ export interface DeadlockStream {
 export interface DeadlockClient {
   /**
    * Looks up which store leads the region with the empty start key, and opens a stream to it. Returns `undefined` if
-   * the store is unknown or unreachable. Must not reject. The lookup must bypass caches, because this is called when an
-   * earlier result has proved stale.
+   * the store is unknown or unreachable. Must not reject. The lookup must bypass caches, because this is called when
+   * the previously found leader has proved stale.
    */
   connect(listener: DeadlockStreamListener): MaybePromise<DeadlockStream | undefined>
 }
 
-/** The part of a `DeadlockDetector` that other stores call. */
+/** The subset of `DeadlockDetector` that other stores call. */
 export interface DeadlockServer {
   readonly isLeader: boolean
   serve(request: DeadlockRequest): Deadlock | undefined

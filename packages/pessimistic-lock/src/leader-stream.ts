@@ -12,7 +12,7 @@ const maxAttempts = 2
 
 export interface LeaderStreamDeps {
   readonly client: DeadlockClient
-  /** Error counter, labeled by reason. */
+  /** Error counter, labeled by error type. */
   readonly errors: Counter
   readonly onDeadlock: (deadlock: Deadlock) => void
 }

@@ -11,7 +11,7 @@ function bytesOf({ key, lock }: MemoryLockEntry): number {
   return key.length + lock.primary.length + lockOverheadBytes
 }
 
-/** One lock. Its key and primary share one buffer, because each Uint8Array has 230 bytes of overhead. */
+/** One lock. Its key and primary key share one buffer, because each Uint8Array has 230 bytes of overhead. */
 export class LockEntry {
   /** The map that the lock is in. `undefined` when the lock was removed, replaced or dropped. */
   owner: LockMap | undefined

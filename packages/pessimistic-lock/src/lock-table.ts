@@ -24,26 +24,24 @@ import { type AcquireLocks, LeaderRegion, staleLocks } from './region-locks.ts'
 // synchronous step that proposes its write.
 //
 // - A removal is proposed, then the region is handed over. The removal precedes the locks that the handover writes to
-// the log, so it would not remove them. Therefore the handover skips a lock while its removal is in flight. If the
+//   the log, so it would not remove them. Therefore the handover skips a lock while its removal is in flight. If the
 //   removal is then rejected, the next leader lacks the lock. Losing a lock is safe: see MemoryLocks.
 // - The region is handed over, then a removal is proposed. The removal follows the lock in the log and deletes it on
 //   disk.
-// - A lock is acquired during a handover, too late to be included. The table rejects it, so its command persists it.
+// - A lock is acquired during a handover, too late to be included. The table rejects it, so the command that
+//   acquires it writes it through Raft instead.
 // - A handover is aborted. The locks are then both in memory and on disk. Readers check memory first, which has the
-// newer locks. This is harmless because every removal also deletes the lock on disk.
+//   newer locks. This is harmless because every removal also deletes the lock on disk.
 // - A removal is proposed, then the region splits. The removal succeeds or is rejected, depending on which is first in
-//   the log.
-//   It may finish after the lock has moved to a new region, so it references the locks rather than their region.
+//   the log. It may finish after the lock has moved to a new region, so it references the lock rather than the region.
 // - A region splits during a handover. The new regions are not being handed over, and accept locks as soon as this
 //   store leads them.
 // - Another store becomes a new region's first leader. The locks moved to that region are then stale. They are dropped
-//   at the next
-//   event for that region, or when the memory is needed.
+//   at the next event for that region, or when the memory is needed.
 // - The store loses and regains leadership. Meanwhile another leader may have removed locks or granted them to other
 //   transactions, so all locks are dropped when leadership ends. A removal that finishes later is a no-op.
-// - A command with an older snapshot looks up a lock after one of these changes. The answer "no lock" might be wrong,
-//   so it gets
-//   a region error.
+// - A command with an older snapshot looks up a lock after one of these changes. A "no lock" result might be wrong,
+//   so the command gets a region error.
 
 export interface LockTableDeps {
   readonly telemetry: Telemetry
@@ -51,7 +49,7 @@ export interface LockTableDeps {
 
 /**
  * Sizes are counted as in TiKV: the encoded key, the primary key, and 48 bytes for each lock. The actual memory usage
- * of a lock in Node.js is several times higher: see the README.
+ * of a lock in Node.js is several times higher: see this package's README.
  */
 export interface LockTableOptions {
   /**

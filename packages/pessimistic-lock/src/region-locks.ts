@@ -16,7 +16,7 @@ import {
 } from '@stratakv/core'
 import type { LockEntry, LockMap } from './lock-map.ts'
 
-/** Puts all locks into a region's map, or none if they exceed the memory limit. */
+/** Puts all locks into a region's map, or none if they would exceed a memory limit. */
 export type AcquireLocks = (entries: LockMap, locks: readonly MemoryLockEntry[]) => 'acquired' | 'rejected'
 
 /** The lock state of a region that this store leads, for one term. */
@@ -97,15 +97,15 @@ class RegionLocks implements MemoryLocks {
   beginRemoval(keys: readonly Uint8Array[]): LockRemoval | undefined {
     checkArgument('keys', keys, is.byteArrays)
     // The epoch version is not checked here. If it has changed, the write will be rejected, and the removal undone.
-    let removed: LockEntry[] | undefined
+    let removing: LockEntry[] | undefined
     for (const key of keys) {
       const entry = this.#leaderRegion.entries.get(key)
       if (entry === undefined) continue
       entry.removalCount++
-      removed ??= []
-      removed.push(entry)
+      removing ??= []
+      removing.push(entry)
     }
-    return removed && createRemoval(removed)
+    return removing && createRemoval(removing)
   }
 
   get #isCurrent(): boolean {

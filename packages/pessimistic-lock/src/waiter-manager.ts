@@ -24,8 +24,8 @@ export interface WaiterManagerOptions {
   /** `pessimistic-txn.wait-for-lock-timeout`: maximum duration of a wait. Default: 1,000 ms. */
   readonly waitTimeoutMs?: number
   /**
-   * `pessimistic-txn.wake-up-delay-duration`: when a lock is released, the oldest waiter is woken immediately and the
-   * others after this delay, so that the oldest acquires the lock first. Default: 20 ms.
+   * `pessimistic-txn.wake-up-delay-duration`: when a lock is released, the waiter with the lowest start timestamp is
+   * woken immediately and the others after this delay, so that it acquires the lock first. Default: 20 ms.
    */
   readonly wakeUpDelayMs?: number
 }

@@ -12,7 +12,7 @@ export interface Activity {
   readonly memory: Readonly<Record<string, number>>
   /** Omitted if not measured. */
   readonly load?: LoopLoad | undefined
-  /** Text supplied by the service, such as its queue lengths. */
+  /** Text supplied by the profiled application, such as its queue lengths. */
   readonly service?: string | undefined
 }
 
@@ -39,6 +39,6 @@ export function formatActivity({ resources, memory, load, service }: Activity): 
     load && section('event loop', Object.entries(load)),
     service,
   ]
-    .filter((part) => part !== undefined)
+    .filter((text) => text !== undefined)
     .join('\n')
 }

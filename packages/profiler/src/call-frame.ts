@@ -2,8 +2,8 @@ import type { Runtime } from 'node:inspector'
 import type { Frame } from './stacks/profile-builder.ts'
 
 /**
- * Converts a V8 call frame to a `Frame`, whose `line` is the function's first line. WebAssembly functions keep their
- * names.
+ * Converts a V8 call frame to a `Frame`, whose `line` is the function's first line (one-based). WebAssembly functions
+ * keep the names that V8 reports.
  */
 export function toFrame({
   functionName,

@@ -60,6 +60,6 @@ export function checkOverload(load: LoopLoad, maxDelayMs: number, wasOverloaded:
   const busy = `${Math.round(load.utilization * 100)} % busy`
   return {
     isOverloaded: true,
-    skipReason: `overload: the event loop was ${load.delayP99Ms} ms late (p99), and ${busy}; the limit is ${maxDelayMs} ms`,
+    skipReason: `overload: p99 event loop delay ${load.delayP99Ms} ms exceeds the ${maxDelayMs} ms limit (${busy})`,
   }
 }

@@ -22,7 +22,7 @@ import { IntervalRecorder, type IntervalRecorderOptions, windowDurationMs } from
 import { type LoopMonitor, openLoopMonitor } from './loop-load.ts'
 import { type ContinuousProfiler, type ProfileKind, type Profiles, profileKindCheck } from './profile.ts'
 import type { LocateFrame } from './stacks/profile-builder.ts'
-import { encodeParts } from './stacks/profile-codec.ts'
+import { encodeChunks } from './stacks/profile-codec.ts'
 import { ProfileStore } from './store/profile-store.ts'
 import type { RetentionLimits } from './store/retention.ts'
 
@@ -35,7 +35,7 @@ export interface ProfilerDeps {
   readonly random?: Random
   /** Default: no metrics. */
   readonly telemetry?: Telemetry
-  /** Supplies text for `activity` profiles, such as the service's queue lengths. Default: none. */
+  /** Supplies text for `activity` profiles, such as the application's queue lengths. Default: none. */
   readonly describeActivity?: () => string | undefined
   /** Maps a frame of bundled code to its original source location. Default: frames are left unchanged. */
   readonly locate?: LocateFrame
@@ -159,7 +159,7 @@ const maxCpuCaptureCount = 10
 /** Changing these options requires a new recorder. The other adjustable options are retention limits. */
 const recorderOptionKeys = ['isEnabled', 'intervalMs', 'maxOverloadDelayMs'] as const
 
-/** Ignores a sampler's failure to open. The caller that opened it has already received the error. */
+/** Ignores a sampler's failure to open. The caller that tried to open it has already received the error. */
 const ignoreReportedError = () => {}
 
 class ProcessProfiler implements AdjustableProfiler {
@@ -221,7 +221,7 @@ class ProcessProfiler implements AdjustableProfiler {
     if (kind === 'activity') {
       return new TextEncoder().encode(formatActivity({ ...readActivity(), service: describeActivity() }))
     }
-    if (kind === 'heap') return encodeParts((await this.#heapSampler()).capture(clock.unixMs()))
+    if (kind === 'heap') return encodeChunks((await this.#heapSampler()).capture(clock.unixMs()))
     if (this.#cpuCaptureCount >= maxCpuCaptureCount) throw new ProfilerBusyError(maxCpuCaptureCount)
     this.#cpuCaptureCount++
     try {
@@ -230,7 +230,7 @@ class ProcessProfiler implements AdjustableProfiler {
       const abortSignal =
         signal === undefined ? this.#closeController.signal : AbortSignal.any([signal, this.#closeController.signal])
       const captureOptions = { frequencyHz, locate, durationMs, windowMs: windowDurationMs(frequencyHz) }
-      return await encodeParts(await recordCpu({ clock, sampler }, captureOptions, abortSignal))
+      return await encodeChunks(await recordCpu({ clock, sampler }, captureOptions, abortSignal))
     } finally {
       this.#cpuCaptureCount--
     }
@@ -272,7 +272,7 @@ class ProcessProfiler implements AdjustableProfiler {
       this.#workers.begin()
       return { recorder: new IntervalRecorder(deps, this.#options), monitor }
     } catch (error) {
-      // A profiler failure must not stop the service.
+      // A profiler failure must not stop the application.
       reportError(error)
       return undefined
     }

@@ -15,7 +15,7 @@ import type { WorkerProfileCollector } from './cpu/worker-profile-collector.ts'
 import type { HeapSampler } from './heap/heap-sampler.ts'
 import type { LoopLoad, LoopMonitor } from './loop-load.ts'
 import type { LocateFrame, ProfileTimes } from './stacks/profile-builder.ts'
-import { encodeParts } from './stacks/profile-codec.ts'
+import { encodeChunks } from './stacks/profile-codec.ts'
 import { mergeOldestHour, type ThreadHour } from './store/hourly-merge.ts'
 import type { ProfileStore } from './store/profile-store.ts'
 
@@ -30,7 +30,7 @@ export interface IntervalRecorderDeps {
   readonly workers: WorkerProfileCollector
   readonly monitor: LoopMonitor
   readonly locate: LocateFrame
-  /** Supplies the service's own text for `activity` profiles. */
+  /** Supplies the application's own text for `activity` profiles. */
   readonly describeActivity: () => string | undefined
   /** Called with errors that cause a profile to be lost and that are not reported elsewhere. */
   readonly onFailure: (error: unknown) => void
@@ -168,9 +168,9 @@ export class IntervalRecorder {
     }
     workers.broadcast({ type: 'take' })
     this.#requestedTimes = times
-    const parts = this.#recorder.take(times)
+    const chunks = this.#recorder.take(times)
     this.#enqueue(async () => {
-      await store.put({ ...entry, state: 'finished' }, await encodeParts(parts))
+      await store.put({ ...entry, state: 'finished' }, await encodeChunks(chunks))
       this.#lastMergedHour = await mergeOldestHour(store, clock.unixMs(), this.#lastMergedHour)
     })
   }
@@ -182,9 +182,9 @@ export class IntervalRecorder {
     this.#requestedTimes = undefined
     if (times === undefined) return
     this.#enqueue(async () => {
-      for await (const { role, parts } of workers.collect(times)) {
+      for await (const { role, chunks } of workers.collect(times)) {
         const entry = { kind: 'cpu', thread: role, ...times, state: 'finished' } as const
-        await store.put(entry, await encodeParts(parts))
+        await store.put(entry, await encodeChunks(chunks))
       }
     })
   }
@@ -196,8 +196,8 @@ export class IntervalRecorder {
     const entry = { thread: 'main', unixMs, durationMs: 0, state: 'finished' } as const
     this.#enqueue(async () => {
       if (heap?.isLowOverhead) {
-        const parts = this.#measurePause(() => heap.capture(clock.unixMs()))
-        await store.put({ ...entry, kind: 'heap' }, await encodeParts(parts))
+        const chunks = this.#measurePause(() => heap.capture(clock.unixMs()))
+        await store.put({ ...entry, kind: 'heap' }, await encodeChunks(chunks))
       }
       const text = formatActivity({ ...readActivity(), load: this.#lastIntervalLoad, service: describeActivity() })
       await store.put({ ...entry, kind: 'activity' }, new TextEncoder().encode(text))

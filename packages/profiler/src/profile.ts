@@ -7,7 +7,7 @@ import type { LoopLoad } from './loop-load.ts'
  *
  * - `cpu`: where CPU time was spent.
  * - `heap`: which code allocated the live objects.
- * - `activity`: a text report of open requests and timers, memory usage, and anything the service adds.
+ * - `activity`: a text report of open requests and timers, memory usage, and any text the application adds.
  */
 export type ProfileKind = 'cpu' | 'heap' | 'activity'
 
@@ -86,8 +86,8 @@ export interface Profiles {
 export interface ContinuousProfiler {
   readonly profiles: Profiles
   /**
-   * Captures one profile of the main thread on demand, without storing it. Up to 10 captures may overlap, and `signal`
-   * aborts only this capture.
+   * Captures one profile of the main thread on demand, without storing it. Up to 10 `cpu` captures may overlap, and
+   * `signal` aborts only this capture.
    *
    * @param durationMs only used for `cpu`
    * @throws ClosedError, CpuSamplerUnavailableError, ProfilerBusyError, or the abort reason of `signal`

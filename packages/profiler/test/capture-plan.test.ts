@@ -44,7 +44,7 @@ describe('checkOverload', () => {
     expect(checkOverload(load(1001), 1000, false)).toEqual({ isOverloaded: true })
     expect(checkOverload(load(1500), 1000, true)).toEqual({
       isOverloaded: true,
-      skipReason: 'overload: the event loop was 1500 ms late (p99), and 99 % busy; the limit is 1000 ms',
+      skipReason: 'overload: p99 event loop delay 1500 ms exceeds the 1000 ms limit (99 % busy)',
     })
     expect(checkOverload(load(20), 1000, true)).toEqual({ isOverloaded: false })
   })

@@ -10,7 +10,7 @@ import { StrataError } from '@stratakv/core'
  * - `unsafe-integer`: a 64-bit number above 2^53 - 1, in a field that is a `number` in TypeScript. In client commands
  *   and their responses such a number is read as 2^53 - 1 instead
  * - `bad-utf8`: a string field is not UTF-8
- * - `too-deep`: a message is nested in itself more than {@link maxNestingDepth} levels deep
+ * - `too-deep`: a recursive message is nested more than {@link maxNestingDepth} levels deep
  */
 export type DecodeErrorReason =
   | 'truncated'
@@ -22,7 +22,7 @@ export type DecodeErrorReason =
   | 'bad-utf8'
   | 'too-deep'
 
-/** Maximum depth of a message that is nested in itself, as in other protobuf libraries. Only etcd transactions can be nested like this. */
+/** Recursion limit for decoding, as in other protobuf libraries. Only etcd's transaction messages are recursive. */
 export const maxNestingDepth = 100
 
 /** The input is not a valid encoding of the expected message type. */
@@ -35,7 +35,8 @@ export class ProtoDecodeError extends StrataError {
   readonly offset: number
 
   constructor(messageType: string, reason: DecodeErrorReason, offset: number) {
-    super(`cannot decode ${messageType}: ${reason} at byte ${offset}`)
+    const description = reason === 'group' ? 'unsupported proto2 group' : reason
+    super(`cannot decode ${messageType}: ${description} at byte ${offset}`)
     this.messageType = messageType
     this.reason = reason
     this.offset = offset
@@ -75,7 +76,7 @@ export class ProtoTooLargeError extends StrataError {
 export class UnknownPeerRoleError extends StrataError {
   readonly code = 'PROTO_UNKNOWN_PEER_ROLE'
   readonly peerId: number
-  /** The number on the wire. */
+  /** The role's enum value on the wire. */
   readonly role: number
 
   constructor(peerId: number, role: number) {

@@ -1,8 +1,8 @@
 /**
  * @packageDocumentation
- * The gRPC services of TiKV, PD and a part of etcd as tables of method definitions, and conversions between their messages and core's
- * types. The messages are plain objects. Each protobuf package has its own import: `@stratakv/proto/kvrpcpb`, `/pdpb`, `/metapb`,
- * `/errorpb`, `/tikvpb`, `/raft-serverpb` and so on.
+ * The gRPC services of TiKV, PD and a subset of etcd as tables of method definitions, and conversions between their
+ * messages and the types of `@stratakv/core`. The messages are plain objects. Each protobuf package has its own import:
+ * `@stratakv/proto/kvrpcpb`, `/pdpb`, `/metapb`, `/errorpb`, `/tikvpb`, `/raft-serverpb` and so on.
  * @example
  * import { GetRequest } from '@stratakv/proto/kvrpcpb'
  * const bytes = GetRequest.encode(GetRequest.create({ key, version: 5n }))

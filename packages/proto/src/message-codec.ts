@@ -2,7 +2,7 @@ import { checkArgument, type FieldBudget, is } from '@stratakv/core'
 import { WireReader } from './wire-reader.ts'
 import { WireWriter } from './wire-writer.ts'
 
-// Encoding is synchronous and calls no outside code, so all messages of the process can share one writer and its buffer.
+// Encoding is synchronous and is never re-entered, so all messages can share one writer and its buffer.
 const writer = new WireWriter()
 
 /**

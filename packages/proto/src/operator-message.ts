@@ -22,7 +22,7 @@ const splitPolicies = {
   'use-keys': pdpb.CheckPolicy.USEKEY,
 } as const
 
-/** Converts an operator to a message without a header. Keys are shared, not copied. */
+/** Converts a PD operator to a region heartbeat response, leaving `header` unset. Keys are shared, not copied. */
 export function operatorToMessage(operator: RegionOperator): pdpb.RegionHeartbeatResponse {
   checkArgument('operator', operator, regionOperatorCheck)
   const { regionId, epoch, targetPeer, step } = operator

@@ -21,7 +21,7 @@ export function peerFromMessage(message: metapb.Peer): Peer {
   return { id: message.id, storeId: message.storeId, role }
 }
 
-/** Keys are shared, not copied. */
+/** The result shares the start and end keys with `region`; they are not copied. */
 export function regionToMessage(region: Region): metapb.Region {
   checkArgument('region', region, regionCheck)
   return metapb.Region.create({
@@ -33,7 +33,10 @@ export function regionToMessage(region: Region): metapb.Region {
   })
 }
 
-/** Keys are shared, not copied. A missing epoch reads as version 0, which no region has. @throws UnknownPeerRoleError */
+/**
+ * The result shares the start and end keys with `message`. A missing epoch reads as version 0, which no region has.
+ * @throws UnknownPeerRoleError
+ */
 export function regionFromMessage(message: metapb.Region): Region {
   checkArgument('message', message, is.anyObject)
   return {

@@ -3,7 +3,8 @@ import { PeerStat, type RecordPair, StoreStats as StoreStatsMessage } from './ge
 
 /**
  * StrataKV-specific latencies, sent as entries of `op_latencies`. The values must be integers, so the unit is
- * microseconds. Upstream PD stores but ignores unknown keys.
+ * microseconds. Upstream PD stores but ignores unknown keys. "Propose wait" here is the latency from proposal to
+ * commit, not TiKV's wait before a proposal.
  */
 const commitLatencyKey = 'stratakv-propose-wait-us'
 const loopDelayKey = 'stratakv-loop-delay-us'

@@ -1,6 +1,9 @@
 /** Number of slots in the direct-mapped cache. A new string evicts the previous string in its slot. */
 const slotCount = 256
-/** Length of the longest string that is cached. Longer ones are seldom repeated, and comparing them would cost as much as creating them. */
+/**
+ * Length of the longest string that is cached. Longer ones are seldom repeated, and comparing them would cost as much
+ * as creating them.
+ */
 export const maxCachedStringBytes = 32
 
 /**

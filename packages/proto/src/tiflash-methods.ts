@@ -8,7 +8,7 @@ export interface TiflashMethod {
 /**
  * Methods of TiKV's service whose messages are not defined in this package. They belong to TiFlash (MPP execution,
  * disaggregated storage), and TiKV itself also responds to them with UNIMPLEMENTED. They are listed here for the
- * compatibility table.
+ * compatibility table in docs/compat.md.
  */
 export const tiflashMethods: readonly TiflashMethod[] = [
   { path: '/tikvpb.Tikv/DispatchMPPTask', kind: 'unary' },

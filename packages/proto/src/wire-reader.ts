@@ -61,8 +61,8 @@ export class WireReader {
   }
 
   /**
-   * True if the packed list that ends at `end` has another element. Packed elements have no tag, so they are charged to
-   * the field budget here.
+   * True if the packed list that ends at `end` has another element. Packed elements have no tag, so they are counted
+   * here against the `FieldBudget`, which limits the number of decoded fields.
    */
   hasElement(end: number): boolean {
     if (this.pos >= end) return false
@@ -126,7 +126,7 @@ export class WireReader {
    * mean "unlimited". A clamped region ID or term matches no region, so that command fails without affecting the other
    * commands in its batch.
    *
-   * In messages between stores, to PD and on disk, such a value is a decode error, because the reader would accept a
+   * In messages between stores, to PD and on disk, such a value is a decode error, because the receiver would accept a
    * clamped term or epoch as correct.
    */
   #clampOrFail(value: number): number {
@@ -203,7 +203,7 @@ export class WireReader {
     return end
   }
 
-  /** Call this before reading a message that can contain itself, and `leave` after it. */
+  /** Call this before reading a recursive message, and `leave` after it. */
   enter(): void {
     if (++this.#depth > maxNestingDepth) this.fail('too-deep')
   }

@@ -3,7 +3,7 @@ import { StrataError } from '@stratakv/core'
 /**
  * Key that marks a batch as part of an atomic group. If rewriting a region needs several batches, they form a group,
  * and recovery applies all of them or none. The marker is a key-value item whose region id field holds the group id.
- * (raft-engine 0.4, `src/purge.rs`. Older engines, such as TiKV 6.1's, treat the markers as ordinary region values.)
+ * (raft-engine 0.4, `src/purge.rs`. Older versions, such as TiKV 6.1's, treat markers as ordinary key-value pairs.)
  */
 const groupMarkerKey = Uint8Array.of(0x5f, 0x5f, 0x01)
 
@@ -31,7 +31,7 @@ export function decodeGroupPosition(value: Uint8Array): AtomicGroupPosition | un
 export class RaftEngineReservedKeyError extends StrataError {
   readonly code = 'RAFT_ENGINE_RESERVED_KEY'
   constructor() {
-    super('key 5F 5F 01 is reserved for atomic group markers')
+    super('key 5F 5F 01 (hex) is reserved for the atomic group markers of Raft Engine; use another key')
   }
 }
 

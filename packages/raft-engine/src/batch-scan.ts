@@ -33,7 +33,7 @@ export interface ScanError {
 
 export interface ScanOptions {
   readonly minReadBytes: number
-  /** If set, the entry checksums are verified too. Required for a file whose last writes may be torn. */
+  /** If set, the checksums of entries blocks are verified too. Required for a file whose last writes may be torn. */
   readonly blockChecksum: Checksum | undefined
 }
 
@@ -72,7 +72,8 @@ export async function scanBatches(file: File, header: FileHeader, options: ScanO
     }
     const footerBytes = batch.totalBytes - batch.footerOffset
     const footerStart = batchOffset + batch.footerOffset
-    // Await only if the bytes have to be read. A file can have a million batches, and a microtask for each would take a tenth of a second.
+    // Await only if the bytes have to be read. A file can have a million batches, and one microtask per batch would add
+    // up to 100 ms.
     const footer = readAhead.peek(footerStart, footerBytes) ?? (await readAhead.load(footerStart, footerBytes))
     if (footer.length < footerBytes) {
       error = { offset, detail: 'file was truncated during the scan' }

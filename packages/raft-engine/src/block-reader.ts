@@ -36,7 +36,7 @@ export class BlockReader {
   }
 
   /**
-   * Reads a block from disk. The caller must pin the file with `LogFile.acquire` before the caller's next `await`, so
+   * Reads a block from disk. The caller must pin the file with `LogFile.acquire` before awaiting anything, so
    * that a purge cannot remove the file during the read.
    */
   async #fetch({ slot, offset, storedBytes, isCompressed }: BlockLocation): Promise<Uint8Array> {

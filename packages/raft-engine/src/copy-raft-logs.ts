@@ -13,6 +13,7 @@ import {
 /** Region that holds the in-progress marker in the target. PD never allocates region id 0. */
 const markerRegionId: RegionId = 0
 const markerKey: Uint8Array = new TextEncoder().encode('copy')
+/** Means "in progress". Only the presence of the key is checked. */
 const markerValue: Uint8Array = new TextEncoder().encode('under way')
 
 /** Maximum number of entries per read. A byte limit alone would not bound the number of empty entries. */
@@ -44,7 +45,7 @@ export class RaftLogNotEmptyError extends StrataError {
   readonly code = 'RAFT_LOG_NOT_EMPTY'
   readonly regionCount: number
   constructor(regionCount: number) {
-    super(`the copy target must be empty, but it contains ${regionCount} regions`)
+    super(`cannot copy Raft logs: the target must be empty, but it contains ${regionCount} regions`)
     this.regionCount = regionCount
   }
 }
@@ -83,9 +84,9 @@ export async function isUnfinishedCopy(engine: RaftLogEngine): Promise<boolean> 
 }
 
 /**
- * Copies all regions, with their entries and values, between two Raft log engines of any kind. The target must be empty
- * or an unfinished copy. There must be no other writes to either engine during the copy. When the promise resolves, the
- * copy is durable (if the target supports durability).
+ * Copies all regions, with their entries and key-value pairs, between two Raft log engines of any kind. The target must
+ * be empty or an unfinished copy. There must be no other writes to either engine during the copy. When the promise
+ * resolves, the copy is durable (if the target supports durability).
  *
  * The target is always either complete or marked as unfinished: a marker is synced before anything else and removed
  * once all data is durable. {@link isUnfinishedCopy} checks for it. An unfinished copy is restarted rather than
@@ -233,7 +234,7 @@ class CopyWriter {
 
   async add(change: RaftLogChange, byteCount: number): Promise<void> {
     this.#batch.push(change)
-    // Count one byte per change, so that a batch of empty changes is bounded too.
+    // Count one extra byte per change, so that a batch of empty changes is bounded too.
     this.#batchBytes += byteCount + 1
     this.#bytesDone += byteCount
     if (change.type === 'append') this.#entriesDone += change.entries.length

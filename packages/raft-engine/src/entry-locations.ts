@@ -9,6 +9,7 @@ const compressedBit = 0x8000_0000
 
 /** The location of a block in a file. A block holds the entries of one batch. */
 export interface BlockLocation {
+  /** Index of the file in the `FileTable`. */
   readonly slot: number
   /** Offset in the file, in bytes. */
   readonly offset: number

@@ -11,7 +11,7 @@ export interface RaftEngineListener {
   onAppended?(queue: LogQueue, seq: number, writtenBytes: number): void
   /** The written batches were applied to the memtables and are visible to reads. */
   onApplied?(queue: LogQueue, seq: number): void
-  /** The file, and all files before it, were removed or recycled. */
+  /** The file and all earlier files of its queue were removed or recycled. */
   onPurged?(queue: LogQueue, seq: number): void
 }
 

@@ -2,7 +2,8 @@ import type { LogQueue } from './format/file-name.ts'
 import type { FileTable } from './log-file.ts'
 
 /**
- * Counts the live entries and values (those referenced by a memtable) per file and per queue, as the Rust engine does.
+ * Counts the live entries and key-value pairs ("values") per file and per queue, as TiKV's Raft Engine does. An item
+ * is live while a memtable refers to it.
  */
 export class LiveCounts {
   readonly #files: FileTable

@@ -17,7 +17,7 @@ export interface LogDirectoryContents {
   readonly reserved: readonly LogFileInfo[]
 }
 
-/** Creates missing directories durably, and locks all directories against other engines. */
+/** Creates missing directories durably, and locks each directory so that no other engine instance can open it. */
 export async function lockDirectories(fileSystem: FileSystem, options: SanitizedOptions): Promise<FileLock[]> {
   const locks: FileLock[] = []
   try {
@@ -59,7 +59,7 @@ function logDirectories({ directory, spillDirectory }: SanitizedOptions): string
 /**
  * Returns the files after the last gap in the sequence numbers. A crash cannot cause a gap, because a purge removes the
  * oldest file first and makes each removal durable before the next. A gap therefore means that someone deleted a needed
- * file or restored an old file. (The Rust engine silently ignores the files before a gap. We do so only in
+ * file or restored an old file. (TiKV's Raft Engine silently ignores the files before a gap. We do so only in
  * `tolerate-any-corruption` mode.)
  */
 function filesAfterLastGap(files: readonly LogFileInfo[], mode: RecoveryMode): readonly LogFileInfo[] {

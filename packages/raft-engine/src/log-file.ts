@@ -18,7 +18,9 @@ export class LogFile {
   readonly header: FileHeader
   /** End of the last batch, which is the offset of the next write. */
   endOffset: number
-  /** Number of live entries and values in this file, plus the number of live atomic groups that begin in it. */
+  /**
+   * Number of live entries and key-value pairs in this file, plus the number of live atomic groups that begin in it.
+   */
   liveCount = 0
   #readerCount = 0
   #onReleased: (() => void) | undefined

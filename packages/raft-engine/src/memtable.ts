@@ -44,7 +44,7 @@ const valueOverheadBytes = 200
 const regionOverheadBytes = 400
 
 /**
- * The in-memory index of one region: the locations of its entries, and its values.
+ * The in-memory index of one region: the locations of its Raft log entries, and its key-value pairs ("values").
  *
  * Invariants: the first `rewriteCount` entries are in the rewrite queue, all others in the append queue. Within each
  * queue, a later entry is never in an older file. Every entry and value is counted in the `liveCount` of its file.
@@ -62,6 +62,7 @@ export class MemTable {
   mayHaveRewrites = false
   /** Keys deleted since the last purge. Each needs a tombstone in the rewrite queue. */
   readonly pendingDeletes = new KeySet()
+  /** True if a log compaction still needs a tombstone in the rewrite queue. */
   #hasPendingCompaction = false
   /**
    * Slot of the file that holds the first batch of the region's latest atomic group. That file must not be purged while
@@ -117,12 +118,13 @@ export class MemTable {
     return dropCount
   }
 
-  markCompacted(): void {
+  /** Records that a compaction tombstone must be written to the rewrite queue. */
+  markCompactionTombstonePending(): void {
     this.#hasPendingCompaction = true
   }
 
   /**
-   * Returns the index of the pending compaction tombstone for the rewrite queue and clears the pending flag. Returns
+   * Returns the index for the pending tombstone (a `compact` command in the rewrite queue) and clears the flag. Returns
    * undefined if no tombstone is pending. For an empty log, returns the maximum index: the rewrite queue may still hold
    * overwritten entries with indexes above the compaction index, and the tombstone must cover them too.
    */
@@ -137,7 +139,7 @@ export class MemTable {
     this.#truncate(Math.max(0, index - this.#firstIndex))
   }
 
-  /** Drops all entries and keeps the values. */
+  /** Drops all entries and keeps the key-value pairs. */
   dropEntries(): void {
     this.#truncate(0)
   }
@@ -258,8 +260,11 @@ export class MemTable {
     else this.#counts.addDead('rewrite', 1)
   }
 
-  /** Counts `count` rewritten entries and values as garbage, because the region was cleaned during the rewrite. */
-  countDeadCopies(count: number): void {
+  /**
+   * Counts `count` rewritten entries and values as garbage, because a `clean` command removed the region during the
+   * rewrite.
+   */
+  recordRewriteGarbage(count: number): void {
     this.#counts.addDead('rewrite', count)
   }
 

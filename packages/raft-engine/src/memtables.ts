@@ -21,8 +21,8 @@ export type ReplayedCommand =
   | { readonly type: 'delete'; readonly key: Uint8Array }
 
 /**
- * Tombstones that must be written to the rewrite queue before append files are purged. See
- * {@link MemTable.mayHaveRewrites}.
+ * Tombstones (`clean`, `compact` and `delete` commands) that must be written to the rewrite queue before append files
+ * are purged. See {@link MemTable.mayHaveRewrites}.
  */
 export interface RewriteTombstones {
   readonly cleaned: readonly RegionId[]
@@ -41,7 +41,7 @@ export interface RewriteTombstones {
 export class MemTables {
   readonly #regions = new Map<RegionId, MemTable>()
   readonly #counts: LiveCounts
-  /** Regions cleaned since the last purge that may still have data in rewrite files. */
+  /** Regions removed by a `clean` command since the last purge that may still have data in rewrite files. */
   readonly #pendingCleans = new Set<RegionId>()
 
   constructor(counts: LiveCounts) {
@@ -89,7 +89,7 @@ export class MemTables {
     const region = this.#regions.get(regionId)
     if (region === undefined) return
     const dropped = region.compactTo(index)
-    if (dropped > 0 && region.mayHaveRewrites) region.markCompacted()
+    if (dropped > 0 && region.mayHaveRewrites) region.markCompactionTombstonePending()
   }
 
   clean(regionId: RegionId): void {
@@ -119,7 +119,7 @@ export class MemTables {
     const region = this.getOrCreate(regionId)
     const range = this.range(regionId)
     // The new entries are not contiguous with the existing ones, which means that the existing ones were compacted by
-    // an engine that writes no tombstones.
+    // an engine that writes no compaction tombstones to the rewrite queue.
     if (range !== undefined && (run.firstIndex < range.firstIndex || run.firstIndex > range.nextIndex)) {
       region.dropEntries()
     }
@@ -173,7 +173,7 @@ export class MemTables {
       region?.compactTo(command.index)
       // A tombstone is needed even if nothing is dropped here: an earlier append may have overwritten the rewritten
       // entries that this command covers.
-      if (region?.mayHaveRewrites === true) region.markCompacted()
+      if (region?.mayHaveRewrites === true) region.markCompactionTombstonePending()
     }
   }
 
@@ -216,7 +216,7 @@ export class MemTables {
 
   restoreTombstones({ cleaned, compacted, deleted }: RewriteTombstones): void {
     for (const regionId of cleaned) this.#pendingCleans.add(regionId)
-    for (const { regionId } of compacted) this.#regions.get(regionId)?.markCompacted()
+    for (const { regionId } of compacted) this.#regions.get(regionId)?.markCompactionTombstonePending()
     for (const { regionId, key } of deleted) {
       const region = this.#regions.get(regionId)
       if (region !== undefined && region.get(key) === undefined) region.pendingDeletes.add(key)

@@ -20,7 +20,7 @@ export interface RaftEngineOptions {
   readonly spillDirectory?: string
   /** Default `tolerate-tail-corruption`. */
   readonly recoveryMode?: RecoveryMode
-  /** Minimum read size during recovery. Reads grow while they are sequential. Default 16 KiB, at least 512 B. */
+  /** Minimum read size during recovery. It grows while reads are sequential. Default 16 KiB, at least 512 B. */
   readonly recoveryReadBlockSize?: number
   /** Number of files read concurrently during recovery. Default 4, at least 1. */
   readonly recoveryThreads?: number
@@ -47,9 +47,9 @@ export interface RaftEngineOptions {
   /** Garbage ratio of the rewrite queue, from 0 to 1, above which `purge` may rewrite that queue. Default 0.6. */
   readonly purgeRewriteGarbageRatio?: number
   /**
-   * Memory limit for the memtables. When it is exceeded, `purge` also asks the caller to compact the regions with the
-   * longest logs, regardless of file age. Default: no limit. (Raft Engine swaps memtables to disk instead, but only
-   * with a build feature that TiKV releases do not enable.)
+   * Memory limit for the memtables. When it is exceeded, `purge` also returns the regions with the longest logs for log
+   * compaction, regardless of file age. Default: no limit. (TiKV's Raft Engine swaps memtables to disk instead, but
+   * only with a build feature that TiKV releases do not enable.)
    */
   readonly memoryLimit?: number
   /**

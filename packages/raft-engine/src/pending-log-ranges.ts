@@ -7,7 +7,7 @@ import {
   type RegionId,
 } from '@stratakv/core'
 
-/** The range of a region's entries. `nextIndex` is the index after the last one. A region without entries has no range. */
+/** The index range `[firstIndex, nextIndex)` of a region's Raft log. A region without entries has no range. */
 export interface LogRange {
   readonly firstIndex: LogIndex
   readonly nextIndex: LogIndex

@@ -70,7 +70,7 @@ export class PipeLog {
     return this.#files[0]!.seq
   }
 
-  /** Queue size for purge decisions. Every file counts with its full target size, as in the Rust engine. */
+  /** Queue size for purge decisions. Every file counts with its full target size, as in TiKV's Raft Engine. */
   get sizeBytes(): number {
     return this.#files.length * this.#options.targetFileSize
   }

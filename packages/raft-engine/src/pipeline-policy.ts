@@ -4,7 +4,7 @@ const smoothingFactor = 1 / 16
 /**
  * Decides whether to pipeline write groups, that is, to assemble one while another is being written to disk.
  *
- * Callers that await their writes tend to arrive together, in one group, so the disk is idle while that group is
+ * Callers whose writes complete together tend to write again together, so the disk is idle while their next group is
  * assembled. Two half-sized groups keep both CPU and disk busy, but need twice as many syncs. Let C be the time to
  * assemble all queued writes, and D the time of one write and sync. One group needs C + D per round, two groups need
  * max(C, 2 D). Two groups are faster if and only if D < C.

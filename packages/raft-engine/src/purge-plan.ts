@@ -1,11 +1,11 @@
 import type { RegionId } from '@stratakv/core'
 
 /**
- * A region with at least this many entries in old files is asked to compact its log, because rewriting that many
- * entries would be expensive.
+ * A region with at least this many entries in old files is selected for forced log compaction, because rewriting that
+ * many entries would be expensive.
  */
 export const rewriteMaxEntriesPerRegion = 32
-/** Number of consecutive purges that may ask a region to compact its log before its entries are rewritten anyway. */
+/** Number of consecutive purges that may request a region's log compaction before its entries are rewritten anyway. */
 const maxForceCompactCount = 9
 
 /** The region state that purge planning needs. Sequence numbers are those of append files. */
@@ -13,6 +13,7 @@ export interface PurgeCandidate {
   readonly regionId: RegionId
   /** Sequence number of the oldest append file with live data of this region, or undefined if there is none. */
   readonly firstSeq: number | undefined
+  /** Number of the region's entries that are in the rewrite queue. */
   readonly rewriteCount: number
   /**
    * True if the region has at least `count` entries, and the first `count` are all in the rewrite queue or in append
@@ -32,7 +33,7 @@ export interface PurgePlan {
   readonly regionsToRewrite: readonly RegionId[]
   /** Regions whose logs the caller of `purge` should compact. */
   readonly regionsToCompact: readonly RegionId[]
-  /** For each region, the number of consecutive purges that have asked it to compact its log. */
+  /** For each region, the number of consecutive purges that have requested its log compaction. */
   readonly forceCompactCounts: ReadonlyMap<RegionId, number>
 }
 
@@ -48,10 +49,10 @@ export function purgeWatermarks(firstSeq: number, activeSeq: number): PurgeWater
 /**
  * Chooses the regions to rewrite out of old append files, and the regions that should compact their logs.
  *
- * A region with few old entries is rewritten. A region with many is asked to compact its log instead: rewriting would
+ * A region with few old entries is rewritten. A region with many is selected for log compaction: rewriting would
  * be expensive, and its leader will probably compact the log soon. Compaction may not happen, for example while a
- * follower is down, and the log would then grow without bound. So after nine consecutive requests, the region is
- * rewritten anyway. (See raft-engine's `src/purge.rs`.)
+ * follower is down, and old files could then never be purged. So after nine consecutive compaction requests, the region
+ * is rewritten anyway. (See raft-engine's `src/purge.rs`.)
  */
 export function planPurge(
   candidates: Iterable<PurgeCandidate>,

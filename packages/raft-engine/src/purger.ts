@@ -185,7 +185,7 @@ export class Purger {
   }
 }
 
-/** Skips regions that were cleaned before the iteration reaches them. */
+/** Skips regions that a `clean` command removed before the iteration reaches them. */
 function* skipCleaned(candidates: readonly MemTable[], regions: MemTables): Iterable<MemTable> {
   for (const region of candidates) if (regions.get(region.id) === region) yield region
 }

@@ -75,7 +75,7 @@ export interface RaftEngineStats {
   /** Sequence numbers of the oldest append file and the active append file. */
   readonly appendSpan: readonly [firstSeq: number, activeSeq: number]
   readonly rewriteSpan: readonly [firstSeq: number, activeSeq: number]
-  /** Number of live entries and values in the append queue. */
+  /** Number of live entries and key-value pairs in the append queue. */
   readonly appendLiveCount: number
   readonly rewriteLiveCount: number
   /** Fraction of the rewrite queue that is garbage, from 0 to 1. */

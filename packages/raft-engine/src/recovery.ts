@@ -77,7 +77,7 @@ async function openFile(
     if ('errorKind' in header) {
       // A crash during file creation leaves at most a header, so such a file can be reinitialized. A longer file
       // contains data: it is corrupt, encrypted or from a newer engine, and must not be truncated. (TiKV 6.1 also
-      // rejects such a file; later versions of the Rust engine truncate it.)
+      // rejects such a file; later versions of the Rust raft-engine truncate it.)
       const mayBeNew = sizeBytes <= maxFileHeaderBytes && header.errorKind !== 'version'
       if (!mayBeNew || mode === 'absolute-consistency' || (!isLast && mode !== 'tolerate-any-corruption')) {
         throw new RaftLogCorruptionError(path, 0, header.detail)

@@ -142,7 +142,7 @@ export class RecycledFiles {
     }
     while (this.#pool.length < targetCount) {
       const created = await this.#createReserved(nextSeq++)
-      // The disk is full. Having fewer recycled files only makes writes slower.
+      // The disk is full. That is tolerable: with fewer recycled files, writes are merely slower.
       if (created === undefined) break
       this.#pool.push(created)
     }
@@ -204,7 +204,7 @@ function parseReservedSeq(path: string): number | undefined {
   return name?.kind === 'reserved' ? name.seq : undefined
 }
 
-/** Returns 1.5 times `limitBytes / fileBytes`, capped to 32 bits, as in the Rust engine. */
+/** Returns 1.5 times `limitBytes / fileBytes`, capped to 32 bits, as in the Rust raft-engine. */
 function recycleCapacity(limitBytes: number, fileBytes: number): number {
   return Math.min(2 ** 32 - 1, Math.floor((Math.floor(limitBytes / fileBytes) * 3) / 2))
 }

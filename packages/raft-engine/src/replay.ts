@@ -25,6 +25,7 @@ export class LogReplayer {
    */
   readonly #groups = new Map<number, LocatedBatch[]>()
   readonly #markerFinder = new GroupMarkerFinder()
+  /** The memtables of the rewrite queue. After `finish`, they hold the whole recovered state. */
   readonly #regions: MemTables
   /**
    * The memtables of the append queue. {@link LogReplayer.finish} merges them into those of the rewrite queue, and the
@@ -66,16 +67,16 @@ export class LogReplayer {
   }
 
   #applyGroup(groupId: number): void {
-    const parts = this.#groups.get(groupId) ?? []
+    const batches = this.#groups.get(groupId) ?? []
     this.#groups.delete(groupId)
     const regionIds = new Set<RegionId>()
-    for (const part of parts) {
+    for (const part of batches) {
       this.#itemReplayer.touchedRegionIds = regionIds
       this.#apply(part, this.#itemReplayer)
     }
     this.#itemReplayer.touchedRegionIds = undefined
-    const firstFile = parts[0]?.file
-    if (firstFile === undefined || firstFile === parts.at(-1)!.file) return
+    const firstFile = batches[0]?.file
+    if (firstFile === undefined || firstFile === batches.at(-1)!.file) return
     for (const regionId of regionIds) this.#regions.get(regionId)?.pin(firstFile.slot)
   }
 
@@ -96,6 +97,7 @@ export class LogReplayer {
 /** Finds the marker of an atomic group and ignores everything else. */
 class GroupMarkerFinder implements LogItemVisitor {
   groupId: number | undefined
+  /** The position of the batch in its group. Undefined if the marker is missing or invalid. */
   part: AtomicGroupPosition | undefined
 
   reset(): void {
@@ -155,7 +157,7 @@ class ItemReplayer implements LogItemVisitor {
     this.#regions.get(regionId)?.truncateFrom(firstIndex)
     const gap = this.#appendMemTables.replayAppended(regionId, this.#block, run)
     if (gap === undefined) return
-    this.gapError ??= `region ${regionId} has entry ${gap.firstIndex} here, but entry ${gap.expectedIndex} is missing`
+    this.gapError ??= `region ${regionId} resumes at entry ${gap.firstIndex}, but entry ${gap.expectedIndex} is missing`
   }
 
   clean(regionId: RegionId): void {

@@ -11,7 +11,7 @@ import type { MemTables, RewriteTombstones } from './memtables.ts'
 import type { RaftEngineMetrics } from './metrics.ts'
 import type { PipeLog } from './pipe-log.ts'
 
-/** Maximum entry bytes in a rewrite batch, as in the Rust engine. */
+/** Maximum entry bytes in a rewrite batch, as in the Rust raft-engine. */
 const maxRewriteBatchBytes = KiB(128)
 /**
  * Maximum number of regions in a rewrite batch. A separate limit is needed because a region adds a few bytes to the
@@ -58,7 +58,7 @@ interface PlannedEntry extends SourceLocation {
 }
 
 /** Rewritten data that is on disk but not yet applied to the memtable. */
-interface WrittenPart {
+interface WrittenChunk {
   readonly region: MemTable
   readonly isFromRewriteQueue: boolean
   readonly file: LogFile
@@ -69,8 +69,8 @@ interface WrittenPart {
 }
 
 /**
- * Copies live entries and values into the rewrite queue. After the write, the memtable is updated only for data that
- * has not changed in the meantime; the rest of the copy is garbage. Calls must not overlap.
+ * Copies live entries and key-value pairs into the rewrite queue. After the write, the memtable is updated only for
+ * data that has not changed in the meantime; the rest of the copy is garbage. Calls must not overlap.
  */
 export class Rewriter {
   readonly #deps: RewriterDeps
@@ -117,17 +117,17 @@ export class Rewriter {
       // From now on the rewrite queue may hold data of this region, even if the region changes before the copy
       // completes.
       region.mayHaveRewrites = true
-      for (const part of splitPlan(plan)) {
-        if (!pending.canFit(part)) await this.#rewriteAsBatch(pending.take())
-        pending.add(part)
+      for (const chunk of splitPlan(plan)) {
+        if (!pending.canFit(chunk)) await this.#rewriteAsBatch(pending.take())
+        pending.add(chunk)
       }
     }
     await this.#rewriteAsBatch(pending.take())
   }
 
   /**
-   * Rewrites the regions' live data in rewrite files up to `lastSeq`. Each region is written either in one batch or as
-   * an atomic group.
+   * Rewrites the regions' live data in rewrite files up to `lastSeq`. Each region's data is written either in one
+   * batch or as an atomic group.
    */
   async rewriteRewriteQueue(regions: Iterable<MemTable>, lastSeq: number): Promise<void> {
     const pending = new PendingRewrites()
@@ -141,10 +141,10 @@ export class Rewriter {
       }
       // Format version 1 has no atomic groups. If a crash interrupted a rewrite of several batches, the log would
       // appear to have a gap, so use a single batch.
-      const parts = this.#deps.pipe.active.header.version === 1 ? [plan] : splitPlan(plan)
-      if (parts.length > 1) {
+      const chunks = this.#deps.pipe.active.header.version === 1 ? [plan] : splitPlan(plan)
+      if (chunks.length > 1) {
         await this.#rewriteAsBatch(pending.take())
-        await this.#rewriteAsAtomicGroup(region, parts)
+        await this.#rewriteAsAtomicGroup(region, chunks)
         continue
       }
       if (!pending.canFit(plan)) await this.#rewriteAsBatch(pending.take())
@@ -159,10 +159,10 @@ export class Rewriter {
    */
   async #rewriteAsBatch(plans: readonly RewritePlan[]): Promise<void> {
     if (plans.length === 0) return
-    const written = await this.#writeParts(plans, undefined)
-    for (const part of written) {
-      if (part.isFromRewriteQueue) part.region.unpin()
-      this.#apply(part)
+    const written = await this.#writeChunks(plans, undefined)
+    for (const chunk of written) {
+      if (chunk.isFromRewriteQueue) chunk.region.unpin()
+      this.#apply(chunk)
     }
   }
 
@@ -170,15 +170,15 @@ export class Rewriter {
    * Writes several batches as an atomic group. The memtable is updated only after all are written, because recovery
    * ignores an incomplete group.
    */
-  async #rewriteAsAtomicGroup(region: MemTable, parts: readonly RewritePlan[]): Promise<void> {
+  async #rewriteAsAtomicGroup(region: MemTable, chunks: readonly RewritePlan[]): Promise<void> {
     const groupId = this.#nextGroupId++
-    const written: WrittenPart[] = []
-    for (const [index, part] of parts.entries()) {
-      const position = index === 0 ? 'begin' : index === parts.length - 1 ? 'end' : 'middle'
-      written.push(...(await this.#writeParts([part], { groupId, position })))
+    const written: WrittenChunk[] = []
+    for (const [index, chunk] of chunks.entries()) {
+      const position = index === 0 ? 'begin' : index === chunks.length - 1 ? 'end' : 'middle'
+      written.push(...(await this.#writeChunks([chunk], { groupId, position })))
     }
     region.unpin()
-    for (const part of written) this.#apply(part)
+    for (const chunk of written) this.#apply(chunk)
     const firstFile = written[0]!.file
     if (firstFile !== written.at(-1)!.file && this.#deps.regions.get(region.id) === region) region.pin(firstFile.slot)
   }
@@ -208,10 +208,10 @@ export class Rewriter {
     return { region, queue, firstIndex: (region.firstIndex ?? 0) + begin, entries, values }
   }
 
-  async #writeParts(
+  async #writeChunks(
     plans: readonly RewritePlan[],
     group: { readonly groupId: number; readonly position: AtomicGroupPosition } | undefined,
-  ): Promise<WrittenPart[]> {
+  ): Promise<WrittenChunk[]> {
     const { clock, files, metrics } = this.#deps
     const started = clock.now()
     const sourceFiles = [...new Set(plans.flatMap(({ entries }) => entries.map(({ slot }) => files.at(slot))))]
@@ -266,9 +266,9 @@ export class Rewriter {
     return payloads
   }
 
-  #apply({ region, file, block, run, sourceLocations, values }: WrittenPart): void {
+  #apply({ region, file, block, run, sourceLocations, values }: WrittenChunk): void {
     if (this.#deps.regions.get(region.id) !== region) {
-      region.countDeadCopies(run.count + values.length)
+      region.recordRewriteGarbage(run.count + values.length)
       return
     }
     region.rewriteEntries(block, run, sourceLocations)
@@ -333,25 +333,25 @@ function sizeOf({ entries, values }: RewritePlan): number {
  * entries.
  */
 function splitPlan(plan: RewritePlan): RewritePlan[] {
-  const parts: RewritePlan[] = []
+  const chunks: RewritePlan[] = []
   let begin = 0
   let bytes = 0
-  const endPart = (end: number): void => {
-    if (end === begin && !(parts.length === 0 && plan.values.length > 0)) return
-    parts.push({
+  const endChunk = (end: number): void => {
+    if (end === begin && !(chunks.length === 0 && plan.values.length > 0)) return
+    chunks.push({
       region: plan.region,
       queue: plan.queue,
       firstIndex: plan.firstIndex + begin,
       entries: plan.entries.slice(begin, end),
-      values: parts.length === 0 ? plan.values : [],
+      values: chunks.length === 0 ? plan.values : [],
     })
     begin = end
     bytes = 0
   }
   for (const [index, row] of plan.entries.entries()) {
-    if (bytes > 0 && bytes + row.entryBytes > maxRewriteBatchBytes) endPart(index)
+    if (bytes > 0 && bytes + row.entryBytes > maxRewriteBatchBytes) endChunk(index)
     bytes += row.entryBytes
   }
-  endPart(plan.entries.length)
-  return parts
+  endChunk(plan.entries.length)
+  return chunks
 }

@@ -35,7 +35,7 @@ interface Batch {
 export interface WriteGroupDeps {
   readonly clock: Clock
   readonly regions: MemTables
-  /** No other group may use the writer until this group is dropped. */
+  /** No other group may use the writer until this group has been acknowledged or has failed. */
   readonly writer: LogBatchWriter
   readonly metrics: RaftEngineMetrics
   /** Returns the index range of a region's entries before this group's writes are applied. */
@@ -79,16 +79,16 @@ export class WriteGroup {
   }
 
   /**
-   * Validates a write against those already added, and reserves its log range. @throws RaftLogGapError,
-   * RaftLogCompactedError
+   * Validates a write against those already added, and reserves its log index range.
+   * @throws RaftLogGapError, RaftLogCompactedError
    */
   reserve({ changes }: Write): void {
     this.#ranges.apply(changes)
   }
 
   /**
-   * Encodes a write into the current batch. Call `reserve` first. After an error the group is unusable. @throws
-   * RaftLogBatchTooLargeError
+   * Encodes a write into the current batch. Call `reserve` first. After an error the group is unusable.
+   * @throws RaftLogBatchTooLargeError
    */
   add(write: Write): void {
     const { writer } = this.#deps
@@ -201,7 +201,7 @@ export class WriteGroup {
 
 /**
  * Estimates a write's size, in order to apportion a batch's bytes among its writes. Each change adds a fixed overhead,
- * because commands have no payload.
+ * because `compact` and `clean` have no payload.
  */
 function estimateWriteBytes({ payloadBytes, changes }: Write): number {
   return payloadBytes + 16 * changes.length

@@ -76,7 +76,7 @@ export class WriteQueue {
     this.#freeWriters = [deps.newWriter(), deps.newWriter()]
   }
 
-  /** Queues a write. If `changes` is empty and `sync` is set, the write only syncs the log. */
+  /** Queues a write and resolves to its size on disk. If `changes` is empty and `sync` is set, only syncs the log. */
   write(changes: readonly RaftLogChange[], sync: boolean): Promise<number> {
     const payloadBytes = countPayloadBytes(changes)
     return new Promise((resolve, reject) => {

@@ -1,6 +1,6 @@
 import { is } from '@stratakv/core'
 
-/** Id of one node of a group. 0 means no node. */
+/** Id of one node of a Raft group (a peer id in raftstore). 0 means no node. */
 export type NodeId = number
 
 /**

@@ -15,7 +15,7 @@ import type { Progress, ProgressState } from './progress/progress.ts'
 import { isJoint } from './quorum/joint.ts'
 import { type RaftRole, raftRoleCheck } from './role.ts'
 
-/** Message names as in etcd's log lines and scenario files. */
+/** Message names as in etcd's log lines and data-driven tests. */
 const messageNames: Readonly<Record<MessageType, string>> = {
   hup: 'MsgHup',
   beat: 'MsgBeat',

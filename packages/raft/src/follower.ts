@@ -79,7 +79,7 @@ function appendEntries(core: RaftCore, { from, index, logTerm, entries, commit }
     respond(core, 'append-response', from, { index, reject: true, requestSnapshot: log.committed })
     return
   }
-  // A stale append: it starts below the local commit index.
+  // A stale append: it starts at or below the local commit index.
   if (index < log.committed) {
     respond(core, 'append-response', from, { index: log.committed })
     return

@@ -2,8 +2,8 @@
  * The Raft consensus algorithm for one group, as a state machine. The application passes in ticks, messages and
  * proposals, and gets back what it has to persist, send and apply. The package itself does no I/O.
  *
- * There are three kinds of node, which differ in how the application reports persistence: {@link SyncNode},
- * {@link AsyncStorageNode} and {@link AsyncReadyNode}.
+ * As in etcd, a node is one member of the group. The three node classes differ in how the application reports
+ * persistence: {@link SyncNode}, {@link AsyncStorageNode} and {@link AsyncReadyNode}.
  *
  * @packageDocumentation
  */

@@ -2,9 +2,9 @@ import { checkArgument, type Instant, is, type Term } from '@stratakv/core'
 
 /**
  * The leader lease: the period in which a leader may serve reads locally. No other leader can be elected during it,
- * because voters that have received a message from the leader ignore candidates for an election timeout (check-quorum),
- * which is at least one tick longer than the lease. The lease starts at the send time of the message that a quorum
- * acknowledged. (Raft dissertation, section 6.4.1.)
+ * because voters that have received a message from the leader ignore vote requests for an election timeout
+ * (check-quorum), which is at least one tick longer than the lease. The lease starts at the send time of the message
+ * that a quorum acknowledged. (Raft dissertation, section 6.4.1.)
  *
  * A leader transfer breaks that guarantee, because `timeout-now` makes a voter campaign immediately and may arrive
  * late. After sending `timeout-now`, the leader therefore has no lease for the rest of the term.

@@ -20,7 +20,7 @@ export interface Snapshot {
 }
 
 /**
- * Messages between nodes. The application can also step some of them locally. The transport maps these names to numbers
+ * Messages between nodes. Some, such as `propose`, are also created locally. The transport maps these names to numbers
  * on the wire.
  */
 export type PeerMessageType =
@@ -51,7 +51,10 @@ export type LocalMessageType = 'hup' | 'beat' | 'unreachable' | 'snapshot-status
 
 export type MessageType = PeerMessageType | StorageMessageType | LocalMessageType
 
-/** Addresses of a node's own storage in messages of {@link StorageMessageType}. They are negative so that they cannot be node ids. */
+/**
+ * The `to` or `from` of a node's own storage in a {@link StorageMessageType} message (etcd's `LocalAppendThread` and
+ * `LocalApplyThread`). They are negative so that they cannot collide with node ids.
+ */
 export const appendThread: NodeId = -1
 export const applyThread: NodeId = -2
 

@@ -21,7 +21,7 @@ import type { RaftStorage } from './storage.ts'
 /** The result of a ReadIndex request: the state machine may serve the read once the entry at `index` is applied. */
 export interface ReadState {
   readonly index: LogIndex
-  /** The bytes that the reader passed with its request. */
+  /** The context of the ReadIndex request, returned unchanged (etcd's `RequestCtx`). */
   readonly context: Uint8Array
 }
 
@@ -72,9 +72,9 @@ export class RaftCore {
   electionElapsed = 0
   heartbeatElapsed = 0
   electionTimeout = 0
-  /** May be sent at any time. */
+  /** Outgoing messages that may be sent at any time. */
   messages: Message[] = []
-  /** To be sent only when the current log and hard state are durable. */
+  /** Outgoing messages that may be sent only when the current log and hard state are durable. */
   messagesAfterAppend: Message[] = []
   readStates: ReadState[] = []
 

@@ -24,8 +24,8 @@ export interface RaftOptions {
   /** Ticks between the heartbeats of a leader. Must be less than `electionTicks`. */
   readonly heartbeatTicks: number
   /**
-   * Index of the last entry that the application has already applied. Entries up to it are not returned again. Default:
-   * the entry before the first stored one.
+   * Index of the last entry that the application has already applied. A Ready returns only later entries to apply.
+   * Default: `storage.firstIndex() - 1`.
    */
   readonly applied?: LogIndex
   /** Maximum size of the entries in one append. 0 sends one entry per message. Default: no limit. */
@@ -62,8 +62,8 @@ export interface RaftOptions {
    */
   readonly reads?: 'safe' | 'lease'
   /**
-   * A leader that is no longer a voter steps down when it applies that change. Default: it stays leader until another
-   * is elected.
+   * A leader that is no longer a voter steps down when it applies the conf change that removed or demoted it. Default:
+   * false, so it stays leader until another is elected.
    */
   readonly stepDownOnRemoval?: boolean
   /**

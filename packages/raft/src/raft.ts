@@ -16,8 +16,8 @@ import { RaftCore } from './raft-core.ts'
 import { type RaftDeps, type RaftOptions, sanitizeRaftOptions } from './raft-options.ts'
 
 /**
- * The consensus state machine of one node. It consumes ticks and messages. Its output accumulates in `core`, and one of
- * the node types in `node/` returns it to the application.
+ * The consensus state machine of one node. It consumes ticks and messages. Its output accumulates in `core`, and the
+ * classes in `node/`, such as `AsyncReadyNode`, return it to the application in a Ready.
  */
 export class Raft {
   readonly core: RaftCore
@@ -124,8 +124,8 @@ export class Raft {
   }
 
   /**
-   * Applies a committed membership change. A change takes effect only when the application calls this. @throws
-   * RaftMembershipError
+   * Applies a committed membership change. A change takes effect only when the application calls this.
+   * @throws RaftMembershipError
    */
   applyConfChange(change: ConfChange): ConfState {
     return applyConfChange(this.core, change)

@@ -24,6 +24,7 @@ export class RestartVoteGuard {
     checkArgument('message', message, is.anyObject)
     const { type, context } = message
     if (this.#ticksLeft === 0 || (type !== 'vote' && type !== 'pre-vote')) return true
+    // Only the vote requests of a leader transfer have a context.
     return context.length > 0
   }
 }

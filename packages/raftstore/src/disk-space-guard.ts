@@ -75,8 +75,8 @@ export class DiskSpaceGuard {
   }
 
   /**
-   * Returns the reason to reject these changes, or `undefined` if they are allowed. @param addsData see
-   * `KvContext.addsData`
+   * Returns the reason to reject these changes, or `undefined` if they are allowed.
+   * @param addsData true for a one-phase commit of short values; see `KvContext.addsData`
    */
   rejectionReason(changes: readonly Modify[], addsData = false): string | undefined {
     checkArgument('changes', changes, is.array)

@@ -45,7 +45,7 @@ export { findLostLogs, type LostLog, type OfflineStore, resetLostLog } from './l
 export type { ExtraMessageKind, PeerMessage, PeerTransport } from './peer-message.ts'
 export { type KvFlow, RaftKv, type RaftKvDeps, type RaftKvOptions } from './raft-kv.ts'
 export { loadRegions } from './region-records.ts'
-export type { ApplyProgress, LogPosition, MergeState } from './region-state.ts'
+export type { ApplyState, LogPosition, MergeState } from './region-state.ts'
 export { formsQuorum } from './region-voters.ts'
 export type { LogGcOptions } from './replica/log-gc.ts'
 export type { MergeLimits } from './replica/merge-readiness.ts'

@@ -9,6 +9,8 @@ import { assert, checkArgument, checkBytes, is, type RegionId } from '@stratakv/
  *   01 03 <region u64be> 01    region local state           CF raft
  *   01 03 <region u64be> 7f    epoch of the last snapshot   CF raft, StrataKV only
  *   7a ('z') <logical key>     data                         CF default, lock, write
+ *
+ * A physical key is a key as stored in the engine. A logical key is a data key without its prefix (TiKV's origin key).
  */
 const localPrefix = 0x01
 const regionRaftPrefix = 0x02
@@ -21,7 +23,7 @@ const dataPrefix = 0x7a
 /** Key of the store ident, in CF default. */
 export const storeIdentKey: Uint8Array = Uint8Array.of(localPrefix, 0x01)
 /**
- * Key of the first region while bootstrap is in progress, in CF default. It is deleted when PD confirms the bootstrap.
+ * Key that holds the first region's metadata during bootstrap, in CF default. Deleted when PD confirms the bootstrap.
  */
 export const prepareBootstrapKey: Uint8Array = Uint8Array.of(localPrefix, 0x02)
 /** Inclusive lower bound of all data keys, in any data column family. */

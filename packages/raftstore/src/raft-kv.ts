@@ -53,7 +53,7 @@ export interface RaftKvOptions {
   readonly raftEntryMaxBytes: number
 }
 
-/** Cumulative read and write flow of a `RaftKv`. Written bytes are counted as for `raftEntryMaxBytes`. */
+/** Cumulative read and write flow of a `RaftKv`. Written bytes count keys, values and 16 bytes per change. */
 export interface KvFlow {
   readonly bytesWritten: number
   readonly keysWritten: number
@@ -62,7 +62,7 @@ export interface KvFlow {
   readonly keysRead: number
 }
 
-/** Maximum number of preceding sibling regions that an EpochNotMatchError lists in addition to the region itself. */
+/** Maximum number of extra regions in an EpochNotMatchError: those that precede the requested one in key order. */
 const maxSiblingRegions = 10
 
 const raftKvDepsCheck = is.object<RaftKvDeps>({

@@ -7,7 +7,7 @@ export interface LogPosition {
 }
 
 /** A replica's apply state. It is written in the same batch as the changes of the applied entries. */
-export interface ApplyProgress {
+export interface ApplyState {
   readonly applied: LogPosition
   /** The last compacted entry. The log starts with the next one. */
   readonly truncated: LogPosition
@@ -32,6 +32,6 @@ export interface MergeState {
 /** The replicated state of a region, apart from its data. */
 export interface RegionState {
   readonly region: Region
-  readonly progress: ApplyProgress
+  readonly progress: ApplyState
   readonly merging: MergeState | undefined
 }

@@ -21,7 +21,7 @@ import {
 } from '@stratakv/proto/raft-serverpb'
 import type { HardState } from '@stratakv/raft'
 import { StateRecordError } from './errors.ts'
-import type { ApplyProgress, LogPosition, MergeState } from './region-state.ts'
+import type { ApplyState, LogPosition, MergeState } from './region-state.ts'
 
 /**
  * The log of a region created by bootstrap or a split starts after this position (TiKV's `RAFT_INIT_LOG_TERM` and
@@ -54,7 +54,7 @@ export function decodeStoreApiVersion(key: Uint8Array, record: Uint8Array): ApiV
   checkBytes('record', record)
   const { apiVersion } = decodeRecord(key, () => StoreIdent.decode(record))
   const name = (Object.keys(apiVersions) as ApiVersionName[]).find((each) => apiVersions[each] === apiVersion)
-  if (name === undefined) throw new StateRecordError(key, `store ident with the unknown API version ${apiVersion}`)
+  if (name === undefined) throw new StateRecordError(key, `unknown API version ${apiVersion} in the store ident`)
   return name
 }
 
@@ -119,9 +119,9 @@ export function decodeRegionRecord(key: Uint8Array, record: Uint8Array): RegionR
   const { state: peerState, region, mergeState } = decodeRecord(key, () => RegionLocalState.decode(record))
   const state = (Object.keys(recordStates) as RegionRecordState[]).find((name) => recordStates[name] === peerState)
   if (state === undefined) throw new StateRecordError(key, `peer state ${peerState} is not known to this build`)
-  if (region === undefined) throw new StateRecordError(key, 'region state without a region')
+  if (region === undefined) throw new StateRecordError(key, 'the region state lacks the region metadata')
   if (mergeState?.target === undefined) {
-    if (state === 'merging') throw new StateRecordError(key, 'merge state without a target')
+    if (state === 'merging') throw new StateRecordError(key, 'the merge state lacks a target region')
     return { state, region: checkRegion(key, region) }
   }
   const { minIndex, commit, target } = mergeState
@@ -129,8 +129,8 @@ export function decodeRegionRecord(key: Uint8Array, record: Uint8Array): RegionR
 }
 
 /**
- * Returns the region, or `undefined` for a tombstone. @throws StateRecordError if the record is corrupt or the region
- * is applying a snapshot
+ * Returns the region, or `undefined` for a tombstone.
+ * @throws StateRecordError if the record is corrupt or the region is applying a snapshot
  */
 export function decodeRegionState(key: Uint8Array, record: Uint8Array): Region | undefined {
   const state = decodeRecord(key, () => RegionLocalState.decode(record))
@@ -157,7 +157,7 @@ export function decodeEpoch(key: Uint8Array, record: Uint8Array): RegionEpoch {
 /** Log position of a region just created by bootstrap or a split. */
 export const initialPosition: LogPosition = { index: initialLogIndex, term: initialTerm }
 
-const initialProgress: ApplyProgress = { applied: initialPosition, truncated: initialPosition }
+const initialProgress: ApplyState = { applied: initialPosition, truncated: initialPosition }
 
 /** The apply state of a region that has applied no entry yet. */
 export function encodeInitialApplyState(): Uint8Array {
@@ -168,7 +168,7 @@ export function encodeInitialApplyState(): Uint8Array {
  * Also stores the applied position as the commit position, because after a crash the commit index in the log engine may
  * be lower than the applied index.
  */
-export function encodeApplyState({ applied, truncated }: ApplyProgress): Uint8Array {
+export function encodeApplyState({ applied, truncated }: ApplyState): Uint8Array {
   return RaftApplyState.encode(
     RaftApplyState.create({
       appliedIndex: applied.index,
@@ -180,10 +180,7 @@ export function encodeApplyState({ applied, truncated }: ApplyProgress): Uint8Ar
 }
 
 /** @throws StateRecordError */
-export function decodeApplyState(
-  key: Uint8Array,
-  record: Uint8Array,
-): ApplyProgress & { readonly commit: LogPosition } {
+export function decodeApplyState(key: Uint8Array, record: Uint8Array): ApplyState & { readonly commit: LogPosition } {
   const state = decodeRecord(key, () => RaftApplyState.decode(record))
   const truncated = { index: state.truncatedState?.index ?? 0, term: state.truncatedState?.term ?? 0 }
   const { appliedIndex, commitIndex, commitTerm } = state
@@ -221,9 +218,9 @@ export function decodeRaftState(record: Uint8Array): StoredRaftState {
 }
 
 /**
- * The per-region log engine key (`P`) that holds the id of the last uninitialized peer with a nonzero term. The id is
- * stored here because an uninitialized peer has no region record. TiKV has no such key, and logs written by earlier
- * StrataKV versions lack it.
+ * The per-region log engine key (`P`) that holds the id of the most recent uninitialized peer with a nonzero term. The
+ * id is stored here because an uninitialized peer has no region record. TiKV has no such key, and logs written by
+ * earlier StrataKV versions lack it.
  */
 export const peerIdKey: Uint8Array = Uint8Array.of(0x50)
 

@@ -48,7 +48,7 @@ const regionsCheck = is.arrayOf(regionCheck)
  * Bootstraps the store in PD's cluster, or verifies that it already belongs to that cluster, and registers the store.
  * The steps are TiKV's (src/server/node.rs). Each is durable before the next, so startup can resume after a crash:
  *
- * 1. Write the store ident (a crash before this wastes one id).
+ * 1. Write the store ident (a crash before this wastes one store id).
  * 2. Prepare the first region: write its state and the prepare-bootstrap key in one batch.
  * 3. PD accepts the store and the region atomically, or reports that the cluster is already bootstrapped.
  * 4. Remove the prepare-bootstrap key, together with the prepared region if another store bootstrapped the cluster.
@@ -104,7 +104,7 @@ async function loadOrCreateIdent(
 }
 
 /**
- * Records this API version in the store ident without checking the data. Use it only after an online migration;
+ * Records this API version in the store ident without checking the data. Use it only after migrating the data online;
  * {@link joinCluster} would otherwise reject the changed encoding. Does nothing if the store was never started.
  *
  * @throws StateRecordError

@@ -2,7 +2,7 @@ import type { KvEngine, RaftLogEngine, Region } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { expect, it } from 'vitest'
-import type { ApplyTarget } from '../src/apply/apply-entry.ts'
+import type { ApplyDelegate } from '../src/apply/apply-entry.ts'
 import { ApplyLoop } from '../src/store/apply-loop.ts'
 import { LogWriter } from '../src/store/log-writer.ts'
 import { encodeCommand } from '../src/wire/command-codec.ts'
@@ -32,7 +32,7 @@ function watched(promise: Promise<void>): { isDone: boolean } {
   return state
 }
 
-function getMergeCandidate(id: number): ApplyTarget {
+function getMergeCandidate(id: number): ApplyDelegate {
   const epoch = { confVer: 1, version: 1 }
   const region: Region = { id, startKey: new Uint8Array(0), endKey: new Uint8Array(0), epoch, peers: [] }
   const position = { index: 5, term: 5 }
@@ -59,7 +59,7 @@ function heldLoop() {
     },
     { maxBatchBytes: 1 },
   )
-  const add = (target: ApplyTarget) => {
+  const add = (target: ApplyDelegate) => {
     const { epoch } = target.state.region
     const change = { type: 'put', cf: 'default', key: Uint8Array.of(1), value: Uint8Array.of(1) } as const
     const data = encodeCommand({ epoch, body: { type: 'write', changes: [change] } })
@@ -83,7 +83,7 @@ it('applied() resolves although starting a full batch stages further entries', a
 it('draining the apply loop for one region finishes while another is written continuously', async () => {
   const { calls, loop, add } = heldLoop()
   const [leaving, busy, idle] = [getMergeCandidate(1), getMergeCandidate(2), getMergeCandidate(3)]
-  const write = (target: ApplyTarget) => {
+  const write = (target: ApplyDelegate) => {
     add(target)
     loop.flush()
   }

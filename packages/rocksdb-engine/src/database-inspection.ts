@@ -22,7 +22,7 @@ export interface RocksdbCorruption {
   readonly isTail: boolean
 }
 
-/** The corruption that was found, and how much data was read. */
+/** The result of {@link inspectRocksdb}: the corruptions found, and how much data was read. */
 export interface RocksdbInspection {
   readonly corruptions: readonly RocksdbCorruption[]
   readonly entryCount: number

@@ -65,8 +65,8 @@ async function createDirectory(path: string): Promise<void> {
 }
 
 /**
- * Rejects a directory that RocksDB would destroy. Without CURRENT, RocksDB creates a new database and deletes all SST
- * files of the old one. It would also convert a LevelDB database, making it unreadable for LevelDB.
+ * Rejects a directory whose data RocksDB would destroy on open. Without CURRENT, RocksDB creates a new database and
+ * deletes all SST files of the old one. It would also convert a LevelDB database, making it unreadable for LevelDB.
  */
 export async function checkManifest(path: string): Promise<void> {
   const names = await readdir(path)
@@ -91,8 +91,8 @@ export async function checkManifest(path: string): Promise<void> {
 }
 
 /**
- * Returns true if the database is new and has no format record yet. @throws EngineCorruptionError if it was not created
- * by this engine
+ * Returns true if the database is new and has no format record yet.
+ * @throws EngineCorruptionError if it was not created by this engine, or has an unsupported format version
  */
 export async function checkFormat(db: RocksdbDatabase, path: string): Promise<boolean> {
   const batch = db.read({ capacity: 1, autoDestroy: true })

@@ -181,7 +181,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
     await this.#queue.drain()
     this.#retireSharedSnapshot()
     await this.#walSyncer.close()
-    // This waits for running reads.
+    // This waits for in-flight reads.
     await this.#db.close()
   }
 }

@@ -11,8 +11,8 @@ import type { RocksdbDatabase } from './rocksdb-binding.ts'
  * RocksDB's compaction backlog. All column families share one LSM tree, because this engine stores them in a single
  * RocksDB column family.
  *
- * The binding is asynchronous, but the caller needs a synchronous result. So each poll returns the values read by the
- * previous poll.
+ * The binding is asynchronous, but the caller needs a synchronous result. So each call of `backlogs` returns the
+ * values that the previous call fetched.
  */
 export class RocksdbFlowControlFactors implements FlowControlFactors {
   readonly stallThresholds: WriteStallThresholds

@@ -29,10 +29,10 @@ const initialReadLimit = 64
  */
 const readGrowthFactor = 4
 
-/** Maximum entries per read. Receiving this many blocks the event loop for about 2 ms. */
+/** Maximum entries per read. A read of this size blocks the event loop for about 2 ms. */
 const maxReadLimit = 1000
 
-/** Target size of subsequent reads. Their entry count is derived from the average size of the previous entries. */
+/** Target size of each read after the first. Its entry limit is derived from the previous read's average entry size. */
 const readBytesTarget = KiB(256)
 
 export interface RocksdbIteratorDeps {

@@ -30,7 +30,7 @@ export class RocksdbSharedSnapshot {
   }
 
   #closeIfUnused(): void {
-    // Not awaited, because releasing a snapshot cannot fail. Running reads can still use it.
+    // Not awaited, because releasing a snapshot cannot fail. In-flight reads can still use it.
     if (this.#refCount === 0 && this.#retired) void this.session.close()
   }
 }

@@ -53,7 +53,7 @@ export class WalSyncer {
     this.#newestWal = undefined
   }
 
-  /** Syncs all WAL files, and the directory, because the entries of new files may not be durable yet. */
+  /** Syncs all WAL files, and the directory, because the directory entries of new files may not be durable yet. */
   async #syncAll(): Promise<void> {
     const fileNumbers = (await readdir(this.#directory))
       .map((name) => /^(\d+)\.log$/.exec(name)?.[1])

@@ -13,7 +13,7 @@ import type { RocksdbDatabase, RocksdbWriteBatch } from './rocksdb-binding.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
 import type { WalSyncer } from './wal-syncer.ts'
 
-/** Maximum changes per group. Passing a change to the binding costs about 2 us on the event loop. */
+/** Maximum changes per write group. Passing a change to the binding costs about 2 us on the event loop. */
 const maxGroupChangeCount = 4096
 
 /**
@@ -131,7 +131,8 @@ export class WriteQueue {
     const settled = new Promise<void>((resolve, reject) => {
       item.waiters.push({ resolve, reject })
     })
-    // Starts in a microtask, so that batches which are written without an `await` between them share a group, even if no write is running.
+    // Starts in a microtask, so that batches which are written without an `await` between them share a group, even
+    // if no write is in flight.
     this.#running ??= Promise.resolve().then(() => this.#run())
     return settled
   }

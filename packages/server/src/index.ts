@@ -3,7 +3,7 @@
  * Clients reach it through TiKV's and PD's own protocols, or call it in the same process without a socket.
  *
  * This package is the runtime: the configuration, the data directory, the default parts and the lifecycle of modules.
- * The storage logic is in the packages beneath it. The status server and the dashboard are modules in other packages.
+ * The storage logic is in lower-level packages. The status server and the dashboard are modules in other packages.
  *
  * @packageDocumentation
  * @example

@@ -89,7 +89,7 @@ describe('openDataDirectory', () => {
     'of a newer format': [
       sealed('{"product":"stratakv","format":4,"lastOpenedBy":"9.1.0"'),
       DataDirectoryTooNewError,
-      /has format 4, this version reads up to 3: run version 9\.1\.0, which wrote it, or a newer one/,
+      /has format 4, but this version supports only formats up to 3: run version 9\.1\.0, which wrote it, or a newer one/,
     ],
     'of a newer format without a writer version': [
       sealed('{"product":"stratakv","format":7'),

@@ -347,8 +347,8 @@ describe('parts that do not fit together', () => {
 
   it('another Raft log than the one that the directory has', async () => {
     const custom = { parts: { raftLog: customLog } }
-    expect(await failedRestart(custom)).toEqual(blames('part raftLog', 'another implementation'))
-    expect(await failedRestart({}, custom)).toEqual(blames('part raftLog', 'another implementation'))
+    expect(await failedRestart(custom)).toEqual(blames('part raftLog', 'a different log engine'))
+    expect(await failedRestart({}, custom)).toEqual(blames('part raftLog', 'a different log engine'))
   })
 
   it('schedulers without an embedded PD', async () => {

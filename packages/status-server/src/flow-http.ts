@@ -4,13 +4,14 @@ import type { FlowController, FlowLimits, RecordedFlowAction } from '@stratakv/f
 /** The current write limits; `null` means unlimited. */
 export interface FlowLimitsReport {
   readonly bytes_per_second: number | null
-  /** Fraction of commands that are randomly rejected, from 0 to 1. */
+  /** The discard ratio: the fraction of commands that are randomly rejected, from 0 to 1. */
   readonly rejected_ratio: number
 }
 
 /** The compaction backlog of one LSM tree. */
 export interface TreeBacklogReport {
   readonly column_families: readonly string[]
+  /** Number of immutable memtables. */
   readonly waiting_memtables: number
   readonly level0_files: number
   readonly pending_compaction_bytes: number

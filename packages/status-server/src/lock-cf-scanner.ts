@@ -4,7 +4,7 @@ import { dataMaxKey, dataMinKey, logicalKey, type RegionView } from '@stratakv/r
 import { type ListedLock, oldestLocks } from './oldest-locks.ts'
 
 export interface LockScanResult {
-  /** See {@link oldestLocks}. */
+  /** The oldest locks, as selected by {@link oldestLocks}. */
   readonly locks: readonly ListedLock[]
   /** Number of locks found, including those omitted from `locks`. */
   readonly foundCount: number

@@ -32,7 +32,7 @@ export interface ActiveWaitReport extends WaitReport {
 export interface LocksReport {
   /** Locks in the regions that the store leads, oldest transaction first. */
   readonly locks: readonly LockReport[]
-  /** Number of locks found. `locks` contains at most the oldest 1000. */
+  /** Number of locks found. `locks` contains only the oldest of them, at most 1000. */
   readonly lock_count: number
   /** False if the scan of the on-disk locks ran out of time. */
   readonly is_complete: boolean

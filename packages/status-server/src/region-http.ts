@@ -65,18 +65,18 @@ function regionReport(status: ReplicaStatus) {
   }
 }
 
-function progressReport(members: readonly PeerProgressStatus[]) {
+function progressReport(peers: readonly PeerProgressStatus[]) {
   return Object.fromEntries(
-    members.map((member) => [
-      member.peerId,
+    peers.map((progress) => [
+      progress.peerId,
       {
-        matched: member.match,
-        next_idx: member.next,
-        state: progressNames[member.state],
-        paused: member.isPaused,
-        pending_snapshot: member.pendingSnapshot,
+        matched: progress.match,
+        next_idx: progress.next,
+        state: progressNames[progress.state],
+        paused: progress.isPaused,
+        pending_snapshot: progress.pendingSnapshot,
         pending_request_snapshot: 0,
-        recent_active: member.isRecentlyActive,
+        recent_active: progress.isRecentlyActive,
       },
     ]),
   )

@@ -41,7 +41,7 @@ const statusKeys = {
 /**
  * The module `status-server` serves TiKV's HTTP API at `server.status-addr`: `/status`, `/metrics`, `/config`,
  * `/log-level`, `/region/ID` and `/debug/pprof/`. It adds `/locks`, `/flow-control`, `/slow`, `/history` and
- * `/profiles`. The PD port gets `/metrics` and `/debug/pprof/`. Profiles need the module `profiler` too.
+ * `/profiles`. The PD port also serves `/metrics` and `/debug/pprof/`. Profiles require the `profiler` module.
  */
 export function statusServer(): Module<void> {
   return defineModule({
@@ -94,7 +94,7 @@ async function reloadConfig(config: LiveConfig): Promise<HttpResponse> {
   try {
     const restartRequiredKeys = await config.reload()
     if (restartRequiredKeys.length === 0) return textResponse(200, '')
-    return textResponse(200, `not applied, because they require a restart: ${restartRequiredKeys.join(', ')}\n`)
+    return textResponse(200, `not applied, because these keys require a restart: ${restartRequiredKeys.join(', ')}\n`)
   } catch (error) {
     if (error instanceof StrataError) return textResponse(500, `failed to update, error: ${error.message}\n`)
     throw error
@@ -124,7 +124,7 @@ async function changeConfig(config: LiveConfig, body: string): Promise<HttpRespo
   }
 }
 
-/** Our levels by their names, including TiKV's names where they differ. */
+/** Maps StrataKV's and TiKV's log level names to StrataKV's levels. */
 const levelsByName = new Map<string, LogLevel>([
   ...logLevels.map((level) => [level, level] as const),
   ['trace', 'debug'],

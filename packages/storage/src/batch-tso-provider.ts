@@ -135,7 +135,7 @@ export class BatchTsoProvider {
     for (let attempt = 0; attempt < maxFetchAttempts; attempt++) {
       const count = this.#neededCount()
       const last = await this.#deps.placementDriver.timestamps(count).catch(() => {
-        // The cause is dropped, because other components call PD more often and already report its failures.
+        // The original error is dropped: other components call PD more often and already report its failures.
         throw new ServerIsBusyError(unavailableMessage)
       })
       if (last >= this.#next) return { count, last }

@@ -86,7 +86,7 @@ export class CommandAdmission {
   }
 
   /**
-   * Consumes flow control quota for a write. If the write is not allowed, consumes nothing and returns the error to
+   * Consumes flow control quota for a write. If the write is rejected, consumes nothing and returns the error to
    * fail the command with.
    */
   charge(command: CommandInfo, writeBytes: number, deadline: Instant): MaybePromise<Error | undefined> {

@@ -70,7 +70,7 @@ export interface PlainWriteOptions extends ExecuteOptions {
   readonly latchKeys?: readonly Uint8Array[]
   /** See `WriteCommand.firstKey`. */
   readonly firstKey?: Uint8Array | undefined
-  /** See `WriteResult.writer`. */
+  /** Replaces `Kv.write` for this write: see `WriteResult.writer`. */
   readonly writer?: Pick<Kv, 'write'>
 }
 

@@ -64,7 +64,7 @@ interface LatchWait {
   readonly startedAt: Instant
   readonly timer: Timer | undefined
   readonly onAbort: (() => void) | undefined
-  /** Fails the whole task. */
+  /** Fails the command. */
   readonly fail: (error: unknown) => void
 }
 
@@ -96,10 +96,10 @@ interface Task<R> {
   guards: readonly KeyGuard[]
   /** The region's in-memory pessimistic locks as of the last snapshot; `undefined` before the first snapshot. */
   locks: MemoryLocks | undefined
-  /** The in-memory locks that the in-flight write removes. */
-  removal: LockRemoval | undefined
+  /** The pending removal of the in-memory pessimistic locks that the in-flight write replaces or deletes. */
+  lockRemoval: LockRemoval | undefined
   /** True once a write of this command has been submitted to the Kv. */
-  hasWritten: boolean
+  hasSubmittedWrite: boolean
   /** True if the caller already has a response (usually "outcome unknown") while the Kv write is still in flight. */
   hasResponded: boolean
   done: boolean
@@ -130,8 +130,8 @@ export class CommandScheduler {
   readonly #lockWaits: LockWaits
   readonly #waits = new Set<LatchWait>()
   /**
-   * Tasks whose next round can start. Without this queue, a long chain of commands waking each other would overflow the
-   * stack.
+   * Tasks whose next round (see `WriteResult.continue`) can start. Without this queue, a long chain of commands waking
+   * each other would overflow the stack.
    */
   readonly #ready: (() => void)[] = []
   #draining = false
@@ -280,8 +280,8 @@ export class CommandScheduler {
         refundableBytes: 0,
         guards: [],
         locks: undefined,
-        removal: undefined,
-        hasWritten: false,
+        lockRemoval: undefined,
+        hasSubmittedWrite: false,
         hasResponded: false,
         done: false,
       }
@@ -316,8 +316,9 @@ export class CommandScheduler {
   }
 
   /**
-   * Fails a command that waits for latches if this store cannot serve its region. On a partitioned store, the write that holds the latches
-   * stays in flight until the partition heals, and clients must be sent to the new leader meanwhile (tikv#13254).
+   * Fails a command that waits for latches if this store cannot serve its region. On a partitioned store, the write
+   * that holds the latches stays in flight until the partition heals, and clients must be redirected to the new leader
+   * meanwhile (tikv#13254).
    */
   async #checkLeader(context: KvContext, wait: LatchWait): Promise<void> {
     try {
@@ -446,7 +447,7 @@ export class CommandScheduler {
     this.#countStage(task.job, 'write')
     this.#metrics.keysWritten.observe(result.changes.length, task.job.name)
     if (result.released !== undefined) wakeUpWaiters(this.#lockWaits, result.released)
-    task.hasWritten = true
+    task.hasSubmittedWrite = true
     const chargedBytes = task.refundableBytes
     task.refundableBytes = 0
     const deadlineTimer = this.#respondAtDeadline(task)
@@ -463,7 +464,7 @@ export class CommandScheduler {
       // No stage is passed, because `timer` measures this wait.
       undefined,
       () => {
-        task.removal = beginLockRemoval(task.locks, result.changes)
+        task.lockRemoval = beginLockRemoval(task.locks, result.changes)
         return (result.writer ?? this.#deps.kv).write(task.target, result.changes, onStage)
       },
       () => {
@@ -513,9 +514,9 @@ export class CommandScheduler {
   }
 
   #endRemoval<R>(task: Task<R>, action: keyof LockRemoval): void {
-    const { removal } = task
-    task.removal = undefined
-    removal?.[action]()
+    const { lockRemoval } = task
+    task.lockRemoval = undefined
+    lockRemoval?.[action]()
   }
 
   /** Completes a round whose changes are applied. */
@@ -553,7 +554,7 @@ export class CommandScheduler {
     if (task.hasResponded) this.#respondedCount--
     try {
       this.#endWait(task)
-      // A removal is still pending here only after a bug, in which case the outcome of the write is unknown.
+      // A lock removal is still pending here only after a bug, in which case the outcome of the write is unknown.
       this.#endRemoval(task, 'finish')
       this.#releaseGuards(task)
       if (task.refundableBytes > 0) this.#deps.admission.refund(task.refundableBytes)
@@ -589,7 +590,7 @@ export class CommandScheduler {
 
   #onInternalError<R>(task: Task<R>, error: unknown): void {
     // No-op if the client already has a response.
-    task.reject(task.hasWritten ? toOutcomeUnknownError(task, error) : error)
+    task.reject(task.hasSubmittedWrite ? toOutcomeUnknownError(task, error) : error)
     if (task.done) return
     try {
       this.#finish(task)

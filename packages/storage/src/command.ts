@@ -57,7 +57,7 @@ export interface WriteResult<R> {
    * applied.
    */
   readonly respondAt?: 'proposed'
-  /** Passed to the `Kv` as `KvContext.addsData`. */
+  /** True if a one-phase commit writes new values. Passed to the `Kv` as `KvContext.addsData`. */
   readonly addsData?: boolean
   /**
    * Replaces `Kv.write` for this write and has the same contract. API V2 uses it to assign timestamps to raw key
@@ -96,7 +96,7 @@ export interface WriteCommand<R> {
    * `release` omit it.
    */
   readonly firstKey?: Uint8Array | undefined
-  /** Estimated size of the write. It counts against `storage.scheduler-pending-write-threshold` while the command is in flight. */
+  /** Estimated size of the write. It counts against `storage.scheduler-pending-write-threshold` while in flight. */
   readonly writeBytes: number
   /**
    * `release`: the command commits, rolls back, checks or extends existing locks. It is exempt from throttling, which

@@ -57,7 +57,7 @@ export interface ConcurrencyManager {
    * That bounds the number of retained locks and ensures that `lockKey` is never called for a retained key.
    */
   keepLocked(guards: readonly KeyGuard[]): void
-  /** Number of keys currently held. */
+  /** Number of keys in the memory lock table. */
   lockedKeyCount(): number
 }
 
@@ -69,8 +69,8 @@ interface Entry {
 export const concurrencyManagerCheck = is.implementing('ConcurrencyManager', 'maxTs', 'updateMaxTs')
 
 /**
- * Creates an empty table with max_ts 0. All readers and writers of a store must share one instance. Without `deps`,
- * timestamps are not checked against PD.
+ * Creates an empty manager (max_ts 0). All readers and writers of a store must share one instance. Without
+ * `deps`, timestamps are not checked against PD.
  */
 export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
   if (deps !== undefined) checkArgument('deps', deps, maxTsDepsCheck)

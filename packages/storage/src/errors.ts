@@ -12,7 +12,7 @@ export class RawKeyTooLargeError extends StrataError {
   }
 }
 
-/** A range ends before it starts, or reaches beyond the region. The keys are in their stored form. */
+/** A range ends before it starts, or extends beyond the region. The keys are in the form of region boundaries. */
 export class InvalidRequestRangeError extends StrataError {
   readonly code = 'KV:Storage:InvalidReqRange'
   readonly start: Uint8Array
@@ -62,14 +62,14 @@ export class TtlCountMismatchError extends StrataError {
 }
 
 /**
- * The result of a scan or batch get would exceed `maxResultBytes`. The request fails instead of returning a truncated
- * result, because clients treat a short result as the end of the range.
+ * A response would exceed its size limit, such as `maxResultBytes` for a scan. The request fails instead of returning a
+ * truncated result, because clients treat a short result as the end of the range.
  */
 export class ResponseTooLargeError extends StrataError {
   readonly code = 'STORAGE_RESPONSE_TOO_LARGE'
   readonly limitBytes: number
   constructor(limitBytes: number) {
-    super(`the response exceeds ${limitBytes} bytes: request fewer pairs at a time`)
+    super(`the response exceeds ${limitBytes} bytes: request fewer keys at a time`)
     this.limitBytes = limitBytes
   }
 }

@@ -19,17 +19,17 @@ import {
 
 /** Result of resolving the locks up to a timestamp. */
 export interface ResolvedLocks {
-  readonly removedCount: number
+  readonly resolvedCount: number
   /** Start timestamp of the oldest transaction that is still alive (its locks have not expired). */
   readonly oldestAliveStartTs: Timestamp | undefined
 }
 
-/** What a {@link GcCoordinator} uses. The caller owns all of it. */
+/** The dependencies of a {@link GcCoordinator}. The caller owns them. */
 export interface GcCoordinatorDeps {
   readonly clock: Clock
   readonly placementDriver: PlacementDriver
   /**
-   * The cluster records in PD, which show whether an application manages the safe point (external GC). If omitted,
+   * Cluster metadata in PD, which shows whether an application manages the safe point (external GC). If omitted,
    * external GC is detected only when the application advances the safe point.
    */
   readonly records?: ClusterRecords | undefined
@@ -148,7 +148,7 @@ export class GcCoordinator {
     if (isAdvancedExternally || (await this.#isExternallyManaged())) return { type: 'external', safePoint: current }
     const target = safePointAt(await placementDriver.timestamps(1), this.#options.lifeTimeMs)
     if (target <= current) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
-    const { removedCount, oldestAliveStartTs } = await this.#resolveLocks(target)
+    const { resolvedCount, oldestAliveStartTs } = await this.#resolveLocks(target)
     const isBlockedByTxn = oldestAliveStartTs !== undefined && oldestAliveStartTs <= target
     const candidate = isBlockedByTxn ? oldestAliveStartTs - 1n : target
     if (candidate <= current)
@@ -170,7 +170,7 @@ export class GcCoordinator {
     await this.#sleep(safePointCacheIntervalMs)
     this.#lastSafePoint = await placementDriver.updateGcSafePoint(safePoint, builtInGcCaller)
     if (this.#lastSafePoint < safePoint) return { type: 'external', safePoint: this.#lastSafePoint }
-    return { type: 'advanced', safePoint, resolvedLockCount: removedCount }
+    return { type: 'advanced', safePoint, resolvedLockCount: resolvedCount }
   }
 
   async #isExternallyManaged(): Promise<boolean> {

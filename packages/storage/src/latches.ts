@@ -47,7 +47,7 @@ interface Ticket extends LatchTicket {
  * Creates latches. Keys share a slot if the low bits of their hashes match, so commands on different keys may wait for
  * each other. This is rare, because there are far more slots than commands in flight.
  *
- * Tickets acquire their slots in ascending order and hold only lower slots while they wait, so they cannot deadlock.
+ * Tickets acquire their slots in ascending order, so they cannot deadlock.
  *
  * @param slotCount `storage.scheduler-concurrency`, rounded up to a power of two. Free slots use no memory.
  */

@@ -13,8 +13,8 @@ export function wakeUpWaiters(lockWaits: LockWaits, released: readonly ReleasedL
 }
 
 /**
- * Starts removing the in-memory locks that `changes` replace or delete. Call this immediately before submitting the
- * changes to the Kv.
+ * Starts removing the in-memory pessimistic locks that `changes` replace or delete. Call this immediately before
+ * submitting the changes to the Kv.
  * @throws StaleCommandError, EpochNotMatchError when a range is deleted and the region has changed
  */
 export function beginLockRemoval(locks: MemoryLocks | undefined, changes: readonly Modify[]): LockRemoval | undefined {

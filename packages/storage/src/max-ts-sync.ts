@@ -25,8 +25,8 @@ const retryIntervalMs = 500
 /**
  * Raises `max_ts` above all earlier reads of a region when this store becomes its leader. Those reads were served by
  * another store, or by this one before a restart. Their timestamps were allocated by PD earlier, so a newly allocated
- * timestamp is above them all (TiKV `worker/pd.rs`, UpdateMaxTimestamp). Until that timestamp arrives, the region is
- * not synced.
+ * timestamp is above them all (TiKV `worker/pd.rs`, UpdateMaxTimestamp). The region counts as "synced" once that
+ * timestamp has arrived.
  */
 export class MaxTsSync implements RegionObserver {
   readonly #deps: MaxTsSyncDeps
@@ -34,7 +34,7 @@ export class MaxTsSync implements RegionObserver {
   readonly #leaderTerms = new Map<RegionId, Term>()
   /** Regions that are not synced yet. The symbol identifies the call of `#startSync` that added the region. */
   readonly #pending = new Map<RegionId, symbol>()
-  /** Regions split from a synced region that this store leads, and that have not had a leader yet. */
+  /** Newly split regions that have not had a leader yet, and whose parent is synced and led by this store. */
   readonly #splitChildren = new Set<RegionId>()
   /** The most recent attempt to fetch a timestamp. One attempt covers all pending regions. */
   #attempt: Promise<void> = Promise.resolve()

@@ -53,7 +53,7 @@ export class MaxTs {
   #retryAt: Instant | undefined
   #isClosed = false
 
-  /** Without `deps`, every timestamp is trusted. */
+  /** Without `deps`, timestamps are not validated against PD. */
   constructor(deps?: MaxTsDeps) {
     this.#deps = deps
     this.#limit = deps === undefined ? maxTimestamp : maxDrift
@@ -63,7 +63,7 @@ export class MaxTs {
     return this.#value
   }
 
-  /** The highest timestamp to which a reader may push the `min_commit_ts` of another transaction. */
+  /** The highest timestamp to which a reader may push a `min_commit_ts`: the last one from PD plus `maxDrift`. */
   get limit(): Timestamp {
     return this.#limit
   }
@@ -131,7 +131,7 @@ export class MaxTs {
     const timestamp = await new Promise<Timestamp | undefined>((resolve, reject) => {
       this.#cancelRequest = () => resolve(undefined)
       placementDriver.timestamps(1).then(resolve, reject)
-      // Not logged here: the heartbeats already report PD failures.
+      // A failure is not logged here: the heartbeats to PD already report PD failures.
     }).catch(() => undefined)
     timeout.cancel()
     this.#request = undefined

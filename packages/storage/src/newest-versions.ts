@@ -90,8 +90,8 @@ const stepsBeforeSeek = 32
 type ValueReader = (versionKey: Uint8Array) => MaybePromise<Uint8Array | undefined>
 
 /**
- * Visits each key once. The bounds are those of the inner cursor. A bound must not fall between two versions of the
- * same key.
+ * Visits only the newest version of each key. The bounds are those of the inner cursor. A bound must not fall between
+ * two versions of the same key.
  *
  * Iterating forward, the inner cursor is on the newest version of the current key. Iterating backward, it must pass all
  * versions of a key to find the newest, so the inner cursor ends up on the previous key and this cursor caches the

@@ -40,7 +40,7 @@ function createRaftMetrics(telemetry: Telemetry): RaftMetrics {
     }),
     failures: telemetry.counter({
       name: 'tikv_storage_engine_async_request_total',
-      help: 'Writes and snapshots that failed, by reason',
+      help: 'Failed Raft writes and snapshot requests, by status',
       labels: ['type', 'status'],
     }),
     stageSeconds: {

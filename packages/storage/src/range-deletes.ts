@@ -32,7 +32,7 @@ export class RangeDeletes {
     this.#deps = deps
   }
 
-  /** Runs as a command, so that the region's in-memory locks are deleted along with the persisted ones. */
+  /** Runs as a command, so that the region's in-memory pessimistic locks are deleted along with the persisted ones. */
   async deleteRange({ context, startKey, endKey, notifyOnly }: DeleteRangeRequest): Promise<void> {
     const { apiVersion, clock, commandCounter, scheduler } = this.#deps
     commandCounter('delete_range')

@@ -10,7 +10,7 @@ export interface CompareAndSwapInput {
   readonly firstKey: Uint8Array
   readonly change: KeyChange
   readonly previousValue: Uint8Array | undefined
-  /** See `WriteResult.writer`. */
+  /** Writes the change: see `WriteResult.writer`. */
   readonly writer: Pick<Kv, 'write'>
   /** Wraps a snapshot in a raw key reader: see `createRawReader`. */
   createReader(source: EngineReader): EngineReader
@@ -19,8 +19,8 @@ export interface CompareAndSwapInput {
 }
 
 /**
- * Applies `change` if the current value equals `previousValue`. The key's latch keeps other atomic writes from running
- * between the read and the write.
+ * Applies `change` if the current value equals `previousValue`. The key's latch keeps other compare-and-swaps and
+ * `forCas` writes from running between the read and the write.
  */
 export function compareAndSwapCommand(input: CompareAndSwapInput): WriteCommand<RawCompareAndSwapResponse> {
   const { kv, change, writer } = input

@@ -7,7 +7,7 @@ import { type RequestContext, requestContextCheck } from './request.ts'
  */
 export interface RawRequest {
   readonly context: RequestContext
-  /** `''` (the default), `default`, `lock` or `write`. */
+  /** The column family: `''` (the default), `default`, `lock` or `write`. */
   readonly cf?: string
 }
 
@@ -53,7 +53,7 @@ export interface RawScanRequest extends RawRequest {
   readonly startKey: Uint8Array
   readonly endKey: Uint8Array
   readonly limit: number
-  /** True: all values are returned empty. */
+  /** If true, only keys are returned; the values are empty. */
   readonly keyOnly?: boolean
   readonly reverse?: boolean
 }
@@ -79,7 +79,7 @@ export interface RawCompareAndSwapRequest extends RawRequest {
   readonly value: Uint8Array
   /** Delete the key instead of writing `value`. Default: false. */
   readonly deletes?: boolean
-  /** `undefined`: the key must not exist. */
+  /** The expected current value. `undefined` means that the key must not exist. */
   readonly previousValue: Uint8Array | undefined
   readonly ttlSeconds?: number
 }
@@ -97,7 +97,7 @@ export interface RawChecksumRequest {
 }
 
 export interface RawChecksumResponse {
-  /** XOR of the CRC-64s of all live pairs. The CRC of a pair covers its key, as the client sent it, followed by its value. */
+  /** XOR of the CRC-64s of all live pairs. Each CRC covers the key, as the client sent it, followed by the value. */
   readonly checksum: bigint
   readonly totalKvCount: number
   /** Total size of the keys and values that the checksum covers. */

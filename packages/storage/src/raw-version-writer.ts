@@ -68,7 +68,10 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
     }
   }
 
-  /** The error for a write to a region that is not synced. Usually this store is not the leader. */
+  /**
+   * The error for a write to a region whose `max_ts` is not synced. The usual cause is that this store is not the
+   * leader, in which case the snapshot request throws the more specific region error.
+   */
   async #notSyncedError(context: KvContext): Promise<Error> {
     const snapshot = await this.#deps.kv.snapshot({ ...context, replicaRead: false })
     snapshot.release()
@@ -78,8 +81,8 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
 
 /**
  * True if the write can no longer take effect on this store. This holds after a region error. It also holds after the
- * replica was destroyed, because a new replica starts from a snapshot. Returns false after a store failure: the store
- * is then unusable, so it does not matter that its writes stay registered as in flight.
+ * replica was destroyed, because a new replica starts from a Raft snapshot. Returns false after a store failure: the
+ * store is then unusable, so it does not matter that its writes stay registered as in flight.
  */
 function isOutcomeFinal(error: unknown): boolean {
   return error instanceof RegionError || (error instanceof WriteOutcomeUnknownError && error.reason === 'replica-gone')

@@ -104,9 +104,9 @@ const rawStoreOptionsCheck = is.having<RawStoreOptions>({
 const rawGetRequestsCheck = is.arrayOf(rawGetRequestCheck)
 
 /**
- * The raw (non-transactional) key-value API. Each write is atomic, but only writes with `forCas` acquire latches;
- * others may land between the read and the write of a compare-and-swap. Unlike in TiKV 6.1, raw writes are also subject
- * to flow control, because a compaction backlog affects all writes.
+ * The raw (non-transactional) key-value API. Each write is atomic, but one without `forCas` may take effect between the
+ * read and the write of a compare-and-swap. Unlike in TiKV 6.1, raw writes are also subject to flow control,
+ * because a compaction backlog affects all writes.
  *
  * Calls throw, or reject with, ApiVersionNotMatchedError, InvalidColumnFamilyError, RawKeyTooLargeError, a RegionError,
  * or an engine error.

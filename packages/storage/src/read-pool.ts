@@ -2,14 +2,15 @@ import { type Clock, checkArgument, is, sleep } from '@stratakv/core'
 
 /** Run time, excluding pauses, above which a read gets low priority. */
 const longReadThresholdMs = 50
-/**
- * Every Nth time slice goes to the oldest read regardless of its priority, to prevent starvation. This constant is N.
- */
+/** One in this many time slices goes to the oldest read regardless of its priority, to prevent starvation. */
 const oldestFirstInterval = 4
 
 /** A read that did not finish within its first time slice. */
 export interface ReadPoolTask {
-  /** Resolves when the read may run its next slice. Call `release` when it pauses again. */
+  /**
+   * Resolves when the read may run its next slice. Call `release` when it pauses again.
+   * @param usedMs the read's run time so far, excluding pauses
+   */
   acquire(usedMs: number): Promise<void>
   /** Ends the slice, so that the next read can run. Idempotent. */
   release(): void
@@ -44,6 +45,7 @@ export class ReadPool {
     this.#clock = clock
   }
 
+  /** Creates the task for a read that has used up its first time slice. */
   enter(): ReadPoolTask {
     const sequence = this.#nextSequence++
     let end: (() => void) | undefined

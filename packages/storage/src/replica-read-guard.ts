@@ -3,7 +3,7 @@ import { checkMemoryLockConflict, decodeLock, encodeLock, KeyIsLockedError, lock
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 
 /**
- * Creates the leader's check for follower reads. As for a local read, it raises `max_ts` and then checks for
+ * Creates the leader's lock check for follower reads. As for a local read, it raises `max_ts` and then checks for
  * conflicting memory locks (TiKV `src/server/raftkv.rs`, ReplicaReadLockChecker).
  *
  * If a lock conflicts, the check returns a rejection that encodes the lock: the key length in 4 bytes, the encoded key,

@@ -30,7 +30,7 @@ export interface RequestContext {
 export interface ReadContext extends RequestContext {
   /** kvrpcpb.IsolationLevel. Default: `si`. */
   readonly isolation?: IsolationLevel
-  /** Start timestamps of transactions that were rolled back, or commit after the read timestamp. Their locks are ignored. */
+  /** Start timestamps of transactions whose locks are ignored: they rolled back, or commit after the read timestamp. */
   readonly resolvedLocks?: readonly Timestamp[]
   /**
    * Start timestamps of transactions that committed at or below the read timestamp. A read that encounters a lock of
@@ -64,9 +64,9 @@ export interface ScanRequest {
   /** Maximum number of pairs in the result, locked keys included. */
   readonly limit: number
   readonly version: Timestamp
-  /** True: all values are returned empty. */
+  /** If true, only keys are returned; the values are empty. */
   readonly keyOnly?: boolean
-  /** True: scan in descending order. */
+  /** If true, scans in descending order. */
   readonly reverse?: boolean
   /** If n > 0, returns only every n-th visible key, starting with the first. */
   readonly sampleStep?: number
@@ -97,13 +97,16 @@ export interface DeleteRangeRequest {
   readonly startKey: Uint8Array
   readonly endKey: Uint8Array
   /**
-   * If true, the request only checks the region and deletes nothing. (TiKV notifies its observers of the request;
-   * StrataKV has no such observers yet.)
+   * If true, the request only checks the region and deletes nothing. (TiKV still passes the request to its raftstore
+   * coprocessors; StrataKV does not notify its observers.)
    */
   readonly notifyOnly?: boolean
 }
 
-/** Request for UnsafeDestroyRange: deletes a range from this store only, without Raft and without any check. Both keys must be given. */
+/**
+ * Request for UnsafeDestroyRange: deletes a range from this store only, bypassing Raft and the region checks. Neither
+ * key may be empty.
+ */
 export interface UnsafeDestroyRangeRequest {
   readonly startKey: Uint8Array
   readonly endKey: Uint8Array

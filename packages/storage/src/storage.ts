@@ -193,8 +193,8 @@ const executeContextCheck = is.having<ExecuteContext>({
 })
 
 /**
- * The key-value API of one store, for a gRPC service or an in-process caller. Requests and results are domain types.
- * Reads return a promise only if the `Kv` does.
+ * The key-value API of one store, for a gRPC service or an in-process caller. Requests and results are plain
+ * TypeScript types, not protobuf messages. Reads return a promise only if the `Kv` does.
  *
  * Calls throw, or reject with:
  * - RegionError: this store cannot serve the request; retry, possibly on another store.
@@ -255,8 +255,8 @@ export class Storage {
   }
 
   /**
-   * Creates a raw store that accesses the same data with another API version. The two stores must not write the same
-   * keys.
+   * Creates a `RawStore` that accesses the same data with another API version. It must not write the same keys
+   * as {@link raw}.
    * @param maxKeyBytes default: `storage.max-key-size`
    */
   rawStoreFor(apiVersion: ApiVersion, maxKeyBytes?: number): RawStore {
@@ -282,7 +282,10 @@ export class Storage {
     return this.#maxTsSync.awaitSyncAttempt()
   }
 
-  /** Returns `undefined` when the key has no value. @throws KeyIsLockedError, WriteConflictError (isolation level `rc-check-ts`) */
+  /**
+   * Returns `undefined` when the key has no value.
+   * @throws KeyIsLockedError, WriteConflictError (isolation level `rc-check-ts`)
+   */
   get(request: GetRequest): MaybePromise<Uint8Array | undefined> {
     checkArgument('request', request, getRequestCheck)
     return this.#reads.get(request)
@@ -291,7 +294,7 @@ export class Storage {
   /**
    * Returns the values in the order of `keys`. Keys without a value are left out, and a locked key is returned as an
    * entry with an error.
-   * @throws KeyIsLockedError for an in-memory lock, ResponseTooLargeError
+   * @throws KeyIsLockedError for a memory lock in the concurrency manager, ResponseTooLargeError
    */
   batchGet(request: BatchGetRequest): MaybePromise<readonly KvPair[]> {
     checkArgument('request', request, batchGetRequestCheck)
@@ -299,8 +302,8 @@ export class Storage {
   }
 
   /**
-   * @throws InvalidRequestRangeError, ResponseTooLargeError, KeyIsLockedError for an in-memory lock,
-   *   WriteConflictError (isolation level `rc-check-ts`)
+   * @throws InvalidRequestRangeError, ResponseTooLargeError, KeyIsLockedError for a memory lock in the concurrency
+   *   manager, WriteConflictError (isolation level `rc-check-ts`)
    */
   scan(request: ScanRequest): MaybePromise<readonly KvPair[]> {
     checkArgument('request', request, scanRequestCheck)
@@ -309,7 +312,7 @@ export class Storage {
 
   /**
    * Returns the locks with a start timestamp up to `maxVersion`, in key order.
-   * @throws KeyIsLockedError when the write of such a lock is not applied yet, ResponseTooLargeError
+   * @throws KeyIsLockedError if such a lock is still a memory lock (not applied yet), ResponseTooLargeError
    */
   scanLock(request: ScanLockRequest): MaybePromise<readonly LockInfo[]> {
     checkArgument('request', request, scanLockRequestCheck)
@@ -322,7 +325,10 @@ export class Storage {
     return this.#reads.mvccGetByKey(request)
   }
 
-  /** Finds the first key of the region that the transaction wrote, for debugging. Reads the region's whole write column family. */
+  /**
+   * Finds the first key that the transaction wrote in the region, for debugging. Reads the region's whole `write`
+   * column family.
+   */
   mvccGetByStartTs(
     request: MvccGetByStartTsRequest,
   ): MaybePromise<{ readonly key: Uint8Array; readonly history: KeyHistory } | undefined> {
@@ -360,7 +366,7 @@ export class Storage {
 
   /**
    * Locks keys for a pessimistic transaction: all or none. If another transaction holds a lock on one of them, waits
-   * for its release. The call then throws and the client must retry, because the keys may have changed in the meantime.
+   * for its release. After any wait, the call throws and the client must retry, because the keys may have changed.
    *
    * @returns the state of the keys, in request order
    * @throws KeyIsLockedError if the wait timed out, WriteConflictError if the lock was released or a key has a newer

@@ -243,7 +243,8 @@ export class TxnReads {
     const pairs: KvPair[] = []
     let visibleCount = 0
     const readPage = () => {
-      // With sampling, only one entry in `sampleStep` is used, so the page has to be larger. Entries beyond the limit are dropped.
+      // With sampling, only one entry in `sampleStep` is used, so the page has to be larger. Entries beyond the
+      // limit are dropped.
       const pageLimit = Math.min(pageEntryCount, (limit - pairs.length) * Math.max(1, sampleStep))
       return chain(scanner.scan({ limit: pageLimit }), (entries) => {
         for (const entry of entries) {

@@ -7,7 +7,7 @@ import { GcCoordinator, type ResolvedLocks, safePointCacheIntervalMs } from '../
 
 const startMs = 1_700_000_000_000
 const minute = 60_000
-const nothingLeft: ResolvedLocks = { removedCount: 0, oldestAliveStartTs: undefined }
+const nothingLeft: ResolvedLocks = { resolvedCount: 0, oldestAliveStartTs: undefined }
 
 let clock: SimulatedClock
 let pd: EmbeddedPlacementDriver
@@ -91,7 +91,7 @@ describe('a run', () => {
 
   it('stops below a transaction that its client keeps alive', async () => {
     const oldest = aimAt(-3 * minute) + 7n
-    resolve = async () => ({ removedCount: 2, oldestAliveStartTs: oldest })
+    resolve = async () => ({ resolvedCount: 2, oldestAliveStartTs: oldest })
     expect(await run()).toEqual({ type: 'advanced', safePoint: oldest - 1n, resolvedLockCount: 2 })
     expect(await run()).toEqual({ type: 'blocked', safePoint: oldest - 1n, blockedBy: `transaction ${oldest}` })
   })

@@ -33,8 +33,8 @@ interface BackupFlags extends SecurityFlags, KeyspaceOptions {
   readonly json?: boolean
 }
 
-/** Returns a listener that shows progress on standard error. */
-export function showProgress(): (progress: BackupProgress) => void {
+/** Returns a callback that shows progress on standard error. */
+export function createProgressPrinter(): (progress: BackupProgress) => void {
   const progressLine = new ProgressLine(process.stderr, systemClock())
   return (progress) => progressLine.show(formatProgress(progress), progress.isDone)
 }
@@ -91,7 +91,7 @@ function runBackup(directory: string, flags: BackupFlags): Promise<void> {
       at: at === undefined ? undefined : parseTimestampFlag(at),
       maxFileBytes: fileSize === undefined ? undefined : parseSizeFlag('--file-size', fileSize, fileBytesLimits),
       gcTtlSeconds: gcTtl === undefined ? undefined : parseSecondsFlag('--gc-ttl', gcTtl),
-      onProgress: showProgress(),
+      onProgress: createProgressPrinter(),
     })
     process.stdout.write(formatBackupSummary('backed up', directory, summary, flags.json))
   })
@@ -99,7 +99,7 @@ function runBackup(directory: string, flags: BackupFlags): Promise<void> {
 
 function runVerify(directory: string, _flags: object, command: Command): Promise<void> {
   return runInterruptibly(async (signal) => {
-    const summary = await verifyBackup(directory, { onProgress: showProgress(), signal })
+    const summary = await verifyBackup(directory, { onProgress: createProgressPrinter(), signal })
     // `backup` also has a --json flag, so commander may have assigned it to the parent command.
     const { json } = command.optsWithGlobals<{ json?: boolean }>()
     process.stdout.write(formatBackupSummary('verified', directory, summary, json))

@@ -96,7 +96,7 @@ export async function runInterruptibly(work: (signal: AbortSignal) => Promise<vo
   } catch (error) {
     const isInterrupted = abortController.signal.aborted
     const text = error instanceof StrataError ? error.message : error instanceof Error ? error.stack : String(error)
-    const message = isInterrupted ? 'interrupted: run the same command again' : text
+    const message = isInterrupted ? 'interrupted: run the same command again to resume' : text
     process.stderr.write(`error: ${message}\n`)
     process.exitCode = isInterrupted ? interruptedExitCode : 1
   } finally {

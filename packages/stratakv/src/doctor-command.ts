@@ -72,7 +72,7 @@ function formatDoctorReport({ directory, findings, repairs, facts }: DoctorRepor
     `  format    ${facts.format ?? 'unknown'}${facts.lastOpenedBy === undefined ? '' : `, last opened by ${facts.lastOpenedBy}`}`,
     `  cluster   ${clusterIds.kv ?? clusterIds.pd ?? clusterIds.marker ?? 'unknown'}`,
     `  store     ${facts.storeId ?? 'unknown'}, ${facts.regionCount ?? 'unknown'} regions`,
-    `  records   ${records === undefined ? 'not checked' : `${records.locks} locks, ${records.writes} writes, ${records.values} values`}`,
+    `  records   ${records === undefined ? 'not checked' : `${records.locks} locks, ${records.writes} write records, ${records.values} values`}`,
     '',
     ...repairs.map((repair) => `repaired: ${repair}`),
     ...findings.flatMap(formatFinding),

@@ -54,17 +54,17 @@ function drain(idOrAddress: string, flags: DrainFlags): Promise<void> {
     try {
       if (flags.undo) {
         const wasDrained = await drainer.end(target)
-        print(wasDrained ? `${name} accepts leaders again` : `${name} is not drained`)
+        print(wasDrained ? `${name} accepts leaders again` : `${name} is not being drained`)
         return
       }
       if (flags.untilBack) {
         await drainer.awaitRecovered(target, timeoutMs)
-        print(`${name} is back`)
+        print(`${name} has restarted and caught up`)
         return
       }
       const outcome = await drainer.begin(target, durationSeconds)
       if (outcome === 'already-evicted')
-        print(`${name}: evict-leader-scheduler is already evicting its leaders, until that scheduler is removed`)
+        print(`${name}: evict-leader-scheduler is already evicting its leaders; that eviction does not expire`)
       else print(`${name}: evicting leaders until it restarts, for at most ${flags.for}`)
       if (!flags.wait) return
       try {

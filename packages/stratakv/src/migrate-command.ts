@@ -106,7 +106,7 @@ function summarizeKeyCheck({ blockingKeys, blockingKeyCount, rawKeyCount, tidbKe
     const rest = blockingKeyCount > blockingKeys.length ? [`and ${blockingKeyCount - blockingKeys.length} more`] : []
     throw new MigrationRejectedError(`${blockingKeyCount} keys block the migration`, [...listed, ...rest])
   }
-  const tidb = tidbKeyCount === 0 ? '' : `; ${tidbKeyCount} TiDB entries are left unchanged`
+  const tidb = tidbKeyCount === 0 ? '' : `; ${tidbKeyCount} TiDB MVCC versions and locks are left unchanged`
   return `${rawKeyCount} raw keys can be migrated to API V2${tidb}`
 }
 
@@ -123,7 +123,7 @@ function startMigration(flags: ApiV2Flags): Promise<void> {
   return withCluster(flags, async ({ migration, checkKeys, signal, print }) => {
     const { phase } = (await migration.readStatus()).state
     if (phase === 'committed' || phase === 'finished') return print('the cluster already uses API V2')
-    // The key check scans the whole cluster, so the quick check comes first.
+    // The key check scans the whole cluster, so the quick store check comes first.
     await migration.checkStores()
     if (phase === 'none') print(summarizeKeyCheck(await checkKeys()))
     await migration.begin(signal)

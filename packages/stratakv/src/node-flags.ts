@@ -12,7 +12,7 @@ import {
 export type ConfigValues = Readonly<Partial<Record<ConfigKeyName, string | readonly string[] | undefined>>>
 
 export interface ConfigSources {
-  /** The modules of the node, which determine its keys. */
+  /** The modules of the node, which determine its configuration keys. */
   readonly modules: readonly Module[]
   /** Command-specific defaults, which override the built-in defaults of the configuration keys. */
   readonly defaults?: ConfigValues

@@ -21,7 +21,7 @@ export class PluginError extends StrataError {
   }
 }
 
-/** The modules of every node that the command runs. */
+/** The modules of every node that the `stratakv` CLI starts. */
 export function standardModules(profilerOptions?: ProfilerOptions): Module[] {
   return [apiMigration(), ...defaultModules(), statusServer(), profiler(profilerOptions), dashboard()]
 }
@@ -35,8 +35,8 @@ export function pluginOption(): Option {
 const pluginCheck = is.options<Plugin>({ parts: is.plainObject, schedulers: is.array, modules: is.array })
 
 /**
- * Loads plugins and combines them with the standard modules. A plugin's module takes the place of the standard module
- * with the same name, and otherwise starts after them.
+ * Loads plugins and combines them with the standard modules. A plugin's module replaces the standard module with the
+ * same name. If there is none, it starts after the standard modules.
  *
  * @throws PluginError
  */

@@ -48,7 +48,8 @@ export function playgroundCommand(): Command {
     .option('--memory', 'keep all data in memory')
     .option(
       '--base-port <port>',
-      'PD port; each store uses the next two ports for gRPC and status; 0 picks free ports (default: 2379, 20160 and 20180)',
+      'PD port; each store uses the next two ports for gRPC and status; 0 picks free ports ' +
+        '(default: PD 2379, gRPC from 20160, status from 20180)',
     )
     .option('-C, --config <file>', "TiKV's TOML configuration file; flags take precedence")
     .option('-L, --log-level <level>', 'debug, info, warn or error (default: warn)')

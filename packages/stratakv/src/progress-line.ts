@@ -25,8 +25,9 @@ export class ProgressLine {
   }
 
   /**
-   * Shows `text`, unless the previous update was too recent. @param isFinal if true, skips the throttling and ends the
-   * line
+   * Shows `text`, unless the previous update was too recent.
+   *
+   * @param isFinal if true, skips the throttling and ends the line
    */
   show(text: string, isFinal = false): void {
     const isTerminal = this.#output.isTTY === true

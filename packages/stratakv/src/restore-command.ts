@@ -1,7 +1,7 @@
 import { type KeyspaceOptions, restoreCluster } from '@stratakv/admin'
 import { GiB, KiB } from '@stratakv/core'
 import { Command } from 'commander'
-import { formatBackupSummary, showProgress } from './backup-command.ts'
+import { createProgressPrinter, formatBackupSummary } from './backup-command.ts'
 import { defaultPdAddress, parseCountFlag, parseEndpoints, parseSizeFlag, runInterruptibly } from './backup-flags.ts'
 import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 
@@ -31,9 +31,9 @@ export function restoreCommand(): Command {
     .option('--key-path <file>', 'private key file of the client certificate')
     .option('--keyspace <name>', 'keyspace to restore into (API V2 only); the backup may be of any API version')
     .option('--ttl', 'the cluster has TTL enabled (default: detected from the stores)')
-    .option('--overwrite', 'allow a non-empty range: keys in the backup are overwritten, others are kept')
+    .option('--overwrite', 'restore into a non-empty range: overwrite keys that are in the backup, keep the others')
     .option('--no-compare', 'do not compare the cluster with the backup at the end')
-    .option('--rate-limit <size>', 'bytes per second, such as 20MiB (default: no limit)')
+    .option('--rate-limit <size>', 'maximum bytes per second, such as 20MiB (default: no limit)')
     .option('--concurrency <count>', 'number of concurrent writes (default: 4)')
     .option('--journal <dir>', 'directory for the progress journal (default: the backup directory)')
     .option('--json', 'print the result as one JSON object')
@@ -49,7 +49,7 @@ function runRestore(directory: string, flags: RestoreFlags): Promise<void> {
       journalDirectory: flags.journal,
       maxBytesPerSecond: rateLimit === undefined ? undefined : parseSizeFlag('--rate-limit', rateLimit, rateLimitRange),
       concurrency: concurrency === undefined ? undefined : parseCountFlag('--concurrency', concurrency, maxConcurrency),
-      onProgress: showProgress(),
+      onProgress: createProgressPrinter(),
     })
     process.stdout.write(formatBackupSummary('restored', directory, summary, flags.json))
   })

@@ -17,8 +17,7 @@ import { StoreProcess } from './store-process.ts'
 
 export interface RunClusterOptions {
   /**
-   * Configuration shared by PD and all stores. Each store's addresses and data directory are taken from `stores`
-   * instead.
+   * Configuration shared by PD and all stores. `stores` overrides each store's addresses and data directory.
    */
   readonly checkedConfig: CheckedConfig
   readonly stores: readonly ClusterStoreOptions[]
@@ -108,8 +107,8 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
 }
 
 /**
- * @param firstNode the first store started in this process, whose profiler the new store shares; undefined for that
- * first store
+ * @param firstNode the first node started in this process, whose profiler the new node shares; undefined when starting
+ * the first node
  */
 async function startInProcess(
   options: StorageNodeOptions,

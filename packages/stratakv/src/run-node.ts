@@ -125,8 +125,8 @@ export function openLog(config: Config): Logger {
 }
 
 /**
- * Runs a command. If it fails, prints the error and sets exit code 1. Errors other than StrataError are bugs and are printed with their
- * stack.
+ * Runs a command. If it fails, prints the error and sets exit code 1. Errors other than StrataError are bugs and are
+ * printed with their stack.
  */
 export async function withErrorReporting(run: () => Promise<void>): Promise<void> {
   try {

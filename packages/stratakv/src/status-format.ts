@@ -14,6 +14,7 @@ export function formatStatus({ placement_driver, stores, regions, schedulers, op
   ]
     .filter(([count]) => count !== 0)
     .map(([count, label]) => `${count} ${label}`)
+  // An operator's `reason` is PD's `desc`. `>` right-aligns a column.
   const lines = [
     `PD                 leader ${leader}, ${member_count} ${member_count === 1 ? 'member' : 'members'}`,
     '',
@@ -48,6 +49,7 @@ function storeCells(store: StoreStatus): string[] {
   ]
 }
 
+/** `waiting_moves` is the estimated number of operators that the scheduler still needs to create. */
 function schedulerCells({ name, status, summary, waiting_moves, seconds_left }: SchedulerStatus): string[] {
   return [
     name.replace(/-scheduler$/, ''),

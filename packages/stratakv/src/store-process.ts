@@ -30,8 +30,9 @@ export class StoreProcess {
   }
 
   /**
-   * Starts the process with `config` and additional flags, and resolves when the store is ready. @throws
-   * StoreProcessError
+   * Starts the process with `config` and additional flags, and resolves when the store is ready.
+   *
+   * @throws StoreProcessError
    */
   static start(config: Config, flags: readonly string[]): Promise<StoreProcess> {
     // `detached` puts the child in its own process group, so that Ctrl-C reaches only this process, which then stops

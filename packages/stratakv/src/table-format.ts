@@ -1,8 +1,8 @@
 import Table from 'cli-table3'
 
-const borderParts = ['top', 'bottom'].flatMap((edge) => [edge, `${edge}-left`, `${edge}-mid`, `${edge}-right`])
+const borderCharNames = ['top', 'bottom'].flatMap((edge) => [edge, `${edge}-left`, `${edge}-mid`, `${edge}-right`])
 const noBorders = Object.fromEntries(
-  [...borderParts, 'left', 'left-mid', 'mid', 'mid-mid', 'right', 'right-mid'].map((part) => [part, '']),
+  [...borderCharNames, 'left', 'left-mid', 'mid', 'mid-mid', 'right', 'right-mid'].map((charName) => [charName, '']),
 )
 
 /**

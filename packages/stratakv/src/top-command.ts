@@ -25,7 +25,7 @@ export function topCommand(): Command {
     .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
     .option('--interval <duration>', 'refresh interval', '2s')
     .addOption(new Option('--table <name>', 'initial table').choices(topTables).default('stores'))
-    .option('--once', 'print one interval and exit')
+    .option('--once', 'measure for one interval, print the result and exit')
     .option('--json', 'print one JSON object per interval')
     .option('--ca-path <file>', 'CA certificate file for TLS')
     .option('--cert-path <file>', 'client certificate file for mutual TLS')

@@ -206,7 +206,7 @@ describe('stratakv raft-engine repair', () => {
     expect(undecided.stdout).toMatch(
       /region 1 has a hole between indexes \d+ and \d+: add a rule, such as --rule 'hole:drop-incoming regions=1'\n/,
     )
-    expect(undecided.stdout).toMatch(/3 unresolved; nothing was changed\n$/)
+    expect(undecided.stdout).toMatch(/3 hole\(s\) without a matching rule; nothing was changed\n$/)
     const rules = ['--rule', 'hole:drop-incoming regions=1,2', '--rule', 'hole:drop-existing']
     const done = run('repair', log, '--apply', '--json', ...rules)
     expect(done.status).toBe(0)
@@ -291,7 +291,7 @@ describe('stratakv raft-engine stress', () => {
     )
     expect([status, stderr]).toEqual([0, ''])
     expect(stdout).toMatch(
-      /^\d+\.\d s\nwrite {5}50 batches, \d+\/s, fairness 1\.00\n {10}us: min .*, p99\.9 \d+, max \d+\n/,
+      /^\d+\.\d s\nwrite {5}50 batches, \d+\/s, fairness 1\.00\n {10}latency in us: min .*, p99\.9 \d+, max \d+\n/,
     )
     expect(stdout).toMatch(/\npayloads {2}0\.2 MiB, /)
     // 50 batches of 5 regions with 10 entries each.

@@ -102,7 +102,7 @@ export function createRotatingOutput({ clock }: { readonly clock: Clock }, optio
   }
 }
 
-/** Formats a time as `2026-11-25T22-28-14.123`, like TiKV. It has no colons, which some file systems do not allow in names. */
+/** Formats a time as `2026-11-25T22-28-14.123`, like TiKV. Some file systems do not allow colons in names. */
 function formatFileTimestamp(unixMs: number): string {
   return new Date(unixMs).toISOString().slice(0, -1).replaceAll(':', '-')
 }

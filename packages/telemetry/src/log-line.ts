@@ -3,8 +3,8 @@
  *
  *     [2026/11/25 22:28:14.123 +00:00] [INFO] [server] ["shutting down"] [signal=SIGTERM]
  *
- * Time, level, component, message, fields. TiKV has the source location where we have the component, because positions
- * in a bundle are not useful. A value is quoted as a JSON string if it contains a space, a control
+ * Time, level, component, message, fields. The component replaces TiKV's source location, because line numbers in
+ * bundled JavaScript are not useful. A value is quoted as a JSON string if it contains a space, a control
  * character or one of `"=[]`.
  */
 

@@ -6,8 +6,8 @@ const sampleIntervalMs = 10
 const nsPerMs = 1e6
 
 /**
- * Measures the event loop delay of this process. Each sample wakes the thread, which costs about half a percent of a
- * core.
+ * Measures the event loop delay of this process. Each sample wakes the thread, so sampling costs about 0.5% of a
+ * CPU core.
  */
 export function createLoopDelayMonitor(): LoopDelayMonitor {
   const histogram = monitorEventLoopDelay({ resolution: sampleIntervalMs })

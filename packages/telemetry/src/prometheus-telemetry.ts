@@ -71,22 +71,22 @@ export function prometheusTelemetry(
     return registry
   }
   /** Metrics declared since the last `exposition`. */
-  let unregistered: Series<unknown>[] = []
-  const byName = new Map<string, Series<unknown>>()
-  const getOrRegister = <S extends Series<unknown>>(definition: MetricDefinition, create: () => S): S => {
+  let unregistered: MetricFamily<unknown>[] = []
+  const byName = new Map<string, MetricFamily<unknown>>()
+  const getOrRegister = <S extends MetricFamily<unknown>>(definition: MetricDefinition, create: () => S): S => {
     const existing = byName.get(definition.name)
     if (existing !== undefined) return existing as S
-    const series = create()
-    byName.set(definition.name, series)
-    unregistered.push(series)
-    return series
+    const family = create()
+    byName.set(definition.name, family)
+    unregistered.push(family)
+    return family
   }
   const spanHistogram = () =>
-    getOrRegister(spanDefinition, () => new HistogramSeries({ ...spanDefinition, buckets: defaultBuckets }))
+    getOrRegister(spanDefinition, () => new HistogramFamily({ ...spanDefinition, buckets: defaultBuckets }))
   return {
-    counter: (definition) => getOrRegister(definition, () => new ScalarSeries(definition, 'counter')),
-    gauge: (definition) => getOrRegister(definition, () => new ScalarSeries(definition, 'gauge')),
-    histogram: (definition) => getOrRegister(definition, () => new HistogramSeries(definition)),
+    counter: (definition) => getOrRegister(definition, () => new ScalarFamily(definition, 'counter')),
+    gauge: (definition) => getOrRegister(definition, () => new ScalarFamily(definition, 'gauge')),
+    histogram: (definition) => getOrRegister(definition, () => new HistogramFamily(definition)),
     span(name): Span {
       const startedAt = deps.clock.now()
       return {
@@ -96,16 +96,16 @@ export function prometheusTelemetry(
       }
     },
     distributions(name) {
-      const series = byName.get(name)
-      return series instanceof HistogramSeries ? series.distributions() : new Map()
+      const family = byName.get(name)
+      return family instanceof HistogramFamily ? family.distributions() : new Map()
     },
     scalarValues(name) {
-      const series = byName.get(name)
-      return series instanceof ScalarSeries ? series.scalarValues() : new Map()
+      const family = byName.get(name)
+      return family instanceof ScalarFamily ? family.scalarValues() : new Map()
     },
     async exposition() {
       registry ??= createRegistry()
-      for (const series of unregistered) registry.registerMetric(series as unknown as Metric)
+      for (const family of unregistered) registry.registerMetric(family as unknown as Metric)
       unregistered = []
       return registry.metrics()
     },
@@ -118,20 +118,20 @@ const spanDefinition: MetricDefinition = {
   labels: ['name', 'outcome'],
 }
 
-/** A node in a tree of label values, one level for each label. `value` is the metric's value for the labels on the path to this node. */
-interface SeriesNode<T> {
+/** A node in a trie of label values, with one level per label. A leaf's `value` holds the data of one time series. */
+interface LabelTrieNode<T> {
   value: T | undefined
-  readonly children: Map<string, SeriesNode<T>>
+  readonly children: Map<string, LabelTrieNode<T>>
 }
 
-/** One metric, in the shape that prom-client's registry collects. */
-abstract class Series<T> {
+/** A metric with all its time series, in the shape that prom-client's registry collects. */
+abstract class MetricFamily<T> {
   readonly name: string
   readonly help: string
   abstract readonly type: string
   readonly aggregator = 'sum'
   protected readonly labels: readonly string[]
-  #root: SeriesNode<T> = { value: undefined, children: new Map() }
+  #root: LabelTrieNode<T> = { value: undefined, children: new Map() }
 
   constructor(definition: MetricDefinition) {
     this.name = definition.name
@@ -162,7 +162,7 @@ abstract class Series<T> {
   /** Every value with its labels. */
   protected entries(): readonly (readonly [Record<string, string>, T])[] {
     const result: (readonly [Record<string, string>, T])[] = []
-    const visit = (node: SeriesNode<T>, labelValues: readonly string[]) => {
+    const visit = (node: LabelTrieNode<T>, labelValues: readonly string[]) => {
       if (node.value !== undefined) {
         result.push([Object.fromEntries(this.labels.map((label, index) => [label, labelValues[index]!])), node.value])
       }
@@ -184,7 +184,7 @@ abstract class Series<T> {
   protected abstract samples(): SampleValue[]
 }
 
-class ScalarSeries extends Series<{ value: number }> implements Counter, Gauge {
+class ScalarFamily extends MetricFamily<{ value: number }> implements Counter, Gauge {
   readonly type: 'counter' | 'gauge'
 
   constructor(definition: MetricDefinition, type: 'counter' | 'gauge') {
@@ -219,7 +219,7 @@ interface Distribution {
   sum: number
 }
 
-class HistogramSeries extends Series<Distribution> implements Histogram {
+class HistogramFamily extends MetricFamily<Distribution> implements Histogram {
   readonly type = 'histogram'
   readonly #buckets: readonly number[]
 

@@ -13,9 +13,9 @@ interface Edge {
 }
 
 /**
- * The dependency graph of transactions, inferred only from the lists that were read. Snapshot isolation allows a cycle
- * only if it contains two consecutive anti-dependencies (Fekete et al., "Making snapshot isolation serializable",
- * theorem 2.1).
+ * The dependency graph of transactions, inferred only from their reads in a list-append workload. Snapshot isolation
+ * allows a cycle only if it contains two consecutive anti-dependencies (Fekete et al., "Making snapshot isolation
+ * serializable", theorem 2.1).
  */
 export class DependencyGraph {
   readonly #edges = new Map<number, Edge[]>()

@@ -32,7 +32,7 @@ export type RpcFault =
   | { readonly type: 'arrive-late'; readonly delayMs: number }
   /** The request is delayed by `requestMs`, and the response by `responseMs`. */
   | { readonly type: 'delay'; readonly requestMs: number; readonly responseMs: number }
-  /** The caller gets `response`, and the server never receives the request. `response` must be a new message for each call. */
+  /** The caller gets `response`, and the server never receives the request. Use a new message for each call. */
   | { readonly type: 'respond'; readonly response: unknown }
 
 export interface FaultyRpcOptions {
@@ -176,7 +176,9 @@ class FaultyRpcImpl implements FaultyRpc {
       const onAbort = () => finish(new RpcStatusError(rpcStatus.cancelled, 'the call was cancelled in flight'))
       const timer = this.#clock.after(exceedsDeadline ? timeoutMs : delayMs, () =>
         finish(
-          exceedsDeadline ? new RpcStatusError(rpcStatus.deadlineExceeded, 'the deadline passed in flight') : undefined,
+          exceedsDeadline
+            ? new RpcStatusError(rpcStatus.deadlineExceeded, 'deadline exceeded (injected delay)')
+            : undefined,
         ),
       )
       signal?.addEventListener('abort', onAbort)

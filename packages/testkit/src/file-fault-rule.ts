@@ -37,7 +37,7 @@ export interface FileFaultRule {
   readonly fault: Fault
 }
 
-/** An active rule, with its counters. */
+/** An active ("armed") fault injection rule, with its counters. */
 export interface ArmedFileFault {
   readonly rule: FileFaultRule
   readonly matchedCount: number

@@ -171,8 +171,9 @@ function shapeOf(value: unknown, depth: number): string {
   if (depth === 0) return '{}'
   let shape = ''
   for (const name in value) {
-    const member = shapeOf((value as Record<string, unknown>)[name], depth - 1)
-    if (member !== '-' && member !== 'undefined' && member !== '[]') shape += `${name}:${member},`
+    const propertyShape = shapeOf((value as Record<string, unknown>)[name], depth - 1)
+    if (propertyShape !== '-' && propertyShape !== 'undefined' && propertyShape !== '[]')
+      shape += `${name}:${propertyShape},`
   }
   return `{${shape}}`
 }

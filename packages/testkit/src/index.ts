@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 
-// Defined in core, because fault injection in a running node also uses this code. Re-exported here for tests.
+// Defined in core, because fault injection in a running node also uses `seededRandom`. Re-exported for tests.
 export { type SeededRandom, seededRandom } from '@stratakv/core'
 export {
   type CountingFileSystem,

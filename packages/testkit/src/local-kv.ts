@@ -38,6 +38,7 @@ export interface LocalKvOptions {
   readonly regions: readonly Region[]
   /** Maximum size of one write: its keys and values, plus 16 bytes per change. Default: no limit. */
   readonly maxEntryBytes?: number
+  /** The in-memory pessimistic locks that snapshots expose. Default: none. */
   readonly locks?: MemoryLocks
 }
 

@@ -117,8 +117,8 @@ export class LocalRegions implements Kv {
   }
 
   /**
-   * Splits the region at `splitKey`. As in TiKV, the original region keeps the right part, and a new region gets the
-   * left.
+   * Splits the region at `splitKey`. As in TiKV, the original region keeps the range from `splitKey` on, and a new
+   * region gets the range before it.
    */
   split(regionId: RegionId, splitKey: Uint8Array, ids: SplitIds): Promise<void> {
     return this.#enqueue(() => {
@@ -163,8 +163,8 @@ export class LocalRegions implements Kv {
   }
 
   /**
-   * Simulates applying a Raft snapshot that contains `changes`. They stand for writes that the leader on another store
-   * committed and this store missed.
+   * Simulates applying a Raft snapshot that contains `changes`. The changes represent writes that the leader on
+   * another store committed and this store missed.
    */
   restore(regionId: RegionId, changes: readonly Modify[]): Promise<void> {
     return this.#enqueue(async () => {
@@ -187,7 +187,7 @@ export class LocalRegions implements Kv {
     onStage: ((stage: WriteStage) => void) | undefined,
     location: LeaderLocation,
   ): Promise<void> {
-    // A request without an epoch targets the region as it is now, not as it will be when the write executes.
+    // A request without an epoch uses the region's epoch at the time of the call, not when the queued write executes.
     const epoch = context.epoch ?? this.#regions.get(context.regionId)?.region.epoch
     return this.#enqueue(async () => {
       const target = this.#checkLeader(context, location)
@@ -219,8 +219,8 @@ export class LocalRegions implements Kv {
     assert(!this.#regionsInHandover.has(regionId), 'only one handover per region may be in progress')
     this.#regionsInHandover.add(regionId)
     // Passing `term` makes the write fail if this store loses and regains leadership before the write executes. A real
-    // leader would already have appended the write to its log, so it could not be applied after the next leader's
-    // entries.
+    // leader would already have appended the write to its log, so the write could not be applied after the next
+    // leader's entries.
     const write = (changes: readonly Modify[]) => this.write({ regionId, term }, changes)
     try {
       await Promise.all(this.#observers.map(async (observer) => observer.beforeHandover?.(region, write)))

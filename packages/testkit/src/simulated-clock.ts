@@ -30,8 +30,8 @@ export interface SimulatedClock extends Clock {
    */
   advanceToNext(): Promise<boolean>
   /**
-   * Fires timers until `promise` settles, and returns its result. @throws StillPendingError when it does not settle within `withinMs`, or
-   * when no timer is left
+   * Fires timers until `promise` settles, and returns its result.
+   * @throws StillPendingError when it does not settle within `withinMs` of simulated time, or when no timer is left
    */
   settle<T>(promise: Promise<T>, withinMs: number): Promise<T>
   /** Steps the wall clock by `ms`, which may be negative. Timers are not affected. */
@@ -47,7 +47,7 @@ export class TimersPendingError extends StrataError {
   readonly code = 'TESTKIT_TIMERS_PENDING'
   readonly timers: readonly PendingTimer[]
   constructor(now: Instant, timers: readonly PendingTimer[]) {
-    const due = timers.map((timer) => `${timer.firesAt} (armed at ${timer.armedAt})`).join(', ')
+    const due = timers.map((timer) => `due at ${timer.firesAt} (armed at ${timer.armedAt})`).join(', ')
     super(`timers are still pending at ${now} ms: ${due}; advance the clock or cancel them`)
     this.timers = timers
   }

@@ -107,7 +107,7 @@ function* intermediateReads({ history, byId }: Analysis): Iterable<Anomaly> {
       type: 'intermediate-read',
       txns: [partiallyVisibleId, ...readerIds(observed)],
       key,
-      detail: `only some writes of ${partiallyVisibleId} are visible`,
+      detail: `only some of the writes of transaction ${partiallyVisibleId} to the key are visible`,
     }
   }
 }
@@ -121,7 +121,8 @@ function* abortedReads({ history, byId }: Analysis): Iterable<Anomaly> {
     const { key, list } = observed
     const aborted = list.find((id) => byId.get(id)?.outcome === 'aborted')
     if (aborted === undefined) continue
-    yield { type: 'aborted-read', txns: [aborted, ...readerIds(observed)], key, detail: `${aborted} was aborted` }
+    const detail = `transaction ${aborted} appears in the list but was aborted`
+    yield { type: 'aborted-read', txns: [aborted, ...readerIds(observed)], key, detail }
   }
 }
 
@@ -131,7 +132,7 @@ function* incompatibleOrders({ history, versionOrders }: Analysis): Iterable<Ano
     const order = versionOrders.get(key)!
     const mismatchIndex = list.findIndex((id, index) => order[index] !== id)
     if (mismatchIndex < 0) continue
-    const detail = `${list[mismatchIndex]} and ${order[mismatchIndex]} both appear at position ${mismatchIndex}`
+    const detail = `lists differ at index ${mismatchIndex}: id ${list[mismatchIndex]} vs. ${order[mismatchIndex]}`
     yield {
       type: 'incompatible-order',
       txns: [list[mismatchIndex]!, order[mismatchIndex]!, ...readerIds(observed)],
@@ -146,7 +147,7 @@ function* lostWrites({ history }: Analysis): Iterable<Anomaly> {
     if (outcome !== 'committed') continue
     for (const key of appends.keys()) {
       if (history.finalLists.get(key)?.includes(id)) continue
-      yield { type: 'lost-write', txns: [id], key, detail: `${id} was acknowledged and is not in the final list` }
+      yield { type: 'lost-write', txns: [id], key, detail: `committed transaction ${id} is not in the final list` }
     }
   }
 }
@@ -165,7 +166,7 @@ function* lostUpdates({ committedTxns }: Analysis): Iterable<Anomaly> {
           type: 'lost-update',
           txns: [other, id],
           key,
-          detail: `both transactions wrote the key after reading version ${read.at(-1) ?? 'empty'}`,
+          detail: `both transactions wrote the key after reading the same version (${read.at(-1) ?? 'empty'})`,
         }
     }
   }
@@ -184,7 +185,7 @@ function* partialReads({ committedTxns, byId }: Analysis): Iterable<Anomaly> {
         type: 'partial-read',
         txns: [id, reader.id],
         key: missedKey,
-        detail: `${id} is visible on another key but not on this one`,
+        detail: `the write of transaction ${id} to another key is visible, but its write to this key is not`,
       }
     }
   }

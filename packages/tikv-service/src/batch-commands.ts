@@ -53,7 +53,7 @@ export function createBatchCommandsHandler(
   }
 }
 
-/** Responses are flushed immediately at this size, so that backpressure is detected before more commands run. */
+/** Buffered responses are flushed once they total this size, to detect backpressure before more commands run. */
 const flushBytes = MiB(1)
 
 /**
@@ -138,7 +138,7 @@ class BatchSession {
       return
     }
     if (requests.length > maxCommandsPerMessage) {
-      const detail = `the message has ${requests.length} commands; send at most ${maxCommandsPerMessage} in one`
+      const detail = `the message has ${requests.length} commands; send at most ${maxCommandsPerMessage} per message`
       this.#fail(new RpcStatusError(rpcStatus.resourceExhausted, detail))
       return
     }

@@ -33,7 +33,10 @@ export class CheckLeaderClient {
     this.#deps = deps
   }
 
-  /** See `RegionLeaders.confirm`. Does not wait for the slower stores once all regions have a quorum. */
+  /**
+   * Returns the regions in which a quorum confirms this store's leadership (see `RegionLeaders.confirm`). Does not wait
+   * for the slower stores once all regions have a quorum.
+   */
   async confirm(views: readonly LeaderView[]): Promise<ReadonlySet<RegionId>> {
     const unconfirmed = new Map(views.map(({ region }) => [region.id, { region, acks: new Set([this.#deps.storeId]) }]))
     const confirmed = new Set<RegionId>()

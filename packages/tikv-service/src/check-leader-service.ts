@@ -11,7 +11,7 @@ export interface CheckLeaderServiceDeps {
 
 /** Serves `CheckLeader` for other stores (see {@link CheckLeaderClient}) and `GetStoreSafeTS` for clients. */
 export function checkLeaderService({ store, safeTimestamps }: CheckLeaderServiceDeps): readonly MethodBinding[] {
-  const hasSameLeader = (info: LeaderInfo): boolean => {
+  const checkLeader = (info: LeaderInfo): boolean => {
     const view = store.replicaView(info.regionId)
     if (view === undefined || !matchesLeaderInfo(info, view)) return false
     const { readState } = info
@@ -21,7 +21,7 @@ export function checkLeaderService({ store, safeTimestamps }: CheckLeaderService
   const safeTsOf = (id: RegionId): Timestamp => safeTimestamps.getSafeTs(id, store.replicaView(id)?.appliedIndex ?? 0)
   return [
     unary(tikvMethods.checkLeader, ({ regions, ts }) =>
-      CheckLeaderResponse.create({ regions: regions.filter(hasSameLeader).map(({ regionId }) => regionId), ts }),
+      CheckLeaderResponse.create({ regions: regions.filter(checkLeader).map(({ regionId }) => regionId), ts }),
     ),
     unary(tikvMethods.getStoreSafeTS, ({ keyRange }) => {
       // As in TiKV, replicas without a safe timestamp are skipped. A stale read on such a replica fails and is retried
@@ -46,7 +46,7 @@ function matchesLeaderInfo(
   return isSameEpoch && view.term === term && view.leader?.id === peerId
 }
 
-/** The bounds are encoded keys, because they are compared with region boundaries. */
+/** The bounds of `range` must be encoded keys, because they are compared with region boundaries. */
 function overlaps({ startKey, endKey }: Region, range: KeyRange | undefined): boolean {
   if (range === undefined) return true
   const startsBeforeRangeEnd = range.endKey.length === 0 || compareBytes(startKey, range.endKey) < 0

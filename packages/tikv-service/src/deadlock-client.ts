@@ -4,7 +4,7 @@ import { deadlockMethods } from '@stratakv/proto'
 import { deadlockFromMessage, requestToMessage } from './deadlock-messages.ts'
 
 export interface DeadlockClientDeps {
-  /** Used to find the store that leads the first region. */
+  /** Used to find the deadlock detector leader, which is the store that leads the first region. */
   readonly placementDriver: PlacementDriver
   /** If `undefined`, other stores are unreachable. */
   readonly rpc: Rpc | undefined

@@ -44,7 +44,7 @@ export function stringErrorResponses<Res extends { regionError: errorpb.Error | 
  */
 export type RunCommand = <Res>(errorResponses: ErrorResponses<Res>, run: () => MaybePromise<Res>) => MaybePromise<Res>
 
-/** Reports an internal error, such as data corruption, to the operator. The client still gets its response. */
+/** Reports an internal error, such as data corruption, for logging. The client is sent an error as well. */
 export type InternalErrorHandler = (error: unknown) => void
 
 export function createCommandRunner(onInternalError: InternalErrorHandler): RunCommand {

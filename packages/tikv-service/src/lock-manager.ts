@@ -36,7 +36,7 @@ export interface LockManagerOptions {
 
 /** A deadlock reported to a transaction on this store. */
 export interface RecentDeadlock {
-  /** Unix milliseconds. */
+  /** When the deadlock was reported, in Unix milliseconds. */
   readonly unixMs: number
   readonly deadlock: Deadlock
 }
@@ -53,7 +53,7 @@ export interface LockManager {
   readonly methods: readonly MethodBinding[]
   /** The caller must register this observer with the store. */
   readonly observer: RegionObserver
-  /** Applies to waits that start after the call. */
+  /** Changes the options for waits that start after the call. */
   update(options: LockManagerOptions): void
   /** Cancels all lock waits. */
   close(): void

@@ -70,8 +70,8 @@ export function readContext(context: kvrpcpb.Context = emptyContext, readTs: Tim
 }
 
 /**
- * Validates the cluster id that newer clients send. TiKV 6.1 has no such field; later versions reject a mismatch with
- * the same status.
+ * Validates the cluster id that newer clients send. TiKV 6.1 has no such field; later versions also reject a mismatch
+ * with INVALID_ARGUMENT.
  *
  * @throws RpcStatusError INVALID_ARGUMENT on a mismatch
  */

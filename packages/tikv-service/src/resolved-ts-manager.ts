@@ -39,7 +39,7 @@ export interface ResolvedTsManagerDeps {
   readonly placementDriver: PlacementDriver
   /** If `undefined`, this is the only store. */
   readonly rpc: Rpc | undefined
-  /** If false, stale reads are rejected, and locks are tracked only after `trackRegions`. */
+  /** `resolved-ts.enable`. If false, stale reads are rejected, and locks are tracked only after `trackRegions`. */
   readonly isEnabled: boolean
   /** Time between two advances of the resolved timestamps. */
   readonly advanceIntervalMs: number
@@ -81,6 +81,7 @@ export class ResolvedTsManager {
   readonly #deps: ResolvedTsManagerDeps
   readonly #checkLeaderClient: CheckLeaderClient
   readonly #reporter: ResolvedTsReporter
+  /** `lowest` is TiKV's `min_resolved_ts`; `unknown` is its `zero_resolved_ts`, a count of regions. */
   readonly #metrics: Readonly<Record<'lowest' | 'lag' | 'unknown' | 'lockBytes', Gauge>>
   #lockResolver: AbandonedLockResolver | undefined
   #timer: Timer | undefined

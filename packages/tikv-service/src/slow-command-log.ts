@@ -3,12 +3,12 @@ import type { SlowWrite, SlowWriteLog, WriteWaitTimes } from '@stratakv/storage'
 
 /** A slow command, as observed at the service layer. */
 export interface SlowCommand {
-  /** As in the metric tikv_grpc_msg_duration_seconds, such as `raw_put`. */
+  /** The command's `type` label in the metric tikv_grpc_msg_duration_seconds, such as `raw_put`. */
   readonly name: string
   readonly regionId: number
   readonly startedAt: Instant
   readonly durationMs: number
-  /** Not set for reads, or for commands that never reached the storage layer. */
+  /** Where a write spent its time. Not set for reads, or for commands that never reached the storage layer. */
   readonly waits?: WriteWaitTimes
 }
 
@@ -16,8 +16,8 @@ export interface SlowCommand {
 const maxEntries = 500
 
 /**
- * Tolerance for matching a write to its command, because the scheduler may finish a write slightly after the response
- * was sent.
+ * Tolerance for matching a write to its command, because the command scheduler may finish a write slightly after the
+ * response was sent.
  */
 const toleranceMs = 1
 
@@ -54,7 +54,7 @@ export class SlowCommandLog implements SlowWriteLog {
     pushBounded(this.#commands, { name, regionId: regionId ?? 0, startedAt, durationMs })
   }
 
-  /** Oldest first. */
+  /** Returns the recorded slow commands, oldest first. */
   list(): readonly SlowCommand[] {
     return joinWaitTimes(this.#commands, this.#writes)
   }

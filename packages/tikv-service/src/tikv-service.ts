@@ -54,13 +54,13 @@ export interface TikvServiceDeps {
   /** Executes raw commands. Default: `storage.raw`. */
   readonly raw?: RawRequestHandler
   /**
-   * Applies to unary calls and to the commands of BatchCommands. If the wrapped handler throws a `RegionError`, the
-   * client receives it as the response's region error.
+   * Wraps the handlers of unary calls and of the commands of BatchCommands. If the resulting handler throws a
+   * `RegionError`, the client receives it as the response's region error.
    */
   readonly intercept?: CommandInterceptor
   /** The slow log. If omitted, slow commands are not recorded. */
   readonly slowCommands?: SlowCommandLog
-  /** Receives errors that are bugs, with the path of the call. */
+  /** Called for errors that indicate a bug. `path` names the failed RPC method or batched command. */
   readonly onUnexpectedError: (path: string, error: unknown) => void
 }
 

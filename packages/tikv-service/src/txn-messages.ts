@@ -42,7 +42,7 @@ export function toPrewriteRequest(request: kvrpcpb.PrewriteRequest): PrewriteReq
     assertionLevel: enumValue('assertion_level', request.assertionLevel, assertionLevels),
     tryOnePhase: request.tryOnePc,
     maxCommitTs: request.maxCommitTs,
-    // `use_async_commit` alone decides, because some clients send secondaries without requesting async commit.
+    // Only `use_async_commit` enables async commit, because some clients send secondaries without requesting it.
     ...(request.useAsyncCommit ? { asyncCommitSecondaries: request.secondaries } : {}),
   }
 }

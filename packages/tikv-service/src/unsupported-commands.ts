@@ -3,7 +3,7 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { BatchedCommands } from './commands.ts'
 
 /**
- * BatchCommands commands that TiKV supports and this version does not. An empty response would look like success or
+ * BatchCommands commands that TiKV supports and StrataKV does not. An empty response would look like success or
  * leave the client waiting, so each returns an error in the field that clients check. As unary calls, they fail with
  * UNIMPLEMENTED.
  */

@@ -7,7 +7,7 @@ import type { Storage } from '@stratakv/storage'
  *
  * Async commit and one-phase commit atomically choose a timestamp greater than `max_ts` and acquire memory locks. The
  * locks are held until the write is acknowledged, and `commit_ts` is always greater than `start_ts`, so a lock's
- * `start_ts` is a safe bound for the resolved ts. Versioned raw writes take no locks and are tracked separately.
+ * `start_ts` is a safe bound for the resolved ts. Raw writes in API V2 take no locks and are tracked separately.
  */
 export function writesInFlight({
   concurrency,

@@ -233,7 +233,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'locks-lost-on-split',
-    summary: 'the pessimistic locks in memory do not move to the regions that a split creates',
+    summary: 'in-memory pessimistic locks do not move to the regions that a split creates',
     file: 'pessimistic-lock/src/lock-table.ts',
     find: 'entries.moveTo(targetLocks, entry)',
     replacement: 'entries.delete(entry)',
@@ -242,7 +242,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'stale-locks',
     summary:
-      'a store keeps the pessimistic locks of a region after losing leadership, and uses them when it becomes leader again',
+      "a store keeps a region's in-memory pessimistic locks after losing leadership, and uses them when re-elected",
     file: 'pessimistic-lock/src/lock-table.ts',
     find: 'state.entries.clear()',
     replacement: 'unclaimed.set(id, state.entries)',
@@ -300,7 +300,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'raw-key-taken-for-tidb',
-    summary: "the migration to API V2 leaves behind raw keys that resemble TiDB's",
+    summary: 'the migration to API V2 leaves behind raw keys that resemble TiDB keys',
     file: 'api-migration/src/v1-key.ts',
     find: 'isTidbKey(decodeBytes(key).key)',
     replacement: 'key[0] === 0x6d || key[0] === 0x74',
@@ -309,7 +309,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'lost-refund',
-    summary: 'flow control does not refund a failed write, so it throttles clients for writes that never happened',
+    summary: "flow control does not refund a failed write's bytes, so it throttles for writes that never happened",
     file: 'storage/src/command-scheduler.ts',
     find: 'this.#deps.admission.refund(task.refundableBytes)',
     replacement: '',

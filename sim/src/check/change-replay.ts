@@ -11,7 +11,7 @@ export interface WatchedKeys {
 /** Replays a change stream into a map. If no change was lost, the map equals the stored data as of the checkpoint. */
 export class ChangeReplay {
   readonly values = new Map<string, string>()
-  /** All changes of each key. */
+  /** All delivered changes of each key, as formatted by `describeChange`. */
   readonly history = new Map<string, string[]>()
   /** Descriptions of the violations found in the stream itself. */
   readonly violations: string[] = []
@@ -56,7 +56,7 @@ export class ChangeReplay {
       else this.values.set(name, decodeUtf8(value))
     }
     if (checkpoint < previousTs)
-      this.violations.push(`the checkpoint ${checkpoint} is lower than a change before it, at ${previousTs}`)
+      this.violations.push(`the checkpoint ${checkpoint} is below ${previousTs}, an earlier change or checkpoint`)
     this.#checkpoint = checkpoint
   }
 

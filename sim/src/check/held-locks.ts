@@ -38,8 +38,8 @@ export async function findLostLocks(cluster: SimulatedCluster, holder: TikvClien
 }
 
 /**
- * Transfers the leader, rolls the transaction back, and transfers the leader back. The original leader must not have
- * the transaction's lock in memory.
+ * Transfers the leader, rolls the transaction back, and transfers the leader back. The original leader must no longer
+ * have the transaction's lock in memory.
  */
 async function findResurrectedLock(cluster: SimulatedCluster, holder: TikvClient): Promise<string | undefined> {
   const { clock, machines } = cluster
@@ -79,6 +79,7 @@ async function tryAcquireAnyLock(client: TikvClient): Promise<string | undefined
 }
 
 interface RegionChange {
+  /** A clause that follows "when" in violation messages. */
   readonly name: string
   /** Does nothing if the change is currently impossible. */
   readonly run: (cluster: SimulatedCluster) => Promise<void>

@@ -29,7 +29,7 @@ export async function findReplicaMismatch(cluster: SimulatedCluster): Promise<st
       const localRegion = running?.node.store.regions.find(({ id }) => id === region.id)
       if (running === undefined || localRegion === undefined) return `region ${region.id} is not on store ${storeId}`
       if (localRegion.epoch.version !== region.epoch.version)
-        return `region ${region.id} has a different range on store ${storeId}`
+        return `region ${region.id} has a different epoch version on store ${storeId} than in PD`
       const dump = await dumpRegion(running.engine, region)
       firstDump ??= dump
       if (dump !== firstDump) {
@@ -62,7 +62,7 @@ async function findStaleData(
       const { key } = cursor
       if (ranges.some(([start, end]) => compareBytes(start, key) <= 0 && compareBytes(key, end) < 0)) continue
       cursor.close()
-      return `store ${storeId} holds ${cf} ${toHex(key)}, which is outside all its regions`
+      return `store ${storeId} holds key ${toHex(key)} in CF ${cf}, outside all its regions`
     }
     cursor.close()
   }

@@ -17,6 +17,7 @@ export class TimestampChecker {
     return findTimestampViolation(this.#allocations)
   }
 
+  /** Calls `allocate`, which returns the last of `count` timestamps, and records the allocation. */
   async record(count: number, allocate: () => Promise<Timestamp>): Promise<Timestamp> {
     const invokedAt = ++this.#logicalTime
     const last = await allocate()

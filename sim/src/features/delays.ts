@@ -6,9 +6,7 @@ import type { Feature } from './feature.ts'
 
 const maxDuplicateDelayMs = 3500
 
-/**
- * Delays and duplicates individual RPCs. These features stay active in all rounds, in addition to each round's fault.
- */
+/** Features that delay and duplicate individual RPCs throughout a run, in addition to the nemesis's faults. */
 export const delayFeatures: readonly Feature[] = [
   {
     name: 'delayed-streams',

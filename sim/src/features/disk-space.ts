@@ -6,8 +6,8 @@ import { type Feature, type FeatureContext, fault } from './feature.ts'
 const reserveBytes = MiB(1)
 
 /**
- * Lowers the free disk space to or below `storage.reserve-space`. Stores must reject new data, and accept it again once
- * space is available.
+ * Lowers the free disk space to just above or below `storage.reserve-space`. Below it, stores must reject new data;
+ * they must accept it again once space is available.
  */
 export const diskSpaceFeature: Feature = {
   name: 'disk-space',

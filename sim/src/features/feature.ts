@@ -26,17 +26,17 @@ export interface FeatureContext {
  * themselves.
  */
 export interface FeatureInstance {
-  /** Overrides the defaults. `config`, `limits` and `placement` are merged key by key. */
+  /** Overrides the default cluster options. `config`, `limits` and `placement` are merged key by key. */
   readonly cluster?: Partial<SimulatedClusterOptions>
   readonly workloads?: readonly Workload[]
   readonly splitKeys?: { readonly raw?: readonly string[]; readonly txn?: readonly string[] }
   /** Runs once when the cluster is up, before the workloads start. */
   prepare?(context: FeatureContext): void | Promise<void>
-  /** Returns the faults that can currently be injected. Each round picks one feature and injects one of its faults. */
+  /** Returns the faults that can be injected now. In each round, the nemesis injects one fault of one feature. */
   faults?(context: FeatureContext): readonly Fault[]
   /** Runs a few times a second, with or without a fault. */
   tick?(context: FeatureContext): void
-  /** Runs after the last round, when all faults are healed and the workloads are still running. */
+  /** Runs after the last nemesis round, when all faults are healed and the workloads are still running. */
   finish?(context: FeatureContext): void | Promise<void>
   /** Runs last, on a healthy and idle cluster. Returns violations. */
   check?(context: FeatureContext): Promise<readonly string[]>

@@ -38,7 +38,7 @@ class HistoricalReadsWorkload implements Workload {
   async step({ id, client, random }: WorkloadClient): Promise<void> {
     try {
       if (id === 1 || this.#reads.length === 0) {
-        // Long values are stored separately from their write records.
+        // Long values are stored in the default CF instead of the write record.
         const value = String(this.counts.done).padEnd(pick(random, [0, 300]))
         await client.txn((txn) => {
           txn.delete(pick(random, keys))
@@ -85,8 +85,8 @@ export const gcFeature: Feature = {
     return {
       cluster: {
         config: { 'gc.enable': true, 'gc.life-time': 1000, 'gc.run-interval': 1000 },
-        // A store that cannot reach PD assumes that the clock skew is less than `safePointCacheIntervalMs` + `maxSafePointAgeMs`:
-        // 110 s in production, 3.5 s here.
+        // A store that cannot reach PD assumes that the clock skew is less than `safePointCacheIntervalMs` +
+        // `maxSafePointAgeMs`: 110 s in production, 3.5 s here.
         maxWallOffsetMs: 100,
         limits: {
           'storage/src/gc-coordinator.ts#safePointCacheIntervalMs': 2000,
@@ -113,7 +113,7 @@ export const gcFeature: Feature = {
         const { gcSafePoint } = cluster.pd.gc
         return gcSafePoint === applicationSafePoint
           ? []
-          : [`built-in GC moved an application's safe point ${applicationSafePoint} to ${gcSafePoint}`]
+          : [`built-in GC moved the safe point that an application set from ${applicationSafePoint} to ${gcSafePoint}`]
       },
     }
   },

@@ -4,8 +4,9 @@ import { pick } from '../pick.ts'
 import type { Feature, FeatureContext } from './feature.ts'
 
 /**
- * Starts three PD nodes, separate from the simulated cluster, with the same join list, and injects partitions and power
- * failures while they form a cluster. Some of the nodes may have data from an earlier standalone run.
+ * Starts three PD nodes, separate from the simulated cluster, with the same join list (the addresses of all initial
+ * members), and injects partitions and power failures while they bootstrap a cluster. Some of the nodes may have data
+ * from an earlier standalone run.
  */
 export const pdFormationFeature: Feature = {
   name: 'pd-formation',

@@ -27,11 +27,11 @@ export const pdMembershipFeature: Feature = {
   }),
 }
 
-const json: MessageCodec<unknown> = {
+const jsonCodec: MessageCodec<unknown> = {
   encode: (message) => new TextEncoder().encode(JSON.stringify(message)),
   decode: (bytes) => JSON.parse(new TextDecoder().decode(bytes)),
 }
-const joinMethod = { path: '/stratakv.PdMember/Join', kind: 'unary', request: json, response: json } as const
+const joinMethod = { path: '/stratakv.PdMember/Join', kind: 'unary', request: jsonCodec, response: jsonCodec } as const
 
 async function sendMalformedRequest(context: FeatureContext): Promise<void> {
   const { cluster, random } = context
@@ -58,6 +58,7 @@ async function wipeMember(context: FeatureContext): Promise<void> {
   if (randomBelow(random, 2) === 0) crashAndRestart(context, leader)
 }
 
+/** Replaces a member with a PD of another cluster at the same address. Clients must not switch to that cluster. */
 async function startForeignPd(context: FeatureContext): Promise<void> {
   const { cluster, random } = context
   await waitForHealthyLeader(context)
@@ -94,7 +95,7 @@ async function replaceAllMembers(context: FeatureContext): Promise<void> {
     if (oldMachine === leader) await cluster.clock.advance(7000)
     const { id } = oldMachine.member!.self
     cluster.replacePdMachine(oldMachine, `${oldMachine.host}n`)
-    await waitUntil(context, `${oldMachine.host} could not be removed`, () => {
+    await waitUntil(context, `PD member ${oldMachine.host} could not be removed`, () => {
       const member = cluster.pdLeaderMachine?.member
       member?.removeMember(id).catch(ignoreStrataError)
       return member?.members.every((each) => each.id !== id) === true
@@ -109,7 +110,7 @@ async function expectPdAvailable({ cluster }: FeatureContext, { deps, host }: Cl
   const request = () => deps.placementDriver.timestamps(1)
   await cluster.clock.settle(request().catch(request), 30_000)
   const id = await cluster.clock.settle(deps.placementDriver.clusterId(), 30_000)
-  if (id !== cluster.pd.id) throw new Error(`${host} uses the foreign cluster ${id}`)
+  if (id !== cluster.pd.id) throw new Error(`${host} got cluster ID ${id} from PD, expected ${cluster.pd.id}`)
 }
 
 /** Heals all faults and waits until every PD member reports exactly `cluster.pdMachines` as the voters. */

@@ -40,6 +40,7 @@ export const storeFaultFeatures: readonly Feature[] = [
       fault('store isolated from stores', () => isolateFromStores(context, victim)),
       fault('store cannot send', () => cluster.network.block([victim.host], others)),
       fault('store cannot receive', () => cluster.network.block(others, [victim.host])),
+      // A random two-way partition.
       fault('network in halves', () =>
         isolate(
           context,
@@ -115,6 +116,7 @@ export const storeFaultFeatures: readonly Feature[] = [
     }
     return [
       fault('store restarted', () => restart(context, victim)),
+      // In these fault names, "closed" means a graceful shutdown.
       fault('store closed without quorum', () => {
         const leader = pickLeaderStore(context)
         isolateFromStores(context, leader)

@@ -172,7 +172,7 @@ export class AbandonedTransactionsWorkload implements Workload {
       attempt.outcome = 'committed'
       return true
     }
-    // The orphan lock simulates a lock left by a failed statement: it points to a key that is no longer the
+    // The orphan lock simulates a lock left by a failed statement: its primary field names a key that is no longer the
     // transaction's primary.
     const locks = mode === 'pessimistic' ? [lock(orphan, secondary), ...keys.map((key) => lock(key, primary))] : []
     return [...locks, ...keys.map(prewrite), ...keys.map(commit)]

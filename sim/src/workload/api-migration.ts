@@ -22,7 +22,9 @@ const longValue = 'v'.repeat(300)
  */
 interface Counter {
   readonly key: Uint8Array
+  /** The highest value known to be stored. */
   acknowledged: number
+  /** The highest value that a client has tried to write. */
   attempted: number
 }
 

@@ -77,7 +77,7 @@ export class BankWorkload implements Workload {
     const sum = balances.reduce((all, balance) => all + balanceOf(balance), 0)
     if (sum !== expectedTotal)
       this.#violations.push(
-        `at ${snapshot.timestamp} the accounts of the ${this.name} sum to ${sum}, expected ${expectedTotal}`,
+        `at ts ${snapshot.timestamp} the ${this.#mode} bank's balances sum to ${sum}, expected ${expectedTotal}`,
       )
   }
 

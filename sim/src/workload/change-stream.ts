@@ -108,7 +108,7 @@ export class ChangeStreamWorkload implements Workload {
     this.#finalTs ??= await client.timestamp()
     for (const replay of this.#replays) {
       // Only a delivered change counts as progress. Otherwise a checkpoint that advances too slowly to reach
-      // `#finalTs` would keep resetting the deadline.
+      // `#finalTs` would keep resetting the caller's timeout.
       while (replay.checkpoint < this.#finalTs) if ((await replay.next(client)) > 0) return true
     }
     return false

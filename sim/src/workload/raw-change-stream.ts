@@ -44,6 +44,7 @@ export class RawChangeStreamWorkload implements Workload {
    * using that key and generates a new one.
    */
   #keyCount = 0
+  /** The current key of each slot. Each writer has `keysPerWriter` slots. */
   readonly #keysBySlot = new Map<string, string>()
   /** Keys that may have been deleted. */
   readonly #deleted = new Set<string>()
@@ -103,7 +104,7 @@ export class RawChangeStreamWorkload implements Workload {
       const isDeleted = this.#deleted.has(key) && !values.has(key)
       const seen = isDeleted ? Number.POSITIVE_INFINITY : (this.#seen.get(key) ?? 0)
       if (seen < sequence)
-        this.#violations.push(`at ${checkpoint} the last delivered write of ${key} is ${seen}, expected ${sequence}`)
+        this.#violations.push(`at checkpoint ${checkpoint}, ${key} has sequence number ${seen}, expected ${sequence}`)
     }
     this.#acknowledged = this.#acknowledged.filter((write) => !isReached(write))
   }

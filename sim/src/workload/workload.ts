@@ -2,8 +2,8 @@ import type { TikvClient } from '@stratakv/client'
 import { type Clock, randomBelow, type SeededRandom, sleep } from '@stratakv/core'
 
 /**
- * Lock wait timeout of pessimistic transactions. Short, so that clients do not spend a whole round waiting for an
- * abandoned lock.
+ * Lock wait timeout of pessimistic transactions. Short, so that clients do not spend a whole nemesis round
+ * waiting for an abandoned lock.
  */
 export const maxLockWaitMs = 5000
 
@@ -26,18 +26,18 @@ export interface Workload {
    * Concurrent loops per client, so that a call that waits for one store does not block calls to others. Default: 1.
    */
   readonly concurrency?: number
-  /** Finished operations, by outcome. */
+  /** Finished operations, by outcome. `done` means succeeded, and `unknown` means undetermined. */
   readonly counts: { done: number; failed: number; unknown: number }
   /** Runs once, before any fault. */
   prepare(client: TikvClient): Promise<void>
   /** Runs one operation. Throws only on a violation. */
   step(actor: WorkloadClient): Promise<void>
   /**
-   * Consumes part of a finite backlog before `check`, and resolves to false once the backlog is empty. Each call has
-   * its own deadline, so a stall fails the simulation run but a long backlog does not.
+   * Consumes part of a finite backlog, such as undelivered CDC events, before `check`. Resolves to false once the
+   * backlog is empty. Each call has its own deadline, so a stall fails the simulation run but a long backlog does not.
    */
   catchUp?(client: TikvClient): Promise<boolean>
-  /** Runs after all faults have been removed and the cluster is idle. Returns descriptions of the violations. */
+  /** Runs after all faults have been healed and the cluster is idle. Returns descriptions of the violations. */
   check(client: TikvClient): Promise<string[]>
 }
 

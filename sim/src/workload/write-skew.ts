@@ -33,9 +33,9 @@ export class WriteSkewWorkload implements Workload {
         await client.txn(
           async (txn) => {
             if (isOwnFirst) await txn.lock([keyOf(own)])
-            const [theirs, mine] = [await txn.getForUpdate(keyOf(other)), await txn.getForUpdate(keyOf(own))]
-            if (!isOnDuty(mine)) txn.put(keyOf(own), 'on')
-            else if (isOnDuty(theirs)) txn.put(keyOf(own), 'off')
+            const [otherValue, ownValue] = [await txn.getForUpdate(keyOf(other)), await txn.getForUpdate(keyOf(own))]
+            if (!isOnDuty(ownValue)) txn.put(keyOf(own), 'on')
+            else if (isOnDuty(otherValue)) txn.put(keyOf(own), 'off')
           },
           { mode: 'pessimistic', lockWaitTimeoutMs: maxLockWaitMs },
         )

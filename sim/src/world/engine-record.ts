@@ -59,7 +59,7 @@ export function decodeRecord(
     return undefined
   const batch: KeyChange[] = []
   let position = start
-  const readPart = (): Uint8Array => {
+  const readLengthPrefixed = (): Uint8Array => {
     const from = position + 4
     position = from + view.getUint32(position)
     return bytes.subarray(from, position)
@@ -67,7 +67,7 @@ export function decodeRecord(
   while (position < end) {
     const kind = bytes[position++]!
     const cf = columnFamilies[bytes[position++]!]!
-    const [first, second] = [readPart(), readPart()]
+    const [first, second] = [readLengthPrefixed(), readLengthPrefixed()]
     if (kind === kinds.range) return { record: { type: 'delete-range', cf, start: first, end: second }, end }
     batch.push(kind === kinds.put ? { type: 'put', cf, key: first, value: second } : { type: 'delete', cf, key: first })
   }

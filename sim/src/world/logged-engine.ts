@@ -68,7 +68,7 @@ async function replay({ fileSystem, checksum }: LoggedEngineDeps, path: string, 
   const readBytes = await file.readAt(bytes, 0)
   await file.close()
   if (readBytes !== bytes.length)
-    throw new EngineCorruptionError(path, `${readBytes} of ${bytes.length} bytes could be read`)
+    throw new EngineCorruptionError(path, `short read: got ${readBytes} of ${bytes.length} bytes`)
   for (let offset = 0; offset + recordHeaderBytes <= bytes.length; ) {
     const decoded = decodeRecord(bytes, offset, checksum)
     // The tail was torn by a power failure. It was never acknowledged as durable.
@@ -190,7 +190,7 @@ class LoggedEngine implements KvEngine {
   }
 
   /**
-   * Reads an arbitrary key, because the memory engine throws if it is closed.
+   * Detects a closed engine by reading an arbitrary key, which makes the closed memory engine throw.
    *
    * @throws ClosedError
    */

@@ -34,7 +34,7 @@ interface PdProcess {
 
 export const pdAddressOf = (host: Host): string => `${host}:2379`
 
-/** One PD machine: a standalone PD, or one member of a group. */
+/** One PD machine: a standalone PD, or one member of a Raft-replicated PD. */
 export class PdMachine {
   readonly host: Host
   readonly disk: MachineDisk

@@ -47,7 +47,7 @@ export class RaftMessageChecker {
       const seen = this.#entries.get(entryKey)
       if (seen === undefined) this.#entries.set(entryKey, entryChecksum)
       else if (seen !== entryChecksum) {
-        this.violations.push(`region ${regionId} has two entries at index ${entry.index} of term ${entry.term}`)
+        this.violations.push(`region ${regionId} has conflicting entries at index ${entry.index} of term ${entry.term}`)
       }
     }
   }

@@ -30,10 +30,11 @@ export interface SimulatedClusterOptions extends StoreTuning {
   readonly pdCount: number
   readonly config: ConfigInput
   /**
-   * Settings with very small limits. They override `config`, regardless of the order in which simulator features are
-   * applied.
+   * Very small values for config keys that set limits. They override `config`, regardless of the order in which
+   * simulator features are applied.
    */
   readonly tinyConfig?: ConfigInput
+  /** PD's configuration. */
   readonly placement: Partial<PdConfig>
   /** Maximum clock drift of a machine: 0.01 is one percent. */
   readonly maxDrift: number

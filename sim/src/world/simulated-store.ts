@@ -32,7 +32,7 @@ const restartDelayMs = 3000
 const shutdownSlackMs = 1000
 const shutdownSyncCount = 20
 
-const smallLog = { targetFileSize: 64 * 1024, purgeThreshold: 1024 * 1024, enableLogRecycle: true }
+const smallRaftLogOptions = { targetFileSize: 64 * 1024, purgeThreshold: 1024 * 1024, enableLogRecycle: true }
 
 export interface StoreTuning {
   readonly raftLog?: Partial<RaftEngineOptions>
@@ -134,7 +134,7 @@ export class StoreMachine {
       await node.serve()
       if (!clock.isKilled) this.#running = { node, engine }
     } catch (error) {
-      // Omit `cause`: an error that was caused by an injected fault is tolerated, but this timeout must be reported.
+      // Omit `cause`, or `runSeed` would attribute this timeout to an injected fault and not report a violation.
       throw error instanceof PdUnavailableError ? new Error(`a store timed out waiting for PD: ${error}`) : error
     }
   }
@@ -168,7 +168,8 @@ export class StoreMachine {
         defer(server.close)
         return { address }
       },
-      raftLog: ({ directory }) => openRaftEngine({ fileSystem, clock }, { directory, ...smallLog, ...tuning.raftLog }),
+      raftLog: ({ directory }) =>
+        openRaftEngine({ fileSystem, clock }, { directory, ...smallRaftLogOptions, ...tuning.raftLog }),
       diskSpace: () => async () => ({
         capacityBytes: healthyDisk.availableBytes,
         availableBytes: disk.behavior.availableBytes,

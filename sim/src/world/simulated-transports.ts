@@ -24,6 +24,7 @@ export class SimulatedTransports {
   readonly #network: Network
   readonly #transports = new Map<StoreId, SimulatedTransport>()
   readonly #listener: MessageListener
+  /** Number of Raft snapshot transfers that have started. */
   snapshotCount = 0
 
   constructor(network: Network, listener: MessageListener = () => {}) {

@@ -37,9 +37,9 @@ export interface BackupOptions extends VerifyOptions, KeyspaceOptions {
   readonly range?: Partial<KeyRange> | undefined
   /** Timestamp of a transactional backup. It must not be older than the GC safe point. Default: now. */
   readonly at?: Timestamp | undefined
-  /** Default: true. */
+  /** Compresses the data files with DEFLATE. Default: true. */
   readonly compress?: boolean | undefined
-  /** Target size of a data file, from 1 MiB to 4 GiB. An interruption loses at most one file. Default: 128 MiB. */
+  /** Target size of a data file, from 1 MiB to 4 GiB. A resumed backup rewrites at most one. Default: 128 MiB. */
   readonly maxFileBytes?: number | undefined
   /** How long GC keeps the snapshot of an interrupted transactional backup, so that it can resume. Default: 3600. */
   readonly gcTtlSeconds?: number | undefined
@@ -47,13 +47,13 @@ export interface BackupOptions extends VerifyOptions, KeyspaceOptions {
 
 /** Options of {@link restoreCluster}. */
 export interface RestoreOptions extends VerifyOptions, KeyspaceOptions {
-  /** Allows a non-empty range. Keys in the backup are overwritten, and other keys are kept. Default: false. */
+  /** Allows a non-empty target range. Keys that the backup has are overwritten; others are kept. Default: false. */
   readonly overwrite?: boolean | undefined
   /** Reads everything back at the end and compares it with the backup. Default: true. */
   readonly compare?: boolean | undefined
   /** Maximum number of concurrent writes. Default: 4. */
   readonly concurrency?: number | undefined
-  /** Default: no limit. */
+  /** Write rate limit. Default: no limit. */
   readonly maxBytesPerSecond?: number | undefined
   /** Directory for the progress journal. Default: the backup directory, which must then be writable. */
   readonly journalDirectory?: string | undefined
@@ -101,7 +101,7 @@ export async function backUpCluster(
   checkArgument('options', options, backupOptionsCheck)
   const { mode = 'txn', range: { start = emptyBytes, end = emptyBytes } = {}, onProgress } = options
   if (end.length > 0 && compareBytes(start, end) >= 0)
-    throw new InvalidArgumentError('options.range', 'must start before it ends')
+    throw new InvalidArgumentError('options.range', 'must have a start key less than its end key')
   for (const name of ['at', 'gcTtlSeconds'] as const) {
     if (mode === 'raw' && options[name] !== undefined)
       throw new InvalidArgumentError(`options.${name}`, 'does not apply to a raw backup, which has no timestamp')
@@ -114,8 +114,8 @@ export async function backUpCluster(
 }
 
 /**
- * Verifies a backup, and then writes it into a running cluster, which need not be its source. After an interruption,
- * the same call resumes from the last checkpoint. Restored keys get new timestamps.
+ * Verifies a backup and writes it into a running cluster, not necessarily the one that was backed up. After an
+ * interruption, the same call resumes from the last checkpoint. Restored keys get new timestamps.
  *
  * @throws InvalidArgumentError, the errors of {@link verifyBackup}, RestoreApiVersionError, TargetNotEmptyError,
  * TtlDetectionError, RestoreMismatchError, or an error of the client or the file system

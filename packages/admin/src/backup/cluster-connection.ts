@@ -26,7 +26,8 @@ export interface KeyspaceOptions {
   readonly keyspace?: string | undefined
   /**
    * Whether raw values can expire in this cluster. A backup with `false` is faster, but its values never expire once
-   * restored. Default: the setting of the node, or of a remote store that has a status port.
+   * restored. Default: true with `keyspace`; otherwise `storage.enable-ttl` of the node, or of a remote store that has
+   * a status port.
    */
   readonly ttl?: boolean | undefined
 }
@@ -48,17 +49,21 @@ export async function connectCluster(
   access: ClusterAccess,
   { keyspace: name, ttl }: KeyspaceOptions = {},
 ): Promise<ClusterConnection> {
-  const link = 'store' in access ? linkToStore(access.store) : linkToRemote(deps, access)
-  const { placementDriver } = link
+  const connector = 'store' in access ? localConnector(access.store) : remoteConnector(deps, access)
+  const { placementDriver } = connector
   let client: TikvClient | undefined
   const close = async () => {
     await client?.close()
-    await link.close()
+    await connector.close()
   }
   try {
     const keyspace = name === undefined ? undefined : await findKeyspace(placementDriver, name)
-    client = link.createClient({ requestSource: 'stratakv-backup', raw: { maxBatchBytes: maxRawBatchBytes }, keyspace })
-    const hasTtl = async () => ttl ?? (name !== undefined || (await link.hasTtl()))
+    client = connector.createClient({
+      requestSource: 'stratakv-backup',
+      raw: { maxBatchBytes: maxRawBatchBytes },
+      keyspace,
+    })
+    const hasTtl = async () => ttl ?? (name !== undefined || (await connector.hasTtl()))
     const cluster = await ClientCluster.open({ client, placementDriver, keyspace: name, hasTtl })
     return { cluster, [Symbol.asyncDispose]: close }
   } catch (error) {
@@ -67,12 +72,12 @@ export async function connectCluster(
   }
 }
 
-interface Link extends Pick<Store, 'placementDriver' | 'createClient'> {
+interface ClusterConnector extends Pick<Store, 'placementDriver' | 'createClient'> {
   hasTtl(): Promise<boolean>
   close(): Promise<void>
 }
 
-function linkToStore(store: Store): Link {
+function localConnector(store: Store): ClusterConnector {
   return {
     placementDriver: store.placementDriver,
     createClient: (options) => store.createClient(options),
@@ -81,7 +86,10 @@ function linkToStore(store: Store): Link {
   }
 }
 
-function linkToRemote(deps: { clock: Clock; random: Random }, { endpoints, security }: RemoteCluster): Link {
+function remoteConnector(
+  deps: { clock: Clock; random: Random },
+  { endpoints, security }: RemoteCluster,
+): ClusterConnector {
   const rpc = grpcRpc(deps, security === undefined ? {} : { security })
   const placementDriver = new PdClient({ ...deps, rpc }, { endpoints, failFast: true })
   return {

@@ -4,7 +4,10 @@ import { type Checksum, compareBytes, MiB, putVarint, VarintCursor, varintBytes,
 import { BackupCorruptedError, BackupTooNewError } from './errors.ts'
 import type { Pair } from './pair-checksum.ts'
 
-/* Encodes and decodes data files. FORMAT.md has the grammar and a worked example. All integers are little-endian. The constants below are part of the on-disk format and must never change. */
+/*
+ * Encodes and decodes the data files of a backup. FORMAT.md has the grammar and a worked example. All integers are
+ * little-endian. The constants below are part of the on-disk format and must never change.
+ */
 
 /** ASCII "STRATABK". */
 const magic = Uint8Array.of(0x53, 0x54, 0x52, 0x41, 0x54, 0x41, 0x42, 0x4b)

@@ -160,7 +160,7 @@ export async function* readDataFile(
       const pairs = await decodeBlock(checksum, location, header, await readBytes(blockHeader.storedBytes))
       if (blockHeader.isEnd) {
         if (blockHeader.count !== blockCount)
-          throw new BackupCorruptedError(path, location.offset, 'blocks are missing')
+          throw new BackupCorruptedError(path, location.offset, 'block count mismatch')
         break
       }
       for (const pair of pairs) {

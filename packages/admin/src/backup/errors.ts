@@ -43,9 +43,9 @@ export class BackupDirectoryError extends StrataError {
 export class BackupNotFoundError extends StrataError {
   readonly code = 'BACKUP_MISSING'
   readonly directory: string
-  constructor(directory: string, isStarted: boolean) {
+  constructor(directory: string, isInterrupted: boolean) {
     super(
-      isStarted
+      isInterrupted
         ? `${directory} contains an interrupted backup: run the same \`stratakv backup\` command again to finish it`
         : `no backup found in ${directory}`,
     )

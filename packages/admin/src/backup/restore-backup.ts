@@ -61,8 +61,8 @@ export const defaultRestoreOptions = {
 } as const satisfies Partial<RestoreTaskOptions>
 
 /**
- * Restores a backup into any cluster, not necessarily its source. The whole backup is verified before the first write.
- * After an interruption, call this again with the same options to resume from the last checkpoint.
+ * Restores a backup into any cluster, not necessarily the one that was backed up. The whole backup is verified before
+ * the first write. After an interruption, call this again with the same options to resume from the last checkpoint.
  *
  * @throws BackupNotFoundError, BackupCorruptedError, BackupTooNewError, RestoreApiVersionError, TargetNotEmptyError,
  * RestoreMismatchError, FileLockedError, and any error from the cluster

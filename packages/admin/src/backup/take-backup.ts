@@ -71,8 +71,8 @@ export const defaultBackupOptions = {
 } as const satisfies Partial<BackupTaskOptions>
 
 /**
- * Allowed range of `maxFileBytes`. Larger files lose more work on an interruption, and smaller files become too
- * numerous.
+ * Allowed range of `maxFileBytes`. With larger files, a resumed backup repeats more work; with smaller ones, there are
+ * too many files.
  */
 export const fileBytesLimits = { min: MiB(1), max: GiB(4) } as const
 
@@ -131,8 +131,8 @@ async function findInterruptedBackup(deps: BackupDeps, options: BackupTaskOption
 }
 
 /**
- * Returns the files that precede the first missing or corrupted file. The data of all remaining files is backed up
- * again.
+ * Returns the files that precede the first missing or corrupted file. The data of that file and of all later ones
+ * is backed up again.
  */
 async function findIntactFiles(
   deps: BackupDeps,

@@ -31,8 +31,8 @@ export async function verifyBackupFiles(deps: VerifyDeps, directory: string, sig
 
 /**
  * Reads all pairs of a backup in key order. Each block is verified before its pairs are returned, but some corruption
- * is only detected at the end of a file. Call {@link verifyBackupFiles} first if pairs from a corrupted backup must never be
- * used.
+ * is only detected at the end of a file. Call {@link verifyBackupFiles} first if pairs from a corrupted backup must
+ * never be used.
  *
  * @param from files that end before this key are skipped
  * @throws BackupCorruptedError, BackupTooNewError

@@ -53,6 +53,7 @@ export interface DoctorReport {
   readonly findings: readonly Finding[]
   /** One line for each repair that was applied. */
   readonly repairs: readonly string[]
+  /** Metadata and statistics of the directory. */
   readonly facts: DirectoryInfo
 }
 
@@ -115,8 +116,8 @@ export class DirectoryInspection {
   }
 
   /**
-   * True if `engine/` exists and `kv/` is empty or missing. `engine/` alone does not imply a custom engine, because a
-   * part that wraps the default engine has it too.
+   * True if `engine/` exists and `kv/` is empty or missing. `engine/` alone does not imply a custom engine, because it
+   * also exists when a custom part wraps the default engine.
    */
   async #looksCustom(): Promise<boolean> {
     const { fs } = this.#deps
@@ -222,7 +223,8 @@ export class DirectoryInspection {
       const findingFields = { location: `${location}/${name}`, detail: `at byte ${offset}: ${detail}` }
       if (isTail && name.endsWith('.log')) {
         const advice =
-          'no action needed after a crash or power failure: the truncated part was never acknowledged. Otherwise the disk has lost data: restore a backup'
+          'no action needed after a crash or power failure: the truncated record was never acknowledged. ' +
+          'Otherwise the disk has lost data: restore a backup'
         this.#findings.add({ severity: 'warning', code: 'ENGINE_LOG_TAIL', ...findingFields, advice })
       } else {
         this.#findings.add({
@@ -262,7 +264,7 @@ export class DirectoryInspection {
         severity: 'error',
         code: 'ENGINE_CANNOT_OPEN',
         location,
-        // Errors mention the temporary copy, but the operator needs the original path.
+        // Errors mention the temporary copy, but the user needs the original path.
         detail: error.message.replaceAll(join(tempPath, 'kv'), location),
         advice: restoreKvAdvice,
         repair: 'rebuild-engine',
@@ -303,12 +305,13 @@ const restorePdAdvice =
   'restore pd/ from a copy taken after the last clean shutdown. Without one, restore a backup into a new data directory: an empty pd/ would reissue timestamps and ids'
 /**
  * Advice for a corrupted LevelDB write-ahead log. After a power failure, a later page of the log may have reached the
- * disk while an earlier page did not. LevelDB still starts, skipping the corrupted part.
+ * disk while an earlier page did not. LevelDB still opens, skipping the corrupted records.
  */
 const corruptedWalAdvice =
   'right after a power failure this can be a write that was never acknowledged, and the next start skips it. Otherwise'
 const restoreKvAdvice =
-  'restore a backup into a new data directory. Without one, --repair saves a copy and has LevelDB rebuild the database from the readable parts. The rest is lost, so review the findings afterwards'
+  'restore a backup into a new data directory. Without one, --repair saves a copy and has LevelDB rebuild the ' +
+  'database from the readable data. The rest is lost, so review the findings afterwards'
 
 /**
  * True if the operating system failed to read a file. This aborts the inspection, because an I/O error does not show

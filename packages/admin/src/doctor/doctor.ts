@@ -24,7 +24,7 @@ export interface DoctorOptions {
    * directory.
    */
   readonly tempDirectory?: string | undefined
-  /** Called after each file, and after every ten thousand records. */
+  /** Called after each file, and after every 10,000 MVCC records. */
   readonly onProgress?: ((progress: DoctorProgress) => void) | undefined
 }
 

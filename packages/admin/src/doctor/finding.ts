@@ -1,4 +1,7 @@
-/** `error`: the node does not start, or data is lost. `warning`: something is wrong, but the node starts. `info`: nothing to do. */
+/**
+ * `error`: the node does not start, or data is lost. `warning`: something is wrong, but the node starts. `info`: no
+ * action is needed.
+ */
 export type Severity = 'error' | 'warning' | 'info'
 
 /** One problem or observation reported by `stratakv doctor`. */
@@ -18,7 +21,7 @@ export interface Finding {
 /** The repairs that the option `repair` can apply. */
 export type RepairKind = 'rewrite-marker' | 'rebuild-engine' | 'skip-lost-log'
 
-/** `NOT_CHECKED` marks files of a custom part, which may or may not be intact. */
+/** Kinds of findings. `NOT_CHECKED` marks the files of a custom engine or Raft log, which may or may not be intact. */
 export type FindingCode =
   | 'MARKER_MISSING'
   | 'MARKER_CORRUPTED'

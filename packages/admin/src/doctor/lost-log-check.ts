@@ -61,7 +61,7 @@ export async function checkLostLogs(
     }
   } catch (error) {
     if (!(error instanceof StrataError)) throw error
-    // Errors mention the temporary copy, but the operator needs the original path.
+    // Errors mention the temporary copy, but the user needs the original path.
     const detail = `the node cannot start with this log: ${error.message.replaceAll(tempPath, location)}`
     findings.add({ severity: 'error', code: 'RAFT_LOG', location, detail, advice: restoreLogAdvice })
   } finally {

@@ -146,8 +146,8 @@ export class MvccRecordChecker {
       severity: 'info',
       code: 'LOCK_WITHOUT_PRIMARY',
       location: locationOf('lock', key),
-      detail: `its primary ${toHex(lock.primary)} has no record of the transaction that started at ${lock.startTs}`,
-      advice: 'no action needed: the next reader of the key rolls it back',
+      detail: `primary key ${toHex(lock.primary)} has no lock or write record with start_ts ${lock.startTs}`,
+      advice: 'no action needed: the next reader of the key rolls the lock back',
     })
   }
 
@@ -221,7 +221,7 @@ function missingValueFinding(key: Uint8Array, startTs: bigint, referrer: string)
     severity: 'error',
     code: 'VALUE_MISSING',
     location: locationOf('default', key),
-    detail: `a ${referrer} refers to a value written at ${startTs} (start_ts), but this value is missing`,
+    detail: `a ${referrer} refers to a value with start_ts ${startTs}, but this value is missing`,
     advice: restoreAdvice,
   }
 }

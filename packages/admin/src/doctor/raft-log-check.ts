@@ -64,8 +64,9 @@ async function checkRaftEngine(fileSystem: FileSystem, location: string, finding
       severity === 'info'
         ? 'no action needed: this is normal after a crash or in a recycled file'
         : severity === 'warning'
-          ? 'no action needed after a crash or power failure: the truncated part was never acknowledged. Otherwise the disk has lost data: restore a backup'
-          : `${restoreLogAdvice}; \`stratakv raft-engine repair\` makes the log readable by dropping the corrupted parts`
+          ? 'no action needed after a crash or power failure: the truncated record was never acknowledged. ' +
+            'Otherwise the disk has lost data: restore a backup'
+          : `${restoreLogAdvice}; \`stratakv raft-engine repair\` makes the log readable by dropping the corrupted data`
     findings.add({ severity, code: 'RAFT_LOG', location: path, detail: `at byte ${offset}: ${detail}`, advice })
   }
 }

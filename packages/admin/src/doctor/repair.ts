@@ -31,7 +31,7 @@ export async function repairDirectory(
   if (kinds.has('rebuild-engine')) {
     const [enginePath, backupPath] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${backupSuffix}`]
     await repairLevelDatabase({ checksum: deps.checksum }, enginePath, backupPath)
-    actions.push(`${enginePath} was rebuilt from its readable parts; the old files are in ${backupPath}`)
+    actions.push(`${enginePath} was rebuilt from its readable data; the old files are in ${backupPath}`)
   }
   if (kinds.has('skip-lost-log')) actions.push(...(await skipLostLogs(deps, path, backupSuffix)))
   if (kinds.has('rewrite-marker')) {
@@ -56,6 +56,7 @@ async function rebuildMarker(deps: DoctorDeps, path: string, report: DoctorRepor
   // change nothing but the marker, and the type of Raft log is detected from its directory name. If a future upgrade
   // changes other files, this function must detect which format the directory has.
   if (readResult?.kind === 'marker') return { ...readResult.marker, format: formatVersion, clusterId }
+  // The marker's `parts` field lists the subdirectories that are in use.
   const parts: string[] = []
   for (const directory of [
     engineDirectory,

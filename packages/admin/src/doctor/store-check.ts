@@ -48,7 +48,7 @@ export async function checkStoreRecords(engine: KvEngine, findings: FindingList)
   return { identity, apiVersion, regions }
 }
 
-/** Compares the store's records with PD's. Pure. */
+/** Compares the store's records with PD's, and adds the inconsistencies to `findings`. Does no I/O. */
 export function compareStoreWithPd(
   { identity, regions }: StoreRecords,
   pd: PlacementDriverRecords,

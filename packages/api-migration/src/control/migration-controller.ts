@@ -42,7 +42,7 @@ export interface MigrationControllerDeps {
   /** `PdClient.records`, or `node.store.records`. */
   readonly records: ClusterRecords
   readonly placementDriver: Pick<PlacementDriver, 'stores'>
-  /** Enables or disables the rule that keeps regions from spanning the boundaries of the API V2 key ranges. */
+  /** Adds or removes the region label rule that keeps regions from spanning the boundaries of the API V2 key ranges. */
   readonly enforceBoundaries: (isEnforced: boolean) => Promise<void>
   /** Receives one line of text for each poll while the controller waits. */
   readonly onProgress: (text: string) => void
@@ -60,7 +60,7 @@ const depsCheck = is.having<MigrationControllerDeps>({
 const pollIntervalMs = 300
 
 /**
- * Drives and monitors a cluster's migration from API V1 to API V2. The stores do all the work, so the command can be
+ * Drives and monitors a cluster's migration from API V1 to API V2. The stores do all the work, so the controller can be
  * interrupted and restarted at any time.
  */
 export class MigrationController {
@@ -139,7 +139,7 @@ export class MigrationController {
   async commit(signal?: AbortSignal): Promise<void> {
     let view = await this.readStatus()
     while (view.state.phase === 'copying') {
-      // Copying can take hours, so fail now if there are blockers that it will not resolve.
+      // Copying can take hours, so fail now if there are blockers that will remain afterwards.
       throwIfBlocked(persistentBlockers(view))
       // A store that restarts verifies its keys again, so ranges that were already copied can become pending again.
       await this.awaitCopied(signal)

@@ -57,7 +57,7 @@ const maxRouteCount = 128
 
 /**
  * Subscribes to all regions in a key range. Each iteration over `Changes` has its own feed. When a region subscription
- * ends, the feed resubscribes to its spans, starting from their resolved timestamp.
+ * ends, the feed resubscribes to that subscription's spans, starting from their resolved timestamp.
  */
 export class ChangeFeed implements SubscriptionOwner {
   readonly merger: ChangeMerger
@@ -184,7 +184,7 @@ export class ChangeFeed implements SubscriptionOwner {
     }
     // The store may have restarted at a different address, and the leader may have changed.
     this.#deps.stores.invalidate(store)
-    const cause = error ?? new RetryableRegionError('stream_ended', subscription.route.region.id, '')
+    const cause = error ?? new RetryableRegionError('stream_ended', subscription.route.region.id, 'CDC stream closed')
     this.#resubscribe(subscription, { backoff: 'tikv-rpc', cause, retryAfterMs: 0, routes: [] })
   }
 

@@ -12,7 +12,7 @@ export interface ChangeSource {
   readonly api: KvApi
   /** The range, encoded like region boundaries. */
   readonly encodedRange: KeyRange
-  /** Converts a row's key to the user key. Returns `undefined` if it is outside the range. */
+  /** Converts the key of a CDC event row to the user key. Returns `undefined` if the key is outside the range. */
   userKey(key: Uint8Array): Uint8Array | undefined
   /** Converts an encoded subrange of this source's range to user keys. */
   userRange(encodedRange: KeyRange): KeyRange
@@ -22,7 +22,7 @@ export interface ChangeSource {
  * Returns the source for `kind`. If `kind` is undefined, returns one source per supported key kind.
  *
  * @param keyspaceId undefined for API V1
- * @throws InvalidArgumentError if `kind` does not support CDC
+ * @throws InvalidArgumentError if `kind` is `raw` in API V1, which has no CDC for raw keys
  */
 export function changeSources(
   range: KeyRange,
@@ -33,7 +33,7 @@ export function changeSources(
     const kinds: readonly ChangeKind[] = kind === undefined ? ['txn', 'raw'] : [kind]
     return kinds.map((keyKind) => keyspaceSource(keyKind, keyspaceId, range))
   }
-  if (kind === 'raw') throw new InvalidArgumentError('kind', 'is raw, but change capture for raw keys requires API V2')
+  if (kind === 'raw') throw new InvalidArgumentError('kind', 'is raw, but CDC for raw keys requires API V2')
   return [
     {
       kind: 'txn',

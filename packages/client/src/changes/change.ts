@@ -62,7 +62,8 @@ export interface ChangeOptions {
   readonly signal?: AbortSignal | undefined
   /**
    * Memory limit for changes that are waiting for other regions or for the consumer. At the limit, the newest changes
-   * are dropped and fetched again later. A single transaction may exceed it. Default: {@link defaultChangeBufferBytes}.
+   * are dropped and fetched again later. A single transaction may exceed the limit.
+   * Default: {@link defaultChangeBufferBytes}.
    */
   readonly maxBufferBytes?: number | undefined
   /**

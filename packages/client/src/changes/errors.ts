@@ -7,7 +7,7 @@ import { ClientError } from '../errors.ts'
  */
 export class ChangesExpiredError extends ClientError {
   readonly code = 'CLIENT_CHANGES_EXPIRED'
-  /** The requested start timestamp (exclusive). */
+  /** The timestamp after which changes were requested. */
   readonly from: Timestamp
   /** The GC safe point, from which changes are still available. */
   readonly safePoint: Timestamp

@@ -30,7 +30,7 @@ export class EventStream {
   readonly #call: RpcCallStream<ChangeDataRequest, ChangeDataEvent>
   readonly #subscriptions = new Map<number, Subscription>()
   #isEnded = false
-  /** True if the store does not support `requestResolvedTs`. */
+  /** True once the store has responded to `requestResolvedTs` with an error, which arrives as an event for region 0. */
   #isResolvedTsRequestUnsupported = false
 
   /** @throws ClosedError */
@@ -85,7 +85,7 @@ export class EventStream {
     this.#call.cancel()
   }
 
-  /** Cancels the call and notifies all subscriptions of the disconnect. */
+  /** Cancels the call and notifies all subscriptions of the disconnect, so that they resubscribe on a new stream. */
   restart(): void {
     this.#call.cancel()
     this.#end(undefined)

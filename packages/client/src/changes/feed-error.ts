@@ -14,7 +14,7 @@ export interface RetryPlan {
   readonly cause: Error
   /** The backoff requested by the store, or 0 if none. */
   readonly retryAfterMs: number
-  /** The current routes for the keys, as known to the store. If empty, they are fetched from PD. */
+  /** The current routes for the subscription's keys, as known to the store. If empty, they are fetched from PD. */
   readonly routes: readonly RegionWithLeader[]
 }
 
@@ -46,10 +46,13 @@ export function classifyFeedError(error: FeedError, route: RegionWithLeader, sto
   }
   if (clusterIdMismatch !== undefined) {
     const { current, request } = clusterIdMismatch
-    throw new ChangesUnavailableError(`the store belongs to cluster ${current}, not to cluster ${request}`)
+    throw new ChangesUnavailableError(`store ${storeId} belongs to cluster ${current}, not to cluster ${request}`)
   }
   if (duplicateRequest !== undefined || congested !== undefined) {
-    const cause = new RetryableRegionError(congested === undefined ? 'duplicate_request' : 'congested', regionId, '')
+    const cause =
+      congested === undefined
+        ? new RetryableRegionError('duplicate_request', regionId, 'the stream already subscribes to this region')
+        : new RetryableRegionError('congested', regionId, 'the store is overloaded and ended the CDC subscription')
     return { backoff: 'region-scheduling', cause, retryAfterMs: 0, routes: [route] }
   }
   const { notLeader, regionNotFound, epochNotMatch, serverIsBusy } = error

@@ -10,7 +10,7 @@ import type { Span } from './span.ts'
  * The TiCDC version sent to stores. If it is 4.0.8 or later, stores batch the resolved timestamps of many regions into
  * one message.
  */
-const protocolVersion = '6.1.0'
+const ticdcProtocolVersion = '6.1.0'
 
 /** The feed that owns a subscription. Each `on...` callback except `onProgress` ends the subscription. */
 export interface SubscriptionOwner {
@@ -73,7 +73,7 @@ export class RegionSubscription implements Subscription {
     this.#maxDeliveredTs = resolvedTs
     this.#rowReader = new RowReader(source, owner.rowReaderDeps)
     this.request = ChangeDataRequest.create({
-      header: { clusterId, ticdcVersion: protocolVersion },
+      header: { clusterId, ticdcVersion: ticdcProtocolVersion },
       regionId,
       regionEpoch: { confVer: epoch.confVer, version: epoch.version },
       checkpointTs: resolvedTs,
@@ -92,7 +92,7 @@ export class RegionSubscription implements Subscription {
     return this.#hasDroppedChanges
   }
 
-  /** Frees the memory of all values that are not committed yet. */
+  /** Drops the buffered prewrites, to free their memory. */
   dropPrewrites(): void {
     this.#rowReader.dropPrewrites()
   }

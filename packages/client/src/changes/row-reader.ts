@@ -18,8 +18,8 @@ export interface RowReaderDeps {
 const prewriteOverheadBytes = 500
 
 /**
- * Converts the rows of one subscription to changes. A change's value arrives in the prewrite row and its `commit_ts` in
- * the commit row, so each prewrite is buffered until its commit arrives.
+ * Converts the CDC event rows of one subscription to changes. A change's value arrives in the prewrite row and its
+ * `commit_ts` in the commit row, so each prewrite is buffered until its commit arrives.
  */
 export class RowReader {
   /**
@@ -80,7 +80,7 @@ export class RowReader {
     return isComplete
   }
 
-  /** Frees the memory of all values that are not committed yet. */
+  /** Drops the buffered prewrites, to free their memory. */
   dropPrewrites(): void {
     this.#prewrites.clear()
     this.#trackBytes(-this.#prewriteBytes)

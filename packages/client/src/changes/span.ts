@@ -2,7 +2,7 @@ import { compareBytes, equalBytes, type KeyRange, type RegionWithLeader, type Ti
 import type { CallScope } from '../call-scope.ts'
 import type { ChangeSource } from './change-source.ts'
 
-/** A part of the subscribed range, with its own resolved timestamp. */
+/** A subrange of the subscribed range, with its own resolved timestamp. */
 export interface Span {
   readonly source: ChangeSource
   /** The range, encoded like region boundaries. */
@@ -13,7 +13,7 @@ export interface Span {
   scope: CallScope | undefined
 }
 
-/** The part of a range that one region holds. */
+/** The subrange that one region holds, and that region's route. */
 export interface RoutedRange {
   readonly keys: KeyRange
   readonly route: RegionWithLeader

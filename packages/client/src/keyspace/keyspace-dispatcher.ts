@@ -102,7 +102,7 @@ export class KeyspaceDispatcher implements RegionRequests {
   }
 }
 
-/** The part of a region that is within the keyspace. */
+/** A region clipped to the keyspace, with boundaries in user keys. */
 class ClippedRegion implements Region {
   readonly id: RegionId
   readonly startKey: Uint8Array

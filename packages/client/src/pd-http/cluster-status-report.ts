@@ -12,11 +12,11 @@ export interface StoreStatus {
   readonly address: string
   /** As PD names it: `Up`, `Disconnected`, `Down` or `Offline`. */
   readonly state: string
-  /** Additional state flags: `drained`, `busy`, `slow`. */
+  /** Additional state flags: `drained` (leaders are evicted for a restart), `busy`, `slow`. */
   readonly notes: readonly string[]
   readonly leader_count: number
   readonly region_count: number
-  /** With units, such as `75.6GiB`. */
+  /** Free disk space, with a unit, such as `75.6GiB`. */
   readonly available: string
   readonly capacity: string
   /** In Go's duration format, such as `1h2m3s`. */
@@ -49,7 +49,7 @@ export interface SchedulerStatus {
 }
 
 /**
- * The number of running operators with the same `reason`, which is PD's operator description, such as `balance-leader`.
+ * The number of running operators with the same `reason`, which is PD's operator `desc`, such as `balance-leader`.
  */
 export interface OperatorCount {
   readonly reason: string

@@ -6,11 +6,11 @@ import { getStoreDrain } from './store-drain-client.ts'
 
 /** The slow score at which evict-slow-store-scheduler, if enabled, evicts a store's leaders. */
 const minSlowScore = 80
-/** Operators that finished within this window are used to estimate the remaining time. */
+/** Operators that finished within this window are used to estimate a scheduler's remaining time. */
 const rateWindowSeconds = 30
 
 /**
- * Queries PD for the cluster status. Fields that an older PD does not provide are omitted.
+ * Queries PD for the cluster status. Fields that an older PD version does not provide are omitted.
  * @param unixSeconds the current time
  */
 export async function fetchClusterStatus(pd: PdHttpClient, unixSeconds: number): Promise<ClusterStatus> {
@@ -29,19 +29,19 @@ export async function fetchClusterStatus(pd: PdHttpClient, unixSeconds: number):
     // PD returns an error if no operator has finished.
     undefinedIfRejected(pd.get<readonly string[] | null>(`/operators/records?from=${unixSeconds - rateWindowSeconds}`)),
   ])
-  const operatorCounts = countByReason(running ?? [])
+  const operatorCounts = countByDesc(running ?? [])
   const schedulers = (schedulerNames ?? []).map(async (name): Promise<SchedulerStatus> => {
     // PD has had this endpoint since 6.3, and only for some schedulers.
-    const diagnosis = await undefinedIfRejected(pd.get<Diagnosis>(`/schedulers/diagnostic/${name}`))
+    const diagnostic = await undefinedIfRejected(pd.get<DiagnosticResult>(`/schedulers/diagnostic/${name}`))
     const reason = name.replace(/-scheduler$/, '')
     // For some schedulers `waiting_moves` already includes the running operators, so take the maximum, not the sum.
-    const remainingCount = Math.max(diagnosis?.waiting_moves ?? 0, operatorCounts.get(reason) ?? 0)
+    const remainingCount = Math.max(diagnostic?.waiting_moves ?? 0, operatorCounts.get(reason) ?? 0)
     const seconds = estimateRemainingSeconds(remainingCount, finishTimes(finished ?? [], reason))
     return {
       name,
-      ...(diagnosis === undefined ? {} : { status: diagnosis.status }),
-      summary: diagnosis?.summary ?? '',
-      waiting_moves: diagnosis?.waiting_moves ?? 0,
+      ...(diagnostic === undefined ? {} : { status: diagnostic.status }),
+      summary: diagnostic?.summary ?? '',
+      waiting_moves: diagnostic?.waiting_moves ?? 0,
       ...(seconds === undefined ? {} : { seconds_left: seconds }),
     }
   })
@@ -64,7 +64,7 @@ interface MembersResponse {
   readonly leader?: { readonly name?: string }
 }
 
-interface Diagnosis {
+interface DiagnosticResult {
   readonly status: string
   readonly summary: string
   /** Number of operators waiting to be scheduled. Only StrataKV's PD sets this. */
@@ -107,10 +107,10 @@ function storeStatus(response: PdStore): StoreStatus {
 }
 
 /**
- * PD formats an operator as a string that starts with its reason: `balance-leader {transfer leader: store 1 to 2}
- * (kind:leader, ...`.
+ * PD formats an operator as a string that starts with its `desc`, which `OperatorCount` calls `reason`:
+ * `balance-leader {transfer leader: store 1 to 2} (kind:leader, ...`.
  */
-function countByReason(operators: readonly string[]): Map<string, number> {
+function countByDesc(operators: readonly string[]): Map<string, number> {
   const counts = new Map<string, number>()
   for (const operator of operators) {
     const reason = operator.split(' ', 1)[0]!
@@ -119,7 +119,7 @@ function countByReason(operators: readonly string[]): Map<string, number> {
   return counts
 }
 
-/** Finish times of the successful operators with this reason, in Unix milliseconds. */
+/** Finish times of the successful operators whose `desc` is `reason`, in Unix milliseconds. */
 function finishTimes(finished: readonly string[], reason: string): number[] {
   return finished
     .filter((operator) => operator.startsWith(`${reason} `) && operator.includes(') finished'))

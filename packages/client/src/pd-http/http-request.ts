@@ -35,7 +35,7 @@ const validRequestOptions = is.object<HttpRequestOptions>({
   signal: is.optional(is.abortSignal),
 })
 
-export interface HttpReply {
+export interface HttpClientResponse {
   readonly status: number
   readonly contentType: string
   readonly body: Buffer
@@ -44,10 +44,10 @@ export interface HttpReply {
 }
 
 /**
- * Sends an HTTP request. It does not use Node's `fetch`, which has no certificate options. @throws if no complete
- * response arrives
+ * Sends an HTTP request. It does not use Node's `fetch`, which has no certificate options.
+ * @throws if no complete response arrives
  */
-export async function sendHttpRequest(call: HttpRequestOptions): Promise<HttpReply> {
+export async function sendHttpRequest(call: HttpRequestOptions): Promise<HttpClientResponse> {
   checkArgument('call', call, validRequestOptions)
   const { address, security, path, body, json } = call
   const read = (file: string | undefined) => (file === undefined ? undefined : readFile(file))

@@ -12,7 +12,7 @@ export type {
   SchedulerStatus,
   StoreStatus,
 } from './cluster-status-report.ts'
-export { type HttpReply, type HttpRequestOptions, sendHttpRequest } from './http-request.ts'
+export { type HttpClientResponse, type HttpRequestOptions, sendHttpRequest } from './http-request.ts'
 export {
   type HttpTransport,
   PdHttpClient,

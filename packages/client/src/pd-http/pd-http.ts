@@ -1,6 +1,6 @@
 import { checkArgument, is, StrataError } from '@stratakv/core'
 import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
-import { type HttpReply, type HttpRequestOptions, sendHttpRequest } from './http-request.ts'
+import { type HttpClientResponse, type HttpRequestOptions, sendHttpRequest } from './http-request.ts'
 
 /** No PD endpoint responds over HTTP. */
 export class PdHttpUnreachableError extends StrataError {
@@ -40,7 +40,7 @@ const requestTimeoutMs = 10_000
 const apiV1Prefix = '/pd/api/v1'
 
 /** Sends one HTTP request. */
-export type HttpTransport = (call: HttpRequestOptions) => Promise<Pick<HttpReply, 'status' | 'text'>>
+export type HttpTransport = (call: HttpRequestOptions) => Promise<Pick<HttpClientResponse, 'status' | 'text'>>
 
 /**
  * A client for PD's HTTP API, compatible with both StrataKV's PD and upstream PD. Any member accepts a request and
@@ -51,7 +51,7 @@ export class PdHttpClient {
   readonly #security: ChannelSecurityOptions | undefined
   readonly #send: HttpTransport
 
-  /** @param send the transport; default: the network */
+  /** @param send the transport; default: {@link sendHttpRequest} */
   constructor(options: PdHttpOptions, send: HttpTransport = sendHttpRequest) {
     checkArgument('options', options, validOptions)
     checkArgument('send', send, is.function)
@@ -68,8 +68,8 @@ export class PdHttpClient {
   }
 
   /**
-   * Sends a mutating request. It may be applied twice if a response is lost. @throws PdHttpUnreachableError,
-   * PdHttpStatusError
+   * Sends a mutating request to a path under `/pd/api/v1`. It may be applied twice if a response is lost.
+   * @throws PdHttpUnreachableError, PdHttpStatusError
    */
   async change(method: 'POST' | 'DELETE', path: string, body?: unknown, signal?: AbortSignal): Promise<void> {
     checkArgument('method', method, is.oneOf('POST', 'DELETE'))
@@ -89,8 +89,8 @@ export class PdHttpClient {
   }
 
   /**
-   * GETs an absolute path, including its query, and returns the response regardless of its status. @throws
-   * PdHttpUnreachableError
+   * GETs an absolute path, including its query, and returns the response regardless of its status.
+   * @throws PdHttpUnreachableError
    */
   getRaw(path: string, signal?: AbortSignal): ReturnType<HttpTransport> {
     return this.#sendToAnyMember({ method: 'GET', path, signal, security: this.#security, timeoutMs: requestTimeoutMs })

@@ -13,7 +13,7 @@ export interface PdStore {
     readonly state_name: string
   }
   readonly status: {
-    /** With a unit, such as `1.819TiB`. */
+    /** Disk capacity, with a unit, such as `1.819TiB`. */
     readonly capacity?: string
     readonly available?: string
     readonly leader_count?: number

@@ -2,7 +2,7 @@ import { checkArgument, is } from '@stratakv/core'
 import { type PdHttpClient, PdHttpStatusError, validPdHttp } from './pd-http.ts'
 import type { PdStore } from './pd-responses.ts'
 
-/** A drain: a store's leaders are temporarily evicted because it is about to be restarted. */
+/** A drain: a store's leaders are temporarily evicted because the store is about to be restarted. */
 export interface StoreDrain {
   /** Start time of the drained store process, in Unix seconds. The drain ends once the store has restarted. */
   readonly startTimestamp: number

@@ -47,7 +47,7 @@ export class BackgroundTasks {
     while (this.#running.size > 0) await Promise.all(this.#running.keys())
   }
 
-  /** Waits for running tasks, for at most `closeTimeoutMs`, and then aborts them. Idempotent. */
+  /** Waits for running tasks, for at most `closeTimeoutMs`, then aborts any that remain. Idempotent. */
   async close(): Promise<void> {
     const timer = this.#clock.after(this.#options.closeTimeoutMs, () => this.#stop())
     await this.idle()

@@ -208,7 +208,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
   /** Releases the locks acquired before the commit. Never rejects. */
   protected abstract releaseLocks(): Promise<void>
 
-  /** Ends an active transaction without a commit. */
+  /** Rolls back an active transaction. */
   protected abort(): Promise<void> {
     this.#state = 'rolled-back'
     return this.releaseLocks()

@@ -8,8 +8,8 @@ const maxTransactionCount = 1024
 
 /**
  * The transactions whose locks a snapshot has encountered and need not wait for. Reads either ignore their locks
- * (`resolved_locks`) or read through them (`committed_locks`). Entries stay valid, because the snapshot's timestamp
- * never changes.
+ * (`resolved_locks`) or read the locked values as committed (`committed_locks`). Entries stay valid, because the
+ * snapshot's timestamp never changes.
  */
 export class BypassedLocks {
   readonly #ignorable = new Set<Timestamp>()

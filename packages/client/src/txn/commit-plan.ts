@@ -71,7 +71,7 @@ export function lockTtlMs(bytes: number, ageMs: number): number {
   return Math.min(Math.max(sizeBasedTtlMs, minLockTtlMs), managedLockTtlMs) + Math.ceil(ageMs)
 }
 
-/** Splits the mutations of one region into requests, in order. `indexes` are their positions in `mutations`. */
+/** Splits the mutations of one region into requests, in order. `indexes` selects them from `mutations`. */
 export function splitBatches(mutations: readonly Mutation[], indexes: readonly number[]): number[][] {
   const batches: number[][] = []
   let batch: number[] = []

@@ -106,7 +106,8 @@ export class Committer {
     try {
       for (;;) {
         const groups = await this.#env.regions.groupByRegion(scope, keys)
-        // The primary is the first key, and the groups are in order of first occurrence. So it is the first key of the first group.
+        // The primary is the first key, and the groups are in order of first occurrence, so the first batch of the
+        // first group contains the primary.
         const [{ region, indexes }] = groups as [(typeof groups)[0]]
         const [positions] = splitBatches(this.#lockingMutations, indexes) as [number[]]
         const batch = positions.map((position) => this.#lockingMutations[position]!)

@@ -122,7 +122,8 @@ export class TransactionTooLargeError extends ClientError {
   readonly requested: number
   readonly max: number
   constructor(limit: 'maxEntries' | 'maxTransactionBytes', requested: number, max: number) {
-    super(`the transaction is too large: this write would bring it to ${requested}, but ${limit} is ${max}`)
+    const size = `${requested} ${limit === 'maxEntries' ? 'entries' : 'bytes'}`
+    super(`the transaction is too large: this write would bring it to ${size}, but ${limit} is ${max}`)
     this.limit = limit
     this.requested = requested
     this.max = max
@@ -169,8 +170,7 @@ export class KeyRejectedError extends ClientError {
 
 /**
  * The wait for another transaction's lock timed out. After a failed pessimistic lock call, the transaction stays active
- * but does not hold the keys that the call tried to lock. For other calls, this error is the `cause` of the
- * BackoffExhaustedError.
+ * but gains no locks from that call. Other calls fail with BackoffExhaustedError, with this error as its `cause`.
  */
 export class KeyLockedError extends ClientError {
   readonly code = 'CLIENT_KEY_LOCKED'

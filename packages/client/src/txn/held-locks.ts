@@ -82,7 +82,7 @@ export class HeldLocks {
   }
 
   /**
-   * Transfers ownership of the locks to the committer, which takes over the heartbeats and removes the locks. Returns
+   * Transfers ownership of the locks to the committer, which takes over the heartbeats and releases the locks. Returns
    * `undefined` if no locks are held. If any lock is held, all buffered keys must have been locked before this call.
    */
   transferToCommit(): { readonly txn: CommittingTxn; readonly mutations: readonly Mutation[] } | undefined {
@@ -97,7 +97,7 @@ export class HeldLocks {
   }
 
   /**
-   * Releases all locks once the running calls have finished. Resolves when the locks are removed, or after
+   * Releases all locks once the running calls have finished. Resolves when the locks are released, or after
    * {@link maxReleaseWaitMs}. Never rejects.
    */
   async release(): Promise<void> {
@@ -174,7 +174,7 @@ export class HeldLocks {
     if (forUpdateTs > this.#forUpdateTs) this.#forUpdateTs = forUpdateTs
   }
 
-  /** Removes locks in the background. */
+  /** Rolls back the pessimistic locks on `keys` in the background. */
   #rollBack(keys: readonly Uint8Array[]): void {
     if (this.#held.size === 0) {
       this.#heartbeat?.stop()

@@ -17,7 +17,8 @@ const lostLockPattern = /PessimisticLock(NotFound|RolledBack)/
 
 /**
  * Converts a key error other than a lock to a client error. Older stores send text where newer ones set fields, and
- * some send both. Fields take precedence, then `retryable`, then `abort` (client-go `error/error.go`, ExtractKeyErr).
+ * some send both. Structured fields take precedence, then the `retryable` text, then the `abort` text (client-go
+ * `error/error.go`, ExtractKeyErr).
  */
 export function extractKeyError(error: KeyError, startTs: Timestamp): StrataError {
   const { conflict, alreadyExist, txnLockNotFound, deadlock, retryable, abort } = error
@@ -40,7 +41,7 @@ export function extractKeyError(error: KeyError, startTs: Timestamp): StrataErro
   if (safePoint !== undefined) return new SnapshotTooOldError(startTs, BigInt(safePoint))
   if (abort !== '') return apiVersionMismatch(abort) ?? new KeyRejectedError(abort)
   const field = Object.entries(error).find(([, value]) => value !== undefined && value !== '')?.[0]
-  return new KeyRejectedError(`a key error of kind ${field ?? 'unknown'}`)
+  return new KeyRejectedError(`unexpected key error of kind ${field ?? 'unknown'}`)
 }
 
 /** True if transaction `startTs` definitely had no effect and may succeed when retried with a newer start timestamp. */

@@ -70,7 +70,7 @@ export class LockAcquisition {
   }
 
   /**
-   * Locks all keys. The mutations need no values. Inserted keys must not exist.
+   * Locks all keys. The mutations' values are ignored. Fails if a key that the transaction has inserted already exists.
    *
    * @throws KeyLockedError if the wait times out; DeadlockError, WriteConflictError, KeyExistsError,
    * TransactionRolledBackError, KeyRejectedError, and the errors of RegionRequests

@@ -9,7 +9,7 @@ import { inParallel } from './parallel.ts'
 import type { FinalTxnStatus } from './txn-status.ts'
 
 /**
- * If a transaction has at least this many keys in a region, one request removes all its locks there (client-go's
+ * If a transaction has at least this many keys in a region, one request resolves all its locks there (client-go's
  * bigTxnThreshold).
  */
 const bigTxnThreshold = 16n
@@ -23,7 +23,7 @@ export class LockRemover {
     this.#regions = regions
   }
 
-  async remove(scope: CallScope, finished: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
+  async resolveFinished(scope: CallScope, finished: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
     const locksByStartTs = new Map<Timestamp, { status: FinalTxnStatus; locks: kvrpcpb.LockInfo[] }>()
     for (const [lock, status] of finished) {
       const group = locksByStartTs.get(lock.lockVersion)
@@ -31,7 +31,7 @@ export class LockRemover {
       else group.locks.push(lock)
     }
     await inParallel([...locksByStartTs], maxRequestsInFlight, ([startTs, { status, locks }]) => {
-      // `txnSize` is the number of the transaction's keys in one region. The locks of a large transaction are removed
+      // `txnSize` is the number of the transaction's keys in one region. The locks of a large transaction are resolved
       // together, because readers would otherwise encounter them one by one.
       const isLarge = locks.some(({ txnSize }) => txnSize >= bigTxnThreshold)
       const keys = locks.map(({ key }) => key)
@@ -41,7 +41,7 @@ export class LockRemover {
     })
   }
 
-  /** Removes the locks of these keys and no others. */
+  /** Resolves the locks of these keys and no others. */
   async resolveKeys(
     scope: CallScope,
     startTs: Timestamp,
@@ -63,7 +63,7 @@ export class LockRemover {
     })
   }
 
-  /** Removes all locks of the transaction in the regions that hold `keys`. */
+  /** Resolves all locks of the transaction in the regions that hold `keys`. */
   async #resolveRegions(
     scope: CallScope,
     startTs: Timestamp,
@@ -87,7 +87,7 @@ export class LockRemover {
   }
 
   /**
-   * Removes a stale pessimistic lock, whose transaction may still be running. Locks with a later for_update_ts are
+   * Rolls back a stale pessimistic lock, whose transaction may still be running. Locks with a later for_update_ts are
    * kept.
    */
   async rollbackPessimisticLock(scope: CallScope, lock: kvrpcpb.LockInfo): Promise<void> {

@@ -45,7 +45,7 @@ export interface ResolveForReadResult {
   /** Start timestamps of transactions whose writes the reader must see, although the keys are still locked. */
   readonly accessible: readonly Timestamp[]
   /** Locks of finished transactions, which should be resolved. */
-  readonly removable: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>
+  readonly resolvable: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>
   /** A lock that the reader has to wait for, if there is one. */
   readonly blocking: kvrpcpb.LockInfo | undefined
 }
@@ -73,8 +73,8 @@ export class LockResolver {
   }
 
   /**
-   * Determines how a read at `readTs` may proceed past `locks`. Does not remove any lock, because the reader can bypass
-   * the locks of finished transactions.
+   * Determines how a read at `readTs` may proceed past `locks`. Returns the locks of finished transactions instead of
+   * resolving them, because the reader can bypass them.
    */
   async resolveForRead(
     scope: CallScope,
@@ -83,7 +83,7 @@ export class LockResolver {
   ): Promise<ResolveForReadResult> {
     const ignorable: Timestamp[] = []
     const accessible: Timestamp[] = []
-    const removable = new Map<kvrpcpb.LockInfo, FinalTxnStatus>()
+    const resolvable = new Map<kvrpcpb.LockInfo, FinalTxnStatus>()
     let blocking: kvrpcpb.LockInfo | undefined
     for (const txnLocks of groupByTransaction(locks)) {
       const lock = txnLocks[0]!
@@ -92,11 +92,11 @@ export class LockResolver {
         const isVisible = status.type === 'committed' && status.commitTs <= readTs
         if (isVisible) accessible.push(lock.lockVersion)
         else ignorable.push(lock.lockVersion)
-        for (const txnLock of txnLocks) removable.set(txnLock, status)
+        for (const txnLock of txnLocks) resolvable.set(txnLock, status)
       } else if (status.type === 'alive' && status.isMinCommitTsPushed) ignorable.push(lock.lockVersion)
       else blocking = lock
     }
-    return { ignorable, accessible, removable, blocking }
+    return { ignorable, accessible, resolvable, blocking }
   }
 
   /**
@@ -104,8 +104,8 @@ export class LockResolver {
    * `undefined`.
    */
   async resolveForWrite(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): Promise<kvrpcpb.LockInfo | undefined> {
-    const { removed, alive } = await this.resolve(scope, locks)
-    this.#actionCounter.add(removed, 'removed')
+    const { resolved, alive } = await this.resolve(scope, locks)
+    this.#actionCounter.add(resolved, 'removed')
     return alive[0]
   }
 
@@ -113,7 +113,7 @@ export class LockResolver {
   async resolve(
     scope: CallScope,
     locks: readonly kvrpcpb.LockInfo[],
-  ): Promise<{ readonly removed: number; readonly alive: readonly kvrpcpb.LockInfo[] }> {
+  ): Promise<{ readonly resolved: number; readonly alive: readonly kvrpcpb.LockInfo[] }> {
     const alive: kvrpcpb.LockInfo[] = []
     const finished = new Map<kvrpcpb.LockInfo, FinalTxnStatus>()
     for (const txnLocks of groupByTransaction(locks)) {
@@ -133,13 +133,13 @@ export class LockResolver {
         }
       }
     }
-    await this.remove(scope, finished)
-    return { removed: locks.length - alive.length, alive }
+    await this.resolveFinished(scope, finished)
+    return { resolved: locks.length - alive.length, alive }
   }
 
   /** Commits or rolls back the locked keys, depending on the status of their transactions. */
-  remove(scope: CallScope, finished: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
-    return this.#remover.remove(scope, finished)
+  resolveFinished(scope: CallScope, finished: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
+    return this.#remover.resolveFinished(scope, finished)
   }
 
   /**

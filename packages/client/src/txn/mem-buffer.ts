@@ -35,7 +35,7 @@ export interface MemBufferLimits {
   readonly maxTransactionBytes: number
 }
 
-/** client-go's limits. An entry is limited to 6 MiB because stores reject Raft entries over 8 MiB. */
+/** client-go's limits. A key-value pair is limited to 6 MiB because stores reject Raft entries over 8 MiB. */
 export const defaultMemBufferLimits: MemBufferLimits = {
   maxEntries: 300_000,
   maxEntryBytes: 6 * 1024 * 1024,

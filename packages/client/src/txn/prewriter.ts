@@ -59,14 +59,14 @@ export class Prewriter {
   #minCommitTs: Timestamp
   #onePhaseCommitTs: Timestamp = 0n
   /**
-   * True if a 1PC request got no response and its region route then became stale, so the request may have committed the
-   * transaction.
+   * True if a 1PC request got no response and its retry found the cached region stale. The first request may have
+   * committed the transaction.
    */
   #mayHaveOnePhaseCommitted = false
   #didFallBack = false
   #lockedCount = 0
   /** Positions of mutations that may be locked: they were sent, but no response has confirmed the outcome. */
-  readonly #uncertain = new Set<number>()
+  readonly #undetermined = new Set<number>()
   #hasFailed = false
   #hasSent = false
 
@@ -89,8 +89,8 @@ export class Prewriter {
 
   /**
    * @throws WriteConflictError, KeyExistsError, TransactionRolledBackError, KeyRejectedError, UndeterminedCommitError,
-   * and the errors of RegionRequests. After any error except UndeterminedCommitError, the transaction can no longer
-   * commit.
+   * and the errors of RegionRequests. Any error except UndeterminedCommitError means that the transaction has not
+   * committed and never will.
    */
   async run(scope: CallScope): Promise<PrewriteResult> {
     const { mutations } = this.#plan
@@ -98,10 +98,10 @@ export class Prewriter {
       await this.#prewrite(scope, [...mutations.keys()], { isFirstAttempt: true })
     } catch (error) {
       const prewriteCanCommit = this.#asyncCommit || this.#onePhase || this.#mayHaveOnePhaseCommitted
-      const uncertainCount = this.#uncertain.size
+      const undeterminedCount = this.#undetermined.size
       // With async commit or 1PC, the prewrite alone can commit the transaction, but only if it succeeded for every
       // key. So the outcome is undetermined only if each key is either locked or possibly locked.
-      if (prewriteCanCommit && uncertainCount > 0 && this.#lockedCount + uncertainCount === mutations.length) {
+      if (prewriteCanCommit && undeterminedCount > 0 && this.#lockedCount + undeterminedCount === mutations.length) {
         throw new UndeterminedCommitError(this.#txn.startTs, error)
       }
       throw error
@@ -154,7 +154,7 @@ export class Prewriter {
         this.#hasSent = true
         const response = await regions.callRegion(scope, txnCommands.prewrite, batch.region, this.#buildRequest(batch))
         if (response === 'stale-route') {
-          if (tracker.isUndetermined) this.#markUncertain(batch)
+          if (tracker.isUndetermined) this.#markUndetermined(batch)
           if (tracker.isUndetermined && isOnePhase) this.#mayHaveOnePhaseCommitted = true
           return 'stale-route'
         }
@@ -163,7 +163,7 @@ export class Prewriter {
         // earlier attempt.
         if (failure instanceof KeyRejectedError || failure instanceof SnapshotTooOldError) throw failure
         tracker.onResponse()
-        for (const index of batch.indexes) this.#uncertain.delete(index)
+        for (const index of batch.indexes) this.#undetermined.delete(index)
         if (response.errors.length === 0) {
           this.#onLocked(batch, response)
           return 'done'
@@ -172,14 +172,14 @@ export class Prewriter {
       }
       return 'done'
     } catch (error) {
-      if (tracker.isUndetermined) this.#markUncertain(batch)
+      if (tracker.isUndetermined) this.#markUndetermined(batch)
       this.#hasFailed = true
       throw error
     }
   }
 
-  #markUncertain({ indexes }: Batch): void {
-    for (const index of indexes) this.#uncertain.add(index)
+  #markUndetermined({ indexes }: Batch): void {
+    for (const index of indexes) this.#undetermined.add(index)
   }
 
   #onLocked(batch: Batch, { minCommitTs, onePcCommitTs }: kvrpcpb.PrewriteResponse): void {

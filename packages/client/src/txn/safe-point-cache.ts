@@ -11,7 +11,7 @@ export interface SafePointCacheDeps {
 }
 
 /**
- * Checks read timestamps against the safe point, which TiKV stores do not do. One PD request serves all reads for ten
+ * Checks read timestamps against the safe point, which TiKV stores do not do. The safe point is cached for ten
  * seconds. GC waits at least that long between advancing the safe point and deleting versions.
  */
 export class SafePointCache {

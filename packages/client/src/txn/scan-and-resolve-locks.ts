@@ -17,7 +17,7 @@ export interface ResolveLocksOptions extends TxnCallOptions {
 export const defaultLockPageSize = 1024
 
 export interface ResolveLocksResult {
-  readonly removedCount: number
+  readonly resolvedCount: number
   /** Number of locks that were not resolved because their transactions are still alive. */
   readonly aliveCount: number
   /**
@@ -37,7 +37,7 @@ export class ScanAndResolveLocks {
   readonly #env: TxnEnv
   readonly #maxTs: Timestamp
   readonly #options: ResolveLocksOptions
-  #removedCount = 0
+  #resolvedCount = 0
   #aliveCount = 0
   #oldestAliveStartTs: Timestamp | undefined
 
@@ -58,7 +58,7 @@ export class ScanAndResolveLocks {
       )
     }
     return {
-      removedCount: this.#removedCount,
+      resolvedCount: this.#resolvedCount,
       aliveCount: this.#aliveCount,
       oldestAliveStartTs: this.#oldestAliveStartTs,
     }
@@ -86,8 +86,8 @@ export class ScanAndResolveLocks {
       await scope.backoff('txn-lock-fast', extractKeyError(response.error, this.#maxTs))
       return from
     }
-    const { removed, alive } = await lockResolver.resolve(scope, response.locks)
-    this.#removedCount += removed
+    const { resolved, alive } = await lockResolver.resolve(scope, response.locks)
+    this.#resolvedCount += resolved
     this.#aliveCount += alive.length
     for (const { lockVersion } of alive) {
       if (this.#oldestAliveStartTs === undefined || lockVersion < this.#oldestAliveStartTs) {

@@ -24,8 +24,8 @@ export class SecondaryLocks {
   }
 
   /**
-   * Adds the response to a request for `requestedCount` keys. @throws ProtocolViolationError if it contradicts an
-   * earlier one
+   * Adds the response to a request for `requestedCount` keys.
+   * @throws ProtocolViolationError if it contradicts an earlier response
    */
   add(requestedCount: number, { locks, commitTs }: CheckSecondaryLocksResponse): void {
     if (locks.length >= requestedCount) {
@@ -35,7 +35,7 @@ export class SecondaryLocks {
     const status: FinalTxnStatus = commitTs === 0n ? { type: 'rolled-back' } : { type: 'committed', commitTs }
     if (status.type === 'committed' && status.commitTs < this.#commitTs) {
       throw new ProtocolViolationError(
-        `transaction ${this.#startTs}: a key is committed at ${status.commitTs}, before its min_commit_ts ${this.#commitTs}`,
+        `transaction ${this.#startTs} has a key committed at ${status.commitTs}, below min_commit_ts ${this.#commitTs}`,
       )
     }
     const previousStatus = this.#status

@@ -95,17 +95,19 @@ export class SnapshotReads {
     const { lockResolver: resolver, background } = this.#env
     const outcome = await resolver.resolveForRead(scope, this.timestamp, locks)
     const hasNewBypassedLocks = this.#bypassed.add(outcome.ignorable, outcome.accessible)
-    if (outcome.removable.size > 0) {
+    if (outcome.resolvable.size > 0) {
       // The store should bypass the locks listed in a request's `resolved_locks` and `committed_locks`. If a lock that
-      // was already listed still blocked the read, the store does not support that field, so the lock must be removed
+      // was already listed still blocked the read, the store ignores those fields, so the lock must be resolved
       // before the retry rather than in the background.
-      const remove = (signal: AbortSignal) => resolver.remove(this.#env.openScope(signal), outcome.removable)
-      if (!hasNewBypassedLocks || !background.start(remove)) await resolver.remove(scope, outcome.removable)
+      const resolveInBackground = (signal: AbortSignal) =>
+        resolver.resolveFinished(this.#env.openScope(signal), outcome.resolvable)
+      if (!hasNewBypassedLocks || !background.start(resolveInBackground))
+        await resolver.resolveFinished(scope, outcome.resolvable)
     }
     if (outcome.blocking !== undefined) {
       const { key, lockVersion } = outcome.blocking
       await scope.backoff('txn-lock-fast', new KeyLockedError(key, lockVersion))
-    } else if (!hasNewBypassedLocks && outcome.removable.size === 0) {
+    } else if (!hasNewBypassedLocks && outcome.resolvable.size === 0) {
       // The lock should have been bypassed but still blocked the read. An immediate retry would change nothing.
       await scope.backoff('txn-lock-fast', new KeyLockedError(locks[0]!.key, locks[0]!.lockVersion))
     }

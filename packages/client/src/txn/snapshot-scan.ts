@@ -115,7 +115,8 @@ class SnapshotScan {
   }
 
   /**
-   * Returns `retry` if the route is stale or the page must be smaller, and `lock` if a lock blocks the whole request.
+   * Returns `'retry'` if the cached region is stale or the page size had to be reduced, and `{ lock }` if a lock blocks
+   * the whole request.
    */
   async #fetchPage(
     scope: CallScope,

@@ -10,7 +10,8 @@ import { Committer } from './committer.ts'
  */
 export class Transaction extends BaseTransaction {
   /**
-   * Adds keys to the conflict check without writing them: if one has changed, the commit fails with WriteConflictError.
+   * Adds keys to the conflict check without writing them: if another transaction has changed one since this one
+   * started, the commit fails with WriteConflictError.
    * Use it on keys that were only read, to prevent write skew.
    * @throws the errors of `put`
    */

@@ -60,8 +60,8 @@ export const defaultTxnClientOptions: TxnClientOptions = {
 
 export interface SnapshotAtOptions extends SnapshotOptions, TxnCallOptions {
   /**
-   * The read timestamp. Default: now, which includes everything committed before this call. Reads at a future timestamp
-   * are not repeatable.
+   * The read timestamp. Default: a new timestamp from PD, so reads see everything committed before this call. Reads at
+   * a future timestamp are not repeatable.
    */
   readonly at?: Timestamp
   /**
@@ -149,7 +149,7 @@ export class TxnClient {
     ...options
   }: RunOptions<Mode> = {}): Promise<TransactionByMode[Mode]> {
     if (mode !== 'pessimistic' && options.lockWaitTimeoutMs !== undefined) {
-      throw new InvalidArgumentError('options.lockWaitTimeoutMs', "needs mode: 'pessimistic'")
+      throw new InvalidArgumentError('options.lockWaitTimeoutMs', "requires mode: 'pessimistic'")
     }
     const beganAt = this.#env.clock.now()
     const startTs = await this.timestamp({ signal })

@@ -12,10 +12,10 @@ interface PlotProps extends Pick<JSX.HTMLAttributes<HTMLDivElement>, 'class' | '
   readonly options: PlotOptions
   /** Times are in Unix milliseconds. The plot is redrawn whenever this is a different array. */
   readonly data: uPlot.AlignedData
-  /** Receives the index of the nearest data point, or `undefined` when the pointer leaves, and the pointer's time. */
+  /** Receives the index of the nearest data point (`undefined` when the pointer leaves) and the time at the pointer. */
   readonly onCursorMove?: (index: number | undefined, timeMs: number) => void
   readonly onSelectTime?: (timeMs: number) => void
-  /** Enables dragging. */
+  /** Receives the time range that the user selects by dragging. If omitted, dragging is disabled. */
   readonly onSelectRange?: (fromMs: number, toMs: number) => void
 }
 
@@ -58,7 +58,7 @@ export function Plot(props: PlotProps) {
     over.addEventListener('pointerdown', () => (wasDragged = false))
     over.addEventListener('click', () => wasDragged || latest.current.onSelectTime?.(timeAt(chart.cursor.left)))
     over.addEventListener('pointercancel', clearSelection)
-    // uPlot listens only to mouse events, which a dragging finger does not produce.
+    // uPlot listens only to mouse events, which a touch drag does not produce.
     for (const type of ['enter', 'down', 'move', 'up'] as const) {
       over.addEventListener(`pointer${type}`, (event) => {
         if (event.pointerType === 'touch') over.dispatchEvent(new MouseEvent(`mouse${type}`, event))

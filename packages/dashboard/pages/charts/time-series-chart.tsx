@@ -24,8 +24,8 @@ const maxRowCount = 20
 const seriesColor = (index: number) => `var(--series-${index % 6})`
 
 /**
- * A line chart with a legend and a data table. Dragging selects a time range for all charts; clicking opens the profile
- * for that time.
+ * A line chart with a legend and a data table. Dragging selects a time range for all charts; clicking opens a store's
+ * profile for that time.
  */
 export function TimeSeriesChart({ title, seriesSet, format, getProfileStore, emptyText }: TimeSeriesChartProps) {
   const [cursor, setCursor] = useState<number | undefined>()

@@ -34,7 +34,7 @@ export function useStoreResponses<T>(path: string, pollIntervalMs?: number): Pol
   )
 }
 
-/** Returns the entries of all stores that responded, each tagged with its store ID. */
+/** Concatenates the lists that `getEntries` extracts from the responses, and tags each item with its store ID. */
 export function collectEntries<T, Entry>(
   responses: readonly StoreResponse<T>[],
   getEntries: (value: T) => readonly Entry[],

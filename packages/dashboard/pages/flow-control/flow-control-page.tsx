@@ -16,7 +16,7 @@ import { StepChart } from './step-chart.tsx'
 
 type PolledFlowControl = Polled<readonly StoreResponse<FlowControlStatus>[]>
 
-const maxShownCount = 200
+const maxShownEventCount = 200
 
 export const flowControlPage: Page = { name: 'flow-control', title: 'Flow control', Content: FlowControl }
 
@@ -26,7 +26,7 @@ function FlowControl() {
   const selected = reachable.find(({ storeId }) => String(storeId) === urlParam('store')) ?? reachable[0]
   return (
     <>
-      <Stores flows={statuses} selectedId={selected?.storeId} />
+      <Stores statuses={statuses} selectedId={selected?.storeId} />
       {selected?.value !== undefined && (
         <>
           <FlowCharts flow={selected.value} storeId={selected.storeId} receivedAtMs={statuses.receivedAtMs!} />
@@ -37,9 +37,15 @@ function FlowControl() {
   )
 }
 
-function Stores({ flows, selectedId }: { readonly flows: PolledFlowControl; readonly selectedId: number | undefined }) {
+function Stores({
+  statuses,
+  selectedId,
+}: {
+  readonly statuses: PolledFlowControl
+  readonly selectedId: number | undefined
+}) {
   return (
-    <Panel title="Current write limits" data={flows}>
+    <Panel title="Current write limits" data={statuses}>
       {(responses) => (
         <>
           <UnreachableStores responses={responses} />
@@ -79,8 +85,9 @@ interface StoreFlowControlProps {
 }
 
 /**
- * Charts of one store's write limit and compaction backlog. @param receivedAtMs when `flow` was received, in Unix
- * milliseconds
+ * Charts of one store's write limit and compaction backlog.
+ *
+ * @param receivedAtMs when `flow` was received, in Unix milliseconds
  */
 function FlowCharts({ flow, storeId, receivedAtMs }: StoreFlowControlProps & { readonly receivedAtMs: number }) {
   const { times, bytesPerSecond, pendingBytes, level0Files } = useMemo(
@@ -125,7 +132,7 @@ function FlowCharts({ flow, storeId, receivedAtMs }: StoreFlowControlProps & { r
 function FlowControlEvents({ flow: { steps }, storeId }: StoreFlowControlProps) {
   const shown = steps
     .map((event, index) => ({ ...event, index }))
-    .slice(-maxShownCount)
+    .slice(-maxShownEventCount)
     .reverse()
   return (
     <section class="panel" aria-label={`Flow control events of store ${storeId}`}>

@@ -1,5 +1,5 @@
 /** The write limits reported by `GET /flow-control`. */
-export interface FlowLimits {
+export interface WriteLimits {
   /** `null` if writes are not throttled. */
   readonly bytes_per_second: number | null
   /** Fraction of commands that are rejected, from 0 to 1. */
@@ -7,26 +7,26 @@ export interface FlowLimits {
 }
 
 /** The flush and compaction backlog of one LSM tree. */
-export interface FlowBacklog {
+export interface CompactionBacklog {
   readonly column_families: readonly string[]
   readonly waiting_memtables: number
   readonly level0_files: number
   readonly pending_compaction_bytes: number
 }
 
-export interface FlowControlEvent extends FlowLimits {
+export interface FlowControlEvent extends WriteLimits {
   readonly time: string
   readonly action: string
   readonly cause: string
   readonly column_family: string
-  readonly backlogs: readonly FlowBacklog[]
+  readonly backlogs: readonly CompactionBacklog[]
 }
 
 /** The response to `GET /flow-control`. */
-export interface FlowControlStatus extends FlowLimits {
+export interface FlowControlStatus extends WriteLimits {
   /** `null` if flow control is disabled. */
   readonly policy: string | null
-  readonly backlogs: readonly FlowBacklog[]
+  readonly backlogs: readonly CompactionBacklog[]
   /** Flow control events, oldest first. */
   readonly steps: readonly FlowControlEvent[]
 }
@@ -62,7 +62,7 @@ export function toFlowSeries(flow: FlowControlStatus, nowMs: number): FlowSeries
   }
 }
 
-export function totalPendingBytes(backlogs: readonly FlowBacklog[]): number {
+export function totalPendingBytes(backlogs: readonly CompactionBacklog[]): number {
   return backlogs.reduce((sum, { pending_compaction_bytes }) => sum + pending_compaction_bytes, 0)
 }
 
@@ -70,6 +70,6 @@ export function totalPendingBytes(backlogs: readonly FlowBacklog[]): number {
  * Returns the highest L0 file count of any LSM tree. The maximum matters rather than the sum, because the engine stalls
  * writes when any one LSM tree has too many L0 files.
  */
-export function maxLevel0FileCount(backlogs: readonly FlowBacklog[]): number {
+export function maxLevel0FileCount(backlogs: readonly CompactionBacklog[]): number {
   return Math.max(0, ...backlogs.map(({ level0_files }) => level0_files))
 }

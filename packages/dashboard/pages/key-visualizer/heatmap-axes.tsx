@@ -1,6 +1,6 @@
 import type { Tick } from './heatmap-ticks.ts'
 
-/** Axis labels of the heatmap. Hidden from screen readers, which get the text summary. */
+/** Axis labels of the heatmap. Hidden from screen readers, which get the heatmap's `aria-label` instead. */
 export function Axis({ ticks, side }: { readonly ticks: readonly Tick[]; readonly side: 'left' | 'bottom' }) {
   return (
     <div class={`heatmap-axis heatmap-${side}`} aria-hidden="true">

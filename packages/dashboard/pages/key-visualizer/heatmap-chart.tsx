@@ -153,7 +153,7 @@ function useCanvas(model: HeatmapModel, { palette, brightness }: HeatmapView) {
   }, [])
   const scale = Math.min(devicePixelRatio, 2)
   const [width, height] = [Math.round(size.width * scale), Math.round(size.height * scale)]
-  // The levels do not depend on the palette or brightness, so changing those does not recompute them.
+  // The pixels' intensity levels do not depend on the palette or brightness, so changing those does not recompute them.
   const levels = useMemo(() => pixelLevels(model, { width, height }), [model, width, height])
   useLayoutEffect(() => {
     if (levels.length === 0) return

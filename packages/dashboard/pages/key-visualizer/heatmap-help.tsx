@@ -11,13 +11,13 @@ export function HeatmapHelp() {
       <dl>
         <dt>A bright horizontal line</dt>
         <dd>
-          A key range is a hotspot. The store that serves it limits the whole cluster. Spread these keys out, or split
-          the range.
+          A key range is a hotspot. The store that serves it is the cluster's bottleneck. Spread these keys out, or
+          split the range.
         </dd>
         <dt>A bright diagonal</dt>
         <dd>
-          Keys are written in ascending order, so the last region receives all writes. Add a prefix that varies, such as
-          a hash.
+          Keys are written in ascending order, so the last region receives all writes. Prefix the keys with a hash to
+          spread the writes.
         </dd>
         <dt>Vertical bands</dt>
         <dd>A periodic job touches many keys, such as a backup, a report or a cleanup of old data.</dd>

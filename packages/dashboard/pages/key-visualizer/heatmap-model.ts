@@ -4,7 +4,7 @@ export interface HeatmapResponse {
   readonly timeAxis: readonly number[]
   /** Row boundaries as hex keys: one more than the number of rows. */
   readonly keyAxis: readonly { readonly key: string }[]
-  /** Per-minute rates of the requested type, indexed by column and then by row. */
+  /** Per-minute rates keyed by the requested traffic type, then indexed by column and by row. */
   readonly data: Readonly<Record<string, readonly (readonly number[])[]>>
   /** Indexes of the columns that have no data. */
   readonly gaps?: readonly number[]

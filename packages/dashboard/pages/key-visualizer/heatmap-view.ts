@@ -10,7 +10,7 @@ export const spans = {
   '5w': { title: '5 weeks', hours: 35 * 24 },
 } as const
 
-/** The available metrics, keyed by their TiDB Dashboard names. */
+/** The available metrics, keyed by their TiDB Dashboard names. `integration` means total traffic. */
 export const trafficTypes = {
   integration: { title: 'Bytes read and written', unit: 'bytes' },
   written_bytes: { title: 'Bytes written', unit: 'bytes' },

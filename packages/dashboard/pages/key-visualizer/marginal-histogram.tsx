@@ -9,7 +9,7 @@ interface MarginalHistogramProps {
   readonly axis: 'rows' | 'columns'
 }
 
-/** Row or column totals beside the heatmap. The table and the summary give the same information as text. */
+/** Row or column totals beside the heatmap. The “Hottest ranges” table lists the largest row totals as text. */
 export function MarginalHistogram({ model, axis }: MarginalHistogramProps) {
   const isRows = axis === 'rows'
   const data = useMemo((): uPlot.AlignedData => {

@@ -12,8 +12,8 @@ export interface RegionKey {
 const groupBytes = 9
 
 /**
- * Decodes a region boundary. Most clusters use TiKV's memcomparable format, and with API V2 the key starts with the
- * mode and keyspace. API V1 raw keys are not encoded.
+ * Decodes a region boundary. Boundaries are in TiKV's memcomparable format, except API V1 raw keys, which are not
+ * encoded. With API V2, the key starts with the mode and keyspace.
  */
 export function decodeRegionKey(hex: string): RegionKey {
   const encoded = Uint8Array.from(hex.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16))

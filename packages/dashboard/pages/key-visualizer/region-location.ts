@@ -20,7 +20,7 @@ export function useRegionLocations(keys: readonly string[]): ReadonlyMap<string,
     const abortController = new AbortController()
     const find = async (key: string) => {
       const query = `format=hex&limit=1&key=${key}`
-      // Ignore failures: the table omits the link, and the heatmap panel shows the error.
+      // Ignore failures: the key is omitted, and the heatmap panel reports it if PD is unavailable.
       const response = await readJson<RegionList>(`pd/regions/key?${query}`, abortController.signal).catch(
         () => undefined,
       )

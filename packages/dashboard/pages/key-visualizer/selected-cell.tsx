@@ -24,7 +24,7 @@ export function SelectedCell({ model, view }: SelectedCellProps) {
   const regionLocation = useRegionLocations([startKey]).get(startKey)
   const [isCopied, setCopied] = useState(false)
   const section = useRef<HTMLElement>(null)
-  // The cell may have been selected in the table further down, so scroll its details into view.
+  // The cell may have been selected in the “Hottest ranges” table below, so scroll its details into view.
   useEffect(() => {
     section.current?.scrollIntoView({ block: 'nearest' })
     setCopied(false)

@@ -14,6 +14,7 @@ import { formatPreview, type StoredValue } from './value-format.ts'
 /** The response to `GET data/keys`. */
 interface KeyList {
   readonly api_version: string
+  /** Keys are hex. `value` is `null` if the node did not read it, because earlier values used up the read budget. */
   readonly keys: readonly { readonly key: string; readonly value: StoredValue | null }[]
   /** The first key of the next page, or `null` if there is none. */
   readonly next: string | null
@@ -22,9 +23,9 @@ interface KeyList {
 /** Refresh interval while the page is visible. */
 const pollIntervalMs = 15_000
 
-export const dataPage: Page = { name: 'data', title: 'Data', Content: Data }
+export const dataPage: Page = { name: 'data', title: 'Data', Content: DataBrowser }
 
-function Data() {
+function DataBrowser() {
   const view = parseKeysView(urlParam)
   const request = listPath(view)
   const polled = usePolled<KeyList>('path' in request ? request.path : undefined, pollIntervalMs)
@@ -71,7 +72,7 @@ function Keys({ keys, view }: { readonly keys: Polled<KeyList>; readonly view: K
               {
                 title: 'Value',
                 cell: ({ value }) => (
-                  <span class="value-start">{value === null ? 'open the key to see it' : formatPreview(value)}</span>
+                  <span class="value-start">{value === null ? 'click the key to load' : formatPreview(value)}</span>
                 ),
               },
             ]}

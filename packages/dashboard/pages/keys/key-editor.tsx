@@ -12,7 +12,7 @@ interface KeyEditorProps {
 
 /**
  * Writes a new value, or deletes the key after confirmation. Truncated values cannot be edited, because saving would
- * lose the rest.
+ * lose the bytes that were not loaded.
  */
 export function KeyEditor({ view, escapedKey, value }: KeyEditorProps) {
   const [status, setStatus] = useState<string>()

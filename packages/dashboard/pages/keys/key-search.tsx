@@ -24,7 +24,7 @@ export function KeySearch({ view, hasKeyspaces }: KeySearchProps) {
     })
   }
   return (
-    // Recreate the fields when the URL changes, so that they match the list.
+    // Recreate the fields when the URL changes, so that they show the query of the displayed keys.
     <form class="key-search" onSubmit={search} key={JSON.stringify({ ...view, key: '', format: '' })}>
       <Field label="Mode">
         <select name="mode" defaultValue={view.mode}>

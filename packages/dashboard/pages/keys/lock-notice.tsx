@@ -9,7 +9,7 @@ interface LockNoticeProps {
 const lockKindLabels: Readonly<Record<string, string>> = {
   put: 'for a put',
   delete: 'for a delete',
-  lock: 'without a write',
+  lock: 'which does not change the value',
 }
 
 /** Shows which transaction has locked a key, and the lock type. */

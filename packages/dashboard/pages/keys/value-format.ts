@@ -3,7 +3,7 @@ import type { formats } from './keys-view.ts'
 
 /** A value, possibly truncated, as sent by the node. */
 export interface StoredValue {
-  /** The value or its first bytes, in hex. */
+  /** A prefix of the value, in hex: the whole value unless it was truncated. */
   readonly start: string
   /** Size of the whole value. */
   readonly byte_count: number

@@ -24,8 +24,8 @@ export interface HealthFinding {
 /** Maximum tolerated clock skew between stores. A larger skew makes logs hard to correlate and distorts key expiry. */
 const maxClockSkewMs = 500
 /**
- * Free-space ratio that triggers a warning. Below it, there is too little headroom to take over the replicas of a lost
- * store.
+ * Free-space ratio that triggers a warning. Below it, a store has too little headroom to take over the replicas of a
+ * lost store.
  */
 const lowSpaceRatio = 0.2
 const criticalSpaceRatio = 0.05
@@ -34,7 +34,7 @@ const maxLoopDelayMs = 100
 /** Minimum duration of write throttling that is reported. Brief throttling is normal. */
 const minThrottledMs = 2 * 60_000
 
-/** A store's response to `GET /profiles`, newest first. */
+/** A store's response to `GET /profiles`. The newest profile comes first. */
 export interface ProfileList {
   readonly profiles: readonly StoredProfile[]
 }
@@ -68,7 +68,7 @@ const storeLink = (id: number) => ({ to: `?page=stores&store=${id}`, title: `Sto
 
 function checkStores({ stores }: ClusterStatus): HealthFinding[] {
   if (stores.length === 0) {
-    const help = 'Start a store that points to this PD.'
+    const help = 'Start a store with the address of this PD.'
     return [
       {
         severity: 'danger',
@@ -140,7 +140,7 @@ function checkRegions({ regions, stores }: ClusterStatus): HealthFinding[] {
     const message = `${pluralize(missing, 'region')} ${missing === 1 ? 'has' : 'have'} too few replicas.`
     const help = stores.some(({ state }) => state !== 'Up')
       ? 'New replicas are being created on the remaining stores. If there are too few stores, add one.'
-      : 'New replicas are being created. If the count does not drop, add a store or lower the replica count.'
+      : 'New replicas are being created. If this warning persists, add a store or lower the replica count.'
     findings.push({ severity: 'warning', message, help, reference: 'replication.max-replicas', link })
   }
   if (down > 0) {
@@ -171,7 +171,7 @@ function checkStoreMetrics(storeId: number, report: HistoryReport): HealthFindin
     findings.push({
       severity: 'warning',
       message: `Store ${storeId} has been throttling writes for ${Math.floor(throttledMs / 60_000)} minutes, because its disk cannot keep up.`,
-      help: 'Use a faster disk, more stores or fewer writes.',
+      help: 'Use a faster disk, add stores or reduce the write load.',
       link: { to: '?page=flow-control', title: 'Flow control' },
     })
   }

@@ -3,7 +3,7 @@ import type { ProfilePanelProps } from './flame-panel.tsx'
 import { ProfileControls } from './profile-controls.tsx'
 import { readActivity, useAsyncValue } from './profile-data.ts'
 
-/** Shows each store's activity report at the end of the selected time range. */
+/** Shows each store's activity report (active handles, memory, event loop delay) at the end of the selected range. */
 export function ActivityPanel({ view, selected, storeIds, title }: ProfilePanelProps) {
   const selectedIds = storeIds.filter((id) => selected.storeId === undefined || selected.storeId === id)
   const texts = useAsyncValue(JSON.stringify([selectedIds, selected]), (signal) =>

@@ -34,7 +34,7 @@ const legends = {
   kinds: [
     ['source', 'application'],
     ['package', 'packages'],
-    ['node', 'Node'],
+    ['node', 'Node.js'],
     ['wasm', 'WebAssembly'],
     ['native', 'native code'],
   ],

@@ -5,7 +5,7 @@ export type FlameNode = StackNode & Partial<ProfileDelta>
 
 /** One box of the flame graph, which represents a function call. Callers are drawn above their callees. */
 export interface FlameBox {
-  /** Identifies the call path from the root. Stable across reloads. */
+  /** Identifies the call path from the root. Stable across page reloads. */
   readonly id: string
   readonly node: FlameNode
   /** 0 for the root. */

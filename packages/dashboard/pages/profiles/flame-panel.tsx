@@ -8,7 +8,7 @@ import type { ExportFormat, ProfileReport } from './profile-analysis.ts'
 import { ProfileControls } from './profile-controls.tsx'
 import { readProfiles, useAsyncValue } from './profile-data.ts'
 import type { ValueKind } from './profile-format.ts'
-import { comparedProfiles, type ProfileSelection, type ProfileView } from './profile-view.ts'
+import { comparisonSelection, type ProfileSelection, type ProfileView } from './profile-view.ts'
 import { analyzeInWorker, exportInWorker } from './worker-client.ts'
 
 export interface ProfilePanelProps {
@@ -20,7 +20,7 @@ export interface ProfilePanelProps {
 }
 
 interface FlamePanelData {
-  /** Undefined if the selected time range has no profiles. */
+  /** `undefined` if the selected time range has no profiles. */
   readonly report: ProfileReport | undefined
   readonly threads: readonly string[]
   readonly warnings: readonly string[]
@@ -35,7 +35,7 @@ export function FlamePanel({
   title,
 }: ProfilePanelProps & { readonly kind: ValueKind }) {
   const { thread, search, zoom } = view
-  const baselineSelection = comparedProfiles(view, selected)
+  const baselineSelection = comparisonSelection(view, selected)
   const storeIdsOf = ({ storeId, isExcluded }: ProfileSelection & { readonly isExcluded?: boolean }) =>
     storeIds.filter((id) => storeId === undefined || (id === storeId) !== (isExcluded ?? false))
   const panelData = useAsyncValue(

@@ -60,12 +60,12 @@ export async function analyzeProfiles({ kind, stores, baseline }: AnalysisReques
   }
 }
 
-/** Minimum fraction of the profile for a node to be kept. Smaller nodes would be invisible even at 10x zoom. */
+/** Minimum fraction of the profile for a call tree node to be kept. Smaller ones are invisible even at 10x zoom. */
 const minFraction = 0.0001
 
 /**
- * Removes the nodes below `minFraction`. Multi-hour profiles have so many nodes that sending them all from the worker
- * to the page would block the UI thread.
+ * Removes the call tree nodes below `minFraction`. Multi-hour profiles have so many that sending them all from the
+ * worker to the page would block the UI thread.
  */
 function pruneSmallNodes<Node extends StackNode>(root: Node): Node {
   const minTotal = root.total * minFraction

@@ -5,8 +5,8 @@ import { type Polled, readJson } from '../data/polled.ts'
 import type { ProfileSelection, TimeRange } from './profile-view.ts'
 import type { ProfileKind, StoredProfile } from './stored-profile.ts'
 
-/** The profile index entries of one store. */
-export interface StoreEntries {
+/** One store's profile list: the metadata of its profiles, without their contents. */
+export interface StoreProfileEntries {
   readonly storeId: number
   readonly entries: readonly StoredProfile[]
   /** The error message if the request to the store failed. */
@@ -20,12 +20,12 @@ interface EntryQuery extends TimeRange {
 
 const pollIntervalMs = 30_000
 
-/** Lists the profiles of stores. An unreachable store is included with its error. */
+/** Lists each store's profiles. An unreachable store is included with its error. */
 function listProfiles(
   storeIds: readonly number[],
   { fromMs, toMs, kind, thread }: EntryQuery,
   signal: AbortSignal,
-): Promise<StoreEntries[]> {
+): Promise<StoreProfileEntries[]> {
   const query = new URLSearchParams({ from: `${fromMs}`, to: `${toMs}`, kind, ...(thread && { thread }) })
   return Promise.all(
     storeIds.map(async (storeId) => {
@@ -41,12 +41,12 @@ function listProfiles(
   )
 }
 
-/** Polls the index entries of main-thread CPU profiles, which include each store's utilization. */
+/** Polls the metadata of each store's main-thread CPU profiles, which includes its event loop utilization. */
 export function useMainThreadProfiles(
   storeIds: readonly number[],
   { fromMs, toMs }: TimeRange,
-): readonly StoreEntries[] {
-  const [stores, setStores] = useState<readonly StoreEntries[]>([])
+): readonly StoreProfileEntries[] {
+  const [stores, setStores] = useState<readonly StoreProfileEntries[]>([])
   const ids = storeIds.join()
   useEffect(() => {
     const abortController = new AbortController()
@@ -82,8 +82,8 @@ export interface FetchedProfiles {
 const hourMs = 3_600_000
 
 /**
- * Fetches the selected profiles. All files of a store are downloaded in a single request. @throws the abort reason of
- * `signal`
+ * Fetches the selected profiles. All files of a store are downloaded in a single request.
+ * @throws the abort reason of `signal`
  */
 export async function readProfiles(
   { fromMs, toMs }: ProfileSelection,
@@ -117,8 +117,8 @@ export async function readProfiles(
 }
 
 /**
- * Fetches the activity report that a store had at the end of a time range. Returns an empty string if there is none.
- * @throws the store's error
+ * Fetches a store's latest activity report as of the end of a time range. Returns an empty string if there is none.
+ * @throws if a request to the store fails
  */
 export async function readActivity(storeId: number, { toMs }: ProfileSelection, signal: AbortSignal): Promise<string> {
   const query = { fromMs: Math.max(0, toMs - hourMs), toMs, kind: 'activity' } as const

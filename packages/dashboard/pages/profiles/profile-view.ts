@@ -46,7 +46,7 @@ export interface ProfileSelection extends TimeRange {
 export interface ProfileView {
   /** The time span of the utilization chart. Default: one day, or less for a new cluster. */
   readonly span: SpanName | undefined
-  /** The selected time range. Default: the latest profiles. */
+  /** The selected time range. Default: the last ten minutes. */
   readonly time: TimeRange | undefined
   readonly storeId: number | undefined
   readonly kind: ProfileKind
@@ -54,7 +54,7 @@ export interface ProfileView {
   readonly thread: string | undefined
   /** A key of `comparisons`, a store such as `store-3`, or `baseline`. */
   readonly compareWith: string
-  /** The selection that was saved for comparison. */
+  /** The selection that the user saved with “Set as baseline”. */
   readonly baseline: ProfileSelection | undefined
   /** Highlights functions whose name or file contains this string. */
   readonly search: string
@@ -114,7 +114,7 @@ export function selectedProfiles({ time, storeId }: ProfileView, nowMs: number):
  * Returns the selection to compare with, or `undefined` for no comparison. If `isExcluded` is set, the selection covers
  * all stores except `storeId`.
  */
-export function comparedProfiles(
+export function comparisonSelection(
   { compareWith, baseline }: ProfileView,
   selected: ProfileSelection,
 ): (ProfileSelection & { readonly isExcluded?: boolean }) | undefined {
@@ -134,8 +134,8 @@ export function comparedProfiles(
 }
 
 /**
- * Returns the time range of the utilization chart. The range contains the selection and moves only in large steps, so
- * that the chart does not shift while the user clicks on it.
+ * Returns the time range of the utilization chart. If the selection starts before the latest span, the range moves back
+ * to it in steps of half a span, so that the chart does not shift on every click.
  */
 export function chartRange({ span, time }: Pick<ProfileView, 'span' | 'time'>, nowMs: number): TimeRange {
   const lengthMs = spans[span ?? '1d'].hours * hourMs

@@ -11,7 +11,7 @@ export interface UtilizationBar extends TimeRange {
   readonly missingReason: string | undefined
 }
 
-/** Maximum number of bars per row. */
+/** Maximum number of bars per store. */
 const maxBars = 240
 const minuteMs = 60_000
 

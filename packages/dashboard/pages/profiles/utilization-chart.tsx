@@ -5,13 +5,13 @@ import { formatTimeRange } from '../key-visualizer/heatmap-format.ts'
 import { Link } from '../shell/link.tsx'
 import { type UrlChange, updateUrl, urlWith } from '../shell/url-state.ts'
 import { Table } from '../ui/table.tsx'
-import type { StoreEntries } from './profile-data.ts'
+import type { StoreProfileEntries } from './profile-data.ts'
 import { formatPercent } from './profile-format.ts'
 import type { ProfileSelection, TimeRange } from './profile-view.ts'
 import { highDelayMs, sortBySeverity, type UtilizationBar, utilizationBars } from './utilization-bars.ts'
 
 interface UtilizationChartProps {
-  readonly stores: readonly StoreEntries[]
+  readonly stores: readonly StoreProfileEntries[]
   readonly range: TimeRange
   readonly selected: ProfileSelection
 }
@@ -61,7 +61,7 @@ function UtilizationRow(props: UtilizationRowProps) {
   const select = (fromMs: number, toMs = fromMs) => {
     const selectedBars = barsWithin(fromMs, toMs)
     if (selectedBars.length > 0)
-      updateUrl(selectTime(storeId, { fromMs: selectedBars[0]!.fromMs, toMs: selectedBars.at(-1)!.toMs }))
+      updateUrl(selectionUrlChange(storeId, { fromMs: selectedBars[0]!.fromMs, toMs: selectedBars.at(-1)!.toMs }))
   }
   return (
     <>
@@ -138,7 +138,7 @@ function barColor({ delayMs, missingReason }: UtilizationBar): (typeof barColors
  * Returns the URL change that selects a store and time range. It also resets the flame graph zoom, which applied to the
  * previous selection.
  */
-function selectTime(storeId: number, { fromMs, toMs }: TimeRange): UrlChange {
+function selectionUrlChange(storeId: number, { fromMs, toMs }: TimeRange): UrlChange {
   return { node: storeId, from: fromMs, to: toMs, zoom: undefined }
 }
 
@@ -161,7 +161,7 @@ function UtilizationTable({ bars }: { readonly bars: readonly (UtilizationBar & 
           {
             title: 'Time',
             cell: ({ storeId, fromMs, toMs }) => (
-              <Link to={urlWith(selectTime(storeId, { fromMs, toMs }))}>{formatTimeRange(fromMs, toMs)}</Link>
+              <Link to={urlWith(selectionUrlChange(storeId, { fromMs, toMs }))}>{formatTimeRange(fromMs, toMs)}</Link>
             ),
           },
           { title: 'Store', cell: ({ storeId }) => storeId, isNumber: true },

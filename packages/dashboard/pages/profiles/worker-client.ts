@@ -6,8 +6,8 @@ let lastId = 0
 const pendingRequests = new Map<number, (result: WorkerResult) => void>()
 
 /**
- * Decodes, merges and compares profiles in the worker. The file buffers are transferred to it. @throws the worker's
- * error
+ * Decodes, merges and compares profiles in the worker. The file buffers are transferred to it.
+ * @throws the worker's error
  */
 export async function analyzeInWorker(request: AnalysisRequest): Promise<ProfileReport> {
   const files = [...request.stores, ...(request.baseline ?? [])].flat()

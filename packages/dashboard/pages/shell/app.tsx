@@ -3,7 +3,7 @@ import { Link } from './link.tsx'
 import { pages } from './pages.ts'
 import { currentPage } from './url-state.ts'
 
-/** The application shell: the navigation menu and the heading of the current page. */
+/** The application shell: the navigation menu, and the current page with its heading. */
 export function App() {
   const page = pages.find(({ name }) => name === currentPage.value) ?? pages[0]!
   const heading = useRef<HTMLHeadingElement>(null)

@@ -6,6 +6,7 @@ export interface StageDurations {
   readonly snapshot_ms: number
   readonly read_ms: number
   readonly flow_control_ms: number
+  /** Raft replication. */
   readonly log_ms: number
 }
 
@@ -18,6 +19,7 @@ export interface SlowLogResponse {
     readonly command: string
     readonly region_id: number
     readonly duration_ms: number
+    /** The duration by stage, if it was recorded. */
     readonly waits: StageDurations | null
   }[]
   readonly stalls: readonly { readonly unix_ms: number; readonly duration_ms: number }[]
@@ -70,7 +72,7 @@ const stageNames: Readonly<Record<keyof StageDurations, string>> = {
   log_ms: 'Raft replication',
 }
 
-/** Stages below this fraction of the duration are omitted. */
+/** Stages below this fraction of a command's duration are omitted from its breakdown. */
 const minStageFraction = 0.05
 
 /**

@@ -14,7 +14,7 @@ export const storesPage: Page = { name: 'stores', title: 'Stores', Content: Stor
 
 /** Part of PD's response to `GET /pd/api/v1/config/replicate`. */
 interface ReplicationConfig {
-  /** Comma-separated, from the broadest level to the narrowest. */
+  /** Comma-separated label keys, from the broadest level to the narrowest. */
   readonly 'location-labels'?: string
 }
 
@@ -140,7 +140,7 @@ function Schedulers({ schedulers }: Pick<ClusterStatus, 'schedulers'>) {
       columns={[
         { title: 'Scheduler', cell: ({ name }) => name.replace(/-scheduler$/, '') },
         { title: 'State', cell: ({ status }) => status ?? '–' },
-        { title: 'Pending operators', cell: ({ waiting_moves }) => waiting_moves, isNumber: true },
+        { title: 'Operators to create', cell: ({ waiting_moves }) => waiting_moves, isNumber: true },
         {
           title: 'Ends in',
           cell: ({ seconds_left }) => (seconds_left === undefined ? '–' : formatRemaining(seconds_left)),

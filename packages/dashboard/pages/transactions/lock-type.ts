@@ -7,7 +7,7 @@ const lockTypeLabels = {
   pessimistic: 'pessimistic',
 } as const
 
-/** Formats the lock type. */
+/** Formats the lock type, and marks in-memory locks. `place` is where the lock is stored. */
 export function formatLockType({ kind, place }: Pick<LockReport, 'kind' | 'place'>): string {
   return place === 'memory' ? `${lockTypeLabels[kind]} (in memory)` : lockTypeLabels[kind]
 }

@@ -6,7 +6,7 @@ export interface Blocker {
   /** Number of transactions that wait for this one, directly or transitively. */
   readonly blockedCount: number
   readonly maxWaitedMs: number
-  /** The distinct keys that others are waiting for. */
+  /** The distinct keys that this transaction has locked and others are waiting for. */
   readonly keys: readonly string[]
 }
 

@@ -137,10 +137,10 @@ function HeldLocks({ locks }: { readonly locks: PolledLocks }) {
 }
 
 /** Returns a note with the total number of locks if the table cannot show them all. */
-function truncationNote(stores: readonly LocksReport[]): string {
-  const count = stores.reduce((sum, { lock_count }) => sum + lock_count, 0)
+function truncationNote(reports: readonly LocksReport[]): string {
+  const count = reports.reduce((sum, { lock_count }) => sum + lock_count, 0)
   if (count <= maxRows) return ''
-  const more = stores.every(({ is_complete }) => is_complete) ? '' : 'more than '
+  const more = reports.every(({ is_complete }) => is_complete) ? '' : 'more than '
   return `Showing the oldest ${maxRows} of ${more}${count} locks.`
 }
 

@@ -19,7 +19,7 @@ import {
 } from './profile-groups.ts'
 import { getProfilingSettings, updateProfilingSettings } from './profiling-settings.ts'
 
-/** Maximum time range of a query, as in NgMonitoring. */
+/** Maximum time range of a query, as in NgMonitoring, TiDB's continuous profiling server. */
 const maxRangeSeconds = 2 * 3600
 const secondsPerDay = 24 * 3600
 

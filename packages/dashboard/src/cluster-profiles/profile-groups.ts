@@ -1,6 +1,6 @@
 import type { ProfileEntry, ProfileKind } from '@stratakv/profiler'
 
-/** Maps NgMonitoring's profile types to our profile kinds. */
+/** Maps the profile types of NgMonitoring, TiDB's continuous profiling server, to StrataKV's profile kinds. */
 export const profileKindByType = { profile: 'cpu', heap: 'heap', goroutine: 'activity' } as const satisfies Record<
   string,
   ProfileKind
@@ -18,11 +18,11 @@ export interface StoreProfileList {
   readonly failure?: string
 }
 
-/** One store's profile of one kind for one interval, with all threads combined. */
+/** The profile of one target (NgMonitoring's term for a profiled process): one kind, one interval, all threads. */
 export interface TargetProfile {
   /** Start of the interval, in Unix seconds. */
   readonly ts: number
-  readonly seconds: number
+  readonly durationSeconds: number
   readonly kind: NgProfileType
   readonly store: Pick<StoreProfileList, 'id' | 'address'>
   /** The reason why the profile has no data; empty on success. */
@@ -45,9 +45,9 @@ export function listTargetProfiles(stores: readonly StoreProfileList[]): TargetP
         groupBy(entries, ({ unixMs }) => unixMs),
         ([unixMs, threadEntries]): TargetProfile => {
           const hasData = threadEntries.some(({ state }) => state === 'finished')
-          const seconds = Math.round(Math.max(...threadEntries.map(({ durationMs }) => durationMs)) / 1000)
+          const durationSeconds = Math.round(Math.max(...threadEntries.map(({ durationMs }) => durationMs)) / 1000)
           const error = hasData ? '' : (threadEntries[0]!.reason ?? threadEntries[0]!.state)
-          return { ts: Math.floor(unixMs / 1000), seconds, kind: kind as NgProfileType, store, error }
+          return { ts: Math.floor(unixMs / 1000), durationSeconds, kind: kind as NgProfileType, store, error }
         },
       )
     }),
@@ -57,7 +57,9 @@ export function listTargetProfiles(stores: readonly StoreProfileList[]): TargetP
   const failed = stores.flatMap((store) => {
     const { failure } = store
     if (failure === undefined) return []
-    return [...intervalStarts].flatMap((ts) => kinds.map((kind) => ({ ts, seconds: 0, kind, store, error: failure })))
+    return [...intervalStarts].flatMap((ts) =>
+      kinds.map((kind) => ({ ts, durationSeconds: 0, kind, store, error: failure })),
+    )
   })
   const byTimeAndAddress = (left: TargetProfile, right: TargetProfile) =>
     right.ts - left.ts || (left.store.address < right.store.address ? -1 : 1)
@@ -71,7 +73,7 @@ function dropRedundantRollups(entries: readonly ProfileEntry[]): readonly Profil
   return entries.filter((entry) => entry.durationMs !== hourMs || !hoursWithSourceProfiles.has(hourOf(entry)))
 }
 
-/** NgMonitoring's states for the profiles of an interval. */
+/** NgMonitoring's states for a group: all profiles of one interval. */
 export type GroupState = 'finished' | 'finished_with_error' | 'failed'
 
 function groupState(targets: readonly Pick<TargetProfile, 'error'>[]): GroupState {
@@ -85,7 +87,7 @@ export interface GroupReport {
   readonly ts: number
   readonly profile_duration_secs: number
   readonly state: GroupState
-  /** How many processes of each kind have profiles. */
+  /** Number of profiled processes, by component. */
   readonly component_num: Readonly<Record<'tidb' | 'pd' | 'tikv' | 'tiflash' | 'ticdc', number>>
 }
 
@@ -129,7 +131,7 @@ export function groupDetailReport(ts: number, targets: readonly TargetProfile[])
 }
 
 function maxDurationSeconds(targets: readonly TargetProfile[]): number {
-  return Math.max(0, ...targets.map(({ seconds }) => seconds))
+  return Math.max(0, ...targets.map(({ durationSeconds }) => durationSeconds))
 }
 
 function groupBy<T>(items: readonly T[], keyOf: (item: T) => number): Map<number, T[]> {

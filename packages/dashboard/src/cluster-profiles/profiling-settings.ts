@@ -2,7 +2,7 @@ import { formatDuration, parseDuration } from '@stratakv/server'
 import * as v from 'valibot'
 import { bodyText, type ClusterAccess, listClusterStores } from '../cluster-access.ts'
 
-/** The subset of NgMonitoring's settings that StrataKV supports. */
+/** The subset of the settings of NgMonitoring (TiDB's continuous profiling server) that StrataKV supports. */
 export interface ProfilingSettings {
   readonly continuous_profiling: {
     readonly enable: boolean
@@ -17,7 +17,7 @@ export interface ProfilingSettings {
 
 const timeoutSeconds = 120
 
-/** The profiling section of a store's `GET /config` response, which is missing without the `profiler` module. */
+/** The profiling section of a store's `GET /config` response. The section is missing without the `profiler` module. */
 interface StoreConfig {
   readonly 'continuous-profiling'?: { readonly enable: boolean; readonly interval: string; readonly retention: string }
 }

@@ -1,7 +1,7 @@
 import { fromHex, InvalidHexError } from '@stratakv/core'
 import { DataRequestError } from './errors.ts'
 
-/** The target of a Data page request. */
+/** The parameters that all Data page requests share. */
 export interface DataRequest {
   /** Selects RawKV (`raw`) or transactional (`txn`) data. */
   readonly mode: 'raw' | 'txn'

@@ -5,7 +5,7 @@ import type { DataRequest, ListRequest } from './data-request.ts'
 
 /** A value, possibly truncated. */
 export interface ValueReport {
-  /** The first bytes, hex-encoded. */
+  /** A prefix of the value, hex-encoded. */
   readonly start: string
   /** Size of the whole value. */
   readonly byte_count: number
@@ -15,7 +15,7 @@ export interface ValueReport {
 export interface ListedKey {
   /** Hex-encoded. */
   readonly key: string
-  /** `null` if the value was not read, because the preceding values used up the read budget. */
+  /** `null` if the preceding values used up the read budget (`maxReadBytes`), or the key was deleted after the scan. */
   readonly value: ValueReport | null
 }
 

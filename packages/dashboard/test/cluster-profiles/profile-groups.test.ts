@@ -49,7 +49,7 @@ describe('profiles of a cluster', () => {
     const targets = listTargetProfiles([
       storeOf(1, [entry(0, sum), entry(hour, sum), entry(hour), entry(hour + minute)]),
     ])
-    expect(targets.map(({ ts, seconds }) => [ts, seconds])).toEqual([
+    expect(targets.map(({ ts, durationSeconds }) => [ts, durationSeconds])).toEqual([
       [3660, 60],
       [3600, 60],
       [0, 3600],

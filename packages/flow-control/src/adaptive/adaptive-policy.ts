@@ -21,19 +21,19 @@ const unlimited = Number.POSITIVE_INFINITY
 const minBytesPerSecond = 16 * 1024
 /**
  * Width of the slowdown ramp, in L0 files. The rate limit starts to drop when L0 is half a file below `maxLevel0Files`.
- * About this many files later, just before the engine would stop writes, the limit has dropped to `minSlowdownRatio` of
- * its normal value.
+ * When L0 has grown by about this many more files, just before the engine would stop writes, the limit has dropped to
+ * `minSlowdownRatio` of its normal value.
  */
 const slowdownFiles = 2
 const minSlowdownRatio = 0.08
-/** Fraction of the throttling threshold below which the backlog counts as small. */
+/** Fraction of `throttleStartFiles` below which the backlog counts as small. */
 const smallBacklogRatio = 0.75
 /**
  * Fraction by which the rate limit grows per second while the backlog stays small. A small backlog means that
  * compaction has spare capacity.
  */
 const growthPerSecond = 0.03
-/** Minimum factor by which the limit must change for the change to be reported. */
+/** Minimum factor by which the limit must change for the change to be reported as a `FlowAction`. */
 const minReportedChange = 1.25
 
 interface LsmTree {

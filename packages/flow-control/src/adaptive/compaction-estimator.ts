@@ -21,7 +21,7 @@ const minBusyMs = 5_000
 const minCompactedRatio = 0.7
 /**
  * The estimate is capped at this multiple of the throughput between the oldest sample and now. That throughput keeps
- * falling while a compaction is overdue, so the cap eventually lowers the estimate.
+ * falling while a compaction takes longer than earlier ones, so the cap eventually lowers the estimate.
  */
 const overdueFactor = 2
 
@@ -40,7 +40,7 @@ export class CompactionEstimator {
   readonly #busyThresholdFiles: number
   /** Peak L0 file count since the last L0 compaction. */
   #peakFiles = 0
-  /** Client bytes per new L0 file; 0 until measured. */
+  /** Bytes that clients write per new L0 file; 0 until measured. */
   #bytesPerFile = 0
   #bytesSinceFlush = 0
   /**
@@ -52,7 +52,7 @@ export class CompactionEstimator {
   #compactionBytesPerFile = 0
   /**
    * Number of L0 files that the engine's pending compaction bytes do not include yet. Engines include L0 files in that
-   * figure only once there are enough files to trigger a compaction.
+   * metric only once there are enough files to trigger a compaction.
    */
   #uncountedFiles = 0
   #pendingBytes: number | undefined
@@ -63,7 +63,7 @@ export class CompactionEstimator {
   #busyMs = 0
   /** Client bytes written during `busyMs`. */
   #chargedBytes = 0
-  /** Compaction progress during `busyMs`, in client bytes. */
+  /** Compaction progress during `busyMs`, as the bytes of client writes whose backlog it has cleared. */
   #compactedBytes = 0
   /** Oldest first. */
   readonly #samples: Sample[] = [{ busyMs: 0, chargedBytes: 0, compactedBytes: 0 }]
@@ -120,7 +120,7 @@ export class CompactionEstimator {
   }
 
   /**
-   * Compaction throughput in client bytes per second; `undefined` until measured.
+   * Compaction throughput, as the client write rate that it can sustain; `undefined` until measured.
    *
    * A long compaction reduces the backlog only when it finishes, so the throughput is measured between the ends of
    * compactions. If the running compaction takes much longer than earlier ones, the estimate is lowered.
@@ -178,8 +178,8 @@ function throughputBetween(from: Sample, to: Sample): number {
   const chargedBytes = to.chargedBytes - from.chargedBytes
   const compactedBytes = to.compactedBytes - from.compactedBytes
   // The engine did accept all of `chargedBytes`, so assume that compaction kept up with at least `minCompactedRatio`
-  // of them. Even if the backlog grew by the full amount, most of that growth is work at deeper levels that can be
-  // deferred.
+  // of them. Even if the backlog grew by all of `chargedBytes`, most of that growth is work at deeper levels that can
+  // be deferred.
   return (Math.max(chargedBytes * minCompactedRatio, compactedBytes) / (to.busyMs - from.busyMs)) * 1000
 }
 

@@ -39,6 +39,7 @@ export interface RecordedFlowAction extends FlowAction {
 }
 
 export interface FlowControllerDeps {
+  /** The engine's flow control factors: its compaction backlog and its in-flight range deletions. */
   readonly signals: FlowControlFactors
   readonly clock: Clock
   readonly random: Random
@@ -49,7 +50,7 @@ export interface FlowControllerDeps {
 }
 
 /**
- * Maximum time that a write may wait for the rate limiter. A write that exceeds this limit is rejected, which releases
+ * Maximum time that a write may wait for the rate limiter. A write that would wait longer is rejected, which releases
  * its latches.
  */
 const maxWaitMs = 1_000
@@ -84,7 +85,7 @@ export class FlowController implements WriteAdmission {
   #policy: FlowPolicy | undefined
   #limits: FlowLimits = noLimits
   #writtenBytes = 0
-  /** Bytes charged since the last observation. */
+  /** Bytes of client writes charged to the rate limiter since the last observation. */
   #chargedBytes = 0
   #wasLimitReached = false
   /** Last time at which a write did not have to wait. */
@@ -132,7 +133,7 @@ export class FlowController implements WriteAdmission {
     return this.#limits
   }
 
-  /** Total bytes charged since the controller was created, minus refunds. */
+  /** Total bytes charged to the rate limiter since the controller was created, minus refunds. */
   get writtenBytes(): number {
     return this.#writtenBytes + this.#chargedBytes
   }
@@ -189,7 +190,7 @@ export class FlowController implements WriteAdmission {
     this.#chargedBytes -= writeBytes
   }
 
-  /** Releases all waiting writes and stops monitoring the engine. Idempotent. */
+  /** Lets all waiting writes proceed and stops monitoring the engine. Idempotent. */
   close(): void {
     this.policy = undefined
     this.#timer?.cancel()

@@ -5,12 +5,12 @@ import type { FlowAction, FlowLimits } from '../flow-policy.ts'
 const fixedPointScale = 1e7
 
 export interface FlowMetrics {
-  /** Updates the gauges. `writtenBytesPerSecond` is the rate of bytes charged to clients. */
+  /** Updates the gauges. `writtenBytesPerSecond` is the client write rate. */
   report(backlogs: readonly CompactionBacklog[], limits: FlowLimits, writtenBytesPerSecond: number): void
   count(action: FlowAction): void
 }
 
-/** Metrics with the names and units of TiKV (`src/storage/metrics.rs`), so that its dashboards show them. */
+/** Metrics with the names and units of TiKV (`src/storage/metrics.rs`), so that its Grafana dashboards show them. */
 export function createFlowMetrics(telemetry: Telemetry): FlowMetrics {
   const throttleFlow = telemetry.gauge({
     name: 'tikv_scheduler_throttle_flow',

@@ -5,6 +5,7 @@ export interface WriteRateLimiterOptions {
   readonly maxWaitMs: number
 }
 
+/** `'charged'`: the write got its tokens and may proceed. `'deadline'`: it cannot get them before its deadline. */
 type AcquireResult = 'charged' | 'deadline' | AdmissionRejection
 
 interface Waiter {
@@ -100,7 +101,7 @@ export class WriteRateLimiter {
     })
   }
 
-  /** Charges bytes without waiting. A negative number refunds them. */
+  /** Takes tokens from the bucket without waiting. A negative `bytes` returns tokens to it. */
   consume(bytes: number): void {
     this.#refill()
     if (this.#bytesPerSecond < Number.POSITIVE_INFINITY) this.#balanceBytes -= bytes

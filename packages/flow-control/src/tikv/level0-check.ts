@@ -7,8 +7,8 @@ import type { WriteFlow } from './write-flow.ts'
 
 const slowdownFactor = 0.8
 /**
- * The rate limit follows the L0 file count of one tree. Another tree takes over only if its count exceeds that tree's
- * recent maximum by more than this margin, which avoids flapping.
+ * The rate limit follows the L0 file count of one LSM tree. Another tree takes over only if its count exceeds the
+ * first tree's recent maximum by more than this margin, which avoids flapping.
  */
 const switchTreeMarginFiles = 4
 

@@ -17,7 +17,7 @@ export class MemtableCheck {
   readonly #flow: WriteFlow
   readonly #memtableCountWindows = new BacklogWindows({ capacity: 20 })
   /**
-   * For each tree, the net number of steps by which this check has lowered the limit and that it has not reverted yet.
+   * For each LSM tree, the net number of steps by which this check has lowered the limit. Reset when they are reverted.
    */
   readonly #stepsDown = new Map<string, number>()
 

@@ -31,8 +31,8 @@ const logSoftLimit = (thresholds: FlowThresholds) => logScale(thresholds.softPen
 export class PendingBytesCheck {
   readonly #logBytesWindows = new BacklogWindows({ capacity: 1024, minTrendSpanMs: 60_000 })
   /**
-   * Trees whose backlog may be inflated by a range deletion. Their pending bytes are ignored until they are below the
-   * soft limit again. Meanwhile only memtables and L0 files throttle clients.
+   * LSM trees whose backlog may be inflated by a range deletion. Their pending bytes are ignored until they are below
+   * the soft limit again. Meanwhile only memtables and L0 files throttle clients.
    */
   readonly #exemptTrees = new Set<string>()
   #isDeletingRange = false
@@ -95,8 +95,8 @@ export class PendingBytesCheck {
    * Checking only the current value would end the exemption while the range deletion still inflates the average, and
    * commands would then be rejected.
    *
-   * TiKV instead compares with the average from before the deletion. That average can be 0, in which case the tree
-   * would stay exempt forever.
+   * TiKV uses the average from before the deletion instead of the soft limit. That average can be 0, in which case the
+   * tree would stay exempt forever.
    */
   #isBelowSoftLimit(backlog: CompactionBacklog, soft: number): boolean {
     return (

@@ -20,7 +20,7 @@ export class SpeedLimit {
     return this.#bytesPerSecond < Number.POSITIVE_INFINITY
   }
 
-  /** The tree whose L0 files control the limit; `undefined` while there is no limit. */
+  /** The LSM tree whose L0 files control the limit; `undefined` while there is no limit. */
   get tree(): string | undefined {
     return this.#tree
   }
@@ -34,7 +34,7 @@ export class SpeedLimit {
   }
 
   /**
-   * Activates the limit. Does nothing if `bytesPerSecond` is above the maximum, or is 0 (no write flow has been
+   * Activates the limit. Does nothing if `bytesPerSecond` is above the maximum, or is 0 (no write rate has been
    * measured yet).
    */
   activate(action: 'init' | 'memtable_init', tree: string, bytesPerSecond: number, cause: string): FlowAction[] {
@@ -45,7 +45,7 @@ export class SpeedLimit {
     return [{ action, cause, cf: tree }]
   }
 
-  /** Lets another tree control the limit. */
+  /** Lets another LSM tree control the limit. */
   switchTree(tree: string, cause: string): FlowAction {
     this.#tree = tree
     this.#isMemtableTriggered = false

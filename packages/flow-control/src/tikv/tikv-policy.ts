@@ -10,7 +10,8 @@ import { WriteFlow } from './write-flow.ts'
 
 export interface TikvPolicy extends FlowPolicy {
   /**
-   * May be replaced at any time. New thresholds take effect at the next flush or compaction. @throws FlowThresholdError
+   * May be replaced at any time. New thresholds take effect at the next flush or compaction.
+   * @throws FlowThresholdError
    */
   thresholds: FlowThresholds
 }

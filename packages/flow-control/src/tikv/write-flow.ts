@@ -3,7 +3,7 @@ import { Smoother } from './smoother.ts'
 
 const sampleIntervalMs = 1000
 
-/** The client write rate over the last few seconds. The initial limit is based on it. */
+/** The recent client write rate, sampled once per second. A newly activated rate limit is based on it. */
 export class WriteFlow {
   readonly #bytesPerSecond = new Smoother({ capacity: 30 })
   #intervalStartedAt: Instant | undefined

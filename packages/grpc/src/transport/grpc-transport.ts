@@ -71,8 +71,8 @@ export interface GrpcTransportOptions {
    */
   readonly snapshotBytesPerSecond?: number
   /**
-   * After a failure, messages to that store are dropped for this long. The backoff doubles with each consecutive
-   * failure, from 1 s (as in TiKV's `raft_client.rs`) to 5 s.
+   * Reconnect backoff, during which messages to the failed store are dropped. It doubles with each consecutive failure,
+   * from `minBackoffMs` (default 1 s, as in TiKV's `raft_client.rs`) to `maxBackoffMs` (default 5 s).
    */
   readonly minBackoffMs?: number
   readonly maxBackoffMs?: number
@@ -110,13 +110,13 @@ const validOptions = is.object<GrpcTransportOptions>({
 const minHealthyStreamMs = 1000
 
 /**
- * Sends Raft messages and snapshots to other stores over TiKV's methods: one BatchRaft stream per store, and one
+ * Sends Raft messages and snapshots to other stores over TiKV's gRPC methods: one BatchRaft stream per store, and one
  * Snapshot call per snapshot. The stores exchange a handshake before the first message. Nothing is sent to or accepted
  * from a store that belongs to another cluster, has an unexpected ID, or is not a StrataKV store.
  */
 export class GrpcTransport implements Transport {
   readonly storeId: StoreId
-  /** Methods that other stores call. They must be served at the address that this store registered with PD. */
+  /** gRPC methods that other stores call. They must be served at the address that this store registered with PD. */
   readonly methods: readonly MethodBinding[]
   readonly #deps: GrpcTransportDeps
   readonly #clusterId: bigint
@@ -125,7 +125,7 @@ export class GrpcTransport implements Transport {
   readonly #rateLimiter: ByteRateLimiter
   readonly #connections = new Map<StoreId, StoreConnection>()
   readonly #lastReportedAt = new Map<StoreId, Instant>()
-  /** Stores with a failure that has not been reported yet. */
+  /** Stores with a possibly transient failure for which `onError` has been deferred. */
   readonly #unreported = new Set<StoreId>()
   readonly #incomingCalls = new Set<{ fail(): void }>()
   readonly #closeController = new AbortController()
@@ -291,7 +291,7 @@ export class GrpcTransport implements Transport {
   #receiveMessages<M>(stream: RpcStream<M, Uint8Array>, messagesOf: (message: M) => readonly Uint8Array[]): void {
     const { from } = this.#acceptStream(stream)
     stream.onMessage((message) => {
-      // End any backoff first, so that a response to the message can be sent.
+      // Shorten any backoff first, so that a response to the message can be sent.
       this.#connections.get(from)?.onActivity()
       for (const raftMessage of messagesOf(message)) if (!this.#isClosed) this.#receiver!.onMessage(from, raftMessage)
     })

@@ -27,7 +27,7 @@ const textCodec: MessageCodec<Handshake> = {
   },
 }
 
-/** A StrataKV-specific method. The response is the receiver's own handshake. */
+/** The StrataKV-specific handshake RPC, named `Introduce` on the wire. The response is the receiver's own handshake. */
 export const handshakeMethod: MethodDefinition<Handshake, Handshake> = {
   path: '/stratakv.Stores/Introduce',
   kind: 'unary',

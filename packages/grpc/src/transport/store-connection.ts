@@ -64,7 +64,7 @@ export class StoreConnection {
   #failureCount = 0
   #timer: Timer | undefined
   #backoffStartedAt: Instant = 0
-  /** Whether the other store has sent anything during this backoff. */
+  /** Whether the other store has sent anything during the current backoff. */
   #hasSeenActivity = false
 
   constructor(deps: StoreConnectionDeps, handshake: Handshake, options: StoreConnectionOptions) {

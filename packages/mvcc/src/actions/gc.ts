@@ -5,6 +5,7 @@ import { type Steps, wait } from '../steps.ts'
 import type { VersionedWrite } from '../write-record.ts'
 
 export interface GcOutcome {
+  /** Number of versions scanned at or below the safe point. */
   readonly foundCount: number
   readonly deletedCount: number
   /**

@@ -74,7 +74,7 @@ export type PrewriteMode =
   | { readonly type: 'pessimistic'; readonly forUpdateTs: Timestamp; readonly isRetryRequest: boolean }
 
 /**
- * The part of the concurrency manager that async and one-phase commit need. The commit timestamp must be greater than
+ * The concurrency manager methods that async and one-phase commit need. The commit timestamp must be greater than
  * the timestamp of every earlier read. The prewrite reads `maxTs` and calls `setMemoryLock` in one synchronous step,
  * and `setMemoryLock` must make the lock visible to readers immediately.
  */

@@ -24,7 +24,7 @@ export type MissingLockStatus =
   /** Neither a lock nor a write record was found, and this call wrote nothing. */
   | { readonly type: 'lock-not-exist-do-nothing' }
 
-/** The rollback record to write at `startTs`, merged with `overlapped`; `undefined` when none has to be written. */
+/** The rollback record to write at `startTs`, merged with `overlapped`; `undefined` if none is needed. */
 function rollbackRecord(
   startTs: Timestamp,
   isProtected: boolean,
@@ -81,8 +81,8 @@ export function* rollbackLock(
 }
 
 /**
- * Determines the status of a transaction that has no lock on `key`. If it has no write record either, writes a rollback
- * record.
+ * Determines the status of a transaction that has no lock on `key`. If it has no write record either, `action` decides
+ * whether to write a rollback record.
  * @param otherLock another transaction's lock on the key
  * @param resolvesPessimisticLock never write a rollback record, because the caller is only resolving a pessimistic lock
  * @throws TxnNotFoundError if there is no write record and `action` is `throw`

@@ -64,7 +64,7 @@ const checkTxnStatusOptionsCheck = is.having<CheckTxnStatusOptions>({
  * Determines the status of a transaction from its primary key. Rolls the transaction back if its TTL has expired, or if
  * it has neither a lock nor a write record and `rollbackIfNotExist` is set.
  * @param key the encoded primary
- * @throws TxnNotFoundError if neither is found and `rollbackIfNotExist` is false; PrimaryMismatchError
+ * @throws TxnNotFoundError if there is no lock or write record and `rollbackIfNotExist` is false; PrimaryMismatchError
  */
 export function* checkTxnStatus(
   reader: MvccReader,
@@ -120,8 +120,8 @@ function* checkExistingLock(
     return { type: 'expired' }
   }
   let updatedLock = lock
-  // If the lock's `minCommitTs` is 0, its client does not support `minCommitTs` at commit time, so there is no point
-  // in pushing it.
+  // If the lock's `minCommitTs` is 0, its client cannot handle a pushed `minCommitTs` at commit time, so it is not
+  // pushed.
   if (lock.minCommitTs !== 0n && callerStartTs !== maxTimestamp && callerStartTs >= lock.minCommitTs) {
     const afterCallerTs = callerStartTs + 1n
     updatedLock = { ...lock, minCommitTs: afterCallerTs > currentTs ? afterCallerTs : currentTs }

@@ -32,11 +32,11 @@ export interface CachedRecords {
   readonly lock: RecordTable
   /** Keys in this table have a timestamp suffix. */
   readonly write: RecordTable
-  /** Versions of raw keys, which also live in the `default` column family. Omitted if raw keys are not versioned. */
+  /** Versions of raw keys, which are in the `default` column family. Omitted if raw keys are not versioned. */
   readonly raw?: RecordTable
 }
 
-/** The part of the cache that a snapshot uses. */
+/** The cache's interface for its snapshots. */
 export interface CacheSource {
   readonly records: CachedRecords
   /** Sorted index of the newest versions of raw keys. Omitted if raw keys are not versioned. */

@@ -36,7 +36,7 @@ export class IndexCursor implements EngineIterator {
   readonly #start: Uint8Array
   readonly #end: Uint8Array
   #isClosed = false
-  /** The current entry, if it came from the cache. */
+  /** The current versioned key, if it came from the cache. */
   #cachedKey: Uint8Array | undefined
   #engineCursor: EngineIterator | undefined
   /** True if the current position comes from the engine cursor, not the cache. */

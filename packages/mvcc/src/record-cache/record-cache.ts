@@ -38,8 +38,7 @@ export interface RecordCacheOptions {
 /** Fraction of the memory limit for each table. Locks need the least, because they are short-lived. */
 const memoryShares = { default: 1 / 2, lock: 1 / 8, write: 3 / 8, raw: 0 }
 /**
- * The fractions used when raw keys are versioned. Raw data then gets the half that `default` otherwise has: `raw` plus
- * `rawIndexShare`.
+ * The fractions used when raw keys are versioned. Raw data then gets half of the memory: `raw` plus `rawIndexShare`.
  */
 const memorySharesWithRaw = { default: 1 / 8, lock: 1 / 8, write: 1 / 4, raw: 3 / 8 }
 /** Fraction of the memory limit for the sorted index of raw keys. */
@@ -167,8 +166,8 @@ class CachedEngine implements RecordCache {
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
     const sequence = this.#sequencer.begin()
-    // Ranges are deleted when replicas are removed and when tables are dropped. That is rare, so it is acceptable to
-    // invalidate all cached records of the column family.
+    // Ranges are deleted when replicas are removed and when TiDB drops tables. That is rare, so it is acceptable
+    // to invalidate all cached records of the column family.
     if (cf !== 'raft') this.records[cf].invalidateAll(sequence)
     if (cf === 'default') {
       this.records.raw?.invalidateAll(sequence)

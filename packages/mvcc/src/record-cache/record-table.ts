@@ -3,7 +3,7 @@ import { timestampBytes } from '../key.ts'
 import { hashKey } from '../key-hash.ts'
 import { type NewestRecord, RecordRing } from './record-ring.ts'
 
-/** Memory used by one slot: two 64-bit numbers. */
+/** Memory used by one slot: its ring position and its write sequence number, 8 bytes each. */
 const slotBytes = 16
 /**
  * The memory limit is divided by this value to get the slot count. It is about the size of a ring entry, so most cached
@@ -22,7 +22,7 @@ export interface RecordTableOptions {
 
 /**
  * Caches the newest record of some keys of a column family, or the fact that a key has no record, and keeps the cache
- * consistent with writes. Synchronous, without I/O. Methods ignore the timestamp of a key unless stated otherwise.
+ * consistent with writes. Synchronous, without I/O. Methods ignore a key's timestamp suffix unless stated otherwise.
  *
  * A key maps to a slot by its hash. Each slot stores the sequence number of the last write to any key that maps to it,
  * whether or not that key is cached. A read may use an entry only if its snapshot includes that write and all earlier

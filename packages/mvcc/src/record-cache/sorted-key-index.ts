@@ -8,7 +8,7 @@ const entryOverheadBytes = 256
  * their range since the scan's snapshot. Few writes complete during one scan, so this capacity is enough for almost all
  * scans.
  */
-const recentChangeCount = 1024
+const maxRecentChanges = 1024
 
 interface CachedKey {
   /** The versioned key (key and timestamp) of the newest version. */
@@ -119,7 +119,7 @@ export class SortedKeyIndex {
   applyChange({ type, key: version }: KeyChange, writeSequence: number): void {
     this.#lastChangeSequence = writeSequence
     if (!this.#isInUse || version.length < timestampBytes) return
-    this.#recentChanges[this.#changeCount++ % recentChangeCount] = { key: version.slice(), writeSequence }
+    this.#recentChanges[this.#changeCount++ % maxRecentChanges] = { key: version.slice(), writeSequence }
     if (this.#entries.length === 0) return
     const key = keyOf(version)
     const index = this.#lowerBound(key)
@@ -168,7 +168,7 @@ export class SortedKeyIndex {
     return entry.newestSince <= snapshotSequence ? entry.newest : 'unknown'
   }
 
-  /** Index of the first entry that is at or above `key`. */
+  /** Position in `#entries` of the first entry whose key is >= `key`. */
   #lowerBound(key: Uint8Array): number {
     for (const index of [this.#lastIndex, this.#lastIndex + 1]) {
       if (this.#hasKeyAt(index, key)) {
@@ -196,8 +196,8 @@ export class SortedKeyIndex {
   /** True if a key in `[first, last]` may have changed after `writeSequence`. */
   #hasChanged(first: Uint8Array, last: Uint8Array, writeSequence: number): boolean {
     for (let index = this.#changeCount - 1; index >= 0; index--) {
-      if (index < this.#changeCount - recentChangeCount) return true
-      const change = this.#recentChanges[index % recentChangeCount]!
+      if (index < this.#changeCount - maxRecentChanges) return true
+      const change = this.#recentChanges[index % maxRecentChanges]!
       if (change.writeSequence <= writeSequence) return false
       const isAbove = compareBytes(change.key, last) > 0 && !isVersionOf(change.key, last)
       if (compareBytes(change.key, first) >= 0 && !isAbove) return true

@@ -23,8 +23,8 @@ export interface FlowBalanceOptions {
   readonly sourceTolerance: number
   /** A store is a target if its load times this ratio is below the mean. */
   readonly targetTolerance: number
-  /** True if both dimensions must exceed the tolerance, for sources and targets. */
-  readonly isStrict: boolean
+  /** If true, a source or target must meet its tolerance condition in both dimensions, not only the primary one. */
+  readonly strictPickingStore: boolean
   /**
    * Maximum ratio of the target's load after a move to the source's load before the move, in the primary dimension. The
    * ratio is below 1, so that each move improves the balance and is not reversed later. PD instead compares the loads
@@ -33,6 +33,7 @@ export interface FlowBalanceOptions {
   readonly maxRatio: number
   /** Like `maxRatio`, for the secondary dimension. */
   readonly maxSecondaryRatio: number
+  /** Only regions with at least this many consecutive hot measurements are moved. */
   readonly minHotDegree: number
   /** Maximum number of regions considered per store, hottest first. */
   readonly maxRegionCount: number
@@ -73,7 +74,7 @@ export function balanceFlow(
   const [primary, secondary] = options.priorities
   const mean = { bytes: meanLoad(loads, 'bytes'), keys: meanLoad(loads, 'keys') }
   const exceedsTolerance = (test: (dimension: FlowDimension) => boolean) =>
-    test(primary) && (!options.isStrict || test(secondary))
+    test(primary) && (!options.strictPickingStore || test(secondary))
   const isSource = ({ id }: StoreView) =>
     exceedsTolerance((dimension) => loads.get(id)![dimension] > mean[dimension] * options.sourceTolerance)
   const isTarget = ({ id }: StoreView) =>
@@ -126,7 +127,7 @@ function findTargets(view: ClusterView, state: RegionState, source: StoreView, r
   if (role === 'peer') return replicaTargets(view, state, source)
   if (!isHealthyAndReplicated(state, view) || view.hasOperator(state.region.id) || !view.hasLeaderStream(state))
     return []
-  // Another scheduler controls the leaders of a paused store.
+  // Another scheduler, such as grant-leader, has paused leader transfers on this store and controls its leaders.
   if (source.isLeaderTransferPaused) return []
   const followers = caughtUpFollowers(state).filter((id) => canBecomeLeader(state, id, view))
   return storesOf(view, followers)

@@ -2,23 +2,23 @@ import type { StoreId } from '@stratakv/core'
 import type { ClusterView } from '../cluster-view.ts'
 import type { RegionState } from '../regions/region-state.ts'
 import { canBeLeaderTarget, distinctScore, isIsolated, storesOf } from '../store-filters.ts'
-import { allowsStore } from './placement-rule.ts'
+import { matchesLabelConstraints } from './placement-rule.ts'
 import { fitRegion, isAtLeastAsGood } from './region-fit.ts'
 
 /**
  * True if moving a peer does not worsen the region's fit: the target store matches the peer's rule, and is at least as
- * isolated from the rule's other peers.
+ * isolated from the rule's other peers as the source store is.
  */
 export function canMovePeer(state: RegionState, from: StoreId, to: StoreId, view: ClusterView): boolean {
   const [source, target] = [view.store(from), view.store(to)]
   const rules = view.rules.forRegion(state.region) ?? []
   if (source === undefined || target === undefined) return false
   // This runs for many regions and stores, so do the cheap checks before computing the region fit.
-  if (!rules.some((rule) => allowsStore(rule, target.labels))) return false
+  if (!rules.some((rule) => matchesLabelConstraints(rule, target.labels))) return false
   const fits =
     rules.length === 1 ? [{ rule: rules[0]!, peers: state.region.peers }] : fitRegion(state, rules, view).fits
   const fit = fits.find(({ peers }) => peers.some(({ storeId }) => storeId === from))
-  if (fit === undefined || !allowsStore(fit.rule, target.labels)) return false
+  if (fit === undefined || !matchesLabelConstraints(fit.rule, target.labels)) return false
   const { locationLabels } = fit.rule
   if (locationLabels.length === 0) return true
   const others = fit.peers.map(({ storeId }) => storeId).filter((storeId) => storeId !== from)
@@ -29,7 +29,7 @@ export function canMovePeer(state: RegionState, from: StoreId, to: StoreId, view
   )
 }
 
-/** True if the store's state and the placement rules allow its follower to become the leader. */
+/** True if the store's state and the placement rules allow the region's peer on that store to become the leader. */
 export function canBecomeLeader(state: RegionState, storeId: StoreId, view: ClusterView): boolean {
   return canBeLeaderTarget(view.store(storeId)) && rulesAllowLeader(state, storeId, view)
 }

@@ -36,7 +36,7 @@ export interface PlacementRule extends RegionRange {
   readonly isolationLevel: string
   /** Number of changes since the rule was created. */
   readonly version: number
-  /** Unix seconds. */
+  /** Creation time, in Unix seconds. */
   readonly createdAt: number
 }
 
@@ -49,13 +49,12 @@ export interface RuleGroup {
 }
 
 /**
- * A store with one of these labels, such as a TiFlash node, only gets peers of rules that have a constraint on that
- * label.
+ * A store with one of these labels, such as a TiFlash store, matches only rules that have a constraint on that label.
  */
 const exclusiveLabels: readonly string[] = ['engine', 'exclusive']
 
 /** True when the rule allows its peers on a store with these labels (pd v6.1.0, server/schedule/placement/label_constraint.go). */
-export function allowsStore({ constraints }: PlacementRule, labels: readonly StoreLabel[]): boolean {
+export function matchesLabelConstraints({ constraints }: PlacementRule, labels: readonly StoreLabel[]): boolean {
   const matchesExclusiveLabels = labels.every(({ key }) => {
     const isExclusive = key.startsWith('$') || exclusiveLabels.includes(key)
     return !isExclusive || constraints.some((constraint) => constraint.key === key)

@@ -3,7 +3,7 @@ import type { ClusterView, StoreView } from '../cluster-view.ts'
 import { isPeerHealthy, replacementReason } from '../peer-health.ts'
 import type { RegionState } from '../regions/region-state.ts'
 import { distinctScore } from '../store-filters.ts'
-import { allowsStore, hasRole, type PlacementRule } from './placement-rule.ts'
+import { hasRole, matchesLabelConstraints, type PlacementRule } from './placement-rule.ts'
 
 /** The peers of a region that are assigned to one rule. */
 export interface RuleFit {
@@ -88,7 +88,7 @@ function bestFit(
       if (best === undefined || !isAtLeastAsGood(best, fit)) best = fit
       return
     }
-    const allowed = unassigned.filter(({ store }) => store !== undefined && allowsStore(rule, store.labels))
+    const allowed = unassigned.filter(({ store }) => store !== undefined && matchesLabelConstraints(rule, store.labels))
     // Try peers with the right role first, so that the first assignment tried is the best one if the region already
     // satisfies its rules.
     const hasRightRole = ({ peer }: FitPeer) => hasRole(rule, peer, leaderId)

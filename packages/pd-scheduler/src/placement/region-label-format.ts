@@ -3,7 +3,7 @@ import * as v from 'valibot'
 import { parseGoDuration } from '../go-duration.ts'
 import { goField, jsonInteger, jsonObject, parseOrThrow } from '../json-validation.ts'
 import type { RegionLabel, RegionLabelRule } from './region-label.ts'
-import { rangeJson, readRange } from './rule-format.ts'
+import { parseHexRange, rangeJson } from './rule-format.ts'
 
 /** A region label rule is invalid. Nothing was changed. */
 export class InvalidRegionLabelError extends StrataError {
@@ -71,7 +71,7 @@ export function readRegionLabelRule(json: unknown, unixMs: number): RegionLabelR
   const unexpired = parsed.filter(({ expiresAtMs }) => expiresAtMs >= unixMs)
   if (unexpired.length === 0) return reject('region label with expired ttl')
   const ranges = data.map(
-    (range) => readRange(range.start_key, range.end_key) ?? reject('endKey should be greater than startKey'),
+    (range) => parseHexRange(range.start_key, range.end_key) ?? reject('endKey should be greater than startKey'),
   )
   return { id, index, labels: unexpired, ranges }
 }

@@ -105,7 +105,7 @@ export function parseRuleJson<Schema extends v.GenericSchema>(schema: Schema, js
  */
 export function readRule(json: unknown, expectedGroupId = ''): PlacementRule {
   const scope = parseRuleJson(ruleScopeSchema, json)
-  const range = readRange(scope.start_key, scope.end_key)
+  const range = parseHexRange(scope.start_key, scope.end_key)
   if (range === undefined) throw new InvalidPlacementRuleError('endKey should be greater than startKey')
   const groupId = scope.group_id || expectedGroupId
   if (groupId === '') throw new InvalidPlacementRuleError('group ID should not be empty')
@@ -127,12 +127,12 @@ export function readGroup(json: unknown): RuleGroup {
 }
 
 /** Parses two hex keys. Returns `undefined` if the end is not greater than the start. @throws InvalidHexKeyError */
-export function readRange(start: string, end: string): RegionRange | undefined {
-  const [startKey, endKey] = [readHex(start), readHex(end)]
+export function parseHexRange(start: string, end: string): RegionRange | undefined {
+  const [startKey, endKey] = [parseHexKey(start), parseHexKey(end)]
   return endKey.length > 0 && compareBytes(endKey, startKey) <= 0 ? undefined : { startKey, endKey }
 }
 
-function readHex(text: string): Uint8Array {
+function parseHexKey(text: string): Uint8Array {
   try {
     return fromHex(text)
   } catch {

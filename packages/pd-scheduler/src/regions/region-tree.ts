@@ -120,7 +120,7 @@ export class RegionTree<T extends HasRegion> {
     const leaf = this.#leaves[leafIndex]!
     if (leaf.length <= maxLeafEntries) return
     // Regions often arrive in key order, for example after a restart, so the last leaf is split unevenly to keep the
-    // left half nearly full.
+    // left leaf nearly full.
     const splitIndex = leafIndex === this.#leaves.length - 1 ? maxLeafEntries - 1 : maxLeafEntries >> 1
     this.#leaves.splice(leafIndex + 1, 0, leaf.splice(splitIndex))
   }

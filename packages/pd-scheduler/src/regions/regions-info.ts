@@ -26,7 +26,7 @@ export interface RegionHeartbeatResult {
   readonly state: RegionState
   /** Other regions that were removed because the reported one overlaps them. */
   readonly removed: readonly RegionState[]
-  /** True when the region itself has changed, not only its leader or its statistics. */
+  /** True if the region is new, or its epoch or peer count has changed. Leader and statistics are not persisted. */
   readonly needsPersist: boolean
 }
 
@@ -144,7 +144,8 @@ export class RegionsInfo implements RegionLookup {
   }
 
   /**
-   * Removes a region until its next heartbeat. Clients are still routed to it. @returns false if the region is unknown
+   * Removes a region from the cache until its next heartbeat. Clients are still routed to it.
+   * @returns false if the region is unknown
    */
   remove(id: RegionId): boolean {
     const cached = this.#byId.get(id)
@@ -157,8 +158,8 @@ export class RegionsInfo implements RegionLookup {
   }
 
   /**
-   * Updates a region's buckets if they are newer than the cached buckets. @returns false if the region is unknown or
-   * the buckets are stale
+   * Updates a region's buckets if they are newer than the cached buckets.
+   * @returns false if the region is unknown or the buckets are stale
    */
   reportBuckets(id: RegionId, buckets: RegionBuckets): boolean {
     const cached = this.#byId.get(id)
@@ -171,7 +172,7 @@ export class RegionsInfo implements RegionLookup {
   #checkNotStale(report: RegionHeartbeat, cached: RegionState | undefined): void {
     const { region, term } = report
     // Unsafe recovery creates regions whose epoch restarts at version 1 and conf_ver 1, so skip the staleness checks
-    // for that epoch. The bootstrap region has the same epoch but must still be checked; it is recognized by covering
+    // for that epoch. The bootstrap region has the same epoch but must still be checked; it is the one that covers
     // the whole key space.
     const isWholeKeySpace = region.startKey.length === 0 && region.endKey.length === 0
     if (region.epoch.version === 1 && region.epoch.confVer === 1 && !isWholeKeySpace) return

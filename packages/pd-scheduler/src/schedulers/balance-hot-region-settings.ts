@@ -42,7 +42,7 @@ const schema = v.object({
   'minor-dec-ratio': ratio(0.99),
   'src-tolerance-ratio': number(1.05),
   'dst-tolerance-ratio': number(1.05),
-  // The next six fields have no effect.
+  // The next six fields are accepted for compatibility with PD, and have no effect.
   'min-hot-query-rate': number(10),
   'max-zombie-rounds': number(3),
   'byte-rate-rank-step-ratio': number(0.05),
@@ -57,8 +57,8 @@ const schema = v.object({
 })
 
 /**
- * Parses the settings. Omitted fields have PD's defaults. @throws InvalidSchedulerError with PD's messages, on which
- * tools may match
+ * Parses the settings. Omitted fields have PD's defaults.
+ * @throws InvalidSchedulerError with PD's messages, on which tools may match
  */
 export function hotRegionSettings(input: SchedulerSettings): HotRegionSettings {
   checkKnownSettings(hotRegionSchedulerName, Object.keys(schema.entries), input)
@@ -68,7 +68,7 @@ export function hotRegionSettings(input: SchedulerSettings): HotRegionSettings {
     minFlow: { bytes: json['min-hot-byte-rate'], keys: json['min-hot-key-rate'] },
     sourceTolerance: json['src-tolerance-ratio'],
     targetTolerance: json['dst-tolerance-ratio'],
-    isStrict: json['strict-picking-store'] === 'true',
+    strictPickingStore: json['strict-picking-store'] === 'true',
     maxRatio: json['great-dec-ratio'],
     maxSecondaryRatio: json['minor-dec-ratio'],
     maxRegionCount: json['max-peer-number'],

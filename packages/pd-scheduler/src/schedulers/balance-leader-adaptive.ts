@@ -108,8 +108,8 @@ export class AdaptiveLeaderBalancer {
   }
 
   /**
-   * Dequeues transfers while their stores are within the transfer window. Transfers that are no longer possible or
-   * needed are dropped.
+   * Dequeues transfers while their source and target stores have room in the transfer window. Transfers that are no
+   * longer possible or needed are dropped.
    */
   #dequeue(view: ClusterView, freeSlots: number, started: readonly OperatorPlan[] = []): OperatorPlan[] {
     const plans: OperatorPlan[] = []

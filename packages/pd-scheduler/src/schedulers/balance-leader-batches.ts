@@ -26,16 +26,16 @@ const sampleCount = 10
  */
 const maxAttempts = 10
 /**
- * Tolerance, in leaders, that is applied to both the source and the target if `tolerant-size-ratio` is 0 and the policy
- * is `count`.
+ * Tolerance, in leaders, that is applied to both the source and the target if `tolerant-size-ratio` is 0 and
+ * `leader-schedule-policy` is `count`.
  */
 const defaultTolerance = 5
 
 /**
  * The algorithm of PD 6.1 (server/schedulers/balance_leader.go and utils.go), for users who have tuned its options:
  * `batch`, `leader-schedule-limit` and `scheduler-max-waiting-operator` all apply. Three PD bugs are fixed: the store
- * lists stay sorted when the loads change, a batch never exceeds the remaining limit, and the result reports when a
- * limit truncates the batch.
+ * lists stay sorted when the loads change, a batch never exceeds what is left of `leader-schedule-limit`, and the
+ * result reports when a limit truncates the batch.
  */
 export class BatchedLeaderBalancer {
   readonly #settings: BalanceLeaderSettings

@@ -14,7 +14,7 @@ const recoveredScore = 1
 const slowStorePolicy: EvictionPolicy = {
   desc: 'evict-slow-store',
   selectUnhealthy(stores) {
-    // If several stores are slow, the cause is the load or the network, and eviction would not help.
+    // If several stores are slow, the likely cause is the load or the network, and eviction would not help.
     const suspects = stores.filter(({ state, slowScore }) => state === 'Up' && slowScore >= suspectScore)
     return suspects.length === 1 ? suspects.filter(({ slowScore }) => slowScore >= evictScore) : []
   },
@@ -25,8 +25,8 @@ const slowStorePolicy: EvictionPolicy = {
 
 /**
  * Evicts leaders from a store whose disk has become slow. A slow follower does less harm than a slow leader: every
- * write waits for the leader's disk, but only for enough followers to form a quorum. Enabled by default, as in later PD
- * versions.
+ * write waits for the leader's disk, but only for enough followers to form a quorum. Enabled by default, as in PD
+ * versions after 6.1.
  */
 export const evictSlowStoreScheduler: SchedulerType = {
   name,

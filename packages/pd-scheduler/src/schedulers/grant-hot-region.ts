@@ -41,7 +41,7 @@ export const grantHotRegionScheduler: SchedulerType = {
         return {
           plans,
           pendingOperatorCount: 0,
-          explanation: 'no hot region can move to the chosen stores now',
+          explanation: 'no hot region can move to the stores in store-id now',
           nextRunMs: intervalMs,
         }
       },
@@ -56,7 +56,7 @@ export const grantHotRegionScheduler: SchedulerType = {
   },
 }
 
-/** Plans to move a replica to the chosen stores or, if no replica can move, to transfer the leader. */
+/** Plans to move a replica to one of `stores` or, if no replica can move, to transfer leadership to `leader`. */
 function planNextOperator(
   view: ClusterView,
   state: RegionState,

@@ -64,7 +64,7 @@ function grantLeaders(
   const storeIdList = stores.map(({ id }) => id).join(', ')
   return {
     plans,
-    explanation: `no other leader can be transferred to store ${storeIdList} now`,
+    explanation: `no more leaders can be transferred to store ${storeIdList} now`,
     pendingOperatorCount: 0,
     nextRunMs: idleIntervalMs,
   }

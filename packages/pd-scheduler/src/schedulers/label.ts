@@ -5,7 +5,10 @@ import { allKeysJson, parseKeyRanges } from '../scheduler-settings.ts'
 const name = 'label-scheduler'
 const idleIntervalMs = 500
 
-/** Moves leaders off stores with a label that has the property `reject-leader` (`pd-ctl config set label-property reject-leader KEY VALUE`). */
+/**
+ * Moves leaders off stores with a label that has the property `reject-leader`
+ * (`pd-ctl config set label-property reject-leader KEY VALUE`).
+ */
 export const labelScheduler: SchedulerType = {
   name,
   isDefault: false,

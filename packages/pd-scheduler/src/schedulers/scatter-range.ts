@@ -21,7 +21,6 @@ const busyIntervalMs = 500
  * the range.
  */
 const balancedIntervalMs = 5000
-/** Maximum number of concurrent operators. */
 const maxConcurrentOperators = 16
 
 /**

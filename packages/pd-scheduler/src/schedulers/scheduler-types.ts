@@ -13,7 +13,7 @@ import { shuffleHotRegionScheduler } from './shuffle-hot-region.ts'
 import { shuffleLeaderScheduler } from './shuffle-leader.ts'
 import { shuffleRegionScheduler } from './shuffle-region.ts'
 
-/** All scheduler types. */
+/** All built-in scheduler types. */
 export const schedulerTypes: readonly SchedulerType[] = [
   balanceHotRegionScheduler,
   balanceLeaderScheduler,

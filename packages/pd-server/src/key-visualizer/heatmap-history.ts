@@ -68,7 +68,7 @@ export class HeatmapHistory {
     const minutes = (time.endMs - time.startMs) / 60_000
     const rates = sums.map((list) => list.map((sum) => sum / minutes))
     this.#columns = [...this.#columns, HeatmapColumn.of(time, this.boundaries.version, rates)]
-    // All layer widths and ages are even, so compaction is only needed after every second column.
+    // All ages, and all widths except the first, are even, so compaction is only needed after every second column.
     if (floorTo(time.endMs, 2 * this.#columnMs) === time.endMs) this.#compact(time.endMs)
     this.#pruneBoundaries()
     for (let divisor = 8; this.boundaries.all.length > maxHeatmapBoundaries && divisor > 0; divisor--)

@@ -29,7 +29,7 @@ interface HeatmapRow {
  * decoded.
  */
 const maxKeyBytes = 14 * 9
-/** Maximum number of rows that are split after each column once the row limit is reached. */
+/** Maximum number of rows that are split each time a column closes, once the row limit is reached. */
 const maxSplitsPerColumn = 64
 /**
  * Cold rows are merged to free a row for a hot region only if the region's traffic is at least this multiple of the
@@ -41,8 +41,8 @@ const mergeTrafficRatio = 4
  * Accumulates traffic in the rows of the open heatmap columns. Each region gets its own row until the row limit is
  * reached. After that, cold rows are merged to free rows for the hottest regions.
  *
- * Two columns are open at a time: heartbeats report past traffic, so the earlier column must stay open for one more
- * interval.
+ * Two columns are open at a time: heartbeats report past traffic, so a column must stay open for one more
+ * interval after it ends.
  */
 export class HeatmapRows {
   readonly #maxRowCount: number
@@ -84,8 +84,8 @@ export class HeatmapRows {
   }
 
   /**
-   * Closes the earlier column and opens a new one after the later column. @returns the closed column's sums by row, for
-   * each of `trafficKinds`
+   * Closes the earlier column and opens a new one after the later column.
+   * @returns the closed column's sums by row, for each of `trafficKinds`
    */
   closeColumn(): Float64Array<ArrayBuffer>[] {
     const sums = trafficKinds.map((_, kind) => Float64Array.from(this.#rows, (row) => row.sums[kind]!))
@@ -140,8 +140,8 @@ export class HeatmapRows {
   }
 
   /**
-   * Adds boundaries at the region's start and end, if the row limit allows. @returns the half-open index range of its
-   * rows
+   * Adds boundaries at the region's start and end, if the row limit allows.
+   * @returns the half-open index range of the region's rows
    */
   #alignRowsToRange({ startKey, endKey }: HeatmapRange): readonly [first: number, end: number] {
     let first = this.#indexOf(startKey)
@@ -164,8 +164,8 @@ export class HeatmapRows {
   }
 
   /**
-   * Splits the row that contains `key` at that key. @returns false if a row already starts there, or the row limit is
-   * reached
+   * Splits the row that contains `key` at that key.
+   * @returns false if a row already starts there, or the row limit is reached
    */
   #split(index: number, key: Uint8Array): boolean {
     const row = this.#rows[index]!

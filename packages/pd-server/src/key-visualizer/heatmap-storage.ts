@@ -3,16 +3,17 @@ import { HeatmapBoundaries } from './heatmap-boundaries.ts'
 import { HeatmapColumn } from './heatmap-column.ts'
 import { HeatmapHistory } from './heatmap-history.ts'
 
+/** The key of the row boundaries. In the persisted keys, `key_heat` is Key Visualizer and `borders` are boundaries. */
 export const boundariesKey = 'key_heat/1/borders'
 export const columnPrefix = 'key_heat/1/column/'
 
 /**
- * Persists the heatmap history in the metadata, so that it survives restarts and is replicated to other members. Only
- * changed columns are written. The keys contain the format version, so entries of another version are ignored.
+ * Persists the heatmap history in the metadata, so that it survives restarts and is replicated to other PD members.
+ * Only changed columns are written. The keys contain the format version, so entries of another version are ignored.
  */
 export class HeatmapStorage {
   readonly #metadata: Metadata
-  /** The persisted column for each start time; `undefined` if its state is unknown. */
+  /** The persisted column for each start time; `undefined` if a failed save left its state unknown. */
   readonly #saved = new Map<number, HeatmapColumn | undefined>()
   #savedVersion = 0
 
@@ -21,8 +22,8 @@ export class HeatmapStorage {
   }
 
   /**
-   * Loads the persisted history, or returns an empty history if there is none. @param columnMs width of the narrowest
-   * columns
+   * Loads the persisted history, or returns an empty history if there is none.
+   * @param columnMs width of the narrowest columns
    */
   load(columnMs: number): HeatmapHistory {
     const boundaries = this.#metadata.get(boundariesKey)

@@ -38,7 +38,7 @@ interface OpenColumn {
 
 /**
  * Key Visualizer: records weeks of read and write traffic by time and key range, from region heartbeats. It uses no
- * timer: a column is closed by the first heartbeat after its end.
+ * timer: heartbeats close the columns that are due.
  *
  * A heartbeat covers the time since the previous one, so two columns are open: the current one and the one before it.
  */
@@ -157,7 +157,7 @@ export class KeyVisualizer {
   }
 
   /**
-   * Saves the history. A failure is ignored, because losing history is not fatal. If the metadata store is failing,
+   * Saves the history. A failure is ignored, because losing history is not fatal. If the metadata cannot be written,
    * other commits will report the error to their callers.
    */
   async #save(): Promise<void> {

@@ -1,9 +1,9 @@
 import { compareBytes, equalBytes } from '@stratakv/core'
 
 /**
- * Projects values from one row layout onto another. Both layouts are lists of start keys that cover the whole key
- * space, so each begins with the empty key. The value of a row that is subdivided in `to` is split equally, because its
- * distribution is unknown. The sum is preserved.
+ * Projects values from one layout of heatmap rows (key ranges) onto another. Both layouts are lists of start keys that
+ * cover the whole key space, so each begins with the empty key. The value of a row that is subdivided in `to` is split
+ * equally, because its distribution is unknown. The sum is preserved.
  */
 export function projectRows(
   from: readonly Uint8Array[],

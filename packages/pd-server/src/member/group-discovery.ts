@@ -9,6 +9,7 @@ export type DiscoveryStep =
   | { readonly type: 'create'; readonly members: readonly MemberInfo[] }
   /** Both this member and another member in the join list have data, and two clusters cannot be merged. */
   | { readonly type: 'conflict'; readonly reason: string }
+  /** Retry later. `reason` completes the sentence "PD is waiting for ...". */
   | { readonly type: 'wait'; readonly reason: string }
 
 /**
@@ -68,7 +69,7 @@ export interface GroupDiscoveryDeps {
   readonly self: MemberInfo
   /**
    * - `none`: this member belongs to no group.
-   * - `outdated`: its group has an old name or address for it.
+   * - `outdated`: its group's record of it is missing or has an old name or address.
    * - `known`: its group's record of it is up to date.
    */
   readonly membership: () => 'none' | 'outdated' | 'known'

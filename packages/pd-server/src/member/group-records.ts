@@ -5,7 +5,7 @@ import type { MemberId, MemberInfo } from './member-info.ts'
 
 /** Metadata keys that exist only in a multi-member PD. */
 export const groupKeys = {
-  /** This member's apply state. */
+  /** This member's apply state. Despite its name, the stored key is unrelated to Raft's `Progress`. */
   applyState: 'group/progress',
   member: (id: MemberId) => `group/member/${id}`,
   memberPrefix: 'group/member/',

@@ -25,7 +25,7 @@ export class LeaderTerm {
   }
 }
 
-/** Error handler for background or retried work: ignores expected errors and rethrows bugs. */
+/** Error handler for background or retried work: ignores expected errors and rethrows those that indicate a bug. */
 export function rethrowUnexpected(error: unknown): void {
   if (!(error instanceof StrataError) || error instanceof AssertionError) throw error
 }

@@ -20,6 +20,7 @@ import { putMember } from './membership-changes.ts'
 
 /** A member's open metadata file and the lock on its directory. */
 export interface MemberDirectory {
+  /** The metadata store, not a TiKV store. */
   readonly store: MetadataStore
   readonly lock: FileLock
   readonly id: MemberId

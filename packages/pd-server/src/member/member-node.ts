@@ -39,7 +39,7 @@ export interface MemberNodeDeps {
   readonly flush: () => void
   /** Called when the role, the leader, the lease or the membership may have changed. */
   readonly onChange: () => void
-  /** Called when a disk write has failed. The node has stopped permanently. */
+  /** Called when a disk write has failed. The Raft node has stopped permanently. */
   readonly onFailed: (error: Error) => void
 }
 
@@ -77,7 +77,7 @@ interface PendingReady {
  * One member's Raft node, with the metadata as its state machine. Each log entry is one metadata commit.
  *
  * All I/O is asynchronous: messages, ticks and proposals schedule a poll round, which starts the writes to the log and
- * the metadata. The node keeps running meanwhile, so a slow disk delays entries but not heartbeats.
+ * the metadata. Raft keeps running meanwhile, so a slow disk delays entries but not heartbeats.
  */
 export class MemberNode {
   readonly #deps: MemberNodeDeps
@@ -164,7 +164,7 @@ export class MemberNode {
     return this.activeLeaderTerm === term && this.#lease.isValid(term)
   }
 
-  /** Age of the oldest write in flight. */
+  /** Age of the oldest disk write in flight; 0 if there is none. */
   get oldestWriteAgeMs(): number {
     return this.#writes.oldestAgeMs
   }
@@ -240,7 +240,7 @@ export class MemberNode {
    * Proposes a membership change, with metadata changes that are applied atomically with it.
    * @throws PdNotLeaderError, PdBusyError, MemberChangeError
    */
-  changeMembers(changes: readonly ConfChangeSingle[], metadataChanges: readonly MetadataChange[]): Promise<void> {
+  proposeConfChange(changes: readonly ConfChangeSingle[], metadataChanges: readonly MetadataChange[]): Promise<void> {
     return this.#propose('conf-change-v2', metadataChanges, (context) => {
       this.#node.proposeConfChange(
         'conf-change-v2',
@@ -261,7 +261,7 @@ export class MemberNode {
     return this.#applyState.index === 0 && !this.#isRestoring && this.#node.pendingSnapshot === undefined
   }
 
-  /** Stops the node. Writes in flight may still complete. */
+  /** Stops the Raft node. Writes in flight may still complete. */
   stop(): void {
     this.#stopWithError(new PdNotLeaderError(undefined))
   }
@@ -429,7 +429,7 @@ export class MemberNode {
     this.#schedulePoll()
   }
 
-  /** Stops the node after a failed write. Otherwise the member could acknowledge data that it has not persisted. */
+  /** Stops Raft after a failed write. Otherwise the member could acknowledge data that it has not persisted. */
   #onWriteFailed(error: Error): void {
     if (this.#isStopped) return
     this.#stopWithError(error)
@@ -438,7 +438,7 @@ export class MemberNode {
 }
 
 /**
- * Decodes the metadata changes of an entry. Values are copied so that they do not retain the whole request in memory.
+ * Decodes the metadata changes of an entry. Values are copied so that they do not retain the whole RPC buffer.
  */
 function decodeChanges(record: Uint8Array): readonly MetadataChange[] {
   if (record.length === 0) return []

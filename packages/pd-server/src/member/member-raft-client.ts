@@ -6,7 +6,7 @@ import { type MemberRequestHeader, type MemberResponse, memberMethods } from './
 
 export interface MemberRaftClientDeps {
   readonly rpc: Rpc
-  /** Returns the header for a request to a member; `undefined` while this member belongs to no cluster. */
+  /** Returns the header for a request to a member. If it returns `undefined`, the messages are dropped. */
   readonly createHeader: (id: MemberId) => MemberRequestHeader | undefined
   readonly getMemberInfo: (id: MemberId) => MemberInfo | undefined
   /** Called when messages to a member may have been lost. */
@@ -21,7 +21,7 @@ export interface MemberRaftClientOptions {
 }
 
 /**
- * Maximum requests in flight per member. Several are allowed so that an unacknowledged request does not block subsequent
+ * Maximum requests in flight per member. Several are allowed so that an unacknowledged request does not block later
  * heartbeats.
  */
 const maxInflightBatches = 8

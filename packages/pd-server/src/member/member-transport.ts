@@ -85,7 +85,7 @@ export class MemberTransport {
     ]
   }
 
-  /** Takes a snapshot of the current metadata. Its entries are kept until they are sent. */
+  /** Takes a snapshot of the metadata. The key-value pairs are cached until sent, and are not in the result. */
   takeSnapshot(): Snapshot {
     const { store } = this.#deps
     const { index, term, confState } = readApplyState(store)

@@ -57,7 +57,7 @@ export class MembershipChanges {
     }
     const record = putMember(info)
     if (existing !== undefined) await node.propose([record])
-    else await node.changeMembers([{ type: 'add-learner-node', nodeId: info.id }], [record])
+    else await node.proposeConfChange([{ type: 'add-learner-node', nodeId: info.id }], [record])
   }
 
   /**
@@ -78,7 +78,7 @@ export class MembershipChanges {
         `only ${activeCount} of the ${voters.length} remaining voters are active, which is not a majority`,
       )
     }
-    await node.changeMembers([{ type: 'remove-node', nodeId: id }], deleteMember(id))
+    await node.proposeConfChange([{ type: 'remove-node', nodeId: id }], deleteMember(id))
   }
 
   /**
@@ -101,7 +101,7 @@ export class MembershipChanges {
     ]
     this.#isPromoting = true
     try {
-      await node.changeMembers(
+      await node.proposeConfChange(
         changes,
         replaced.flatMap(({ id }) => deleteMember(id)),
       )

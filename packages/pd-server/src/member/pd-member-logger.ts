@@ -1,6 +1,6 @@
 import type { Clock, Logger } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core'
-import { isMember } from '../argument-checks.ts'
+import { isPdMember } from '../argument-checks.ts'
 import { logPdConfig } from '../pd-config-log.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { ReplicationReporter } from '../replication-reporter.ts'
@@ -30,7 +30,7 @@ export class PdMemberLogger {
     checkArgument(
       'deps',
       deps,
-      is.having<PdMemberLoggerDeps>({ member: isMember, clock: is.clock, logger: is.implementing('Logger', 'info') }),
+      is.having<PdMemberLoggerDeps>({ member: isPdMember, clock: is.clock, logger: is.implementing('Logger', 'info') }),
     )
     this.#deps = deps
     this.#unsubscribe = deps.member.subscribe(() => this.#onChange())

@@ -94,6 +94,7 @@ const electionTicks = 40
  * granularity, and the other 7 tolerate a clock drift of up to 12.5%.
  */
 const leaseTicks = 32
+/** Interval between group discovery attempts, in ticks. */
 const discoveryTicks = 12
 /**
  * Disk stall duration, in ticks, after which the leader transfers leadership. A stalled disk on the leader blocks every
@@ -315,8 +316,8 @@ export class PlacementDriverMember {
   }
 
   /**
-   * Transfers leadership to the member with the longest log. Call it before shutdown, so that clients need not wait for
-   * an election.
+   * Transfers leadership to the most up-to-date active voter. Call it before shutdown, so that clients need not wait
+   * for an election.
    * @throws PdNotLeaderError, MemberChangeError if no other member can become the leader
    */
   resign(): Promise<void> {
@@ -445,8 +446,8 @@ export class PlacementDriverMember {
   }
 
   /**
-   * Schedules `#refresh` in a microtask. It cannot run immediately, because the node may be in the middle of a poll
-   * round.
+   * Schedules `#refresh` in a microtask. It cannot run immediately, because the Raft node may be in the middle of a
+   * poll round.
    */
   #scheduleRefresh(): void {
     if (this.#isRefreshScheduled) return

@@ -12,6 +12,7 @@ import { type MemberRequestHeader, memberMethods, type SnapshotRequest } from '.
  */
 const chunkBytes = 1024 * 1024
 
+/** Key-value pairs of the metadata, not Raft log entries. */
 export type MetadataEntries = ReadonlyMap<string, Uint8Array>
 
 /**

@@ -78,11 +78,11 @@ export interface CoordinatorDeps {
   supportsJointConsensus(): boolean
 }
 
-/** Interval between rounds (PD's push interval). A round resends unfinished steps and checks a batch of regions. */
+/** Interval between rounds (PD's push interval). Each resends unfinished operator steps and patrols regions. */
 const roundIntervalMs = 500
 /**
- * Flap detection. A store that has restarted at most twice gets leaders immediately. A store that keeps flapping must
- * first stay up for a minute, and longer after each further flap.
+ * Flap detection. A store that has restarted at most twice can receive leaders as soon as it is up again. A store that
+ * keeps flapping must first stay up for a minute, and longer after each further flap.
  */
 const stabilityOptions = { toleratedFlaps: 2, waitMs: 60_000, maxWaitMs: 600_000 }
 /**
@@ -99,7 +99,7 @@ const prepareTimeoutMs = 300_000
 export class Coordinator {
   readonly streams: HeartbeatStreams
   readonly operators: OperatorController
-  /** The schedulers that balance the cluster or keep stores free of leaders. */
+  /** The schedulers that balance the cluster or evict leaders from stores. */
   readonly schedulers: SchedulerSet
   /** The checkers, which inspect individual regions. */
   readonly checkers: CheckerController
@@ -229,8 +229,8 @@ export class Coordinator {
   }
 
   /**
-   * Scatters regions over the stores, so that the regions of the scatter group `group` are evenly distributed. @returns
-   * the regions that cannot be moved now
+   * Scatters regions over the stores, so that the regions of the scatter group `group` are evenly distributed.
+   * @returns the regions that cannot be moved now
    */
   scatter(ids: readonly RegionId[], group: string): RegionId[] {
     checkArgument('ids', ids, isIds)
@@ -246,8 +246,8 @@ export class Coordinator {
   }
 
   /**
-   * Starts a split operator. @returns false if the leader has no heartbeat stream, or the region already has an
-   * operator
+   * Starts a split operator.
+   * @returns false if the leader's store has no heartbeat stream, or the region already has an operator
    */
   split(id: RegionId, policy: 'scan' | 'approximate' | 'use-keys', keys: readonly Uint8Array[]): boolean {
     checkArgument('id', id, isId)
@@ -363,7 +363,8 @@ export class Coordinator {
     }
     for (const command of this.operators.poll(clock.now(), isStoreAvailable)) this.streams.send(command)
     if (!this.#canSchedule()) return
-    for (const state of this.patrol.next(this.#deps.regions)) if (this.#checkRegion(state)) this.patrol.onWorkFound()
+    for (const state of this.patrol.next(this.#deps.regions))
+      if (this.#checkRegion(state)) this.patrol.onOperatorNeeded()
   }
 
   #canSchedule(): boolean {
@@ -379,8 +380,8 @@ export class Coordinator {
   }
 
   /**
-   * Runs the checkers on a region and starts their operators if the limits allow. @returns true if the region needs an
-   * operator
+   * Runs the checkers on a region and starts their operators if the limits allow.
+   * @returns true if the region needs an operator
    */
   #checkRegion(state: RegionState): boolean {
     if (this.#view.hasOperator(state.region.id) || !this.#view.hasLeaderStream(state)) return false
@@ -393,8 +394,8 @@ export class Coordinator {
     )
     if (result === undefined) return false
     const { checker, plans } = result
-    const isWithinLimit = this.#quotaOf(plans[0]!.kind).freeSlots >= plans.length
-    const isStarted = isWithinLimit && this.#tryStart(plans)
+    const isWithinScheduleLimit = this.#quotaOf(plans[0]!.kind).freeSlots >= plans.length
+    const isStarted = isWithinScheduleLimit && this.#tryStart(plans)
     this.#checkerEventCounter.add(
       1,
       `${checker.replace('-', '_')}_checker`,
@@ -445,8 +446,8 @@ export class Coordinator {
         const validPlans = refreshed.filter((plan): plan is OperatorPlan => plan.state !== undefined)
         if (!this.#isClosed && validPlans.length === plans.length) this.#start(validPlans, firstId)
       },
-      // Id allocation failed, so drop the plans. A later heartbeat plans them again, and the write error is reported
-      // by the other metadata writers.
+      // Id allocation failed, so drop the plans. They are recreated on a later heartbeat. The write error is not
+      // lost: other metadata writes report it too.
       release,
     )
     return true

@@ -8,7 +8,7 @@ import {
 } from '@stratakv/core'
 
 /** Maximum number of queued operator steps per store. Further ones are dropped and resent later. */
-export const maxQueuedOperators = 1024
+export const maxQueuedSteps = 1024
 
 /** The stream on which a store receives operator steps. */
 export interface HeartbeatStream {
@@ -96,7 +96,7 @@ export function openLocalHeartbeats(
     for (const operator of queue.splice(0)) if (!isClosed && !stream.isReplaced) onOperator(operator)
   }
   const stream = streams.open(storeId, (operator) => {
-    if (queue.length >= maxQueuedOperators) return false
+    if (queue.length >= maxQueuedSteps) return false
     queue.push(operator)
     if (!isScheduled) queueMicrotask(flush)
     isScheduled = true

@@ -39,8 +39,8 @@ export interface LiveClusterViewDeps {
   readonly flows: FlowStats
   readonly stability: StoreStability
   /**
-   * True if one scheduler has exclusive control of the store's leaders. The owner of the view must call
-   * {@link LiveClusterView.refresh} when the result changes.
+   * True if one scheduler has exclusive control of leader transfers to and from the store. The owner of the view must
+   * call {@link LiveClusterView.refresh} when the result changes.
    */
   isLeaderTransferPaused(id: StoreId): boolean
   /**
@@ -53,7 +53,7 @@ export interface LiveClusterViewDeps {
 /** Maximum number of recent splits tracked. The oldest is evicted first. */
 const maxRecentSplits = 100_000
 
-/** The {@link ClusterView} of the real cluster. Expensive parts are cached until {@link LiveClusterView.refresh}. */
+/** The {@link ClusterView} of the real cluster. Store views are cached until {@link LiveClusterView.refresh}. */
 export class LiveClusterView implements ClusterView {
   readonly #deps: LiveClusterViewDeps
   readonly #settings: PersistOptions

@@ -29,6 +29,7 @@ export interface TemporaryOption {
 export interface OverriddenOption {
   readonly key: string
   readonly startup: unknown
+  /** The value that was set at run time. */
   readonly changed: unknown
 }
 
@@ -96,7 +97,7 @@ export class PersistOptions {
     return this.startup[name] !== undefined || this.#changed[name] !== undefined || this.isTemporary(name)
   }
 
-  /** Startup options that have no effect because they were changed at run time. */
+  /** Options whose startup value has no effect, because a different value was set at run time. */
   get overridden(): readonly OverriddenOption[] {
     const names = (Object.keys(this.#changed) as PdOptionName[]).filter((name) => this.startup[name] !== undefined)
     const formatted = names.map((name) => {
@@ -122,7 +123,7 @@ export class PersistOptions {
   }
 
   /**
-   * Sets values with a TTL. They also survive a restart.
+   * Sets values with a TTL. They are persisted, so they survive a restart.
    * @param durationMs the TTL; 0 clears the temporary values of these options
    * @throws InvalidPdConfigError
    */

@@ -91,7 +91,7 @@ export class RegionLabeler implements RegionLabels {
   /**
    * Like `change`, for callers that are already running as a task of the serial queue.
    * @internal
-   * @param extraChanges entries to include in the same commit
+   * @param extraChanges other metadata changes to include in the same commit
    */
   async changeInQueue(
     put: readonly RegionLabelRule[],

@@ -1,7 +1,7 @@
 import type { PlacementRule, RuleGroup, RuleSet } from '@stratakv/pd-scheduler'
 import { ruleKey } from '@stratakv/pd-scheduler/internal'
 
-/** A group with all its rules. Tools read and replace it as a whole. */
+/** A placement rule group with all its rules (PD's `GroupBundle`). Tools read and replace it as a whole. */
 export interface RuleBundle {
   readonly group: RuleGroup
   readonly rules: readonly PlacementRule[]

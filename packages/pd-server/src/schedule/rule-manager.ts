@@ -1,9 +1,9 @@
 import { type Clock, checkArgument, compareBytes, is } from '@stratakv/core'
 import { InvalidPlacementRuleError, type PdConfig, type PlacementRule, type RuleSet } from '@stratakv/pd-scheduler'
 import {
-  allowsStore,
   defaultRule,
   groupJson,
+  matchesLabelConstraints,
   RuleIndex,
   readGroup,
   readRule,
@@ -35,7 +35,7 @@ interface RemovedRule {
   readonly isRemoved: true
 }
 
-/** The rules derived from the persisted rules and the options. */
+/** The rules in effect: the persisted rules, plus the default rule as derived from PD's config options. */
 interface EffectiveRules {
   readonly config: PdConfig
   readonly set: RuleSet
@@ -167,7 +167,7 @@ export class RuleManager {
         throw new InvalidPlacementRuleError(`${name} key should be encoded in ${keyType} mode: ${problem}`)
     }
     const stores = this.#deps.stores()
-    if (stores.length > 0 && !stores.some(({ meta }) => allowsStore(rule, meta.labels))) {
+    if (stores.length > 0 && !stores.some(({ meta }) => matchesLabelConstraints(rule, meta.labels))) {
       throw new InvalidPlacementRuleError(`rule '${rule.id}' from rule group '${rule.groupId}' can not match any store`)
     }
   }

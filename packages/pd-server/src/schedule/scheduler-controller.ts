@@ -12,8 +12,8 @@ import type { Operator } from '@stratakv/pd-scheduler/internal'
 /** The schedule limit of one operator kind, and its current usage. */
 export interface OperatorQuota {
   /**
-   * The name of the limit's PD config option. Omitted if the option was not set explicitly and the scheduler's own
-   * limit applies instead.
+   * The name of the limit's PD config option. Omitted if the option was not set explicitly and the scheduler's
+   * `maxRunning` applies instead.
    */
   readonly limitKey?: string
   readonly limit: number
@@ -41,7 +41,7 @@ export interface SchedulerControllerDeps {
  * PD's diagnostic status. `scheduling`: the scheduler has just started operators. `pending`: operators are needed but
  * blocked. `normal`: nothing needs to move. `failed`: a custom scheduler threw or returned an invalid plan.
  */
-export type SchedulerActivity = 'paused' | 'scheduling' | 'pending' | 'normal' | 'failed'
+export type SchedulerDiagnosticStatus = 'paused' | 'scheduling' | 'pending' | 'normal' | 'failed'
 
 /** The user-facing status of a scheduler. */
 export interface SchedulerStatus {
@@ -49,7 +49,7 @@ export interface SchedulerStatus {
   readonly settings: SchedulerSettings
   /** Unix ms; 0 if the scheduler is not paused. */
   readonly pausedUntilMs: number
-  readonly activity: SchedulerActivity
+  readonly activity: SchedulerDiagnosticStatus
   /** One sentence that describes the result of the last run, or what blocked it. Empty before the first run. */
   readonly summary: string
   /** The scheduler's estimate of the number of operators that are still needed. */
@@ -59,7 +59,7 @@ export interface SchedulerStatus {
 }
 
 const maxConsecutiveRuns = 16
-/** Poll interval while a scheduler is blocked by its limit. */
+/** Poll interval while a scheduler is paused, or blocked by a schedule limit or a store limit. */
 const blockedPollIntervalMs = 500
 
 /** Runs one scheduler, starts the operators that it plans, and records its diagnostic status. */
@@ -75,7 +75,7 @@ export class SchedulerController {
   /** This field and the next are copied from the last {@link ScheduleResult}. */
   #hasFixedInterval = false
   #nextRunMs = 0
-  #activity: SchedulerActivity = 'normal'
+  #activity: SchedulerDiagnosticStatus = 'normal'
   #summary = ''
   #pendingOperatorCount = 0
   #updatedAtMs = 0
@@ -155,7 +155,7 @@ export class SchedulerController {
     return this.#dueAt
   }
 
-  /** True if the completion of this operator triggers an early run. */
+  /** True if the completion of `finished` makes the scheduler run before it is due. */
   isWokenBy(finished: Operator | undefined): boolean {
     return !this.#hasFixedInterval && this.#scheduler.kind === finished?.plan.kind
   }
@@ -213,10 +213,10 @@ export class SchedulerController {
     if (result.explanation !== undefined) this.#setStatus(result.hasFailed ? 'failed' : activity, result.explanation)
     else if (startedCount > 0)
       this.#setStatus(activity, `${startedCount} operators started; ${this.#pendingOperatorCount} remaining`)
-    else this.#setStatus('pending', 'all operators are currently blocked by store-limit')
+    else this.#setStatus('pending', 'all planned operators are blocked by store-limit')
   }
 
-  #setStatus(activity: SchedulerActivity, summary: string): void {
+  #setStatus(activity: SchedulerDiagnosticStatus, summary: string): void {
     if (activity === 'failed' && this.#activity !== 'failed')
       this.#deps.onSchedulerFailed?.(this.#scheduler.name, summary)
     this.#activity = activity

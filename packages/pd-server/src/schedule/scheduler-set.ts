@@ -27,7 +27,7 @@ export interface SchedulerSetDeps extends SchedulerControllerDeps {
   /** Serializes metadata changes. */
   readonly queue: SerialQueue
   readonly customSchedulers: readonly Scheduler[]
-  /** Called when the sets of paused or avoided stores may have changed. */
+  /** Called when `isLeaderTransferPaused` or `isLeaderAvoided` may have changed for some store. */
   onPausedStoresChanged(): void
 }
 
@@ -49,11 +49,12 @@ export class SchedulerSet {
    * leaders.
    */
   #pausedStores: ReadonlySet<StoreId> = new Set()
+  /** Stores that a custom scheduler keeps leaders off. Other schedulers move leaders there only as a last resort. */
   #avoidedStores: ReadonlySet<StoreId> = new Set()
 
   constructor(deps: SchedulerSetDeps) {
     this.#deps = deps
-    // Custom schedulers run first, so that the balancers already know their avoided stores in the first run.
+    // Custom schedulers run first, so that even the balance schedulers' first run respects their `avoidedStores`.
     this.#types = [...deps.customSchedulers.map(customSchedulerType), ...schedulerTypes]
     const names = deps.metadata.entries(metadataKeys.schedulerPrefix).map(([key]) => schedulerNameFromKey(key))
     const defaults = this.#types.filter(({ isDefault }) => isDefault).map(({ name }) => name)
@@ -217,7 +218,7 @@ export class SchedulerSet {
     const type = this.#typeOf(name)
     try {
       const saved = this.#deps.values.json<PersistedScheduler>(metadataKeys.scheduler(name))
-      // A removed custom scheduler keeps its record even while it is missing from `customSchedulers`, so that it stays
+      // A removed custom scheduler stays persisted even while it is missing from `customSchedulers`, so that it stays
       // removed if it is registered again.
       if (saved?.isRemoved) return undefined
       if (type === undefined) this.#problems.push(`the saved scheduler ${name} has an unknown type and is disabled`)
@@ -257,7 +258,7 @@ export class SchedulerSet {
 
   async #persistAndApply(scheduler: SchedulerInstance): Promise<void> {
     const { name, settings } = scheduler
-    // An enabled custom scheduler has no record, so nothing is left behind when it is dropped from `customSchedulers`.
+    // An enabled custom scheduler is not persisted, so dropping it from `customSchedulers` leaves no metadata behind.
     await this.#save(name, findBuiltInType(name) === undefined ? undefined : { isRemoved: false, settings })
     this.#install(scheduler)
   }

@@ -27,7 +27,7 @@ export function adminRoutes(pd: EmbeddedPlacementDriver): Route[] {
         try {
           await pd.advanceTimestamps(BigInt(tso))
         } catch (error) {
-          // BR treats this status as "nothing to do".
+          // BR (Backup & Restore) treats status 403 as "no reset is needed".
           if (error instanceof InvalidTimestampError) throw new HttpError(403, error.message)
           throw error
         }

@@ -135,7 +135,7 @@ async function askSplit(
 }
 
 function checkAdjacent(regions: readonly RegionMessage[]): void {
-  if (regions.length === 0) throw new HeaderError(ErrorType.UNKNOWN, 'no region was reported')
+  if (regions.length === 0) throw new HeaderError(ErrorType.UNKNOWN, 'the split report contains no regions')
   for (let index = 1; index < regions.length; index++) {
     const [left, right] = [regions[index - 1]!, regions[index]!]
     if (left.endKey.length === 0 || compareBytes(left.endKey, right.startKey) !== 0) {

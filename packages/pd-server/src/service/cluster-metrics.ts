@@ -1,7 +1,7 @@
 import { checkArgument, emptyBytes, is, sleep, type Telemetry } from '@stratakv/core'
 import type { StoreStateName } from '@stratakv/pd-scheduler'
 import { regionScore } from '@stratakv/pd-scheduler/internal'
-import { isDriver } from '../argument-checks.ts'
+import { isEmbeddedPlacementDriver } from '../argument-checks.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { StoreRecord } from '../stores.ts'
 import { hotRegions, hotRegionsOnStore } from './hot-spot-routes.ts'
@@ -24,7 +24,7 @@ const metricTypeByState: Readonly<Record<StoreStateName, string>> = {
  * blocked.
  */
 export async function updateClusterMetrics(pd: EmbeddedPlacementDriver, telemetry: Telemetry): Promise<void> {
-  checkArgument('pd', pd, isDriver)
+  checkArgument('pd', pd, isEmbeddedPlacementDriver)
   checkArgument('telemetry', telemetry, is.telemetry)
   const gauge = (name: string, help: string, ...labels: string[]) => telemetry.gauge({ name, help, labels })
   const cluster = gauge(

@@ -56,7 +56,7 @@ export function clusterRoutes(pd: EmbeddedPlacementDriver): Route[] {
     },
     {
       // `min_resolved_ts` is 0 until the stores report it (raftstore.report-min-resolved-ts-interval). `is_real_time`
-      // indicates whether clients can use the value.
+      // is false until then.
       method: 'GET',
       path: '/min-resolved-ts',
       handle: () => {

@@ -36,7 +36,7 @@ export function configRoutes(pd: EmbeddedPlacementDriver): Route[] {
     },
     ...sectionRoutes(pd, '/config/schedule', 'schedule', () => scheduleJson(pd)),
     ...sectionRoutes(pd, '/config/replicate', 'replication', () => sectionJson('replication', pd.placement)),
-    { method: 'GET', path: '/config/pd-server', handle: () => serverJson(pd) },
+    { method: 'GET', path: '/config/pd-server', handle: () => pdServerJson(pd) },
     { method: 'GET', path: '/config/label-property', handle: () => labelPropertyJson(pd) },
     {
       method: 'POST',
@@ -48,7 +48,7 @@ export function configRoutes(pd: EmbeddedPlacementDriver): Route[] {
       method: 'POST',
       path: '/config/cluster-version',
       handle: async ({ body }) => {
-        await changeVersion(pd, parseJsonObjectBody(body)['cluster-version'])
+        await changeClusterVersion(pd, parseJsonObjectBody(body)['cluster-version'])
         return 'The cluster version is updated.'
       },
     },
@@ -64,7 +64,7 @@ export function configRoutes(pd: EmbeddedPlacementDriver): Route[] {
   ]
 }
 
-/** Only majority replication is supported. PD's dr-auto-sync mode needs features that the stores lack. */
+/** Only majority replication is supported. The stores do not implement PD's dr-auto-sync mode. */
 const replicationMode: Json = { 'replication-mode': 'majority' }
 
 function configJson(pd: EmbeddedPlacementDriver): Json {
@@ -74,7 +74,7 @@ function configJson(pd: EmbeddedPlacementDriver): Json {
     'advertise-client-urls': pd.clientUrls.join(','),
     schedule: scheduleJson(pd),
     replication: sectionJson('replication', pd.placement),
-    'pd-server': serverJson(pd),
+    'pd-server': pdServerJson(pd),
     'cluster-version': pd.clusterVersion,
     'label-property': labelPropertyJson(pd),
     'replication-mode': replicationMode,
@@ -111,7 +111,7 @@ function scheduleJson(pd: EmbeddedPlacementDriver): Json {
  * The `pd-server` section. As in PD, a `dashboard-address` of `auto` is resolved to an actual address, so that tools
  * can link to the dashboard.
  */
-function serverJson(pd: EmbeddedPlacementDriver): Json {
+function pdServerJson(pd: EmbeddedPlacementDriver): Json {
   const { dashboardAddress } = pd.placement
   return {
     ...sectionJson('pd-server', pd.placement),
@@ -167,7 +167,7 @@ async function changeConfig(pd: EmbeddedPlacementDriver, { body, query }: RouteR
   rejectIfTtlActive(pd, changes)
   rejectIfRulesConflict(pd, changes)
   if (Object.keys(changes).length > 0) await withHttpErrors(pd.settings.change(changes))
-  if (version !== undefined) await changeVersion(pd, version)
+  if (version !== undefined) await changeClusterVersion(pd, version)
   return updatedMessage
 }
 
@@ -216,7 +216,7 @@ function findOption(key: string): PdOptionName | undefined {
   })
 }
 
-/** Rejects changes to options with an active TTL value, because the change would appear to have no effect. */
+/** Rejects changes to options with a temporary (TTL) value, because that value would mask the change. */
 function rejectIfTtlActive(pd: EmbeddedPlacementDriver, changes: Partial<PdConfig>): void {
   const ineffective = (Object.keys(changes) as PdOptionName[]).find((name) => pd.settings.isTemporary(name))
   if (ineffective === undefined) return
@@ -255,7 +255,7 @@ function rejectIfRulesConflict(pd: EmbeddedPlacementDriver, changes: Partial<PdC
   )
 }
 
-async function changeVersion(pd: EmbeddedPlacementDriver, version: unknown): Promise<void> {
+async function changeClusterVersion(pd: EmbeddedPlacementDriver, version: unknown): Promise<void> {
   const text = validate(v.string('cluster-version must be a version such as "6.1.0"'), version)
   await withHttpErrors(pd.setClusterVersion(text))
 }

@@ -31,7 +31,7 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { toStatusError } from './pd-call.ts'
 
 /**
- * The subset of the etcd API that TiKV clients use at PD's address: the member list at startup, and a few keys. Other
+ * The subset of the etcd API that TiKV clients use at PD's address: MemberList at startup, and the KV RPCs. Other
  * features (leases, watches, old revisions) are rejected with an error that names the feature.
  */
 export function etcdBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
@@ -144,7 +144,7 @@ const comparisonTargets: Record<number, NonNullable<Compare['targetUnion']>['cas
 function toComparison(compare: Compare): EtcdComparison {
   rejectIf(compare.rangeEnd.length > 0, 'comparing a range')
   const result = comparisonResults[compare.result]
-  if (result === undefined) throw new InvalidEtcdRequestError(`unknown comparison ${compare.result}`)
+  if (result === undefined) throw new InvalidEtcdRequestError(`unknown Compare.result value ${compare.result}`)
   const target = compare.targetUnion
   rejectIf(
     target !== undefined && target.case !== comparisonTargets[compare.target],

@@ -55,7 +55,7 @@ export function gcBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
       const globalGcBarriers = request.includeGlobalGcBarriers ? { barriers: [] } : undefined
       return { gcState: gcState(pd, request.excludeGcBarriers), globalGcBarriers }
     }),
-    // PD lists only keyspaces with keyspace-level GC, which is not supported here.
+    // Keyspace-level GC is not supported, so the only GC state to list is that of the null keyspace.
     bindCall(pd, pdMethods.getAllKeyspacesGCStates, GetAllKeyspacesGCStatesResponse, 'bootstrapped', (request) => ({
       gcStates: [gcState(pd, request.excludeGcBarriers)],
     })),
@@ -124,7 +124,7 @@ function keyspaceId(scope: KeyspaceScope | undefined): number {
   throw new HeaderError(ErrorType.INVALID_VALUE, 'the keyspace must be specified by id')
 }
 
-/** Unlike the older RPCs, the GC state RPCs return errors in the response header. */
+/** Unlike the safe point RPCs of TiKV 6.1, the GC state RPCs return errors in the response header. */
 async function withHeaderErrors<T>(result: Promise<T>): Promise<T> {
   try {
     return await result

@@ -9,14 +9,14 @@ import {
 } from '@stratakv/proto/pdpb'
 import { NotBootstrappedError } from '../errors.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
-import { type HeartbeatStream, maxQueuedOperators } from '../schedule/heartbeat-streams.ts'
+import { type HeartbeatStream, maxQueuedSteps } from '../schedule/heartbeat-streams.ts'
 import { regionHeartbeatFromMessage } from './messages.ts'
 import { checkClusterId, checkForwarding, HeaderError, responseHeader, toStatusError } from './pd-call.ts'
 
 /**
  * The RegionHeartbeat stream: receives a store's region heartbeats and sends it operator steps. The stream is bound to
  * the store of the leader peer named in its first heartbeat. If a store has two streams, the newer one receives the
- * steps until it closes. As in PD, an accepted heartbeat gets no response.
+ * steps for as long as it is open. As in PD, an accepted heartbeat gets no response.
  */
 export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBinding {
   return streaming(pdMethods.regionHeartbeat, (stream) => {
@@ -28,7 +28,7 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
     const reply = (message: RegionHeartbeatResponse): boolean => {
       // Some clients, such as PD's own heartbeat benchmark, never read responses, so the queue is bounded. Dropped
       // steps are resent if they are still needed.
-      if (ended || pendingResponses.length >= maxQueuedOperators) return false
+      if (ended || pendingResponses.length >= maxQueuedSteps) return false
       if (isWriteBufferFull) pendingResponses.push(message)
       else isWriteBufferFull = !stream.write(message)
       return true

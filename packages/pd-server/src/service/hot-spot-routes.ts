@@ -6,8 +6,8 @@ import { HttpError, type Route } from './http-routes.ts'
 import type { Json } from './json-format.ts'
 
 /**
- * Routes for `pd-ctl hot` (pd v6.1.0, server/api/hot_status.go). Stores do not report query counts, so the query fields
- * of the responses are always 0.
+ * Routes for `pd-ctl hot` (pd v6.1.0, server/api/hot_status.go). Stores do not report query counts (QPS), so the
+ * `*_query` fields of the responses are always 0.
  */
 export function hotSpotRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
@@ -98,10 +98,10 @@ function isOnStore(pd: EmbeddedPlacementDriver, { regionId }: HotRegion, role: F
 
 /** Per-second read and write rates of each store, from its latest heartbeat. */
 function storeRates(pd: EmbeddedPlacementDriver): Json {
-  const reports = pd.storeRecords({ includeTombstones: false }).flatMap(({ stats }) => stats ?? [])
+  const storeStats = pd.storeRecords({ includeTombstones: false }).flatMap(({ stats }) => stats ?? [])
   const rates = (countOf: (report: StoreHeartbeatStats) => number): Json =>
     Object.fromEntries(
-      reports.map((report) => {
+      storeStats.map((report) => {
         const seconds = report.intervalEnd - report.intervalStart
         return [report.storeId, seconds > 0 ? countOf(report) / seconds : 0]
       }),

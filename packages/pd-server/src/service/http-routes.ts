@@ -49,7 +49,7 @@ export function jsonApiHandler(routes: readonly Route[]): HttpHandler {
     if (found === undefined) {
       const notAllowed = router.methodNotAllowed(path)
       if (notAllowed === undefined) return json(404, `no such path: ${requestPath}`)
-      return { ...notAllowed, ...json(405, `method ${method} is not allowed here`) }
+      return { ...notAllowed, ...json(405, `method ${method} is not allowed for this path`) }
     }
     const parameter = (name: string) => found.params[name] ?? ''
     const bytes = (name: string) =>

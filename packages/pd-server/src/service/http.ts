@@ -1,5 +1,5 @@
 import { checkArgument, type HttpHandler } from '@stratakv/core'
-import { isDriver } from '../argument-checks.ts'
+import { isEmbeddedPlacementDriver } from '../argument-checks.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { adminRoutes } from './admin-routes.ts'
 import { checkerRoutes } from './checker-routes.ts'
@@ -21,7 +21,7 @@ import { trendRoutes } from './trend-routes.ts'
 
 /** PD's HTTP API, as used by pd-ctl, dashboards and backup tools. */
 export function pdHttp(pd: EmbeddedPlacementDriver): HttpHandler {
-  checkArgument('pd', pd, isDriver)
+  checkArgument('pd', pd, isEmbeddedPlacementDriver)
   return jsonApiHandler(pdRoutes(pd))
 }
 
@@ -62,8 +62,8 @@ function routesRequiringBootstrap(pd: EmbeddedPlacementDriver): Route[] {
 }
 
 /**
- * Rejects requests until the cluster is bootstrapped. Tools match on this message to distinguish "no store has started
- * yet" from a PD failure.
+ * Rejects requests until the cluster is bootstrapped. Tools match on the error message to distinguish "no store has
+ * started yet" from a PD failure.
  */
 function requireBootstrapped(pd: EmbeddedPlacementDriver, route: Route): Route {
   return {

@@ -23,7 +23,7 @@ export function parseJsonObjectBody(body: string): JsonObject {
   return validate(anyJsonObject('the request body must be a JSON object'), parseJsonBody(body))
 }
 
-/** Parses these fields of a request body that is a JSON object. @throws HttpError 400 */
+/** Parses a request body as a JSON object, and validates the fields in `entries`. @throws HttpError 400 */
 export function parseBodyFields<const Entries extends v.ObjectEntries>(
   body: string,
   entries: Entries,
@@ -31,7 +31,7 @@ export function parseBodyFields<const Entries extends v.ObjectEntries>(
   return validate(jsonObject(entries), parseJsonObjectBody(body))
 }
 
-/** Creates a schema message that ends with the rejected value. */
+/** Creates a validation error message that ends with the rejected value. */
 export function withInput(message: string): (issue: { readonly input: unknown }) => string {
   return ({ input }) => `${message}, got ${JSON.stringify(input)}`
 }

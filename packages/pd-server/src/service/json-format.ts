@@ -9,7 +9,7 @@ export type Json =
   | { readonly [key: string]: Json | undefined }
 
 /**
- * A response body that is already serialized. Used for large responses, which must be serialized in steps to avoid
+ * A response body that is already serialized. Used for large responses, which must be serialized in chunks to avoid
  * blocking the event loop.
  */
 export class RawJson {
@@ -37,7 +37,7 @@ export function formatJson(value: Json, indent = ''): string {
   return members.length === 0 ? '{}' : `{\n${members.join(',\n')}\n${indent}}`
 }
 
-/** Returns `null` for an empty list, because PD serializes a nil slice here. */
+/** Returns `null` for an empty list, as upstream PD does when it serializes a nil Go slice. */
 export function orNull<T>(list: readonly T[]): readonly T[] | null {
   return list.length === 0 ? null : list
 }

@@ -8,7 +8,7 @@ import { RawJson } from './json-format.ts'
 
 /**
  * The traffic counters that the heatmap shows for each value of the `type` query parameter. The default type is
- * `integration`.
+ * `integration`, which is TiDB Dashboard's name for bytes read plus bytes written.
  */
 const heatmapTypes: Readonly<Record<string, readonly (keyof Traffic)[]>> = {
   integration: ['bytesWritten', 'bytesRead'],
@@ -25,8 +25,8 @@ const timeSliceMs = 5
 
 /**
  * The Key Visualizer heatmap, with the parameters and response format of TiDB Dashboard's
- * `/dashboard/api/keyvisual/heatmaps` (pkg/keyvisual/service.go). The extra field `gaps` lists the columns without
- * data; their values are 0.
+ * `/dashboard/api/keyvisual/heatmaps` (pkg/keyvisual/service.go). The extra field `gaps` lists the columns (time
+ * intervals) without data; their values are 0.
  */
 export function keyVisualizerRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [

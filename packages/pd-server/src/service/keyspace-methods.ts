@@ -73,8 +73,8 @@ function keyspaceMessage(keyspace: Keyspace): KeyspaceMeta {
 }
 
 /**
- * Returns the keyspace id of a request, or 0 (the protobuf default) if it is unset. API V3 refers to a keyspace by an
- * identity instead of an id, which is not supported yet.
+ * Returns the keyspace id of a request, or 0 (the protobuf default) if it is unset. API V3's keyspace identity, the
+ * alternative to an id, is not supported yet.
  */
 function parseKeyspaceId(keyspace: { readonly case: string; readonly value: unknown } | undefined): number {
   if (keyspace === undefined) return 0

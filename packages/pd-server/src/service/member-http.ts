@@ -9,7 +9,7 @@ import {
   textResponse,
 } from '@stratakv/core'
 import { HttpRouter } from '@stratakv/grpc/http-router'
-import { isMember } from '../argument-checks.ts'
+import { isPdMember } from '../argument-checks.ts'
 import { MemberNotFoundError } from '../member/member-errors.ts'
 import { addressOfMember, type GroupMember } from '../member/member-info.ts'
 import { memberMethods } from '../member/member-methods.ts'
@@ -47,7 +47,7 @@ const healthCheckTimeoutMs = 1000
  * is forwarded at most once: if the receiver is not the leader either, the request is rejected.
  */
 export function memberHttp(member: PlacementDriverMember, deps: MemberHttpDeps): HttpHandler {
-  checkArgument('member', member, isMember)
+  checkArgument('member', member, isPdMember)
   checkArgument('deps', deps, is.having({ rpc: is.rpc, forward: is.function }))
   const routes = memberRoutes(member, deps)
   // Every member reports membership and health, even while there is no leader.
@@ -60,7 +60,7 @@ export function memberHttp(member: PlacementDriverMember, deps: MemberHttpDeps):
     if (localRoutes.find(request.method, path) !== undefined) return handleLocally(request)
     const { current } = member
     if (current === undefined) return forwardToLeader(member, deps, request)
-    // The member routes come first, so that they take precedence over those of a standalone PD.
+    // `routes` comes first, so that it overrides the single-member versions of the same routes in `pdRoutes`.
     if (cached?.driver !== current)
       cached = { driver: current, handle: jsonApiHandler([...routes, ...pdRoutes(current)]) }
     return cached.handle(request)

@@ -17,12 +17,12 @@ export function healthRoutes(pd: EmbeddedPlacementDriver): Route[] {
 }
 
 /**
- * Routes of a standalone PD for `pd-ctl member` and for version information. They also work before the cluster is
+ * Routes of a single-member PD for `pd-ctl member` and for version information. They also work before the cluster is
  * bootstrapped.
  */
 export function memberRoutes(pd: EmbeddedPlacementDriver): Route[] {
   /**
-   * A standalone PD cannot transfer leadership or remove its only member. Upstream PD also rejects a resign request if
+   * A single-member PD cannot transfer leadership or remove its member. Upstream PD also rejects a resign request if
    * there is no other member.
    */
   const reject = () => {

@@ -13,7 +13,7 @@ import {
 import { etcdClusterMethods, pdMethods } from '@stratakv/proto'
 import { Member as EtcdMember, MemberListResponse } from '@stratakv/proto/etcdserverpb'
 import { ErrorType, GetClusterInfoResponse, GetMembersResponse, Member, ServiceMode } from '@stratakv/proto/pdpb'
-import { isMember } from '../argument-checks.ts'
+import { isPdMember } from '../argument-checks.ts'
 import type { MemberInfo } from '../member/member-info.ts'
 import type { PlacementDriverMember } from '../member/placement-driver-member.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
@@ -33,19 +33,19 @@ export interface MemberServicesDeps extends PdServicesDeps {
  * rediscover the leader. Open streams fail in the same way when the leader steps down.
  */
 export function memberServices(member: PlacementDriverMember, deps: MemberServicesDeps): MethodBinding[] {
-  checkArgument('member', member, isMember)
+  checkArgument('member', member, isPdMember)
   checkArgument('deps', deps, is.having({ clock: is.clock, telemetry: is.telemetry, rpc: is.rpc }))
   const dispatcher = new LeaderDispatcher(member, deps)
   const localBindings = [getMembers(member), getClusterInfo(member), memberList(member)]
   const localPaths = new Set(localBindings.map(({ method }) => method.path))
   // The list of methods does not depend on the PD instance, so a placeholder is enough.
-  const leaderOnly = pdBindings(placeholderDriver, deps).filter(({ method }) => !localPaths.has(method.path))
+  const leaderOnly = pdBindings(placeholderPd, deps).filter(({ method }) => !localPaths.has(method.path))
   return [...member.methods, ...localBindings, ...leaderOnly.map((binding) => dispatcher.bind(binding))]
 }
 
 /** Placeholder used only to enumerate the methods. The handlers created with it are never called. */
-const placeholderDriver: EmbeddedPlacementDriver = new Proxy({} as EmbeddedPlacementDriver, {
-  get: () => placeholderDriver,
+const placeholderPd: EmbeddedPlacementDriver = new Proxy({} as EmbeddedPlacementDriver, {
+  get: () => placeholderPd,
 })
 
 function notLeaderError(): RpcStatusError {

@@ -83,7 +83,7 @@ export function responseHeader(pd: EmbeddedPlacementDriver, error?: HeaderError)
 
 /**
  * Rejects calls that ask to be forwarded to another member, which is not supported.
- * @throws RpcStatusError with a message that makes clients rediscover the leader
+ * @throws RpcStatusError with the message `not leader`, which makes clients rediscover the leader
  */
 export function checkForwarding(pd: EmbeddedPlacementDriver, call: RpcCall): void {
   const host = call.metadata('pd-forwarded-host')
@@ -119,7 +119,7 @@ function isUnexpectedError(error: unknown): boolean {
 export function toStatusError(error: unknown): RpcStatusError {
   if (error instanceof RpcStatusError) return error
   const errorOptions = { cause: error }
-  // This message makes clients rediscover the leader, which is also what they should do during shutdown.
+  // The message `not leader` makes clients rediscover the leader, which they should also do when this PD shuts down.
   if (error instanceof ClosedError || error instanceof PdNotLeaderError)
     return new RpcStatusError(rpcStatus.unavailable, 'not leader', errorOptions)
   if (error instanceof PdBusyError) return new RpcStatusError(rpcStatus.resourceExhausted, error.message, errorOptions)

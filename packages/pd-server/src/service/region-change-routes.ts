@@ -7,7 +7,7 @@ import type { Route } from './http-routes.ts'
 import { type JsonObject, parseBodyFields, parseJsonObjectBody, validate } from './json-body.ts'
 import { percentage, splitRegionsAt } from './region-splits.ts'
 
-/** Number of regions that accelerate-schedule checks if the request has no limit. */
+/** Number of regions that accelerate-schedule passes to the checkers if the request has no limit. */
 const defaultAccelerateLimit = 256
 
 /**

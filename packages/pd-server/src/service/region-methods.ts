@@ -59,8 +59,8 @@ export function regionBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
 }
 
 /**
- * Scans several ranges in order, and returns each region only once. @throws HeaderError if `containAll` is set and
- * there is a gap
+ * Scans several ranges in order, and returns each region only once.
+ * @throws HeaderError if `containAll` is set and the known regions do not cover a range
  */
 function scanRanges(
   pd: EmbeddedPlacementDriver,
@@ -147,8 +147,8 @@ function queryRegions(pd: EmbeddedPlacementDriver, request: QueryRegionRequest):
   const included = new Map<number, RegionState>()
   /**
    * Adds a region to the response.
-   * @returns the region id, or 0 if there is no region. Also returns 0 if the response already has a different state
-   * with that id, which can happen while a region is being split.
+   * @returns the region id, or 0 if there is no region. Also returns 0 if the response already has a different
+   * `RegionState` with that id, which can happen while a region is being split.
    */
   const include = (state: RegionState | undefined): number => {
     if (state === undefined) return 0

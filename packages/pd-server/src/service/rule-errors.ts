@@ -21,7 +21,7 @@ const pdErrors: ReadonlyMap<unknown, readonly [status: number, name: string]> = 
   [CheckerNotFoundError, [500, '[PD:checker:ErrCheckerNotFound]']],
 ])
 
-/** Runs a rule, label or checker request, and converts its errors to PD's status codes and messages. */
+/** Handles a placement rule, region label or checker request, and converts its errors to PD's HTTP errors. */
 export async function withRuleHttpErrors<T>(handle: () => T | Promise<T>): Promise<T> {
   try {
     return await handle()

@@ -130,7 +130,7 @@ const batchEntrySchema = jsonObject({
   delete_by_id_prefix: goField.boolean,
 })
 
-/** Adds and deletes rules in one change. `delete_by_id_prefix` deletes all rules of the group whose ids begin with `id`. */
+/** Adds and deletes rules atomically. `delete_by_id_prefix` deletes the group's rules whose ids begin with `id`. */
 function batchRules({ body }: RouteRequest) {
   const edits = parseJsonArrayBody(body).map((each): ((set: RuleSet) => RuleSet) => {
     const { action, group_id: group, id, delete_by_id_prefix: isPrefix } = parseRuleJson(batchEntrySchema, each)

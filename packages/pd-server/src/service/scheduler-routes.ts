@@ -112,8 +112,8 @@ async function configure(schedulers: SchedulerSet, request: RouteRequest, change
 }
 
 /**
- * Like `GET /schedulers/diagnostic/NAME` in later PD versions, but for every scheduler. A removed default scheduler is
- * `disabled`.
+ * Like `GET /schedulers/diagnostic/NAME` in later PD versions, but supports every scheduler type. A removed default
+ * scheduler is `disabled`.
  */
 function diagnosticJson(schedulers: SchedulerSet, name: string): Json {
   if (schedulers.removedDefaults().includes(name)) return { name, status: 'disabled', summary: '', timestamp: 0 }
@@ -123,6 +123,7 @@ function diagnosticJson(schedulers: SchedulerSet, name: string): Json {
     status: activity,
     summary,
     timestamp: Math.floor(updatedAtMs / 1000),
+    // The estimated number of operators that the scheduler has yet to create.
     waiting_moves: pendingOperatorCount,
   }
 }

@@ -1,5 +1,5 @@
 import { type Clock, checkArgument, is, type MethodBinding, type Telemetry } from '@stratakv/core'
-import { isDriver } from '../argument-checks.ts'
+import { isEmbeddedPlacementDriver } from '../argument-checks.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { clusterBindings } from './cluster-methods.ts'
 import { etcdBindings } from './etcd-methods.ts'
@@ -23,7 +23,7 @@ export interface PdServicesDeps {
  * Messages can be large: the server should accept at least 150 MiB, as PD does.
  */
 export function pdServices(pd: EmbeddedPlacementDriver, deps: PdServicesDeps): MethodBinding[] {
-  checkArgument('pd', pd, isDriver)
+  checkArgument('pd', pd, isEmbeddedPlacementDriver)
   checkArgument('deps', deps, is.having({ clock: is.clock, telemetry: is.telemetry }))
   return pdBindings(pd, deps)
 }

@@ -119,7 +119,10 @@ export function storeLimitsJson(pd: EmbeddedPlacementDriver, includeTombstones =
   return Object.fromEntries(limits)
 }
 
-/** Applies limits given in the format of {@link storeLimitsJson}. Removed stores are ignored. @throws HttpError */
+/**
+ * Applies limits given in the format of {@link storeLimitsJson}. Unknown and tombstone stores are ignored.
+ * @throws HttpError
+ */
 export async function changeStoreLimits(pd: EmbeddedPlacementDriver, limits: unknown): Promise<void> {
   const changes = Object.entries(Object(limits)).flatMap(([id, requested]) =>
     allLimitTypes.map((limitType) => {

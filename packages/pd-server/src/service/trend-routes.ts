@@ -33,7 +33,7 @@ function storeTrendJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Json 
       .hot(kind, pd.placement.hotRegionCacheHitsThreshold)
       .filter(({ regionId }) => pd.regions.byId(regionId)?.leader?.storeId === meta.id)
       .map(({ flow }) => flow.bytes)
-  const [written, read] = [flows('write'), flows('read')]
+  const [writeFlows, readFlows] = [flows('write'), flows('read')]
   const sum = (list: readonly number[]) => list.reduce((total, each) => total + each, 0)
   return {
     id: meta.id,
@@ -43,10 +43,10 @@ function storeTrendJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Json 
     available: stats?.availableBytes ?? 0,
     region_count: regionCount,
     leader_count: leaderCount,
-    hot_write_flow: sum(written),
-    hot_write_region_flows: written,
-    hot_read_flow: sum(read),
-    hot_read_region_flows: read,
+    hot_write_flow: sum(writeFlows),
+    hot_write_region_flows: writeFlows,
+    hot_read_flow: sum(readFlows),
+    hot_read_region_flows: readFlows,
   }
 }
 

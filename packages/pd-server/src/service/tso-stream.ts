@@ -55,7 +55,7 @@ class TsoStream {
    * advance.
    */
   #isHeadBlocked = false
-  /** True while the stream applies backpressure. */
+  /** True from a write that fills the stream's send buffer until the buffer drains. */
   #isWriteBufferFull = false
   #paused = false
   #halfClosed = false

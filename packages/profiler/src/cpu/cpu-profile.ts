@@ -10,7 +10,7 @@ import { beginRecording } from './cpu-sampler.ts'
  * - `wall`: wall time, including idle time, which has the stack `(idle)`.
  * - `cpu`: wall time excluding `(idle)`. Code outside JavaScript, such as system calls, appears as `(program)`.
  *
- * pprof tools show the last one by default.
+ * pprof tools show the last type, `cpu`, by default.
  */
 export const cpuSampleTypes: readonly SampleType[] = [
   { type: 'samples', unit: 'count' },

@@ -4,12 +4,12 @@ import { type Random, StrataError } from '@stratakv/core'
 /**
  * Samples the stack of the thread that opened it.
  *
- * When the first recording starts, V8 walks the whole heap to enumerate functions, which pauses a loaded node for about
- * 150 ms. Starting a recording while another is running costs less than 1 ms, so a continuous recorder must start the
- * next recording before it stops the previous one. Sampling itself costs less than 1% of a core.
+ * When the first recording starts, V8 walks the whole heap to enumerate functions, which pauses a busy process for
+ * about 150 ms. Starting a recording while another is running costs less than 1 ms, so a continuous recorder must start
+ * the next recording before it stops the previous one. Sampling itself costs less than 1% of a core.
  */
 export interface CpuSampler {
-  /** Recordings may overlap. */
+  /** Starts a recording. Recordings may overlap. */
   begin(): CpuRecording
   /** Ends all recordings. Idempotent. */
   close(): void

@@ -28,8 +28,8 @@ export interface CpuCaptureOptions {
 }
 
 /**
- * Records one CPU profile of the thread and returns it in parts for {@link encodeParts}. @throws the abort reason of
- * `signal`
+ * Records one CPU profile of the thread and returns it in chunks for {@link encodeChunks}.
+ * @throws the abort reason of `signal`
  */
 export async function recordCpu(
   { clock, sampler }: { readonly clock: Clock; readonly sampler: CpuSampler },

@@ -44,13 +44,13 @@ export class WindowRecorder {
 
   /**
    * Merges the windows finished since the last call into one profile with the given start time and duration. Returns
-   * that profile in parts for {@link encodeParts}.
+   * that profile in chunks for {@link encodeChunks}.
    */
   take(times: ProfileTimes): Iterable<Profile> {
     this.mergeFinishedWindows()
     const builder = this.#builder
     this.#builder = this.#newBuilder()
-    return builder.parts(times, { sampleType: cpuSampleTypes.at(-1)!, amount: 1e9 / this.#frequencyHz })
+    return builder.chunks(times, { sampleType: cpuSampleTypes.at(-1)!, amount: 1e9 / this.#frequencyHz })
   }
 
   /** Discards the windows finished since the last `take`. */

@@ -58,7 +58,7 @@ export class WorkerProfileCollector {
    * Yields the profiles received since the last call, merged per thread role. If a busy worker responds late, its
    * profile is included in the next call.
    */
-  async *collect(times: ProfileTimes): AsyncGenerator<{ readonly role: string; readonly parts: Iterable<Profile> }> {
+  async *collect(times: ProfileTimes): AsyncGenerator<{ readonly role: string; readonly chunks: Iterable<Profile> }> {
     const received = this.#received
     this.#received = []
     for (const role of new Set(received.map((response) => response.role))) {
@@ -69,7 +69,7 @@ export class WorkerProfileCollector {
         profile.durationNanos = times.durationMs * 1e6
         merger.add(profile)
       }
-      yield { role, parts: merger.parts() }
+      yield { role, chunks: merger.chunks() }
     }
   }
 

@@ -24,8 +24,8 @@ export interface WorkerResponse {
 
 /**
  * Profiles the calling worker thread for the main thread's profiler, for as long as the worker runs. The port does not
- * keep the worker alive. Samples since the last response are sent when the worker exits normally, but are lost on
- * `terminate`.
+ * keep the worker alive. Samples not yet sent to the main thread are flushed when the worker exits normally, but are
+ * lost on `terminate`.
  *
  * @param port from {@link ContinuousProfiler.thread}, passed by the main thread in `workerData` and `transferList`
  */
@@ -38,8 +38,8 @@ export function profileThread(port: MessagePort): void {
   }
   const send = () => {
     if (recording === undefined) return
-    const parts = recording.recorder.take({ unixMs: 0, durationMs: 0 })
-    const profile = concatBytes(...Array.from(parts, (part) => part.encode()))
+    const chunks = recording.recorder.take({ unixMs: 0, durationMs: 0 })
+    const profile = concatBytes(...Array.from(chunks, (chunk) => chunk.encode()))
     port.postMessage({ profile } satisfies WorkerResponse, [profile.buffer as ArrayBuffer])
   }
   const end = () => {

@@ -12,7 +12,7 @@ export interface HeapSampler {
    */
   readonly isLowOverhead: boolean
   /**
-   * Returns the live objects allocated since the sampler was opened, as profile parts for {@link encodeParts}.
+   * Returns the live objects allocated since the sampler was opened, as profile chunks for {@link encodeChunks}.
    * @param unixMs the current time
    */
   capture(unixMs: number): Iterable<Profile>
@@ -70,7 +70,7 @@ async function openPprofSampler(locate: LocateFrame): Promise<HeapSampler | unde
       for (const child of (heap.v8Profile() as AllocationNode).children) addNode(child, 0)
       const external = builder.stack(0, builder.frame({ name: '(external)', file: '', line: 0 }))
       builder.add(external, [1, getHeapStatistics().external_memory])
-      return builder.parts({ unixMs, durationMs: 0 }, { sampleType: spaceType, amount: samplingIntervalBytes })
+      return builder.chunks({ unixMs, durationMs: 0 }, { sampleType: spaceType, amount: samplingIntervalBytes })
     },
     close: () => heap.stop(),
   }
@@ -93,7 +93,7 @@ async function openInspectorSampler(locate: LocateFrame): Promise<HeapSampler> {
       }
       // The head is `(root)`, which is on every stack and carries no information.
       for (const child of readSamplingProfile(session).head.children) addNode(child, 0)
-      return builder.parts({ unixMs, durationMs: 0 }, { sampleType: spaceType, amount: samplingIntervalBytes })
+      return builder.chunks({ unixMs, durationMs: 0 }, { sampleType: spaceType, amount: samplingIntervalBytes })
     },
     close: () => session.disconnect(),
   }

@@ -65,7 +65,7 @@ interface Box {
 }
 
 function renderBox({ name, file, kind }: StackNode, percent: string, { left, top, width }: Box): string {
-  const tooltip = [name, file, percent].filter((part) => part !== '').join(', ')
+  const tooltip = [name, file, percent].filter((field) => field !== '').join(', ')
   const maxLength = Math.floor((width - 4) / characterWidth)
   const label = name.length <= maxLength ? name : `${name.slice(0, Math.max(0, maxLength - 1))}…`
   const text = maxLength < 3 ? '' : `<text x="${(left + 3).toFixed(1)}" y="${top + 13}">${escapeXml(label)}</text>`

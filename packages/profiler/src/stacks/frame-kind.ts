@@ -45,8 +45,8 @@ export function toFunctionInfo(frame: Pick<Frame, 'name' | 'file'>): FunctionInf
   if (/^(js-to-wasm|wasm-to-js)\b/.test(name))
     return { name: 'call between JavaScript and WebAssembly', file: wasmFile, kind: 'wasm' }
   if (file.startsWith('wasm://')) {
-    // The file name contains a module hash that differs between application versions. Keep the hash only for unnamed
-    // functions, which need it to be told apart.
+    // The file name contains a hash of the WebAssembly module, which differs between application versions. Keep the
+    // hash only for unnamed functions, whose indexes are unique only within one WebAssembly module.
     const isNamed = !/^wasm-function\[\d+\]$/.test(name)
     return { name, file: isNamed ? wasmFile : `${wasmFile} ${file.slice(file.lastIndexOf('/') + 1)}`, kind: 'wasm' }
   }

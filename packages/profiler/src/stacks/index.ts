@@ -19,7 +19,7 @@ export {
   type SampleType,
   type StackId,
 } from './profile-builder.ts'
-export { decodeProfile, encodeParts, encodeProfile } from './profile-codec.ts'
+export { decodeProfile, encodeChunks, encodeProfile } from './profile-codec.ts'
 export {
   type DiffFunction,
   type DiffNode,

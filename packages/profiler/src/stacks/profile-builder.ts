@@ -114,28 +114,32 @@ export class ProfileBuilder {
 
   /** Builds the whole profile at once. @param period the amount that one sample represents */
   build(times: ProfileTimes, period: ProfilePeriod): Profile {
-    const parts = [...this.parts(times, period)]
-    const { timeNanos, durationNanos, periodType, stringTable, sampleType } = parts.at(-1)!
+    const chunks = [...this.chunks(times, period)]
+    const { timeNanos, durationNanos, periodType, stringTable, sampleType } = chunks.at(-1)!
     return new Profile({
       sampleType,
-      sample: parts.flatMap(({ sample }) => sample),
-      location: parts.flatMap(({ location }) => location),
-      function: parts.flatMap((part) => part.function),
+      sample: chunks.flatMap(({ sample }) => sample),
+      location: chunks.flatMap(({ location }) => location),
+      function: chunks.flatMap((chunk) => chunk.function),
       timeNanos,
       durationNanos,
       ...(periodType && { periodType }),
-      period: parts.at(-1)!.period,
+      period: chunks.at(-1)!.period,
       stringTable,
     })
   }
 
   /**
-   * Yields the profile in parts for {@link encodeParts}. Each part is built lazily in about a millisecond. Do not add
-   * samples while iterating.
+   * Yields the profile in chunks for {@link encodeChunks}. Each chunk is built lazily in about a millisecond. Do not
+   * add samples while iterating.
    *
-   * @param divisor divides all values
+   * @param divisor all sample values are divided by this
    */
-  *parts({ unixMs, durationMs }: ProfileTimes, { sampleType, amount }: ProfilePeriod, divisor = 1): Generator<Profile> {
+  *chunks(
+    { unixMs, durationMs }: ProfileTimes,
+    { sampleType, amount }: ProfilePeriod,
+    divisor = 1,
+  ): Generator<Profile> {
     const strings = this.#strings
     for (const samples of chunked(this.#samples.values())) {
       const sample = samples.map(({ stack, labels, values }) => ({
@@ -143,21 +147,21 @@ export class ProfileBuilder {
         value: this.#sampleTypes.map((_, index) => Math.round((values[index] ?? 0) / divisor)),
         label: Object.entries(labels).map(([key, text]) => ({ key: strings.dedup(key), str: strings.dedup(text) })),
       }))
-      yield createProfilePart({ sample })
+      yield createProfileChunk({ sample })
     }
     let id = 1
     for (const locations of chunked(this.#locations)) {
-      yield createProfilePart({ location: locations.map((line) => ({ id: id++, line: [line] })) })
+      yield createProfileChunk({ location: locations.map((line) => ({ id: id++, line: [line] })) })
     }
     for (const functions of chunked(this.#functions)) {
       const functionMessages = functions.map(([key, functionId]) => {
         const [name, filename] = key.split(' ').map(Number) as [number, number]
         return { id: functionId, name, systemName: name, filename }
       })
-      yield createProfilePart({ function: functionMessages })
+      yield createProfileChunk({ function: functionMessages })
     }
     const toValueType = ({ type, unit }: SampleType) => ({ type: strings.dedup(type), unit: strings.dedup(unit) })
-    // The part with the string table comes last, because the other parts add strings to it.
+    // The chunk with the string table comes last, because the other chunks add strings to it.
     yield new Profile({
       sampleType: this.#sampleTypes.map(toValueType),
       timeNanos: BigInt(Math.round(unixMs)) * nanosPerMs,
@@ -178,25 +182,25 @@ export class ProfileBuilder {
 
 export const nanosPerMs = 1_000_000n
 
-/** Creates a profile part without a string table. The table is in the final part. */
-export function createProfilePart(part: ConstructorParameters<typeof Profile>[0]): Profile {
-  return new Profile({ ...part, stringTable: new StringTable(emptyTableToken) })
+/** Creates a profile chunk without a string table. The table is in the final chunk. */
+export function createProfileChunk(chunk: ConstructorParameters<typeof Profile>[0]): Profile {
+  return new Profile({ ...chunk, stringTable: new StringTable(emptyTableToken) })
 }
 
-/** Number of samples or functions per part. Building and encoding one part takes about a millisecond. */
-const itemsPerPart = 200
+/** Number of samples or functions per chunk. Building and encoding one chunk takes about a millisecond. */
+const itemsPerChunk = 200
 
 export function* chunked<T>(values: Iterable<T>): Generator<T[]> {
   let chunk: T[] = []
   for (const value of values) {
-    if (chunk.push(value) < itemsPerPart) continue
+    if (chunk.push(value) < itemsPerChunk) continue
     yield chunk
     chunk = []
   }
   if (chunk.length > 0) yield chunk
 }
 
-/** The amount that one sample represents. */
+/** The sampling period: the CPU time or allocated bytes that one sample represents. */
 export interface ProfilePeriod {
   readonly sampleType: SampleType
   readonly amount: number

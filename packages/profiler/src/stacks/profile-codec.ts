@@ -1,6 +1,6 @@
 import { checkArgument, checkBytes, concatBytes, is } from '@stratakv/core'
 import { Profile } from 'pprof-format'
-import { chunked, createProfilePart } from './profile-builder.ts'
+import { chunked, createProfileChunk } from './profile-builder.ts'
 
 /** Decodes a pprof profile.proto message, gzipped or not. @throws if the gzip data is corrupted */
 export async function decodeProfile(bytes: Uint8Array): Promise<Profile> {
@@ -12,27 +12,27 @@ export async function decodeProfile(bytes: Uint8Array): Promise<Profile> {
 /** Encodes a gzipped pprof profile.proto message, as read by `go tool pprof` and other tools. */
 export async function encodeProfile(profile: Profile): Promise<Uint8Array> {
   checkArgument('profile', profile, is.anyObject)
-  return encodeParts(splitIntoParts(profile))
+  return encodeChunks(splitIntoChunks(profile))
 }
 
 /**
- * Encodes a profile from parts, such as those of {@link ProfileBuilder.parts}. Yields to the event loop between parts,
- * so a large profile causes no long pause.
+ * Encodes a profile from chunks, such as those of {@link ProfileBuilder.chunks}. Yields to the event loop between
+ * chunks, so a large profile causes no long pause.
  */
-export async function encodeParts(parts: Iterable<Profile>): Promise<Uint8Array> {
-  checkArgument('parts', parts, is.iterable)
-  return pipeThrough(new CompressionStream('gzip'), encodeEach(parts))
+export async function encodeChunks(chunks: Iterable<Profile>): Promise<Uint8Array> {
+  checkArgument('chunks', chunks, is.iterable)
+  return pipeThrough(new CompressionStream('gzip'), encodeEach(chunks))
 }
 
-/** Encodes each part separately. Protobuf messages can be concatenated: the decoder appends their repeated fields. */
-function* encodeEach(parts: Iterable<Profile>): Generator<Uint8Array> {
-  for (const part of parts) yield part.encode()
+/** Encodes each chunk separately. Protobuf messages can be concatenated: the decoder appends their repeated fields. */
+function* encodeEach(chunks: Iterable<Profile>): Generator<Uint8Array> {
+  for (const chunk of chunks) yield chunk.encode()
 }
 
-function* splitIntoParts({ sample, location, function: functions, ...rest }: Profile): Generator<Profile> {
-  for (const part of chunked(functions)) yield createProfilePart({ function: part })
-  for (const part of chunked(location)) yield createProfilePart({ location: part })
-  for (const part of chunked(sample)) yield createProfilePart({ sample: part })
+function* splitIntoChunks({ sample, location, function: functions, ...rest }: Profile): Generator<Profile> {
+  for (const chunk of chunked(functions)) yield createProfileChunk({ function: chunk })
+  for (const chunk of chunked(location)) yield createProfileChunk({ location: chunk })
+  for (const chunk of chunked(sample)) yield createProfileChunk({ sample: chunk })
   yield new Profile(rest as ConstructorParameters<typeof Profile>[0])
 }
 
@@ -46,7 +46,7 @@ async function pipeThrough(
 ): Promise<Uint8Array> {
   const writer = writable.getWriter()
   const write = async () => {
-    for (const piece of inputChunks) await writer.write(piece as Uint8Array<ArrayBuffer>)
+    for (const chunk of inputChunks) await writer.write(chunk as Uint8Array<ArrayBuffer>)
     await writer.close()
   }
   const reader = readable.getReader()

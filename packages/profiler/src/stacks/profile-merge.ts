@@ -71,11 +71,14 @@ export class ProfileMerger {
     return this.#builder.build(coveredTimes(this.#times), this.#period)
   }
 
-  /** Like {@link ProfileMerger.result}, but in parts for {@link encodeParts}. @param divisor divides all values */
-  parts(divisor = 1): Iterable<Profile> {
+  /**
+   * Like {@link ProfileMerger.result}, but in chunks for {@link encodeChunks}.
+   * @param divisor all sample values are divided by this
+   */
+  chunks(divisor = 1): Iterable<Profile> {
     checkArgument('divisor', divisor, is.anyNumber)
     assert(this.#period !== undefined, 'at least one profile must be added before merging')
-    return this.#builder.parts(coveredTimes(this.#times), this.#period, divisor)
+    return this.#builder.chunks(coveredTimes(this.#times), this.#period, divisor)
   }
 }
 

@@ -18,7 +18,7 @@ export interface ProfileRange {
 
 const hourMs = 3_600_000
 
-/** Maximum number of intervals merged per process. Longer ranges are downsampled. */
+/** Maximum number of one process's intervals that a query merges. Longer ranges are downsampled. */
 export const maxIntervals = 180
 
 const selectableProfileCheck = is.having<SelectableProfile>({

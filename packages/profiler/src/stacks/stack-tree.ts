@@ -43,8 +43,8 @@ export function functionKey(functionInfo: Pick<FunctionInfo, 'name' | 'file'>): 
  * Builds the call tree of a profile.
  *
  * @param type the sample type to use, such as `cpu`; the tree is empty if the profile lacks it
- * @param divisor divides all values; if it is the profile's duration in nanoseconds, a `cpu` value of 1 means one fully
- * busy core
+ * @param divisor all sample values are divided by this; if it is the profile's duration in nanoseconds, a `cpu` value
+ * of 1 means one fully busy core
  */
 export function stackTree(profile: Profile, type: string, divisor = 1): StackTree {
   checkArgument('profile', profile, is.anyObject)

@@ -1,5 +1,5 @@
 import type { ProfileEntry } from '../profile.ts'
-import { encodeParts } from '../stacks/profile-codec.ts'
+import { encodeChunks } from '../stacks/profile-codec.ts'
 import type { ProfileStore } from './profile-store.ts'
 import { mergeStoredProfiles } from './stored-merge.ts'
 
@@ -52,7 +52,7 @@ export function oldestMergeableHour(
  *
  * @param now Unix milliseconds
  * @param last the previous result of this function
- * @returns the merged hour, or `last`
+ * @returns the merged hour, or the `last` argument if there was nothing to merge
  */
 export async function mergeOldestHour(
   store: ProfileStore,
@@ -76,7 +76,7 @@ export async function mergeOldestHour(
       'merged',
     )
   } else {
-    await store.put({ ...entry, state: 'finished' }, await encodeParts(merger.parts()), 'merged')
+    await store.put({ ...entry, state: 'finished' }, await encodeChunks(merger.chunks()), 'merged')
   }
   return hour
 }

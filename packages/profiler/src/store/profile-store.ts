@@ -12,7 +12,7 @@ export interface ProfileStoreDeps {
 }
 
 export interface ProfileStoreOptions extends RetentionLimits {
-  /** For this store's exclusive use. Created if missing. */
+  /** A directory for this `ProfileStore`'s exclusive use. Created if missing. */
   readonly directory: string
 }
 

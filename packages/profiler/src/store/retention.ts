@@ -8,9 +8,9 @@ export interface SegmentInfo {
 }
 
 export interface RetentionLimits {
-  /** Retention of per-interval profiles. */
+  /** How long per-interval profiles are kept. */
   readonly recentRetentionMs: number
-  /** Retention of hourly aggregates. */
+  /** How long hourly aggregates are kept. */
   readonly mergedRetentionMs: number
   /** Maximum total size of all profiles. */
   readonly maxBytes: number

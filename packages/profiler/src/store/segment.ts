@@ -20,7 +20,7 @@ const dayMs = 24 * hourMs
 
 /**
  * A directory with the profiles of one hour or day. `data` holds their concatenated bytes, and `index` holds one JSON
- * line per profile. See FORMAT.md.
+ * line per profile. See this package's FORMAT.md.
  *
  * The files are never fsynced, because losing a profile is harmless. After a crash the last profiles may be missing or
  * corrupted: entries without data are skipped, and corruption is detected by checksum.

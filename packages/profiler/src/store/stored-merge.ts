@@ -1,5 +1,5 @@
 import type { MergeQuery, ProfileEntry, Profiles } from '../profile.ts'
-import { decodeProfile, encodeParts } from '../stacks/profile-codec.ts'
+import { decodeProfile, encodeChunks } from '../stacks/profile-codec.ts'
 import { ProfileMerger } from '../stacks/profile-merge.ts'
 import { coveringProfiles, snapshotProfiles } from '../stacks/profile-selection.ts'
 
@@ -46,5 +46,5 @@ export async function mergeTimeRange(
 ): Promise<Uint8Array | undefined> {
   const { merger, count } = await mergeStoredProfiles(profiles, coveringEntries(profiles, query))
   // Heap snapshots are averaged rather than summed.
-  return count === 0 ? undefined : encodeParts(merger.parts(query.kind === 'cpu' ? 1 : count))
+  return count === 0 ? undefined : encodeChunks(merger.chunks(query.kind === 'cpu' ? 1 : count))
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { addCpuProfile, cpuSampleTypes } from '../../src/cpu/cpu-profile.ts'
 import { beginRecording } from '../../src/cpu/cpu-sampler.ts'
 import { decodeProfile, functionTotals, ProfileBuilder, stackTree } from '../../src/stacks/index.ts'
-import { encodeParts } from '../../src/stacks/profile-codec.ts'
+import { encodeChunks } from '../../src/stacks/profile-codec.ts'
 
 const frame = (functionName: string) => ({ functionName, scriptId: '1', url: '', lineNumber: 0, columnNumber: 0 })
 
@@ -17,8 +17,8 @@ async function wallOf(recorded: Partial<Profiler.Profile>): Promise<Record<strin
   ]
   const builder = new ProfileBuilder(cpuSampleTypes)
   addCpuProfile(builder, { nodes, startTime: 1000, endTime: 1100, ...recorded })
-  const parts = builder.parts({ unixMs: 0, durationMs: 1 }, { sampleType: cpuSampleTypes[2]!, amount: 1 })
-  const tree = stackTree(await decodeProfile(await encodeParts(parts)), 'wall', 1000)
+  const chunks = builder.chunks({ unixMs: 0, durationMs: 1 }, { sampleType: cpuSampleTypes[2]!, amount: 1 })
+  const tree = stackTree(await decodeProfile(await encodeChunks(chunks)), 'wall', 1000)
   return Object.fromEntries(functionTotals(tree).map(({ name, self }) => [name, self]))
 }
 

@@ -2,7 +2,7 @@
  * Why a batch failed to decode. The caller decides how to handle it, for example by truncating the file.
  *
  * - `short`: the batch is truncated.
- * - `length`: the length is invalid.
+ * - `length`: the batch length in the header is invalid.
  * - `compression`: the compression type is unknown.
  * - `footer-offset`: the footer offset is outside the batch.
  * - `checksum`: checksum mismatch in the items or the entries. Stale batches in a recycled file fail this way.

@@ -4,8 +4,8 @@ export const batchHeaderBytes = 16
 /** Size of a CRC32. One follows the entries, if there are any, and one ends every batch. */
 export const batchChecksumBytes = 4
 /**
- * Maximum size of the uncompressed entries of one batch. Their offsets are 32-bit, and the Rust engine allows 2 GiB -
- * 1.
+ * Maximum size of the uncompressed entries of one batch. Their offsets are 32-bit, and TiKV's Raft Engine has the same
+ * limit.
  */
 export const maxBatchEntriesBytes = 2 ** 31 - 1
 /** The shortest footer has an item count of 0 and a checksum. */

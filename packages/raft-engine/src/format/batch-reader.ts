@@ -36,7 +36,7 @@ export class BatchReader {
    *
    * @param footer the bytes from the start of the batch's footer to the end of the batch
    * @param signature the value that is XORed into the footer checksums of this file; see `batchSignature`
-   * @param maxEntriesBytes the limit from the batch header
+   * @param maxEntriesBytes upper bound on the size of the uncompressed entries, derived from the batch header
    */
   readItems(
     footer: Uint8Array,
@@ -159,7 +159,7 @@ export class BatchReader {
 
   #decodeKeyValue(regionId: number, visitor: LogItemVisitor | undefined): BatchDecodeError | undefined {
     const operation = this.#readByte()
-    // Validate the operation before reading the key. The Rust engine is more lenient: it accepts operation 0 and
+    // Validate the operation before reading the key. TiKV's Raft Engine is more lenient: it accepts operation 0 and
     // ignores the item.
     if (operation !== keyOperations.put && operation !== keyOperations.delete) {
       if (operation < 0) return this.#truncatedError('a key operation')

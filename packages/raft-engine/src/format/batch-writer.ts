@@ -37,11 +37,11 @@ const rawLengthBytes = 4
 export interface LogBatchWriterDeps {
   /** Creates a WASM instance for this writer's exclusive use. Called again when `reset` releases memory. */
   readonly createKernels: () => Kernels
-  /** Used for inputs that are too large for the kernels to be faster. */
+  /** Used for inputs of at least `minNativeChecksumBytes`; smaller ones use the WASM CRC32. */
   readonly checksum: Checksum
-  /** Replaces both `checksum` and the kernels' CRC32, for inputs of every size. */
+  /** Replaces both `checksum` and the WASM CRC32, for inputs of every size. */
   readonly customChecksum?: Checksum | undefined
-  /** Replaces the kernels' LZ4. */
+  /** Replaces the WASM LZ4 compressor. */
   readonly customCompressor?: Compressor | undefined
 }
 
@@ -65,7 +65,10 @@ export interface SealedBatch {
   /** Checksum of the footer before the file's signature is XORed into it; see `sign`. */
   readonly unsignedCrc: number
   readonly compression: BatchCompression
-  /** Size of the stored entries with their checksum, 0 if there are none. They begin 16 bytes after the start of the batch. */
+  /**
+   * Size of the stored entries with their checksum, 0 if there are none. They begin 16 bytes after the start of the
+   * batch.
+   */
   readonly entriesBlockBytes: number
   /** Size of the uncompressed entries. */
   readonly entriesBytes: number
@@ -168,7 +171,7 @@ export class LogBatchWriter {
     this.#items.addCompact(regionId, index)
   }
 
-  /** Adds a command that drops a region with its entries and values. @throws RaftLogBatchTooLargeError */
+  /** Adds a command that drops a region with its entries and key-value pairs. @throws RaftLogBatchTooLargeError */
   addClean(regionId: RegionId): void {
     this.#assertOpen(regionId)
     this.#reserve(this.#entriesBytes, BatchItems.maxEntriesItemBytes(0))
@@ -226,7 +229,7 @@ export class LogBatchWriter {
    * different file.
    */
   sign(batch: SealedBatch, version: FormatVersion, seq: number): void {
-    assert(Number.isSafeInteger(seq) && seq > 0, 'file sequence must be a positive safe integer')
+    assert(Number.isSafeInteger(seq) && seq > 0, 'file sequence number must be a positive safe integer')
     putU32(
       this.#kernels.view(),
       batch.offset + batch.totalBytes - batchChecksumBytes,

@@ -51,7 +51,10 @@ export function encodeFileHeader(version: FormatVersion): Uint8Array {
   return header
 }
 
-/** Decodes the first {@link maxFileHeaderBytes} bytes of a file, or all of it if it is shorter. Bytes after the header are ignored. */
+/**
+ * Decodes the first {@link maxFileHeaderBytes} bytes of a file, or all of it if it is shorter. Bytes after the header
+ * are ignored.
+ */
 export function decodeFileHeader(bytes: Uint8Array): FileHeader | HeaderDecodeError {
   checkBytes('bytes', bytes)
   for (let at = 0; at < Math.min(bytes.length, magic.length); at++) {

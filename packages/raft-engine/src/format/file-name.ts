@@ -32,8 +32,8 @@ export function reservedFileName(seq: number): string {
 
 /**
  * Parses the name of a file in a log directory. Returns `undefined` if it is not a log file: the suffix is unknown, the
- * sequence number does not have 16 digits, or the sequence number is 0 or above 2^53 - 1. (The Rust engine checks only
- * the first 16 characters and the suffix. Here the whole name must match.)
+ * sequence number does not have 16 digits, or the sequence number is 0 or above 2^53 - 1. (TiKV's Raft Engine checks
+ * only the first 16 characters and the suffix. Here the whole name must match.)
  */
 export function parseFileName(name: string): LogFileName | undefined {
   checkArgument('name', name, is.string)
@@ -45,6 +45,6 @@ export function parseFileName(name: string): LogFileName | undefined {
 }
 
 function formatName(kind: keyof typeof suffixes, seq: number): string {
-  assert(Number.isSafeInteger(seq) && seq > 0, 'file sequence must be a positive safe integer')
+  assert(Number.isSafeInteger(seq) && seq > 0, 'file sequence number must be a positive safe integer')
   return `${String(seq).padStart(seqDigits, '0')}${suffixes[kind]}`
 }

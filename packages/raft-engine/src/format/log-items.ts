@@ -16,11 +16,11 @@ export interface LogItemVisitor {
    * longer than `count` and is reused for the next call.
    */
   entries(regionId: RegionId, firstIndex: LogIndex, count: number, begin: number, ends: Uint32Array): void
-  /** Removes the region with its entries and values. */
+  /** Removes the region with its entries and key-value pairs. */
   clean(regionId: RegionId): void
   /**
-   * Removes the entries below `index`. An index above 2^53 - 1 is passed as `Number.MAX_SAFE_INTEGER`; the Rust
-   * engine's repair tool writes 2^64 - 1.
+   * Removes the entries below `index`. An index above 2^53 - 1 is passed as `Number.MAX_SAFE_INTEGER`; the repair tool
+   * of TiKV's Raft Engine writes 2^64 - 1.
    */
   compact(regionId: RegionId, index: LogIndex): void
   /** Key and value are views of the footer. Copy them to keep them. */

@@ -15,7 +15,10 @@ export function paddingEnd(offset: number, alignmentBytes: number): number | und
   return Number.isSafeInteger(end) ? end : undefined
 }
 
-/** True when the bytes between two batches are padding. Checks only the first and the last byte, as the Rust engine does. */
+/**
+ * True when the bytes between two batches are padding. Checks only the first and the last byte, as TiKV's Raft Engine
+ * does.
+ */
 export function isPadding(bytes: Uint8Array): boolean {
   return bytes.length > 0 && bytes[0] === 0 && bytes[bytes.length - 1] === 0
 }

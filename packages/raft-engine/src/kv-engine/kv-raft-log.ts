@@ -47,8 +47,8 @@ const initialReadCount = 16
 
 export interface KvRaftLogDeps {
   /**
-   * The log owns the engine and closes it on `close`. It uses only keys of the `raft` column family that start with 01
-   * 02.
+   * The log owns the engine and closes it on `close`. It uses only keys of the `raft` column family that start with the
+   * bytes 0x01 0x02.
    */
   readonly engine: KvEngine
 }
@@ -138,7 +138,7 @@ class KvRaftLog implements RaftLogEngine {
     const promise = new Promise<number>((resolve, reject) => {
       this.#pendingWrites.push({ changes, sync: options.sync, resolve, reject })
     })
-    // Starting in a microtask lets all writes of the current tick share a batch.
+    // Starting in a microtask lets all writes of the current event loop task share a batch.
     this.#writeLoop ??= Promise.resolve().then(() => this.#runWriteLoop())
     return promise
   }
@@ -242,8 +242,8 @@ class KvRaftLog implements RaftLogEngine {
   }
 
   /**
-   * Returns a lower bound on the size of the live data: all keys plus the region values. Entry payloads are excluded,
-   * because their sizes are not tracked in memory.
+   * Returns a lower bound on the size of the live data: the entry keys and the key-value pairs. Entry payloads are
+   * excluded, because their sizes are not tracked in memory.
    */
   #minLiveBytes(): number {
     let total = 0

@@ -1,7 +1,7 @@
 import { assert, equalBytes, type LogIndex, type RegionId } from '@stratakv/core'
 
-// The entry and Raft state keys match TiKV's RaftDB (components/keys/src/lib.rs). The value and floor keys are
-// specific to StrataKV. **Do not renumber**: see FORMAT.md.
+// The entry and Raft state keys match TiKV's RaftDB (components/keys/src/lib.rs). The keys for a region's other
+// key-value pairs and for its floor (first valid index) are specific to StrataKV. **Do not renumber**: see FORMAT.md.
 const prefix = [0x01, 0x02] as const
 const entrySuffix = 0x01
 const stateSuffix = 0x02

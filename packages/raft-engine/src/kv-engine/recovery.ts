@@ -38,7 +38,7 @@ interface RecoveredRegion {
 }
 
 /**
- * Loads all regions, with a few seeks each regardless of log length. Also completes interrupted compactions.
+ * Loads all regions, with a few seeks each regardless of log length. Also completes interrupted log compactions.
  *
  * @throws RaftLogCorruptionError
  */

@@ -1,11 +1,14 @@
 import type { LogIndex, RaftLogValue } from '@stratakv/core'
 
-/** The range of a region's entries, and its values. Immutable: a write replaces it. */
+/**
+ * The index range of a region's Raft log entries, and the region's key-value pairs in the log engine. Immutable: a
+ * write replaces it.
+ */
 export interface RegionLog {
   /** The region has the entries `[firstIndex, endIndex)`. The two are equal when it has none. */
   readonly firstIndex: LogIndex
   readonly endIndex: LogIndex
-  /** Values indexed by hex-encoded key, which preserves byte order. */
+  /** Key-value pairs, indexed by hex-encoded key, which preserves byte order. */
   readonly values: ReadonlyMap<string, RaftLogValue>
 }
 

@@ -37,14 +37,14 @@ export async function findIncompleteGroupBatches(
         if (batch === undefined) break
         if (marker === undefined) continue
         const id = batchId(file, batch.offset)
-        const parts = openGroups.get(marker.groupId)
+        const batchIds = openGroups.get(marker.groupId)
         if (marker.part === 'begin') {
-          for (const part of parts ?? []) incomplete.add(part)
+          for (const part of batchIds ?? []) incomplete.add(part)
           openGroups.set(marker.groupId, [id])
-        } else if (parts === undefined) {
+        } else if (batchIds === undefined) {
           incomplete.add(id)
         } else if (marker.part === 'middle') {
-          parts.push(id)
+          batchIds.push(id)
         } else {
           openGroups.delete(marker.groupId)
         }
@@ -53,6 +53,6 @@ export async function findIncompleteGroupBatches(
       await scan.close()
     }
   }
-  for (const parts of openGroups.values()) for (const part of parts) incomplete.add(part)
+  for (const batchIds of openGroups.values()) for (const part of batchIds) incomplete.add(part)
   return incomplete
 }

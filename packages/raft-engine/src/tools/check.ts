@@ -17,7 +17,7 @@ import { ToolProgress } from './tool-progress.ts'
 
 /**
  * - `error`: data is lost, or recovery rejects the log.
- * - `warning`: recovery will ignore or truncate this part, and data may be lost.
+ * - `warning`: recovery will ignore or truncate the affected bytes, and data may be lost.
  * - `info`: normal leftovers of a crash, preallocation or recycling.
  */
 export type LogFindingSeverity = 'error' | 'warning' | 'info'
@@ -28,7 +28,7 @@ export type LogFindingSeverity = 'error' | 'warning' | 'info'
  * - `tail`: there are bytes after the last batch of a queue.
  * - `entries`: the entries of a batch are corrupt.
  * - `skipped`: a file is not part of the log, because it precedes a sequence gap or its sequence number is duplicated.
- * - `hole`: entries of a region are missing.
+ * - `hole`: a region's log has a gap in its entry indexes.
  */
 export type LogFindingCode = 'header' | 'batch' | 'tail' | 'entries' | 'skipped' | 'hole'
 

@@ -52,10 +52,10 @@ const convertOptionsCheck = is.object<ConvertOptions>({
 /**
  * Copies a log to another directory in the given format version, then reads the source and the copy and compares all
  * items. No engine may have the log open. The source is not modified. Files in a spill directory are copied too;
- * reserved files and bytes after the last batch are not.
+ * reserved (preallocated) files and bytes after the last batch are not.
  *
- * Version 1 readers, such as TiKV 6.1, do not support atomic groups and would treat their markers as region values. So
- * version 1 is written without the markers and without incomplete groups.
+ * Version 1 readers, such as TiKV 6.1, do not support atomic groups and would treat their markers as a region's
+ * key-value pairs. So version 1 is written without the markers and without incomplete groups.
  *
  * @throws FileLockedError while an engine has the source open, FileExistsError if the target exists,
  * RaftLogCorruptionError if the source must be repaired first, RaftLogConversionError, RaftLogNotFoundError,

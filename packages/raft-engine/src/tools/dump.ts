@@ -53,7 +53,7 @@ export type DumpRecord =
   | (DumpLocation & { readonly type: 'delete'; readonly regionId: RegionId; readonly key: Uint8Array })
   /**
    * The batch belongs to an atomic group, which recovery applies completely or not at all. `groupId` is not a region
-   * id.
+   * id. `part` is the batch's position in the group.
    */
   | (DumpLocation & { readonly type: 'atomic-group'; readonly groupId: number; readonly part: AtomicGroupPosition })
   /** A corrupt header, batch or entries block. After a corrupt header or batch, the rest of the file is skipped. */

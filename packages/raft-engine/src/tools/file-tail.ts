@@ -4,7 +4,7 @@ import { noopVisitor } from './item-list.ts'
 import type { LogFileScan } from './log-file-scan.ts'
 import type { LogToolContext } from './tool-deps.ts'
 
-/** Size of one read while the tail is searched. */
+/** Size of one read while the tail is searched for valid batches. */
 const windowBytes = 1024 * 1024
 /**
  * Read budget of the search, as a multiple of the tail size. A limit is needed because random bytes can look like the

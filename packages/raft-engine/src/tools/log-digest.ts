@@ -3,7 +3,10 @@ import { decodeGroupMarkerItem, type LogItem } from './item-list.ts'
 
 const encoder = new TextEncoder()
 
-/** A checksum of a log's contents. Two logs with the same items in the same order have the same digest, however they are stored. */
+/**
+ * A checksum of a log's contents. Two logs with the same items in the same order have the same digest, whatever their
+ * format version or compression.
+ */
 export class LogDigest {
   readonly #checksum: Checksum
   #crc64 = 0n

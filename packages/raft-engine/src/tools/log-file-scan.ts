@@ -30,7 +30,7 @@ export class LogFileScan {
   readonly #deps: LogToolContext
   readonly #handle: File
   readonly #reader: BatchReader
-  /** The part of the file that was read last. It begins at offset `#windowOffset`. */
+  /** The read buffer. It begins at file offset `#windowOffset`. */
   #window: Uint8Array = emptyBytes
   #windowOffset = 0
   #offset = 0

@@ -11,11 +11,14 @@ export interface LogFile {
 }
 
 export interface LogListing {
-  /** The files that recovery reads: in each queue, those after the last gap. Rewrite files come first; each queue is in order. */
+  /**
+   * The files that recovery reads: in each queue, those after the last gap in the sequence numbers. Rewrite files come
+   * first; each queue is sorted by sequence number.
+   */
   readonly files: readonly LogFile[]
   /**
    * Files before a sequence gap or a duplicated sequence number. The cause is a lost file, or a crash during recycling.
-   * The Rust engine ignores these files. This engine rejects the log, except in `tolerate-any-corruption` mode.
+   * The Rust raft-engine ignores these files. StrataKV rejects the log, except in `tolerate-any-corruption` mode.
    */
   readonly skipped: readonly LogFile[]
   /** Total size of `files`. */
@@ -38,16 +41,16 @@ export async function listLog(fs: FileSystem, paths: readonly string[]): Promise
 }
 
 async function findLogFiles(fs: FileSystem, path: string): Promise<LogFile[]> {
-  const status = await fs.stat(path)
-  const names = status?.kind === 'file' ? [baseName(path)] : (await fs.list(path)).map(({ name }) => name)
+  const stat = await fs.stat(path)
+  const names = stat?.kind === 'file' ? [baseName(path)] : (await fs.list(path)).map(({ name }) => name)
   const files: LogFile[] = []
   for (const name of names) {
     const parsed = parseFileName(name)
     if (parsed === undefined || parsed.kind === 'reserved') continue
-    const filePath = status?.kind === 'file' ? path : `${path}/${name}`
-    const fileStatus = await fs.stat(filePath)
-    if (fileStatus?.kind !== 'file') continue
-    files.push({ path: filePath, queue: parsed.kind, seq: parsed.seq, sizeBytes: fileStatus.sizeBytes })
+    const filePath = stat?.kind === 'file' ? path : `${path}/${name}`
+    const fileStat = await fs.stat(filePath)
+    if (fileStat?.kind !== 'file') continue
+    files.push({ path: filePath, queue: parsed.kind, seq: parsed.seq, sizeBytes: fileStat.sizeBytes })
   }
   return files
 }

@@ -1,7 +1,7 @@
 import type { LogIndex, RegionId } from '@stratakv/core'
 import type { LogItem } from './item-list.ts'
 
-/** The inclusive range of a region's entries. */
+/** The inclusive index range of a region's log entries. */
 export interface IndexSpan {
   readonly first: LogIndex
   readonly last: LogIndex
@@ -16,7 +16,7 @@ export interface IndexSpan {
  */
 export type AppendPosition = 'next' | 'overlap' | 'hole' | 'below-first'
 
-/** Tracks the range of each region's entries while a queue is read. */
+/** Tracks the index range of each region's entries while a queue is read. */
 export class RegionSpans {
   readonly #spans = new Map<RegionId, IndexSpan>()
   readonly #regions = new Set<RegionId>()

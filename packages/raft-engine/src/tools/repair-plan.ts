@@ -22,7 +22,7 @@ import { ToolProgress } from './tool-progress.ts'
  * - `cut`: truncate the file at `offset`.
  * - `skip`: remove the corrupt bytes between two batches.
  * - `drop-batch`: remove a batch whose entries are corrupt.
- * - `drop-item`: remove one item of a batch.
+ * - `drop-item`: remove one item of a batch. `item` is its position in the batch.
  * - `drop-existing`: drop all existing entries of an item's region before the item is replayed.
  */
 export type RepairAction = { readonly offset: number; readonly detail: string } & (
@@ -46,15 +46,15 @@ export interface RepairPlan {
    * duplicated.
    */
   readonly quarantined: readonly LogFile[]
-  /** Holes that no rule covers. The plan can be applied only if this is empty. */
+  /** Holes (gaps in entry indexes) that no rule covers. The plan can be applied only if this is empty. */
   readonly unresolved: readonly LogHole[]
 }
 
 export interface RepairPlanOptions extends LogToolOptions {
   readonly rules?: readonly RepairRule[]
   /**
-   * What to do if valid batches follow a corrupt one: `cut` truncates them too, as recovery does, and `skip` removes
-   * only the corrupt range. Default: `cut`.
+   * What to do if valid batches follow a corrupt one: `cut` truncates the file at the corruption, as recovery does,
+   * and `skip` removes only the corrupt range. Default: `cut`.
    */
   readonly onCorruption?: 'cut' | 'skip'
 }

@@ -68,18 +68,18 @@ export function parseRepairRule(text: string): RepairRule {
     throw new RaftLogRepairRuleError(JSON.stringify(text), detail)
   }
   const [head = '', ...rest] = text.trim().split(/\s+/)
-  const [on, action, ...extraParts] = head.split(':')
-  if (extraParts.length > 0 || action === undefined) fail('a rule must start with CASE:ACTION')
+  const [on, action, ...extraFields] = head.split(':')
+  if (extraFields.length > 0 || action === undefined) fail('a rule must start with CONDITION:ACTION')
   const rule: { -readonly [Key in keyof RepairRule]: RepairRule[Key] } = {
-    on: oneOf(conditions, on!) ?? fail(`the case must be one of ${conditions.join(', ')}`),
+    on: oneOf(conditions, on!) ?? fail(`the condition must be one of ${conditions.join(', ')}`),
     action: oneOf(actions, action!) ?? fail(`the action must be one of ${actions.join(', ')}`),
   }
-  for (const part of rest) {
-    const [name, value = ''] = part.split('=', 2)
+  for (const filter of rest) {
+    const [name, value = ''] = filter.split('=', 2)
     if (name === 'queue') rule.queue = oneOf(queues, value) ?? fail(`the queue must be one of ${queues.join(', ')}`)
     else if (name === 'regions')
       rule.regions = value.split(',').map((id) => parseRegionId(id) ?? fail(`${id} is not a valid region id`))
-    else fail(`${part} is neither queue=... nor regions=...`)
+    else fail(`${filter} is neither queue=... nor regions=...`)
   }
   assertRepairRule(rule)
   return rule

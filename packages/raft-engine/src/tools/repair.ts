@@ -60,8 +60,8 @@ export async function applyRepair(
   try {
     for (const directory of directories) locks.push(await fs.lock(`${directory}/LOCK`))
     for (const file of affectedFiles) {
-      const status = await fs.stat(file.path)
-      if (status?.sizeBytes !== file.sizeBytes) throw new RaftLogChangedError(file.path)
+      const stat = await fs.stat(file.path)
+      if (stat?.sizeBytes !== file.sizeBytes) throw new RaftLogChangedError(file.path)
     }
     try {
       await writeRepaired(context, plan, options)

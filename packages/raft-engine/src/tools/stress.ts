@@ -15,7 +15,7 @@ import {
 import { LatencyHistogram, type LatencySummary } from './latencies.ts'
 import { createPayloadGenerator, type StressPayloads, stressPayloadsCheck } from './stress-payloads.ts'
 
-/** Options of the stress test. The defaults are those of the Rust engine's `stress` tool. */
+/** Options of the stress test. The defaults are those of the Rust raft-engine's `stress` tool. */
 export interface StressOptions {
   /** Duration of the test. Default: 60 s. */
   readonly timeMs?: number
@@ -41,8 +41,8 @@ export interface StressOptions {
   readonly sync?: boolean
   /**
    * - `unique`: random entries that never repeat within a batch, so that they cannot be compressed.
-   * - `repeated`: the same random entries in every region and batch, as in the Rust tool. LZ4 makes them about five
-   *   times smaller.
+   * - `repeated`: the same random entries in every region and batch, as in raft-engine's `stress` tool. LZ4 makes them
+   *   about five times smaller.
    *
    * Default: `unique`.
    */
@@ -188,7 +188,7 @@ class StressRunner {
   readonly #opsPerWriter: number[]
   readonly #opsPerReader: number[]
   #isStopped = false
-  /** Number of batches started. `#completedBatchCount` is the number completed. */
+  /** Includes batches still in flight, so that concurrent writers do not exceed `maxBatchCount`. */
   #startedBatchCount = 0
   #completedBatchCount = 0
   #reportedAt = 0

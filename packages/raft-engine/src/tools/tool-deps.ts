@@ -26,7 +26,7 @@ export interface LogToolOptions {
   readonly signal?: AbortSignal
 }
 
-/** Maximum memory for rebuilding a batch: the whole 32-bit address space, which is enough for any batch. */
+/** Maximum memory for rebuilding a batch: nearly the whole 32-bit WASM address space, enough for any batch. */
 const maxRewriteBytes = 2 ** 32 - 65536
 
 /** Internal state shared by the tools. */

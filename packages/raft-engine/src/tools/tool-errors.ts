@@ -20,7 +20,10 @@ export class RaftLogRepairRuleError extends StrataError {
   }
 }
 
-/** Some holes need a repair rule, because the operator must decide what to drop. The repair was not applied. */
+/**
+ * No repair rule covers some holes (gaps in entry indexes), so the user must decide what to drop. The repair was not
+ * applied.
+ */
 export class RaftLogRepairUnresolvedError extends StrataError {
   readonly code = 'RAFT_ENGINE_REPAIR_UNRESOLVED'
   readonly unresolvedCount: number

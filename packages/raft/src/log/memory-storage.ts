@@ -102,7 +102,7 @@ export class MemoryRaftStorage implements RaftStorage {
     return this.#snapshot
   }
 
-  /** Drops the entries up to `index`. @throws RaftCompactedError, RaftUnavailableError */
+  /** Drops the entries up to and including `index`. @throws RaftCompactedError, RaftUnavailableError */
   compact(index: LogIndex): void {
     checkArgument('index', index, is.anyNumber)
     const term = this.term(index)

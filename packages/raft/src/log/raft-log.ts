@@ -108,7 +108,7 @@ export class RaftLog {
   }
 
   /**
-   * Entries from `index` to the end of the log, limited as in `slice`. Empty when `index` is beyond the end.
+   * Entries from `index` to the end of the log, at most `maxBytes` as in `slice`. Empty when `index` is beyond the end.
    * @throws RaftCompactedError
    */
   entriesFrom(index: LogIndex, maxBytes: number): readonly Entry[] {
@@ -198,8 +198,8 @@ export class RaftLog {
   }
 
   /**
-   * Commits up to `index` if that entry has `term`. (Raft paper, section 5.4.2: a leader counts replicas only for
-   * entries of its own term.)
+   * Commits up to `index` if that entry has `term`. (Raft paper, section 5.4.2: a leader commits only entries of its
+   * own term by counting acknowledgements.)
    */
   maybeCommit(index: LogIndex, term: Term): boolean {
     if (index <= this.#committed || !this.matches(index, term)) return false

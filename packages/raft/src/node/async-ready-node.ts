@@ -26,8 +26,8 @@ interface ApplyingBatch {
 
 /**
  * A node whose Readies are numbered, so that several may be in flight. An application with many groups can persist all
- * their Readies in one batch, and then report the last durable number to each node. Committed entries are returned only
- * once they are durable on this node. (raft-rs: `on_persist_ready`.)
+ * their Readies in one batch, and then report to each node the number of its last durable Ready. Committed entries are
+ * returned only once they are durable on this node. (raft-rs: `on_persist_ready`.)
  */
 export class AsyncReadyNode extends RawNode {
   readonly #tracker: ReadyTracker
@@ -68,7 +68,7 @@ export class AsyncReadyNode extends RawNode {
     // granted for the longer log.
     for (const message of takeMessages(core)) (message.type === 'vote' ? persistedMessages : messages).push(message)
     const { hasEntries } = core.log.unstable
-    // After a term change the unstable entries need a new acknowledgement, because the node ignores acknowledgements
+    // After a term change the unstable entries need a new `storage-append-response`, because the node ignores those
     // from older terms.
     const needsNewAck = hardState !== undefined && hasEntries
     if (entries.length > 0 || snapshot !== undefined || needsNewAck) {

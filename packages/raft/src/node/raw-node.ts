@@ -121,7 +121,7 @@ export abstract class RawNode {
   }
 
   /**
-   * Proposes one entry for each element. Either all are accepted or all are dropped. Followers receive them in the same
+   * Proposes one entry for each payload. Either all are accepted or all are dropped. Followers receive them in the same
    * append. @throws RaftProposalDroppedError
    */
   proposeAll(entries: readonly Uint8Array[]): void {
@@ -158,8 +158,8 @@ export abstract class RawNode {
   }
 
   /**
-   * With `skipBroadcastCommit`: broadcasts the commit index as soon as the entry at `index` is committed, instead of
-   * with the next append or heartbeat. Does nothing unless this node is the leader.
+   * Overrides `skipBroadcastCommit` for the entry at `index`: broadcasts the commit index as soon as that entry is
+   * committed, instead of with the next append or heartbeat. Does nothing unless this node is the leader.
    */
   expediteCommit(index: LogIndex): void {
     checkArgument('index', index, is.anyNumber)

@@ -3,7 +3,7 @@ import { type Inflights, inflightsCheck } from './inflights.ts'
 
 /**
  * - `probe`: the leader does not know where the follower's log ends. It sends one append at a time to find out.
- * - `replicate`: the leader sends appends without waiting for acknowledgements, until the window is full.
+ * - `replicate`: the leader sends appends without waiting for acknowledgements, until the in-flight window is full.
  * - `snapshot`: the follower needs a snapshot. The leader sends no appends until the follower has it.
  */
 export type ProgressState = 'probe' | 'replicate' | 'snapshot'

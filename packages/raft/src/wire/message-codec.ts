@@ -25,7 +25,7 @@ const protoTypes: Readonly<Record<PeerMessageType, eraftpb.MessageType>> = {
 }
 const typesByProtoType = new Map(Object.entries(protoTypes).map(([type, number]) => [number, type as PeerMessageType]))
 
-/** Converts a message between nodes to eraftpb.Message. @throws RaftCodecError for local message types */
+/** Converts a message for another node to eraftpb.Message. @throws RaftCodecError for local message types */
 export function messageToProto(message: Message): eraftpb.Message {
   checkArgument('message', message, is.anyObject)
   const { type, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message
@@ -57,7 +57,7 @@ export function messageFromProto(message: eraftpb.Message): Message {
   if (type === undefined) throw new RaftCodecError(`unknown message type ${msgType}`)
   if ((type === 'snapshot') !== (snapshot !== undefined))
     throw new RaftCodecError(
-      type === 'snapshot' ? 'a message of type snapshot without a snapshot' : `a snapshot in a message of type ${type}`,
+      type === 'snapshot' ? 'snapshot message has no snapshot' : `unexpected snapshot in a message of type ${type}`,
     )
   return newMessage(type, to, from, term, {
     logTerm,
@@ -109,7 +109,7 @@ function snapshotToProto({ index, term, confState, data }: Snapshot): eraftpb.Sn
 
 function snapshotFromProto({ data, metadata }: eraftpb.Snapshot): Snapshot {
   const confState = metadata?.confState
-  if (metadata === undefined || confState === undefined) throw new RaftCodecError('a snapshot without metadata')
+  if (metadata === undefined || confState === undefined) throw new RaftCodecError('snapshot metadata is missing')
   const { voters, learners, votersOutgoing, learnersNext, autoLeave } = confState
   const { index, term } = metadata
   return { index, term, confState: { voters, learners, votersOutgoing, learnersNext, autoLeave }, data }

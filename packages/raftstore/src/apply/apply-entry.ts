@@ -31,7 +31,7 @@ import {
 import { type MergeSource, MergeSourceLostError } from './merge-source.ts'
 import { SplitError, splitRegion } from './split-region.ts'
 
-/** One engine mutation, with physical keys. */
+/** One engine mutation. Its keys are as stored in the engine, so data keys include the prefix `z`. */
 export type EngineMutation =
   | KeyChange
   | { readonly type: 'delete-range'; readonly cf: ColumnFamily; readonly start: Uint8Array; readonly end: Uint8Array }
@@ -41,7 +41,7 @@ export type ApplyEffect =
   | { readonly type: 'compact-log'; readonly truncated: LogPosition }
   | { readonly type: 'change-peers'; readonly change: ConfChange; readonly before: Region }
   | { readonly type: 'split'; readonly created: readonly Region[] }
-  /** The hash must be computed while this entry is the last one applied to the engine. */
+  /** The consistency check's hash must be computed while this entry is the last one applied to the engine. */
   | { readonly type: 'compute-hash'; readonly index: LogIndex; readonly context: Uint8Array }
   | { readonly type: 'verify-hash'; readonly index: LogIndex; readonly hash: Uint8Array }
   | { readonly type: 'prepare-merge' }
@@ -69,14 +69,14 @@ export interface AppliedEntry {
 }
 
 /** The replica that entries are applied to. */
-export interface ApplyTarget {
-  /** The region's state after the last staged entry. Only the apply loop changes it. */
+export interface ApplyDelegate {
+  /** The region's state after the last entry that was staged in the write batch. Only the apply loop changes it. */
   state: RegionState
   /** True once this region has been merged into another. Entries committed after that have no effect. */
   isMerged: boolean
   /**
    * Called when entries are staged in the write batch: their result is final, but not in the engine yet. Calls follow
-   * log order, but are made only for entries that may be acknowledged early.
+   * log order, but are made only for entries that may be acknowledged before they are applied.
    */
   onStaged(entries: readonly AppliedEntry[]): void
   /** Returns the decoded command of an entry if this replica proposed it and still has it in memory. */
@@ -86,7 +86,7 @@ export interface ApplyTarget {
 }
 
 /** True for an entry that only changes data. Such a write can be acknowledged as soon as it is staged. */
-export function isPlainWrite({ keysWritten, effect }: AppliedEntry): boolean {
+export function isDataOnlyWrite({ keysWritten, effect }: AppliedEntry): boolean {
   return keysWritten > 0 && effect === undefined
 }
 

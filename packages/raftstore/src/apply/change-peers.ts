@@ -46,8 +46,8 @@ export function confChangeOf(changes: readonly PeerConfChange[], context: Uint8A
 }
 
 /**
- * Returns the region after the conf changes. Its `confVer` is incremented once for each peer that changes. @throws
- * PeerChangeError
+ * Returns the region after the conf changes. Its `confVer` is incremented once for each peer that changes.
+ * @throws PeerChangeError
  */
 export function changePeers(region: Region, changes: readonly PeerConfChange[]): Region {
   if (changes.length === 0) return leaveJoint(region)
@@ -61,7 +61,7 @@ export function changePeers(region: Region, changes: readonly PeerConfChange[]):
     region.peers,
   )
   if (!peers.some(({ role }) => role === 'voter' || role === 'incoming-voter')) {
-    throw new PeerChangeError(region, 'no voter would be left')
+    throw new PeerChangeError(region, 'the conf change would leave the region without a voter')
   }
   const allPeers = [
     ...region.peers,

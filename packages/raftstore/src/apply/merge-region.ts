@@ -30,15 +30,16 @@ export function haveSameStores({ peers: left }: Region, { peers: right }: Region
  * @throws MergeError
  */
 export function regionAfterPrepareMerge(region: Region, target: Region): Region {
-  if (!areAdjacent(region, target)) throw new MergeError(region, `region ${target.id} is not adjacent`)
+  if (!areAdjacent(region, target)) throw new MergeError(region, `merge target ${target.id} is not adjacent`)
   const { confVer, version } = region.epoch
   return { ...region, epoch: { confVer: confVer + 1, version: version + 1 } }
 }
 
-/** The target region after CommitMerge. Its version is greater than both previous versions. @throws MergeError */
+/** The target region after CommitMerge. Its epoch version exceeds that of both input regions. @throws MergeError */
 export function regionAfterCommitMerge(target: Region, source: Region): Region {
   const isSourceOnRight = precedes(target, source)
-  if (!isSourceOnRight && !precedes(source, target)) throw new MergeError(target, `region ${source.id} is not adjacent`)
+  if (!isSourceOnRight && !precedes(source, target))
+    throw new MergeError(target, `merge source ${source.id} is not adjacent`)
   const version = Math.max(target.epoch.version, source.epoch.version) + 1
   const range = isSourceOnRight ? { endKey: source.endKey } : { startKey: source.startKey }
   return { ...target, ...range, epoch: { ...target.epoch, version } }

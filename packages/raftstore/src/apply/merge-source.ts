@@ -4,7 +4,7 @@ import type { RegionState } from '../region-state.ts'
 
 /** This store's replica of the source of a merge. */
 export interface MergeSource {
-  /** The region's state after the last staged entry. */
+  /** The region's state after the last entry that was staged in the write batch. */
   readonly state: RegionState
   /** Reads the entries `[from, to)` of the replica's log. They must not have been staged in a write batch yet. */
   readonly entries: (from: LogIndex, to: LogIndex) => readonly Entry[]

@@ -8,13 +8,14 @@ export interface HandoverContext {
   readonly regionId: RegionId
   readonly isLeader: boolean
   readonly leader: Peer | undefined
+  /** The error for requests after the replica was stopped; `undefined` while it is running. */
   readonly stopped: RegionError | undefined
   readonly merging: MergeState | undefined
   readonly node: Pick<AsyncReadyNode, 'status'>
 }
 
 interface ActiveHandover {
-  /** Resolves when all observers are ready; `undefined` if there are none to wait for. */
+  /** Resolves when all observers have prepared for the handover; `undefined` if there are none to wait for. */
   readonly ready: Promise<void> | undefined
   /** Number of `run` calls in progress. */
   runningCount: number

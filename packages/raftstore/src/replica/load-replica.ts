@@ -15,7 +15,7 @@ import { decodeEntry, eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { commandOf } from '../apply/apply-entry.ts'
 import { RaftLogLostError, StateRecordError } from '../errors.ts'
 import { applyStateKey, regionStateKey, snapshotEpochKey } from '../keys.ts'
-import type { ApplyProgress, LogPosition, MergeState } from '../region-state.ts'
+import type { ApplyState, LogPosition, MergeState } from '../region-state.ts'
 import {
   decodeApplyState,
   decodeEpoch,
@@ -28,7 +28,7 @@ import {
 /** The state of a replica when it is opened. */
 export interface LoadedReplica {
   readonly region: Region
-  readonly progress: ApplyProgress
+  readonly progress: ApplyState
   readonly merging?: MergeState | undefined
   /** See `Replica.snapshotEpoch`. */
   readonly snapshotEpoch?: RegionEpoch | undefined

@@ -1,5 +1,5 @@
 import type { LogIndex } from '@stratakv/core'
-import type { ApplyProgress, MergeState } from '../region-state.ts'
+import type { ApplyState, MergeState } from '../region-state.ts'
 import type { PeerStorage } from './peer-storage.ts'
 import type { PeerTracker } from './peer-tracker.ts'
 
@@ -73,7 +73,7 @@ const maxCachedCount = 128
 export interface LogGcContext {
   readonly isLeader: boolean
   readonly log: PeerStorage
-  readonly progress: ApplyProgress
+  readonly progress: ApplyState
   readonly merging: MergeState | undefined
   readonly peerTracker: Pick<PeerTracker, 'otherPeersProgress'>
 }
@@ -107,8 +107,8 @@ export class RaftLogGc {
   }
 
   /**
-   * Leader only: runs one GC round. Returns the last index to compact, or `undefined` if there is too little to justify
-   * a CompactLog.
+   * Leader only: runs one GC round. Returns the last index to compact, or `undefined` if too few entries are
+   * compactable to justify a CompactLog.
    */
   nextCompactIndex(options: LogGcOptions): LogIndex | undefined {
     const { log, progress, peerTracker } = this.#replica

@@ -44,8 +44,8 @@ function computeMergeMinIndex(context: MergeContext, limits: MergeLimits): LogIn
     throw new MergeError(region, `cannot merge now: ${detail}`)
   }
   if (isJointRegion(region) || isJointRegion(target)) reject('the source or the target is in a joint configuration')
-  if (!areAdjacent(region, target)) reject(`region ${target.id} is not adjacent`)
-  if (!haveSameStores(region, target)) reject(`region ${target.id} has its peers on different stores`)
+  if (!areAdjacent(region, target)) reject(`target region ${target.id} is not adjacent`)
+  if (!haveSameStores(region, target)) reject(`target region ${target.id} has its peers on different stores`)
   const minMatched = Math.min(persisted, ...otherPeersProgress.map(({ match }) => match))
   const minCommitted = Math.min(committed, ...otherPeersProgress.map((peer) => peer.committed))
   if (minMatched === 0 || otherPeersProgress.some(({ state }) => state === 'snapshot'))
@@ -85,7 +85,7 @@ function changesRegion({ type, data }: Entry): boolean {
   return type !== 'normal' || (data.length > 0 && !metadataPreservingTypes.has(decodeCommand(data).body.type))
 }
 
-/** True when both are the same region, with the same epoch and range. */
+/** True when the regions have the same id, epoch and range. */
 export function isSameRegion(left: Region, right: Region): boolean {
   return (
     left.id === right.id &&

@@ -196,9 +196,8 @@ export class PeerStorage implements RaftStorage {
     if (index > this.#lastIndex) return
     this.#fetched = []
     if (index < this.#cacheFirstIndex) {
-      // This branch runs only if an evicted entry is replaced, which takes a bug elsewhere: only applied entries are
-      // evicted, and Raft replaces only uncommitted ones. An empty cache is then restarted at `index`; any other cache
-      // fails the assertion.
+      // Reaching this branch indicates a bug: only applied entries are evicted, and Raft replaces only uncommitted
+      // ones. If the cache is empty, it restarts at `index`. Otherwise the assertion fails.
       assert(
         this.#cache.length === 0 || index >= this.#cacheFirstIndex,
         'cannot replace entries that were evicted from the entry cache',

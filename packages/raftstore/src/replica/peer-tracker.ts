@@ -99,8 +99,8 @@ export class PeerTracker {
   }
 
   /**
-   * Sends a wake-up message to every other peer. The leader responds by sending the missing entries. A store that knows
-   * that the region or this peer was removed responds with a tombstone message.
+   * Sends a wake-up message to every other peer. The leader responds with the entries that this replica lacks. A store
+   * that knows that the region or this peer was removed responds with a tombstone message.
    */
   wakeUpAll(): void {
     // An uninitialized replica knows only the peers that have sent it messages.

@@ -3,8 +3,9 @@ import { decodeReadIndexResult, encodeReadIndexContext } from '../wire/read-inde
 
 export interface PendingRead {
   readonly requestedAt: Instant
-  /** Set for a transactional follower read, which the leader's store must check. */
+  /** Set for a transactional follower read, which the leader's store must check with its `ReplicaReadGuard`. */
   readonly replicaRead?: ReplicaRead | undefined
+  /** Completes the read: with an error if it failed, without one if it can be served now. */
   readonly settle: (error?: Error) => void
 }
 
@@ -20,7 +21,7 @@ export class PendingReads {
   #nextRequestId: number
   /** Reads whose ReadIndex request was passed to Raft, by request id. */
   readonly #inFlight = new Map<number, readonly PendingRead[]>()
-  /** Reads waiting for the next request. */
+  /** Reads waiting to be sent in the next ReadIndex request. */
   #unsent: PendingRead[] = []
   /** Reads that wait for an index to be applied, by ascending index. */
   #awaitingApply: { readonly index: LogIndex; readonly reads: readonly PendingRead[] }[] = []

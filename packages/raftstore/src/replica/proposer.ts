@@ -10,7 +10,7 @@ import {
 } from '@stratakv/core'
 import { type AsyncReadyNode, type ConfChangeCodec, RaftProposalDroppedError } from '@stratakv/raft'
 import { putEntryHeader } from '@stratakv/raft/wire'
-import { type AppliedEntry, isPlainWrite } from '../apply/apply-entry.ts'
+import { type AppliedEntry, isDataOnlyWrite } from '../apply/apply-entry.ts'
 import { confChangeOf } from '../apply/change-peers.ts'
 import type { CommandBody, RegionCommand } from '../command/region-command.ts'
 import type { LogPosition } from '../region-state.ts'
@@ -106,13 +106,13 @@ export interface ProposerDeps {
 }
 
 export interface ProposerOptions {
-  /** Maximum total size of the entries in one message. It also limits the size of a write batch. */
+  /** Maximum total size of the entries in one message. It also limits the size of a `CommandBatch` of writes. */
   readonly maxMessageBytes: number
 }
 
 /**
- * Tracks a leader's commands from the request until they are applied. All writes that arrived since the last poll round
- * are proposed together.
+ * Proposes a leader's commands and tracks them until they are applied. All writes that arrived since the last poll
+ * round are proposed together.
  */
 export class Proposer {
   readonly #deps: ProposerDeps
@@ -134,12 +134,12 @@ export class Proposer {
     return this.#queued.length + this.#proposals.count
   }
 
-  /** Index of the newest split or merge that this leader has proposed; 0 when it has proposed none. */
+  /** Index of the newest split or PrepareMerge that this leader has proposed; 0 when it has proposed none. */
   get rangeChangeIndex(): LogIndex {
     return this.#rangeChangeIndex
   }
 
-  /** Index of the newest merge that this leader has proposed; 0 when it has proposed none. */
+  /** Index of the newest PrepareMerge that this leader has proposed; 0 when it has proposed none. */
   get prepareMergeIndex(): LogIndex {
     return this.#prepareMergeIndex
   }
@@ -173,7 +173,7 @@ export class Proposer {
         this.#propose(batch)
       }
     } catch (error) {
-      // Raft may have accepted the last batch before it failed.
+      // Raft may have accepted the last batch before the error was thrown.
       const outcomeUnknownError = this.#outcomeUnknownError('failure', error)
       for (const { settle } of queued.slice(0, submittedCount)) settle(outcomeUnknownError)
       this.#queued = [...queued.slice(submittedCount), ...this.#queued]
@@ -202,7 +202,7 @@ export class Proposer {
    */
   onStaged(entries: readonly AppliedEntry[]): void {
     for (const entry of entries) {
-      if (!isPlainWrite(entry)) continue
+      if (!isDataOnlyWrite(entry)) continue
       const proposal = this.#proposals.at(entry.stateAfter.progress.applied)
       if (proposal === undefined) continue
       this.#ackedIndex = proposal.index

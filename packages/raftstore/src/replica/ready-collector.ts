@@ -107,7 +107,7 @@ export class ReadyCollector {
     }
   }
 
-  /** See `Replica.trackReady`. */
+  /** Tracks the Ready with this number. Calls `onPersisted` when it and all earlier Readies are durable. */
   trackReady(number: number, onPersisted: () => void): void {
     this.#unpersisted.add(number, onPersisted)
   }

@@ -1,7 +1,7 @@
 import type { Clock, Instant, LogIndex, Peer, PeerId } from '@stratakv/core'
 import type { AsyncReadyNode } from '@stratakv/raft'
 import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
-import type { ApplyProgress } from '../region-state.ts'
+import type { ApplyState } from '../region-state.ts'
 import { createExtraMessage, type SenderContext } from './outgoing-message.ts'
 import type { PeerStorage } from './peer-storage.ts'
 import type { HibernationOptions, ReplicaDeps, ReplicaOptions } from './replica-options.ts'
@@ -77,7 +77,7 @@ export class HibernateState {
     return this.#isHibernating
   }
 
-  /** Length of the current or last hibernation. */
+  /** Duration of the current or last hibernation, in ticks. */
   get hibernatedTicks(): number {
     return this.#hibernatedTicks
   }
@@ -147,7 +147,7 @@ export interface HibernationContext extends SenderContext {
   readonly isLeader: boolean
   readonly leader: Peer | undefined
   readonly hasWork: boolean
-  readonly progress: ApplyProgress
+  readonly progress: ApplyState
   readonly node: Pick<
     AsyncReadyNode,
     'leader' | 'status' | 'progress' | 'hasReady' | 'lastIndex' | 'ping' | 'addMissedTicks'
@@ -160,7 +160,7 @@ export interface HibernationContext extends SenderContext {
  *
  * When a leader has been idle for an election timeout and every peer has its whole log, it sends hibernate requests.
  * Each peer hibernates immediately and responds, and the leader hibernates once all have responded. `onActivity`,
- * `wakeUp` and the periodic stale check wake up a replica.
+ * `wakeUp` and the periodic stale-state check wake up a replica.
  */
 export class ReplicaHibernation {
   readonly #replica: HibernationContext
@@ -224,7 +224,7 @@ export class ReplicaHibernation {
 
   /**
    * Leader only: sends the peer a heartbeat now. The response shows that the peer is alive, and lets the leader send
-   * the missing entries.
+   * the entries that the peer lacks.
    */
   wakeUpPeer(id: PeerId): void {
     if (this.isHibernating) {

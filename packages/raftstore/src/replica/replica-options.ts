@@ -41,7 +41,7 @@ export interface ReplicaDeps {
 
 /** A replica's Ready: what the store must persist, send and apply for it in one poll round. */
 export interface ReplicaReady {
-  /** To be written to the log engine. When they are durable, the store calls `Replica.markDurable`. */
+  /** Changes for the log engine. When they are durable, the store calls `Replica.markDurable`. */
   readonly changes: readonly RaftLogChange[]
   /** To be sent immediately. */
   readonly messages: readonly PeerMessage[]

@@ -10,7 +10,7 @@ import {
   type Term,
 } from '@stratakv/core'
 import { type AsyncReadyNode, Lease, type Message, newMessage } from '@stratakv/raft'
-import type { ApplyProgress, LogPosition } from '../region-state.ts'
+import type { ApplyState, LogPosition } from '../region-state.ts'
 import { decodeReadIndexContext, encodeReadIndexResult, type RejectedRead } from '../wire/read-index-context.ts'
 import { type SenderContext, toPeerMessage } from './outgoing-message.ts'
 import { PendingReads } from './pending-reads.ts'
@@ -31,7 +31,7 @@ export interface ReadContext extends SenderContext {
   readonly leader: Peer | undefined
   readonly peerTracker: { byId(id: PeerId): Peer | undefined }
   readonly stopped: RegionError | undefined
-  readonly progress: ApplyProgress
+  readonly progress: ApplyState
   readonly node: Pick<AsyncReadyNode, 'status' | 'readIndex' | 'lastIndex' | 'expediteCommit'>
   /** Wakes up a hibernating region. */
   onActivity(): void
@@ -190,11 +190,11 @@ export class ReplicaReads {
     const entry = message.entries[0]
     const request = entry && decodeReadIndexContext(entry.data)
     const guard = this.#deps.readGuard()
-    // Drop the request if it cannot be decoded, or if it needs the read guard and the store is still starting and has
-    // none. The follower will retry.
+    // Drop the request if it cannot be decoded, or if it needs the read guard, which is not yet installed while the
+    // store is starting. The follower will retry.
     if (request === undefined || (request.reads.length > 0 && guard === undefined)) return undefined
-    // The read index is taken after the memory lock check, so it covers every write whose lock was released before the
-    // check.
+    // The read index is taken after the guard has checked for memory locks, so it covers every write whose lock was
+    // released before the check.
     const rejected = request.reads.flatMap((read, position): RejectedRead[] => {
       const rejection = guard?.check(read)
       return rejection === undefined ? [] : [{ position, rejection }]
@@ -234,7 +234,7 @@ export class ReplicaReads {
 
   /**
    * Must be called when the leader or the role changes. All pending reads are resent, because the new leader must know
-   * that followers are serving reads; see `waitReadable`.
+   * that followers are serving reads; see `#followersReadUntil`.
    */
   onLeaderChange(): void {
     if (this.#pending.isEmpty) return

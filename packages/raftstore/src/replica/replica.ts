@@ -24,11 +24,11 @@ import {
   type RaftRole,
   RestartVoteGuard,
 } from '@stratakv/raft'
-import type { AppliedEntry, ApplyTarget } from '../apply/apply-entry.ts'
+import type { AppliedEntry, ApplyDelegate } from '../apply/apply-entry.ts'
 import { confStateOfRegion, PeerChangeError } from '../apply/change-peers.ts'
 import type { RegionCommand } from '../command/region-command.ts'
 import type { PeerMessage } from '../peer-message.ts'
-import type { ApplyProgress, LogPosition, MergeState, RegionState } from '../region-state.ts'
+import type { ApplyState, LogPosition, MergeState, RegionState } from '../region-state.ts'
 import { isSoleVoter } from '../region-voters.ts'
 import { checkCommand, isForwardable } from './command-checks.ts'
 import { createRaftNode } from './create-raft-node.ts'
@@ -55,7 +55,7 @@ export class Replica {
   /** The region's state after the last applied entry. This is the state that reads see. */
   #state: RegionState
   /** The apply loop's view of this replica. It holds the region's state after the last staged entry. */
-  readonly applyTarget: ApplyTarget
+  readonly applyTarget: ApplyDelegate
   readonly #readyCollector: ReadyCollector
   readonly #deps: ReplicaDeps
   readonly #proposer: Proposer
@@ -81,8 +81,8 @@ export class Replica {
    */
   knownMergedInto: Region | undefined
   /**
-   * The region's epoch in the last Raft snapshot applied to this replica. The replica never applied the entries before
-   * that snapshot.
+   * The region's epoch in the last Raft snapshot applied to this replica. The replica may have skipped entries that
+   * the snapshot covers.
    */
   snapshotEpoch: RegionEpoch | undefined
   readonly #logGc = new RaftLogGc(this)
@@ -189,7 +189,7 @@ export class Replica {
   }
 
   /** The applied and truncated positions of the log. */
-  get progress(): ApplyProgress {
+  get progress(): ApplyState {
     return this.#state.progress
   }
 
@@ -280,7 +280,7 @@ export class Replica {
   }
 
   /**
-   * Proposes a command. Resolves when it is applied on this store. A data-only write may resolve earlier, once it is
+   * Proposes a command. Resolves when it is applied on this store. A non-admin write may resolve earlier, once it is
    * committed and staged in the write batch; reads then wait until it is in the engine.
    *
    * A deposed leader keeps waiting for the outcome of commands that Raft has accepted: see `Proposals`.
@@ -420,8 +420,8 @@ export class Replica {
   }
 
   /**
-   * Must be called before the Ready with this number is written. Calls `onPersisted` when it and all earlier ones are
-   * durable.
+   * Must be called before the Ready with this number is written. Calls `onPersisted` when that Ready and all earlier
+   * ones are durable.
    */
   trackReady(number: number, onPersisted: () => void): void {
     this.#readyCollector.trackReady(number, onPersisted)

@@ -23,7 +23,7 @@ export class AcceptedSnapshots {
   }
 
   /**
-   * Adds a snapshot that Raft has accepted. Returns the region's older snapshots that were still waiting, whose files
+   * Adds a snapshot that Raft has accepted. Returns the region's older snapshots that were still pending, whose files
    * are no longer needed.
    */
   add(key: SnapshotKey, region: Region): readonly SnapshotKey[] {
@@ -33,7 +33,6 @@ export class AcceptedSnapshots {
     return superseded
   }
 
-  /** Marks the snapshot as being applied. */
   markApplying(key: SnapshotKey): void {
     for (const accepted of this.#snapshots) if (isSameKey(accepted, key)) accepted.isApplying = true
   }

@@ -30,8 +30,8 @@ export interface IncomingSnapshot {
 }
 
 /**
- * A region that is removed from this store because a snapshot covers its range. Other stores have merged it into
- * `mergedInto`.
+ * A region that is removed from this store because a snapshot covers its range. On other stores, it has been
+ * merged into `mergedInto`.
  */
 export interface ReplacedRegion {
   readonly region: Region
@@ -43,7 +43,7 @@ const maxBatchBytes = 1024 * 1024
 
 /**
  * Replaces a replica's data and log with a Raft snapshot. `oldRegion` is this store's previous metadata for the region,
- * if any. `replaced` lists local regions that other stores have merged into this one.
+ * if any. `replaced` lists the local regions that the snapshot replaces because they were merged on other stores.
  *
  * 1. Synced engine write: marks the region as `applying` at the snapshot's position, and writes tombstones for
  *    `replaced`.
@@ -162,7 +162,7 @@ export async function deleteData(
 }
 
 /**
- * Deletes data outside the ranges of all `regions`, which a crash may have left behind. The next synced write makes the
+ * Deletes data that belongs to none of `regions`. A crash may leave such data behind. The next synced write makes the
  * deletion durable.
  */
 export async function deleteStaleData(engine: KvEngine, regions: readonly Region[]): Promise<void> {

@@ -49,8 +49,8 @@ export class OutgoingSnapshots {
   }
 
   /**
-   * Returns a snapshot with the region's current epoch at `minIndex` or later. Returns `undefined` while the snapshot
-   * is being generated; Raft then retries.
+   * Returns a snapshot that has the region's current epoch and an index of at least `minIndex`. Returns `undefined`
+   * while the snapshot is being generated; Raft then retries.
    */
   request({ id: regionId, epoch }: Region, minIndex: LogIndex): Snapshot | undefined {
     const current = this.#current.get(regionId)

@@ -14,7 +14,7 @@ import {
 } from '@stratakv/core'
 import { decodeChunk, SnapshotChecker, type SnapshotChunk, SnapshotCorruptionError } from './snapshot-format.ts'
 
-/** Identifies a Raft snapshot: its region, and the position of the last entry that it holds. */
+/** Identifies a Raft snapshot: its region, and the position of the last log entry that it covers. */
 export interface SnapshotKey {
   readonly regionId: RegionId
   readonly term: Term

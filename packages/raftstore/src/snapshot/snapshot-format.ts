@@ -3,11 +3,11 @@ import { type Checksum, type ColumnFamily, StrataError } from '@stratakv/core'
 /*
  * The transfer format of a region's data: a sequence of chunks, each with its own checksum.
  *
- *   data   01 <family u8> <pair>* <crc32c u32le>      pair: <key length u32le> <key> <value length u32le> <value>
- *   end    02 <pairs u48le> <chunks u32le> <crc32c u32le>
+ *   data   01 <cf u8> <pair>* <crc32c u32le>          pair: <key length u32le> <key> <value length u32le> <value>
+ *   end    02 <pair count u48le> <data chunk count u32le> <crc32c u32le>
  *
- * Keys are logical and ascend within a column family. Column families are ordered as in `snapshotColumnFamilies`. A checksum covers the
- * preceding bytes of its chunk. The end chunk is always the last.
+ * Keys have no data prefix (`z`), and ascend within a column family. Column families are ordered as in
+ * `snapshotColumnFamilies`. A checksum covers the preceding bytes of its chunk. The end chunk is always the last.
  */
 const dataKind = 1
 const endKind = 2
@@ -71,8 +71,8 @@ function withChecksum(bytes: Uint8Array, view: DataView, checksum: Checksum): Ui
 }
 
 /**
- * Decodes a chunk and verifies its checksum. The returned keys and values are views of `bytes`. @throws
- * SnapshotCorruptionError
+ * Decodes a chunk and verifies its checksum. The returned keys and values are views of `bytes`.
+ * @throws SnapshotCorruptionError
  */
 export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChunk {
   if (bytes.length < 2 + crcBytes) throw new SnapshotCorruptionError(`chunk is too short (${bytes.length} bytes)`)

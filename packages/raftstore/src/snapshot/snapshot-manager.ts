@@ -13,7 +13,7 @@ import { snapshotChunks } from './snapshot-source.ts'
 
 /** The local replicas that overlap the key range of an incoming snapshot. */
 export interface SnapshotOverlaps {
-  /** Overlapping replicas that cannot be removed. The snapshot is rejected while any exist. */
+  /** Overlapping replicas that the snapshot cannot replace. It is rejected while any exist. */
   readonly blockers: readonly Replica[]
   /** Replicas of regions that were merged on other stores. They are removed when the snapshot is applied. */
   readonly replaced: readonly Replica[]
@@ -24,7 +24,10 @@ export interface SnapshotManagerDeps extends ApplySnapshotDeps {
   readonly checksum: Checksum
   readonly transport: PeerTransport
   readonly findOverlaps: (region: Region) => SnapshotOverlaps
-  /** See `ReplicaTable.predatesRemovedSource`. Such a snapshot is discarded, and the leader sends a newer one. */
+  /**
+   * See `ReplicaTable.predatesRemovedSource`. If it returns true, the snapshot is discarded and the leader sends a
+   * newer one.
+   */
   readonly predatesRemovedSource: (region: Region) => boolean
   readonly onFailed: (error: Error) => void
 }

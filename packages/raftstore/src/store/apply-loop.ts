@@ -3,18 +3,18 @@ import type { ConfChangeCodec, Entry } from '@stratakv/raft'
 import {
   type AppliedEntry,
   type ApplyContext,
+  type ApplyDelegate,
   type ApplyEffect,
-  type ApplyTarget,
   applyEntry,
   type EngineMutation,
-  isPlainWrite,
+  isDataOnlyWrite,
 } from '../apply/apply-entry.ts'
 import type { MergeSource } from '../apply/merge-source.ts'
 import { applyStateKey } from '../keys.ts'
 import { encodeApplyState } from '../state-records.ts'
 
 interface ApplyTask {
-  readonly target: ApplyTarget
+  readonly target: ApplyDelegate
   readonly entries: readonly Entry[]
 }
 
@@ -25,7 +25,7 @@ interface SequencedTask extends ApplyTask {
 
 /** A task whose entries have been executed and staged for the engine. */
 interface StagedTask {
-  readonly target: ApplyTarget
+  readonly target: ApplyDelegate
   readonly sequence: number
   /** At least one entry. */
   readonly staged: readonly AppliedEntry[]
@@ -56,7 +56,8 @@ const unsyncedEffects: ReadonlySet<ApplyEffect['type']> = new Set(['compact-log'
 
 /** A replica that may be the source of a merge. */
 export interface MergeCandidate {
-  readonly target: ApplyTarget
+  /** The source replica's own apply state. It is not the target region of the merge. */
+  readonly target: ApplyDelegate
   readonly entries: MergeSource['entries']
 }
 
@@ -161,10 +162,10 @@ export class ApplyLoop {
   }
 
   /**
-   * Resolves when all entries added before this call, for one target or for all, are in the engine, or when the loop
-   * has failed. It does not wait for later entries, because under load that could take forever.
+   * Resolves when all entries added before this call, for `target` or else for all replicas, are in the engine, or when
+   * the loop has failed. It does not wait for later entries, because under load that could take forever.
    */
-  async drained(target?: ApplyTarget): Promise<void> {
+  async drained(target?: ApplyDelegate): Promise<void> {
     const pending = [...this.#inFlight, ...this.#staged, ...this.#queue]
     const last = pending.findLast((task) => target === undefined || task.target === target)
     if (last === undefined) return
@@ -236,7 +237,7 @@ export class ApplyLoop {
       target.state = result.stateAfter
       this.#markSourceMerged(result.effect)
       this.#stagedBytes += entry.data.length
-      this.#isUrgent ||= !ackEarly || !isPlainWrite(result)
+      this.#isUrgent ||= !ackEarly || !isDataOnlyWrite(result)
       staged.push(result)
       if (isLastOfBatch(result) || this.#stagedBytes >= this.#maxBatchBytes) break
     }
@@ -274,7 +275,7 @@ export class ApplyLoop {
         mustSync ||= effect !== undefined && !unsyncedEffects.has(effect.type)
       }
       if (deletedCount > 0) this.#onDeleted(target.state.region, deletedCount)
-      // Write the apply state right after the target's last entry. If it were written at the end of the batch, it
+      // Write the apply state right after the replica's last entry. If it were written at the end of the batch, it
       // could recreate a record that a merge in the same batch has deleted.
       if (lastTaskByTarget.get(target) !== task) continue
       const { region, progress } = staged.at(-1)!.stateAfter

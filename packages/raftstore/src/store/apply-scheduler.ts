@@ -24,10 +24,10 @@ export interface ApplySchedulerOptions {
 /**
  * Decides when staged writes are flushed to the engine, and whether writes are acknowledged before or after that flush.
  *
- * As long as no read depends on recent writes, normal writes are acknowledged early and batched for a few milliseconds.
- * A read that has to wait for the engine triggers an immediate flush. For a second after that, writes are acknowledged
- * only once they are in the engine. In that mode they are flushed after the next poll round, so that the round's Raft
- * log write is issued first.
+ * As long as no read depends on recent writes, non-admin writes are acknowledged early (before they reach the engine)
+ * and batched for a few milliseconds. A read that has to wait for the engine triggers an immediate flush. For a second
+ * after that, writes are acknowledged only once they are in the engine. In that mode they are flushed after the next
+ * poll round, so that the round's Raft log write is issued first.
  */
 export class ApplyScheduler {
   readonly #deps: ApplySchedulerDeps

@@ -28,18 +28,18 @@ export interface ConsistencyCheckerDeps {
 
 export interface ConsistencyCheckerOptions {
   /**
-   * `raftstore.consistency-check-interval`. With 0 this store starts no checks, but still takes part in those of other
-   * stores.
+   * `raftstore.consistency-check-interval`. With 0 this store starts no checks, but still takes part in those that
+   * other stores start.
    */
   readonly intervalMs: number
 }
 
-/** The hash of a replica's data at one entry of its log. */
+/** The hash of a replica's data at one log index. */
 interface HashState {
   readonly index: LogIndex
   /** `undefined` until it is computed. */
   hash?: Uint8Array
-  /** The leader's hash at this entry, when that is known. */
+  /** The leader's hash at `index`, once it is known. */
   expected?: Uint8Array
 }
 

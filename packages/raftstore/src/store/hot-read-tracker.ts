@@ -1,6 +1,6 @@
 import type { RegionId, RegionReadStats } from '@stratakv/core'
 
-/** The part of a replica that {@link HotReadTracker} reads. */
+/** The fields of a replica that {@link HotReadTracker} reads. */
 export interface ReadSource {
   readonly regionId: RegionId
   /** Total bytes read since the replica was opened. */

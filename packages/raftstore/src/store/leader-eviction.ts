@@ -40,7 +40,7 @@ function transferAll(replicas: ReplicaTable, now: Instant): boolean {
     // Raft aborts a transfer if the target does not respond within an election timeout.
     const { transferee } = replica.node.status
     if (transferee === 0 || !isReplicating(replica, transferee)) {
-      // A failed transfer is retried in the next round.
+      // A failed transfer is retried after `pollIntervalMs`.
       replica.transferLeader(target).catch(() => {})
     }
   }

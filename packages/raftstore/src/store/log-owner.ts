@@ -7,8 +7,8 @@ import { decodeStoreIdent, encodeStoreIdent } from '../state-records.ts'
  * Pseudo region id under which the log engine stores the store ident, as in TiKV's raft_log_engine. No real region has
  * id 0.
  */
-const ownerRegionId: RegionId = 0
-const ownerKey: Uint8Array = Uint8Array.of(0x01)
+const storeIdentRegionId: RegionId = 0
+const logStoreIdentKey: Uint8Array = Uint8Array.of(0x01)
 
 /**
  * Checks that the Raft log and the data belong to the same store. Another store's log might appear to continue where
@@ -20,14 +20,14 @@ const ownerKey: Uint8Array = Uint8Array.of(0x01)
 export async function checkLogOwner(engine: KvEngine, logEngine: RaftLogEngine): Promise<void> {
   const identRecord = await engine.get('default', storeIdentKey)
   if (identRecord === undefined) return
-  const owner = await logEngine.get(ownerRegionId, ownerKey)
+  const owner = await logEngine.get(storeIdentRegionId, logStoreIdentKey)
   const identity = decodeStoreIdent(storeIdentKey, identRecord)
   if (owner === undefined) {
     const value = encodeStoreIdent(identity)
-    await logEngine.write([{ type: 'put', regionId: ownerRegionId, key: ownerKey, value }], { sync: true })
+    await logEngine.write([{ type: 'put', regionId: storeIdentRegionId, key: logStoreIdentKey, value }], { sync: true })
     return
   }
-  const { clusterId, storeId } = decodeStoreIdent(ownerKey, owner)
+  const { clusterId, storeId } = decodeStoreIdent(logStoreIdentKey, owner)
   if (clusterId !== identity.clusterId || storeId !== identity.storeId) {
     throw new RaftLogMismatchError(identity, { clusterId, storeId })
   }

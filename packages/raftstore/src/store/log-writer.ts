@@ -36,8 +36,8 @@ interface Batch {
 }
 
 /**
- * Writes the log changes of all regions, with one synced write per poll round. Calls back in submission order when they
- * are durable.
+ * Writes the log changes of all regions, with one synced write per poll round. Once the changes are durable, calls
+ * their `onDurable` callbacks in submission order.
  *
  * Raft Engine has its own group commit for independent callers. This class is still needed: it limits the writes in
  * flight to `poolSize`, and uses one promise per round instead of one per region.
@@ -64,8 +64,8 @@ export class LogWriter {
   }
 
   /**
-   * Resolves when all changes added before this call, for one region or for all, are durable. If the writer has failed,
-   * resolves immediately.
+   * Resolves when all changes added before this call, for `regionId` or else for all regions, are durable. If the
+   * writer has failed, resolves immediately.
    */
   async drained(regionId?: RegionId): Promise<void> {
     const isRelevant = ({ changes, onDurable }: Batch) =>
@@ -121,7 +121,7 @@ export class LogWriter {
       const { changes, splitPoints } = batch
       if (splitPoints.length === 0) await this.#engine.write(changes, { sync: true })
       else {
-        // Write the parts sequentially, so that no part is written after an earlier one has failed.
+        // Write the sub-batches sequentially, so that none is written after an earlier one has failed.
         for (const [at, from] of [0, ...splitPoints].entries())
           await this.#engine.write(changes.slice(from, splitPoints[at]), { sync: true })
       }

@@ -49,7 +49,7 @@ export interface MergeDriverDeps {
   readonly destroy: (replica: Replica) => void
 }
 
-/** Prepares, commits and rolls back the merges on a store. Each call of `check` retries commands that were lost. */
+/** Prepares, commits and rolls back the merges on a store. `check` proposes lost merge commands again. */
 export class MergeDriver {
   readonly #deps: MergeDriverDeps
 

@@ -24,7 +24,7 @@ export interface RaftStoreDeps {
   readonly clock: Clock
   readonly random: Random
   readonly checksum: Checksum
-  /** Stores received Raft snapshots in `snapshotDirectory`. */
+  /** The file system that holds `snapshotDirectory`. */
   readonly fileSystem: FileSystem
   /**
    * Returns true if writes may be acknowledged before they reach the engine. Default: always true. If the engine write

@@ -271,8 +271,8 @@ export class RaftStore {
   }
 
   /**
-   * What the local replica knows about its region and leader; `undefined` if it is missing or has no data yet. Does not
-   * wake up a hibernating region.
+   * What the local replica knows about its region and leader; `undefined` if the replica is missing or has no data
+   * yet. Does not wake up a hibernating region.
    */
   replicaView(regionId: RegionId): ReplicaView | undefined {
     checkArgument('regionId', regionId, is.unsigned)
@@ -424,7 +424,7 @@ export class RaftStore {
   }
 
   /**
-   * Notifies the leaders of all regions that this store is up, so that they replicate the missing entries immediately.
+   * Notifies the region leaders that this store is up, so that they immediately send the entries that it has missed.
    * Call it once the store is reachable. Without this call, a leader notices the store only at its next heartbeat, and
    * its region loses quorum if another store fails in the meantime.
    */
@@ -507,7 +507,7 @@ export class RaftStore {
     return replica
   }
 
-  /** Compacts all log entries that every replica has, ignoring the threshold. */
+  /** Compacts these regions' logs up to the index replicated to all peers, ignoring `logGc.threshold`. */
   #gcLogs(regions: readonly RegionId[]): void {
     if (this.#isStopped) return
     for (const id of regions) this.replicas.get(id)?.gcLog({ ...this.#options.logGc, threshold: 1 })

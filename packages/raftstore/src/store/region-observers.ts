@@ -63,7 +63,7 @@ export class RegionObservers {
   }
 }
 
-/** Converts an engine mutation to one with logical keys. */
+/** Converts an engine mutation to one whose keys have no data prefix (`z`). */
 function toLogicalChange(mutation: EngineMutation): Modify {
   if (mutation.type === 'delete-range') {
     return { ...mutation, start: logicalKey(mutation.start), end: logicalEndKey(mutation.end) }

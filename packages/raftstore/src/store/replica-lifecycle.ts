@@ -102,7 +102,7 @@ export class ReplicaLifecycle {
       if (id === 0 || replicas.getIncludingInactive(id) !== undefined) continue
       this.#uninitializedHardStates.set(id, hardStateOf(await logEngine.get(id, raftStateKey)))
       // Mark all older peer ids as removed. Otherwise a delayed split or message could create an older peer, and
-      // destroying it would erase the term and vote that are persisted for `peerId`.
+      // destroying it would erase the term and vote that are persisted for the uninitialized peer.
       const peerId = await logEngine.get(id, peerIdKey)
       if (peerId !== undefined) replicas.markRemovedUpTo(id, decodePeerId(peerId) - 1)
     }
@@ -167,7 +167,7 @@ export class ReplicaLifecycle {
     if (shouldCampaign) for (const replica of replicas) replica?.campaign()
   }
 
-  /** Adds the replica of a region created by a split. Returns it if it may campaign immediately. */
+  /** Adds the replica of a region created by a split. Returns the replica only if it may campaign immediately. */
   #addSplitReplica(region: Region): Replica | undefined {
     const reserved = this.#pendingSplits.get(region.id)
     if (reserved === undefined) return undefined
@@ -243,7 +243,7 @@ export class ReplicaLifecycle {
       if (effect?.type === 'commit-merge') this.finishMerge(effect, stateAfter.region)
     }
     const replica = this.#deps.replicas.getIncludingInactive(source.id)
-    assert(replica !== undefined, 'a merge source exists until the merge is finished')
+    assert(replica !== undefined, 'the source replica must exist until the merge is finished')
     this.#removeMerged(replica, source, target)
     observers.notify((observer) => observer.onRegionChange?.({ type: 'merge', region: target, source }))
     const clean = async () => {
@@ -291,7 +291,7 @@ export class ReplicaLifecycle {
   }
 
   /**
-   * Handles a corrupt snapshot by replacing the replica with the state that a restart would load. This drops the
+   * Handles a corrupt snapshot by recreating the replica from the state that a restart would load. This drops the
    * replica's unsent responses, which would acknowledge the snapshot.
    */
   #reopenWithoutData(replica: Replica, { region, position, hardState }: IncomingSnapshot): void {

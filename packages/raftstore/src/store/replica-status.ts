@@ -1,6 +1,6 @@
 import { checkArgument, is, type LogIndex, type PeerId, type RegionId } from '@stratakv/core'
 import type { HardState, ProgressState, RaftRole } from '@stratakv/raft'
-import type { ApplyProgress, MergeState } from '../region-state.ts'
+import type { ApplyState, MergeState } from '../region-state.ts'
 import { type ReplicaView, replicaView } from '../replica/replica-view.ts'
 import { type RaftStore, raftStoreCheck } from './raft-store.ts'
 
@@ -12,7 +12,7 @@ export interface ReplicaStatus extends ReplicaView {
   readonly merging: MergeState | undefined
   readonly role: RaftRole
   readonly hardState: HardState
-  readonly progress: ApplyProgress
+  readonly progress: ApplyState
   /** The replication progress of all peers, including this one. Empty unless this replica is the leader. */
   readonly peers: readonly PeerProgressStatus[]
 }

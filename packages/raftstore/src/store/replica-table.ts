@@ -95,7 +95,7 @@ export class ReplicaTable {
     this.#ordered = undefined
   }
 
-  /** Must be called when a replica's range or epoch has changed. */
+  /** Drops the cached sort order. Must be called when a replica's range or epoch has changed. */
   invalidateOrder(): void {
     this.#ordered = undefined
   }
@@ -119,8 +119,8 @@ export class ReplicaTable {
   }
 
   /**
-   * True if this state of `region` is from before a merge whose source has been removed from this store. A replica in
-   * that state could not apply the merge.
+   * True if the region's epoch predates a merge into it whose source replica has been removed from this store. A
+   * replica at that epoch could not apply the merge.
    */
   predatesRemovedSource({ id, epoch }: Region): boolean {
     for (const { mergedInto } of this.#tombstones.values()) {

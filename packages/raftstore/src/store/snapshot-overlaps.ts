@@ -11,9 +11,11 @@ import type { ReplicaTable } from './replica-table.ts'
  * to apply the merge: by `region`, if the snapshot is from before the merge, or by another target on this store.
  *
  * A source of a merge into `region` counts as overlapping even outside the snapshot's range, if the snapshot may skip
- * the merge. For a reported merge, that means the snapshot's epoch version is at least that of the reported target, and
- * the source is replaced as above. For an unreported one, it means the snapshot's epoch is newer than the one for which
- * the merge was prepared, and the source blocks the snapshot.
+ * the merge. There are two cases:
+ * - Another store has reported the merge, and the snapshot's epoch version is at least that of the reported target. The
+ *   source is replaced as above.
+ * - No store has reported the merge, and the snapshot's epoch is newer than the one for which the merge was prepared.
+ *   The source blocks the snapshot.
  */
 export function findSnapshotOverlaps(region: Region, replicas: ReplicaTable): SnapshotOverlaps {
   const mergeSources = [...replicas.valuesIncludingInactive()].filter(
@@ -54,7 +56,7 @@ function classifyOverlaps(
     // The local replica of the target may still absorb the region by applying the merge.
     const replica = replicas.getIncludingInactive(target.id)
     if (replica !== undefined) return isMergedOverlap(replica)
-    // So may a target that does not exist yet: a lagging replica in its range can still create it by applying a split.
+    // The target has no local replica yet, but a lagging replica in its range may still create one by applying a split.
     return replicas
       .overlapping(target)
       .every((other) => other.region.epoch.version >= target.epoch.version || isMergedOverlap(other))

@@ -6,8 +6,8 @@ import type { RaftStore } from './raft-store.ts'
 
 export interface StoreTransportEvents {
   /**
-   * Called when a message or snapshot from the store `from` is rejected. The sender is notified of a rejected snapshot,
-   * and Raft retransmits messages.
+   * Called when a message or snapshot from the store `from` is rejected. The sender is notified only of a rejected
+   * snapshot; Raft retransmits other messages.
    */
   readonly onRejected?: (from: StoreId, error: Error) => void
 }
@@ -16,7 +16,8 @@ const transportCheck = is.implementing('Transport', 'start', 'send')
 const storeTransportEventsCheck = is.having<StoreTransportEvents>({ onRejected: is.optional(is.function) })
 
 /**
- * Sends and receives the messages of a store's replicas, as bytes over any {@link Transport}. The caller closes the transport.
+ * Sends and receives the messages of a store's replicas, as bytes over any {@link Transport}. The caller closes the
+ * transport.
  *
  * @example
  * const messages = new StoreTransport(transport)

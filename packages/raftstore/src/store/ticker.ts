@@ -48,7 +48,7 @@ export class Ticker {
 
   /**
    * Consumes the due ticks at the start of a poll round. If the round is late, the next interval is measured from the
-   * round, not from the due time.
+   * start of the round, not from the due time.
    * @returns the result of {@link TickSlots.take}
    */
   take(): ((id: RegionId) => boolean) | undefined {

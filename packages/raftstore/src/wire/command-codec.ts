@@ -178,7 +178,7 @@ function fromAdmin(request: raftCmd.AdminRequest): CommandBody {
 }
 
 function requireRegion(message: metapb.Region | undefined): Region {
-  if (message === undefined) throw new CommandDecodeError('merge command without a region')
+  if (message === undefined) throw new CommandDecodeError('a merge command lacks its source or target region')
   return regionFromMessage(message)
 }
 

@@ -20,7 +20,10 @@ export class PeerMessageError extends StrataError {
   }
 }
 
-/** Encodes a message as raft_serverpb.RaftMessage. @throws RaftCodecError for Raft messages that a store only sends to itself */
+/**
+ * Encodes a message as raft_serverpb.RaftMessage.
+ * @throws RaftCodecError for local Raft messages, which are never sent to another store
+ */
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
   const { regionId, from, to, epoch, range, isTombstone, mergedInto, extra } = message
   return RaftMessage.encode(
@@ -41,7 +44,7 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
   )
 }
 
-/** @throws PeerMessageError if the bytes are not a RaftMessage, or the message is one that no peer would send */
+/** @throws PeerMessageError if the bytes are not a RaftMessage, or a field is missing or invalid */
 export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
   try {
     return fromRaftMessage(RaftMessage.decode(bytes, new FieldBudget()))
@@ -95,5 +98,5 @@ function validatePeer(peer: Peer): Peer {
 }
 
 const noBytes = new Uint8Array(0)
-/** Marks a message that has a range. The marker is specific to StrataKV: TiKV infers this from the message type. */
+/** Marks a message that has a key range. Specific to StrataKV: in TiKV, the message type implies whether it has one. */
 const rangeMarker = Uint8Array.of(1)

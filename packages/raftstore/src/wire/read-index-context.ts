@@ -4,14 +4,14 @@ import { ReadIndexRequest } from '@stratakv/proto/kvrpcpb'
 /** The context of a ReadIndex request for a batch of reads. */
 export interface ReadIndexContext {
   readonly id: number
-  /** The reads that the leader's store must check. */
+  /** The replica reads that the leader's store must check with its `ReplicaReadGuard`. */
   readonly reads: readonly ReplicaRead[]
 }
 
 export interface RejectedRead {
   /** Position of the read in the request, from 0. */
   readonly position: number
-  /** See `ReplicaReadGuard.check`. */
+  /** The encoded rejection that `ReplicaReadGuard.check` returned. */
   readonly rejection: Uint8Array
 }
 

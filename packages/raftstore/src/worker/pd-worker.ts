@@ -164,8 +164,8 @@ export class PdWorker {
   // Heartbeats.
 
   /**
-   * Sends a heartbeat for every region within `roundMs`, and then once per heartbeat interval. Cancels the round in
-   * progress.
+   * Sends a heartbeat for every region within `roundMs`, and then once per heartbeat interval. Cancels the
+   * heartbeat round in progress.
    */
   #scheduleHeartbeats(roundMs = this.#options.heartbeatIntervalMs): void {
     this.#heartbeatTimer?.cancel()
@@ -328,8 +328,8 @@ export class PdWorker {
   }
 
   /**
-   * Splits a region that this store leads. `region` is the caller's view of it, and `keys` are split keys in any order.
-   * Returns the resulting regions in key order.
+   * Splits a region that this store leads. `region` is the caller's copy of its metadata, and `keys` are split keys in
+   * any order. Returns the resulting regions in key order.
    * @throws RegionError if nothing was split; WriteOutcomeUnknownError; errors from PD
    */
   async split(region: Region, keys: readonly Uint8Array[]): Promise<readonly Region[]> {
@@ -384,8 +384,8 @@ export class PdWorker {
     for (const replica of [...this.#deps.store.replicas.values()]) {
       if (this.#isClosed || !replica.isLeader) continue
       const bytesSinceMeasurement = this.#stats.bytesSinceMeasurement(replica)
-      // If the region was never measured here, count the writes since the replica was opened. Earlier writes can be
-      // ignored, because a previous leader would have split the region if they had made it too large.
+      // If the region has no valid size measurement, count the writes since the replica was opened. Earlier writes
+      // can be ignored, because a previous leader would have split the region if they had made it too large.
       const hasGrown = (bytesSinceMeasurement ?? replica.bytesWritten) >= this.#options.splitCheckDiffBytes
       if (bytesSinceMeasurement !== undefined && !hasGrown) continue
       try {

@@ -1,6 +1,6 @@
 import type { Region, RegionEpoch, RegionHeartbeat } from '@stratakv/core'
 
-/** The part of a replica that {@link RegionStats} reads. */
+/** The properties of a replica that {@link RegionStats} reads. */
 export interface RegionStatsSource {
   readonly region: Region
   /** Bytes written since the replica was opened. */
@@ -15,7 +15,7 @@ export interface RegionStatsSource {
 
 export interface MeasuredSize {
   readonly sizeBytes: number
-  /** 0 means unknown. */
+  /** 0 if the keys were not counted. */
   readonly keyCount: number
 }
 

@@ -1,9 +1,9 @@
 /**
- * Interval between inspections (TiKV's `raftstore.inspect-interval`). An inspection that takes longer counts as timed
- * out.
+ * Interval between inspections, the probes of Raft log write latency (TiKV's `raftstore.inspect-interval`). An
+ * inspection that takes longer than this interval counts as timed out.
  */
 export const inspectIntervalMs = 500
-/** Number of inspections per score update. */
+/** Number of inspections per round. The score is updated after each round. */
 const inspectionsPerRound = 30
 /**
  * The timeout ratio at which the score grows fastest: it doubles if at least this fraction of a round's inspections

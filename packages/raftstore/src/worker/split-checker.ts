@@ -28,7 +28,7 @@ export interface SplitCheckResult {
 
 interface SplitPoint {
   readonly key: Uint8Array
-  /** Size of the data before `key`. */
+  /** Size of the column family's data from the region's start up to `key`. */
   readonly sizeBytes: number
   readonly keyCount: number
 }

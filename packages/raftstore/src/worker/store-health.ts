@@ -1,7 +1,7 @@
 import type { Clock, Instant, LoopDelayMonitor, StoreStats, Timer } from '@stratakv/core'
 import { inspectIntervalMs, SlowScore } from './slow-score.ts'
 
-/** The part of a store that the health check inspects. */
+/** The methods of a store that the health check calls. */
 export interface InspectedStore {
   /** Resolves when all earlier Raft log writes are durable. */
   waitForLogSync(): Promise<void>

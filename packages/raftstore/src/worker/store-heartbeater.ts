@@ -18,7 +18,7 @@ import type { RaftStore } from '../store/raft-store.ts'
 import { StoreHealth } from './store-health.ts'
 import { createStoreMetrics, type StoreMetrics } from './store-metrics.ts'
 
-/** What a {@link StoreHeartbeater} uses. The caller owns all of it. */
+/** The dependencies of a {@link StoreHeartbeater}. The caller owns all of them. */
 export interface StoreHeartbeaterDeps {
   readonly clock: Clock
   readonly telemetry: Telemetry
@@ -29,7 +29,7 @@ export interface StoreHeartbeaterDeps {
   readonly diskSpaceGuard: DiskSpaceGuard
   /** If `undefined`, heartbeats report a disk size of 0. */
   readonly diskSpace: (() => Promise<DiskSpace>) | undefined
-  /** Returns the free space of the Raft log's disk, if that may differ from the engine's. */
+  /** Returns the free space of the Raft log's disk, if the log may be on a different disk than the engine. */
   readonly logAvailableBytes?: (() => Promise<number>) | undefined
   /** If `undefined`, event loop delay is not measured. */
   readonly openLoopDelay: (() => LoopDelayMonitor) | undefined
@@ -40,9 +40,9 @@ export interface StoreHeartbeaterDeps {
 
 /** The timing of a {@link StoreHeartbeater}. */
 export interface StoreHeartbeaterOptions {
-  /** Time between two heartbeats. */
-  readonly storeIntervalMs: number
-  /** The store reports itself as busy if its event loop or its log stalls for this long. */
+  /** Interval between store heartbeats. */
+  readonly heartbeatIntervalMs: number
+  /** The store reports itself as busy if its event loop or its Raft log stalls for this long. */
   readonly electionTimeoutMs: number
   /** The store's start time in Unix seconds. */
   readonly startTimestamp: number
@@ -63,7 +63,7 @@ const depsCheck = is.having<StoreHeartbeaterDeps>({
   pdLog: is.implementing('PdErrorLog', 'recordFailure', 'recordSuccess'),
 })
 const optionsCheck = is.object<StoreHeartbeaterOptions>({
-  storeIntervalMs: is.number(1),
+  heartbeatIntervalMs: is.number(1),
   electionTimeoutMs: is.number(1),
   startTimestamp: is.unsigned,
 })
@@ -110,7 +110,7 @@ export class StoreHeartbeater {
     await this.#checkDisk()
     await this.#sendHeartbeat()
     this.#runPeriodically('disk space check', diskCheckIntervalMs, () => this.#checkDisk())
-    this.#runPeriodically('store heartbeat', this.#options.storeIntervalMs, () => this.#sendHeartbeat())
+    this.#runPeriodically('store heartbeat', this.#options.heartbeatIntervalMs, () => this.#sendHeartbeat())
   }
 
   /**

@@ -9,7 +9,7 @@ export interface StoreMetrics {
   /** Records the total bytes written and read since the store was opened. */
   recordFlow(total: Pick<KvFlow, 'bytesWritten' | 'bytesRead'>): void
   /** Records the engine's compaction backlog. */
-  recordBacklog(signals: FlowControlFactors | undefined): void
+  recordBacklog(factors: FlowControlFactors | undefined): void
 }
 
 /**
@@ -30,7 +30,7 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
   const loopDelay = gauge('stratakv_event_loop_delay_seconds', 'p99 event loop delay since the last heartbeat')
   const pendingBytes = gauge('tikv_engine_pending_compaction_bytes', 'Pending compaction bytes', 'db', 'cf')
   const files = gauge('tikv_engine_num_files_at_level', 'Number of files at a level', 'db', 'cf', 'level')
-  // TiKV's dashboards read write throughput from RocksDB's WAL byte count, so the same label is used.
+  // TiKV's dashboards read write throughput from RocksDB's WAL byte count, so writes are labeled `wal_file_bytes`.
   const flow = telemetry.counter({
     name: 'tikv_engine_flow_bytes',
     help: 'Bytes written to regions and read from them',
@@ -55,8 +55,8 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
       if (stats.slowScore !== undefined) slowScore.set(stats.slowScore)
       if (stats.loopDelayMs !== undefined) loopDelay.set(stats.loopDelayMs / 1000)
     },
-    recordBacklog(signals) {
-      for (const backlog of signals?.backlogs() ?? []) {
+    recordBacklog(factors) {
+      for (const backlog of factors?.backlogs() ?? []) {
         const cf = backlog.columnFamilies[0]!
         pendingBytes.set(backlog.pendingCompactionBytes, database, cf)
         files.set(backlog.level0Files, database, cf, '0')

@@ -14,7 +14,7 @@ export function parseAddress(value: string): HostPort | undefined {
   return port > 65_535 ? undefined : { host: match[1] ?? match[2]!, port }
 }
 
-/** True when only this machine can reach the address. Host names other than `localhost` count as reachable from outside. */
+/** True for a loopback address. Host names are not resolved: only `localhost` counts as loopback. */
 export function isLoopback(address: string): boolean {
   const host = parseAddress(address)?.host
   return host === 'localhost' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(host ?? '')

@@ -32,7 +32,7 @@ export interface KeyDescription {
 /** Keys that only older versions of TiKV had. They have no effect, and cause no warning. */
 const legacyKeys: ReadonlySet<string> = new Set(['pessimistic-txn.enabled'])
 
-/** The keys of StrataKV's own modules, so that an error can name the module that is absent. */
+/** Key patterns of the built-in modules, so that an error can name the missing module that a key belongs to. */
 export const moduleKeyPatterns: Readonly<Record<string, RegExp>> = {
   gc: /^(gc\.(enable|run-interval)|storage\.ttl-check-poll-interval)$/,
   cdc: /^cdc\./,
@@ -60,7 +60,7 @@ const securityOffValues: ReadonlyMap<string, readonly unknown[]> = new Map([
 /** Maximum edit distance between an unknown key and the suggested one. */
 const maxSuggestionDistance = 6
 
-/** The config keys of a node: those of the runtime and those of its modules. Create one with `configSchema`. */
+/** The config keys of a node: the core keys and those of its modules. Create one with `configSchema`. */
 export class ConfigSchema {
   /** All keys by dotted name. */
   readonly keys: ReadonlyMap<string, ConfigKey>
@@ -221,7 +221,7 @@ export function nestTables(values: Iterable<readonly [string, unknown]>): Record
 }
 
 /**
- * Parses TOML into values keyed by dotted name. A table is one value if `schema` has a key of that name, such as
+ * Parses TOML into values keyed by dotted name. A table is not flattened if `schema` has a key of that name, such as
  * `server.labels`. `path` is used only in errors.
  *
  * @throws ConfigFileError with the position of the syntax error

@@ -65,7 +65,8 @@ export async function applyJoinList(config: Config, machine = localMachineAddres
 }
 
 /**
- * Exposes the status port to the other nodes, whose dashboards query it. Privileged endpoints then require the token.
+ * Exposes the status port to the other nodes, whose dashboards query it. Privileged endpoints then require
+ * authentication: see `dashboard.access`.
  */
 function reachableStatusConfig(config: Config, host: string, listenHost: string): Partial<Config> {
   const statusAddress = config['server.status-addr']

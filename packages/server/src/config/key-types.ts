@@ -1,4 +1,4 @@
-/** Constructors of config keys. Each takes the key's description for operators as `doc`. */
+/** Constructors of config keys. Each takes the key's user-facing description as `doc`. */
 import { checkArgument, is } from '@stratakv/core'
 import * as v from 'valibot'
 import { parseAddress } from './addresses.ts'
@@ -8,7 +8,7 @@ import { formatDuration, formatSize, parseDuration, parseSize } from './quantiti
 /** A config key: its default, its description, and how its values are parsed and formatted. */
 export interface ConfigKey<T = unknown> {
   readonly default: T
-  /** Description for operators. If the default differs from TiKV's, the description explains why. */
+  /** User-facing description. If the default differs from TiKV's, the description explains why. */
   readonly doc: string
   /** True if the value is redacted in `/config` and in errors. */
   readonly isSecret?: boolean

@@ -24,8 +24,8 @@ import { raftKeys } from './raft-keys.ts'
 export type IoBackend = 'auto' | 'node' | 'native' | 'native-direct' | 'native-uring'
 
 /**
- * The config keys of the runtime. Modules add their own. Keys that also exist in TiKV have the same name and usually the
- * same default.
+ * The core config keys, which every node has. Modules add their own. Keys that also exist in TiKV have the same name
+ * and usually the same default.
  */
 export const configKeys = {
   'memory-usage-limit': size(
@@ -202,8 +202,8 @@ export const configKeys = {
 
   'security.ca-path': optionalPath(
     '',
-    'PEM file with the trusted CA certificates. If set, every client must present a certificate signed by one of them; the status port also accepts the cluster token. TiKV requires this file for TLS; here it is optional.',
-    { whenEmpty: 'client certificates are not requested' },
+    'PEM file with the trusted CA certificates. If set, every client must present a certificate signed by one of them; on the status port, a client may present either a certificate or the cluster token. TiKV requires this file for TLS; here it is optional.',
+    { whenEmpty: 'no client certificate authentication' },
   ),
   'security.cert-path': optionalPath(
     '',
@@ -246,8 +246,8 @@ export const configKeys = {
 } as const
 
 export type ConfigKeyName = keyof typeof configKeys
-/** The validated value of every key of the runtime. Sizes are in bytes, durations in milliseconds. */
+/** The validated value of every core key. Sizes are in bytes, durations in milliseconds. */
 export type Config = ConfigValues<typeof configKeys>
 
-/** Values for some keys of the runtime and of modules, in the units of {@link Config}. */
+/** Values for some core keys and module keys, in the units of {@link Config}. */
 export type ConfigInput = Partial<Config> & Readonly<Record<string, unknown>>

@@ -4,7 +4,7 @@ import { ConfigValueError } from './errors.ts'
 import type { Config } from './keys.ts'
 import { formatSize } from './quantities.ts'
 
-/** The split of `memory-usage-limit` into budgets. Requests that would exceed a budget are rejected. */
+/** The budgets that `memory-usage-limit` is divided into. Requests that would exceed a budget are rejected. */
 export interface MemoryBudgets {
   readonly limitBytes: number
   /**
@@ -35,7 +35,7 @@ const maxRecordCacheBudgetBytes = MiB(64)
 const defaultFraction = 0.75
 
 /**
- * Splits `memory-usage-limit` into budgets. The remainder is headroom for incoming requests and uncollected
+ * Divides `memory-usage-limit` into budgets. The remainder is headroom for incoming requests and uncollected
  * garbage.
  *
  * @param machineBytes memory of the machine or container

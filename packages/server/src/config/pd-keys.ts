@@ -9,7 +9,7 @@ const leaderLimitOption = pdOptions.leaderScheduleLimit
 
 /**
  * Defaults to `auto` instead of PD's 4, so that the default can be distinguished from an explicit value:
- * `leader-balance = "adaptive"` applies a limit only if the operator has set one.
+ * `leader-balance = "adaptive"` applies a limit only if the user has set one.
  */
 const leaderScheduleLimit: ConfigKey<number | 'auto'> = {
   default: 'auto',

@@ -142,7 +142,9 @@ export const raftKeys = {
     true,
     'Selects the Raft log storage. true: Raft Engine. false: a separate LevelDB, like the Raft RocksDB of TiKV before 6.1. After a change, the log is migrated at the next startup.',
   ),
-  'raft-engine.dir': optionalPath('', 'Directory of the Raft log.', { whenEmpty: 'raft-engine in storage.data-dir' }),
+  'raft-engine.dir': optionalPath('', 'Directory of the Raft log.', {
+    whenEmpty: 'the raft-engine subdirectory of storage.data-dir',
+  }),
   'raft-engine.recovery-mode': oneOf(
     'tolerate-tail-corruption',
     ['tolerate-tail-corruption', 'absolute-consistency', 'tolerate-any-corruption'],

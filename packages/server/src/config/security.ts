@@ -23,6 +23,7 @@ export async function openServerSecurity(config: Config, logger: Logger): Promis
     {
       onReloadError: (error) =>
         logger.error('failed to reload the TLS files; keeping the old ones', { error: error.message }),
+      // `peer` is the remote end of the connection, not a Raft peer.
       onRejected: (peer, reason) => logger.warn('rejected a TLS connection', { peer, reason }),
     },
     {

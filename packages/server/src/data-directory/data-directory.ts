@@ -34,11 +34,11 @@ import { upgradeDirectory } from './upgrade.ts'
  * <data-dir>/STRATAKV     the marker: identifies the directory and its format
  * <data-dir>/LOCK         locked while a node runs
  * <data-dir>/kv/          the key-value engine, or
- * <data-dir>/engine/      the engine of a custom part
+ * <data-dir>/engine/      a custom engine part's data
  * <data-dir>/pd/          the embedded PD
  * <data-dir>/raft-engine/ the Raft log, or
  * <data-dir>/raft/        the Raft log with raft-engine.enable = false
- * <data-dir>/raft-log/    the Raft log of a custom part
+ * <data-dir>/raft-log/    a custom Raft log part's data
  * <data-dir>/snap/        Raft snapshots received from other stores
  *
  * Modules keep their own files next to these.
@@ -70,7 +70,7 @@ export interface DataDirectoryOptions {
   readonly path: string
   /** `storage.engine`. */
   readonly engine: string
-  /** True if a custom part decides on the engine. The caller must then call `claimEngine`. */
+  /** True if a custom part provides the engine. The caller must then call `claimEngine`. */
   readonly hasCustomEngine?: boolean
   /** Version of this software. It is written into the marker. */
   readonly version: string
@@ -153,10 +153,12 @@ export async function openDataDirectory(
       return marker.clusterId
     },
     get requiredDirectories() {
+      // The marker's stored field `parts` lists the required subdirectories, not the node's parts.
       return marker.parts
     },
     async claimEngine(engine) {
-      // A marker without a cluster id can belong to a store: it has format 1, or the first start crashed after joining.
+      // The engine may hold data even without a cluster id in the marker: the marker was written in format 1, or the
+      // first start crashed after the store joined the cluster.
       const isNew =
         marker.clusterId === undefined &&
         marker.engine !== 'custom' &&

@@ -19,14 +19,16 @@ export class DataDirectoryInUseError extends StrataError {
 export class DataDirectoryTooNewError extends StrataError {
   readonly code = 'SERVER_DATA_DIRECTORY_TOO_NEW'
   readonly directory: string
+  /** The format version of the directory. */
   readonly found: number
+  /** The newest format version that this software can read. */
   readonly supported: number
-  /** The version that last opened the directory, if the marker is readable. */
+  /** The software version that last opened the directory, if the marker is readable. */
   readonly lastOpenedBy: string | undefined
   constructor(directory: string, found: number, supported: number, lastOpenedBy: string | undefined) {
     const writer = lastOpenedBy === undefined ? 'the version that wrote it' : `version ${lastOpenedBy}, which wrote it,`
     super(
-      `data directory ${directory} has format ${found}, this version reads up to ${supported}: run ${writer} or a newer one. ` +
+      `data directory ${directory} has format ${found}, but this version supports only formats up to ${supported}: run ${writer} or a newer one. ` +
         'An upgrade cannot be undone: to return to this version, restore a backup from before the upgrade into a new data directory',
     )
     this.directory = directory
@@ -47,7 +49,7 @@ export class ForeignDataDirectoryError extends StrataError {
   }
 }
 
-/** The marker of the directory cannot be read. The other files were not checked. */
+/** The marker file of the data directory cannot be read. The other files were not checked. */
 export class MarkerCorruptionError extends StrataError {
   readonly code = 'SERVER_MARKER_CORRUPTION'
   /** Path of the marker file. */

@@ -2,8 +2,8 @@ import { crc32 } from 'node:zlib'
 import type { ClusterId, FileSystem } from '@stratakv/core'
 
 /*
- * The marker, <data-dir>/STRATAKV, identifies the directory: one line of JSON, replaced atomically. FORMAT.md has the grammar of all
- * formats. Field names and their meanings never change.
+ * The marker, <data-dir>/STRATAKV, identifies the directory: one line of JSON, replaced atomically. FORMAT.md
+ * specifies every format version. Field names and their meanings never change.
  */
 export const markerFileName = 'STRATAKV'
 /** A new marker is written to this file, which is then renamed. */
@@ -26,8 +26,8 @@ export interface Marker {
   /** `undefined` until the first start has created or joined the cluster. */
   readonly clusterId: ClusterId | undefined
   /**
-   * Names of the subdirectories that must exist. Empty until the first start has created or joined the cluster. Stored
-   * since format 3.
+   * Names of the required subdirectories (unrelated to a node's replaceable parts). Empty until the first start has
+   * created or joined the cluster. Stored since format 3.
    */
   readonly parts: readonly string[]
   /** Version of the software that created the directory. Stored since format 2. */

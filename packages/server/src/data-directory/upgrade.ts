@@ -29,7 +29,8 @@ export const upgradeSteps: readonly UpgradeStep[] = [
   {
     from: 1,
     name: "add a checksum, the cluster id and the StrataKV version to the data directory's marker file",
-    // The version that created the directory is not known. The cluster id is written later, as in a new directory, when kv/ and pd/ are open.
+    // The version that created the directory is not known. The cluster id is written later, as in a new directory,
+    // when kv/ and pd/ are open.
     run: async (_context, marker) => ({ ...marker, clusterId: undefined, createdBy: undefined, format: 2 }),
   },
   {

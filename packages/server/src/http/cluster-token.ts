@@ -9,7 +9,7 @@ const recordName = 'stratakv/dashboard-token'
 /** Token length in 32-bit words (128 bits). */
 const tokenWordCount = 4
 
-/** How long the token is cached. A replaced token stays valid for at most this long. */
+/** How long the token is cached. After a rotation, a node that can reach PD accepts the old one this long. */
 const cacheTtlMs = 5000
 
 /** How long a request waits for PD before falling back to the cached token. */
@@ -96,7 +96,8 @@ export class ClusterToken {
   }
 
   /**
-   * Returns the valid token that satisfies `matches`, or `undefined` after a one-second delay.
+   * Returns the configured token or the cluster token, whichever satisfies `matches`. If neither does, returns
+   * `undefined` after a one-second delay.
    *
    * @throws if the token has never been read and PD is unreachable
    */

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import type { HttpAccess } from '@stratakv/core'
 
-/** The parts of a request that authorization depends on. */
+/** The fields of a request that authorization depends on. */
 export interface HttpAuthRequest {
   readonly method: string
   /** The access level of the route that the request matches. */

@@ -2,7 +2,7 @@ import { type HttpHandler, jsonResponse, type Logger, logLevels } from '@stratak
 import * as v from 'valibot'
 
 const adminLogBody = v.pipe(v.string(), v.parseJson())
-/** A request that also sets other options does not match, and so is left to PD. */
+/** A request that also sets other options does not match this schema, so PD's own handler serves it. */
 const configBody = v.pipe(
   adminLogBody,
   v.strictObject({ 'log.level': v.unknown() }),
@@ -11,7 +11,7 @@ const configBody = v.pipe(
 
 /**
  * Lets `pd-ctl log debug` and `pd-ctl config set log.level debug` change this process's log level until it restarts.
- * These requests are not forwarded to the leader. All others go to `next`.
+ * These requests are not forwarded to the PD leader. All others go to `next`.
  */
 export function withPdLogLevelHandler(logger: Logger, next: HttpHandler): HttpHandler {
   return (request) => {

@@ -2,7 +2,7 @@ import { getStoreDrain, type PdHttpClient, type PdStore, StoreDrainClient } from
 import type { Clock, Instant, Logger, StoreId, Timer } from '@stratakv/core'
 import { defineModule, type Module } from './module.ts'
 
-/** The module `drain-watcher` lets leaders return to a store that has restarted after `stratakv drain`. */
+/** The module `drain-watcher` ends the leader eviction of `stratakv drain` once the store has restarted. */
 export function drainWatcher(): Module<void> {
   return defineModule({
     name: 'drain-watcher',
@@ -46,8 +46,8 @@ export class DrainWatcher {
   readonly #options: DrainWatcherOptions
   readonly #closing = new AbortController()
   /**
-   * The label value of the current drain, and when this store first saw it. The timeout is measured from that local
-   * time, so it does not depend on other machines' clocks.
+   * The value of the store label that marks the current drain, and when this store first saw it. The timeout is
+   * measured from that local time, so it does not depend on other machines' clocks.
    */
   #observedDrain: { readonly text: string; readonly at: Instant } | undefined
   #timer: Timer | undefined

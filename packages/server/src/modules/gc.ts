@@ -26,8 +26,8 @@ const gcKeys = {
 } as const
 
 /**
- * The module `gc` advances the GC safe point, and deletes old versions and expired raw values. Without it, the data of
- * the regions that the store leads only grows.
+ * The module `gc` advances the GC safe point, and deletes old versions and expired raw values. Without it, they are
+ * never deleted from the regions that this store leads.
  */
 export function gc(): Module<void> {
   return defineModule({

@@ -150,7 +150,7 @@ export class ModuleHost {
     this.#hooks.delete(name)
   }
 
-  /** Gives up on a hook some time after startup is aborted, so that it cannot keep the node from closing. */
+  /** Runs a hook. Once startup is aborted, the hook gets a timeout, so that it cannot keep the node from closing. */
   #runHook<T>(owner: string, name: string, hook: () => T | Promise<T>): Promise<T> {
     const { clock, config, startupSignal } = this.#deps
     let timer: Timer | undefined
@@ -243,12 +243,13 @@ export class ModuleHost {
   router(port: HttpPort): HttpRouter {
     let router = this.#routers.get(port)
     if (router === undefined) {
-      const fixedLength = ({ path }: HttpRoute) => (/[:*]/.test(path) ? path.search(/[:*]/) : Number.MAX_SAFE_INTEGER)
+      const fixedPrefixLength = ({ path }: HttpRoute) =>
+        /[:*]/.test(path) ? path.search(/[:*]/) : Number.MAX_SAFE_INTEGER
       // After the same fixed prefix, a literal segment precedes a parameter, and a parameter precedes a wildcard.
       const rank = ({ path }: HttpRoute) =>
         path.replace(/[^/]+/g, (name) => (name.includes('*') ? '2' : name[0] === ':' ? '1' : '0'))
       const compare = (left: HttpRoute, right: HttpRoute) =>
-        fixedLength(right) - fixedLength(left) || rank(left).localeCompare(rank(right), 'en')
+        fixedPrefixLength(right) - fixedPrefixLength(left) || rank(left).localeCompare(rank(right), 'en')
       router = new HttpRouter(this.#routes[port].toSorted(compare))
       this.#routers.set(port, router)
     }

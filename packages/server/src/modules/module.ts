@@ -79,6 +79,7 @@ export interface Interceptors {
   readonly raw?: (next: RawRequestHandler) => RawRequestHandler
   /** Wraps the `Kv` through which all commands take snapshots and write. */
   readonly kv?: (next: Kv, storeId: StoreId) => Kv
+  /** Wraps the store's `KeyFormat`: the API version that each of its components uses. */
   readonly keyFormat?: (next: KeyFormat) => KeyFormat
   /** Wraps the lookup of the highest timestamp at which a replica can serve stale reads. By default it returns 0. */
   readonly safeTs?: (next: SafeTsLookup) => SafeTsLookup
@@ -102,9 +103,9 @@ export interface NodeContext<Values extends Config = Config> {
   /** The node's file system. It is in memory if `storage.engine = "memory"`. */
   readonly fileSystem: FileSystem
   /**
-   * Registers a function that releases a resource when the node closes or fails to open. The cleanup functions of the node,
-   * its parts and its modules run one at a time, newest first, and `close` waits for each. If the node has already
-   * closed, the function runs at once.
+   * Registers a function that releases a resource when the node closes or fails to open. The cleanup functions of the
+   * node, its parts and its modules run one at a time, newest first, and `close` waits for each. If the node
+   * has already closed, the function runs at once.
    */
   defer(dispose: () => unknown): void
 }
@@ -139,7 +140,7 @@ export interface ModuleContext<Keys extends ConfigKeys = ConfigKeys> extends Nod
   readonly closing: AbortSignal
   /** PD's HTTP API, whether PD is embedded or external. Usable after `setup`. */
   readonly pdHttp: PdHttpClient
-  /** Returns the embedded PD, or `undefined` if PD is external or another member is the leader. */
+  /** Returns the embedded PD, or `undefined` if PD is external or this PD member is not the leader. */
   pdLeader(): EmbeddedPlacementDriver | undefined
   readonly auth: ClusterAuth
   /** Returns the API of another module. `undefined` if the node lacks it, or its `setup` has not run yet. */
@@ -152,7 +153,7 @@ export interface ModuleContext<Keys extends ConfigKeys = ConfigKeys> extends Nod
   intercept(interceptors: Interceptors): void
   /** Runs when the store is open, before it serves any request. Register region observers and services here. */
   beforeStart(hook: (store: Store) => unknown): void
-  /** Runs when the store serves in-process requests. Start background work here. */
+  /** Runs once the store can serve in-process requests. Start background work here. */
   onStart(hook: (store: Store) => unknown): void
   /** Runs when the ports are open. It receives the base URL of each HTTP port, such as `http://127.0.0.1:20180`. */
   onServe(hook: (urls: PortUrls) => unknown): void

@@ -17,7 +17,7 @@ import { productVersion } from './version.ts'
 /** The node's listen addresses, each as `host:port` with the bound port. */
 export interface Endpoints {
   readonly store: string
-  /** With an external PD, the first of `pd.endpoints`. Empty if a part has replaced PD. */
+  /** With an external PD, the first of `pd.endpoints`. Empty if a custom part has replaced PD. */
   readonly pd: string
   /** `undefined` if `server.status-addr` is empty, or no module has a route on the status port. */
   readonly status: string | undefined
@@ -60,7 +60,7 @@ export async function assembleNode(runtime: NodeRuntime): Promise<AssembledNode>
   checkStatusPort(runtime)
   const hung = directory && watchDirectory(runtime, directory, watchdogStack)
   let served: Promise<Endpoints> | undefined
-  // A `serve` in progress ends before the modules stop, because it runs their `onServe` hooks.
+  // Shutdown waits for a `serve` in progress before it stops the modules, because `serve` runs their `onServe` hooks.
   drainStack.defer(() => served?.catch(() => {}))
   drainStack.defer(opened.transferLeaders)
   drainStack.defer(() => transferPdLeadership(pd?.member, context.logger))
@@ -104,7 +104,7 @@ async function openDirectory({ parts, context, stack }: NodeRuntime): Promise<Da
   return directory
 }
 
-/** Creates the `placementDriver` part. `pd` is `undefined` if its factory has not created the default. */
+/** Creates the `placementDriver` part. `pd` is `undefined` if a custom factory did not call `createDefault`. */
 async function openPd(runtime: NodeRuntime, ports: Ports, directory: DataDirectory | undefined) {
   const { parts, context, options } = runtime
   const { 'pd.endpoints': endpoints, 'embedded-pd.join': join } = context.config.current

@@ -1,7 +1,7 @@
 import { RpcStatusError, StrataError } from '@stratakv/core'
 import { PdUnavailableError } from '@stratakv/grpc/pd-client'
 
-/** The parts, modules and config of a node do not fit together, or one of them failed to start or stop. */
+/** The parts, modules and config of a node are incompatible, or one of them failed to start or stop. */
 export class CompositionError extends StrataError {
   readonly code = 'SERVER_COMPOSITION'
   /** What is at fault, such as `part engine` or `module audit-log`. */

@@ -35,8 +35,8 @@ import { CompositionError, startupError } from './errors.ts'
 /** The options that storage nodes and standalone PD nodes share. */
 export interface NodeOptions {
   /**
-   * Values for the keys of the runtime and of `modules`. Omitted keys have their defaults. Sizes are in bytes, durations
-   * in milliseconds. Use `configSchema(modules).check` to parse a file's values.
+   * Values for the built-in config keys and those of `modules`. Omitted keys have their defaults. Sizes are in bytes,
+   * durations in milliseconds. Use `configSchema(modules).check` to parse the values of a config file.
    */
   readonly config?: ConfigInput
   /** The node's optional features, in the order in which they start. Default: `defaultModules()`. */
@@ -201,7 +201,7 @@ async function callEmbeddedPd(
   { http }: PdAccess,
   { method, path: target, body, signal }: Parameters<HttpTransport>[0],
 ): ReturnType<HttpTransport> {
-  if (http === undefined) throw new Error('this node runs no PD')
+  if (http === undefined) throw new Error('cannot call the PD HTTP API: no embedded PD is running on this node')
   const { pathname: path, searchParams: query, search } = new URL(target, 'http://node')
   const json = body === undefined ? '' : JSON.stringify(body)
   const response = await http({ method, path, query, search, body: json, ...(signal && { signal }) })

@@ -105,8 +105,8 @@ export class StorageNode implements AsyncDisposable {
 
   /**
    * Runs `work` in a transaction in this process, commits it, and returns the result of `work`. After a conflict with
-   * another transaction `work` runs again, so it must have no effects outside the transaction. @throws the same errors
-   * as `TikvClient.txn`
+   * another transaction `work` runs again, so it must have no effects outside the transaction.
+   * @throws the same errors as `TikvClient.txn`
    */
   txn<T, Mode extends TransactionMode = 'optimistic'>(
     work: (txn: TransactionByMode[Mode]) => Promise<T> | T,
@@ -182,7 +182,7 @@ export class StorageNode implements AsyncDisposable {
   }
 
   /**
-   * Changes keys that can be changed online, given as in the config file, and saves them to `configFile`.
+   * Changes config keys online and saves them to `configFile`. The values have the same format as in the config file.
    * @throws ConfigChangeError, in which case nothing has changed, ConfigNotSavedError, ClosedError
    */
   async changeConfig(values: Readonly<Record<string, unknown>>, ...extraArgs: []): Promise<void> {

@@ -21,7 +21,7 @@ export interface Engines {
   readonly engine: KvEngine
   readonly raftLog: RaftLogEngine
   readonly checksum: Checksum
-  /** Returns the subdirectories of the data directory without which the node must not start again. */
+  /** Returns the subdirectories of the data directory that must exist when the node restarts. */
   requiredDirectories(pdDirectories: readonly string[]): Promise<string[]>
 }
 
@@ -45,14 +45,18 @@ export async function openEngines(runtime: NodeRuntime, directory: DataDirectory
     const { verifyCodecs } = await import('@stratakv/raft-engine')
     await blamePart(name, () => verifyCodecs({ [name]: codec }))
   }
-  const { engine, engineName } = await openEngine(runtime, directory)
+  const { engine, engineDirectoryName } = await openEngine(runtime, directory)
   const { raftLog, name } = await openRaftLog(runtime, directory, codecs)
   const requiredDirectories = async (pdDirectories: readonly string[]) => {
     const isUsed = async (subdirectory: string) =>
       !(await isEmptyOrMissing(context.fileSystem, `${directory!.path}/${subdirectory}`))
     // A custom part may keep its files elsewhere.
     const hasLog = name !== customLogDirectory || (await isUsed(name))
-    return [...((await isUsed(engineName)) ? [engineName] : []), ...pdDirectories, ...(hasLog ? [name] : [])]
+    return [
+      ...((await isUsed(engineDirectoryName)) ? [engineDirectoryName] : []),
+      ...pdDirectories,
+      ...(hasLog ? [name] : []),
+    ]
   }
   return { engine, raftLog, checksum, requiredDirectories }
 }
@@ -60,10 +64,10 @@ export async function openEngines(runtime: NodeRuntime, directory: DataDirectory
 async function openEngine(runtime: NodeRuntime, directory: DataDirectory | undefined) {
   const { fileSystem } = runtime.context
   const config = runtime.context.config.current
-  let engineName: string = customEngineDirectory
-  const context = await directoryContext(runtime, 'engine', directory && `${directory.path}/${engineName}`)
+  let engineDirectoryName: string = customEngineDirectory
+  const context = await directoryContext(runtime, 'engine', directory && `${directory.path}/${engineDirectoryName}`)
   const engine = await createPart(runtime.parts, 'engine', context, async () => {
-    engineName = engineDirectory
+    engineDirectoryName = engineDirectory
     if (directory === undefined) return createMemoryEngine()
     await directory.claimEngine(config['storage.engine'])
     // Imported lazily, because an in-memory node starts faster without LevelDB's native module.
@@ -82,16 +86,16 @@ async function openEngine(runtime: NodeRuntime, directory: DataDirectory | undef
   })
   const invalid = (reason: string) => new CompositionError('part engine', reason)
   if (directory === undefined) {
-    if (!engine.supports.durable) return { engine, engineName }
+    if (!engine.supports.durable) return { engine, engineDirectoryName }
     throw invalid('it is durable, but storage.engine = "memory" keeps the Raft log and snapshots in memory')
   }
   if (!engine.supports.durable)
     throw invalid('it is not durable, but the node has a data directory: set storage.engine = "memory"')
-  if (runtime.parts.engine === undefined) return { engine, engineName }
-  if (engineName === customEngineDirectory) await directory.claimEngine('custom')
+  if (runtime.parts.engine === undefined) return { engine, engineDirectoryName }
+  if (engineDirectoryName === customEngineDirectory) await directory.claimEngine('custom')
   if (directory.clusterId !== undefined && (await engine.get('default', storeIdentKey)) === undefined)
     throw invalid(`it is empty, but ${directory.path} holds a store: use the engine that the store was created with`)
-  return { engine, engineName }
+  return { engine, engineDirectoryName }
 }
 
 async function openRaftLog(runtime: NodeRuntime, directory: DataDirectory | undefined, codecs: Codecs) {
@@ -100,7 +104,7 @@ async function openRaftLog(runtime: NodeRuntime, directory: DataDirectory | unde
   const rejectIfLogIn = (...names: string[]) => {
     const name = names.find((each) => directory?.requiredDirectories.includes(each))
     if (name === undefined) return
-    const reason = `the store's Raft log is in ${directory!.path}/${name}, which another implementation has written`
+    const reason = `the Raft log in ${directory!.path}/${name} was written by a different log engine`
     throw new CompositionError('part raftLog', reason)
   }
   let name: string = customLogDirectory

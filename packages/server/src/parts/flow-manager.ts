@@ -71,7 +71,7 @@ function createPolicy(values: Config, stallThresholds: WriteStallThresholds, log
     const thresholdsFor = (values: Config) =>
       adaptiveThresholds(values['storage.flow-control.l0-files-threshold'], stallThresholds)
     const policy = new AdaptivePolicy(thresholdsFor(values))
-    logger.debug('flow control', { policy: name, ...policy.thresholds })
+    logger.debug('flow control enabled', { policy: name, ...policy.thresholds })
     return {
       name,
       policy,

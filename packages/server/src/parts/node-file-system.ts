@@ -22,7 +22,7 @@ export class IoBackendUnavailableError extends StrataError {
   constructor(backend: string, reason: string, options?: ErrorOptions) {
     super(
       `storage.io-backend is ${JSON.stringify(backend)}, which is not available: ${reason}. ` +
-        'Build it from the repository with npm run build:native, or use "auto" or "node"',
+        'Build the native addon from the repository with npm run build:native, or use "auto" or "node"',
       options,
     )
     this.backend = backend

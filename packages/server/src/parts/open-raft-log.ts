@@ -19,11 +19,11 @@ export interface RaftLogDeps extends Pick<RaftEngineDeps, 'checksum' | 'compress
 }
 
 /** Block cache of a Raft log in LevelDB. It is small because the log is written often and rarely read. */
-const levelCacheBytes = 8 * 1024 * 1024
+const levelDbBlockCacheBytes = 8 * 1024 * 1024
 
 /**
- * Opens the Raft log selected by `raft-engine.enable`. If the data directory holds the log of the other engine, its
- * entries are migrated first. The old log is removed only after the copy is durable and recorded in the data
+ * Opens the Raft log selected by `raft-engine.enable`. If the data directory holds the log of the other log engine,
+ * its entries are migrated first. The old log is removed only after the copy is durable and recorded in the data
  * directory's marker file, so a crash always leaves one complete log.
  *
  * @throws errors from opening or copying the logs
@@ -92,7 +92,7 @@ export async function openRaftLogAt(
   }
   // Imported lazily, so that a node with a custom engine does not load LevelDB's native module.
   const { openLevelEngine } = await import('@stratakv/level-engine')
-  const engine = await openLevelEngine({ path, blockCacheBytes: levelCacheBytes })
+  const engine = await openLevelEngine({ path, blockCacheBytes: levelDbBlockCacheBytes })
   try {
     return await openKvRaftLog({ engine }, { name: path })
   } catch (error) {

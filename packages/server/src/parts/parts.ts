@@ -62,8 +62,8 @@ export interface EventLoop {
  */
 export interface Parts {
   /**
-   * Holds the data. Default: the engine that `storage.engine` names. It must be durable, unless that key is `memory`,
-   * in which case it must not be.
+   * Holds the data. Default: the engine that `storage.engine` names. It must be durable, or non-durable if
+   * `storage.engine` is `memory`.
    */
   readonly engine?: PartFactory<KvEngine, DirectoryContext>
   /** Holds the Raft logs, and must be durable if the engine is. Default: Raft Engine. */
@@ -94,11 +94,11 @@ export interface Parts {
     NodeContext & { clusterId: ClusterId; storeId: StoreId; placementDriver: PlacementDriver; rpc: Rpc }
   >
   /**
-   * The store's access to PD. Default: the embedded PD, or a client for `pd.endpoints`. A node that does not create the
-   * default runs no PD and opens no PD port. `records` is needed for migrations and the cluster token.
+   * The store's access to PD. Default: the embedded PD, or a client for `pd.endpoints`. If the factory does not call
+   * `createDefault`, the node runs no PD and opens no PD port. API V2 migration and the cluster token need `records`.
    */
   readonly placementDriver?: PartFactory<PlacementDriver & { readonly records?: ClusterRecords }>
-  /** The client for calls to PD and to other stores. Default: gRPC, with TLS as `security.*` says. */
+  /** The client for calls to PD and to other stores. Default: gRPC, with the TLS settings of `security.*`. */
   readonly rpc?: PartFactory<Rpc>
   /**
    * Serves the store's gRPC methods when `serve` is called, and returns the `host:port` at which `rpc` reaches them.
@@ -183,7 +183,7 @@ export async function createPart<Name extends keyof Parts>(
   createDefault: () => MaybePromise<PartOf<Name>>,
 ): Promise<PartOf<Name>> {
   const owned = new Set<unknown>()
-  const own = (part: PartOf<Name>) => {
+  const registerCleanup = (part: PartOf<Name>) => {
     if (!closedByNode.has(name) || owned.has(part)) return part
     const closable: { close?(): unknown } = Object(part)
     if (partsInUse.has(closable))
@@ -195,20 +195,23 @@ export async function createPart<Name extends keyof Parts>(
     return part
   }
   let defaultPart: Promise<PartOf<Name>> | undefined
-  const once = () => {
-    defaultPart ??= Promise.resolve().then(createDefault).then(own) as Promise<PartOf<Name>>
+  const createDefaultOnce = () => {
+    defaultPart ??= Promise.resolve().then(createDefault).then(registerCleanup) as Promise<PartOf<Name>>
     return defaultPart as Promise<PartOf<Name>>
   }
   const factory = parts[name] as ((context: unknown) => MaybePromise<PartOf<Name>>) | undefined
-  if (factory === undefined) return once()
+  if (factory === undefined) return createDefaultOnce()
   // The context is not spread, because that would evaluate its `directory` getter.
-  const withDefault = Object.defineProperties({ createDefault: once }, Object.getOwnPropertyDescriptors(context))
+  const withDefault = Object.defineProperties(
+    { createDefault: createDefaultOnce },
+    Object.getOwnPropertyDescriptors(context),
+  )
   try {
-    const part = own(await runComponent(`part ${name}`, () => factory(withDefault)))
+    const part = registerCleanup(await runComponent(`part ${name}`, () => factory(withDefault)))
     checkArgument(`parts.${name}()`, part, partChecks[name])
     return part
   } finally {
-    // A default that the factory did not await must still be registered before the node is disposed.
+    // If the factory did not await `createDefault`, the default's cleanup must still be registered before disposal.
     await defaultPart?.catch(() => {})
   }
 }

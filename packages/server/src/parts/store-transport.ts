@@ -29,7 +29,7 @@ export function createStoreTransport(
       },
       onError: (storeId, error) =>
         logger.warn('failed to send Raft messages to a store', { storeId, error: error.message }),
-      onShutdown: (storeId) => logger.info('a peer store is shutting down', { storeId }),
+      onShutdown: (storeId) => logger.info('another store is shutting down', { storeId }),
     },
     {
       ...self,

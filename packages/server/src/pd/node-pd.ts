@@ -65,11 +65,11 @@ export function openEmbeddedPd(runtime: NodeRuntime, ports: Ports, directory: st
   return isMultiMember ? openMember(runtime, ports, directory) : openSingleMember(runtime, ports, directory)
 }
 
-/** A PD that is reached over the network. @param expectedId resolves to the cluster id, if it is known */
+/** A PD that is reached over the network. @param expectedClusterId resolves to the cluster id, if it is known */
 export function remotePd(
   runtime: NodeRuntime,
   endpoints: readonly string[],
-  expectedId: (signal: AbortSignal) => Promise<ClusterId | undefined>,
+  expectedClusterId: (signal: AbortSignal) => Promise<ClusterId | undefined>,
 ): NodePd {
   const deps = { ...runtime.context, rpc: runtime.rpc }
   const signal = runtime.startupSignal
@@ -77,7 +77,7 @@ export function remotePd(
   runtime.stack.defer(() => connection?.client.close())
   return {
     async connect() {
-      const clusterId = await awaitPlacementDriver(deps, endpoints, signal, await expectedId(signal))
+      const clusterId = await awaitPlacementDriver(deps, endpoints, signal, await expectedClusterId(signal))
       connection = new PdConnection(deps, { endpoints, clusterId })
       runtime.pd.records = connection.client.records
       return connection.client

@@ -60,7 +60,7 @@ export class PlacementDriverNode implements AsyncDisposable {
     })
   }
 
-  /** The PD instance. `undefined` while another member is the leader, or there is none. */
+  /** The PD instance. `undefined` while another member is the leader, or there is no leader. */
   get placementDriver(): EmbeddedPlacementDriver | undefined {
     return this.#runtime.pd.leader?.()
   }
@@ -111,7 +111,7 @@ export class PlacementDriverNode implements AsyncDisposable {
     })
   }
 
-  /** Transfers leadership, terminates in-flight RPCs and releases the directory. Idempotent. */
+  /** Transfers PD leadership, terminates in-flight RPCs and releases the directory. Idempotent. */
   close(): Promise<void> {
     return this.#runtime.close()
   }

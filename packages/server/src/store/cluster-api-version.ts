@@ -10,7 +10,7 @@ import {
 import { setStoreApiVersion, storeIdentKey } from '@stratakv/raftstore'
 import { CompositionError } from '../node/errors.ts'
 
-/** PD record that holds the cluster's API version, written by the most recently reconfigured store. */
+/** PD record that holds the cluster's API version, written by the most recently started store. */
 const recordName = 'stratakv/api-version'
 
 /** A new store's API version differs from that of the cluster it is joining. */
@@ -52,7 +52,7 @@ export async function claimClusterApiVersion(
 
 /**
  * Publishes the API version that new stores must use. Every store calls this on startup, after joining, and overwrites
- * the recorded version. This lets an operator change the API version one store at a time.
+ * the recorded version. This lets an administrator change the API version one store at a time.
  */
 export async function publishClusterApiVersion(records: ClusterRecords, localVersion: ApiVersionName): Promise<void> {
   const [record] = await records.read(recordName)
@@ -73,7 +73,7 @@ export interface MigrationCheckDeps {
  * Returns API V2 if the cluster has migrated to it, and otherwise `undefined`. Without this override, a store restarted
  * with its old config after the migration would misread its data.
  *
- * @throws CompositionError if a migration is in progress in which the node cannot take part
+ * @throws CompositionError if a migration is in progress and the node lacks the `api-migration` module
  */
 export async function checkMigration(
   { engine, records, logger, canMigrate }: MigrationCheckDeps,

@@ -221,7 +221,9 @@ async function openReplication(
     monitorDelay: createLoopDelayMonitor,
   }))
   const measureDisk = await createPart(parts, 'diskSpace', context, () =>
-    directory ? () => fileSystem.diskSpace(directory.path) : () => memorySpace(engine, budgets.maxMemoryEngineBytes),
+    directory
+      ? () => fileSystem.diskSpace(directory.path)
+      : () => memoryEngineDiskSpace(engine, budgets.maxMemoryEngineBytes),
   )
   const diskSpace = parts.diskSpace ? checkedDiskSpace(measureDisk) : measureDisk
   const diskSpaceGuard = new DiskSpaceGuard({
@@ -288,7 +290,7 @@ async function openReplication(
       logAvailableBytes: logPath ? async () => (await fileSystem.diskSpace(logPath)).availableBytes : undefined,
     },
     {
-      storeIntervalMs: config['raftstore.pd-store-heartbeat-tick-interval'],
+      heartbeatIntervalMs: config['raftstore.pd-store-heartbeat-tick-interval'],
       electionTimeoutMs: config['raftstore.raft-base-tick-interval'] * config['raftstore.raft-election-timeout-ticks'],
       startTimestamp: description.startTimestamp,
     },
@@ -298,8 +300,8 @@ async function openReplication(
 }
 
 /**
- * Bounds the shutdown steps that are registered after this call. Without a quorum a write would block forever, and so
- * would these steps. Closing the Raft store fails such writes.
+ * Sets a timeout for the shutdown steps that are registered after this call. Without a quorum a write would block
+ * forever, and so would these steps. On timeout the Raft store is closed, which fails such writes.
  */
 function limitShutdownTime({ context, closing, stack }: NodeRuntime, raftStore: RaftStore): void {
   let timer: { cancel(): void } | undefined
@@ -323,7 +325,8 @@ async function openCommands(
   const { parts, context, modules, stack, responseQuota, rpc } = runtime
   const { clock, telemetry, config } = context
   const { placementDriver, checksum } = deps
-  // `storage.close` does not cancel the commands that wait for a lock or for flow control, so those two close first.
+  // `storage.close` does not cancel the commands that wait for a lock or for flow control, so the lock manager and
+  // the flow controller close first.
   let storage: Storage | undefined
   stack.defer(() => storage?.close())
   let flow = undefined as FlowManager | undefined
@@ -403,17 +406,17 @@ function clientMethods({ context, modules }: NodeRuntime, store: Store, { isInPr
     },
   }
   const maxBatchInFlight = context.config.current['server.batch-in-flight-max']
-  const own = [
+  const builtInMethods = [
     ...tikvService(deps, { maxBatchInFlight, isInProcess }),
     ...healthService(),
     ...store.lockManager.methods,
   ]
-  if (!isInProcess) modules.claimMethods('the store', own)
-  return [...own, ...modules.methods].map((method) => modules.intercept('storeMethod', method))
+  if (!isInProcess) modules.claimMethods('the store', builtInMethods)
+  return [...builtInMethods, ...modules.methods].map((method) => modules.intercept('storeMethod', method))
 }
 
 /** Reports a memory engine's usage as disk space: `capacityBytes` minus the size of its keys and values is available. */
-async function memorySpace(engine: KvEngine, capacityBytes: number): Promise<DiskSpace> {
+async function memoryEngineDiskSpace(engine: KvEngine, capacityBytes: number): Promise<DiskSpace> {
   const sizes = await Promise.all(columnFamilies.map((cf) => engine.approximateSizeBytes(cf, emptyBytes, emptyBytes)))
   const usedBytes = sizes.reduce((sum, size) => sum + size, 0)
   return { capacityBytes, availableBytes: Math.max(0, capacityBytes - usedBytes) }

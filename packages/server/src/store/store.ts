@@ -25,13 +25,13 @@ import type { LockManager, SlowCommandLog } from '@stratakv/tikv-service'
 export type EmbeddedClientApi = Pick<TikvClient, 'raw' | 'txn' | 'begin' | 'snapshot' | 'changes' | 'versions'>
 
 /**
- * The API version of a store's data, for each kind of reader. They all use the configured version, except during a
- * migration to API V2. Read a property on each use, because it changes while the node runs.
+ * The API version of a store's data, for each component that uses it. All are the configured version, except during
+ * a migration to API V2. Read a property on each use, because it changes while the node runs.
  */
 export interface KeyFormat {
-  /** Validates the keys of requests. */
+  /** The version against which the keys of requests are validated. */
   readonly requests: ApiVersion
-  /** The version that the cluster has committed to. */
+  /** The cluster's version. A migration changes it when it reaches the `committed` phase. */
   readonly committed: ApiVersion
   /** The version with which GC may interpret stored keys. */
   readonly gc: ApiVersion
@@ -41,7 +41,7 @@ export interface KeyFormat {
   readonly isMixed: boolean
 }
 
-/** The store of a node, as modules and advanced applications see it. The node owns and closes all of its members. */
+/** The store of a node, as modules and advanced applications see it. The node owns and closes all its components. */
 export interface Store {
   readonly clusterId: ClusterId
   readonly storeId: StoreId
@@ -72,7 +72,7 @@ export interface Store {
   /** Reads the GC safe point from PD. The store rejects reads below it from then on. */
   gcSafePoint(): Promise<bigint>
 
-  /** The commands beneath the client. They are not retried, and the caller specifies the region. */
+  /** The low-level storage API beneath `client`. It does not retry, and the caller specifies the region. */
   readonly storage: Storage
   /** Snapshots and replicated writes of regions, after the `kv` interceptors. */
   readonly kv: Kv
@@ -88,7 +88,7 @@ export interface Store {
   readonly flowController: FlowController | undefined
   readonly slowCommands: SlowCommandLog
   readonly placementDriver: PlacementDriver
-  /** Small values that the stores share through PD. `undefined` if a custom PD has none. */
+  /** Small key-value records that the stores share through PD. `undefined` if a custom PD does not support them. */
   readonly records: ClusterRecords | undefined
   /** Logs failed PD requests, once per outage. */
   readonly pdLog: PdErrorLog

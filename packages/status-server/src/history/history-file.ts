@@ -9,8 +9,8 @@ const format = 1
 const checksumBytes = 4
 
 /**
- * Reads a saved history. Returns `undefined` if the file is missing, corrupted or in another format. @throws
- * FileIoError
+ * Reads a saved history. Returns `undefined` if the file is missing, corrupted or in another format.
+ * @throws FileIoError
  */
 export async function readHistoryFile(fs: FileSystem, path: string): Promise<HistoryContent | undefined> {
   if ((await fs.stat(path)) === undefined) return undefined

@@ -21,7 +21,7 @@ export class MetricHistory {
   readonly #short = new MetricRing({ intervalMs: shortIntervalMs, intervalCount: shortIntervalCount, maxSeries })
   readonly #long = new MetricRing({ intervalMs: longIntervalMs, intervalCount: longIntervalCount, maxSeries })
 
-  /** Records the metrics of the short interval that contains `unixMs`. */
+  /** Records the metrics of the 10-second interval that contains `unixMs`. */
   add(unixMs: number, metrics: MetricValues): void {
     this.#short.set(unixMs, metrics)
     const start = Math.floor(unixMs / longIntervalMs) * longIntervalMs
@@ -31,7 +31,7 @@ export class MetricHistory {
 
   /**
    * Returns the metrics between two Unix millisecond times, at 10-second resolution if the range starts within the last
-   * 3 hours.
+   * 3 hours, and otherwise at 5-minute resolution.
    */
   read(from: number, to: number, now: number): MetricRange {
     const ring = from >= now - shortIntervalMs * shortIntervalCount ? this.#short : this.#long

@@ -32,7 +32,7 @@ export interface NodeHistoryDeps {
   readonly metrics: MetricHistory
 }
 
-/** Samples a node's key metrics into a history every 10 seconds. */
+/** Samples a node's main metrics into a history every 10 seconds. */
 export class NodeHistory {
   readonly #deps: NodeHistoryDeps
   #previousSample: CounterSample

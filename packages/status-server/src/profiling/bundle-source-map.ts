@@ -5,7 +5,7 @@ import type { LocateFrame } from '@stratakv/profiler/stacks'
  * Maps stack frames to source files when this package is bundled into one file, as in the `stratakv` CLI. The build
  * writes a line table next to the bundle (packages/stratakv/line-table.mjs).
  *
- * @param file path of the running module
+ * @param file path of the running JavaScript file
  * @returns `undefined` if there is no table, meaning that the code is not bundled
  */
 export async function loadBundleSourceMap(file: string): Promise<LocateFrame | undefined> {

@@ -39,12 +39,12 @@ const defaultSeconds = 10
 const maxSeconds = 60
 
 const endpoints: Readonly<Record<string, ProfileEndpoint>> = {
-  profile: { description: `CPU profile, default ?seconds=${defaultSeconds}`, handle: handleCpu },
+  profile: { description: `CPU profile over ?seconds=N (default ${defaultSeconds})`, handle: handleCpu },
   heap: { description: 'allocation sites of live objects', handle: handleHeap },
   allocs: { description: 'the same as heap', handle: handleHeap },
-  heap_list: { description: 'stored heap profiles, for heap?name=', handle: handleHeapList },
-  heap_activate: { description: 'no effect', handle: handleHeapToggle },
-  heap_deactivate: { description: 'no effect', handle: handleHeapToggle },
+  heap_list: { description: 'stored heap profiles; fetch one with heap?name=NAME', handle: handleHeapList },
+  heap_activate: { description: 'no-op, for TiKV compatibility', handle: handleHeapToggle },
+  heap_deactivate: { description: 'no-op, for TiKV compatibility', handle: handleHeapToggle },
   goroutine: {
     description: 'active resources such as sockets and timers; as text with ?debug=1',
     handle: handleGoroutine,
@@ -60,7 +60,8 @@ const endpoints: Readonly<Record<string, ProfileEndpoint>> = {
  * when its client disconnects.
  */
 export function pprofRoutes(deps: PprofHttpDeps): ModuleRoute[] {
-  // Clients that accept any content type, such as curl, get a CPU profile as an SVG from TiKV and as a protobuf from PD.
+  // The default formats match upstream: to a client that accepts any content type, such as curl, TiKV sends a CPU
+  // profile as SVG and PD sends it as protobuf.
   const mounts = [
     { port: 'status', prefix: '/debug/pprof', access: 'scrapers', defaultFormat: 'image' },
     { port: 'pd', prefix: '/debug/pprof', access: 'scrapers', defaultFormat: 'pprof' },
@@ -100,7 +101,7 @@ export async function withProfiler(
   if (profiler === undefined)
     return pprofError(501, 'profiling is not enabled: this node has no profiler module, so it keeps no profiles')
   if (profiler.sharedWith !== undefined)
-    return pprofError(501, `this store shares a process with store ${profiler.sharedWith}, whose profiles cover both`)
+    return pprofError(501, `this store shares a process with store ${profiler.sharedWith}, which serves the profiles`)
   try {
     return await handle(await profiler.get())
   } catch (error) {

@@ -64,7 +64,7 @@ export function profiler(options: ProfilerOptions = {}): Module<Profiler> {
   })
 }
 
-/** Starts the profiler shortly after the node, or on the first call of the returned function. */
+/** Starts the profiler shortly after the node starts, or earlier if the returned function is called. */
 function startLazily(node: ProfilerContext): Profiler['get'] {
   const { clock, logger, config, closing } = node
   const options = () => profilerOptions(config.current, node.dataDir === undefined)
@@ -148,7 +148,7 @@ function profilerOptions(config: ProfilerContext['config']['current'], isInMemor
   }
 }
 
-/** Formats the node's section of an `activity` profile. */
+/** Formats the node's section of an `activity` profile, a text report of what the process is doing. */
 function formatActivity({ regions, lockManager }: Store): string {
   return `store\n  regions ${regions.length}\n  transactions waiting for a lock ${lockManager.waiterManager.activeWaits.length}\n`
 }

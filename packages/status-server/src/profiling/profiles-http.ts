@@ -16,7 +16,7 @@ const kinds: readonly ProfileKind[] = ['cpu', 'heap', 'activity']
  * - `GET /profiles?from=&to=&kind=&thread=` lists them. All parameters are optional.
  * - `GET /profiles/merged?from=&to=&kind=&thread=` merges the `cpu` or `heap` profiles of a time range, by default of
  *   all threads.
- * - `GET /profiles/files?from=&to=&kind=&thread=` returns the same profiles concatenated, each prefixed with a 4-byte
+ * - `GET /profiles/files?from=&to=&kind=&thread=` concatenates the inputs of `/merged`, each prefixed with a 4-byte
  *   big-endian length. The dashboard merges them in the browser, because merging would block a store for a second.
  * - `GET /profiles/data?kind=&thread=&at=&duration=` returns one profile, identified by the list's `kind`, `thread`,
  *   `unixMs` and `durationMs`: a gzipped pprof profile.proto message, or text for `activity`.
@@ -82,8 +82,8 @@ async function handleFiles(profiles: Profiles, query: URLSearchParams): Promise<
   const mergeQuery = parseMergeQuery(query)
   if (typeof mergeQuery === 'string') return textResponse(400, `${mergeQuery}\n`)
   const files = await Promise.all(profiles.covering(mergeQuery).map((entry) => profiles.read(entry)))
-  const parts = files.filter((file) => file !== undefined).flatMap((file) => [encodeLengthPrefix(file), file])
-  return { status: 200, contentType: 'application/octet-stream', body: concatBytes(...parts) }
+  const chunks = files.filter((file) => file !== undefined).flatMap((file) => [encodeLengthPrefix(file), file])
+  return { status: 200, contentType: 'application/octet-stream', body: concatBytes(...chunks) }
 }
 
 function encodeLengthPrefix({ length }: Uint8Array): Uint8Array {
@@ -96,7 +96,7 @@ function encodeLengthPrefix({ length }: Uint8Array): Uint8Array {
 function parseMergeQuery(query: URLSearchParams): MergeQuery | string {
   const [kind = 'cpu', thread, from, to] = ['kind', 'thread', 'from', 'to'].map((name) => query.get(name) ?? undefined)
   if (from === undefined || to === undefined) return 'from and to are required, in Unix milliseconds'
-  if (kind !== 'cpu' && kind !== 'heap') return `only cpu and heap can be merged, not ${kind}`
+  if (kind !== 'cpu' && kind !== 'heap') return `only cpu and heap profiles can be merged, not ${kind}`
   return { from: Number(from), to: Number(to), kind, ...(thread && { thread }) }
 }
 

@@ -15,6 +15,7 @@ export interface SlowCommandReport {
     readonly snapshot_ms: number
     readonly read_ms: number
     readonly flow_control_ms: number
+    /** Time in Raft: log append, replication and apply. */
     readonly log_ms: number
   } | null
 }

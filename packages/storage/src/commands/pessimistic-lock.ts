@@ -28,7 +28,7 @@ import { finalResult, txnCommand } from './txn-command.ts'
  * `true`, and `maxWaitMs` to 1,000.
  */
 export interface PessimisticLockOptions {
-  /** `pessimistic-txn.pipelined`: respond before the locks are applied, at the risk of losing them. */
+  /** `pessimistic-txn.pipelined`: respond once the locks are proposed, at the risk of losing them. */
   readonly pipelined: boolean
   /** `pessimistic-txn.in-memory`: keep locks only in memory while there is capacity. Requires `pipelined`. */
   readonly inMemory: boolean
@@ -53,7 +53,7 @@ export interface PessimisticLockRequest {
   /** The transaction has seen all commits up to this timestamp. */
   readonly forUpdateTs: Timestamp
   readonly minCommitTs?: Timestamp
-  /** Default: `nothing`. */
+  /** What the response reports about each key. Default: `nothing`. */
   readonly returns?: LockReturnMode
   /**
    * Locks only keys that have a value. Requires `returns: 'value'`, so that the client can tell which keys were locked.

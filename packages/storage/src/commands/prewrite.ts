@@ -77,7 +77,7 @@ export interface PrewriteRequest {
   readonly lockTtlMs: number
   /** Number of keys in the whole transaction; 0 or omitted if unknown. */
   readonly txnSize?: number
-  /** Smallest timestamp at which the client will commit; 0 or omitted: no limit. */
+  /** Lower bound on the commit timestamp; 0 or omitted: no limit. */
   readonly minCommitTs?: Timestamp
   /** 0 or omitted: an optimistic transaction. */
   readonly forUpdateTs?: Timestamp
@@ -201,7 +201,7 @@ function isPessimistic({ forUpdateTs = 0n }: PrewriteRequest): boolean {
   return forUpdateTs !== 0n
 }
 
-/** Runs one prewrite request, key by key, and keeps track of whether async commit and one-phase commit are still possible. */
+/** Runs one prewrite request, key by key, and tracks whether async commit and one-phase commit are still possible. */
 class Prewriter implements TxnConcurrencyControl {
   private readonly request: PrewriteRequest
   private readonly mutations: readonly KeyMutation[]
@@ -216,7 +216,7 @@ class Prewriter implements TxnConcurrencyControl {
   private minCommitTs: Timestamp = 0n
   /**
    * The highest `minCommitTs` of the keys that were locked before the fallback to two-phase commit. Their locks still
-   * carry this value, but the client is never told about it. PD's TSO must therefore reach it before the locks are
+   * carry this value, but the response does not include it. PD's TSO must therefore reach it before the locks are
    * written. Otherwise the client could commit the primary with a lower `commit_ts`, and these locks could never be
    * committed.
    */
@@ -323,10 +323,10 @@ class Prewriter implements TxnConcurrencyControl {
     reader: MvccReader,
     properties: PrewriteProperties,
     mutation: KeyMutation,
-    rawKey: Uint8Array,
+    userKey: Uint8Array,
   ): Steps<void> {
     const storedSecondaries =
-      this.secondaries === undefined || equalBytes(rawKey, this.request.primary) ? this.secondaries : []
+      this.secondaries === undefined || equalBytes(userKey, this.request.primary) ? this.secondaries : []
     const minCommitTs = yield* prewriteKey(reader, this.txn, properties, this, mutation, storedSecondaries)
     if (properties.commitKind.type === 'two-phase') return
     // A result of 0 means that an earlier attempt left a two-phase commit lock on this key, so the whole request falls
@@ -341,7 +341,7 @@ class Prewriter implements TxnConcurrencyControl {
     if (!this.env.concurrency.isMaxTsSynced(regionId)) throw new MaxTimestampNotSyncedError(regionId)
   }
 
-  /** Falls back from async or one-phase commit to two-phase commit. All further locks are ordinary ones. */
+  /** Falls back from async or one-phase commit to two-phase commit. All further locks are two-phase commit locks. */
   private fallBack(): void {
     this.minCommitTsBeforeFallback ||= this.minCommitTs
     this.minCommitTs = 0n

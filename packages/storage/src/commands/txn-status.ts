@@ -142,6 +142,7 @@ export interface TxnHeartbeatRequest {
   /** Unencoded user key. */
   readonly primary: Uint8Array
   readonly startTs: Timestamp
+  /** The TTL that the client requests (`advise_lock_ttl`). */
   readonly adviseLockTtlMs: number
 }
 

@@ -4,9 +4,9 @@ import type { WriteCommand } from '../command.ts'
 
 /** The key range to scan for garbage. */
 export interface GcScanRange {
-  /** Stored key, inclusive; empty is unbounded. */
+  /** Encoded key, inclusive; empty is unbounded. */
   readonly start: Uint8Array
-  /** Stored key, exclusive; empty is unbounded. */
+  /** Encoded key, exclusive; empty is unbounded. */
   readonly end: Uint8Array
   /** Maximum number of keys to scan, with or without garbage. Limits how long the scan blocks the event loop. */
   readonly maxKeyCount: number
@@ -14,7 +14,7 @@ export interface GcScanRange {
 
 export interface GcDeleteRequest {
   readonly regionId: RegionId
-  /** Stored keys that have garbage, without timestamps. At least one. */
+  /** Encoded keys that have garbage, without timestamps. At least one. */
   readonly keys: readonly Uint8Array[]
   /** Soft limit on the size of the write, which the last record may exceed. */
   readonly maxWriteBytes: number
@@ -25,7 +25,9 @@ export interface GcDeleteRequest {
 export interface GcDeleteResponse {
   /** Number of leading keys that were fully processed. The remaining keys need another command. */
   readonly completedCount: number
+  /** Number of versions scanned. */
   readonly foundCount: number
+  /** Number of versions deleted. */
   readonly deletedCount: number
 }
 

@@ -40,6 +40,7 @@ export type GcEvent =
     }
   /** GC stopped because of an error. It resumes at the next poll. */
   | { readonly type: 'interrupted'; readonly safePoint: Timestamp; readonly error: unknown }
+  /** Polling the safe point from PD failed. */
   | { readonly type: 'safe-point-unknown'; readonly error: unknown }
 
 export interface GcWorkerOptions extends GarbageCollectorOptions {
@@ -130,8 +131,8 @@ export class GcWorker {
   }
 
   /**
-   * Stops the worker and resolves when its last write has finished. Does not wait for an unresponsive PD, because a
-   * request to it can take many seconds to fail. Idempotent.
+   * Stops the worker and resolves when its last write has finished. Does not wait for a pending PD request,
+   * which can take many seconds to fail. Idempotent.
    */
   async close(): Promise<void> {
     this.#abortController.abort()

@@ -35,7 +35,10 @@ export class SafePointGuard {
   #timer: Timer | undefined
   #isClosed = false
 
-  /** @param lifeTimeMs `gc.life-time`. While PD is unreachable, timestamps younger than this are assumed to be above the safe point */
+  /**
+   * @param lifeTimeMs `gc.life-time`. While PD is unreachable, timestamps younger than this are assumed to be above the
+   * safe point
+   */
   constructor(deps: SafePointGuardDeps, lifeTimeMs: number) {
     checkArgument('deps', deps, safePointGuardDepsCheck)
     checkArgument('lifeTimeMs', lifeTimeMs, is.anyNumber)
@@ -45,7 +48,7 @@ export class SafePointGuard {
 
   /**
    * Polls PD until `close`. Resolves when the first request has completed. Never rejects, because the GC worker already
-   * reports these failures.
+   * reports failures to read the safe point.
    */
   async start(): Promise<void> {
     await this.gcSafePoint().catch(() => {})
@@ -62,7 +65,7 @@ export class SafePointGuard {
   }
 
   /**
-   * Call this after the snapshot is taken.
+   * Checks that GC has not passed `timestamp`. Call this after the request has taken its snapshot.
    * @throws BelowSafePointError
    * @throws ServerIsBusyError if the cached safe point has expired and the timestamp is older than `gc.life-time`
    */

@@ -85,7 +85,7 @@ export class TtlChecker {
     this.#scheduleCheck(Math.max(0, this.#waitStartedAt + intervalMs - this.#deps.clock.now()))
   }
 
-  /** Resolves when the last write of a running check has completed. Idempotent. */
+  /** Stops checking. Resolves when a running check has completed its last write. Idempotent. */
   async close(): Promise<void> {
     this.#abortController.abort()
     this.#timer?.cancel()

@@ -28,7 +28,7 @@ interface ScanFlags extends FormatFlags {
   readonly at?: string
 }
 
-/** The key does not exist. Scripts can detect this from the exit code. */
+/** The key does not exist. This is an error so that the command exits with a non-zero code. */
 class KeyNotFoundError extends StrataError {
   readonly code = 'STRATAKV_KEY_NOT_FOUND'
   constructor(key: string, mode: DataClient['mode']) {

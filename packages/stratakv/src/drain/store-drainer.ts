@@ -86,7 +86,7 @@ export class StoreDrainer {
     return 'drained'
   }
 
-  /** Ends the drain. Returns false if the store was not drained. */
+  /** Ends the drain. Returns false if the store had no active drain. */
   async end({ store }: PdStore): Promise<boolean> {
     if (getStoreDrain(await this.#getStore(store.id)) === undefined) return false
     await this.#drainClient.end(store.id)
@@ -101,7 +101,7 @@ export class StoreDrainer {
     await this.#pollUntil(`store ${id} cannot be stopped yet`, timeoutMs, async () => {
       const { store, status } = await this.#getStore(id)
       if (store.start_timestamp !== start_timestamp)
-        throw new DrainWaitError(`store ${id} restarted in the meantime, so it is no longer drained`)
+        throw new DrainWaitError(`store ${id} restarted in the meantime, which ended the drain`)
       if (status.leader_count) return `${pluralize(status.leader_count, 'leader')} left`
       const upStores = (await this.#listStores())
         .filter(({ store }) => store.state_name === 'Up')
@@ -119,7 +119,7 @@ export class StoreDrainer {
    * @throws DrainWaitError after `timeoutMs`
    */
   async awaitRecovered({ store: { id } }: PdStore, timeoutMs: number): Promise<void> {
-    await this.#pollUntil(`store ${id} is not back yet`, timeoutMs, async () => {
+    await this.#pollUntil(`store ${id} has not recovered`, timeoutMs, async () => {
       const storeInfo = await this.#getStore(id)
       const drain = getStoreDrain(storeInfo)
       if (drain !== undefined) {

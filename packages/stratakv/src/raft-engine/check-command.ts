@@ -39,7 +39,7 @@ function formatCheckReport({
     ...findings.map(
       ({ severity, code, path, offset, detail }) => `${severity}: ${code} ${path} at ${offset}: ${detail}`,
     ),
-    ...holes.map(({ regionId, lastGoodIndex }) => `region ${regionId}: valid up to index ${lastGoodIndex}`),
+    ...holes.map(({ regionId, lastGoodIndex }) => `region ${regionId}: log is valid up to index ${lastGoodIndex}`),
     errors + warnings === 0 ? 'ok' : `${pluralize(errors, 'error')}, ${pluralize(warnings, 'warning')}`,
   ]
   return `${lines.join('\n')}\n`

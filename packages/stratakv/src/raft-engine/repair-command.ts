@@ -39,9 +39,10 @@ export function repairCommand(): Command {
     .addHelpText(
       'after',
       `
-A rule is CASE:ACTION. Cases: hole (entries after a gap in the indexes of their region), overlap (entries that replace others), below-first
-(entries before the first one of the region), entries (any), compact, clean. Actions: keep, drop-incoming (the new entries), drop-existing
-(the region's existing entries). Holes require a rule. Everything else is kept if no rule matches.
+A rule is CONDITION:ACTION. Conditions: hole (entries after a gap in the indexes of their region), overlap (entries
+that replace others), below-first (entries before the first one of the region), entries (any), compact and clean
+(those log commands). Actions: keep, drop-incoming (the new entries), drop-existing (the region's existing entries).
+Holes require a rule. Everything else is kept if no rule matches.
 
 Exit codes: 0 repaired, or nothing to repair; 1 repairs are pending or need a rule; 2 the repair failed.
 `,
@@ -83,8 +84,8 @@ const actionLabels = {
   empty: 'empty the file',
   cut: 'truncate',
   skip: 'skip',
-  'drop-batch': 'drop the batch of',
-  'drop-item': 'drop',
+  'drop-batch': 'drop a batch of',
+  'drop-item': 'drop a batch item',
   'drop-existing': 'drop the existing entries',
 } as const
 
@@ -98,7 +99,7 @@ function formatHole({ regionId, lastGoodIndex, nextIndex, path, offset }: LogHol
 }
 
 function formatSummary(fileCount: number, unresolvedCount: number, isApplied: boolean): string {
-  if (unresolvedCount > 0) return `${unresolvedCount} unresolved; nothing was changed`
+  if (unresolvedCount > 0) return `${unresolvedCount} hole(s) without a matching rule; nothing was changed`
   if (fileCount === 0) return 'nothing to do'
   return isApplied ? 'done' : `${fileCount} file(s) to modify; run again with --apply`
 }

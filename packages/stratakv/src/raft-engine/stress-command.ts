@@ -184,8 +184,8 @@ function formatStressReport({ elapsedMs, write, read, payloadBytes, writtenBytes
   const seconds = elapsedMs / 1000
   const lines = [
     `${seconds.toFixed(1)} s`,
-    ...formatRoleStats('write', 'batches', write),
-    ...(read.latency.count === 0 ? [] : formatRoleStats('read', 'entries', read)),
+    ...formatWorkerStats('write', 'batches', write),
+    ...(read.latency.count === 0 ? [] : formatWorkerStats('read', 'entries', read)),
     `payloads  ${formatMebibytes(payloadBytes)}, ${formatMebibytes(payloadBytes / seconds)}/s`,
     `log       ${formatMebibytes(writtenBytes)}, ${formatMebibytes(writtenBytes / seconds)}/s`,
     `purge     ${pluralize(purge.count, 'time')}, max ${purge.maxMs.toFixed(1)} ms, ${pluralize(purge.compactedCount, 'compaction')}`,
@@ -193,7 +193,11 @@ function formatStressReport({ elapsedMs, write, read, payloadBytes, writtenBytes
   return `${lines.join('\n')}\n`
 }
 
-function formatRoleStats(role: string, unit: string, { latency, perSecond, fairness }: StressWorkerStats): string[] {
+function formatWorkerStats(
+  operation: string,
+  unit: string,
+  { latency, perSecond, fairness }: StressWorkerStats,
+): string[] {
   const { minUs, avgUs, p50Us, p90Us, p95Us, p99Us, p999Us, maxUs } = latency
   const latenciesUs = Object.entries({
     min: minUs,
@@ -206,7 +210,9 @@ function formatRoleStats(role: string, unit: string, { latency, perSecond, fairn
     max: maxUs,
   })
   return [
-    `${role.padEnd(9)} ${latency.count} ${unit}, ${perSecond.toFixed(0)}/s, fairness ${fairness.toFixed(2)}`,
-    `          us: ${latenciesUs.map(([name, value]) => `${name} ${value.toFixed(value < 10 ? 1 : 0)}`).join(', ')}`,
+    `${operation.padEnd(9)} ${latency.count} ${unit}, ${perSecond.toFixed(0)}/s, fairness ${fairness.toFixed(2)}`,
+    `          latency in us: ${latenciesUs
+      .map(([name, value]) => `${name} ${value.toFixed(value < 10 ? 1 : 0)}`)
+      .join(', ')}`,
   ]
 }

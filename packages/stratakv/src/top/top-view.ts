@@ -3,7 +3,9 @@ import type { Sample } from './metrics-text.ts'
 
 /** Cluster activity between two samples, as printed by `stratakv top --json`. Unknown values are omitted. */
 export interface TopView {
+  /** Time between the two samples. */
   readonly seconds: number
+  /** Rate of gRPC requests. In `top`, a "command" is a gRPC request, not a scheduler or Raft command. */
   readonly commandsPerSecond: number
   /** 99th percentile of command latency. */
   readonly p99Ms?: number
@@ -26,6 +28,7 @@ export interface StoreRow {
   readonly p99Ms?: number
   /** CPU usage of the process, in cores. */
   readonly cpu?: number
+  /** Number of transactions waiting for locks. */
   readonly waitingCount?: number
   /**
    * The write rate limit that flow control applies while compaction is falling behind. Omitted if writes are not
@@ -37,6 +40,7 @@ export interface StoreRow {
 }
 
 export interface CommandRow {
+  /** The gRPC request type: the `type` label of `tikv_grpc_msg_duration_seconds`. */
   readonly type: string
   readonly perSecond: number
   readonly p99Ms?: number

@@ -46,7 +46,7 @@ export interface CdcService {
   close(): void
 }
 
-/** The limits of a store's CDC service. Each corresponds to a `cdc.*` key of TiKV. */
+/** The settings of a store's CDC service. Each corresponds to a `cdc.*` key of TiKV. */
 export interface CdcServiceOptions {
   /** Interval between resolved timestamps while there are no writes. */
   readonly idleIntervalMs: number

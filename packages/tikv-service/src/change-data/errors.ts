@@ -20,7 +20,7 @@ export class UnsupportedKvApiError extends StrataError {
   }
 }
 
-/** The request has a different cluster id. */
+/** The request's cluster id differs from this store's (`ClusterIdMismatch` in cdcpb). */
 export class WrongClusterError extends StrataError {
   readonly code = 'CHANGE_DATA_WRONG_CLUSTER'
   readonly current: ClusterId

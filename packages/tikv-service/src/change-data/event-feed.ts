@@ -58,9 +58,9 @@ const pauseThresholdEventCount = 4096
 /** The share of the memory quota that one slow stream may use. */
 const maxQuotaShare = 1 / 2
 /**
- * How long rows are buffered for batching. Sending one message per write would cost more than the write itself. Ordered
- * subscribers see no extra latency: they must wait for the next resolved timestamp anyway, and sending it flushes the
- * rows.
+ * How long rows are buffered for batching. Sending one message per write would cost more than the write itself. Clients
+ * that emit changes in commit order see no extra latency: they must wait for the next resolved timestamp anyway, and
+ * sending it flushes the rows.
  */
 const batchDelayMs = 5
 
@@ -74,7 +74,7 @@ export class EventFeed {
   readonly #deps: EventFeedDeps
   readonly #stream: ChangeDataStream
   readonly #isMultiplexed: boolean
-  readonly #wasOpenedBeforeV2: boolean
+  readonly #wasOpenedBeforeApiV2: boolean
   readonly #queue: ChangeQueue
   /** Keyed by {@link subscriptionKey}. An ended subscription stays until its last event is sent. */
   readonly #subscriptions = new Map<string, Subscription>()
@@ -91,7 +91,7 @@ export class EventFeed {
     this.#deps = deps
     this.#stream = stream
     this.#isMultiplexed = isMultiplexed
-    this.#wasOpenedBeforeV2 = deps.apiVersion().name !== 'V2'
+    this.#wasOpenedBeforeApiV2 = deps.apiVersion().name !== 'V2'
     this.#queue = new ChangeQueue({
       sharedQuota: deps.memoryQuota,
       maxStreamBytes: deps.memoryQuota.limitBytes * maxQuotaShare,
@@ -166,7 +166,7 @@ export class EventFeed {
       return new UnsupportedKvApiError(kvApiNames[kvApi] ?? `API ${kvApi}`)
     }
     if (kvApi === KvApi.TiDB && apiVersion().name === 'V2' && !overlapsTidbKeys(requestedRange(request))) {
-      return new UnsupportedKvApiError('API V1 keys outside the ranges of TiDB')
+      return new UnsupportedKvApiError("API V1 keys outside TiDB's key ranges")
     }
     const existing = this.#subscriptions.get(subscriptionKey(request))
     if (existing !== undefined && !existing.isEnded) return new DuplicateSubscriptionError(regionId)
@@ -177,7 +177,7 @@ export class EventFeed {
   }
 
   /**
-   * Ends one subscription or, without a region id, all subscriptions of a request. As in TiKV, the client gets
+   * Ends one subscription or, if the region id is 0, all subscriptions with the request id. As in TiKV, the client gets
    * `region_not_found` for each.
    */
   #deregister({ regionId, requestId }: cdcpb.ChangeDataRequest): void {
@@ -213,7 +213,7 @@ export class EventFeed {
   #flush(): void {
     this.#batchTimer?.cancel()
     this.#batchTimer = undefined
-    if (this.#wasOpenedBeforeV2 && this.#deps.apiVersion().name === 'V2') {
+    if (this.#wasOpenedBeforeApiV2 && this.#deps.apiVersion().name === 'V2') {
       // After the migration to API V2, applications write to keyspaces, which this stream does not cover. Its resolved
       // timestamp would keep advancing while it misses those writes.
       this.#fail(new RpcStatusError(rpcStatus.failedPrecondition, 'the store has migrated to API V2: subscribe again'))

@@ -44,13 +44,13 @@ export function toEventMessages(events: readonly ChangeEvent[], features: Stream
         continue
       }
       flushBatch()
-      for (const resolvedTs of resolvedMessages(event.timestamps, features)) messages.push({ events: [], resolvedTs })
+      for (const resolvedTs of resolvedTsMessages(event.timestamps, features)) messages.push({ events: [], resolvedTs })
     } else if (event.type === 'rows') {
-      const parts = rowEvents(event)
-      batch.push(parts[0]!)
-      for (const part of parts.slice(1)) {
+      const chunks = rowEvents(event)
+      batch.push(chunks[0]!)
+      for (const chunk of chunks.slice(1)) {
         flushBatch()
-        batch.push(part)
+        batch.push(chunk)
       }
     } else if (event.type === 'initialized') {
       const entries = [cdcpb.Event_Row.create({ type: cdcpb.Event_LogType.INITIALIZED })]
@@ -106,7 +106,7 @@ function rowMessage(row: ChangeRow): cdcpb.Event_Row {
  * Builds `ResolvedTs` messages. Regions with the same timestamp share a message; on a multiplexed stream, they must
  * also have the same request id.
  */
-function resolvedMessages(
+function resolvedTsMessages(
   timestamps: ReadonlyMap<SubscriptionId, Timestamp>,
   { isMultiplexed }: StreamFeatures,
 ): Iterable<cdcpb.ResolvedTs> {

@@ -146,6 +146,6 @@ describe('the locks of a pessimistic transaction', () => {
     txn.put('x', 'v')
     await settle(txn.commit())
     const left = await settle(client.resolveLocksBefore(await settle(client.timestamp())))
-    expect(left).toMatchObject({ removedCount: 0, aliveCount: 0 })
+    expect(left).toMatchObject({ resolvedCount: 0, aliveCount: 0 })
   })
 })

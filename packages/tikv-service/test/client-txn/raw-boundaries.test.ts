@@ -64,6 +64,6 @@ it('finds every lock, which GC depends on', async () => {
   }
   await clock.advance(10)
   const safePoint = await settle(client.timestamp())
-  const { removedCount } = await settle(client.resolveLocksBefore(safePoint, {}, { pageSize: 1 }))
-  expect(removedCount).toBe(keys.length)
+  const { resolvedCount } = await settle(client.resolveLocksBefore(safePoint, {}, { pageSize: 1 }))
+  expect(resolvedCount).toBe(keys.length)
 })

@@ -1,6 +1,6 @@
-// Package neighbors checks isolation by running three applications concurrently in one API V2 cluster: raw,
+// Package isolation checks isolation by running three applications concurrently in one API V2 cluster: raw,
 // transactional, and one that writes TiDB keys. All use the same keys, and each must see only its own values.
-package neighbors
+package isolation
 
 import (
 	"context"
@@ -25,7 +25,7 @@ const (
 // tidbPrefix is the prefix of TiDB's table keys, the only keys that V1 clients may use in a V2 cluster.
 const tidbPrefix = "t"
 
-// application is one of the neighbors.
+// application is one of the three applications.
 type application interface {
 	name() string
 	write(ctx context.Context, keys, values [][]byte) error
@@ -37,23 +37,23 @@ type application interface {
 // Run drives the applications against the cluster whose PD is at pd. Two of them use the keyspace of space.
 func Run(pd string, space revision.API, rev revision.Revision) int {
 	var runner check.Runner
-	var neighbors []application
+	var applications []application
 	runner.Run("connect", func(ctx context.Context) error {
 		raw, err := rev.ConnectRaw(ctx, pd, space)
 		if err != nil {
 			return err
 		}
-		neighbors = append(neighbors, rawApplication{raw})
+		applications = append(applications, rawApplication{raw})
 		txn, err := rev.ConnectTxn(pd, space)
 		if err != nil {
 			return err
 		}
-		neighbors = append(neighbors, txnApplication{title: "transactions", client: txn})
+		applications = append(applications, txnApplication{title: "transactions", client: txn})
 		tidb, err := rev.ConnectTxn(pd, revision.API{})
 		if err != nil {
 			return err
 		}
-		neighbors = append(neighbors, txnApplication{title: "tidb", keyPrefix: tidbPrefix, client: tidb})
+		applications = append(applications, txnApplication{title: "tidb", keyPrefix: tidbPrefix, client: tidb})
 		return nil
 	})
 	if runner.ExitCode() != 0 {
@@ -61,37 +61,37 @@ func Run(pd string, space revision.API, rev revision.Revision) int {
 	}
 	runner.Run("write-at-the-same-time", func(ctx context.Context) error {
 		var group sync.WaitGroup
-		failures := make([]error, len(neighbors))
-		for i, neighbor := range neighbors {
-			group.Go(func() { failures[i] = writeRounds(ctx, neighbor) })
+		failures := make([]error, len(applications))
+		for i, app := range applications {
+			group.Go(func() { failures[i] = writeRounds(ctx, app) })
 		}
 		group.Wait()
 		return check.First(failures...)
 	})
-	for _, neighbor := range neighbors {
-		runner.Run(neighbor.name()+"-sees-its-own-keys", func(ctx context.Context) error {
-			keys, values, err := neighbor.scanAll(ctx)
-			wantKeys, wantValues := content(neighbor, roundCount-1)
+	for _, app := range applications {
+		runner.Run(app.name()+"-sees-its-own-keys", func(ctx context.Context) error {
+			keys, values, err := app.scanAll(ctx)
+			wantKeys, wantValues := content(app, roundCount-1)
 			return check.First(err, check.All("keys", wantKeys, keys), check.All("values", wantValues, values))
 		})
-		neighbor.close()
+		app.close()
 	}
 	return runner.ExitCode()
 }
 
 func content(owner application, round int) (keys, values [][]byte) {
 	for i := range keyCount {
-		keys = append(keys, fmt.Appendf(nil, "neighbors/%06d", i))
+		keys = append(keys, fmt.Appendf(nil, "isolation/%06d", i))
 		values = append(values, fmt.Appendf(nil, "%s, round %d, %d", owner.name(), round, i))
 	}
 	return keys, values
 }
 
-func writeRounds(ctx context.Context, neighbor application) error {
+func writeRounds(ctx context.Context, app application) error {
 	for round := range roundCount {
-		keys, values := content(neighbor, round)
-		if err := neighbor.write(ctx, keys, values); err != nil {
-			return fmt.Errorf("%s: %w", neighbor.name(), err)
+		keys, values := content(app, round)
+		if err := app.write(ctx, keys, values); err != nil {
+			return fmt.Errorf("%s: %w", app.name(), err)
 		}
 	}
 	return nil
