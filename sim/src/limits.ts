@@ -69,7 +69,7 @@ const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly numbe
   'mvcc/src/lock-scan.ts': { memoryPageSize: tinyCounts },
   'mvcc/src/record-cache/cached-snapshot.ts': { maxIndexedScanKeys: tinyCounts },
   'mvcc/src/record-cache/index-cursor.ts': { maxPendingKeys: tinyCounts },
-  'mvcc/src/record-cache/sorted-key-index.ts': { recentChangeCount: [2, 8] },
+  'mvcc/src/record-cache/sorted-key-index.ts': { maxRecentChanges: [2, 8] },
   'mvcc/src/version-cursor.ts': { stepsBeforeSeek: tinyCounts },
   'pd-server/src/id-allocator.ts': { idAllocStep: tinyCounts },
   'pd-server/src/member/member-raft-log.ts': { maxEntries: [4, 20] },

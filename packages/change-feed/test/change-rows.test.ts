@@ -42,7 +42,7 @@ describe('a write of a transaction', () => {
     ])
   })
 
-  it('that extends the TTL of a lock emits no prewrite without its long value', async () => {
+  it('extending the TTL of a lock does not emit a CDC prewrite event that lacks the long value', async () => {
     const { store, transactions, events } = await subscribed()
     await transactions.prewrite(10n, [{ kind: 'put', key: 'a', value: long }])
     const txn = new MvccTxn(10n)

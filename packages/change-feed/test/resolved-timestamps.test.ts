@@ -16,7 +16,7 @@ function unlock(name: string): Modify {
 }
 
 describe('the lock tracker', () => {
-  it('handles locks that are replaced or removed during and after its scan', () => {
+  it('the resolved-ts lock tracker handles locks that are replaced or removed during and after its initial scan', () => {
     const locks = new LockTracker(new ByteQuota(10_000))
     locks.onWrite([unlock('unknown'), unlock('a'), lock('b', 30n)])
     for (const name of 'ab') locks.addScanned(encodeKey(ascii(name)), 10n)
@@ -28,7 +28,7 @@ describe('the lock tracker', () => {
     }
   })
 
-  it('charges scanned locks and writes during the scan to its quota', () => {
+  it('the resolved-ts lock tracker counts scanned locks, and writes during its initial scan, against its memory quota', () => {
     const quota = new ByteQuota(300)
     const [scanned, written] = [new LockTracker(quota), new LockTracker(quota)]
     for (const name of 'abcd') scanned.addScanned(encodeKey(ascii(name)), 10n)
@@ -115,7 +115,7 @@ describe('resolved timestamps', () => {
     expect(resolved.resolvedTsOf(1)).toBe(102n)
   })
 
-  it('stop advancing while the locks exceed the memory quota', async () => {
+  it('the resolved timestamp stops advancing while the tracked locks exceed the memory quota', async () => {
     const { resolved, regions, published: events } = new LeaderRegions({ maxLockBytes: 300 })
     const names = ['a', 'b', 'c', 'd']
     await regions.write(

@@ -34,7 +34,7 @@ describe('the incremental scan of a new subscription', () => {
     ])
   })
 
-  it('stays within the requested range', async () => {
+  it('a CDC subscription receives only rows in its requested key range, during and after the incremental scan', async () => {
     const store = new CapturedStore()
     const transactions = new TestTransactions(store.regions)
     await transactions.commitOnePhase(10n, 11n, [put('a', '1'), put('b', '2'), put('c', '3')])
@@ -77,7 +77,7 @@ describe('the incremental scan of a new subscription', () => {
     expect(stream.read()).toEqual([])
   })
 
-  it('is rejected if too many scans are queued', async () => {
+  it('a new CDC subscription is rejected with ServerIsBusy if too many incremental scans are pending', async () => {
     const store = new CapturedStore({ maxScanCount: 2 })
     const stream = new TestStream(store)
     for (const requestId of [1, 2, 3]) store.capture.subscribe({ ...defaultRequest, requestId }, stream.queue)
@@ -148,7 +148,7 @@ describe('a subscription', () => {
     expect(stream.read().flatMap(formatEvent)).toEqual(['resolved 11'])
   })
 
-  it('whose client does not read is ended and releases its memory, without blocking writers', async () => {
+  it('a CDC subscription whose client does not read ends with a Congested error and releases its memory, without blocking writes', async () => {
     const store = new CapturedStore({ memoryBytes: 100_000 })
     const slow = await collectEvents(store)
     const fast = await collectEvents(store)
@@ -165,7 +165,7 @@ describe('a subscription', () => {
 })
 
 describe('a scan', () => {
-  it('emits nothing after a region error, and queued scans fail or are cancelled', async () => {
+  it('after a region error, a running incremental scan emits no more rows, and queued scans fail or are cancelled', async () => {
     const store = new CapturedStore({ scanConcurrency: 1 })
     const mutations = Array.from({ length: 8 }, (_, at) => put(`k${at}`, 'v'.repeat(1 << 20)))
     const transactions = new TestTransactions(store.regions)
@@ -183,7 +183,7 @@ describe('a scan', () => {
     expect([store.observerCount, store.memory.usedBytes]).toEqual([0, 0])
   })
 
-  it('reads the old value of a stale lock that is older than the latest commit', async () => {
+  it('an incremental scan reads the old value for a stale lock that is older than the latest commit', async () => {
     const store = new CapturedStore()
     const transactions = new TestTransactions(store.regions)
     await transactions.commitOnePhase(1n, 2n, [put('a', 'old')])

@@ -24,7 +24,6 @@ export {
 export { kvCompliance } from './kv.ts'
 export { type KvEngineComplianceOptions, type KvEngineFixture, kvEngineCompliance } from './kv-engine.ts'
 export type { KvComplianceOptions, KvFaults, KvFixture } from './kv-fixture.ts'
-export { type LockWaitsComplianceOptions, type LockWaitsFixture, lockWaitsCompliance } from './lock-waits.ts'
 export { type MemoryLocksComplianceOptions, type MemoryLocksFixture, memoryLocksCompliance } from './memory-locks.ts'
 export {
   type PlacementDriverComplianceOptions,
@@ -45,6 +44,11 @@ export type { RpcComplianceOptions, RpcFixture } from './rpc-fixture.ts'
 export { type TelemetryComplianceOptions, type TelemetryFixture, telemetryCompliance } from './telemetry.ts'
 export type { TestApi } from './test-api.ts'
 export { type TransportComplianceOptions, type TransportFixture, transportCompliance } from './transport.ts'
+export {
+  type WaiterManagerComplianceOptions,
+  type WaiterManagerFixture,
+  waiterManagerCompliance,
+} from './waiter-manager.ts'
 export {
   type AdmissionPressure,
   type WriteAdmissionComplianceOptions,

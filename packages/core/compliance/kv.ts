@@ -97,7 +97,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       expect(await scanAll(kv, context)).toEqual(['a=2', 'c=0'])
     })
 
-    test('iterates logical keys within bounds, in both directions', async ({ kv }, context) => {
+    test('iterates origin keys within bounds, in both directions', async ({ kv }, context) => {
       await kv.write(context, [put('a', '1'), put('b', '2'), put('c', '3'), put('d', '4')])
       const snapshot = await kv.snapshot(context)
       const cursor = snapshot.iterate('default', { lowerBound: text('b'), upperBound: text('d') })

@@ -116,16 +116,6 @@ export {
   keyChangeCheck,
 } from './kv-engine.ts'
 export {
-  type LockRelease,
-  type LockWait,
-  type LockWaitResult,
-  type LockWaits,
-  type LockWaitsSupports,
-  noLockWaits,
-  type WaitForEdge,
-  waitForEdgeCheck,
-} from './lock-waits.ts'
-export {
   type LogFields,
   type Logger,
   type LogLevel,
@@ -280,6 +270,16 @@ export {
   varintTruncated,
   varintUnsafe,
 } from './varint.ts'
+export {
+  type LockRelease,
+  type LockWait,
+  type LockWaitResult,
+  noopWaiterManager,
+  type WaiterManager,
+  type WaiterManagerSupports,
+  type WaitForEdge,
+  waitForEdgeCheck,
+} from './waiter-manager.ts'
 export {
   type AdmissionRejection,
   type AdmissionRequest,

@@ -1,8 +1,8 @@
-import { noLockWaits, noMemoryLocks, noTelemetry, unlimitedAdmission } from '@stratakv/core'
+import { noMemoryLocks, noopWaiterManager, noTelemetry, unlimitedAdmission } from '@stratakv/core'
 import {
-  lockWaitsCompliance,
   memoryLocksCompliance,
   telemetryCompliance,
+  waiterManagerCompliance,
   writeAdmissionCompliance,
 } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
@@ -14,4 +14,4 @@ const timeless = { now: () => 0, advance: async () => {} }
 telemetryCompliance(t, { create: () => ({ telemetry: noTelemetry() }) })
 writeAdmissionCompliance(t, { create: () => ({ admission: unlimitedAdmission(), ...timeless }) })
 memoryLocksCompliance(t, { create: () => ({ locks: noMemoryLocks() }) })
-lockWaitsCompliance(t, { create: () => ({ waits: noLockWaits(), ...timeless }) })
+waiterManagerCompliance(t, { create: () => ({ waits: noopWaiterManager(), ...timeless }) })

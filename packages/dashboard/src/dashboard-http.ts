@@ -45,7 +45,8 @@ export function dashboardRoutes(
   const pages = { method: 'GET', access: 'anyone' } as const
   return {
     index: async (request) =>
-      (await respond('index.html', request)) ?? textResponse(404, 'the pages are not built: run `npm run build`\n'),
+      (await respond('index.html', request)) ??
+      textResponse(404, 'the dashboard assets are not built: run `npm run build`\n'),
     routes: [
       // The pages use relative URLs, so the path needs a trailing slash.
       {

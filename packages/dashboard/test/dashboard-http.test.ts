@@ -64,7 +64,7 @@ describe('the pages', () => {
   it('explain how to build them when they are missing', async () => {
     expect(await get(dashboardHttp(echo, await openSite({})), '/dashboard/')).toMatchObject({
       status: 404,
-      text: 'the pages are not built: run `npm run build`\n',
+      text: 'the dashboard assets are not built: run `npm run build`\n',
     })
   })
 })

@@ -119,17 +119,17 @@ describe('PD client', () => {
     expect(pds.idCalls).toBeGreaterThan(5)
   })
 
-  it('rejects an allocated id of zero', async () => {
+  it('the PD client rejects an allocated ID of 0', async () => {
     const pds = scriptedPds()
     pds.nextId = -1
     await expect(pds.client().allocateIds(1)).rejects.toThrow(PdProtocolError)
   })
 
-  it('recognises an unknown store that is reported in the response header', async () => {
+  it('the PD client recognizes an unknown-store error in the response header', async () => {
     expect(await scriptedPds().client().store(9)).toBeUndefined()
   })
 
-  it('does not look for another leader after an error in the response header', async () => {
+  it('the PD client does not look for a new leader after an application error in the response header', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     await expect(pd.storeHeartbeat(stats(9))).rejects.toThrow(PdRejectedError)
@@ -138,7 +138,7 @@ describe('PD client', () => {
     expect(pds.memberCalls).toBe(1)
   })
 
-  it('waits while members report a cluster id of zero', async () => {
+  it('the PD client keeps retrying while PD members report cluster ID 0', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     await pd.clusterId()

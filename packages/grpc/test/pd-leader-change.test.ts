@@ -36,7 +36,7 @@ describe('PD client during a leader change', () => {
     pd.close()
   })
 
-  it('searches for the leader at most 20 times per second, however many callers wait', async () => {
+  it('the PD client looks for the leader at most 20 times per second, however many requests are waiting', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     await pd.clusterId()
@@ -66,7 +66,7 @@ describe('PD client during a leader change', () => {
     pd.close()
   })
 
-  it('makes the store resend its region heartbeats to the new leader immediately', async () => {
+  it('a store resends its region heartbeats to the new PD leader immediately after a leader change', async () => {
     const pds = scriptedPds()
     const pd = pds.client()
     const peer = { id: 3, storeId: 1, role: 'voter' as const }

@@ -164,7 +164,7 @@ function handshakeMethodOf() {
   return { path: '/stratakv.Stores/Introduce', request: opaque, response: opaque }
 }
 
-it('reports each loss of a store that recovers in between', async () => {
+it('a store that fails, recovers and soon fails again is reported as unreachable both times', async () => {
   const one = await network.connect(1)
   const received = listener()
   one.start(received)
@@ -197,7 +197,7 @@ it('reports a store that is not listening only on the second attempt, because a 
   expect(received.received).toEqual(['unreachable 2'])
 })
 
-it('reaches a store that PD did not know at first', async () => {
+it('the Raft transport reaches a store whose address PD did not know at first', async () => {
   const [one, two] = [await network.connect(1), listener()]
   const reports = listener()
   one.start(reports)
@@ -213,7 +213,7 @@ it('reaches a store that PD did not know at first', async () => {
   })
 })
 
-it('aborts a snapshot that makes no progress', async () => {
+it('a snapshot transfer that makes no progress is aborted', async () => {
   const [one, two] = [await network.connect(1), await network.connect(2)]
   one.start(listener())
   let release = () => {}

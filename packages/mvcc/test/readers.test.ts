@@ -227,7 +227,7 @@ describe('a scan for locks on disk and in memory', () => {
     expect(await found({ maxTs: 1n })).toEqual([[0, 1], false])
   })
 
-  it('returns one lock for each key', async () => {
+  it('a lock scan returns a key only once when it is locked both in memory and on disk', async () => {
     const store = new PercolatorStore()
     const locks = plainMemoryLocks()
     locks.acquire([inMemory('a', 5n), inMemory('b', 5n)])

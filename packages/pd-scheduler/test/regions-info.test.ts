@@ -115,7 +115,7 @@ describe('region cache', () => {
     expect(state.bytesRead).toBe(2 ** 50 - 1)
   })
 
-  it('tracks the load of every store', () => {
+  it('the region cache keeps the region and leader totals of each store correct when a region is updated', () => {
     const reported = new RegionsInfo()
     const three = region(2, ['', 'm'], { version: 2, stores: [1, 2, 3] })
     reported.report(report(three, { approximateSizeBytes: 10 * MiB, pendingPeers: [three.peers[2]!] }))

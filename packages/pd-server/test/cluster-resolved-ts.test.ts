@@ -13,7 +13,7 @@ describe('cluster resolved timestamp', () => {
     expect(cluster.minResolvedTs([1, 2])).toBe(20n)
   })
 
-  it('is unknown until every such store has reported', () => {
+  it('the minimum resolved timestamp of the cluster is 0 until every relevant store has reported one', () => {
     const cluster = new ClusterResolvedTs()
     cluster.report(1, 30n)
     expect(cluster.minResolvedTs([1, 2])).toBe(0n)

@@ -349,7 +349,7 @@ describe('region lookup', () => {
     await pd.close()
   })
 
-  it('by several ranges at once, each region once, and holes on request', async () => {
+  it('BatchScanRegions returns each region once across several ranges, and reports uncovered ranges if contain_all_key_range is set', async () => {
     const fixture = await splitIntoThreeRegions()
     const { header } = fixture
     let { services } = fixture

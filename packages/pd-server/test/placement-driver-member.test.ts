@@ -109,7 +109,7 @@ describe('a group of members', () => {
     await group.stop()
   })
 
-  it('transfers leadership when the disk of the leader stalls', async () => {
+  it('another PD member becomes the leader when the disk of the leader stalls', async () => {
     const group = new MemberGroup(12)
     await group.start()
     const leader = await group.leader()
@@ -177,7 +177,7 @@ describe('the leader lease', () => {
     }
   })
 
-  it('expires after a machine suspend, even if the monotonic clock has stopped', async () => {
+  it('the PD leader lease expires after a machine suspend, even if the monotonic clock has stopped', async () => {
     const group = new MemberGroup(11)
     await group.start()
     const leader = await group.leader()

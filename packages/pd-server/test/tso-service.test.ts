@@ -66,7 +66,7 @@ describe('timestamp service', () => {
     expect(physicalMs(await waiting)).toBe(clock.unixMs())
   })
 
-  it('waits for the next millisecond when the logical part is exhausted', async () => {
+  it('TSO allocation waits only for the next millisecond when the logical counter is exhausted', async () => {
     const { tso, clock, saves } = service()
     const first = tso.allocate(logicalCount)
     saves[0]!.succeed()

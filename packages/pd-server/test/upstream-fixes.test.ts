@@ -24,7 +24,7 @@ async function bootstrapped() {
 const tiFlash = { key: 'engine', value: 'tiflash' }
 
 describe('store metadata', () => {
-  it('rejects a peer address that another store uses', async () => {
+  it('PD rejects a store whose address or peer address is already used by another store', async () => {
     const { pd } = await bootstrapped()
     await pd.putStore(storeMeta(2, { peerAddress: 'peer:1' }))
     for (const fields of [{ peerAddress: 'peer:1' }, { address: 'peer:1' }, { peerAddress: storeMeta(1).address }]) {
@@ -32,7 +32,7 @@ describe('store metadata', () => {
     }
   })
 
-  it('leaves TiFlash nodes out of the replica check when a store is removed', async () => {
+  it('PD does not count TiFlash stores in the replica check when a store is removed', async () => {
     const { pd } = await bootstrapped()
     for (const id of [2, 3]) await pd.putStore(storeMeta(id))
     await pd.putStore(storeMeta(4, { labels: [tiFlash] }))
@@ -42,14 +42,14 @@ describe('store metadata', () => {
     expect((await pd.store(4))?.state).toBe('tombstone')
   })
 
-  it('accepts engine labels under strictly-match-label', async () => {
+  it('PD accepts the engine and engine_role store labels when strictly-match-label is enabled', async () => {
     const { pd } = await bootstrapped()
     await pd.settings.change({ strictlyMatchLabel: true })
     await pd.putStore(storeMeta(2, { labels: [tiFlash, { key: 'engine_role', value: 'write' }] }))
     expect((await pd.store(2))?.labels).toHaveLength(2)
   })
 
-  it('keeps state and labels when heartbeats and a store restart race with changes to them', async () => {
+  it('changes to the state and labels of a store are not lost when they race with heartbeats and a store restart', async () => {
     const { sample, pd } = await bootstrapped()
     const labels = [{ key: 'zone', value: 'a' }]
     await Promise.all([
@@ -64,7 +64,7 @@ describe('store metadata', () => {
     expect(await sample.pd.store(1)).toMatchObject({ state: 'offline', labels })
   })
 
-  it('applies the limit for all stores to one that joins after a restart', async () => {
+  it('a store limit set for all stores also applies to a store that joins after PD restarts', async () => {
     const { sample, pd } = await bootstrapped()
     await pd.setStoreLimit('all', 'add-peer', 77)
     await sample.reopen()
@@ -74,14 +74,14 @@ describe('store metadata', () => {
 })
 
 describe('region metadata', () => {
-  it('keeps the key count when a new leader reports no statistics', async () => {
+  it('PD keeps the approximate key count of a region when a heartbeat from a new leader has no statistics', async () => {
     const { pd } = await bootstrapped()
     pd.reportRegion(report(region(2, wholeRange), { approximateSizeBytes: MiB(50), approximateKeyCount: 900 }))
     const { state } = pd.reportRegion(report(region(2, wholeRange), { term: 6 }))
     expect(state).toMatchObject({ approximateSizeMiB: 50, approximateKeyCount: 900 })
   })
 
-  it('applies the limit of a batch scan to its last range', async () => {
+  it('BatchScanRegions applies its limit within the last key range too', async () => {
     const { pd, services, header } = await bootstrapped()
     for (let at = 0; at < 4; at++) pd.reportRegion(report(region(10 + at, [`${at}`, `${at + 1}`], { version: 2 })))
     const ranges = [
@@ -96,7 +96,7 @@ describe('region metadata', () => {
     expect(regions.map((each) => each.region?.id)).toEqual([10, 12])
   })
 
-  it('keeps the bucket stream open for a region that has sent no heartbeat', async () => {
+  it('the ReportBuckets stream stays open when buckets arrive before the first heartbeat of their region', async () => {
     const { services, header } = await bootstrapped()
     const stream = openStream(services, pdMethods.reportBuckets)
     stream.send({ header, regionEpoch: undefined, buckets: Buckets.create({ regionId: 99, version: 1 }) })
@@ -104,7 +104,7 @@ describe('region metadata', () => {
   })
 })
 
-it('keeps the higher of two concurrent GC safe points', async () => {
+it('PD keeps the higher GC safe point when two updates are concurrent', async () => {
   const { sample, pd } = await bootstrapped()
   await Promise.all([pd.updateGcSafePoint(9n), pd.updateGcSafePoint(5n)])
   await sample.reopen()
@@ -112,7 +112,7 @@ it('keeps the higher of two concurrent GC safe points', async () => {
 })
 
 describe('members', () => {
-  it('report an error instead of a cluster id of zero', async () => {
+  it('a PD member that has no cluster ID yet returns an error instead of cluster ID 0', async () => {
     const { machines, clock, servers, join } = new MemberGroup(1)
     await machines[0]!.start()
     const { header } = await inProcessRpc({ clock }, servers).unary(
@@ -123,7 +123,7 @@ describe('members', () => {
     expect(header?.error?.type).toBe(ErrorType.NOT_BOOTSTRAPPED)
   })
 
-  it('discard the windows of a deposed leader, and serve again when it is re-elected', async () => {
+  it('a deposed PD leader discards its TSO and ID windows, and serves again when it is re-elected', async () => {
     const group = new MemberGroup(1)
     const settle = <T>(work: Promise<T>) => group.clock.settle(work, 10_000)
     await group.start()

@@ -28,8 +28,8 @@ export {
 export { type Deadlock, WaitForGraph, type WaitForGraphOptions } from './wait-for-graph.ts'
 export {
   type ActiveWait,
+  type ConfigurableWaiterManager,
   createWaiterManager,
-  type WaiterManager,
   type WaiterManagerDeps,
   type WaiterManagerOptions,
 } from './waiter-manager.ts'

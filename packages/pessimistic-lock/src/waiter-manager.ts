@@ -5,9 +5,9 @@ import {
   type Instant,
   is,
   type LockWaitResult,
-  type LockWaits,
   type Telemetry,
   type Timer,
+  type WaiterManager,
   type WaitForEdge,
 } from '@stratakv/core'
 import { hashKey } from '@stratakv/mvcc'
@@ -36,7 +36,7 @@ export interface ActiveWait {
   readonly startedAt: Instant
 }
 
-export interface WaiterManager extends LockWaits {
+export interface ConfigurableWaiterManager extends WaiterManager {
   /** All waits in progress, for diagnostics. */
   readonly activeWaits: readonly ActiveWait[]
   /** Updates the options. Waits in progress keep their deadline. */
@@ -76,7 +76,10 @@ const waiterManagerOptionsCheck = is.options<WaiterManagerOptions>({
  * request, and the first request to arrive acquires the lock. `detector` must not be shared, because it supports only
  * one listener.
  */
-export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterManagerOptions = {}): WaiterManager {
+export function createWaiterManager(
+  deps: WaiterManagerDeps,
+  options: WaiterManagerOptions = {},
+): ConfigurableWaiterManager {
   checkArgument('deps', deps, waiterManagerDepsCheck)
   checkArgument('options', options, waiterManagerOptionsCheck)
   const { clock, detector, telemetry } = deps

@@ -1,11 +1,11 @@
 import { noTelemetry } from '@stratakv/core'
-import { lockWaitsCompliance } from '@stratakv/core/compliance'
+import { waiterManagerCompliance } from '@stratakv/core/compliance'
 import { createWaiterManager } from '@stratakv/pessimistic-lock'
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { openLeader } from './support/detectors.ts'
 
-lockWaitsCompliance(
+waiterManagerCompliance(
   { describe, it, expect },
   {
     create() {

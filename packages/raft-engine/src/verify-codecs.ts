@@ -16,12 +16,12 @@ const codecsCheck = is.having<Codecs>({
   compressor: is.optional(is.implementing('Compressor', 'compressBound', 'compressInto', 'decompress')),
 })
 
-/** Implementations often switch algorithms with the length. LZ4's window is 64 KiB. */
+/** Implementations choose a code path by input size. The largest length exceeds LZ4's window of 64 KiB. */
 const sampleLengths = [0, 1, 9, 31, 256, 4099, 70_001]
 
 /**
  * Compares a custom checksum and compressor with the built-in ones on sample data. `openRaftEngine` does this before it
- * opens a file, because recovery would take a wrong checksum for a torn write and truncate the log.
+ * opens a file, because recovery would mistake a wrong checksum for a torn write and truncate the log.
  *
  * @throws InvalidArgumentError if one of them throws or gives a wrong result
  */
@@ -73,10 +73,10 @@ function verifyCompressor(custom: Compressor, builtIn: Compressor, data: Uint8Ar
   const end = synchronous('compressInto', custom.compressInto(data, target, 0))
   checkArgument('the result of compressInto', end, is.integer(1, target.length))
   if (!equalBytes(builtIn.decompress(target.subarray(0, end), data.length), data))
-    throw new Error('compressInto wrote an LZ4 block with other data')
+    throw new Error('the output of compressInto does not decompress to the input')
   const restored = synchronous('decompress', custom.decompress(builtIn.compress(data), data.length))
   checkArgument('the result of decompress', restored, is.bytes)
-  if (!equalBytes(restored, data)) throw new Error('decompress returned other data')
+  if (!equalBytes(restored, data)) throw new Error('decompress did not return the original data')
 }
 
 function synchronous<T>(method: string, result: T): T {

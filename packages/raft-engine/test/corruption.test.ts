@@ -192,7 +192,7 @@ describe('a corrupt log', () => {
     await engine.close()
   })
 
-  it('with a torn write before its last batch is truncated at the torn write', async () => {
+  it('recovery truncates the log at a torn write, even if more batches follow it', async () => {
     const disk = newDisk(1)
     const states = await writeLog(disk)
     const last = (await appendSeqs(disk)).at(-1)!
@@ -205,7 +205,7 @@ describe('a corrupt log', () => {
     expect(await outcome(disk, 'tolerate-tail-corruption')).toBe(states[39 - batchCount])
   })
 
-  it('cannot be opened by two engines', async () => {
+  it('a Raft Engine directory is locked while the engine is open, and can be opened again after it is closed', async () => {
     const disk = newDisk(1)
     const engine = await open(disk)
     await expect(open(disk)).rejects.toBeInstanceOf(FileLockedError)

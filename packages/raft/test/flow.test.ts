@@ -38,7 +38,7 @@ describe('the in-flight window', () => {
 })
 
 describe("a follower's Progress", () => {
-  it('keeps the next index above the match index when a late rejection has a lower hint', () => {
+  it('the next index of a follower stays above its match index when a late rejection has a lower hint', () => {
     const progress = new Progress({
       match: 5,
       next: 6,

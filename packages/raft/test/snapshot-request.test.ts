@@ -2,7 +2,7 @@ import { newMessage } from '@stratakv/raft'
 import { expect, it } from 'vitest'
 import { Group } from './group.ts'
 
-it('a node that needs a snapshot neither accepts nor acknowledges one from before its log', () => {
+it('a follower that requests a snapshot neither accepts nor acknowledges a snapshot that is behind its log', () => {
   const group = new Group(3, { needsSnapshot: true })
   const { storage } = group.members.get(2)!
   const old = storage.snapshot()

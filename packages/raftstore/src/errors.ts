@@ -58,7 +58,7 @@ function switchErrorMessage(from: ApiVersionName, to: ApiVersionName): string {
 /** A state record on disk cannot be decoded. */
 export class StateRecordError extends StrataError {
   readonly code = 'RAFTSTORE_STATE_RECORD'
-  /** The record's physical key. */
+  /** The record's key in the engine. */
   readonly key: Uint8Array
   constructor(key: Uint8Array, detail: string, options?: ErrorOptions) {
     super(`state record ${toHex(key)} is corrupted: ${detail}; restore the data directory from a backup`, options)

@@ -36,7 +36,7 @@ export {
   dataKey,
   dataMaxKey,
   dataMinKey,
-  logicalKey,
+  originKey,
   prepareBootstrapKey,
   regionStateKey,
   storeIdentKey,

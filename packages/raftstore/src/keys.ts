@@ -1,16 +1,16 @@
 import { assert, checkArgument, checkBytes, is, type RegionId } from '@stratakv/core'
 
 /*
- * The physical key layout of a store, as in TiKV 6.1 (components/keys/src/lib.rs). This is an on-disk format: never renumber.
+ * The engine key layout of a store, as in TiKV 6.1 (components/keys/src/lib.rs). This is an on-disk format: never renumber.
  *
  *   01 01                      store ident                  CF default
  *   01 02                      region prepared for bootstrap CF default
  *   01 02 <region u64be> 03    raft apply state             CF raft
  *   01 03 <region u64be> 01    region local state           CF raft
  *   01 03 <region u64be> 7f    epoch of the last snapshot   CF raft, StrataKV only
- *   7a ('z') <logical key>     data                         CF default, lock, write
+ *   7a ('z') <origin key>      data                         CF default, lock, write
  *
- * A physical key is a key as stored in the engine. A logical key is a data key without its prefix (TiKV's origin key).
+ * A data key is an origin key with the prefix `z`, under which the engine stores it.
  */
 const localPrefix = 0x01
 const regionRaftPrefix = 0x02
@@ -73,29 +73,29 @@ export function isRegionStateKey(key: Uint8Array): boolean {
   )
 }
 
-/** Converts a logical key to a physical key by adding the data prefix `z`. */
-export function dataKey(logical: Uint8Array): Uint8Array {
-  checkBytes('logical', logical)
-  const key = new Uint8Array(logical.length + 1)
+/** Converts an origin key to a data key by adding the prefix `z`. */
+export function dataKey(origin: Uint8Array): Uint8Array {
+  checkBytes('origin', origin)
+  const key = new Uint8Array(origin.length + 1)
   key[0] = dataPrefix
-  key.set(logical, 1)
+  key.set(origin, 1)
   return key
 }
 
-/** The physical form of an exclusive upper bound, where empty means unbounded. */
-export function dataEndKey(logicalEnd: Uint8Array): Uint8Array {
-  checkBytes('logicalEnd', logicalEnd)
-  return logicalEnd.length === 0 ? dataMaxKey : dataKey(logicalEnd)
+/** The data key for an exclusive upper bound, where empty means unbounded. */
+export function dataEndKey(originEnd: Uint8Array): Uint8Array {
+  checkBytes('originEnd', originEnd)
+  return originEnd.length === 0 ? dataMaxKey : dataKey(originEnd)
 }
 
-/** Strips the data prefix from a physical key (TiKV's `origin_key`). Returns a view of the same bytes. */
-export function logicalKey(physical: Uint8Array): Uint8Array {
-  checkBytes('physical', physical)
-  assert(physical[0] === dataPrefix, 'a data key must begin with z')
-  return physical.subarray(1)
+/** Strips the data prefix from a data key. Returns a view of the same bytes. */
+export function originKey(key: Uint8Array): Uint8Array {
+  checkBytes('key', key)
+  assert(key[0] === dataPrefix, 'a data key must begin with z')
+  return key.subarray(1)
 }
 
-/** The logical form of an exclusive upper bound, as a view of the same bytes. Empty means unbounded. */
-export function logicalEndKey(physicalEnd: Uint8Array): Uint8Array {
-  return physicalEnd[0] === dataPrefix ? logicalKey(physicalEnd) : physicalEnd.subarray(physicalEnd.length)
+/** The origin key for an exclusive upper bound, as a view of the same bytes. Empty means unbounded. */
+export function originEndKey(dataEnd: Uint8Array): Uint8Array {
+  return dataEnd[0] === dataPrefix ? originKey(dataEnd) : dataEnd.subarray(dataEnd.length)
 }

@@ -17,7 +17,7 @@ import {
   type Region,
   type Term,
 } from '@stratakv/core'
-import { applyStateKey, dataEndKey, dataKey, logicalKey } from './keys.ts'
+import { applyStateKey, dataEndKey, dataKey, originKey } from './keys.ts'
 import { decodeApplyState } from './state-records.ts'
 
 /** Read flow of a snapshot: the number of keys found, and the bytes of those keys and their values. */
@@ -26,7 +26,7 @@ interface ReadFlow {
   keys: number
 }
 
-/** An engine snapshot restricted to one region. Its keys are logical, without the data prefix. */
+/** An engine snapshot restricted to one region. Its keys are origin keys, without the data prefix. */
 export class RegionSnapshot implements KvSnapshot {
   readonly region: Region
   readonly term: Term
@@ -121,7 +121,7 @@ function minEndKey(left: Uint8Array, right: Uint8Array): Uint8Array {
   return compareBytes(left, right) <= 0 ? left : right
 }
 
-/** Translates between the logical keys of its caller and the data keys of the engine's iterator. */
+/** Translates between the origin keys of its caller and the data keys of the engine's iterator. */
 class DataIterator implements EngineIterator {
   readonly #inner: EngineIterator
   readonly #readFlow: ReadFlow
@@ -152,7 +152,7 @@ class DataIterator implements EngineIterator {
   }
 
   get key(): Uint8Array {
-    const key = logicalKey(this.#inner.key)
+    const key = originKey(this.#inner.key)
     if (!this.#isKeyCounted) {
       this.#isKeyCounted = true
       this.#readFlow.keys++

@@ -7,7 +7,7 @@ import {
   type RaftLogEngine,
 } from '@stratakv/core'
 import { ApiVersionSwitchError } from './errors.ts'
-import { dataEndKey, dataKey, logicalKey } from './keys.ts'
+import { dataEndKey, dataKey, originKey } from './keys.ts'
 import { loadRegionRecords } from './region-records.ts'
 import { loadReplica } from './replica/load-replica.ts'
 import { decodeCommand } from './wire/command-codec.ts'
@@ -57,7 +57,7 @@ export async function checkApiVersionSwitch(
         expectedCount: 1,
       })
       try {
-        if (await cursor.seekToFirst()) throw new ApiVersionSwitchError(from, to, logicalKey(cursor.key))
+        if (await cursor.seekToFirst()) throw new ApiVersionSwitchError(from, to, originKey(cursor.key))
       } finally {
         cursor.close()
       }

@@ -21,7 +21,7 @@ beforeEach(async () => {
   }
 })
 
-it('accepts logical keys, which the engine stores with the z prefix', async () => {
+it('accepts origin keys, which the engine stores with the z prefix', async () => {
   expect(await engine.get('default', Uint8Array.of(0x7a, 0x62))).toEqual(text('b'))
   const snapshot = new RegionSnapshot(engine.snapshot(), region, 6)
   expect(await snapshot.get('default', text('b'))).toEqual(text('b'))

@@ -9,7 +9,7 @@ import { openSingleStore, wholeRegion } from './store-fixture.ts'
 
 const region = wholeRegion([{ id: 3, storeId: 1, role: 'voter' }])
 
-it('a backlog of 3 GiB is written in batches below the limit, each region atomically', async () => {
+it('a 3 GiB backlog of Raft log entries is written in batches below the size limit, each region atomically', async () => {
   const writes: (readonly RaftLogChange[])[] = []
   const engine = {
     write: async (changes: readonly RaftLogChange[]) => writes.push(changes),
@@ -37,7 +37,7 @@ it('a backlog of 3 GiB is written in batches below the limit, each region atomic
   }
 })
 
-it('a replica read waits for its own read index, whatever a later read was given', () => {
+it('a replica read waits for its own read index, even if a later read gets a lower one', () => {
   const pending = new PendingReads(seededRandom(1))
   const served: string[] = []
   const [first, second] = ['first', 'second'].map((name) => {
@@ -53,7 +53,7 @@ it('a replica read waits for its own read index, whatever a later read was given
   expect(served).toEqual(['second', 'first'])
 })
 
-it('a peer that leads again counts the writes that it applied as a follower in the region size', () => {
+it('a re-elected leader includes the writes that it applied as a follower in the approximate region size', () => {
   const stats = new RegionStats()
   const replica = { region, bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0, snapshotEpoch: undefined }
   stats.recordSize(replica, { sizeBytes: 100, keyCount: 1 }, 0)

@@ -96,7 +96,7 @@ it('a store with data of one API version does not start with another, and report
   }
 })
 
-it("a node with only TiDB's data restarts with API V2, although that turns TTL on", async () => {
+it('a node that holds only TiDB data can restart with API V2, even though API V2 enables TTL', async () => {
   const dataDir = await mkdtemp(join(tmpdir(), 'stratakv-api-version-'))
   try {
     {

@@ -335,7 +335,7 @@ const partNames = [
   'checksum',
   'flowControl',
   'lockTable',
-  'lockWaits',
+  'waiterManager',
   'apiVersion',
   'transport',
   'placementDriver',

@@ -252,7 +252,7 @@ describe('a misrouted request', () => {
     expect(regionError?.storeNotMatch).toEqual({ requestStoreId: 77, actualStoreId: served.route.storeId })
   })
 
-  it('reports both peer ids on a peer mismatch', async () => {
+  it('a request with the wrong peer ID gets a MismatchPeerId error that contains both IDs', async () => {
     const peer = { ...served.route.context.peer!, id: 88 }
     expect((await putWith({ peer })).regionError?.mismatchPeerId).toEqual({
       requestPeerId: 88,
@@ -263,7 +263,7 @@ describe('a misrouted request', () => {
     )
   })
 
-  it('fails the call on a cluster id mismatch', async () => {
+  it('a unary request with the wrong cluster ID fails with INVALID_ARGUMENT', async () => {
     const { context } = served.route
     const request = kvrpcpb.RawPutRequest.create({ context: { ...context, clusterId: 42n }, key: bytes('bad') })
     const failure = await served.store.failure(tikvMethods.rawPut, kvrpcpb.RawPutRequest.encode(request))
@@ -275,7 +275,7 @@ describe('a misrouted request', () => {
     expect((await put({ context: own, key: bytes('kept'), value: bytes('safe') })).error).toBe('')
   })
 
-  it('terminates the BatchCommands stream on a cluster id mismatch', async () => {
+  it('a batched request with the wrong cluster ID terminates the BatchCommands stream', async () => {
     const context = { ...served.route.context, clusterId: 42n }
     const value = kvrpcpb.RawPutRequest.create({ context, key: bytes('bad'), value: bytes('v') })
     const message = BatchCommandsRequest.create({ requests: [{ cmd: { case: 'rawPut', value } }], requestIds: [1] })

@@ -52,7 +52,7 @@ async function countIntact({ store, route }: ServedTestNode, count: number): Pro
 describe('a full disk', () => {
   const whyNot = whyNoMount()
 
-  it.skipIf(whyNot)('of the Raft log alone makes the store reject new data', async () => {
+  it.skipIf(whyNot)('the store rejects writes with DiskFull when only the separate Raft log disk is full', async () => {
     const dataDir = await mkdtemp(join(tmpdir(), 'stratakv-full-'))
     const logDir = await mkdtemp(join(tmpdir(), 'stratakv-full-'))
     run('mount', '-t', 'tmpfs', '-o', 'size=24m', 'none', logDir)

@@ -25,7 +25,7 @@ async function watch(syncMs: number, timeoutMs: number) {
   return Promise.race([watchdog.hung, undefined])
 }
 
-it('reports the directory in which a sync hangs', async () => {
+it('the disk watchdog reports the directory in which a sync hangs', async () => {
   expect((await watch(61_000, 60_000))?.message).toContain('/log has not returned for 60000 ms')
 })
 

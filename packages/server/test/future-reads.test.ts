@@ -43,14 +43,17 @@ const readers: Record<string, (version: Timestamp) => unknown> = {
 
 describe.each(Object.entries(readers))('a %s in the future', (_, read) => {
   describe.each([{ tryOnePhase: true }, { asyncCommitSecondaries: [] }])('and a prewrite with %j', (commitMode) => {
-    it.each([1, 400, hourMs])('does not hide a later commit: %i ms ahead', async (aheadMs) => {
-      world.link.responseDelayMs = 5
-      const startTs = await now()
-      await read(await ahead(aheadMs))
-      const { onePhaseCommitTs, minCommitTs } = await prewrite(startTs, commitMode)
-      if (onePhaseCommitTs === 0n) await commit(startTs, minCommitTs || (await now()))
-      expect(await get(await now())).toEqual(key)
-    })
+    it.each([1, 400, hourMs])(
+      'a read with a future timestamp does not make a later async or one-phase commit invisible: %i ms ahead',
+      async (aheadMs) => {
+        world.link.responseDelayMs = 5
+        const startTs = await now()
+        await read(await ahead(aheadMs))
+        const { onePhaseCommitTs, minCommitTs } = await prewrite(startTs, commitMode)
+        if (onePhaseCommitTs === 0n) await commit(startTs, minCommitTs || (await now()))
+        expect(await get(await now())).toEqual(key)
+      },
+    )
   })
 })
 
@@ -65,16 +68,19 @@ it('commits in one phase again when PD has responded, above the reads that arriv
   expect(await get(await now())).toEqual(key)
 })
 
-it.each([hourMs, -hourMs])('keeps valid reads repeatable after the clock of PD jumps by %i ms', async (offsetMs) => {
-  const startTs = await now()
-  world.link.pdClockOffsetMs = offsetMs
-  await world.clock.advance(100)
-  const readTs = await now()
-  expect(await get(readTs)).toBeUndefined()
-  await world.clock.advance(1)
-  expect((await prewrite(startTs)).onePhaseCommitTs).toBeGreaterThan(readTs)
-  expect(await get(await now())).toEqual(key)
-})
+it.each([hourMs, -hourMs])(
+  'reads at valid timestamps are accepted and stay repeatable after the PD clock jumps by %i ms',
+  async (offsetMs) => {
+    const startTs = await now()
+    world.link.pdClockOffsetMs = offsetMs
+    await world.clock.advance(100)
+    const readTs = await now()
+    expect(await get(readTs)).toBeUndefined()
+    await world.clock.advance(1)
+    expect((await prewrite(startTs)).onePhaseCommitTs).toBeGreaterThan(readTs)
+    expect(await get(await now())).toEqual(key)
+  },
+)
 
 it('serves reads and falls back to two phases while the store cannot reach PD', async () => {
   world.link.isDown = true

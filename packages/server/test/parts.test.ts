@@ -5,7 +5,7 @@ import {
   InProcessNetwork,
   InvalidArgumentError,
   type KvEngine,
-  noLockWaits,
+  noopWaiterManager,
   noTelemetry,
   systemClock,
   systemRandom,
@@ -66,7 +66,7 @@ const cases: {
   compressor: { calls: 'compressInto', replacement: () => () => createReferenceCompressor() },
   flowControl: { calls: 'admit', replacement: () => () => unlimitedAdmission() },
   lockTable: { calls: 'forRegion', replacement: () => () => createLockTable({ telemetry: noTelemetry() }) },
-  lockWaits: { calls: 'release', replacement: () => () => ({ ...noLockWaits(), supports: { waits: true } }) },
+  waiterManager: { calls: 'release', replacement: () => () => ({ ...noopWaiterManager(), supports: { waits: true } }) },
   apiVersion: { calls: 'checkKeys', replacement: () => () => v1() },
   transport: {
     calls: 'sendSnapshot',

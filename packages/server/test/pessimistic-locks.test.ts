@@ -3,9 +3,9 @@ import {
   inProcessRpc,
   type LockWait,
   type LockWaitResult,
-  type LockWaits,
   type Rpc,
   silentLogger,
+  type WaiterManager,
 } from '@stratakv/core'
 import { peerToMessage, tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
@@ -24,7 +24,7 @@ let context: kvrpcpb.Context
 let rpc: Rpc
 let close: () => Promise<void>
 
-const lockWaits: LockWaits = {
+const waiterManager: WaiterManager = {
   supports: { waits: true },
   wait: (wait) =>
     new Promise((end) => {
@@ -40,7 +40,7 @@ beforeEach(async () => {
   const servers = new InProcessServers()
   const parts: Parts = {
     ...simulatedParts(clock, random),
-    lockWaits: () => lockWaits,
+    waiterManager: () => waiterManager,
     listener({ methods }) {
       servers.serve(address, methods)
       return { address }

@@ -19,7 +19,7 @@ const directories = async () => (await readdir(dataDir)).sort()
 const parts = async () => JSON.parse(await readFile(join(dataDir, 'STRATAKV'), 'utf8')).parts
 
 describe('the Raft log of a node', () => {
-  it('is migrated in both directions when raft-engine.enable changes, including intermediate writes', async () => {
+  it('the Raft log is migrated in both directions when raft-engine.enable changes, and keeps the writes made in between', async () => {
     {
       await using node = await open()
       await node.raw.put('a', '1')

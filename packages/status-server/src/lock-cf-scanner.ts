@@ -1,6 +1,6 @@
 import { type Clock, compareBytes, type EngineReader, isPromise, keyInRange, type Region, sleep } from '@stratakv/core'
 import { decodeLock } from '@stratakv/mvcc'
-import { dataMaxKey, dataMinKey, logicalKey, type RegionView } from '@stratakv/raftstore'
+import { dataMaxKey, dataMinKey, originKey, type RegionView } from '@stratakv/raftstore'
 import { type ListedLock, oldestLocks } from './oldest-locks.ts'
 
 export interface LockScanResult {
@@ -53,7 +53,7 @@ export class LockCfScanner {
       while (isValid) {
         const page: LockRecord[] = []
         while (isValid && page.length < maxPageSize) {
-          page.push({ key: logicalKey(cursor.key), record: cursor.value })
+          page.push({ key: originKey(cursor.key), record: cursor.value })
           const nextResult = cursor.next()
           isValid = isPromise(nextResult) ? await nextResult : nextResult
         }

@@ -3,8 +3,8 @@ import {
   type Instant,
   is,
   type Kv,
-  type LockWaits,
   type Telemetry,
+  type WaiterManager,
   type WriteAdmission,
 } from '@stratakv/core'
 import type { CommandEnv } from './command.ts'
@@ -18,7 +18,7 @@ export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint'>
   readonly concurrency: ConcurrencyManager
   readonly telemetry: Telemetry
   /** Default: lock waiting is disabled. */
-  readonly lockWaits?: LockWaits
+  readonly waiterManager?: WaiterManager
   /** If omitted, slow writes are not reported. */
   readonly slowWrites?: SlowWriteLog | undefined
 }
@@ -80,7 +80,7 @@ export const commandSchedulerDepsCheck = is.having<CommandSchedulerDeps>({
   clock: is.clock,
   concurrency: concurrencyManagerCheck,
   telemetry: is.telemetry,
-  lockWaits: is.optional(is.implementing('LockWaits', 'wait', 'release')),
+  waiterManager: is.optional(is.implementing('WaiterManager', 'wait', 'release')),
   slowWrites: is.optional(slowWritesCheck),
   checkSafePoint: is.optional(is.function),
 })

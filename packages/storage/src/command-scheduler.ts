@@ -8,16 +8,16 @@ import {
   type KvContext,
   type KvSnapshot,
   type LockRemoval,
-  type LockWaits,
   type MaybePromise,
   type MemoryLocks,
   MiB,
   type Modify,
-  noLockWaits,
+  noopWaiterManager,
   RaftEntryTooLargeError,
   RegionError,
   ServerIsBusyError,
   type Timer,
+  type WaiterManager,
   WriteOutcomeUnknownError,
   type WriteStage,
 } from '@stratakv/core'
@@ -127,7 +127,7 @@ export class CommandScheduler {
   readonly #metrics: SchedulerMetrics
   readonly #startWriteTimer: () => WriteTimer
   readonly #admission: CommandAdmission
-  readonly #lockWaits: LockWaits
+  readonly #waiterManager: WaiterManager
   readonly #waits = new Set<LatchWait>()
   /**
    * Tasks whose next round (see `WriteResult.continue`) can start. Without this queue, a long chain of commands waking
@@ -153,9 +153,15 @@ export class CommandScheduler {
     checkArgument('options', options, commandSchedulerOptionsCheck)
     this.#deps = deps
     this.#options = options
-    this.#lockWaits = deps.lockWaits ?? noLockWaits()
+    this.#waiterManager = deps.waiterManager ?? noopWaiterManager()
     const { clock, concurrency, checkSafePoint } = deps
-    this.#env = { clock, concurrency, checkSafePoint, lockWaits: this.#lockWaits, maxKeyBytes: options.maxKeyBytes }
+    this.#env = {
+      clock,
+      concurrency,
+      checkSafePoint,
+      waiterManager: this.#waiterManager,
+      maxKeyBytes: options.maxKeyBytes,
+    }
     this.#latches = createLatches(options.latchSlotCount)
     this.#metrics = schedulerMetrics(deps.telemetry)
     this.#startWriteTimer = createWriteTimerFactory(deps)
@@ -446,7 +452,7 @@ export class CommandScheduler {
     if (this.#failIfCancelled(task)) return
     this.#countStage(task.job, 'write')
     this.#metrics.keysWritten.observe(result.changes.length, task.job.name)
-    if (result.released !== undefined) wakeUpWaiters(this.#lockWaits, result.released)
+    if (result.released !== undefined) wakeUpWaiters(this.#waiterManager, result.released)
     task.hasSubmittedWrite = true
     const chargedBytes = task.refundableBytes
     task.refundableBytes = 0

@@ -4,10 +4,10 @@ import type {
   Kv,
   KvContext,
   KvSnapshot,
-  LockWaits,
   MaybePromise,
   Modify,
   Timestamp,
+  WaiterManager,
   WritePurpose,
 } from '@stratakv/core'
 import type { ConcurrencyManager, KeyGuard } from './concurrency-manager.ts'
@@ -20,7 +20,7 @@ export interface CommandEnv {
    * The lock waiter manager. A command must register a wait while it holds its latches, or it could miss the release of
    * the lock.
    */
-  readonly lockWaits: LockWaits
+  readonly waiterManager: WaiterManager
   /** `storage.max-key-size`, which limits the encoded key. */
   readonly maxKeyBytes: number
   /**

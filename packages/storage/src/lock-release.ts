@@ -1,14 +1,14 @@
-import type { LockRemoval, LockWaits, MemoryLocks, Modify } from '@stratakv/core'
+import type { LockRemoval, MemoryLocks, Modify, WaiterManager } from '@stratakv/core'
 import { decodeKey } from '@stratakv/mvcc'
 import type { ReleasedLocks } from './command.ts'
 
 /** Wakes the transactions that are waiting for these locks. */
-export function wakeUpWaiters(lockWaits: LockWaits, released: readonly ReleasedLocks[]): void {
-  if (!lockWaits.supports.waits) return
+export function wakeUpWaiters(waiterManager: WaiterManager, released: readonly ReleasedLocks[]): void {
+  if (!waiterManager.supports.waits) return
   for (const { startTs, commitTs, changes } of released) {
     const keys: Uint8Array[] = []
     for (const change of changes) if (change.type === 'delete' && change.cf === 'lock') keys.push(decodeKey(change.key))
-    if (keys.length > 0) lockWaits.release({ startTs, commitTs, keys })
+    if (keys.length > 0) waiterManager.release({ startTs, commitTs, keys })
   }
 }
 

@@ -8,7 +8,6 @@ import {
   is,
   KiB,
   type Kv,
-  type LockWaits,
   type MaybePromise,
   MiB,
   type PlacementDriver,
@@ -17,6 +16,7 @@ import {
   type ReplicaReadGuard,
   type Telemetry,
   type Timestamp,
+  type WaiterManager,
   type WriteAdmission,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
@@ -91,7 +91,7 @@ export interface StorageDeps {
    */
   readonly responseQuota?: ByteQuota
   /** The lock waiter manager. If omitted, requests do not wait and fail immediately on a locked key. */
-  readonly lockWaits?: LockWaits
+  readonly waiterManager?: WaiterManager
   /**
    * Called with the timestamp of each transactional read and prewrite; throws to reject it (see `SafePointGuard`). If
    * omitted, GC is assumed to be off.
@@ -166,7 +166,7 @@ const storageDepsCheck = is.object<StorageDeps>({
   placementDriver: is.implementing('PlacementDriver', 'timestamps'),
   destroyRange: is.function,
   responseQuota: is.optional(is.implementing('ByteQuota', 'tryAcquire', 'acquire')),
-  lockWaits: is.optional(is.implementing('LockWaits', 'wait', 'release')),
+  waiterManager: is.optional(is.implementing('WaiterManager', 'wait', 'release')),
   checkSafePoint: is.optional(is.function),
   slowWrites: is.optional(slowWritesCheck),
 })

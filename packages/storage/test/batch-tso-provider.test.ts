@@ -95,7 +95,7 @@ describe('BatchTsoProvider', () => {
     expect(provider.take()).toBe(1016n)
   })
 
-  it('survives a short PD outage and then fails', async () => {
+  it('BatchTsoProvider serves cached timestamps during a PD outage, and fails only when they run out', async () => {
     const provider = await filledProvider()
     isAway = true
     await clock.advance(200)

@@ -320,7 +320,7 @@ describe('a busy scheduler', () => {
     await expectNothingHeld('b')
   })
 
-  it('also limits exempt commands', async () => {
+  it('a busy scheduler rejects even high-priority commands with no payload when too many are pending', async () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
     const exempt = { isHighPriority: true, writeBytes: 0 }
@@ -451,7 +451,7 @@ describe('client cancellation', () => {
 })
 
 describe('closing', () => {
-  it('fails waiting commands, lets writes in flight finish, and rejects new commands', async () => {
+  it('closing the scheduler fails waiting commands, lets in-flight writes finish, and rejects new commands', async () => {
     const write = deferred<void>()
     kv.onWrite = () => write.promise
     const snapshot = deferred<void>()

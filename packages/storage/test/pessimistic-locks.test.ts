@@ -25,14 +25,14 @@ import { batchRollbackCommand, cleanupCommand, pessimisticRollbackCommand } from
 import { checkSecondaryLocksCommand, checkTxnStatusCommand, txnHeartbeatCommand } from '../src/commands/txn-status.ts'
 import { defaultStorageOptions, type Storage } from '../src/storage.ts'
 import { bytes, type MemoryKv, memoryKv, text, wholeRegion } from './memory-kv.ts'
-import { type PlainLockWaits, plainLockWaits } from './plain-lock-waits.ts'
+import { type PlainWaiterManager, plainWaiterManager } from './plain-waiter-manager.ts'
 import { storageOn } from './storage-fixture.ts'
 
 const context = { kv: { regionId: 1 } }
 
 let clock: SimulatedClock
 let locks: MemoryLocks
-let waits: PlainLockWaits
+let waits: PlainWaiterManager
 let kv: MemoryKv
 let storage: Storage
 let pessimisticLocks: { pipelined: boolean; inMemory: boolean; maxWaitMs: number }
@@ -40,10 +40,10 @@ let pessimisticLocks: { pipelined: boolean; inMemory: boolean; maxWaitMs: number
 function open(memoryLocks: MemoryLocks): void {
   clock = simulatedClock()
   locks = memoryLocks
-  waits = plainLockWaits(clock)
+  waits = plainWaiterManager(clock)
   kv = memoryKv([wholeRegion], locks)
   pessimisticLocks = { ...defaultStorageOptions.pessimisticLocks }
-  storage = storageOn([wholeRegion], { pessimisticLocks }, { kv, clock, lockWaits: waits }).storage
+  storage = storageOn([wholeRegion], { pessimisticLocks }, { kv, clock, waiterManager: waits }).storage
 }
 
 beforeEach(() => open(plainMemoryLocks({ maxLockCount: 10 })))
@@ -156,7 +156,7 @@ describe.each([
     expect(waits.releases).toEqual([{ startTs: 5n, commitTs: 0n, keys: [bytes('a')] }])
   })
 
-  it('is removed wherever it is in the region by a rollback without keys, as newer clients send it', async () => {
+  it('a pessimistic rollback without keys removes the matching pessimistic locks in the whole region', async () => {
     await lock(5n, 'abcdefghijk')
     await lock(5n, 'b', { forUpdateTs: 9n })
     await lock(6n, 'l')
@@ -167,7 +167,7 @@ describe.each([
     expect(waits.releases.flatMap(({ keys }) => keys)).toEqual([...'adefghijk'].map(bytes))
   })
 
-  it('is removed when all locks of its transaction are resolved', async () => {
+  it('ResolveLock without keys removes all pessimistic locks of the transaction', async () => {
     await lock(5n, 'abc')
     await lock(6n, 'd')
     await storage.execute(resolveLockCommand({ context, txns: new Map([[5n, 0n]]) }))
@@ -366,7 +366,7 @@ describe('waiters are notified', () => {
     expect(waits.releases).toHaveLength(1)
   })
 
-  it('of a pessimistic lock that expires without a rollback', async () => {
+  it('lock waiters are woken when CheckTxnStatus removes an expired pessimistic lock', async () => {
     await lock(5n, 'a')
     const command = checkTxnStatusCommand({ ...check, ...flags, resolvingPessimisticLock: true })
     expect(await storage.execute(command)).toEqual({ type: 'pessimistic-rolled-back' })

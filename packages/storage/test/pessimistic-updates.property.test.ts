@@ -9,7 +9,7 @@ import type { Storage } from '../src/storage.ts'
 import { withRandomDelays } from './delayed-kv.ts'
 import { bytes, memoryKv, text, wholeRegion } from './memory-kv.ts'
 import { TestOracle } from './percolator-client.ts'
-import { plainLockWaits } from './plain-lock-waits.ts'
+import { plainWaiterManager } from './plain-waiter-manager.ts'
 import { storageOn } from './storage-fixture.ts'
 
 const context = { kv: { regionId: 1 } }
@@ -27,7 +27,7 @@ describe('pessimistic transactions that increment counters', () => {
       const random = seededRandom(seed)
       const clock = simulatedClock()
       const kv = withRandomDelays(memoryKv([wholeRegion], create(random.fork('locks'))), random.fork('kv'))
-      const { storage } = storageOn([wholeRegion], {}, { kv, clock, lockWaits: plainLockWaits(clock) })
+      const { storage } = storageOn([wholeRegion], {}, { kv, clock, waiterManager: plainWaiterManager(clock) })
       const oracle = new TestOracle()
       const clients = Array.from({ length: clientCount }, async (_, index) => {
         const rng = random.fork(`client ${index}`)

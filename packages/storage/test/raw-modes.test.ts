@@ -79,7 +79,7 @@ describe.each(rawModes)('raw commands of $name', (mode) => {
     expect(await swap(undefined, '3')).toEqual({ succeeded: true, previousValue: undefined })
   })
 
-  it('checksum a range whose bounds are one zero byte past a key', async () => {
+  it('RawChecksum covers the right keys when each range bound is a key followed by a zero byte', async () => {
     const fixture = await rawFixture(mode)
     const { storage, context, key } = fixture
     await fill(fixture, 'abc')

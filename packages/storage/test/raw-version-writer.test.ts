@@ -35,7 +35,7 @@ describe('versions of raw keys', () => {
     expect([first! < second!, second! < third!]).toEqual([true, true])
   })
 
-  it('are rejected until a new leader has its first timestamp, and are newer than those of earlier leaders', async () => {
+  it('a new leader rejects raw writes until it has a fresh timestamp, and then writes versions above those of earlier leaders', async () => {
     const placementDriver = countedTimestamps()
     const { storage, kv, at } = await rawFixture(v2, {}, { placementDriver })
     const put = () => storage.raw.put({ ...at('a'), value: bytes('1') })
@@ -48,7 +48,7 @@ describe('versions of raw keys', () => {
     expect(timestampsOf(kv)[1]! > ofOthers).toBe(true)
   })
 
-  it('are newer after a merge than all versions of the source region', async () => {
+  it('after a merge, raw writes get timestamps above all versions in the source region', async () => {
     const placementDriver = countedTimestamps()
     const { storage, kv, at } = await rawFixture(v2, {}, { placementDriver })
     const put = () => storage.raw.put({ ...at('a'), value: bytes('1') })
@@ -75,7 +75,7 @@ describe('versions of raw keys', () => {
 })
 
 describe('raw writes in flight', () => {
-  it('are tracked from getting their timestamp until they are applied', async () => {
+  it('a raw write holds back the resolved timestamp from when it gets its timestamp until it is applied', async () => {
     const { kv, hold } = heldKv()
     const { storage, at } = await rawFixture(v2, {}, { kv })
     const inFlight = storage.rawWritesInFlight
@@ -97,7 +97,7 @@ describe('raw writes in flight', () => {
     expect(timestampsOf(kv).slice(1)).toEqual([lowest, lowest + 1n])
   })
 
-  it('are dropped on failure, unless they may still take effect', async () => {
+  it('a failed raw write stops holding back the resolved timestamp, unless it may still take effect', async () => {
     const { kv, hold } = heldKv()
     const { storage, at } = await rawFixture(v2, {}, { kv })
     const put = () => storage.raw.put({ ...at('a'), value: bytes('1') })

@@ -26,17 +26,17 @@ describe('a one-phase commit that is not applied yet', () => {
     return { ...fixture, kv }
   }
 
-  it('blocks a read of the primary at the maximum timestamp', () => {
+  it('an unapplied one-phase commit blocks a read of its primary key at the maximum timestamp', () => {
     expect(() => stalled().storage.get({ context, key, version: maxTimestamp })).toThrow(KeyIsLockedError)
   })
 
-  it('blocks a replica read at the maximum timestamp', () => {
+  it('an unapplied one-phase commit blocks a replica read at the maximum timestamp', () => {
     const guard = stalled().storage.replicaReadGuard
     const rejection = guard.check({ readTs: maxTimestamp, ranges: [{ start: emptyBytes, end: emptyBytes }] })
     expect(rejection && guard.toError(rejection)).toBeInstanceOf(KeyIsLockedError)
   })
 
-  it('does not keep new commands waiting for its latches after the leader has stepped down', async () => {
+  it('after the leader steps down, new commands fail with NotLeader instead of waiting for the latches of a stalled write', async () => {
     const { storage, kv, clock } = stalled()
     const notLeader = new NotLeaderError(wholeRegion.id, undefined)
     kv.snapshot = () => Promise.reject(notLeader)
@@ -45,7 +45,7 @@ describe('a one-phase commit that is not applied yet', () => {
   })
 })
 
-it('fails a read at its deadline while it waits for a snapshot, and releases the late snapshot', async () => {
+it('a read that is waiting for a snapshot fails at its deadline, and the late snapshot is released', async () => {
   const kv = scriptedKv()
   const ready = deferred<void>()
   kv.onSnapshot = (open) => ready.promise.then(open)

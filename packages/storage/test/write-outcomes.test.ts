@@ -105,7 +105,7 @@ describe('the memory lock of a write', () => {
   })
 })
 
-it('treats an unclassified Kv error as an unknown outcome', async () => {
+it('a write that fails with an unclassified engine error is reported as having an unknown outcome', async () => {
   const bug = new Error('a bug')
   kv.onWrite = () => Promise.reject(bug)
   await expect(schedulerOn().execute(put('k'))).rejects.toMatchObject({ code: 'KV_WRITE_OUTCOME_UNKNOWN', cause: bug })

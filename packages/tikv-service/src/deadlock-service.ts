@@ -1,5 +1,5 @@
 import { type Clock, type MethodBinding, RpcStatusError, rpcStatus, streaming, unary } from '@stratakv/core'
-import type { DeadlockDetector, WaiterManager } from '@stratakv/pessimistic-lock'
+import type { ConfigurableWaiterManager, DeadlockDetector } from '@stratakv/pessimistic-lock'
 import { deadlockMethods, tikvMethods } from '@stratakv/proto'
 import * as deadlock from '@stratakv/proto/deadlock'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
@@ -12,7 +12,7 @@ import { deadlockToMessage, edgeToMessage, requestFromMessage } from './deadlock
 export function deadlockService(
   clock: Clock,
   detector: DeadlockDetector,
-  waiterManager: WaiterManager,
+  waiterManager: ConfigurableWaiterManager,
 ): readonly MethodBinding[] {
   return [
     streaming(deadlockMethods.detect, (stream) => {

@@ -9,10 +9,10 @@ import {
   type Telemetry,
 } from '@stratakv/core'
 import {
+  type ConfigurableWaiterManager,
   createDeadlockDetector,
   createWaiterManager,
   type Deadlock,
-  type WaiterManager,
 } from '@stratakv/pessimistic-lock'
 import { createDeadlockClient } from './deadlock-client.ts'
 import { deadlockService } from './deadlock-service.ts'
@@ -46,7 +46,7 @@ const maxRecentDeadlocks = 100
 
 /** A store's pessimistic locking: the lock waiters and the deadlock detector. */
 export interface LockManager {
-  readonly waiterManager: WaiterManager
+  readonly waiterManager: ConfigurableWaiterManager
   /** The most recent deadlocks, oldest first. */
   readonly recentDeadlocks: readonly RecentDeadlock[]
   /** RPC methods of the deadlock detection service. */

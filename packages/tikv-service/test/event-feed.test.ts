@@ -245,14 +245,14 @@ describe('a CDC stream', () => {
     )
   })
 
-  it('releases its subscriptions after an invalid request, and ignores later registrations', async () => {
+  it('a CDC stream releases its subscriptions after an invalid request, and ignores later registrations', async () => {
     const { stream, subscriptions } = opened()
     for (const requestId of [1, Number.MAX_SAFE_INTEGER, 2]) await stream.send({ requestId })
     expect(stream.ended).toMatchObject({ status: rpcStatus.invalidArgument })
     expect(subscriptions.map(({ isEnded }) => isEnded)).toEqual([true])
   })
 
-  it('stays open while its incremental scans are queued', async () => {
+  it('a CDC stream is not aborted as idle while its incremental scans are queued', async () => {
     const { stream, clock } = opened()
     await stream.send({})
     await clock.advance(3_600_000)
@@ -265,7 +265,7 @@ describe('a CDC stream', () => {
     expect(() => parseFeaturesHeader('stream-multiplexing, time-travel')).toThrow('time-travel')
   })
 
-  it('deregisters subscriptions on request, and accepts them again', async () => {
+  it('a CDC client can deregister one region or a whole request, and then register again', async () => {
     const { stream, subscriptions } = opened()
     for (const regionId of [1, 2]) await stream.send({ regionId, requestId: 5 })
     await stream.send({ regionId: 3, requestId: 6 })
@@ -296,7 +296,7 @@ describe('a CDC stream', () => {
     expect(Math.max(...sizes)).toBeLessThan(300_000)
   })
 
-  it('aborts a client that never reads, and pauses its requests meanwhile', async () => {
+  it('a CDC stream whose client never reads stops accepting requests and is eventually aborted', async () => {
     const { stream, subscriptions, clock, memory, problems } = opened({ memoryBytes: 100_000 })
     await stream.send({})
     stream.isReading = false
@@ -332,7 +332,7 @@ describe('a CDC stream', () => {
     expect(stream.ended).toBe('no')
   })
 
-  it('ends its subscriptions when the client disconnects', async () => {
+  it('a CDC stream ends its subscriptions and releases their memory when the client disconnects', async () => {
     const { stream, subscriptions, memory } = opened()
     await stream.send({})
     subscriptions[0]!.onWrite(1, [row('a')])

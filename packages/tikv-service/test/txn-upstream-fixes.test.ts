@@ -81,7 +81,7 @@ describe('a transaction that has changed its primary', () => {
   }
 
   it.each([true, false])(
-    'is not rolled back at its former primary (resolving a pessimistic lock: %s)',
+    'CheckTxnStatus on a former primary key returns PrimaryMismatch and does not roll it back (resolving a pessimistic lock: %s)',
     async (resolvingPessimisticLock) => {
       await commitWithNewPrimary()
       const { error } = await checkStatus('old', 10n, { resolvingPessimisticLock })
@@ -120,7 +120,7 @@ describe('a transaction that has changed its primary', () => {
     await settle(client.close())
   })
 
-  it('is not decided by a stale pessimistic lock on its final primary', async () => {
+  it('CheckTxnStatus does not take the transaction status from a stale pessimistic lock on the final primary key', async () => {
     await lock('new', 'old', 10n)
     expect((await checkStatus('new', 10n)).error?.txnNotFound).toBeDefined()
     expect((await checkStatus('new', 10n, { rollbackIfNotExist: true })).action).toBe(pb.Action.LockNotExistRollback)
@@ -130,7 +130,7 @@ describe('a transaction that has changed its primary', () => {
 
 describe('resolving locks', () => {
   it.each([checkStatus, rollback])(
-    'records the rollback of an optimistic primary that overlaps a commit (%#)',
+    'rolling back an optimistic primary records the rollback even if its start_ts equals the commit_ts of another transaction (%#)',
     async (rollBack) => {
       await put('k', 19n, 20n)
       await prewrite('k', 'k', 20n)
@@ -140,7 +140,7 @@ describe('resolving locks', () => {
     },
   )
 
-  it('does not overwrite a commit record with a stale pessimistic lock', async () => {
+  it('resolving a stale pessimistic lock does not overwrite the commit record of another transaction', async () => {
     await put('k', 11n, 20n)
     await lock('k', 'p', 10n, { forUpdateTs: 20n })
     expect((await resolve({ startVersion: 10n, commitVersion: 20n })).error).toBeUndefined()
@@ -161,7 +161,7 @@ describe('resolving locks', () => {
 })
 
 describe('a pessimistic lock request', () => {
-  it('checks that the key does not exist although the transaction holds the lock', async () => {
+  it('a pessimistic lock request checks should_not_exist even if the transaction already holds the lock', async () => {
     await put('k', 4n, 5n)
     const insert = (key: string) => ({
       mutations: [mutation(pb.Op.PessimisticLock, key, { assertion: pb.Assertion.NotExist })],
@@ -185,7 +185,7 @@ describe('a pessimistic lock request', () => {
 })
 
 describe('a pessimistic prewrite', () => {
-  it('conflicts on a retry only with commits above for_update_ts', async () => {
+  it('a retried pessimistic prewrite conflicts only with commits above its for_update_ts', async () => {
     await put('k', 11n, 15n)
     expect((await prewrite('k', 'p', 10n, { ...retry, forUpdateTs: 14n })).errors[0]?.abort).toContain(
       'PessimisticLockNotFound',
@@ -193,14 +193,14 @@ describe('a pessimistic prewrite', () => {
     expect((await prewrite('k', 'p', 10n, { ...retry, forUpdateTs: 15n })).errors).toEqual([])
   })
 
-  it('skips newer rollback records of other transactions on a retry', async () => {
+  it('a retried pessimistic prewrite ignores newer rollback records of other transactions', async () => {
     await put('written', 11n, 15n)
     for (const key of ['k', 'written']) await rollback(key, 30n)
     expect((await prewrite('k', 'p', 10n, { ...retry, forUpdateTs: 10n })).errors).toEqual([])
     expect((await prewrite('written', 'p', 10n, { ...retry, forUpdateTs: 10n })).errors).toHaveLength(1)
   })
 
-  it('does not lock a committed key again when the first attempt arrives last', async () => {
+  it('a pessimistic prewrite that arrives after its retry has committed does not lock the key again', async () => {
     const fields = { forUpdateTs: 10n, useAsyncCommit: true }
     const { minCommitTs } = await prewrite('k', 'p', 10n, { ...retry, ...fields })
     await commit('k', 10n, minCommitTs)
@@ -218,7 +218,7 @@ describe('a pessimistic prewrite', () => {
     expect((await prewrite('k', 'p', 16n, fields)).errors).toEqual([])
   })
 
-  it('checks the for_update_ts of the lock against for_update_ts_constraints', async () => {
+  it('a pessimistic prewrite checks the for_update_ts of the lock against for_update_ts_constraints', async () => {
     await lock('k', 'k', 10n, { forUpdateTs: 15n })
     const expecting = async (index: number, expectedForUpdateTs: bigint) => {
       const forUpdateTsConstraints = [{ index, expectedForUpdateTs }]
@@ -235,7 +235,7 @@ describe('a pessimistic prewrite', () => {
   })
 })
 
-it('does not fall back to two phases when a committed prewrite is repeated above max_commit_ts', async () => {
+it('a repeated prewrite of a committed transaction does not fall back to two-phase commit when max_commit_ts is exceeded', async () => {
   const fields = { tryOnePc: true, skipConstraintCheck: true }
   const { onePcCommitTs } = await prewrite('k', 'k', 10n, fields)
   expect(onePcCommitTs).toBeGreaterThan(10n)

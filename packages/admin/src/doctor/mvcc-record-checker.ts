@@ -11,7 +11,7 @@ import {
   MvccCorruptionError,
   tsOf,
 } from '@stratakv/mvcc'
-import { dataKey, dataMaxKey, dataMinKey, logicalKey } from '@stratakv/raftstore'
+import { dataKey, dataMaxKey, dataMinKey, originKey } from '@stratakv/raftstore'
 import type { Finding, FindingList } from './finding.ts'
 
 /** Number of records that were checked. */
@@ -104,7 +104,7 @@ export class MvccRecordChecker {
     try {
       for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {
         this.#count(cf)
-        const key = logicalKey(cursor.key)
+        const key = originKey(cursor.key)
         try {
           // The default column family also has raw keys, which may be any bytes, so its keys are not checked.
           if (cf !== 'default') decodeKey(cf === 'lock' ? key : keyOf(key))

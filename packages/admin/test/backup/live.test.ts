@@ -167,7 +167,7 @@ describe('a live cluster', () => {
     expect(after.safePoint).toBeGreaterThan(manifest.ts)
   })
 
-  it('is not backed up when PD ignores a service safe point that is set too late', async () => {
+  it('a backup fails when PD ignores its service safe point because GC has already passed it', async () => {
     await using source = await serve()
     const { cluster, placementDriver } = source
     const protect = cluster.updateServiceSafePoint.bind(cluster)

@@ -69,9 +69,9 @@ export function KeyDetailsPanel({ view, escapedKey }: KeyDetailsPanelProps) {
               <section class="value" tabIndex={0} aria-label="Value">
                 <pre>{formatValue(value, view.format)}</pre>
               </section>
-              {value.start.length / 2 < value.byte_count && (
+              {value.prefix.length / 2 < value.byte_count && (
                 <p class="muted">
-                  Showing the first {formatBytes(value.start.length / 2)}. Download the value to see all of it.
+                  Showing the first {formatBytes(value.prefix.length / 2)}. Download the value to see all of it.
                 </p>
               )}
             </>

@@ -17,7 +17,7 @@ interface KeyEditorProps {
 export function KeyEditor({ view, escapedKey, value }: KeyEditorProps) {
   const [status, setStatus] = useState<string>()
   const [isConfirming, setConfirming] = useState(false)
-  const isComplete = value === null || value.start.length / 2 === value.byte_count
+  const isComplete = value === null || value.prefix.length / 2 === value.byte_count
   const target = keyPath(view, escapedKey, 'key')
   const sendMutation = async (method: 'PUT' | 'DELETE', input = '') => {
     if ('error' in target) return

@@ -4,7 +4,7 @@ import type { formats } from './keys-view.ts'
 /** A value, possibly truncated, as sent by the node. */
 export interface StoredValue {
   /** A prefix of the value, in hex: the whole value unless it was truncated. */
-  readonly start: string
+  readonly prefix: string
   /** Size of the whole value. */
   readonly byte_count: number
 }
@@ -13,8 +13,8 @@ const newline = 0x0a
 const hexLineBytes = 16
 
 /** Formats a value for display. Text keeps its line breaks, and binary bytes are escaped. */
-export function formatValue({ start, byte_count }: StoredValue, format: keyof typeof formats): string {
-  const bytes = fromHex(start)
+export function formatValue({ prefix, byte_count }: StoredValue, format: keyof typeof formats): string {
+  const bytes = fromHex(prefix)
   if (format === 'hex') return formatHexDump(bytes)
   if (format === 'text') return formatText(bytes)
   if (bytes.length < byte_count) return `${formatText(bytes)}\n(truncated, so it cannot be parsed as JSON)`
@@ -26,8 +26,8 @@ export function formatValue({ start, byte_count }: StoredValue, format: keyof ty
 }
 
 /** Formats the start of a value on one line. */
-export function formatPreview({ start, byte_count }: StoredValue): string {
-  const bytes = fromHex(start)
+export function formatPreview({ prefix, byte_count }: StoredValue): string {
+  const bytes = fromHex(prefix)
   return `${toEscapedText(bytes)}${bytes.length < byte_count ? '…' : ''}`
 }
 

@@ -6,7 +6,7 @@ import type { DataRequest, ListRequest } from './data-request.ts'
 /** A value, possibly truncated. */
 export interface ValueReport {
   /** A prefix of the value, hex-encoded. */
-  readonly start: string
+  readonly prefix: string
   /** Size of the whole value. */
   readonly byte_count: number
 }
@@ -136,5 +136,5 @@ function currentValue({ versions }: Pick<KeyVersions, 'versions'>): Uint8Array |
 }
 
 function toValueReport(value: Uint8Array | undefined, maxBytes: number): ValueReport | null {
-  return value === undefined ? null : { start: toHex(value.subarray(0, maxBytes)), byte_count: value.length }
+  return value === undefined ? null : { prefix: toHex(value.subarray(0, maxBytes)), byte_count: value.length }
 }

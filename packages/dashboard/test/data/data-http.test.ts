@@ -26,7 +26,7 @@ describe('a list of keys', () => {
     expect(body).toEqual({
       api_version: 'V1',
       can_change: false,
-      keys: [hex('users/1'), hex('users/2')].map((key) => ({ key, value: { start: hex('value'), byte_count: 5 } })),
+      keys: [hex('users/1'), hex('users/2')].map((key) => ({ key, value: { prefix: hex('value'), byte_count: 5 } })),
       next: hex('users/3'),
     })
     const rest = await send(`keys?start=${body.next}&end=${hex('users0')}&limit=2`)
@@ -59,7 +59,7 @@ describe('a key', () => {
     await served.node.raw.put('zz-large', large)
     const { body } = await send(`key?key=${hex('zz-large')}`)
     expect(body.value.byte_count).toBe(large.length)
-    expect(body.value.start.length).toBe(2 * 64 * 1024)
+    expect(body.value.prefix.length).toBe(2 * 64 * 1024)
     const file = await fetch(`http://${served.endpoints.status}/dashboard/api/data/value?key=${hex('zz-large')}`)
     expect(file.headers.get('content-disposition')).toContain('attachment')
     expect((await file.arrayBuffer()).byteLength).toBe(large.length)
@@ -76,7 +76,7 @@ describe('a key', () => {
     await txn.rollback()
     expect(body.versions.map(({ kind }: { kind: string }) => kind)).toEqual(['put', 'delete', 'put'])
     expect(body).toMatchObject({
-      value: { start: hex('two') },
+      value: { prefix: hex('two') },
       lock: { kind: 'lock', start_ts: String(txn.startTs), primary: hex('txn-key') },
       version_count: 3,
     })

@@ -40,7 +40,7 @@ describe('the discard ratio of tikv-6.1', () => {
     for (const [at, share] of [0, 0.01, 0.206, 0.3236].entries()) expect(shares[at]).toBeCloseTo(share, 4)
   })
 
-  it('does not count what the deletion of a large table leaves behind', () => {
+  it('flow control ignores the jump in pending compaction bytes after a large range deletion', () => {
     const engine = new ObservedEngine(tikvPolicy())
     pend(engine, GiB(1000), GiB(100), GiB(1000), GiB(1))
     expect(actionNames(engine.deleteRange(true))).toEqual([])
@@ -61,7 +61,7 @@ describe('the discard ratio of tikv-6.1', () => {
     expect(pend(engine, GiB(1_000_000_000)).limits.discardRatio).toBe(0.01)
   })
 
-  it('counts again after a range deletion that began without a backlog', () => {
+  it('flow control resumes after a range deletion that began with no pending compaction bytes', () => {
     const engine = new ObservedEngine(tikvPolicy())
     engine.deleteRange(true)
     pend(engine, GiB(10), GiB(500), GiB(600))
@@ -71,7 +71,7 @@ describe('the discard ratio of tikv-6.1', () => {
     expect(pend(engine, GiB(5000), GiB(5001), GiB(5002)).limits.discardRatio).toBeGreaterThan(0)
   })
 
-  it('survives pending bytes of 0', () => {
+  it('flow control still throttles writes after a sample of zero pending compaction bytes', () => {
     const engine = new ObservedEngine(tikvPolicy())
     pend(engine, 1, 0)
     expect(pend(engine, GiB(1e10), GiB(1e10) * 2, GiB(1e10)).limits.discardRatio).toBeGreaterThan(0)

@@ -25,7 +25,7 @@ const isTyped = (error: unknown): boolean =>
   error instanceof NoSpaceError || error instanceof FileIoError || error instanceof RaftLogPoisonedError
 
 describe('an I/O error at any call', () => {
-  it('leaves the log readable, throws a typed error, and keeps acknowledged writes', {
+  it('after an I/O error in any file operation, Raft Engine throws a typed error, stays readable and keeps acknowledged writes', {
     timeout: 3_600_000,
   }, async () => {
     await forSeeds(seedCount, async (seed, random) => {

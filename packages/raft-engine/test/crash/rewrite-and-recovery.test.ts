@@ -65,7 +65,7 @@ it('the first file of an atomic group is kept when its entries are compacted dur
   expect(await read(await open(disk.cloneAfterPowerFailure()), 6, 8)).toEqual([6, 7])
 })
 
-it('a read in flight returns its entries although a rewrite moves them', async () => {
+it('an in-flight read returns its entries even if a concurrent rewrite moves them', async () => {
   let gate: Promise<unknown> | undefined
   const engine = await openBeforeRewrite(
     new InterceptedFileSystem(newDisk(), async ({ operation }, run) => {
@@ -89,7 +89,7 @@ it('a read in flight returns its entries although a rewrite moves them', async (
   await purging
 })
 
-it('recovers entries that were overwritten from below the first index of the append queue', async () => {
+it('recovery handles an append that overwrites entries below the first index of the append queue', async () => {
   const disk = newDisk()
   const engine = await openBeforeRewrite(disk)
   await engine.write(append(1, 8, 2), synced)

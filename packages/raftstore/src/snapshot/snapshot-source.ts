@@ -1,5 +1,5 @@
 import type { Checksum, EngineSnapshot, Region } from '@stratakv/core'
-import { dataEndKey, dataKey, logicalKey } from '../keys.ts'
+import { dataEndKey, dataKey, originKey } from '../keys.ts'
 import { encodeChunk, pairBytes, type SnapshotPair, snapshotColumnFamilies } from './snapshot-format.ts'
 
 export interface SnapshotSourceOptions {
@@ -22,7 +22,7 @@ export async function* snapshotChunks(
       let pairs: SnapshotPair[] = []
       let bytes = 0
       for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {
-        const pair = { key: logicalKey(cursor.key), value: cursor.value }
+        const pair = { key: originKey(cursor.key), value: cursor.value }
         const size = pairBytes(pair)
         if (bytes > 0 && bytes + size > chunkBytes) {
           chunkCount++

@@ -1,7 +1,7 @@
 import type { AppliedWrite, Modify, Region, RegionObserver, WriteBeforeHandover } from '@stratakv/core'
 import type { AppliedEntry, EngineMutation } from '../apply/apply-entry.ts'
 import { RegionObserverError } from '../errors.ts'
-import { logicalEndKey, logicalKey } from '../keys.ts'
+import { originEndKey, originKey } from '../keys.ts'
 
 /** The observers of a store. */
 export class RegionObservers {
@@ -48,7 +48,7 @@ export class RegionObservers {
   onApplied(entry: AppliedEntry): void {
     if (entry.keysWritten === 0) return
     const { region, progress } = entry.stateAfter
-    const write: AppliedWrite = { ...progress.applied, changes: entry.mutations.map(toLogicalChange) }
+    const write: AppliedWrite = { ...progress.applied, changes: entry.mutations.map(stripDataPrefix) }
     this.notify((observer) => observer.onWrite?.(region, write))
   }
 
@@ -64,9 +64,9 @@ export class RegionObservers {
 }
 
 /** Converts an engine mutation to one whose keys have no data prefix (`z`). */
-function toLogicalChange(mutation: EngineMutation): Modify {
+function stripDataPrefix(mutation: EngineMutation): Modify {
   if (mutation.type === 'delete-range') {
-    return { ...mutation, start: logicalKey(mutation.start), end: logicalEndKey(mutation.end) }
+    return { ...mutation, start: originKey(mutation.start), end: originEndKey(mutation.end) }
   }
-  return { ...mutation, key: logicalKey(mutation.key) }
+  return { ...mutation, key: originKey(mutation.key) }
 }

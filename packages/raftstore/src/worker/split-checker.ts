@@ -1,5 +1,5 @@
 import { compareBytes, type EngineReader, is, type KvEngine, type Region } from '@stratakv/core'
-import { dataEndKey, dataKey, logicalKey } from '../keys.ts'
+import { dataEndKey, dataKey, originKey } from '../keys.ts'
 import { snapshotColumnFamilies } from '../snapshot/snapshot-format.ts'
 
 export interface SplitCheckOptions {
@@ -63,7 +63,7 @@ export async function scanForSplit(
         const reachedSplitThreshold =
           cfBytes - (last?.sizeBytes ?? 0) >= options.splitBytes || cfKeys - (last?.keyCount ?? 0) >= options.splitKeys
         if (reachedSplitThreshold)
-          points.push({ key: truncateTimestamp(logicalKey(cursor.key)), sizeBytes: cfBytes, keyCount: cfKeys })
+          points.push({ key: truncateTimestamp(originKey(cursor.key)), sizeBytes: cfBytes, keyCount: cfKeys })
         cfBytes += cursor.key.length + cursor.value.length
         cfKeys++
         if (cfKeys % entriesPerYield === 0) await yieldToEventLoop()

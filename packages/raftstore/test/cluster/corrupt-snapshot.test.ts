@@ -65,7 +65,7 @@ describe('a snapshot file that is corrupted on disk', () => {
   )
 
   it.each([0, 3, 6, 9, 12, 15, 30])(
-    'does not prevent a restart after a crash %i ms into its application',
+    'a corrupt snapshot file does not prevent a restart after a crash %i ms into applying it',
     async (ms) => {
       const { s, held } = await start('corrupt')
       await s.run(ms)

@@ -42,7 +42,7 @@ describe('a restart', () => {
     await s.end()
   })
 
-  it('finishes destroying a peer, which records the applied index of its own removal before its tombstone', async () => {
+  it('a peer records the applied index of its own removal before its tombstone, and a restart finishes destroying it', async () => {
     const s = await Scenario.start({ options })
     await s.put('a')
     await s.add(learner(104))
@@ -99,7 +99,7 @@ describe('a restart', () => {
 })
 
 describe('an uninitialized peer that has received a message from a leader', () => {
-  it('grants no vote during the lease after a restart', async () => {
+  it('a restarted uninitialized peer grants no vote while the leader lease may still be valid', async () => {
     const s = await Scenario.start({ options })
     s.holdSnapshots(4, 1)
     await s.add({ id: 104, storeId: 4, role: 'voter' })
@@ -201,7 +201,7 @@ describe('the vote of an uninitialized peer', () => {
 })
 
 describe('a snapshot', () => {
-  it('that is being applied does not revive a destroyed peer', async () => {
+  it('a peer that is destroyed while it applies a snapshot is not revived by that snapshot', async () => {
     const s = await Scenario.start({ options })
     await s.put('a')
     s.on(4).engines.kvDisk.latencyMs = 200
@@ -238,31 +238,34 @@ describe('a snapshot', () => {
     await s.end()
   })
 
-  it.each([0, 30])('is finished after a crash at any step, over a log with %i uncommitted entries', async (count) => {
-    for (let crashMs = 0; crashMs < 6; crashMs++) {
-      const s = await Scenario.start({ options, storeCount: 3 })
-      const old = s.leader()
-      s.isolate(1)
-      for (let at = 0; at < count; at++)
-        old.proposeOrForward({ epoch: old.region.epoch, body: { type: 'write', changes: [] } })
-      await s.run(2 * electionMs)
-      await s.put('a')
-      await s.compact()
-      s.heal()
-      await s.until(() => !old.hasData)
-      await s.run(crashMs)
-      await s.restart(1)
-      await s.put('b')
-      await s.run()
-      await s.restart(1)
-      await s.run(500)
-      expect([await s.value(1, 'a'), await s.value(1, 'b')]).toEqual(['a', 'b'])
-      expect(s.replica(1)!.node.lastIndex).toBe(s.leader().node.lastIndex)
-      await s.end()
-    }
-  })
+  it.each([0, 30])(
+    'applying a snapshot completes after a crash at any step, over a log with %i uncommitted entries',
+    async (count) => {
+      for (let crashMs = 0; crashMs < 6; crashMs++) {
+        const s = await Scenario.start({ options, storeCount: 3 })
+        const old = s.leader()
+        s.isolate(1)
+        for (let at = 0; at < count; at++)
+          old.proposeOrForward({ epoch: old.region.epoch, body: { type: 'write', changes: [] } })
+        await s.run(2 * electionMs)
+        await s.put('a')
+        await s.compact()
+        s.heal()
+        await s.until(() => !old.hasData)
+        await s.run(crashMs)
+        await s.restart(1)
+        await s.put('b')
+        await s.run()
+        await s.restart(1)
+        await s.run(500)
+        expect([await s.value(1, 'a'), await s.value(1, 'b')]).toEqual(['a', 'b'])
+        expect(s.replica(1)!.node.lastIndex).toBe(s.leader().node.lastIndex)
+        await s.end()
+      }
+    },
+  )
 
-  it('is durable before its file is deleted', async () => {
+  it('an applied snapshot is persisted before its file is deleted', async () => {
     const s = await Scenario.start({ options })
     await s.put('a')
     await s.add(learner(104))
@@ -274,7 +277,7 @@ describe('a snapshot', () => {
     await s.end()
   })
 
-  it('leaves no file when its peer is destroyed during the transfer', async () => {
+  it('no snapshot file is left when the receiving peer is destroyed during the transfer', async () => {
     const s = await Scenario.start({ options })
     await s.put('a')
     await s.add(learner(104))
@@ -339,7 +342,7 @@ describe('a split that is applied after messages have created the new peer', () 
     await s.end()
   })
 
-  it('does not revive the peer if it was destroyed', async () => {
+  it('applying a split late does not revive a new peer that was already destroyed', async () => {
     const { s, child, applySplit } = await startLate()
     await destroyOn4(s, learner(204), 2)
     await applySplit()
@@ -365,7 +368,7 @@ describe('a split that is applied after messages have created the new peer', () 
     await s.end()
   })
 
-  it('destroys the peer with its data if it is removed while the split is written', async () => {
+  it('an uninitialized peer that is removed while the split that initializes it is being written is destroyed with its data', async () => {
     const { s, applySplit } = await startLate()
     s.on(4).engines.kvDisk.latencyMs = 200
     await applySplit()
@@ -381,7 +384,7 @@ describe('a split that is applied after messages have created the new peer', () 
 })
 
 describe('a removed peer', () => {
-  it('rejects commands and writes nothing when a late event reaches it', async () => {
+  it('a destroyed peer rejects commands and writes nothing to the Raft log when a late event reaches it', async () => {
     const s = await Scenario.start({ options })
     await s.add(learner(104))
     await s.run()
@@ -401,7 +404,7 @@ describe('a removed peer', () => {
     await s.end()
   })
 
-  it('is destroyed by a tombstone message that names another role', async () => {
+  it('a removed peer is destroyed by a tombstone message even if its role has changed', async () => {
     const s = await Scenario.start({ options })
     s.isolate(3)
     await s.add(learner(103, 3))
@@ -433,7 +436,7 @@ describe('a removed peer', () => {
     await stalePeers.close()
   }
 
-  it('that is a learner is destroyed long before max-leader-missing-duration', async () => {
+  it('a removed learner is destroyed long before max-leader-missing-duration has passed', async () => {
     const s = await Scenario.start({ options })
     await s.add(learner(104))
     await s.run()
@@ -444,7 +447,7 @@ describe('a removed peer', () => {
     await s.end()
   })
 
-  it('that is uninitialized is destroyed after its region was merged', async () => {
+  it('a removed peer that was never initialized is destroyed after its region is merged', async () => {
     const s = await Scenario.start({ options })
     await s.split()
     s.holdSnapshots(4, 1)
@@ -460,7 +463,7 @@ describe('a removed peer', () => {
     await s.end()
   })
 
-  it('that is being destroyed does not delete the snapshot of its merge target', async () => {
+  it('destroying a stale peer of a merge source does not delete the snapshot data of the merge target', async () => {
     const s = await Scenario.start({ options })
     await s.put('a')
     await s.split()

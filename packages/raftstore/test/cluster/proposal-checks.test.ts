@@ -97,7 +97,7 @@ function connectPd(s: Scenario) {
 }
 
 describe('a conf change', () => {
-  it('is rejected if the responsive voters would not be a quorum', async () => {
+  it('a conf change is rejected if the responsive voters would not form a quorum afterwards', async () => {
     const s = await Scenario.start()
     const { isApplied } = connectPd(s)
     await s.add(learner(104))
@@ -150,7 +150,7 @@ it('the first heartbeat after a split reports a peer that does not exist yet as 
 describe('a merge', () => {
   const options = { logGc: { intervalMs: far, threshold: 50, maxCount: far, maxBytes: far, maxReserveRounds: 6 } }
 
-  it('is rejected while a snapshot that is ahead of a follower is in flight', async () => {
+  it('a merge is rejected while a snapshot of the source region that is ahead of a follower is in flight', async () => {
     const s = await Scenario.start({ options })
     const { network } = s.cluster
     await s.split()
@@ -178,7 +178,7 @@ describe('a merge', () => {
     await s.end()
   })
 
-  it('carries the committed entries that the leader has not persisted', async () => {
+  it('a merge includes the committed log entries that the source leader has not yet persisted', async () => {
     const s = await Scenario.start({ options })
     await s.split()
     const leader = s.leader()

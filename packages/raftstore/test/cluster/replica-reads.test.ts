@@ -108,7 +108,7 @@ describe('a follower read', () => {
     await expect(valueAt(follower!)).rejects.toThrow(NotLeaderError)
   })
 
-  it('times out when the entries do not arrive', async () => {
+  it('a follower read times out when the follower does not receive the entries up to the read index', async () => {
     await start()
     const [follower] = followers()
     // ReadIndex messages and heartbeats are still delivered.

@@ -11,7 +11,6 @@ import {
   type FileSystem,
   is,
   type KvEngine,
-  type LockWaits,
   type LoopDelayMonitor,
   type MaybePromise,
   type MemoryLockTable,
@@ -22,6 +21,7 @@ import {
   type Rpc,
   type StoreId,
   type Transport,
+  type WaiterManager,
   type WriteAdmission,
 } from '@stratakv/core'
 import type { PrometheusTelemetry } from '@stratakv/telemetry'
@@ -81,8 +81,8 @@ export interface Parts {
   readonly flowControl?: PartFactory<WriteAdmission>
   /** Holds in-memory pessimistic locks. Default: the table of `@stratakv/pessimistic-lock`. */
   readonly lockTable?: PartFactory<MemoryLockTable>
-  /** Default: transactions wait for each other's locks. With `noLockWaits()`, a request for a locked key fails. */
-  readonly lockWaits?: PartFactory<LockWaits>
+  /** Default: transactions wait for each other's locks. With `noopWaiterManager()`, a request for a locked key fails. */
+  readonly waiterManager?: PartFactory<WaiterManager>
   /** The format of keys and values. Default: the one that `storage.api-version` and `storage.enable-ttl` select. */
   readonly apiVersion?: PartFactory<ApiVersion>
   /**
@@ -126,7 +126,7 @@ const partChecks: { readonly [Name in keyof Parts]-?: Check } = {
   compressor: is.implementing('Compressor', 'compress', 'decompress'),
   flowControl: is.implementing('WriteAdmission', 'admit', 'charge', 'refund'),
   lockTable: is.implementing('MemoryLockTable', 'forRegion', 'removeRange', 'locks'),
-  lockWaits: is.implementing('LockWaits', 'wait', 'release'),
+  waiterManager: is.implementing('WaiterManager', 'wait', 'release'),
   apiVersion: is.implementing('ApiVersion', 'checkKeys', 'encodeRawKey'),
   transport: is.implementing('Transport', 'send', 'close'),
   placementDriver: is.placementDriver,

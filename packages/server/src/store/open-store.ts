@@ -345,14 +345,14 @@ async function openCommands(
   )
   config.onChange((values) => lockManager.update(lockOptions(values)))
   raft.raftStore.observe(lockManager.observer)
-  const lockWaits = await createPart(parts, 'lockWaits', context, () => lockManager.waiterManager)
+  const waiterManager = await createPart(parts, 'waiterManager', context, () => lockManager.waiterManager)
   const safePointGuard = stack.use(new SafePointGuard({ clock, placementDriver }, config.current['gc.life-time']))
   const slowCommands = new SlowCommandLog(clock, () => config.current['dashboard.slow-command-threshold'])
   const kv = modules.intercept<'kv', Store['kv']>('kv', raft.raftKv, identity.storeId)
   const keyFormat = modules.intercept('keyFormat', fixedKeyFormat(apiVersion))
   storage = new Storage(
     {
-      ...{ kv, clock, telemetry, placementDriver, admission, checksum, responseQuota, lockWaits },
+      ...{ kv, clock, telemetry, placementDriver, admission, checksum, responseQuota, waiterManager },
       apiVersion: keyFormat.requests,
       slowWrites: slowCommands,
       checkSafePoint: (timestamp) => safePointGuard.check(timestamp),

@@ -148,7 +148,7 @@ it('a follower must apply a one-phase commit before it serves a safe timestamp a
   expect(follower.getSafeTs(before!.region.id, before!.appliedIndex + 1)).toBe(after!.resolvedTs)
 })
 
-it('the resolved timestamp stays below a raw write in flight', async () => {
+it('the resolved timestamp stays below the timestamp of an in-flight raw write', async () => {
   const { clock, node, logEngine, follow } = await openNode({ 'storage.api-version': 2 })
   const feed = await follow()
   const write = logEngine.write.bind(logEngine)
@@ -163,7 +163,7 @@ it('the resolved timestamp stays below a raw write in flight', async () => {
 })
 
 describe('a feed', () => {
-  it('waits for a lock that predates another subscription to a different part of the region', async () => {
+  it('a change feed waits for a lock that predates another subscription to a different part of the region', async () => {
     const { clock, node, now, prewrite, follow } = await openNode({ 'resolved-ts.enable': false })
     const txn = await prewrite([bytes('b')])
     const commitTs = await now()
@@ -197,7 +197,7 @@ describe('a feed', () => {
     )
   })
 
-  it('delivers a commit whose timestamp is the start of a transaction that was rolled back', async () => {
+  it('a change feed delivers a commit whose commit_ts equals the start_ts of a rolled-back transaction', async () => {
     const { clock, node, now, put, prewrite, follow } = await openNode()
     const feed = await follow()
     const txn = await prewrite([bytes('a')], { asyncCommitSecondaries: [] })
@@ -280,7 +280,7 @@ describe('the retention of changes', () => {
     expect((await follow({ from })).error).toBeInstanceOf(ChangesExpiredError)
   })
 
-  it('fails the feed when PD ignores its service safe point', async () => {
+  it('a change feed fails when PD ignores its service safe point as too old', async () => {
     const { pd, now, follow } = await openNode()
     const from = await now()
     await pd.updateServiceSafePoint('gc_worker', await now(), Number.POSITIVE_INFINITY)

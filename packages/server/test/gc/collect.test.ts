@@ -117,7 +117,7 @@ describe('a node with built-in GC', () => {
     clock.assertIdle()
   })
 
-  it("resolves the locks of crashed clients in every keyspace and in TiDB's ranges", async () => {
+  it('with API V2, GC resolves the locks of crashed clients in every keyspace and in the TiDB key ranges', async () => {
     const { clock, placementDriver, engine, node } = await openNode({ 'storage.api-version': 2 })
     const ofShop = keyspaceKey('txn', 5, bytes('key'))
     const ofDefault = keyspaceKey('txn', 0, bytes('key'))
@@ -140,7 +140,7 @@ describe('a node with built-in GC', () => {
     await placementDriver.close()
   })
 
-  it('keeps the versions of a registered snapshot, and deletes them after it is released', async () => {
+  it('GC keeps the versions that a service safe point protects, and deletes them after it is removed', async () => {
     const { clock, placementDriver, engine, node } = await openNode()
     await node.txn((txn) => txn.put('key', 'old'))
     const snapshot = await node.snapshot()

@@ -204,7 +204,7 @@ function beginWait(
   request: PessimisticLockRequest,
   options: PessimisticLockOptions,
   blocker: KeyIsLockedError,
-  { clock, lockWaits }: CommandEnv,
+  { clock, waiterManager }: CommandEnv,
 ): PessimisticLockResult {
   const { waitTimeoutMs = 0, context } = request
   if (waitTimeoutMs < 0) throw blocker
@@ -214,7 +214,7 @@ function beginWait(
     context.maxExecutionDurationMs || options.maxWaitMs,
     options.maxWaitMs,
   )
-  const wait = lockWaits.wait({
+  const wait = waiterManager.wait({
     key: blocker.lockInfo.key,
     startTs: request.startTs,
     lockTs: blocker.lockInfo.startTs,

@@ -1,4 +1,4 @@
-import { type KvContext, noLockWaits, type Region, type Timestamp } from '@stratakv/core'
+import { type KvContext, noopWaiterManager, type Region, type Timestamp } from '@stratakv/core'
 import {
   appendTs,
   createLock,
@@ -41,7 +41,7 @@ export class CommandRunner {
   async run<R>(command: WriteCommand<R>): Promise<R> {
     this.rounds = []
     const { concurrency, maxKeyBytes } = this
-    const env = { clock: simulatedClock(), concurrency, lockWaits: noLockWaits(), maxKeyBytes }
+    const env = { clock: simulatedClock(), concurrency, waiterManager: noopWaiterManager(), maxKeyBytes }
     for (;;) {
       const latched = command.latchKeys.length
       const snapshot = await this.kv.snapshot(command.kv)

@@ -1,4 +1,4 @@
-import { KeyNotInRegionError, noLockWaits } from '@stratakv/core'
+import { KeyNotInRegionError, noopWaiterManager } from '@stratakv/core'
 import {
   AlreadyExistError,
   AssertionFailedError,
@@ -220,7 +220,7 @@ describe('async commit', () => {
     const env = {
       clock: { now: () => 0, unixMs: () => 0, after: () => ({ cancel() {} }) },
       concurrency: runner.concurrency,
-      lockWaits: noLockWaits(),
+      waiterManager: noopWaiterManager(),
       maxKeyBytes: 100,
     }
     const result = await command.process(snapshot, env)

@@ -59,41 +59,44 @@ async function writeSome({ storage, clock, context, key, at }: RawFixture, rando
 }
 
 describe('garbage of raw versions', () => {
-  it.each(seeds)('is removed without affecting reads at or above the safe point, seed %i', async (seed) => {
-    const random = seededRandom(seed)
-    const timestamps = countedTimestamps()
-    const fixture = await rawFixture(v2, {}, { placementDriver: timestamps })
-    const { storage, kv, clock } = fixture
-    let safePoint: Timestamp = 0n
-    const events: GcEvent[] = []
-    const worker = new GcWorker(
-      {
-        ...{ storage, kv, clock, telemetry: noTelemetry(), apiVersion: storage.apiVersion },
-        placementDriver: { gcSafePoint: async () => safePoint },
-        leaderRegions: () => [wholeRegion],
-        onEvent: (event) => events.push(event),
-      },
-      { ...defaultGcWorkerOptions, batchKeyCount: 3, maxWriteBytes: 60 },
-    )
-    worker.start()
-    for (let round = 0; round < 3; round++) {
-      await writeSome(fixture, random)
-      safePoint = await timestamps.timestamps(1)
-      storage.rawWritesInFlight.advanceMinTs(safePoint)
-      await writeSome(fixture, random)
-      // The worker uses a safe point when it has known it for a while.
-      await clock.advance(3 * defaultGcWorkerOptions.pollIntervalMs)
-      const newest = await timestamps.timestamps(1)
-      const left = await versionsOf(fixture)
-      const old = left.filter((version) => version.timestamp <= safePoint)
-      expect(new Set(old.map(({ key }) => key)).size).toBe(old.length)
-      expect(old.filter(({ value }) => value === undefined)).toEqual([])
-      const all = kept(kv, fixture)
-      for (const at of [safePoint, newest]) expect(readAt(left, at)).toEqual(readAt(all, at))
-    }
-    expect(events.filter(({ type }) => type === 'interrupted')).toEqual([])
-    await worker.close()
-  })
+  it.each(seeds)(
+    'GC removes obsolete raw versions without affecting reads at or above the safe point, seed %i',
+    async (seed) => {
+      const random = seededRandom(seed)
+      const timestamps = countedTimestamps()
+      const fixture = await rawFixture(v2, {}, { placementDriver: timestamps })
+      const { storage, kv, clock } = fixture
+      let safePoint: Timestamp = 0n
+      const events: GcEvent[] = []
+      const worker = new GcWorker(
+        {
+          ...{ storage, kv, clock, telemetry: noTelemetry(), apiVersion: storage.apiVersion },
+          placementDriver: { gcSafePoint: async () => safePoint },
+          leaderRegions: () => [wholeRegion],
+          onEvent: (event) => events.push(event),
+        },
+        { ...defaultGcWorkerOptions, batchKeyCount: 3, maxWriteBytes: 60 },
+      )
+      worker.start()
+      for (let round = 0; round < 3; round++) {
+        await writeSome(fixture, random)
+        safePoint = await timestamps.timestamps(1)
+        storage.rawWritesInFlight.advanceMinTs(safePoint)
+        await writeSome(fixture, random)
+        // The worker uses a safe point when it has known it for a while.
+        await clock.advance(3 * defaultGcWorkerOptions.pollIntervalMs)
+        const newest = await timestamps.timestamps(1)
+        const left = await versionsOf(fixture)
+        const old = left.filter((version) => version.timestamp <= safePoint)
+        expect(new Set(old.map(({ key }) => key)).size).toBe(old.length)
+        expect(old.filter(({ value }) => value === undefined)).toEqual([])
+        const all = kept(kv, fixture)
+        for (const at of [safePoint, newest]) expect(readAt(left, at)).toEqual(readAt(all, at))
+      }
+      expect(events.filter(({ type }) => type === 'interrupted')).toEqual([])
+      await worker.close()
+    },
+  )
 })
 
 /** All versions that were ever written, as if there were no garbage collection. */

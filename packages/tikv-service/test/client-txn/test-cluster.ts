@@ -87,11 +87,11 @@ export async function openTestCluster(
   await placementDriver.bootstrap({ ...storeMeta, id: storeId }, region)
   const kv = new SplittingKv(placementDriver, { engine, storeId, regions: [region], maxEntryBytes: MiB(8) })
   const detector = createDeadlockDetector({ clock, client: inProcessDeadlockClient([]), telemetry })
-  const lockWaits = createWaiterManager({ clock, detector, telemetry })
+  const waiterManager = createWaiterManager({ clock, detector, telemetry })
   const storage = new Storage(
     {
       kv,
-      lockWaits,
+      waiterManager,
       placementDriver,
       clock,
       telemetry,
@@ -131,7 +131,7 @@ export async function openTestCluster(
     async close() {
       server.close()
       await listening?.close(0)
-      lockWaits.close()
+      waiterManager.close()
       await storage.close()
       detector.close()
       await engine.close()

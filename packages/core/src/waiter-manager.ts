@@ -57,7 +57,7 @@ export interface LockRelease {
   readonly keys: readonly Uint8Array[]
 }
 
-export interface LockWaitsSupports {
+export interface WaiterManagerSupports {
   /** False if waiting is unsupported, so that each wait ends immediately with `timeout`. */
   readonly waits: boolean
 }
@@ -65,8 +65,8 @@ export interface LockWaitsSupports {
 /**
  * A store's waiter manager: tracks the transactions that wait for locks, whether the locks are in memory or on disk.
  */
-export interface LockWaits {
-  readonly supports: LockWaitsSupports
+export interface WaiterManager {
+  readonly supports: WaiterManagerSupports
   /** Waits until the lock is released, the wait times out, or a deadlock is detected. */
   wait(wait: LockWait): Promise<LockWaitResult>
   /**
@@ -76,9 +76,9 @@ export interface LockWaits {
 }
 
 /**
- * Creates a {@link LockWaits} that never waits: each wait ends immediately, and the client gets a key-is-locked error.
+ * Creates a {@link WaiterManager} that never waits: each wait ends immediately, and the client gets a key-is-locked error.
  */
-export function noLockWaits(): LockWaits {
+export function noopWaiterManager(): WaiterManager {
   return { supports: { waits: false }, wait: async () => ({ type: 'timeout' }), release() {} }
 }
 

@@ -1,32 +1,32 @@
 import type { Instant } from '../src/clock.ts'
-import type { LockWait, LockWaitResult, LockWaits } from '../src/lock-waits.ts'
+import type { LockWait, LockWaitResult, WaiterManager } from '../src/waiter-manager.ts'
 import type { TestApi } from './test-api.ts'
 
 /**
  * The implementation under test, which initially has no waiters, and its clock. The implementation's wait timeout must
  * be configured to at least 1,000 ms.
  */
-export interface LockWaitsFixture {
-  readonly waits: LockWaits
+export interface WaiterManagerFixture {
+  readonly waits: WaiterManager
   now(): Instant
   /** Advances time by `ms`, and resolves once everything due by then has run. */
   advance(ms: number): Promise<void>
 }
 
-export interface LockWaitsComplianceOptions {
+export interface WaiterManagerComplianceOptions {
   /** Called once for each test. */
-  create(): LockWaitsFixture | Promise<LockWaitsFixture>
+  create(): WaiterManagerFixture | Promise<WaiterManagerFixture>
 }
 
 /**
- * Compliance suite for {@link LockWaits}. If the implementation does not support waiting, the suite checks only that a
+ * Compliance suite for {@link WaiterManager}. If the implementation does not support waiting, the suite checks only that a
  * wait returns a timeout.
  */
-export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOptions): void {
+export function waiterManagerCompliance(t: TestApi, options: WaiterManagerComplianceOptions): void {
   const { describe, it, expect } = t
   const key = (keyIndex: number) => Uint8Array.of(0x6b, keyIndex)
 
-  interface TestContext extends LockWaitsFixture {
+  interface TestContext extends WaiterManagerFixture {
     /**
      * Starts waiting for the lock of transaction `lockTs`. The result is stored in `results` under the waiter's start
      * timestamp.

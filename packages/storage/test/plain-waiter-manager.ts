@@ -4,10 +4,10 @@ import {
   type LockRelease,
   type LockWait,
   type LockWaitResult,
-  type LockWaits,
+  type WaiterManager,
 } from '@stratakv/core'
 
-export interface PlainLockWaits extends LockWaits {
+export interface PlainWaiterManager extends WaiterManager {
   /** The waits that have not ended. */
   readonly waiting: readonly LockWait[]
   /** Every call of `release`, in order. */
@@ -16,8 +16,8 @@ export interface PlainLockWaits extends LockWaits {
   endFirst(end: LockWaitResult): void
 }
 
-/** The simplest {@link LockWaits}: a release ends all waits for its keys immediately. It does not detect deadlocks. */
-export function plainLockWaits(clock: Clock): PlainLockWaits {
+/** The simplest {@link WaiterManager}: a release ends all waits for its keys immediately. It does not detect deadlocks. */
+export function plainWaiterManager(clock: Clock): PlainWaiterManager {
   const waits = new Map<LockWait, (end: LockWaitResult) => void>()
   const releases: LockRelease[] = []
   return {
