@@ -8,7 +8,7 @@ const queryOf = (values: Record<string, string>) => {
   return 'path' in request ? Object.fromEntries(new URLSearchParams(request.path.split('?')[1])) : request
 }
 const stored = (text: string, byte_count = Buffer.byteLength(text)) => ({
-  start: Buffer.from(text).toString('hex'),
+  prefix: Buffer.from(text).toString('hex'),
   byte_count,
 })
 

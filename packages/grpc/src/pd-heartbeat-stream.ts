@@ -130,7 +130,7 @@ export class PdHeartbeatStream {
       try {
         await this.#members.leader()
       } catch {
-        // PD has no leader yet. The error can be ignored, because periodic heartbeats also fail in an outage.
+        // PD has no leader yet. The error is not logged, because failing store heartbeats already report it.
         hasLeader = false
       }
       this.#reconnectTimer = undefined

@@ -6,8 +6,8 @@ import {
   enumOption,
   fractionOption,
   ignored,
+  labelKeysOption,
   labelListOption,
-  nameListOption,
   numberOption,
   type PdOption,
   stringOption,
@@ -28,7 +28,7 @@ export const pdOptions = {
     'Number of replicas per region. If there are fewer stores, each store gets one replica.',
     { min: 1, max: 1000 },
   ),
-  locationLabels: nameListOption(
+  locationLabels: labelKeysOption(
     'replication.location-labels',
     'Store label keys that describe the topology, from the highest level to the lowest, such as ["zone", "host"]. The replicas of a region are spread over different locations.',
   ),

@@ -9,8 +9,8 @@ export interface PdOption<T, Key extends string = string> {
   readonly default: T
   /** The user-facing description, usually one sentence. */
   readonly doc: string
-  /** The value type. `flag` is a boolean, and `names` is a list of label keys. Durations are in milliseconds. */
-  readonly type: 'number' | 'flag' | 'duration' | 'names' | 'labels' | 'text'
+  /** The value type. `flag` is a boolean. Durations are in milliseconds. */
+  readonly type: 'number' | 'flag' | 'duration' | 'label-keys' | 'labels' | 'text'
   /** Describes the allowed values, for error messages. */
   readonly expected: string
   /** True if the option has no effect, and is only stored and returned for compatibility with tools. */
@@ -99,10 +99,10 @@ export function durationOption<Key extends string>(key: Key, defaultText: string
   })
 }
 
-export function nameListOption<Key extends string>(key: Key, doc: string) {
+export function labelKeysOption<Key extends string>(key: Key, doc: string) {
   return option<readonly string[], Key>(key, [], doc, {
-    type: 'names',
-    expected: 'a list of names such as ["zone", "host"]',
+    type: 'label-keys',
+    expected: 'a list of label keys such as ["zone", "host"]',
     schema: v.array(labelKey),
     fromText: (text) => (text === '' ? [] : text.split(',')),
     format: (value) => value.join(','),

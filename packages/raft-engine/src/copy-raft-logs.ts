@@ -13,8 +13,8 @@ import {
 /** Region that holds the in-progress marker in the target. PD never allocates region id 0. */
 const markerRegionId: RegionId = 0
 const markerKey: Uint8Array = new TextEncoder().encode('copy')
-/** Means "in progress". Only the presence of the key is checked. */
-const markerValue: Uint8Array = new TextEncoder().encode('under way')
+/** Only the presence of the key is checked. */
+const markerValue: Uint8Array = new TextEncoder().encode('in progress')
 
 /** Maximum number of entries per read. A byte limit alone would not bound the number of empty entries. */
 const maxReadCount = 4096

@@ -313,7 +313,7 @@ class KvRaftLog implements RaftLogEngine {
       for (const [regionId, { from, to }] of plan.rangeDeletes())
         await finishCompaction(this.#engine, regionId, from, to)
     } catch (error) {
-      // The stored floor (the region's first valid index) still hides the entries that were not deleted, so the log
+      // The first-index record still hides the entries that were not deleted, so the log
       // stays correct and only wastes space. Later writes fail, because the engine rejects writes after an error.
       this.#fatalError = error
     }

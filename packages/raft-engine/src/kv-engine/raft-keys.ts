@@ -1,12 +1,12 @@
 import { assert, equalBytes, type LogIndex, type RegionId } from '@stratakv/core'
 
 // The entry and Raft state keys match TiKV's RaftDB (components/keys/src/lib.rs). The keys for a region's other
-// key-value pairs and for its floor (first valid index) are specific to StrataKV. **Do not renumber**: see FORMAT.md.
+// key-value pairs and for its first index are specific to StrataKV. **Do not renumber**: see FORMAT.md.
 const prefix = [0x01, 0x02] as const
 const entrySuffix = 0x01
 const stateSuffix = 0x02
 const valueSuffix = 0x80
-const floorSuffix = 0x81
+const firstIndexSuffix = 0x81
 
 /** Key "R", under which callers store a region's Raft state. It maps to RaftDB's Raft state key. */
 const stateKey: Uint8Array = Uint8Array.of(0x52)
@@ -20,12 +20,12 @@ export const raftKeysStart: Uint8Array = Uint8Array.of(...prefix)
 export const raftKeysEnd: Uint8Array = Uint8Array.of(prefix[0], prefix[1] + 1)
 
 /**
- * A decoded engine key. A `floor` key stores the region's first valid index. `foreign` keys do not belong to this log.
+ * A decoded engine key. A `first-index` key stores the region's first valid index. `foreign` keys do not belong to this log.
  */
 export type RaftKey =
   | { readonly kind: 'entry'; readonly regionId: RegionId; readonly index: LogIndex }
   | { readonly kind: 'value'; readonly regionId: RegionId; readonly key: Uint8Array }
-  | { readonly kind: 'floor'; readonly regionId: RegionId }
+  | { readonly kind: 'first-index'; readonly regionId: RegionId }
   | { readonly kind: 'foreign' }
 
 export function entryKey(regionId: RegionId, index: LogIndex): Uint8Array {
@@ -47,21 +47,21 @@ export function valueKey(regionId: RegionId, key: Uint8Array): Uint8Array {
 }
 
 /**
- * Key of the region's floor (its first valid index). Entries below it are compacted, even if they are still in the
+ * Key of the region's first valid index. Entries below it are compacted, even if they are still in the
  * engine.
  */
-export function floorKey(regionId: RegionId): Uint8Array {
-  return regionKey(regionId, floorSuffix, regionKeyBytes)
+export function firstIndexKey(regionId: RegionId): Uint8Array {
+  return regionKey(regionId, firstIndexSuffix, regionKeyBytes)
 }
 
-export function encodeFloor(index: LogIndex): Uint8Array {
+export function encodeFirstIndex(index: LogIndex): Uint8Array {
   const value = new Uint8Array(8)
   putUint64(value, 0, index)
   return value
 }
 
 /** Returns `undefined` if the value is invalid. */
-export function decodeFloor(value: Uint8Array): LogIndex | undefined {
+export function decodeFirstIndex(value: Uint8Array): LogIndex | undefined {
   return value.length === 8 ? readUint64(value, 0) : undefined
 }
 
@@ -81,8 +81,8 @@ export function decodeKey(encoded: Uint8Array): RaftKey {
       const isValid = key.length > 0 && !equalBytes(key, stateKey)
       return isValid ? { kind: 'value', regionId, key } : { kind: 'foreign' }
     }
-    case floorSuffix:
-      return encoded.length === regionKeyBytes ? { kind: 'floor', regionId } : { kind: 'foreign' }
+    case firstIndexSuffix:
+      return encoded.length === regionKeyBytes ? { kind: 'first-index', regionId } : { kind: 'foreign' }
     default:
       return { kind: 'foreign' }
   }

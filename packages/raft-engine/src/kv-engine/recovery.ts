@@ -8,11 +8,11 @@ import {
   toHex,
 } from '@stratakv/core'
 import {
-  decodeFloor,
+  decodeFirstIndex,
   decodeKey,
   entriesEnd,
   entryKey,
-  floorKey,
+  firstIndexKey,
   type RaftKey,
   raftKeysEnd,
   raftKeysStart,
@@ -28,12 +28,12 @@ const expectedValueCount = 4
 /** The stored state of a region. */
 interface RecoveredRegion {
   /**
-   * The engine has the entries `[firstIndex, endIndex)`. Those below `floor`, the stored first valid index, are
+   * The engine has the entries `[firstIndex, endIndex)`. Those below `firstValidIndex`, from the first-index record, are
    * compacted but not yet deleted.
    */
   readonly firstIndex: LogIndex
   readonly endIndex: LogIndex
-  readonly floor: LogIndex | undefined
+  readonly firstValidIndex: LogIndex | undefined
   readonly values: ReadonlyMap<string, RaftLogValue>
 }
 
@@ -44,7 +44,11 @@ interface RecoveredRegion {
  */
 export async function recoverRegions(engine: KvEngine, name: string): Promise<Map<RegionId, RegionLog>> {
   const logs = new Map<RegionId, RegionLog>()
-  const unfinishedCompactions: { readonly regionId: RegionId; readonly from: LogIndex; readonly floor: LogIndex }[] = []
+  const unfinishedCompactions: {
+    readonly regionId: RegionId
+    readonly from: LogIndex
+    readonly firstValidIndex: LogIndex
+  }[] = []
   const iterator = engine.iterate('raft', {
     lowerBound: raftKeysStart,
     upperBound: raftKeysEnd,
@@ -58,33 +62,38 @@ export async function recoverRegions(engine: KvEngine, name: string): Promise<Ma
         found = await iterator.next()
         continue
       }
-      const { firstIndex, endIndex, floor, values } = await readRegion(iterator, key, name)
-      if (floor !== undefined)
-        unfinishedCompactions.push({ regionId: key.regionId, from: Math.min(firstIndex, floor), floor })
-      const start = Math.min(Math.max(firstIndex, floor ?? 0), endIndex)
+      const { firstIndex, endIndex, firstValidIndex, values } = await readRegion(iterator, key, name)
+      if (firstValidIndex !== undefined)
+        unfinishedCompactions.push({
+          regionId: key.regionId,
+          from: Math.min(firstIndex, firstValidIndex),
+          firstValidIndex,
+        })
+      const start = Math.min(Math.max(firstIndex, firstValidIndex ?? 0), endIndex)
       if (start < endIndex || values.size > 0) logs.set(key.regionId, { firstIndex: start, endIndex, values })
       found = iterator.valid
     }
   } finally {
     iterator.close()
   }
-  for (const { regionId, from, floor } of unfinishedCompactions) await finishCompaction(engine, regionId, from, floor)
+  for (const { regionId, from, firstValidIndex } of unfinishedCompactions)
+    await finishCompaction(engine, regionId, from, firstValidIndex)
   return logs
 }
 
-/** Completes a log compaction: deletes the entries below `floor` (the first valid index), and then the floor record. */
+/** Completes a log compaction: deletes the entries below `firstValidIndex`, and then the first-index record. */
 export async function finishCompaction(
   engine: KvEngine,
   regionId: RegionId,
   from: LogIndex,
-  floor: LogIndex,
+  firstValidIndex: LogIndex,
 ): Promise<void> {
-  // The deletion of the entries must be durable before the floor record is deleted. Otherwise a crash could leave
-  // compacted entries without a floor record, and recovery would treat them as valid.
-  await engine.deleteRange('raft', entryKey(regionId, from), entryKey(regionId, floor), {
+  // The deletion of the entries must be durable before the first-index record is deleted. Otherwise a crash could leave
+  // compacted entries without a first-index record, and recovery would treat them as valid.
+  await engine.deleteRange('raft', entryKey(regionId, from), entryKey(regionId, firstValidIndex), {
     sync: engine.supports.durable,
   })
-  await engine.write([{ type: 'delete', cf: 'raft', key: floorKey(regionId) }], { sync: false })
+  await engine.write([{ type: 'delete', cf: 'raft', key: firstIndexKey(regionId) }], { sync: false })
 }
 
 /** Reads one region. `iterator` must be positioned at its first key, and is left at the first key after it. */
@@ -109,16 +118,16 @@ async function readRegion(
     endIndex = last.index + 1
     await iterator.seek(upperBound)
   }
-  let floor: LogIndex | undefined
+  let firstValidIndex: LogIndex | undefined
   const values = new Map<string, RaftLogValue>()
   for (; iterator.valid; await iterator.next()) {
     const key = decodeKey(iterator.key)
     if (key.kind === 'foreign') continue
     if (key.regionId !== regionId) break
     if (key.kind === 'value') values.set(toHex(key.key), [key.key, new Uint8Array(iterator.value)])
-    if (key.kind !== 'floor') continue
-    floor = decodeFloor(iterator.value)
-    if (floor === undefined) {
+    if (key.kind !== 'first-index') continue
+    firstValidIndex = decodeFirstIndex(iterator.value)
+    if (firstValidIndex === undefined) {
       throw new RaftLogCorruptionError(
         name,
         undefined,
@@ -126,5 +135,5 @@ async function readRegion(
       )
     }
   }
-  return { firstIndex, endIndex, floor, values }
+  return { firstIndex, endIndex, firstValidIndex, values }
 }

@@ -10,7 +10,7 @@ import {
   type RegionId,
   toHex,
 } from '@stratakv/core'
-import { encodeFloor, entryKey, floorKey, valueKey } from './raft-keys.ts'
+import { encodeFirstIndex, entryKey, firstIndexKey, valueKey } from './raft-keys.ts'
 import { countEntries, emptyRegionLog, type RegionLog } from './region-log.ts'
 
 /** Maximum size of one write. LevelDB and RocksDB hold two copies of a write batch in memory. */
@@ -135,14 +135,14 @@ class PlannedWrite {
     if (!isEmpty && firstIndex > log.endIndex) throw new RaftLogGapError(regionId, firstIndex, log.endIndex)
     let { rangeDelete } = region
     if (rangeDelete !== undefined && firstIndex < rangeDelete.to) {
-      // The new entries overlap compacted entries that are still in the engine. The floor record (the first valid
-      // index) would hide the new entries too, so delete the compacted entries and the floor record in this batch.
+      // The new entries overlap compacted entries that are still in the engine. The first-index record
+      // would hide the new entries too, so delete the compacted entries and the first-index record in this batch.
       for (let index = rangeDelete.from; index < rangeDelete.to; index++) this.#delete(entryKey(regionId, index))
-      this.#delete(floorKey(regionId))
+      this.#delete(firstIndexKey(regionId))
       rangeDelete = undefined
     } else if (rangeDelete !== undefined && isEmpty) {
-      // Keep the floor equal to the first index, so that recovery does not have to search for the first valid entry.
-      rangeDelete = this.#putFloor(regionId, rangeDelete.from, firstIndex)
+      // Keep the first-index record up to date, so that recovery does not have to search for the first valid entry.
+      rangeDelete = this.#putFirstIndex(regionId, rangeDelete.from, firstIndex)
     }
     entries.forEach((entry, at) => void this.#put(entryKey(regionId, firstIndex + at), entry))
     const endIndex = firstIndex + entries.length
@@ -161,7 +161,7 @@ class PlannedWrite {
     this.needsReadSnapshot = true
     let { rangeDelete } = region
     if (rangeDelete !== undefined || index - log.firstIndex > this.#maxPointDeletes) {
-      rangeDelete = this.#putFloor(regionId, rangeDelete?.from ?? log.firstIndex, index)
+      rangeDelete = this.#putFirstIndex(regionId, rangeDelete?.from ?? log.firstIndex, index)
     } else {
       for (let at = log.firstIndex; at < index; at++) this.#delete(entryKey(regionId, at))
     }
@@ -170,8 +170,8 @@ class PlannedWrite {
     return compacted
   }
 
-  #putFloor(regionId: RegionId, from: LogIndex, to: LogIndex): PendingRangeDelete {
-    this.#put(floorKey(regionId), encodeFloor(to))
+  #putFirstIndex(regionId: RegionId, from: LogIndex, to: LogIndex): PendingRangeDelete {
+    this.#put(firstIndexKey(regionId), encodeFirstIndex(to))
     return { from, to }
   }
 

@@ -2,12 +2,12 @@ import { compareBytes, equalBytes } from '@stratakv/core'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
-  decodeFloor,
+  decodeFirstIndex,
   decodeKey,
-  encodeFloor,
+  encodeFirstIndex,
   entriesEnd,
   entryKey,
-  floorKey,
+  firstIndexKey,
   raftKeysEnd,
   raftKeysStart,
   valueKey,
@@ -21,9 +21,9 @@ it('round-trip and stay within the bounds', () => {
     fc.property(id, id, name, (regionId, index, key) => {
       expect(decodeKey(entryKey(regionId, index))).toEqual({ kind: 'entry', regionId, index })
       expect(decodeKey(valueKey(regionId, key))).toEqual({ kind: 'value', regionId, key })
-      expect(decodeKey(floorKey(regionId))).toEqual({ kind: 'floor', regionId })
-      expect(decodeFloor(encodeFloor(index))).toBe(index)
-      for (const encoded of [entryKey(regionId, index), valueKey(regionId, key), floorKey(regionId)]) {
+      expect(decodeKey(firstIndexKey(regionId))).toEqual({ kind: 'first-index', regionId })
+      expect(decodeFirstIndex(encodeFirstIndex(index))).toBe(index)
+      for (const encoded of [entryKey(regionId, index), valueKey(regionId, key), firstIndexKey(regionId)]) {
         expect(compareBytes(raftKeysStart, encoded) < 0 && compareBytes(encoded, raftKeysEnd) < 0).toBe(true)
       }
     }),
@@ -38,7 +38,7 @@ it('order by region, then entries by index, then all else', () => {
       expect(order).toBe(region === otherRegion ? sign(index, otherIndex) : sign(region, otherRegion))
       expect(compareBytes(entryKey(region, index), entriesEnd(region))).toBeLessThan(0)
       expect(compareBytes(entriesEnd(region), valueKey(region, key))).toBeLessThanOrEqual(0)
-      expect(compareBytes(valueKey(region, key), floorKey(region))).toBeLessThan(0)
+      expect(compareBytes(valueKey(region, key), firstIndexKey(region))).toBeLessThan(0)
     }),
   )
 })
@@ -55,7 +55,7 @@ it('decode from arbitrary bytes to a key with the same encoding, or as foreign',
       fc.pre(inBounds)
       const key = decodeKey(bytes)
       if (key.kind === 'entry') expect(equalBytes(entryKey(key.regionId, key.index), bytes)).toBe(true)
-      if (key.kind === 'floor') expect(equalBytes(floorKey(key.regionId), bytes)).toBe(true)
+      if (key.kind === 'first-index') expect(equalBytes(firstIndexKey(key.regionId), bytes)).toBe(true)
       if (key.kind === 'value') expect(equalBytes(valueKey(key.regionId, key.key), bytes)).toBe(true)
     }),
   )

@@ -8,7 +8,7 @@ it('a store whose process is profiled by another store names that store', async 
   for (const path of ['/profiles', '/profiles/files', '/debug/pprof/heap']) {
     const response = await fetch(`http://${other.endpoints.status}${path}`)
     expect(response.status).toBe(501)
-    expect(await response.text()).toContain(`with store ${recording.route.storeId}, whose profiles`)
+    expect(await response.text()).toContain(`with store ${recording.route.storeId}, which serves the profiles`)
     // Without this header, go tool pprof does not show the text.
     expect(response.headers.get('x-go-pprof')).toBe('1')
   }
