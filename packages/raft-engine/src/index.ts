@@ -27,4 +27,3 @@ export { type LogFileName, type LogQueue, logFileName, parseFileName, reservedFi
 export type { RaftEngineListener } from './listener.ts'
 export { RaftEngineOptionError, type RaftEngineOptions, type RecoveryMode } from './options.ts'
 export { openRaftEngine, type RaftEngine, type RaftEngineDeps, type RaftEngineStats } from './raft-engine.ts'
-export { verifyCodecs } from './verify-codecs.ts'

@@ -1,3 +1,8 @@
+/**
+ * Checks custom codecs without loading the rest of Raft Engine.
+ *
+ * @packageDocumentation
+ */
 import {
   type Checksum,
   type Compressor,

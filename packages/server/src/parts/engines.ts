@@ -1,5 +1,6 @@
 import { type Checksum, type Compressor, type KvEngine, MiB, type RaftLogEngine, withComponent } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
+import { verifyCodecs } from '@stratakv/raft-engine/verify-codecs'
 import { storeIdentKey } from '@stratakv/raftstore'
 import { createChecksum, createCompressor, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import {
@@ -42,7 +43,6 @@ export async function openEngines(runtime: NodeRuntime, directory: DataDirectory
     ...(parts.compressor && { compressor: await createPart(parts, 'compressor', context, createCompressor) }),
   }
   for (const [name, codec] of Object.entries(codecs)) {
-    const { verifyCodecs } = await import('@stratakv/raft-engine')
     await blamePart(name, () => verifyCodecs({ [name]: codec }))
   }
   const { engine, engineDirectoryName } = await openEngine(runtime, directory)
