@@ -14,7 +14,13 @@ import {
 } from '@stratakv/core'
 import { createChecksum, createCompressor, createKernels } from '@stratakv/wasm'
 
-type Codecs = { readonly checksum?: Checksum | undefined; readonly compressor?: Compressor | undefined }
+/** Replacements for the built-in codecs of Raft Engine. */
+export interface Codecs {
+  /** Computes the checksums of log batches. Default: the built-in WebAssembly kernel. */
+  readonly checksum?: Checksum
+  /** Compresses log batches in the LZ4 block format. Default: the built-in WebAssembly kernel. */
+  readonly compressor?: Compressor
+}
 
 const codecsCheck = is.having<Codecs>({
   checksum: is.optional(is.checksum),

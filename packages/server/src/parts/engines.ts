@@ -1,6 +1,6 @@
-import { type Checksum, type Compressor, type KvEngine, MiB, type RaftLogEngine, withComponent } from '@stratakv/core'
+import { type Checksum, type KvEngine, MiB, type RaftLogEngine, withComponent } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
-import { verifyCodecs } from '@stratakv/raft-engine/verify-codecs'
+import { type Codecs, verifyCodecs } from '@stratakv/raft-engine/verify-codecs'
 import { storeIdentKey } from '@stratakv/raftstore'
 import { createChecksum, createCompressor, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import {
@@ -25,8 +25,6 @@ export interface Engines {
   /** Returns the subdirectories of the data directory that must exist when the node restarts. */
   requiredDirectories(pdDirectories: readonly string[]): Promise<string[]>
 }
-
-type Codecs = { checksum?: Checksum; compressor?: Compressor }
 
 const minMemtableBytes = MiB(4)
 const maxMemtableBytes = MiB(32)
