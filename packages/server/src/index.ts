@@ -12,6 +12,7 @@
  */
 
 export { InvalidArgumentError } from '@stratakv/core'
+export { DiskHangError } from '@stratakv/file-io'
 export { type HostPort, isLoopback, parseAddress } from './config/addresses.ts'
 export {
   type CheckedConfig,
@@ -70,7 +71,6 @@ export type { BaseContext, DirectoryContext, EventLoop, PartFactory, Parts } fro
 export { MissingJoinConfigError } from './pd/node-pd.ts'
 export { PlacementDriverNode, type PlacementDriverNodeOptions } from './pd/placement-driver-node.ts'
 export { ClusterApiVersionError } from './store/cluster-api-version.ts'
-export { DiskHangError } from './store/disk-watchdog.ts'
 export { KeyspacesDisabledError } from './store/embedded-client.ts'
 export { tikvVersion } from './store/open-store.ts'
 export type { EmbeddedClientApi, KeyFormat, Store } from './store/store.ts'

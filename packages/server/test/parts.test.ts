@@ -2,6 +2,7 @@ import { readdir } from 'node:fs/promises'
 import { v1 } from '@stratakv/api-v2'
 import {
   ClosedError,
+  type File,
   InProcessNetwork,
   InvalidArgumentError,
   type KvEngine,
@@ -19,7 +20,13 @@ import { createMemoryClusterRecords, createMemoryDisk, createMemoryEngine, creat
 import { openPlacementDriver } from '@stratakv/pd-server'
 import { createLockTable } from '@stratakv/pessimistic-lock'
 import { openRaftEngine } from '@stratakv/raft-engine'
-import { EngineMismatchError, type Parts, StorageNode, type StorageNodeOptions } from '@stratakv/server'
+import {
+  EngineMismatchError,
+  type Parts,
+  PlacementDriverNode,
+  StorageNode,
+  type StorageNodeOptions,
+} from '@stratakv/server'
 import { prometheusTelemetry } from '@stratakv/telemetry'
 import { faultyFileSystem } from '@stratakv/testkit'
 import { createReferenceChecksum, createReferenceCompressor } from '@stratakv/wasm'
@@ -228,6 +235,58 @@ describe('a part factory', () => {
   })
 })
 
+function withMethod<T extends object, Name extends keyof T>(target: T, name: Name, method: T[Name]): T {
+  const original = recording(target, new Set())
+  return new Proxy(target, { get: (_, key) => (key === name ? method : Reflect.get(original, key)) })
+}
+
+describe('a setting that the default part implements', () => {
+  it.each<[keyof Parts, string, unknown]>([
+    ['engine', 'storage.block-cache.capacity', 1 << 21],
+    ['raftLog', 'raft-engine.target-file-size', 1 << 20],
+    ['fileSystem', 'storage.io-backend', 'node'],
+    ['flowControl', 'storage.flow-control.l0-files-threshold', 3],
+    ['waiterManager', 'pessimistic-txn.wait-for-lock-timeout', 5000],
+    ['transport', 'server.snap-max-write-bytes-per-sec', 1000],
+    ['placementDriver', 'pd.endpoints', ['127.0.0.1:1']],
+  ])('is rejected unless the replacement of %s reads %s', async (name, key, value) => {
+    await using standalone = await openStandalonePd()
+    await using first = await temporaryDirectory()
+    await using second = await temporaryDirectory()
+    const ignoring = cases[name].replacement({ network: new InProcessNetwork({ clock }), pd: standalone.pd })
+    const config = { [key]: value }
+    const error = await failedOpen({ dataDir: first.path, config, parts: { [name]: ignoring } })
+    expect(error).toEqual(blames(`part ${name}`, `the config sets ${key}`))
+    const reading = (context: { config: { current: Record<string, unknown> } }) => {
+      expect(context.config.current[key]).toEqual(value)
+      return ignoring(context as never)
+    }
+    await using fresh = await openStandalonePd()
+    const parts = { placementDriver: () => fresh.pd, [name]: reading }
+    await (await StorageNode.open({ dataDir: second.path, config, parts })).close()
+  })
+
+  it('processMetrics is rejected unless the replacement of telemetry reads it', async () => {
+    const open = (telemetry: Required<Parts>['telemetry']) => ({
+      config: inMemory,
+      processMetrics: true,
+      parts: { telemetry },
+    })
+    const create = () => prometheusTelemetry({ clock }, { processMetrics: false })
+    expect(await failedOpen(open(create))).toEqual(blames('part telemetry', 'processMetrics'))
+    await using _ = await StorageNode.open(
+      open(({ processMetrics }) => {
+        expect(processMetrics).toBe(true)
+        return create()
+      }),
+    )
+  })
+
+  it('the directory of a standalone PD is rejected with the memory engine', async () => {
+    await expect(PlacementDriverNode.open({ config: inMemory, directory: 'pd' })).rejects.toThrow('options.directory')
+  })
+})
+
 describe('a faulty part', () => {
   const [checksum, compressor] = [createReferenceChecksum(), createReferenceCompressor()]
 
@@ -240,6 +299,28 @@ describe('a faulty part', () => {
     ['compressor', 'reads no LZ4', { ...compressor, decompress: (block: Uint8Array) => block }],
   ])('%s that %s is rejected, and the data is kept', async (name, _, part) => {
     expect(await failedRestart({ parts: { [name]: () => part } })).toEqual(blames(`part ${name}`, 'known-answer test'))
+  })
+
+  it.each<[string, (file: File) => File['readAt']]>([
+    [
+      'flips a bit in large reads',
+      (file) => async (target, offset) => {
+        const readBytes = await file.readAt(target, offset)
+        if (readBytes > 100) target[100]! ^= 1
+        return readBytes
+      },
+    ],
+    ['returns short reads', (file) => (target, offset) => file.readAt(target.subarray(0, 64), offset)],
+    ['ignores the offset of a view', (file) => (target, offset) => file.readAt(new Uint8Array(target.buffer), offset)],
+  ])('fileSystem that %s of the Raft log is rejected, and the data is kept', async (_, faultyRead) => {
+    const fileSystem: Parts['fileSystem'] = async ({ createDefault }) => {
+      const fs = await createDefault()
+      return withMethod(fs, 'open', async (path, mode) => {
+        const file = await fs.open(path, mode)
+        return path.includes('/raft-engine/') ? withMethod(file, 'readAt', faultyRead(file)) : file
+      })
+    }
+    expect(await failedRestart({ parts: { fileSystem } })).toEqual(blames('part fileSystem', 'read-back test'))
   })
 
   it('list that is an instance of a class is rejected', async () => {

@@ -72,7 +72,7 @@ function runPd(flags: PdFlags): Promise<void> {
     warnAboutUnknownKeys(unknownKeys, logger)
     const stopSignal = waitForStopSignal()
     const signal = startupSignal(stopSignal)
-    const directory = `${config['storage.data-dir']}/pd`
+    const directory = config['storage.engine'] === 'memory' ? undefined : `${config['storage.data-dir']}/pd`
     const options = { ...composition, directory, config, logger, signal, processMetrics: true }
     await using pd = await PlacementDriverNode.open(options)
     try {

@@ -66,7 +66,8 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
   const modules = standardModules().filter(({ name }) => options.useProcesses || name !== 'profiler')
   const { keys } = configSchema(modules)
   const pdConfig = Object.fromEntries(Object.entries(config).filter(([key]) => keys.has(key)))
-  await using pd = await PlacementDriverNode.open({ directory: options.pdDirectory, config: pdConfig, logger, modules })
+  const directory = config['storage.engine'] === 'memory' ? undefined : options.pdDirectory
+  await using pd = await PlacementDriverNode.open({ directory, config: pdConfig, logger, modules })
   const { address: pdAddress } = await pd.serve()
   const runningStores: RunningStore[] = []
   let isStopRequested = false

@@ -1,11 +1,17 @@
+import { InvalidArgumentError } from '@stratakv/core'
+import { verifyFileSystem, watchDisks } from '@stratakv/file-io'
 import { MemberRemovedError } from '@stratakv/pd-server'
 import { configKeys } from '../config/keys.ts'
-import { type DataDirectory, openDataDirectory, placementDriverDirectory } from '../data-directory/data-directory.ts'
+import {
+  type DataDirectory,
+  openDataDirectory,
+  placementDriverDirectory,
+  raftEngineDirectory,
+} from '../data-directory/data-directory.ts'
 import { reachableAddress } from '../http/port-access.ts'
 import { openEngines } from '../parts/engines.ts'
 import { createPart } from '../parts/parts.ts'
 import { type NodePd, openEmbeddedPd, remotePd, transferPdLeadership } from '../pd/node-pd.ts'
-import { watchDisks } from '../store/disk-watchdog.ts'
 import { type OpenStore, openStore } from '../store/open-store.ts'
 import type { Store } from '../store/store.ts'
 import { DisposalStack } from './disposal-stack.ts'
@@ -101,6 +107,14 @@ async function openDirectory({ parts, context, stack }: NodeRuntime): Promise<Da
     },
   )
   stack.defer(() => directory.release())
+  if (parts.fileSystem !== undefined) {
+    const hasLog = directory.requiredDirectories.includes(raftEngineDirectory)
+    const path = hasLog ? directory.raftEnginePath : directory.path
+    await verifyFileSystem(context.fileSystem, path).catch((cause) => {
+      if (!(cause instanceof InvalidArgumentError)) throw cause
+      throw new CompositionError('part fileSystem', cause.message, { cause })
+    })
+  }
   return directory
 }
 

@@ -1,6 +1,7 @@
 import { type HttpTransport, PdHttpClient } from '@stratakv/client/pd-http'
 import {
   ByteQuota,
+  type Clock,
   type ClusterRecords,
   type HttpHandler,
   is,
@@ -28,7 +29,7 @@ import { configSchema, defaultModules } from '../modules/default-modules.ts'
 import type { Module, ModuleContext, NodeContext } from '../modules/module.ts'
 import { ModuleHost } from '../modules/module-host.ts'
 import { openNodeFileSystem } from '../parts/node-file-system.ts'
-import { createPart, type Parts } from '../parts/parts.ts'
+import { type BaseContext, createPart, type Parts } from '../parts/parts.ts'
 import { DisposalStack } from './disposal-stack.ts'
 import { CompositionError, startupError } from './errors.ts'
 
@@ -128,9 +129,7 @@ export async function withRuntime<T>(
     const base = { config, logger, defer: stack.defer }
     const clock = await createPart(parts, 'clock', base, systemClock)
     const random = await createPart(parts, 'random', base, systemRandom)
-    const telemetry = await createPart(parts, 'telemetry', { ...base, clock }, () =>
-      prometheusTelemetry({ clock }, { processMetrics: options.processMetrics ?? false }),
-    )
+    const telemetry = await createTelemetry(parts, { ...base, clock }, options.processMetrics ?? false)
     const isMemory = values['storage.engine'] === 'memory'
     let logBackend = () => {}
     const fileSystem = await createPart(parts, 'fileSystem', { ...base, clock, random, telemetry }, async () => {
@@ -168,6 +167,25 @@ export async function withRuntime<T>(
     await stack.disposeAndLog()
     throw failure
   }
+}
+
+async function createTelemetry(parts: Parts, base: BaseContext & { clock: Clock }, processMetrics: boolean) {
+  let isIgnored = processMetrics
+  const context = {
+    ...base,
+    get processMetrics() {
+      isIgnored = false
+      return processMetrics
+    },
+  }
+  const telemetry = await createPart(parts, 'telemetry', context, () =>
+    prometheusTelemetry({ clock: base.clock }, { processMetrics: context.processMetrics }),
+  )
+  if (!isIgnored) return telemetry
+  throw new CompositionError(
+    'part telemetry',
+    'it ignores processMetrics: read it in the factory, or call createDefault',
+  )
 }
 
 /** Runs the `setup` of every module. */

@@ -27,10 +27,14 @@ import {
 import type { PrometheusTelemetry } from '@stratakv/telemetry'
 import type { NodeContext } from '../modules/module.ts'
 import { CompositionError, runComponent } from '../node/errors.ts'
+import { watchDefaultKeys } from './default-keys.ts'
 
 /**
  * Creates a part. To replace the default, return another implementation. To wrap it, call `createDefault`, which
  * returns the same instance on every call. The node releases the default even if the factory throws.
+ *
+ * A replacement takes over the config keys of the default, such as `raft-engine.*` for `raftLog`. If one of them is set
+ * and the factory does not read it from `context.config.current`, `open` throws CompositionError.
  */
 export type PartFactory<Part, Context = NodeContext> = (
   context: Context & { createDefault(): Promise<Part> },
@@ -113,8 +117,11 @@ export interface Parts {
   readonly clock?: PartFactory<Clock, BaseContext>
   /** Default: the system RNG. Tokens always come from the system RNG. */
   readonly random?: PartFactory<Random, BaseContext>
-  /** Receives metrics. Default: they are kept for the status server's `/metrics`. */
-  readonly telemetry?: PartFactory<PrometheusTelemetry, BaseContext & { clock: Clock }>
+  /**
+   * Receives metrics. Default: they are kept for the status server's `/metrics`. If the node has the option
+   * `processMetrics`, as in the `stratakv` command, a replacement must read it from the context.
+   */
+  readonly telemetry?: PartFactory<PrometheusTelemetry, BaseContext & { clock: Clock; processMetrics: boolean }>
 }
 
 /** Run-time checks of what each factory returns. */
@@ -179,7 +186,7 @@ export function checkedDiskSpace(measure: () => Promise<DiskSpace>): () => Promi
 export async function createPart<Name extends keyof Parts>(
   parts: Parts,
   name: Name,
-  context: ContextOf<Name> & Pick<NodeContext, 'defer'>,
+  context: ContextOf<Name> & Pick<NodeContext, 'config' | 'defer'>,
   createDefault: () => MaybePromise<PartOf<Name>>,
 ): Promise<PartOf<Name>> {
   const owned = new Set<unknown>()
@@ -202,13 +209,15 @@ export async function createPart<Name extends keyof Parts>(
   const factory = parts[name] as ((context: unknown) => MaybePromise<PartOf<Name>>) | undefined
   if (factory === undefined) return createDefaultOnce()
   // The context is not spread, because that would evaluate its `directory` getter.
+  const keys = watchDefaultKeys(name, context.config)
   const withDefault = Object.defineProperties(
     { createDefault: createDefaultOnce },
-    Object.getOwnPropertyDescriptors(context),
+    { ...Object.getOwnPropertyDescriptors(context), config: { value: keys.config, enumerable: true } },
   )
   try {
     const part = registerCleanup(await runComponent(`part ${name}`, () => factory(withDefault)))
     checkArgument(`parts.${name}()`, part, partChecks[name])
+    keys.finish({ usesDefault: defaultPart !== undefined })
     return part
   } finally {
     // If the factory did not await `createDefault`, the default's cleanup must still be registered before disposal.

@@ -1,4 +1,11 @@
-import { ClosedError, type ClusterId, checkArgument, checkNoExtraArguments, is } from '@stratakv/core'
+import {
+  ClosedError,
+  type ClusterId,
+  checkArgument,
+  checkNoExtraArguments,
+  InvalidArgumentError,
+  is,
+} from '@stratakv/core'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import type { Config } from '../config/keys.ts'
 import type { Module } from '../modules/module.ts'
@@ -10,8 +17,8 @@ import { type NodePd, openEmbeddedPd, transferPdLeadership } from './node-pd.ts'
 
 /** Options of a standalone PD. Config keys and modules that concern only stores have no effect. */
 export interface PlacementDriverNodeOptions extends NodeOptions {
-  /** Directory for PD's metadata, created if missing. Required unless `storage.engine` is `memory`. */
-  readonly directory?: string
+  /** Directory for PD's metadata, created if missing. Required, but not allowed if `storage.engine` is `memory`. */
+  readonly directory?: string | undefined
 }
 
 const optionsCheck = is.options<PlacementDriverNodeOptions>({ ...nodeOptionChecks, directory: is.string })
@@ -52,7 +59,9 @@ export class PlacementDriverNode implements AsyncDisposable {
       const { config, fileSystem } = runtime.context
       const isMemory = config.current['storage.engine'] === 'memory'
       if (!isMemory) checkArgument('options.directory', options.directory, is.nonEmptyString)
-      const dataDir = isMemory ? undefined : options.directory
+      else if (options.directory !== undefined)
+        throw new InvalidArgumentError('options.directory', 'must be omitted with storage.engine = "memory"')
+      const dataDir = options.directory
       await fileSystem.createDirectory(dataDir ?? '/pd')
       await setUpModules(runtime, { dataDir, hasStore: false })
       const ports = new Ports(runtime)

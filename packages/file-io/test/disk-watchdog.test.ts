@@ -2,7 +2,7 @@ import { type OpenMode, seededRandom, sleep } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
-import { watchDisks } from '../src/store/disk-watchdog.ts'
+import { watchDisks } from '../src/disk-watchdog.ts'
 
 /** Watches for five minutes while a sync in `/log` takes `syncMs`. Every probe of `/missing` fails. */
 async function watch(syncMs: number, timeoutMs: number) {

@@ -1,11 +1,11 @@
-import { type Clock, type FileSystem, StrataError, type Timer } from '@stratakv/core'
+import { type Clock, checkArgument, type FileSystem, is, StrataError, type Timer } from '@stratakv/core'
 
 /**
  * A synced write did not complete within `raftstore.disk-hang-timeout`. The node cannot be closed gracefully, because
  * closing would block on the same disk.
  */
 export class DiskHangError extends StrataError {
-  readonly code = 'SERVER_DISK_HANG'
+  readonly code = 'FS_DISK_HANG'
   constructor(directory: string, timeoutMs: number) {
     super(
       `a write to ${directory} has not returned for ${timeoutMs} ms (raftstore.disk-hang-timeout); check the disk and restart the store`,
@@ -13,6 +13,7 @@ export class DiskHangError extends StrataError {
   }
 }
 
+/** A running {@link watchDisks}. */
 export interface DiskWatchdog {
   /** Resolves when a disk hangs. */
   readonly hung: Promise<DiskHangError>
@@ -32,10 +33,14 @@ const ticksPerTimeout = 6
  * `timeoutMs` of 0 disables the probes.
  */
 export function watchDisks(
-  { fs, clock }: { readonly fs: Pick<FileSystem, 'open' | 'remove'>; readonly clock: Clock },
+  deps: { readonly fs: Pick<FileSystem, 'open' | 'remove'>; readonly clock: Clock },
   directories: readonly string[],
   timeoutMs: number,
 ): DiskWatchdog {
+  checkArgument('deps', deps, is.having({ fs: is.implementing('FileSystem', 'open', 'remove'), clock: is.clock }))
+  checkArgument('directories', directories, is.arrayOf(is.nonEmptyString))
+  checkArgument('timeoutMs', timeoutMs, is.nonNegative)
+  const { fs, clock } = deps
   const inFlight = new Map<string, { ticks: number; readonly done: Promise<unknown> }>()
   let timer: Timer | undefined
   const hung = new Promise<DiskHangError>((resolve) => {
