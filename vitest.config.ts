@@ -13,7 +13,7 @@ export default defineConfig({
     maxWorkers: availableParallelism(),
     tags: [
       { name: 'long', description: 'many seeds, kills or files: takes more than a few seconds', timeout: 1_800_000 },
-      { name: 'tools', description: 'needs what `npm run install:all` installs' },
+      { name: 'tools', description: 'needs what `node tools/run.mjs` installs' },
       { name: 'native', description: 'needs `npm run build:native`' },
     ],
     projects: ['unit', 'compliance'].map((name) => ({

@@ -39,5 +39,5 @@ require_tools() {
 }
 
 check_packages() {
-  npm run --silent install:all && npm run --silent lint:packages && npm run --silent changeset -- status
+  node tools/run.mjs && npm run --silent lint:packages && npm run --silent changeset -- status
 }

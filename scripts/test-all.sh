@@ -48,7 +48,7 @@ done
 
 require_tools go cargo mvn cc strace ip etcd chromium
 tree_before=$(tree_state)
-npm run --silent install:all
+node tools/run.mjs
 npm run --silent build
 for name in "$@"; do step "$name" "check_$name"; done
 summary

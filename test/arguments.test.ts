@@ -49,9 +49,7 @@ describe('exported functions and constructors', async () => {
   }
 
   for (const directory of directories) {
-    it(`of ${directory} reject arguments of the wrong type`, {
-      tags: directory.includes('rocksdb') ? 'tools' : [],
-    }, async () => {
+    it(`of ${directory} reject arguments of the wrong type`, async () => {
       const manifest = JSON.parse(await readFile(join(root, directory, 'package.json'), 'utf8'))
       const unchecked: string[] = []
       for (const entry of Object.values<Record<string, string>>(manifest.exports)) {
@@ -81,7 +79,7 @@ const engines: Record<string, (path: string) => Promise<KvEngine>> = {
   rocksdb: async (path) => (await import('@stratakv/rocksdb-engine')).openRocksdbEngine({ path }),
 }
 for (const [name, open] of Object.entries(engines)) {
-  it(`invalid calls leave the ${name} engine unchanged`, { tags: name === 'rocksdb' ? 'tools' : [] }, async () => {
+  it(`invalid calls leave the ${name} engine unchanged`, async () => {
     const engine = await open(await temporaryDirectory())
     const put = { type: 'put', cf: 'default', key, value: key } as const
     const remove = { type: 'delete', cf: 'default', key }

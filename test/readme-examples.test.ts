@@ -21,9 +21,7 @@ afterAll(() => rmSync(directory, { recursive: true }))
 describe('README examples run', () => {
   for (const path of readmes) {
     for (const [index, code] of examplesIn(readFileSync(join(root, path), 'utf8')).entries()) {
-      // RocksDB's binding is large, and not installed by default.
-      const tags = path.includes('rocksdb') ? ['tools'] : []
-      it(`${path}, example ${index + 1}`, { tags }, async () => {
+      it(`${path}, example ${index + 1}`, async () => {
         // Imports are cached, so each example needs a file name of its own.
         const file = join(directory, `${path.replaceAll('/', '-')}-${index}.ts`)
         writeFileSync(file, code)

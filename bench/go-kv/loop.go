@@ -42,9 +42,14 @@ func keyOf(index int) []byte {
 
 // runLoop keeps o.callers operations in flight until the duration has elapsed, or a load has written every record.
 func runLoop(ctx context.Context, o options, server Server) (Result, error) {
-	run, isLoad, err := newOperation(o, server)
-	if err != nil {
-		return Result{}, err
+	run, loadCount := newRowOperation(o, server)
+	isLoad := loadCount > 0
+	if run == nil {
+		var err error
+		if run, isLoad, err = newOperation(o, server); err != nil {
+			return Result{}, err
+		}
+		loadCount = o.records
 	}
 	var next, scheduledCount, retries atomic.Int64
 	latencies := make([][]time.Duration, o.callers)
@@ -62,7 +67,7 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 				if isLoad {
 					index = int(next.Add(1)) - 1
 				}
-				if (isLoad && index >= o.records) || (!isLoad && time.Since(start) >= o.duration) {
+				if (isLoad && index >= loadCount) || (!isLoad && time.Since(start) >= o.duration) {
 					return
 				}
 				startedAt := time.Now()

@@ -27,6 +27,10 @@ type strata struct {
 
 	mutex     sync.Mutex
 	lockTimes []time.Duration
+
+	readOnce sync.Once
+	readTS   uint64
+	readErr  error
 }
 
 func connectStrata(ctx context.Context, address string, v2 bool) (Server, error) {

@@ -2,7 +2,8 @@
  *
  *   STRATA_SYNC_DELAY_US           how much longer each sync takes; 0 only counts
  *   STRATA_SYNC_COUNT_FILE         holds the number of syncs so far, as 8 native-endian bytes, even after a crash
- *   STRATA_TABLE_BYTES_PER_SECOND  write limit for LevelDB's SST files over all threads; unset or 0: no limit
+ *   STRATA_READ_DELAY_FILE         holds how many microseconds longer each pread takes, as 8 native-endian bytes
+ *   STRATA_TABLE_BYTES_PER_SECOND  write limit for SST and blob files over all threads; unset or 0: no limit
  *   STRATA_DISK_BYTES              the reported disk size; unset or 0: the real size
  *
  * sync_file_range is left alone: it only starts writeback and does not wait for the disk.
@@ -27,6 +28,21 @@ static _Atomic uint64_t *count = &local_count;
 static int64_t table_bytes_per_second;
 static int64_t disk_bytes;
 
+static _Atomic uint64_t no_read_delay;
+static _Atomic uint64_t *read_delay_us = &no_read_delay;
+
+/* Points `number` at the file that the environment variable names, if it is set. */
+static void map_file(const char *variable, _Atomic uint64_t **number) {
+  const char *path = getenv(variable);
+  int fd = path ? open(path, O_RDWR | O_CREAT, 0644) : -1;
+  if (fd < 0) return;
+  if (ftruncate(fd, sizeof **number) == 0) {
+    void *shared = mmap(NULL, sizeof **number, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    if (shared != MAP_FAILED) *number = shared;
+  }
+  close(fd);
+}
+
 __attribute__((constructor)) static void read_environment(void) {
   const char *text = getenv("STRATA_SYNC_DELAY_US");
   long us = text ? atol(text) : 0;
@@ -39,15 +55,23 @@ __attribute__((constructor)) static void read_environment(void) {
   text = getenv("STRATA_DISK_BYTES");
   disk_bytes = text ? atoll(text) : 0;
 
-  const char *path = getenv("STRATA_SYNC_COUNT_FILE");
-  int fd = path ? open(path, O_RDWR | O_CREAT, 0644) : -1;
-  if (fd < 0) return;
-  if (ftruncate(fd, sizeof *count) == 0) {
-    void *shared = mmap(NULL, sizeof *count, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    if (shared != MAP_FAILED) count = shared;
-  }
-  close(fd);
+  map_file("STRATA_SYNC_COUNT_FILE", &count);
+  map_file("STRATA_READ_DELAY_FILE", &read_delay_us);
 }
+
+static void delay_read(void) {
+  uint64_t us = atomic_load(read_delay_us);
+  struct timespec left = {(time_t)(us / 1000000), (long)(us % 1000000 * 1000)};
+  while (us > 0 && nanosleep(&left, &left) != 0) {
+  }
+}
+
+ssize_t pread64(int fd, void *bytes, size_t size, off64_t offset) {
+  delay_read();
+  return syscall(SYS_pread64, fd, bytes, size, offset);
+}
+
+ssize_t pread(int fd, void *bytes, size_t size, off_t offset) { return pread64(fd, bytes, size, offset); }
 
 static void delay_sync(void) {
   atomic_fetch_add(count, 1);
@@ -122,14 +146,13 @@ static int is_sst_file(int fd) {
   char link[32], path[4096];
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
   ssize_t length = readlink(link, path, sizeof path);
-  return length > 4 && memcmp(path + length - 4, ".ldb", 4) == 0;
+  return length > 5 && (memcmp(path + length - 4, ".sst", 4) == 0 || memcmp(path + length - 5, ".blob", 5) == 0);
 }
 
-/* LevelDB writes all its files with this function. fwrite does the same, and also takes an uncontended lock. */
-#undef fwrite_unlocked
-size_t fwrite_unlocked(const void *bytes, size_t size, size_t item_count, FILE *file) {
-  if (table_bytes_per_second > 0 && is_sst_file(fileno(file))) throttle_sst_write(size * item_count);
-  return fwrite(bytes, size, item_count, file);
+/* RocksDB writes its files with this function, up to 1 MiB at a time. Tiny writes are not worth the check. */
+ssize_t write(int fd, const void *bytes, size_t size) {
+  if (table_bytes_per_second > 0 && size >= 512 && is_sst_file(fd)) throttle_sst_write(size);
+  return syscall(SYS_write, fd, bytes, size);
 }
 
 int statfs64(const char *path, struct statfs64 *found) {

@@ -15,6 +15,7 @@ import { asyncIoBench } from './raft/async-io.ts'
 import { raftBench } from './raft/raft.ts'
 import { raftEngineBench } from './raft-engine/raft-engine.ts'
 import { requestCostBench } from './request-cost/request-cost.ts'
+import { scaleBench } from './scale/scale.ts'
 import { startBench } from './start/start.ts'
 import { tsoBench } from './tso/tso.ts'
 import { wasmBench } from './wasm.ts'
@@ -23,6 +24,7 @@ import { wasmBench } from './wasm.ts'
 export const benches: readonly Bench[] = [
   wasmBench,
   kvBench,
+  scaleBench,
   apiV2Bench,
   firstMinuteBench,
   startBench,

@@ -2,7 +2,7 @@
 // sources.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { root, run } from './archives.mjs'
@@ -29,6 +29,15 @@ const resolutions = {
   bundler: { module: 'ESNext', moduleResolution: 'bundler' },
 }
 
+/** Below Node 22.18, npm installs RocksDB's binary only if it is named, as `RocksdbUnavailableError` tells users. */
+function rocksdbBinary() {
+  const [major, minor] = process.versions.node.split('.').map(Number)
+  if (major > 22 || (major === 22 && minor >= 18)) return []
+  const scope = join(root, 'node_modules', '@harperfast')
+  const { version } = JSON.parse(readFileSync(join(scope, 'rocksdb-js', 'package.json'), 'utf8'))
+  return [`@harperfast/${readdirSync(scope).find((name) => name.startsWith('rocksdb-js-'))}@${version}`]
+}
+
 export class Consumer {
   #directory
   #tsc
@@ -48,7 +57,7 @@ export class Consumer {
     const paths = archives.map(({ path }) => path)
     // npm installs peer dependencies by default, but the repository's .npmrc switches that off, also for commands that `npm run` starts.
     const flags = ['--prefer-offline', '--no-audit', '--no-fund', '--include=peer']
-    await this.#run('npm', ['install', ...flags, ...paths, types])
+    await this.#run('npm', ['install', ...flags, ...paths, types, ...rocksdbBinary()])
   }
 
   /** Installs an archive alone, as npm would, but with links to what `other` has already installed. That takes a tenth of the time. */

@@ -57,6 +57,9 @@ func load(ctx context.Context, o options, c *cluster) (writes, reads []request, 
 	random.Read(randomBytes)
 	put := func(random *rand.Rand) func() error {
 		key, from := writeKey(random.Intn(o.records)), random.Intn(1<<20)
+		if o.retry {
+			return func() error { return c.raw.Put(ctx, key, randomBytes[from:from+o.valueSize]) }
+		}
 		return func() error { return c.put(ctx, key, randomBytes[from:from+o.valueSize]) }
 	}
 	if o.rate > 0 {

@@ -1,6 +1,6 @@
 // Command timeline writes to a TiKV-compatible cluster at a steady rate and prints what happened in each second, as
-// one JSON object. A write that the cluster rejects as busy is counted and not retried. Meanwhile, another region is
-// read.
+// one JSON object. A write that the cluster rejects as busy is counted, and retried only with -retry. Meanwhile,
+// another region is read.
 package main
 
 import (
@@ -24,6 +24,7 @@ type options struct {
 	records   int
 	valueSize int
 	seed      int64
+	retry     bool
 }
 
 func main() {
@@ -38,6 +39,7 @@ func main() {
 	flag.IntVar(&o.records, "records", 10000, "distinct keys that are written")
 	flag.IntVar(&o.valueSize, "value-size", 4096, "value size in bytes")
 	flag.Int64Var(&o.seed, "seed", 1, "seed of keys and values")
+	flag.BoolVar(&o.retry, "retry", false, "write through client-go, which backs off and retries when a store is busy")
 	flag.Parse()
 	if err := run(context.Background(), o); err != nil {
 		fmt.Fprintln(os.Stderr, "timeline:", err)

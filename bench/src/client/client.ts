@@ -63,7 +63,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     roundCount,
     durationMs,
     warmupMs,
-    engine: 'level',
+    engine: 'rocksdb',
     durability: 'every write synced before it is acknowledged',
   })
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-client-'))

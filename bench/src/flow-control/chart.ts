@@ -6,7 +6,7 @@ export interface ChartedVariant {
   readonly name: string
   readonly written: readonly number[]
   readonly p99Ms: readonly number[]
-  readonly level0Files: readonly number[]
+  readonly memtables: readonly number[]
   readonly rejected: readonly number[]
 }
 
@@ -25,7 +25,7 @@ interface Row {
 const rows: readonly Row[] = [
   { title: 'Writes per second', series: 'written' },
   { title: 'p99 write latency per second, ms', series: 'p99Ms', isLogarithmic: true },
-  { title: 'Level-0 files (maximum over stores)', series: 'level0Files' },
+  { title: 'Immutable memtables (maximum over stores)', series: 'memtables' },
   { title: 'Rejected writes per second', series: 'rejected' },
 ]
 

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -10,7 +10,6 @@ import { buildSlowDisk } from '../raft-engine/slow-disk.ts'
 import type { Better } from '../report.ts'
 import { type ChartedVariant, drawChart } from './chart.ts'
 import { countLeaderChanges } from './leader-changes.ts'
-import { maxLevel0FilesPerSecond, parseLevel0Counts } from './level0-files.ts'
 import { buildTimelineDriver, type Timeline, type TimelineDriver, type TimelineLoad } from './timeline.ts'
 
 /** The configurations to compare, all with the same build. The first is the default configuration. */
@@ -26,6 +25,8 @@ type VariantName = (typeof variants)[number]['impl']
 const loads = [
   { name: '1.5x', factor: 1.5 },
   { name: '2x', factor: 2 },
+  // 32 callers without a rate limit, each of which lets client-go back off and retry until its write succeeds.
+  { name: 'retrying', factor: 0 },
 ] as const
 
 const defaultStoreCount = 3
@@ -41,13 +42,11 @@ const sstBytesPerSecond = MiB(1.5)
 
 /** Values are large to keep CPU usage low, because CPU time depends mostly on the number of writes. */
 const valueBytes = KiB(16)
-/** 64 MiB of values, so that the LSM tree has three levels. */
+/** 64 MiB of values, which RocksDB keeps in blob files. */
 const recordCount = 4096
 
-/** Number of level-0 files that triggers a compaction in LevelDB. */
-const level0CompactionTrigger = 4
-/** A store counts as idle after this long without a memtable flush or compaction. */
-const idleMs = 15_000
+/** A store counts as idle after this long without a flush or pending compaction. */
+const idleMs = 10_000
 const maxIdleWaitMs = 600_000
 
 const chartFile = fileURLToPath(new URL('../../../docs/flow-control.svg', import.meta.url))
@@ -61,7 +60,10 @@ interface Variant {
 interface VariantResult extends Timeline {
   readonly impl: VariantName
   readonly elections: number
-  readonly level0Files: readonly number[]
+  /** The most immutable memtables of any store, for each second. */
+  readonly memtables: readonly number[]
+  readonly maxLevel0Files: number
+  readonly writeStalls: number
 }
 
 interface Metric {
@@ -79,8 +81,10 @@ const metrics: readonly Metric[] = [
   { name: 'elections', unit: 'elections', better: 'lower', getValue: ({ elections }) => elections },
   { name: 'read-p99', unit: 'ms', better: 'lower', getValue: ({ readP99Ms }) => readP99Ms },
   { name: 'qps-swing', unit: 'of the mean', better: 'lower', getValue: qpsCoefficientOfVariation },
-  // The peak compaction backlog, in level-0 files.
-  { name: 'debt-max', unit: 'files', better: 'lower', getValue: ({ level0Files }) => Math.max(...level0Files) },
+  { name: 'write-stalls', unit: 'stalls', better: 'lower', getValue: ({ writeStalls }) => writeStalls },
+  // The peak backlog of compactions and of flushes.
+  { name: 'debt-max', unit: 'files', better: 'lower', getValue: ({ maxLevel0Files }) => maxLevel0Files },
+  { name: 'memtables-max', unit: 'memtables', better: 'lower', getValue: ({ memtables }) => Math.max(...memtables) },
   // Writes rejected with ServerIsBusy.
   { name: 'refused', unit: 'writes', better: 'lower', getValue: ({ rejected }) => rejected },
   { name: 'failed', unit: 'writes', better: 'lower', getValue: ({ failed }) => failed },
@@ -150,7 +154,7 @@ async function run(context: BenchContext): Promise<void> {
     report.note(`Compaction sustains ${sustainableRate.toFixed(0)} writes per second.`)
     for (const { name, factor } of selectedLoads) {
       if (!quick) await Promise.all(running.map(({ cluster }) => waitForIdle(cluster)))
-      const load = { ...common, warmupSeconds: phaseSeconds.warmup, seconds: phaseSeconds.load }
+      const load = { ...common, warmupSeconds: phaseSeconds.warmup, seconds: phaseSeconds.load, retries: factor === 0 }
       const cpuUtilization = startCpuUtilizationMeter()
       const results = await Promise.all(
         running.map((variant) => measure(variant, drive, { ...load, writesPerSecond: sustainableRate * factor })),
@@ -159,7 +163,7 @@ async function run(context: BenchContext): Promise<void> {
       report.note(
         `${name}: the cores of this machine were busy for ${(cpuUtilization() * 100).toFixed(0)} % of the time.`,
       )
-      if (!quick && running.length === variants.length) writeFileSync(chartFile, chartOf(name, results))
+      if (!quick && factor > 0 && running.length === variants.length) writeFileSync(chartFile, chartOf(name, results))
     }
     report.note(
       'All variants run concurrently, each on its own cluster. Latencies are measured from the scheduled start of a write.',
@@ -188,33 +192,40 @@ async function measureSustainableRate(
 }
 
 async function measure({ impl, cluster }: Variant, drive: TimelineDriver, load: TimelineLoad): Promise<VariantResult> {
+  const valuesOf = async (name: string, label?: string) =>
+    (await Promise.all(cluster.stores.map((store) => store.metric(name, label)))).flat()
+  const countStalls = async () =>
+    (await valuesOf('stratakv_engine_write_stalls')).reduce((sum, count) => sum + count, 0)
+  const stallsBefore = await countStalls()
+  const samples: { readonly at: number; readonly memtables: number; readonly level0Files: number }[] = []
   const timelinePromise = drive(cluster.address, load)
-  const elections = await countLeaderChanges(cluster.address, timelinePromise)
+  const elections = await countLeaderChanges(cluster.address, timelinePromise, async () => {
+    if (Date.now() < (samples.at(-1)?.at ?? 0) + 1000) return
+    const memtables = Math.max(0, ...(await valuesOf('tikv_engine_num_immutable_mem_table')))
+    const level0Files = Math.max(0, ...(await valuesOf('tikv_engine_num_files_at_level', 'level="0"')))
+    samples.push({ at: Date.now(), memtables, level0Files })
+  })
   const timeline = await timelinePromise
-  const { startedAt, seconds } = timeline
-  const countsByStore = cluster.stores.map((store) =>
-    maxLevel0FilesPerSecond(level0CountsOf(store), startedAt, seconds.length),
-  )
-  const level0Files = seconds.map((_, second) => Math.max(...countsByStore.map((counts) => counts[second]!)))
-  return { ...timeline, impl, elections, level0Files }
-}
-
-function level0CountsOf({ dataDirectory }: StrataCluster['stores'][number]) {
-  return parseLevel0Counts(readFileSync(join(dataDirectory, 'kv', 'LOG'), 'utf8'))
+  return {
+    ...{ ...timeline, impl, elections },
+    memtables: timeline.seconds.map(
+      (_, second) => samples.findLast(({ at }) => at < timeline.startedAt + 1000 * (second + 1))?.memtables ?? 0,
+    ),
+    maxLevel0Files: Math.max(0, ...samples.map(({ level0Files }) => level0Files)),
+    writeStalls: (await countStalls()) - stallsBefore,
+  }
 }
 
 /** Resolves when all stores have applied the backlog of the previous load and compaction has caught up. */
 async function waitForIdle({ stores }: StrataCluster): Promise<void> {
   const clock = systemClock()
   const deadline = clock.now() + maxIdleWaitMs
-  const isIdle = () =>
-    stores.every((store) => {
-      const last = level0CountsOf(store).at(-1)
-      return last === undefined || (last.count < level0CompactionTrigger && last.at < Date.now() - idleMs)
-    })
-  while (!isIdle()) {
+  for (let busyAt = clock.now(); clock.now() < busyAt + idleMs; await sleep(clock, 1000)) {
     if (clock.now() > deadline) throw new Error(`compaction has not caught up within ${maxIdleWaitMs / 1000} s`)
-    await sleep(clock, 1000)
+    for (const store of stores) {
+      for (const name of ['tikv_engine_num_immutable_mem_table', 'tikv_engine_pending_compaction_bytes'])
+        if ((await store.metric(name)).some((value) => value > 0)) busyAt = clock.now()
+    }
   }
 }
 
@@ -242,12 +253,12 @@ function reportResults({ report, quick }: BenchContext, loadName: string, result
 
 function chartOf(loadName: string, results: readonly VariantResult[]): string {
   const charted = results.map(
-    ({ impl, seconds, level0Files }): ChartedVariant => ({
+    ({ impl, seconds, memtables }): ChartedVariant => ({
       name: impl,
       written: seconds.map(({ written }) => written),
       p99Ms: seconds.map(({ p99Ms }) => p99Ms),
       rejected: seconds.map(({ rejected }) => rejected),
-      level0Files,
+      memtables,
     }),
   )
   return drawChart(`Clients write ${loadName.replace('x', ' times')} as much as compaction sustains`, charted)

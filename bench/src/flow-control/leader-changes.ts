@@ -8,9 +8,13 @@ interface RegionsJson {
 
 /**
  * Counts leader changes as seen by PD, until the given promise settles. Leader balancing must be off, so that each
- * change is an election.
+ * change is an election. `onPoll` runs twice a second.
  */
-export async function countLeaderChanges(pdAddress: string, until: Promise<unknown>): Promise<number> {
+export async function countLeaderChanges(
+  pdAddress: string,
+  until: Promise<unknown>,
+  onPoll?: () => Promise<void>,
+): Promise<number> {
   const clock = systemClock()
   let isDone = false
   const markDone = () => {
@@ -27,6 +31,7 @@ export async function countLeaderChanges(pdAddress: string, until: Promise<unkno
       if ((leaders.get(id) ?? leader.store_id) !== leader.store_id) changeCount++
       leaders.set(id, leader.store_id)
     }
+    await onPoll?.()
     await sleep(clock, pollIntervalMs)
   }
   return changeCount

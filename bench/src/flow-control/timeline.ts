@@ -5,6 +5,8 @@ import { runCommand } from '../kv/process.ts'
 export interface TimelineLoad {
   /** Offered writes per second (open loop). If 0, the driver runs a closed loop with 32 concurrent callers. */
   readonly writesPerSecond: number
+  /** If true, writes go through client-go, which backs off and retries when a store is busy. */
+  readonly retries?: boolean
   /** Warm-up time before measuring. */
   readonly warmupSeconds: number
   readonly seconds: number
@@ -49,7 +51,10 @@ export type TimelineDriver = (address: string, load: TimelineLoad) => Promise<Ti
 /** @param directory the driver's working directory */
 export async function buildTimelineDriver(directory: string): Promise<TimelineDriver> {
   const binary = await buildGoProgram('./timeline')
-  return async (address, { writesPerSecond, warmupSeconds, seconds, recordCount, valueBytes, seed }) => {
+  return async (
+    address,
+    { writesPerSecond, warmupSeconds, seconds, recordCount, valueBytes, seed, retries = false },
+  ) => {
     const flags = {
       address,
       rate: writesPerSecond,
@@ -58,6 +63,7 @@ export async function buildTimelineDriver(directory: string): Promise<TimelineDr
       records: recordCount,
       'value-size': valueBytes,
       seed,
+      retry: retries,
     }
     const args = Object.entries(flags).map(([name, value]) => `-${name}=${value}`)
     return JSON.parse(await runCommand(binary, args, directory)) as Timeline

@@ -12,6 +12,7 @@ export type Operation =
   | 'txn-rmw'
   | 'txn-two'
   | 'txn-lock'
+  | `rows-${'load' | 'get' | 'scan' | 'update' | 'delete' | 'verify'}`
 
 /** The parameters of one run of the Go driver. */
 export interface DriverOptions {

@@ -41,7 +41,8 @@ export async function startServer(options: ServerOptions): Promise<ServerProcess
     output,
     pid: child.pid!,
     async stop(signal = 'SIGTERM') {
-      process.kill(useProcessGroup ? -child.pid! : child.pid!, signal)
+      if (child.exitCode === null && child.signalCode === null)
+        process.kill(useProcessGroup ? -child.pid! : child.pid!, signal)
       await exited
     },
   }

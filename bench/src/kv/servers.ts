@@ -66,7 +66,7 @@ export async function startStrata(
  * Starts etcd with its defaults, which sync every write before acknowledging it. etcd cannot listen on port 0, so free
  * ports are found first.
  */
-export async function startEtcd(directory: string): Promise<SingleProcessServer> {
+export async function startEtcd(directory: string, flags: readonly string[] = []): Promise<SingleProcessServer> {
   const [client, peer] = [await findFreeAddress(), await findFreeAddress()]
   const server = await startServer({
     command: 'etcd',
@@ -75,6 +75,7 @@ export async function startEtcd(directory: string): Promise<SingleProcessServer>
       ...['--listen-client-urls', `http://${client}`, '--advertise-client-urls', `http://${client}`],
       ...['--listen-peer-urls', `http://${peer}`, '--initial-advertise-peer-urls', `http://${peer}`],
       ...['--initial-cluster', `peer=http://${peer}`, '--log-level', 'info', '--logger', 'zap'],
+      ...flags,
     ],
     cwd: directory,
     readyText: 'serving client traffic',

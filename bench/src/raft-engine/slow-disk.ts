@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { hasCommand, runCommand } from '../kv/process.ts'
@@ -16,8 +16,10 @@ export interface SyncMonitor {
 export interface SlowDisk {
   /** Returns a monitor whose environment delays each sync by `delayUs` and counts the syncs. */
   delaySyncs(delayUs: number): SyncMonitor
+  /** Returns the environment for processes whose reads from files can be delayed while they run. The delay starts at 0. */
+  delayReads(): { readonly env: Readonly<Record<string, string>>; setDelayUs(delayUs: number): void }
   /**
-   * Returns the environment variables that limit the rate at which a process writes LevelDB's SST files. Flushes and
+   * Returns the environment variables that limit the rate at which a process writes SST and blob files. Flushes and
    * compactions become slow, as on a cloud disk, but WAL writes are not throttled. `diskBytes` is the disk size that
    * the process sees. A small size makes a store use small memtables.
    */
@@ -35,6 +37,14 @@ export async function buildSlowDisk(directory: string): Promise<SlowDisk | undef
       return {
         env: { LD_PRELOAD: library, STRATA_SYNC_DELAY_US: `${delayUs}`, STRATA_SYNC_COUNT_FILE: countFile },
         count: () => Number(readFileSync(countFile).readBigUInt64LE()),
+      }
+    },
+    delayReads() {
+      const file = join(mkdtempSync(join(directory, 'reads-')), 'delay')
+      writeFileSync(file, new BigUint64Array(1))
+      return {
+        env: { LD_PRELOAD: library, STRATA_READ_DELAY_FILE: file },
+        setDelayUs: (delayUs) => writeFileSync(file, BigUint64Array.of(BigInt(delayUs)), { flag: 'r+' }),
       }
     },
     throttleSstWrites: (bytesPerSecond, diskBytes) => ({

@@ -20,6 +20,8 @@ export interface StrataStore {
   /** Address of the HTTP status server, which serves `/config`. */
   readonly statusAddress: string
   readonly dataDirectory: string
+  /** Returns the values of the metric's series whose labels contain `label`. */
+  metric(name: string, label?: string): Promise<number[]>
 }
 
 export interface StrataCluster extends ServerUnderTest {
@@ -65,7 +67,12 @@ ${extraConfig}`
       const name = `store-${index}`
       const { pid, output } = await start(name, args, storeEnv)
       const statusAddress = /http:\/\/([^/]+)\/metrics/.exec(output)![1]!
-      stores.push({ pid, statusAddress, dataDirectory: join(directory, name) })
+      const metric = async (name: string, label = '') => {
+        const lines = (await (await fetch(`http://${statusAddress}/metrics`)).text()).split('\n')
+        const series = lines.filter((line) => line.split(/[{ ]/)[0] === name && line.includes(label))
+        return series.map((line) => Number(line.split(' ').at(-1)))
+      }
+      stores.push({ pid, statusAddress, metric, dataDirectory: join(directory, name) })
     }
     while ((await voterCount(address)) < storeCount) await new Promise((resolve) => setTimeout(resolve, pollIntervalMs))
     return { target: 'stratakv', impl: build?.commit ?? 'stratakv', address, stop, stores }

@@ -27,7 +27,7 @@ type Client = Awaited<ReturnType<typeof connect>>
 
 async function run({ report, quick }: BenchContext): Promise<void> {
   const requestCount = quick ? 320 : 3200
-  report.begin({ requestCount, callers: callerCounts, valueBytes, engine: 'leveldb', replicas: 1 })
+  report.begin({ requestCount, callers: callerCounts, valueBytes, engine: 'rocksdb', replicas: 1 })
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-request-cost-'))
   const node = fork(fileURLToPath(new URL('./counted-node.js', import.meta.url)), [directory])
   try {

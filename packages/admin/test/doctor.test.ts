@@ -5,6 +5,7 @@ import { openLevelEngine } from '@stratakv/level-engine'
 import { appendTs, createLock, createWrite, encodeKey, encodeLock, encodeWrite } from '@stratakv/mvcc'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { dataKey } from '@stratakv/raftstore'
+import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import {
   DataDirectoryInUseError,
   DataDirectoryTooNewError,
@@ -29,15 +30,19 @@ const txnKey = (name: string) => encodeKey(bytes(name))
 beforeAll(async () => {
   parent = await mkdtemp(join(tmpdir(), 'stratakv-doctor-test-'))
   healthy = join(parent, 'healthy')
+  await createHealthy(healthy, 'rocksdb')
+})
+
+async function createHealthy(path: string, name: 'rocksdb' | 'level'): Promise<void> {
   {
-    await using node = await StorageNode.open({ dataDir: healthy })
+    await using node = await StorageNode.open({ dataDir: path, config: { 'storage.engine': name } })
     const pairs = Array.from({ length: 3000 }, (_, index) => ({
       key: bytes(`raw ${String(index).padStart(6, '0')}`),
       value: bytes(`value ${index} `.repeat(20)),
     }))
     await node.storage.raw.batchPut({ context, pairs })
   }
-  const engine = await openLevelEngine({ path: join(healthy, 'kv') })
+  const engine = await (name === 'level' ? openLevelEngine : openRocksdbEngine)({ path: join(path, 'kv') })
   const put = (cf: 'lock' | 'write' | 'default', key: Uint8Array, value: Uint8Array) =>
     ({ type: 'put', cf, key: dataKey(key), value }) as const
   await engine.write(
@@ -53,7 +58,7 @@ beforeAll(async () => {
     { sync: true },
   )
   await engine.close()
-})
+}
 afterAll(() => rm(parent, { recursive: true }))
 beforeEach(async () => {
   dataDir = join(parent, 'data')
@@ -89,7 +94,7 @@ const kvFile = async (pattern: RegExp) => {
 async function writeRecords(
   records: readonly { cf: 'lock' | 'write' | 'default'; key: Uint8Array; value?: Uint8Array }[],
 ): Promise<void> {
-  const engine = await openLevelEngine({ path: join(dataDir, 'kv') })
+  const engine = await openRocksdbEngine({ path: join(dataDir, 'kv') })
   await engine.write(
     records.map(({ cf, key, value }) =>
       value === undefined
@@ -174,7 +179,7 @@ describe('the doctor rejects', () => {
   })
 
   it.skipIf(process.getuid?.() === 0)('an unreadable file (skipped for root, who can read everything)', async () => {
-    await chmod(await kvFile(/\.ldb$/), 0)
+    await chmod(await kvFile(/^STRATAKV-SYNCED$/), 0)
     await expect(examine()).rejects.toThrow(/EACCES/)
   })
 })
@@ -323,7 +328,32 @@ describe('corrupted PD metadata', () => {
   })
 })
 
-describe('a corrupted engine', () => {
+describe('a corrupted RocksDB', () => {
+  it('is reported with the affected table, and left unchanged by --repair', async () => {
+    const tables = [...(await content(dataDir))].filter(([path]) => path.endsWith('.sst'))
+    const [table] = tables.sort(([, left], [, right]) => right.length - left.length)[0]!
+    await flip(table, (size) => size >> 2)
+    const before = await content(dataDir)
+    const { findings, repairs } = await examine({ repair: true })
+    expect([findings, repairs]).toMatchObject([[{ code: 'ENGINE_FILE_CORRUPTED', location: table }], []])
+    expect(await content(dataDir)).toEqual(before)
+  })
+
+  it('that may have lost synced writes starts only after --repair', async () => {
+    await flip(await kvFile(/^STRATAKV-SYNCED$/), () => 15)
+    await expect(StorageNode.open({ dataDir })).rejects.toThrow('synced writes')
+    expect(await codes()).toEqual(['ENGINE_WRITES_LOST'])
+    expect(await codes(true)).toEqual([])
+    await (await StorageNode.open({ dataDir })).close()
+  })
+})
+
+describe('a corrupted LevelDB', () => {
+  beforeEach(async () => {
+    await rm(dataDir, { recursive: true })
+    await createHealthy(dataDir, 'level')
+  })
+
   it('is reported with the affected table, wherever the flipped byte is; --repair keeps a copy and the intact data', async () => {
     for (const part of [0.01, 0.4, 0.99]) {
       const table = await kvFile(/\.ldb$/)

@@ -9,6 +9,11 @@ export interface KvEngineFixture {
   readonly engine: KvEngine
   /** Reopens the engine's data after the test has closed the engine. */
   reopen?(): Promise<KvEngine>
+  /**
+   * Flips one bit in the files of the closed engine, chosen by the unsigned 32-bit number `choice`. Returns a function
+   * that restores all files. Needed to test an engine that has `corrupted`.
+   */
+  flipBit?(choice: number): Promise<() => Promise<void>>
   /** Closes any engine that is still open, and removes its data. */
   dispose(): Promise<void>
 }

@@ -1,6 +1,9 @@
-import { emptyBytes } from '../src/byte-order.ts'
+import { emptyBytes, equalBytes } from '../src/byte-order.ts'
 import { columnFamilies } from '../src/column-family.ts'
 import { toHex } from '../src/hex.ts'
+import { EngineCorruptionError, type KvEngine } from '../src/kv-engine.ts'
+import { seededRandom } from '../src/seeded-random.ts'
+import { systemClock } from '../src/system-clock.ts'
 import {
   createEngineTestHelpers,
   type KvEngineComplianceOptions,
@@ -20,6 +23,7 @@ export type { KvEngineComplianceOptions, KvEngineFixture } from './kv-engine-fix
 /** Seeds of the random operation sequences, and the number of operations in each sequence. */
 const randomSeeds = [1, 2, 3, 5, 8, 13, 21, 34]
 const operationsPerSeed = 250
+const bitFlipCount = 20
 
 /** Compliance suite for `KvEngine`. Tests every guarantee that the interface documents. */
 export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOptions): void {
@@ -88,6 +92,22 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       expect(toText(await engine.get('default', buffer.subarray(2, 5)))).toBe('value')
     })
 
+    test('accepts the longest keys that a node writes, also as both bounds of an iterator', async (engine) => {
+      // A key of 64 KiB, in the memcomparable format, with a prefix and a timestamp.
+      const key = (last: number) => new Uint8Array(73_746).fill(0x6b).fill(last, -1)
+      await engine.write([put(key(1), '1'), put(key(2), '2'), put(key(3), '3'), put(key(4), '4')], unsynced)
+      expect(toText(await engine.get('default', key(2)))).toBe('2')
+      expect((await engine.getMany('default', [key(3), key(9), key(1)])).map(toText)).toEqual(['3', undefined, '1'])
+      const iterator = engine.iterate('default', { lowerBound: key(2), upperBound: key(4) })
+      expect(await iterator.seekToLast()).toBe(true)
+      expect(equalBytes(iterator.key, key(3))).toBe(true)
+      expect([await iterator.prev(), toText(iterator.value), await iterator.prev()]).toEqual([true, '2', false])
+      expect([await iterator.seek(key(3)), toText(iterator.value), await iterator.next()]).toEqual([true, '3', false])
+      iterator.close()
+      await engine.deleteRange('default', key(1), key(4), unsynced)
+      expect((await engine.getMany('default', [key(3), key(4)])).map(toText)).toEqual([undefined, '4'])
+    })
+
     test('accepts an empty batch, empty values and values of 1 MiB', async (engine) => {
       await engine.write([], unsynced)
       await engine.write([], { sync: true })
@@ -147,6 +167,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
         writing = false
       })()
       let lastRound = 0
+      let readCount = 0
       while (writing) {
         const snapshot = engine.snapshot()
         const iterator = engine.iterate('default')
@@ -163,6 +184,8 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
         lastRound = Number(snapshotValues[0])
         iterator.close()
         snapshot.release()
+        // An engine may read synchronously, and complete its writes in a later iteration of the event loop.
+        if (++readCount % 16 === 0) await new Promise<void>((resolve) => systemClock().after(0, resolve))
       }
       await writer
       expect(await get(engine, 'd')).toBe('300')
@@ -271,6 +294,56 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       expect(await engine.approximateSizeBytes('default', text('x'), text('y'))).toBe(0)
       expect(await engine.approximateSizeBytes('default', text('y'), text('x'))).toBe(0)
       expect((await engine.approximateSizeBytes('default', emptyBytes, emptyBytes)) >= 0).toBe(true)
+    })
+  })
+
+  describe('corruption', () => {
+    test('is never served by an engine that claims to detect it', async (engine, { reopen, flipBit }) => {
+      if (engine.corrupted === undefined || reopen === undefined || flipBit === undefined) return
+      // The values cannot be compressed, and some are large enough for an engine to store them apart from their keys.
+      const random = seededRandom(1)
+      const rows = Array.from({ length: 200 }, (_, index) => ({
+        key: text(`key ${1000 + index}`),
+        value: Uint8Array.from({ length: index % 20 === 0 ? 3000 : 200 }, () => random.uint32()),
+      }))
+      await engine.write(
+        rows.map((row) => ({ type: 'put', cf: 'default', ...row })),
+        { sync: true },
+      )
+      await engine.close()
+      /** Returns false if the read has reported corruption. */
+      const succeeds = async (read: () => Promise<void>) =>
+        read().then(
+          () => true,
+          (error) => (error instanceof EngineCorruptionError ? false : Promise.reject(error)),
+        )
+      let reportedCount = 0
+      for (let round = 0; round < bitFlipCount; round++) {
+        const restore = await flipBit(random.uint32())
+        let damaged: KvEngine | undefined
+        const isIntact = await succeeds(async () => {
+          const opened = await reopen()
+          damaged = opened
+          for (const { key, value } of rows)
+            await succeeds(async () =>
+              expect(equalBytes((await opened.get('default', key)) ?? emptyBytes, value)).toBe(true),
+            )
+          const iterator = opened.iterate('default')
+          let count = 0
+          for (let found = await iterator.seekToFirst(); found; found = await iterator.next()) {
+            const { key, value } = rows[count++]!
+            expect(equalBytes(iterator.key, key) && equalBytes(iterator.value, value)).toBe(true)
+          }
+          expect(count).toBe(rows.length)
+        })
+        if (!isIntact) {
+          reportedCount++
+          await damaged?.corrupted
+        }
+        await damaged?.close()
+        await restore()
+      }
+      expect(reportedCount > 0).toBe(true)
     })
   })
 

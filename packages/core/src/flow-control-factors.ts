@@ -28,6 +28,11 @@ export interface WriteStallThresholds {
   readonly immutableMemtables?: WriteStallThreshold
   readonly level0Files?: WriteStallThreshold
   readonly pendingCompactionBytes?: WriteStallThreshold
+  /**
+   * True if the engine limits its write rate from `slow` on, as RocksDB does, so that flow control must stay below `slow`.
+   * Default: false, as in LevelDB, which only delays each write by a millisecond.
+   */
+  readonly isSlowdownSevere?: boolean
 }
 
 /**
@@ -61,4 +66,5 @@ export const writeStallThresholdsCheck = is.having<WriteStallThresholds>({
   immutableMemtables: is.optional(writeStallThresholdCheck),
   level0Files: is.optional(writeStallThresholdCheck),
   pendingCompactionBytes: is.optional(writeStallThresholdCheck),
+  isSlowdownSevere: is.optional(is.boolean),
 })

@@ -101,11 +101,13 @@ export {
 export type { Kv, KvContext, KvSnapshot, Modify, WriteStage } from './kv.ts'
 export { kvContextCheck, modifyCheck } from './kv.ts'
 export {
+  type ColumnFamilyStats,
   EngineCorruptionError,
   type EngineIterator,
   EnginePoisonedError,
   type EngineReader,
   type EngineSnapshot,
+  type EngineStats,
   type EngineWriteOptions,
   engineWriteOptionsCheck,
   type IterateOptions,

@@ -15,7 +15,7 @@ export interface KvEngineSupports {
 }
 
 export interface EngineWriteOptions {
-  /** If true, the write resolves only once it and all earlier writes are durable. */
+  /** If true, the write resolves only once it, all earlier batches and all completed range deletions are durable. */
   readonly sync: boolean
 }
 
@@ -31,8 +31,8 @@ export interface IterateOptions {
   /**
    * A hint that enables a prefix seek, as in RocksDB. The value is the length in bytes of each key's timestamp suffix.
    * Set it if the caller reads only MVCC versions of the seek key (keys that differ from the seek key only in the
-   * timestamp). If no such version exists, the iterator may land on a later key or become invalid. An engine may ignore
-   * this hint.
+   * timestamp). If there is no such version, or no further one, the iterator may land on a later key or become invalid.
+   * An engine may ignore this hint.
    */
   readonly prefixSeekSuffixBytes?: number
   /**
@@ -115,8 +115,9 @@ export interface KvEngine extends EngineReader {
   /** The snapshot contains every write that has resolved, and none that starts later. */
   snapshot(): EngineSnapshot
   /**
-   * Deletes all keys in `[start, end)`; an empty `end` is unbounded. Ordered with respect to other writes, but not
-   * atomic: reads may see a partial deletion, and a crash may leave some keys behind. Calling it again deletes the
+   * Deletes all keys in `[start, end)`; an empty `end` is unbounded. It comes after all earlier writes, and before later
+   * writes into the range. Other writes may overtake it, so await it before a write that records its completion. It is
+   * not atomic: reads may see a partial deletion, and a crash may leave some keys behind. Calling it again deletes the
    * rest. With `sync`, the deletion is durable when the promise resolves.
    */
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void>
@@ -126,15 +127,51 @@ export interface KvEngine extends EngineReader {
    * if the engine has no manual compaction and reclaims space only on its own schedule.
    */
   compactRange?(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void>
-  /** Estimates the on-disk size of `[start, end)`. Recent writes may not be counted yet. */
+  /**
+   * Estimates the size of `[start, end)`, before or after compression. For a whole column family it is the size on disk.
+   * Recent writes may not be counted yet.
+   */
   approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number>
   /**
    * Reports the engine's compaction backlog. Omitted if the engine has no compaction (e.g. an in-memory engine) or
    * cannot report its backlog.
    */
   readonly flowControlFactors?: FlowControlFactors
+  /**
+   * Estimates the number of keys in `[start, end)` without reading them. Deleted keys may still be counted. Omitted if
+   * the engine has no estimate.
+   */
+  approximateKeyCount?(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): number
+  /** Returns current statistics. Cheap enough to call every few seconds. Omitted if the engine has none. */
+  stats?(): EngineStats
+  /**
+   * Resolves with the first corruption that a read, a write or a compaction finds. Omitted if the engine cannot detect
+   * corruption.
+   */
+  readonly corrupted?: Promise<EngineCorruptionError>
   /** Waits for in-flight writes and releases all snapshots and iterators. Idempotent. */
   close(): Promise<void>
+}
+
+/** The result of {@link KvEngine.stats}. */
+export interface EngineStats {
+  readonly columnFamilies: Readonly<Record<ColumnFamily, ColumnFamilyStats>>
+  /** Memory in use by the block cache. */
+  readonly blockCacheBytes: number
+}
+
+/** Statistics of the LSM tree of one column family. */
+export interface ColumnFamilyStats {
+  /** Entries in memtables and SST files, including overwritten values and tombstones. */
+  readonly entryCount: number
+  readonly tombstoneCount: number
+  readonly memtableBytes: number
+  /** Memory for the indexes and filters of open SST files. */
+  readonly tableReaderBytes: number
+  /** Number of SST files at each level, from level 0. */
+  readonly fileCounts: readonly number[]
+  /** How often the engine has started to delay or stop writes for this column family since it was opened. */
+  readonly writeStallCount: number
 }
 
 /** An engine file is corrupt. */

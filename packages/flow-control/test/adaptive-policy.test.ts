@@ -1,7 +1,7 @@
 import { columnFamilies, MiB } from '@stratakv/core'
 import { forSeeds, SimulatedLsmTree } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { AdaptivePolicy, noLimits } from '../src/index.ts'
+import { AdaptivePolicy, adaptiveThresholds, noLimits } from '../src/index.ts'
 import { meanBytes, runLoad, variation } from './support/load-run.ts'
 
 const thresholds = { throttleStartFiles: 6, maxLevel0Files: 10 }
@@ -154,4 +154,56 @@ describe('adaptive policy', () => {
     expect(run.actions.at(-1)).toMatchObject({ action: 'end' })
     expect(run.seconds.at(-1)!.bytesPerSecond).toBe(unlimited)
   })
+})
+
+describe('adaptive policy on RocksDB', () => {
+  const stalls = {
+    level0Files: { slow: 20, stop: 36 },
+    immutableMemtables: { slow: 4, stop: 5 },
+    isSlowdownSevere: true,
+  }
+
+  it('stays below the slowdown trigger', () => {
+    expect(adaptiveThresholds(20, stalls)).toEqual({ throttleStartFiles: 10, maxLevel0Files: 17, stallMemtables: 4 })
+  })
+
+  // A model of RocksDB's flushes: each writes all memtables that wait when it starts. Three column families stay idle.
+  it.each([1.5, 2, 4])(
+    'keeps the flushes busy without a stall when clients offer %d times their throughput',
+    (factor) => {
+      const policy = new AdaptivePolicy(adaptiveThresholds(20, stalls))
+      const [memtableBytes, diskBytesPerStep] = [MiB(4), MiB(0.1)]
+      const state = { active: 0, waiting: 0, flushing: 0, flushedBytes: 0, totalBytes: 0, maxWaiting: 0 }
+      let limit = unlimited
+      for (let step = 1; step <= 6000; step++) {
+        const chargedBytes = Math.min(factor * diskBytesPerStep, limit / 10)
+        state.totalBytes += chargedBytes
+        state.active += chargedBytes
+        if (state.active >= memtableBytes)
+          [state.active, state.waiting] = [state.active - memtableBytes, state.waiting + 1]
+        state.flushing ||= state.waiting
+        // For one minute in two, a compaction takes half of the disk.
+        state.flushedBytes += state.flushing === 0 ? 0 : step % 1200 < 600 ? diskBytesPerStep : diskBytesPerStep / 2
+        if (state.flushing > 0 && state.flushedBytes >= state.flushing * memtableBytes)
+          Object.assign(state, { waiting: state.waiting - state.flushing, flushing: 0, flushedBytes: 0 })
+        state.maxWaiting = Math.max(state.maxWaiting, state.waiting)
+        const backlogs = columnFamilies.map((cf) => ({
+          columnFamilies: [cf],
+          immutableMemtables: cf === 'default' ? state.waiting : 0,
+          level0Files: 0,
+          pendingCompactionBytes: 0,
+        }))
+        const observation = {
+          now: 100 * step,
+          backlogs,
+          chargedBytes,
+          isDeletingRange: false,
+          wasLimitReached: limit < unlimited,
+        }
+        limit = policy.observe(observation).limits.bytesPerSecond
+      }
+      expect(state.maxWaiting).toBeLessThan(4)
+      expect(state.totalBytes).toBeGreaterThan(0.9 * 0.75 * 6000 * diskBytesPerStep)
+    },
+  )
 })

@@ -1,5 +1,5 @@
 /**
- * StrataKV's default storage engine: an implementation of `KvEngine` on LevelDB, through `classic-level`. Also provides
+ * An implementation of `KvEngine` on LevelDB, through `classic-level`. Also provides
  * functions to check, back up and repair a closed database.
  *
  * @packageDocumentation

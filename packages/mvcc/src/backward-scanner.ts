@@ -1,8 +1,8 @@
 import { compareBytes, type EngineReader, isPromise, type MaybePromise, maxTimestamp } from '@stratakv/core'
-import { isAtOrBelow, isVersionOf, keyOf } from './key.ts'
+import { isAtOrBelow, isVersionOf } from './key.ts'
 import { checkNoNewerVersion } from './point-get.ts'
 import { Scanner, type ScanOptions } from './scanner.ts'
-import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
+import { awaitPromise, runSteps, type Steps } from './steps.ts'
 import type { ValueLocator } from './value.ts'
 import { findVisiblePut, seekVersion, skipNewerVersions, timestampSuffix } from './version-cursor.ts'
 import { decodeWrite, isFenced } from './write-record.ts'
@@ -26,11 +26,6 @@ export class BackwardScanner extends Scanner {
   constructor(source: EngineReader, options: ScanOptions) {
     super(source, options)
     this.readTsSuffix = timestampSuffix(options.readTs)
-  }
-
-  protected override *start(): Steps<void> {
-    yield* wait(this.writeCursor.seekToLast())
-    if (this.lockCursor !== undefined) yield* wait(this.lockCursor.seekToLast())
   }
 
   protected override advanceWriteCursor(): MaybePromise<unknown> {
@@ -58,16 +53,16 @@ export class BackwardScanner extends Scanner {
     return this.writeCursor.valid && compareBytes(this.writeCursor.key, key) < 0
   }
 
-  protected override currentKey(): Uint8Array | undefined {
-    return this.writeCursor.valid ? keyOf(this.writeCursor.key) : undefined
-  }
-
   protected override compare(left: Uint8Array, right: Uint8Array): number {
     return compareBytes(right, left)
   }
 
-  protected override *findVisibleVersion(key: Uint8Array): Steps<ValueLocator | undefined> {
+  protected override findVisibleVersion(key: Uint8Array): MaybePromise<ValueLocator | undefined> {
     this.keyToSkip = key
+    return runSteps(this.stepToVisibleVersion(key))
+  }
+
+  private *stepToVisibleVersion(key: Uint8Array): Steps<ValueLocator | undefined> {
     const writes = this.writeCursor
     let newest: ValueLocator | undefined
     for (let step = 0; step < stepsBeforeSeekBackward; step++) {
@@ -96,13 +91,5 @@ export class BackwardScanner extends Scanner {
       yield* skipNewerVersions(this.writeCursor, key, this.readTsSuffix)
     }
     return yield* findVisiblePut(this.writeCursor, key, this.options.readTs)
-  }
-
-  protected override skip(key: Uint8Array): void {
-    this.keyToSkip = key
-  }
-
-  protected override nextLock(): MaybePromise<boolean> {
-    return this.lockCursor!.prev()
   }
 }

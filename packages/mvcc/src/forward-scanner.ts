@@ -1,8 +1,8 @@
-import { chain, compareBytes, type EngineReader, type MaybePromise } from '@stratakv/core'
-import { isAtOrBelow, isVersionOf, keyOf } from './key.ts'
+import { compareBytes, type EngineReader, isPromise, type MaybePromise } from '@stratakv/core'
+import { isAtOrBelow, isVersionOf } from './key.ts'
 import { checkNoNewerVersion } from './point-get.ts'
 import { Scanner, type ScanOptions } from './scanner.ts'
-import { runSteps, type Steps, wait } from './steps.ts'
+import { runSteps, type Steps } from './steps.ts'
 import type { ValueLocator } from './value.ts'
 import {
   findVisiblePut,
@@ -11,6 +11,7 @@ import {
   skipRemainingVersions,
   timestampSuffix,
 } from './version-cursor.ts'
+import { isDeleteRecord } from './write-record.ts'
 
 /** Scans keys in ascending order. The write cursor reaches the newest version of a key first. */
 export class ForwardScanner extends Scanner {
@@ -22,45 +23,36 @@ export class ForwardScanner extends Scanner {
     this.readTsSuffix = timestampSuffix(options.readTs)
   }
 
-  protected override *start(): Steps<void> {
-    yield* wait(this.writeCursor.seekToFirst())
-    if (this.lockCursor !== undefined) yield* wait(this.lockCursor.seekToFirst())
-  }
-
   protected override advanceWriteCursor(): MaybePromise<unknown> {
     const key = this.keyToSkip
     if (key === undefined || !this.writeCursor.valid || !isVersionOf(this.writeCursor.key, key)) return undefined
     this.keyToSkip = undefined
-    // For most keys a single `next` reaches the following key, so the slower generator runs only if there are more
+    // For most keys one or two steps reach the following key, so the slower generator runs only if there are more
     // versions.
-    return chain(this.writeCursor.next(), (valid) =>
-      valid && isVersionOf(this.writeCursor.key, key)
-        ? runSteps(skipRemainingVersions(this.writeCursor, key))
-        : undefined,
-    )
-  }
-
-  protected override currentKey(): Uint8Array | undefined {
-    return this.writeCursor.valid ? keyOf(this.writeCursor.key) : undefined
+    for (let step = 0; step < 2; step++) {
+      const moved = this.writeCursor.next()
+      if (isPromise(moved)) return moved.then(() => runSteps(skipRemainingVersions(this.writeCursor, key)))
+      if (!moved || !isVersionOf(this.writeCursor.key, key)) return undefined
+    }
+    return runSteps(skipRemainingVersions(this.writeCursor, key))
   }
 
   protected override compare(left: Uint8Array, right: Uint8Array): number {
     return compareBytes(left, right)
   }
 
-  protected override *findVisibleVersion(key: Uint8Array): Steps<ValueLocator | undefined> {
+  protected override findVisibleVersion(key: Uint8Array): MaybePromise<ValueLocator | undefined> {
     this.keyToSkip = key
-    if (this.options.isolation === 'rc-check-ts') checkNoNewerVersion(this.writeCursor, key, this.options)
-    if (!isAtOrBelow(this.writeCursor.key, this.readTsSuffix))
-      yield* skipNewerVersions(this.writeCursor, key, this.readTsSuffix)
-    return peekUnfencedPut(this.writeCursor, key) ?? (yield* findVisiblePut(this.writeCursor, key, this.options.readTs))
+    const cursor = this.writeCursor
+    if (this.options.isolation === 'rc-check-ts') checkNoNewerVersion(cursor, key, this.options)
+    if (!isAtOrBelow(cursor.key, this.readTsSuffix)) return runSteps(this.findOlderVersion(key))
+    // The head of a queue can lie behind thousands of deleted keys, so their records are not even decoded.
+    if (isDeleteRecord(cursor.value)) return undefined
+    return peekUnfencedPut(cursor, key) ?? runSteps(findVisiblePut(cursor, key, this.options.readTs))
   }
 
-  protected override skip(key: Uint8Array): void {
-    this.keyToSkip = key
-  }
-
-  protected override nextLock(): MaybePromise<boolean> {
-    return this.lockCursor!.next()
+  private *findOlderVersion(key: Uint8Array): Steps<ValueLocator | undefined> {
+    yield* skipNewerVersions(this.writeCursor, key, this.readTsSuffix)
+    return yield* findVisiblePut(this.writeCursor, key, this.options.readTs)
   }
 }

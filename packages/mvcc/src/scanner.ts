@@ -1,7 +1,15 @@
-import { type EngineIterator, type EngineReader, is, isPromise, type MaybePromise } from '@stratakv/core'
-import { KeyIsLockedError, type MvccError } from './errors.ts'
+import {
+  concatBytes,
+  type EngineIterator,
+  type EngineReader,
+  emptyBytes,
+  is,
+  isPromise,
+  type MaybePromise,
+} from '@stratakv/core'
+import { KeyIsLockedError, type MvccError, WriteConflictError } from './errors.ts'
 import { checkLockConflict, isolationLevelCheck, type ReadView } from './isolation.ts'
-import { decodeKey } from './key.ts'
+import { decodeKey, keyOf } from './key.ts'
 import { decodeLock } from './lock-record.ts'
 import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 import { loadValue, type ValueLocator } from './value.ts'
@@ -32,31 +40,46 @@ export interface ScanLimits {
   readonly limit: number
 }
 
-const emptyValue = new Uint8Array(0)
+/** A window holds at most this many visible keys, and spans at most this many keys. */
+const maxWindowEntries = 256
+const maxWindowKeys = 4096
+const defaultWindowEntries = 16
+
+/** The visible put of a key, or the conflict that reading the key runs into unless its lock decides the outcome. */
+interface Version {
+  readonly key: Uint8Array
+  readonly found: ValueLocator | WriteConflictError
+}
 
 /**
- * Iterates over the lock and write column families in lockstep. The subclass for each direction defines the key order
- * and how to find the visible version of a key.
+ * Merges the lock and write column families. The subclass for each direction defines the key order and how to find the
+ * visible version of a key.
+ *
+ * It proceeds in windows: it finds the next visible versions first, and then reads the locks in just their key range.
+ * Every transaction leaves tombstones in the lock column family, and an unbounded lock cursor would step over all of them
+ * up to the next live lock.
  */
 export abstract class Scanner {
   protected readonly source: EngineReader
   protected readonly options: ScanOptions
   protected readonly writeCursor: EngineIterator
-  /** `undefined` at isolation level `rc` (read committed), which ignores locks. */
-  protected readonly lockCursor: EngineIterator | undefined
-  private state: 'new' | 'open' | 'closed' = 'new'
+  /** The locks of the current window. Always `undefined` at isolation level `rc` (read committed), which ignores locks. */
+  private lockCursor: EngineIterator | undefined
+  /** The versions of the current window that have not been returned yet, the next one last. */
+  private versions: Version[] = []
+  /** The range after the current window. */
+  private lowerBound: Uint8Array
+  private upperBound: Uint8Array
+  private state: 'new' | 'open' | 'last-window' | 'closed' = 'new'
 
   constructor(source: EngineReader, options: ScanOptions) {
+    const { lowerBound = emptyBytes, upperBound = emptyBytes, expectedCount } = options
     this.source = source
     this.options = options
-    const bounds = {
-      ...(options.lowerBound === undefined ? {} : { lowerBound: options.lowerBound }),
-      ...(options.upperBound === undefined ? {} : { upperBound: options.upperBound }),
-    }
-    const hint = options.expectedCount === undefined ? {} : { expectedCount: options.expectedCount }
-    this.writeCursor = source.iterate('write', { ...bounds, ...hint })
-    // Locks are sparse, so readahead would fetch locks far beyond the keys that the scan reads.
-    this.lockCursor = options.isolation === 'rc' ? undefined : source.iterate('lock', { ...bounds, expectedCount: 1 })
+    this.lowerBound = new Uint8Array(lowerBound)
+    this.upperBound = new Uint8Array(upperBound)
+    const hint = expectedCount === undefined ? {} : { expectedCount }
+    this.writeCursor = source.iterate('write', { lowerBound, upperBound, ...hint })
   }
 
   /**
@@ -65,7 +88,7 @@ export abstract class Scanner {
    * @throws WriteConflictError, DefaultNotFoundError, MvccCorruptionError
    */
   next(): MaybePromise<ScanEntry | undefined> {
-    return runSteps(this.step())
+    return runSteps(this.step(this.options.expectedCount || defaultWindowEntries))
   }
 
   /**
@@ -86,77 +109,90 @@ export abstract class Scanner {
   private *scanSteps({ limit }: ScanLimits): Steps<ScanEntry[]> {
     const entries: ScanEntry[] = []
     while (entries.length < limit) {
-      const entry = yield* this.step()
+      const entry = yield* this.step(limit - entries.length)
       if (entry === undefined) break
       entries.push(entry)
     }
     return entries
   }
 
-  private *step(): Steps<ScanEntry | undefined> {
-    if (this.state === 'closed') return undefined
+  /** @param wantedCount how many entries the caller is going to read */
+  private *step(wantedCount: number): Steps<ScanEntry | undefined> {
+    while (this.state !== 'closed') {
+      const version = this.versions.at(-1)
+      const lockKey = this.lockCursor?.valid ? this.lockCursor.key : undefined
+      if (version === undefined && lockKey === undefined) {
+        if (this.state === 'last-window') break
+        yield* this.readWindow(Math.min(wantedCount, maxWindowEntries))
+        continue
+      }
+      // Negative: the key has a version and no lock. Zero: both. Positive: a lock and no visible version.
+      const order = lockKey === undefined ? -1 : version === undefined ? 1 : this.compare(version.key, lockKey)
+      const key = order <= 0 ? this.versions.pop()!.key : lockKey!
+      let found = order <= 0 ? version!.found : undefined
+      if (order >= 0) {
+        const lock = decodeLock(this.lockCursor!.value)
+        yield* wait(this.options.order === 'ascending' ? this.lockCursor!.next() : this.lockCursor!.prev())
+        const conflict = checkLockConflict(key, lock, this.options)
+        if (conflict instanceof KeyIsLockedError) return { key: decodeKey(key), error: conflict }
+        if (conflict === 'read-through') found = lock.kind === 'delete' ? undefined : lock
+        else if (conflict !== 'ignore') throw conflict
+      }
+      if (found === undefined) continue
+      if (found instanceof WriteConflictError) throw found
+      const value = this.options.keysOnly ? emptyBytes : loadValue(this.source, key, found)
+      return { key: decodeKey(key), value: isPromise(value) ? yield* awaitPromise(value) : value }
+    }
+    return undefined
+  }
+
+  private *readWindow(maxEntries: number): Steps<void> {
+    const isAscending = this.options.order === 'ascending'
     if (this.state === 'new') {
       this.state = 'open'
-      yield* this.start()
+      yield* wait(isAscending ? this.writeCursor.seekToFirst() : this.writeCursor.seekToLast())
     }
-    for (;;) {
+    const versions: Version[] = []
+    let key: Uint8Array | undefined
+    for (let keyCount = 0; keyCount < maxWindowKeys && versions.length < maxEntries; keyCount++) {
       const advanced = this.advanceWriteCursor()
       if (isPromise(advanced)) yield* awaitPromise(advanced)
-      const writeKey = this.currentKey()
-      const lockKey = this.lockCursor?.valid ? this.lockCursor.key : undefined
-      if (writeKey === undefined && lockKey === undefined) return undefined
-      // Negative: the key has versions and no lock. Zero: both. Positive: a lock and no versions.
-      const order = lockKey === undefined ? -1 : writeKey === undefined ? 1 : this.compare(writeKey, lockKey)
-      const key = (order <= 0 ? writeKey : lockKey)!
-      const entry = order >= 0 ? yield* this.readLocked(key, order === 0) : yield* this.readUnlocked(key)
-      if (entry !== undefined) return entry
+      key = this.writeCursor.valid ? keyOf(this.writeCursor.key) : undefined
+      if (key === undefined) break
+      try {
+        const result = this.findVisibleVersion(key)
+        const found = isPromise(result) ? yield* awaitPromise(result) : result
+        if (found !== undefined) versions.push({ key, found })
+      } catch (error) {
+        if (!(error instanceof WriteConflictError)) throw error
+        versions.push({ key, found: error })
+        break
+      }
     }
+    this.versions = versions.reverse()
+    const window = { lowerBound: this.lowerBound, upperBound: this.upperBound, expectedCount: 1 }
+    if (this.state !== 'open') return
+    if (key === undefined) this.state = 'last-window'
+    else if (isAscending) this.lowerBound = window.upperBound = concatBytes(key, Uint8Array.of(0))
+    else this.upperBound = window.lowerBound = key
+    if (this.options.isolation === 'rc') return
+    this.lockCursor?.close()
+    this.lockCursor = this.source.iterate('lock', window)
+    yield* wait(isAscending ? this.lockCursor.seekToFirst() : this.lockCursor.seekToLast())
   }
 
-  private *readLocked(key: Uint8Array, hasVersions: boolean): Steps<ScanEntry | undefined> {
-    const lockCursor = this.lockCursor!
-    const lock = decodeLock(lockCursor.value)
-    const moved = this.nextLock()
-    if (isPromise(moved)) yield* awaitPromise(moved)
-    const conflict = checkLockConflict(key, lock, this.options)
-    if (conflict === 'ignore') return hasVersions ? yield* this.readUnlocked(key) : undefined
-    if (hasVersions) this.skip(key)
-    if (conflict === 'read-through') {
-      if (lock.kind === 'delete') return undefined
-      const value = this.options.keysOnly ? emptyValue : yield* wait(loadValue(this.source, key, lock))
-      return { key: decodeKey(key), value }
-    }
-    if (!(conflict instanceof KeyIsLockedError)) throw conflict
-    return { key: decodeKey(key), error: conflict }
-  }
-
-  private *readUnlocked(key: Uint8Array): Steps<ScanEntry | undefined> {
-    const write = yield* this.findVisibleVersion(key)
-    if (write === undefined) return undefined
-    if (this.options.keysOnly) return { key: decodeKey(key), value: emptyValue }
-    const value = loadValue(this.source, key, write)
-    return { key: decodeKey(key), value: isPromise(value) ? yield* awaitPromise(value) : value }
-  }
-
-  /** Positions both cursors at the first entry in scan order. */
-  protected abstract start(): Steps<void>
   /**
    * Moves the write cursor past the key that was read last. The move is deferred until the next read, so that the
    * cursor is not advanced needlessly after the last entry that the caller reads.
    */
   protected abstract advanceWriteCursor(): MaybePromise<unknown>
-  /** The encoded key at the write cursor; `undefined` at the end. Called only after `advanceWriteCursor`. */
-  protected abstract currentKey(): Uint8Array | undefined
   /** Compares two encoded keys: negative when `left` comes first in scan order. */
   protected abstract compare(left: Uint8Array, right: Uint8Array): number
   /**
    * Finds the visible put of `key`. The write cursor must be at the first version of the key in scan order. Also marks
-   * the key as done, like `skip`.
+   * the key as done, so that `advanceWriteCursor` moves past it.
    */
-  protected abstract findVisibleVersion(key: Uint8Array): Steps<ValueLocator | undefined>
-  /** Marks `key` as done, so that `advanceWriteCursor` moves past it. */
-  protected abstract skip(key: Uint8Array): void
-  protected abstract nextLock(): MaybePromise<boolean>
+  protected abstract findVisibleVersion(key: Uint8Array): MaybePromise<ValueLocator | undefined>
 }
 
 export const scanOptionsCheck = is.object<ScanOptions>({

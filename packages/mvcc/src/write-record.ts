@@ -166,3 +166,8 @@ export function decodeWrite(record: Uint8Array): Write {
   }
   return { kind, startTs, shortValue, hasOverlappedRollback, gcFence }
 }
+
+/** True if an encoded write record is a delete. Does not validate the rest of the record. */
+export function isDeleteRecord(record: Uint8Array): boolean {
+  return record[0] === kindBytes.delete
+}

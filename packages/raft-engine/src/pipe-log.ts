@@ -79,6 +79,11 @@ export class PipeLog {
     return this.#files.reduce((sum, { endOffset }) => sum + endOffset, 0)
   }
 
+  /** Size of the active file. A recycled file is larger than its contents. */
+  get activeFileBytes(): number {
+    return this.#allocatedBytes
+  }
+
   /** True when everything that was written is durable. */
   get isSynced(): boolean {
     return this.#unsyncedBytes === 0

@@ -1,4 +1,4 @@
-import type { Clock, RegionId } from '@stratakv/core'
+import { type Clock, type Instant, MiB, type RegionId } from '@stratakv/core'
 import type { LiveCounts } from './live-counts.ts'
 import type { FileTable } from './log-file.ts'
 import type { MemTable } from './memtable.ts'
@@ -8,6 +8,7 @@ import type { SanitizedOptions } from './options.ts'
 import type { PipeLog } from './pipe-log.ts'
 import type { Poison } from './poison.ts'
 import { type PurgeCandidate, planPurge, purgeWatermarks, rewriteMaxEntriesPerRegion } from './purge-plan.ts'
+import type { RecycledFiles } from './recycled-files.ts'
 import type { Rewriter } from './rewriter.ts'
 
 export interface PurgerDeps {
@@ -22,7 +23,15 @@ export interface PurgerDeps {
   readonly poison: Poison
   /** Syncs all writes that have been applied to the memtables. */
   readonly syncAppended: () => Promise<void>
+  readonly rotateAppendQueue: () => Promise<void>
+  readonly recycled: RecycledFiles | undefined
 }
+
+/** The log is idle if it has grown by less than `maxIdleGrowthBytes` for this long. */
+const idleAfterMs = 20_000
+const maxIdleGrowthBytes = MiB(1)
+/** An idle log is purged regardless of `purgeThreshold`, unless it is smaller than this. */
+const minIdlePurgeBytes = MiB(16)
 
 /** Purges old files after moving their live data to the rewrite queue (Raft Engine's `PurgeManager`). */
 export class Purger {
@@ -30,6 +39,8 @@ export class Purger {
   readonly #options: SanitizedOptions
   #forceCompactCounts: ReadonlyMap<RegionId, number> = new Map()
   #running: Promise<RegionId[]> | undefined
+  /** The end of the append queue when it was last seen growing fast. */
+  #lastGrowth: { readonly at: Instant; readonly seq: number; readonly offset: number } | undefined
 
   constructor(deps: PurgerDeps, options: SanitizedOptions) {
     this.#deps = deps
@@ -59,7 +70,8 @@ export class Purger {
     const started = clock.now()
     const regionsToCompact = new Set<RegionId>()
     if (this.#needsRewriteQueuePurge()) await this.#purgeRewriteQueue(regionsToCompact)
-    if (this.#needsAppendQueuePurge()) await this.#purgeAppendQueue(regionsToCompact)
+    if (this.#isIdle()) await this.#purgeIdleLog(regionsToCompact)
+    else if (this.#needsAppendQueuePurge()) await this.#purgeAppendQueue(regionsToCompact, purgeWatermarks)
     this.#forceCompactForMemoryLimit(regionsToCompact)
     metrics.observePurge(clock.now() - started)
     metrics.setEntryCount('append', this.#deps.counts.live('append'))
@@ -83,6 +95,32 @@ export class Purger {
     return append.fileCount > 1 && append.sizeBytes > this.#options.purgeThreshold
   }
 
+  #isIdle(): boolean {
+    const { append, clock } = this.#deps
+    const { seq, endOffset: offset } = append.active
+    const last = this.#lastGrowth
+    if (last?.seq === seq && offset - last.offset < maxIdleGrowthBytes) return clock.now() - last.at >= idleAfterMs
+    this.#lastGrowth = { at: clock.now(), seq, offset }
+    return false
+  }
+
+  /**
+   * Gives back the space that a burst of writes has left behind. TiKV keeps up to `purgeThreshold` of obsolete files
+   * indefinitely, which on a small store can be more than the data.
+   */
+  async #purgeIdleLog(regionsToCompact: Set<RegionId>): Promise<void> {
+    const { append, recycled, rotateAppendQueue } = this.#deps
+    // Trimmed first, so that the next file is not a recycled one.
+    await recycled?.trim()
+    if (append.activeFileBytes >= minIdlePurgeBytes && !this.#options.prefillForRecycle) await rotateAppendQueue()
+    if (append.fileCount === 1 || (append.usedBytes < minIdlePurgeBytes && !this.#needsAppendQueuePurge())) return
+    await this.#purgeAppendQueue(regionsToCompact, (_, activeSeq) => ({
+      compactSeq: activeSeq,
+      rewriteSeq: activeSeq - 1,
+    }))
+    await recycled?.trim()
+  }
+
   /** Rewrites all live data of the rewrite queue to new files at its end, and purges the old files. */
   async #purgeRewriteQueue(regionsToCompact: Set<RegionId>): Promise<void> {
     const { rewrite, rewriter, regions, counts } = this.#deps
@@ -98,13 +136,13 @@ export class Purger {
   }
 
   /** Rewrites the live data of the oldest append files, then purges the files that have no live data left. */
-  async #purgeAppendQueue(regionsToCompact: Set<RegionId>): Promise<void> {
+  async #purgeAppendQueue(regionsToCompact: Set<RegionId>, watermarks: typeof purgeWatermarks): Promise<void> {
     const { append, rewriter, regions } = this.#deps
     // All writes to files before the active file have been applied to the memtables: write groups run sequentially,
     // and the file is rotated only before a group is written.
     const barrierSeq = append.active.seq
     await this.#writeTombstones(regions.takeTombstones())
-    const { compactSeq, rewriteSeq } = purgeWatermarks(append.firstSeq, barrierSeq)
+    const { compactSeq, rewriteSeq } = watermarks(append.firstSeq, barrierSeq)
     const plan = planPurge(this.#candidates(), { compactSeq, rewriteSeq }, this.#forceCompactCounts)
     this.#forceCompactCounts = plan.forceCompactCounts
     for (const regionId of plan.regionsToCompact) regionsToCompact.add(regionId)

@@ -172,7 +172,20 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
       syncAppended,
     })
     const purger = new Purger(
-      { clock, files, counts, regions, append, rewrite, rewriter, metrics, poison, syncAppended },
+      {
+        clock,
+        files,
+        counts,
+        regions,
+        append,
+        rewrite,
+        rewriter,
+        metrics,
+        poison,
+        syncAppended,
+        recycled,
+        rotateAppendQueue: () => writeQueue.rotate(),
+      },
       sanitized,
     )
     return new RaftEngineImpl({

@@ -68,6 +68,15 @@ export class RecycledFiles {
     this.#metrics.setRecycledCount(this.#pool.length)
   }
 
+  /** Removes all pooled files, unless they are meant to be kept ready. Must not run concurrently with `recycle`. */
+  async trim(): Promise<void> {
+    if (this.#options.prefillForRecycle) return
+    while (this.#renaming !== undefined) await this.#renaming
+    this.#pendingRemoval.push(...this.#pool.splice(0))
+    await this.#removePending()
+    this.#metrics.setRecycledCount(0)
+  }
+
   async #removePending(): Promise<void> {
     while (this.#pendingRemoval.length > 0) {
       await removeDurably(this.#fileSystem, this.#pendingRemoval[0]!)

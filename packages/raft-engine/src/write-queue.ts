@@ -70,6 +70,7 @@ export class WriteQueue {
   #next: PendingGroup | undefined
   #running: Promise<void> | undefined
   #isWaitingForMoreWrites = false
+  #shouldRotate = false
 
   constructor(deps: WriteQueueDeps) {
     this.#deps = deps
@@ -90,6 +91,12 @@ export class WriteQueue {
       if (this.#running === undefined) this.#running = this.#run()
       else if (this.#inFlight !== undefined && !this.#isWaitingForMoreWrites) void this.#preassembleNextGroup()
     })
+  }
+
+  /** Starts a new file between two groups. */
+  async rotate(): Promise<void> {
+    this.#shouldRotate = true
+    await this.write([], true)
   }
 
   /** Resolves when no write is queued or in flight. */
@@ -244,6 +251,11 @@ export class WriteQueue {
 
   async #writeToDisk(group: WriteGroup): Promise<void> {
     const { pipe, clock, poison, hasFallbackSpace } = this.#deps
+    if (this.#shouldRotate) {
+      this.#shouldRotate = false
+      // The group does not need the new file, so it must not fail for lack of one.
+      await pipe.rotate().catch(() => poison.check())
+    }
     if (group.isEmpty) {
       if (group.needsSync) await pipe.sync()
       return

@@ -72,11 +72,11 @@ async function caught(call: () => unknown): Promise<unknown> {
 }
 
 describe('copyRaftLogs', () => {
-  for (const [name, open, tags] of [
-    ['LevelDB', (path: string) => openLevelEngine({ path }), []],
-    ['RocksDB', (path: string) => openRocksdbEngine({ path }), ['tools']],
+  for (const [name, open] of [
+    ['LevelDB', (path: string) => openLevelEngine({ path })],
+    ['RocksDB', (path: string) => openRocksdbEngine({ path })],
   ] as const) {
-    it(`copies from ${name} into Raft Engine and back, entry for entry`, { tags: [...tags] }, () =>
+    it(`copies from ${name} into Raft Engine and back, entry for entry`, () =>
       withDirectory(async (directory) => {
         for (const seed of [1, 2, 3]) {
           const source = await openKvRaftLog({ engine: await open(join(directory, `source-${seed}`)) })
@@ -99,8 +99,7 @@ describe('copyRaftLogs', () => {
           expect([seed, ...(await describeRaftLog(again))]).toEqual([seed, ...state])
           await again.close()
         }
-      }),
-    )
+      }))
   }
 
   it('limits batches to the requested size for any log shape, and reports progress', async () => {

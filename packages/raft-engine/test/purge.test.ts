@@ -1,5 +1,6 @@
-import { KiB, type RaftLogChange, seededRandom } from '@stratakv/core'
+import { KiB, MiB, type RaftLogChange, seededRandom } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
+import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { openRaftEngine, type RaftEngine, type RaftEngineListener, type RaftEngineOptions } from '../src/index.ts'
 import { clock } from './crash/log-workload.ts'
@@ -195,3 +196,35 @@ describe('purging', () => {
     await engine.close()
   })
 })
+
+it.each([MiB(4), MiB(64)])(
+  'gives back the space of an idle log below the purge threshold, with files of %d bytes',
+  async (targetFileSize) => {
+    const [disk, time] = [newDisk(), simulatedClock()]
+    const options = {
+      directory: '/log',
+      targetFileSize,
+      purgeThreshold: MiB(1024),
+      batchCompressionThreshold: 0,
+      formatVersion: 2,
+      enableLogRecycle: true,
+    } as const
+    const engine = await openRaftEngine({ fileSystem: disk, clock: time }, options)
+    const region = new Region(1)
+    // A log that keeps growing is left alone, however long that goes on.
+    for (let round = 0; round < 10; round++) {
+      for (let count = 0; count < 20; count++) await engine.write(region.next(KiB(100), 2), { sync: true })
+      await engine.purge()
+      await time.advance(10_000)
+    }
+    expect(await diskBytes(disk)).toBeGreaterThan(MiB(19))
+    await time.advance(10_000)
+    await engine.purge()
+    expect(await diskBytes(disk)).toBeLessThan(MiB(5))
+    await engine.write(region.next(10, 2), { sync: true })
+    await engine.close()
+    const reopened = await openRaftEngine({ fileSystem: disk, clock: time }, options)
+    expect([reopened.firstIndex(1), reopened.lastIndex(1)]).toEqual([198, 201])
+    await reopened.close()
+  },
+)

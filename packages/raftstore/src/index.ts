@@ -67,6 +67,7 @@ export {
   type RegionView,
 } from './store/raft-store-options.ts'
 export { type PeerProgressStatus, type ReplicaStatus, replicaStatus } from './store/replica-status.ts'
+export type { CompactionOptions } from './store/space-reclaimer.ts'
 export { StoreTransport, type StoreTransportEvents } from './store/store-transport.ts'
 export {
   joinCluster,

@@ -125,11 +125,8 @@ function minEndKey(left: Uint8Array, right: Uint8Array): Uint8Array {
 class DataIterator implements EngineIterator {
   readonly #inner: EngineIterator
   readonly #readFlow: ReadFlow
-  /**
-   * Whether the current key has been added to the read flow. Each key and value is counted once, however often it is
-   * accessed.
-   */
-  #isKeyCounted = false
+  /** The current key, once it has been accessed. Each key and value is added to the read flow only once. */
+  #key: Uint8Array | undefined
   #isValueCounted = false
 
   constructor(inner: EngineIterator, readFlow: ReadFlow) {
@@ -138,7 +135,7 @@ class DataIterator implements EngineIterator {
   }
 
   #beforeMove(): EngineIterator {
-    this.#isKeyCounted = false
+    this.#key = undefined
     this.#isValueCounted = false
     return this.#inner
   }
@@ -152,13 +149,12 @@ class DataIterator implements EngineIterator {
   }
 
   get key(): Uint8Array {
-    const key = originKey(this.#inner.key)
-    if (!this.#isKeyCounted) {
-      this.#isKeyCounted = true
-      this.#readFlow.keys++
-      this.#readFlow.bytes += key.length
-    }
-    return key
+    const { key } = this.#inner
+    if (this.#key !== undefined) return this.#key
+    this.#key = originKey(key)
+    this.#readFlow.keys++
+    this.#readFlow.bytes += this.#key.length
+    return this.#key
   }
 
   get value(): Uint8Array {

@@ -7,10 +7,13 @@ const replica = (version = 1): Replica => ({
   region: { id: 1, startKey: new Uint8Array(0), endKey: new Uint8Array(0), epoch: { confVer: 1, version }, peers: [] },
   bytesWritten: 0,
   keysWritten: 0,
+  keysDeleted: 0,
   bytesRead: 0,
   keysRead: 0,
   snapshotEpoch: undefined,
 })
+
+const limits = { diffBytes: 100, maxBytes: 10_000, maxKeys: 1000 }
 
 it('reports the read flow of each interval', () => {
   const stats = new RegionStats()
@@ -39,13 +42,29 @@ it('measures a replica again after it was re-added, split, merged or restored fr
   const stats = new RegionStats()
   const peer = replica()
   peer.bytesWritten = 400
-  stats.recordSize(peer, { sizeBytes: 40, keyCount: 4 }, 400)
+  stats.recordSize(peer, { sizeBytes: 40, keyCount: 4 }, { ...peer })
   peer.bytesWritten = 410
-  expect([stats.bytesSinceMeasurement(peer), stats.take(peer, 1).approximateSizeBytes]).toEqual([10, 50])
+  expect([stats.needsScan(peer, limits), stats.take(peer, 1).approximateSizeBytes]).toEqual([false, 50])
   for (const changed of [replica(), Object.assign(peer, { snapshotEpoch: { confVer: 3, version: 1 } })]) {
-    expect([stats.bytesSinceMeasurement(changed), stats.take(changed, 1).approximateSizeBytes]).toEqual([undefined, 0])
+    expect([stats.needsScan(changed, limits), stats.take(changed, 1).approximateSizeBytes]).toEqual([undefined, 0])
   }
-  stats.recordSize(peer, { sizeBytes: 40, keyCount: 4 }, 410)
+  stats.recordSize(peer, { sizeBytes: 40, keyCount: 4 }, { ...peer })
   peer.region = replica(2).region
-  expect(stats.bytesSinceMeasurement(peer)).toBeUndefined()
+  expect(stats.needsScan(peer, limits)).toBeUndefined()
+})
+
+it.each<[string, number, number, Partial<Replica>, boolean]>([
+  ['cannot have reached the maximum', 6000, 80, { bytesWritten: 3999 }, false],
+  ['may have reached the maximum size', 6000, 80, { bytesWritten: 4000 }, true],
+  ['may have reached the maximum key count', 6000, 80, { bytesWritten: 100, keysWritten: 920 }, true],
+  ['is at the maximum, but has hardly changed', 10_000, 80, { bytesWritten: 99 }, false],
+  ['may have doubled', 500, 80, { bytesWritten: 500 }, true],
+  ['was only estimated', 6000, 0, { bytesWritten: 100 }, true],
+  ['has lost a few keys', 6000, 80, { keysDeleted: 10 }, false],
+  ['has lost many keys', 6000, 80, { keysDeleted: 11 }, true],
+])('decides whether to scan a region that %s', (_, sizeBytes, keyCount, change, expected) => {
+  const stats = new RegionStats()
+  const peer = replica()
+  stats.recordSize(peer, { sizeBytes, keyCount }, { ...peer })
+  expect(stats.needsScan(Object.assign(peer, change), limits)).toBe(expected)
 })

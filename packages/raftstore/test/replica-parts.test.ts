@@ -55,11 +55,20 @@ it('a replica read waits for its own read index, even if a later read gets a low
 
 it('a re-elected leader includes the writes that it applied as a follower in the approximate region size', () => {
   const stats = new RegionStats()
-  const replica = { region, bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0, snapshotEpoch: undefined }
-  stats.recordSize(replica, { sizeBytes: 100, keyCount: 1 }, 0)
+  const replica = {
+    region,
+    bytesWritten: 0,
+    keysWritten: 0,
+    keysDeleted: 0,
+    bytesRead: 0,
+    keysRead: 0,
+    snapshotEpoch: undefined,
+  }
+  stats.recordSize(replica, { sizeBytes: 100, keyCount: 1 }, { ...replica })
   replica.bytesWritten = 5000
   stats.onBecomeLeader(replica)
-  expect([stats.take(replica, 1).approximateSizeBytes, stats.bytesSinceMeasurement(replica)]).toEqual([5100, 5000])
+  const limits = { diffBytes: 5000, maxBytes: 5100, maxKeys: 100 }
+  expect([stats.take(replica, 1).approximateSizeBytes, stats.needsScan(replica, limits)]).toEqual([5100, true])
 })
 
 it('no replica campaigns before all are loaded, because it could apply a merge whose source is missing', async () => {

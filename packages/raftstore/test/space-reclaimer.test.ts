@@ -1,37 +1,88 @@
-import { emptyBytes, type KvEngine, type Region } from '@stratakv/core'
+import { type ColumnFamily, columnFamilies, type KvEngine, MiB } from '@stratakv/core'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { SpaceReclaimer } from '../src/store/space-reclaimer.ts'
 
-const regionOf = (id: number): Region => ({
-  id,
-  startKey: Uint8Array.of(id),
-  endKey: emptyBytes,
-  epoch: { confVer: 1, version: 1 },
-  peers: [],
+/** The engine has 100,000 entries of `entryBytes` in each column family, and `rangeKeyCount` in each range. */
+function setUp({ entryBytes = 10, rangeKeyCount = 10_000, lockTombstones = 0 } = {}) {
+  const clock = simulatedClock()
+  const compacted: string[] = []
+  const tree = (cf: ColumnFamily) => ({
+    entryCount: 100_000,
+    tombstoneCount: cf === 'lock' ? lockTombstones : 0,
+    memtableBytes: 0,
+  })
+  const engine: Partial<KvEngine> = {
+    compactRange: async (cf, start, end) => void compacted.push(`${cf} ${start}-${end}`),
+    approximateSizeBytes: async () => 100_000 * entryBytes,
+    approximateKeyCount: () => rangeKeyCount,
+    stats: () => ({ columnFamilies: Object.fromEntries(columnFamilies.map((cf) => [cf, tree(cf)])) }) as never,
+  }
+  const space = new SpaceReclaimer(
+    { engine: engine as KvEngine, clock, onError: (error) => compacted.push(String(error)) },
+    { checkIntervalMs: 10_000, minTombstones: 1000, tombstonesPercent: 30, fullIntervalMs: 600_000 },
+  )
+  const deleteKeys = (regionId: number, keyCount: number, start = regionId) =>
+    space.recordDeletes(regionId, { cf: 'write', start: Uint8Array.of(start), end: Uint8Array.of(start + 1), keyCount })
+  return { clock, space, compacted, deleteKeys }
+}
+
+it('compacts a range once its tombstones are both many and a large share, also across a split', async () => {
+  const { clock, space, compacted, deleteKeys } = setUp()
+  space.start()
+  deleteKeys(1, 2999)
+  await clock.advance(30_000)
+  expect(compacted).toEqual([])
+  deleteKeys(1, 1, 4)
+  await clock.advance(60_000)
+  expect(compacted).toEqual(['write 1-5'])
 })
 
-it('the region with the most deleted keys is compacted first, and none again within a minute', async () => {
-  const clock = simulatedClock()
-  const compacted: number[] = []
-  const compactRange: KvEngine['compactRange'] = async (cf, start) => {
-    if (cf === 'default') compacted.push(start.at(-1)!)
+it.each([
+  [10, []],
+  [MiB(1), ['write 1-2']],
+])('compacts a few tombstones only if the entries are large (%d bytes)', async (entryBytes, expected) => {
+  const { clock, space, compacted, deleteKeys } = setUp({ entryBytes, rangeKeyCount: 10 })
+  space.start()
+  deleteKeys(1, 10)
+  await clock.advance(20_000)
+  expect(compacted).toEqual(expected)
+})
+
+it('postpones the compaction while deletes continue, but not for ever', async () => {
+  const { clock, space, compacted, deleteKeys } = setUp()
+  space.start()
+  for (let second = 0; second < 65; second++) {
+    if (second === 55) expect(compacted).toEqual([])
+    deleteKeys(1, 5000)
+    await clock.advance(1000)
   }
-  const space = new SpaceReclaimer({ engine: { compactRange } as KvEngine, clock })
-  for (const [id, keyCount] of [
-    [1, 5],
-    [2, 3],
-    [2, 3],
-    [3, Number.POSITIVE_INFINITY],
-  ] as const) {
-    space.recordDeletes(regionOf(id), keyCount)
-  }
+  expect(compacted).toEqual(['write 1-2'])
+})
+
+it('compacts a whole column family with tombstones that it has not counted, at most once per interval', async () => {
+  const { clock, space, compacted } = setUp({ lockTombstones: 30_000 })
+  space.start()
+  await clock.advance(600_000)
+  expect(compacted).toEqual(['lock -'])
+  await clock.advance(20_000)
+  expect(compacted).toHaveLength(2)
+  space.close()
+  clock.assertIdle()
+})
+
+it('on a full disk, compacts the range with the most deleted keys first, and none again within a minute', async () => {
+  const { clock, space, compacted, deleteKeys } = setUp()
+  deleteKeys(1, 5)
+  deleteKeys(2, 3)
+  deleteKeys(2, 3)
+  deleteKeys(3, 7)
   for (let round = 0; round < 4; round++) await space.reclaim()
-  expect(compacted).toEqual([3, 2, 1])
-  space.recordDeletes(regionOf(2), 1)
+  expect(compacted).toEqual(['write 3-4', 'write 2-3', 'write 1-2'])
+  deleteKeys(2, 1)
   await space.reclaim()
   expect(compacted).toHaveLength(3)
   await clock.advance(60_000)
   await space.reclaim()
-  expect(compacted).toEqual([3, 2, 1, 2])
+  expect(compacted.slice(3)).toEqual(['write 2-3'])
 })

@@ -39,6 +39,7 @@ export function anyStoreOptions(
     logPurgeIntervalMs: 1000,
     logGc: { intervalMs: 300, threshold: 50, maxCount: 10_000, maxBytes: 1024 * 1024, maxReserveRounds: 6 },
     merge: { checkIntervalMs: 200, maxLogGap: 10, maxEntryBytes: 64 * 1024 },
+    compaction: { checkIntervalMs: 1000, minTombstones: 100, tombstonesPercent: 30, fullIntervalMs: 60_000 },
     snapshotDirectory: '/snapshots',
     snapshotChunkBytes: 1024,
     ...options,

@@ -1,10 +1,9 @@
 /**
- * An implementation of `KvEngine` on RocksDB, through `rocksdb-native`. An alternative to `@stratakv/level-engine`, for
- * comparison and for data that needs RocksDB's compaction.
+ * An implementation of `KvEngine` on RocksDB, through `@harperfast/rocksdb-js`. It is the default engine of a node.
  *
  * @packageDocumentation
  */
-export { inspectRocksdb, type RocksdbCorruption, type RocksdbInspection } from './database-inspection.ts'
 export { openRocksdbEngine } from './rocksdb-engine.ts'
 export type { RocksdbEngineOptions } from './rocksdb-engine-options.ts'
-export { RocksdbUnavailableError } from './rocksdb-errors.ts'
+export { RocksdbUnavailableError, SyncedWritesLostError } from './rocksdb-errors.ts'
+export { resetSyncMarker } from './sync-marker.ts'

@@ -4,104 +4,152 @@ import {
   checkArgument,
   checkBytes,
   compareBytes,
+  EngineCorruptionError,
   type EngineIterator,
   type EngineSnapshot,
+  type EngineStats,
   type EngineWriteOptions,
   engineWriteOptionsCheck,
+  FileIoError,
+  type FlowControlFactors,
   type IterateOptions,
   is,
   iterateOptionsCheck,
   type KeyChange,
+  KiB,
   type KvEngine,
   keyChangeCheck,
+  type MaybePromise,
+  type StrataError,
 } from '@stratakv/core'
-import { toDiskKey, toDiskLowerBound, toDiskUpperBound } from './key-space.ts'
-import { openDatabase } from './open-database.ts'
-import type { RocksdbDatabase } from './rocksdb-binding.ts'
+import { loadBinding } from './binding.ts'
+import { closeUnflushedDatabase, Database, type ScanRequest, type ScanResult } from './database.ts'
+import { ReadPool } from './read-pool.ts'
+import { Reader } from './reader.ts'
 import {
-  defaultMaxMemtableCount,
   type RocksdbEngineOptions,
   rocksdbEngineOptionsCheck,
+  type Settings,
+  withDefaults,
 } from './rocksdb-engine-options.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
-import { RocksdbFlowControlFactors } from './rocksdb-flow-control-factors.ts'
-import { RocksdbIterator } from './rocksdb-iterator.ts'
-import { RocksdbSharedSnapshot } from './rocksdb-shared-snapshot.ts'
-import type { WalSyncer } from './wal-syncer.ts'
+import { type IteratorSource, RocksdbIterator } from './rocksdb-iterator.ts'
+import { readBacklogs, readFileBytes, readStats, stallThresholds } from './rocksdb-stats.ts'
+import { type SharedSnapshot, SharedSnapshots } from './shared-snapshots.ts'
+import { readSyncMarker, SyncMarker } from './sync-marker.ts'
 import { WriteQueue } from './write-queue.ts'
 
 const batchCheck = is.arrayOf(keyChangeCheck)
 
+/** The entries at the start of a range that are read to estimate its mean entry size. */
+const sizeSample = { isReverse: false, keysOnly: false, maxCount: 32, maxBytes: KiB(64) }
+
 /**
- * Opens the engine in `options.path`, creating the database if it does not exist.
+ * Opens the engine in `options.path`, creating the database if it does not exist. After a crash, replaying the WAL blocks
+ * the event loop for up to a few seconds.
  *
- * @throws RocksdbUnavailableError; FileLockedError if another process has it open; EngineCorruptionError; NoSpaceError;
- * FileIoError
+ * @throws RocksdbUnavailableError; FileLockedError if the database is already open; EngineCorruptionError, also if synced
+ * writes are missing; NoSpaceError; FileIoError
  */
 export async function openRocksdbEngine(options: RocksdbEngineOptions): Promise<KvEngine> {
   checkArgument('options', options, rocksdbEngineOptionsCheck)
-  const { db, walSyncer } = await openDatabase(options)
-  const flowControlFactors = await RocksdbFlowControlFactors.watch(
-    db,
-    options.maxMemtableCount ?? defaultMaxMemtableCount,
-  )
-  return new RocksdbEngine(db, walSyncer, options.path, flowControlFactors)
+  const settings = withDefaults(options)
+  loadBinding()
+  let syncMarker: SyncMarker | undefined
+  let database: Database | undefined
+  try {
+    if (!settings.readOnly) syncMarker = await SyncMarker.open(settings.path)
+    const syncedNumber = syncMarker?.commitNumber ?? (await readSyncMarker(settings.path)) ?? 0
+    await closeUnflushedDatabase(settings.path)
+    // A writable open would delete the files that a corrupt MANIFEST no longer lists.
+    if (syncedNumber > 0 && !settings.readOnly) {
+      const trial = new Database({ ...settings, readOnly: true })
+      try {
+        trial.checkCommitNumber(syncedNumber)
+      } finally {
+        trial.close()
+      }
+    }
+    database = new Database(settings)
+    return new RocksdbEngine(database, syncMarker, database.checkCommitNumber(syncedNumber), settings)
+  } catch (cause) {
+    await syncMarker?.close()
+    database?.close()
+    throw fromRocksdbError(settings.path, 'open', cause)
+  }
 }
 
-/** The engine or a snapshot. Closing it closes its iterators. */
-interface IteratorOwner {
-  readonly iterators: Set<RocksdbIterator>
+/** What the engine shares with its snapshots. */
+interface ReadContext {
+  readonly reader: Reader
+  readonly snapshots: SharedSnapshots
+  /** The snapshots that closing the engine must release. */
+  readonly open: Set<RocksdbSnapshot>
 }
 
-class RocksdbEngine implements KvEngine, IteratorOwner {
+class RocksdbEngine implements KvEngine {
   readonly supports = { durable: true }
-  readonly iterators = new Set<RocksdbIterator>()
-  readonly snapshots = new Set<RocksdbEngineSnapshot>()
-  readonly path: string
-  readonly flowControlFactors: RocksdbFlowControlFactors
-  readonly #db: RocksdbDatabase
-  readonly #walSyncer: WalSyncer
+  readonly flowControlFactors: FlowControlFactors
+  readonly corrupted: Promise<EngineCorruptionError>
+  readonly #database: Database
+  readonly #syncMarker: SyncMarker | undefined
+  readonly #context: ReadContext
   readonly #queue: WriteQueue
-  /** The snapshot that new readers share. Created on demand, and reset by every write. */
-  #sharedSnapshot: RocksdbSharedSnapshot | undefined
+  #reportCorruption!: (error: EngineCorruptionError) => void
+  #lastCompaction: Promise<unknown> = Promise.resolve()
   #closing: Promise<void> | undefined
 
-  constructor(db: RocksdbDatabase, walSyncer: WalSyncer, path: string, flowControlFactors: RocksdbFlowControlFactors) {
-    this.#db = db
-    this.path = path
-    this.flowControlFactors = flowControlFactors
-    this.#walSyncer = walSyncer
-    this.#queue = new WriteQueue({ db, walSyncer, path, afterChange: () => this.#retireSharedSnapshot() })
-  }
-
-  async get(cf: ColumnFamily, key: Uint8Array): Promise<Uint8Array | undefined> {
-    checkArgument('cf', cf, is.columnFamily)
-    checkBytes('key', key)
-    const [value] = await this.getMany(cf, [key])
-    return value
-  }
-
-  async getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    checkArgument('cf', cf, is.columnFamily)
-    checkArgument('keys', keys, is.byteArrays)
-    this.#checkOpen()
-    const sharedSnapshot = this.acquireSharedSnapshot()
-    try {
-      return await readMany(this.path, sharedSnapshot, cf, keys)
-    } finally {
-      sharedSnapshot.release()
+  constructor(database: Database, syncMarker: SyncMarker | undefined, commitNumber: number, settings: Settings) {
+    this.#database = database
+    this.#syncMarker = syncMarker
+    this.corrupted = new Promise((resolve) => {
+      this.#reportCorruption = resolve
+    })
+    const toError = this.#toError
+    const snapshots = new SharedSnapshots(database)
+    const threadData = { bindingPath: database.bindingPath, databasePath: database.path }
+    const pool = new ReadPool(threadData, settings.readOnly ? 0 : settings.readPoolSize, settings.logger)
+    const context = {
+      reader: new Reader({ database, snapshots, pool, toError }),
+      snapshots,
+      open: new Set<RocksdbSnapshot>(),
     }
+    this.#context = context
+    // A range deletion continues while the engine closes, so its snapshot is not among those that `close` releases.
+    const iterate = (cf: ColumnFamily, options: IterateOptions) =>
+      new RocksdbSnapshot({ ...context, open: new Set() }).intoIterator(cf, options)
+    const queue = new WriteQueue({ database, snapshots, syncMarker, iterate, toError }, commitNumber)
+    this.#queue = queue
+    this.flowControlFactors = {
+      stallThresholds: stallThresholds(settings.maxMemtableCount),
+      backlogs: () => (this.#closing === undefined ? readBacklogs(database) : []),
+      get rangeDeletionCount() {
+        return queue.rangeDeletionCount
+      },
+    }
+  }
+
+  get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
+    return this.#withSnapshot((snapshot) => snapshot.get(cf, key))
+  }
+
+  getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
+    return this.#withSnapshot((snapshot) => snapshot.getMany(cf, keys))
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('options', options, iterateOptionsCheck)
+    return this.snapshot().intoIterator(cf, options)
+  }
+
+  snapshot(): RocksdbSnapshot {
     this.#checkOpen()
-    return createIterator(this.path, this, this.acquireSharedSnapshot(), cf, options)
+    return new RocksdbSnapshot(this.#context)
   }
 
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
-    return this.#runIfOpen(() => {
+    return this.#runWrite(() => {
       checkArgument('batch', batch, batchCheck)
       checkArgument('options', options, engineWriteOptionsCheck)
       return this.#queue.write(batch, options)
@@ -109,38 +157,65 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   }
 
   syncWal(): Promise<void> {
-    return this.#runIfOpen(() => this.#queue.write([], { sync: true }))
-  }
-
-  snapshot(): EngineSnapshot {
-    this.#checkOpen()
-    const snapshot = new RocksdbEngineSnapshot(this, this.acquireSharedSnapshot())
-    this.snapshots.add(snapshot)
-    return snapshot
+    return this.#runWrite(() => this.#queue.sync())
   }
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
-    return this.#runIfOpen(() => {
-      checkArgument('cf', cf, is.columnFamily)
-      checkBytes('start', start)
-      checkBytes('end', end)
+    return this.#runWrite(() => {
+      checkRange(cf, start, end)
       checkArgument('options', options, engineWriteOptionsCheck)
-      return this.flowControlFactors.countRangeDeletion(this.#queue.deleteRange(cf, start, end, options))
+      return this.#queue.deleteRange(cf, start, end, options)
     })
   }
 
+  async compactRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void> {
+    checkRange(cf, start, end)
+    this.#checkWritable()
+    if (isEmptyRange(start, end)) return
+    const [from, to] = [toNativeBound(start), toNativeBound(end)]
+    // RocksDB runs one manual compaction at a time, and each waiting one would occupy a thread of libuv's pool.
+    const done = this.#lastCompaction.then(async () => {
+      try {
+        this.#checkOpen()
+        // Only compacting the bottommost level as well frees the blob files of deleted values.
+        await new Promise<void>((resolve, reject) =>
+          this.#database.handles[cf].compact(resolve, reject, from, to, true),
+        )
+      } catch (cause) {
+        this.#checkOpen()
+        throw this.#toError('compaction', cause)
+      }
+    })
+    this.#lastCompaction = done.catch(() => {})
+    return done
+  }
+
+  /** The binding estimates only the key count of a range, so this multiplies it by the mean size of a few entries. */
   async approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number> {
-    checkArgument('cf', cf, is.columnFamily)
-    checkBytes('start', start)
-    checkBytes('end', end)
+    checkRange(cf, start, end)
     this.#checkOpen()
-    const [lowerBound, upperBound] = [toDiskLowerBound(cf, start), toDiskUpperBound(cf, end)]
-    if (compareBytes(lowerBound, upperBound) >= 0) return 0
+    if (isEmptyRange(start, end)) return 0
+    if (start.length === 0 && end.length === 0) return readFileBytes(this.#database, cf)
+    const request = { ...sizeSample, cf, lower: start, upper: end }
+    const { keys, values, isComplete } = await this.#withSnapshot((snapshot) => snapshot.scan(request, true))
+    const sampleBytes = [...keys, ...values].reduce((sum, { length }) => sum + length, 0)
+    if (isComplete) return sampleBytes
+    return Math.round(sampleBytes * Math.max(1, this.approximateKeyCount(cf, start, end) / keys.length))
+  }
+
+  approximateKeyCount(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): number {
+    checkRange(cf, start, end)
+    this.#checkOpen()
     try {
-      return await this.#db.approximateSize(lowerBound, upperBound)
-    } catch (thrown) {
-      throw fromRocksdbError(this.path, 'read', thrown)
+      return this.#database.handles[cf].estimateCount(toNativeBound(start), toNativeBound(end)).count
+    } catch (cause) {
+      throw this.#toError('read', cause)
     }
+  }
+
+  stats(): EngineStats {
+    this.#checkOpen()
+    return readStats(this.#database)
   }
 
   close(): Promise<void> {
@@ -148,119 +223,137 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
     return this.#closing
   }
 
-  /** Returns a shared snapshot of the current state of the database. The caller must release it. */
-  acquireSharedSnapshot(): RocksdbSharedSnapshot {
-    this.#sharedSnapshot ??= new RocksdbSharedSnapshot(this.#db)
-    this.#sharedSnapshot.acquire()
-    return this.#sharedSnapshot
+  async #close(): Promise<void> {
+    const { reader, snapshots, open } = this.#context
+    for (const snapshot of open) snapshot.release()
+    const isWritable = (await this.#queue.drain()) && !this.#database.isReadOnly
+    await reader.close()
+    snapshots.close()
+    try {
+      if (isWritable) await this.#queue.sync()
+      // Closing flushes too, but on the event loop.
+      for (const handle of isWritable ? Object.values(this.#database.handles) : [])
+        await new Promise<void>((resolve) => handle.flush(resolve, () => resolve(), { allowWriteStall: true }))
+    } finally {
+      try {
+        this.#database.close()
+      } catch {
+        // The last flush has failed, e.g. on a full disk. The next open recovers its data from the WAL.
+      }
+      await this.#lastCompaction
+      await this.#syncMarker?.close()
+    }
   }
 
-  #retireSharedSnapshot(): void {
-    this.#sharedSnapshot?.retire()
-    this.#sharedSnapshot = undefined
+  readonly #toError = (operation: string, cause: unknown): StrataError => {
+    const error = fromRocksdbError(this.#database.path, operation, cause)
+    if (error instanceof EngineCorruptionError) this.#reportCorruption(error)
+    return error
+  }
+
+  /** A read in flight keeps the snapshot's data by itself. */
+  #withSnapshot<T>(read: (snapshot: RocksdbSnapshot) => T): T {
+    const snapshot = this.snapshot()
+    try {
+      return read(snapshot)
+    } finally {
+      snapshot.release()
+    }
   }
 
   #checkOpen(): void {
     if (this.#closing !== undefined) throw new ClosedError('engine')
   }
 
-  /** Calls `run` unless the engine is closed. Synchronous exceptions become rejections. */
-  #runIfOpen(run: () => Promise<void>): Promise<void> {
+  #checkWritable(): void {
+    this.#checkOpen()
+    if (this.#database.isReadOnly) throw new FileIoError(this.#database.path, 'write', 'EROFS')
+  }
+
+  /** Calls `run` unless the engine is closed or read-only. Synchronous exceptions become rejections. */
+  #runWrite(run: () => Promise<void>): Promise<void> {
     try {
-      this.#checkOpen()
+      this.#checkWritable()
       return run()
     } catch (error) {
       return Promise.reject(error)
     }
   }
-
-  async #close(): Promise<void> {
-    this.flowControlFactors.close()
-    for (const iterator of [...this.iterators]) iterator.close()
-    for (const snapshot of [...this.snapshots]) snapshot.release()
-    await this.#queue.drain()
-    this.#retireSharedSnapshot()
-    await this.#walSyncer.close()
-    // This waits for in-flight reads.
-    await this.#db.close()
-  }
 }
 
-class RocksdbEngineSnapshot implements EngineSnapshot, IteratorOwner {
-  readonly iterators = new Set<RocksdbIterator>()
-  readonly #engine: RocksdbEngine
-  #sharedSnapshot: RocksdbSharedSnapshot | undefined
+class RocksdbSnapshot implements EngineSnapshot, IteratorSource {
+  readonly #context: ReadContext
+  #shared: SharedSnapshot | undefined
+  readonly #iterators: RocksdbIterator[] = []
+  #isOwnedByIterator = false
 
-  constructor(engine: RocksdbEngine, sharedSnapshot: RocksdbSharedSnapshot) {
-    this.#engine = engine
-    this.#sharedSnapshot = sharedSnapshot
+  constructor(context: ReadContext) {
+    this.#context = context
+    this.#shared = context.snapshots.acquire()
+    context.open.add(this)
   }
 
-  async get(cf: ColumnFamily, key: Uint8Array): Promise<Uint8Array | undefined> {
+  get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
     checkArgument('cf', cf, is.columnFamily)
     checkBytes('key', key)
-    const [value] = await readMany(this.#engine.path, this.#requireSharedSnapshot(), cf, [key])
-    return value
+    return this.#context.reader.get(this.#requireOpen(), cf, key)
   }
 
-  async getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+  getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('keys', keys, is.byteArrays)
-    return readMany(this.#engine.path, this.#requireSharedSnapshot(), cf, keys)
+    return this.#context.reader.getMany(this.#requireOpen(), cf, keys)
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('options', options, iterateOptionsCheck)
-    const sharedSnapshot = this.#requireSharedSnapshot()
-    sharedSnapshot.acquire()
-    return createIterator(this.#engine.path, this, sharedSnapshot, cf, options)
+    this.#requireOpen()
+    const iterator = new RocksdbIterator(this, cf, options)
+    this.#iterators.push(iterator)
+    return iterator
+  }
+
+  /** Returns an iterator that releases this snapshot when it closes. */
+  intoIterator(cf: ColumnFamily, options: IterateOptions): EngineIterator {
+    this.#isOwnedByIterator = true
+    return this.iterate(cf, options)
+  }
+
+  scan(request: ScanRequest, mayYield: boolean): MaybePromise<ScanResult> {
+    return this.#context.reader.scan(this.#requireOpen(), request, mayYield)
+  }
+
+  onClose(iterator: RocksdbIterator): void {
+    const index = this.#iterators.lastIndexOf(iterator)
+    if (index >= 0) this.#iterators.splice(index, 1)
+    if (this.#isOwnedByIterator) this.release()
   }
 
   release(): void {
-    if (this.#sharedSnapshot === undefined) return
-    for (const iterator of [...this.iterators]) iterator.close()
-    this.#sharedSnapshot.release()
-    this.#sharedSnapshot = undefined
-    this.#engine.snapshots.delete(this)
+    if (this.#shared === undefined) return
+    this.#context.snapshots.release(this.#shared)
+    this.#shared = undefined
+    this.#context.open.delete(this)
+    for (const iterator of this.#iterators.splice(0)) iterator.close()
   }
 
-  #requireSharedSnapshot(): RocksdbSharedSnapshot {
-    if (this.#sharedSnapshot === undefined) throw new ClosedError('engine snapshot')
-    return this.#sharedSnapshot
-  }
-}
-
-/**
- * Reads several values. `sharedSnapshot` may be released before the read finishes, because RocksDB keeps the snapshot
- * of an in-flight read alive.
- */
-async function readMany(
-  path: string,
-  sharedSnapshot: RocksdbSharedSnapshot,
-  cf: ColumnFamily,
-  keys: readonly Uint8Array[],
-): Promise<(Uint8Array | undefined)[]> {
-  if (keys.length === 0) return []
-  const batch = sharedSnapshot.session.read({ capacity: keys.length, autoDestroy: true })
-  const values = keys.map((key) => batch.get(toDiskKey(cf, key)))
-  batch.tryFlush()
-  try {
-    return (await Promise.all(values)).map((value) => value ?? undefined)
-  } catch (thrown) {
-    throw fromRocksdbError(path, 'read', thrown)
+  #requireOpen(): SharedSnapshot {
+    if (this.#shared === undefined) throw new ClosedError('engine snapshot')
+    return this.#shared
   }
 }
 
-function createIterator(
-  path: string,
-  owner: IteratorOwner,
-  sharedSnapshot: RocksdbSharedSnapshot,
-  cf: ColumnFamily,
-  options: IterateOptions,
-): RocksdbIterator {
-  const onClose = (closed: RocksdbIterator) => void owner.iterators.delete(closed)
-  const iterator = new RocksdbIterator({ path, sharedSnapshot, onClose }, cf, options)
-  owner.iterators.add(iterator)
-  return iterator
+function checkRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): void {
+  checkArgument('cf', cf, is.columnFamily)
+  checkBytes('start', start)
+  checkBytes('end', end)
+}
+
+function isEmptyRange(start: Uint8Array, end: Uint8Array): boolean {
+  return end.length > 0 && compareBytes(start, end) >= 0
+}
+
+function toNativeBound(key: Uint8Array): Buffer | undefined {
+  return key.length === 0 ? undefined : Buffer.from(key)
 }

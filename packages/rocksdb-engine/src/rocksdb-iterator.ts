@@ -7,224 +7,183 @@ import {
   type EngineIterator,
   emptyBytes,
   type IterateOptions,
+  isPromise,
   KiB,
   type MaybePromise,
 } from '@stratakv/core'
-import { fromDiskKey, maxKey, toDiskKey, toDiskLowerBound, toDiskUpperBound } from './key-space.ts'
-import { type Entry, RangeRead } from './range-read.ts'
-import type { RocksdbRange } from './rocksdb-binding.ts'
-import { fromRocksdbError } from './rocksdb-errors.ts'
-import type { RocksdbSharedSnapshot } from './rocksdb-shared-snapshot.ts'
+import type { ScanRequest, ScanResult } from './database.ts'
 
-type Direction = 'forward' | 'backward'
+/** Batches grow by this factor, so that a short scan reads little more than it needs and a long one rarely seeks. */
+const batchGrowth = 4
+const defaultBatchCount = 8
+const maxBatchCount = 1024
+const maxBatchBytes = KiB(256)
 
-/**
- * Default number of entries in the first read after a seek. The fixed overhead of a read equals the cost of about 100
- * entries.
- */
-const initialReadLimit = 64
+const emptyBatch: ScanResult = { keys: [], values: [], isComplete: true }
 
-/**
- * Growth factor of the read size between consecutive reads after a seek, so that long scans quickly reach full speed.
- */
-const readGrowthFactor = 4
-
-/** Maximum entries per read. A read of this size blocks the event loop for about 2 ms. */
-const maxReadLimit = 1000
-
-/** Target size of each read after the first. Its entry limit is derived from the previous read's average entry size. */
-const readBytesTarget = KiB(256)
-
-export interface RocksdbIteratorDeps {
-  readonly path: string
-  /** The snapshot to read from. The caller has acquired it, and the iterator releases it. */
-  readonly sharedSnapshot: RocksdbSharedSnapshot
+export interface IteratorSource {
+  scan(request: ScanRequest, mayYield: boolean): MaybePromise<ScanResult>
   onClose(iterator: RocksdbIterator): void
 }
 
 /**
- * A cursor over a buffer of entries prefetched from RocksDB. Moving within the buffer is synchronous, in both
- * directions. Moving or seeking outside it needs a new RocksDB iterator, because the binding's iterators cannot seek or
- * change direction.
+ * An iterator that reads in batches. The binding's iterators cannot seek or change direction, so each batch uses a new
+ * one on the same snapshot.
  */
 export class RocksdbIterator implements EngineIterator {
-  readonly #deps: RocksdbIteratorDeps
+  readonly #source: IteratorSource
   readonly #cf: ColumnFamily
-  /** The bounds as disk keys. The end is exclusive. */
-  readonly #start: Uint8Array
-  readonly #end: Uint8Array
-  readonly #options: IterateOptions
-  #closed = false
-  #pendingRead: RangeRead | undefined
-  /** The entries of the last read, in the order of `#direction`. */
-  #entries: Entry[] = []
-  #direction: Direction = 'forward'
-  /** True if there are no more entries after the last of `#entries`. */
-  #exhausted = false
-  #index = -1
-  #valid = false
-  #readLimit = 0
+  readonly #lower: Uint8Array
+  readonly #upper: Uint8Array
+  readonly #keysOnly: boolean
+  readonly #suffixBytes: number | undefined
+  readonly #firstBatchCount: number
+  /** The request that returned `#batch`. */
+  #request: ScanRequest | undefined
+  #batch = emptyBatch
+  #index = 0
+  #isClosed = false
 
-  constructor(deps: RocksdbIteratorDeps, cf: ColumnFamily, options: IterateOptions) {
-    this.#deps = deps
+  constructor(source: IteratorSource, cf: ColumnFamily, options: IterateOptions) {
+    const { lowerBound = emptyBytes, upperBound = emptyBytes, expectedCount = defaultBatchCount } = options
+    this.#source = source
     this.#cf = cf
-    this.#options = options
-    this.#start = toDiskLowerBound(cf, options.lowerBound)
-    this.#end = toDiskUpperBound(cf, options.upperBound)
+    this.#lower = new Uint8Array(lowerBound)
+    this.#upper = new Uint8Array(upperBound)
+    this.#keysOnly = options.keysOnly ?? false
+    this.#suffixBytes = options.prefixSeekSuffixBytes
+    this.#firstBatchCount =
+      this.#suffixBytes === undefined ? Math.min(Math.max(Math.ceil(expectedCount), 1), maxBatchCount) : 1
   }
 
   get valid(): boolean {
-    return this.#valid
+    return this.#index >= 0 && this.#index < this.#batch.keys.length
   }
 
   get key(): Uint8Array {
-    return fromDiskKey(this.#current()[0])
+    this.#checkValid()
+    return this.#batch.keys[this.#index]!
   }
 
   get value(): Uint8Array {
-    return this.#current()[1] ?? emptyBytes
+    this.#checkValid()
+    return this.#batch.values[this.#index]!
   }
 
   seek(key: Uint8Array): MaybePromise<boolean> {
     checkBytes('key', key)
     this.#checkOpen()
-    const target = maxKey(toDiskKey(this.#cf, key), this.#start)
-    return this.#seekInBuffer(target) || this.#restart('forward', { gte: target, lt: this.#end })
+    const lower = compareBytes(key, this.#lower) > 0 ? key : this.#lower
+    const suffixBytes = this.#suffixBytes
+    if (suffixBytes === undefined || key.length <= suffixBytes)
+      return this.#seekInBatch(lower) || this.#read(lower, this.#upper, false)
+    // Without this bound, a seek to a missing key would step over every tombstone up to the next live key.
+    const versionsEnd = new Uint8Array(key.length + 1).fill(0xff, 0, key.length)
+    versionsEnd.set(key.subarray(0, key.length - suffixBytes))
+    return this.#read(lower, this.#limitUpper(versionsEnd), false)
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
     checkBytes('key', key)
     this.#checkOpen()
-    const target = toDiskKey(this.#cf, key)
-    if (compareBytes(target, this.#end) >= 0) return this.seekToLast()
-    return this.#restart('backward', { gte: this.#start, lte: target })
+    return this.#read(this.#lower, this.#limitUpper(successor(key)), true)
   }
 
   seekToFirst(): MaybePromise<boolean> {
     this.#checkOpen()
-    return this.#restart('forward', { gte: this.#start, lt: this.#end })
+    return this.#read(this.#lower, this.#upper, false)
   }
 
   seekToLast(): MaybePromise<boolean> {
     this.#checkOpen()
-    return this.#restart('backward', { gte: this.#start, lt: this.#end })
+    return this.#read(this.#lower, this.#upper, true)
   }
 
   next(): MaybePromise<boolean> {
-    return this.#step('forward')
+    return this.#step(false)
   }
 
   prev(): MaybePromise<boolean> {
-    return this.#step('backward')
+    return this.#step(true)
   }
 
   close(): void {
-    if (this.#closed) return
-    this.#closed = true
-    this.#valid = false
-    this.#entries = []
-    this.#pendingRead?.cancel()
-    this.#deps.sharedSnapshot.release()
-    this.#deps.onClose(this)
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#batch = emptyBatch
+    this.#source.onClose(this)
   }
 
-  #step(direction: Direction): MaybePromise<boolean> {
-    this.#checkOpen()
-    assert(this.#valid, 'iterator must be valid')
-    if (direction !== this.#direction) {
-      if (this.#index > 0) {
-        this.#index--
-        return true
-      }
-      return this.#restart(direction, this.#rangeBeyond(direction, this.#entries[0]![0]))
-    }
-    this.#index++
-    if (this.#index < this.#entries.length) return true
-    if (this.#exhausted) {
-      this.#valid = false
-      return false
-    }
-    return this.#read(this.#rangeBeyond(direction, this.#entries.at(-1)![0]))
+  #step(isReverse: boolean): MaybePromise<boolean> {
+    const { key } = this
+    const request = this.#request!
+    const isSameDirection = isReverse === request.isReverse
+    this.#index += isSameDirection ? 1 : -1
+    if (this.valid) return true
+    if (isSameDirection && this.#batch.isComplete) return false
+    const count = isSameDirection ? Math.min(request.maxCount * batchGrowth, maxBatchCount) : 1
+    return isReverse
+      ? this.#read(this.#lower, key, true, count)
+      : this.#read(successor(key), isSameDirection ? request.upper : this.#upper, false, count)
   }
 
-  #rangeBeyond(direction: Direction, key: Uint8Array): RocksdbRange {
-    return direction === 'forward' ? { gt: key, lt: this.#end } : { gte: this.#start, lt: key }
-  }
-
-  /**
-   * Seeks within the prefetched entries, if they were read in the forward direction. This helps MVCC readers, which
-   * often seek only a few entries ahead. Returns false if the target is outside the prefetched entries.
-   */
-  #seekInBuffer(target: Uint8Array): boolean {
-    const entries = this.#entries
-    if (this.#direction !== 'forward' || entries.length === 0) return false
-    if (compareBytes(entries[0]![0], target) > 0 || compareBytes(entries.at(-1)![0], target) < 0) return false
-    let low = 0
-    let high = entries.length - 1
+  /** Moves to the first key >= `key` if the current batch shows which one that is. */
+  #seekInBatch(key: Uint8Array): boolean {
+    const { keys } = this.#batch
+    if (keys.length === 0 || this.#request!.isReverse || this.#suffixBytes !== undefined) return false
+    if (compareBytes(key, keys[0]!) < 0 || compareBytes(key, keys.at(-1)!) > 0) return false
+    let [low, high] = [0, keys.length - 1]
     while (low < high) {
       const middle = (low + high) >>> 1
-      if (compareBytes(entries[middle]![0], target) < 0) low = middle + 1
+      if (compareBytes(keys[middle]!, key) < 0) low = middle + 1
       else high = middle
     }
     this.#index = low
-    this.#valid = true
     return true
   }
 
-  #restart(direction: Direction, range: RocksdbRange): MaybePromise<boolean> {
-    this.#direction = direction
-    this.#readLimit = 0
-    this.#valid = false
-    this.#entries = []
-    const start = range.gte ?? range.gt!
-    const end = range.lt ?? range.lte!
-    // An empty range needs no read, and RocksDB rejects a range that ends before it starts.
-    if (compareBytes(start, end) > 0) return false
-    return this.#read(range)
-  }
-
-  /** Reads entries of `range` and moves to the first one. */
-  async #read(range: RocksdbRange): Promise<boolean> {
-    this.#readLimit = this.#nextReadLimit()
-    this.#valid = false
-    this.#entries = []
-    this.#index = 0
-    const reverse = this.#direction === 'backward'
-    const values = this.#options.keysOnly !== true
-    const pendingRead = new RangeRead(this.#deps.sharedSnapshot.session, { ...range, reverse, values }, this.#readLimit)
-    this.#pendingRead = pendingRead
-    let entries: Entry[]
-    try {
-      entries = await pendingRead.entries
-    } catch (thrown) {
-      this.#checkOpen()
-      throw fromRocksdbError(this.#deps.path, 'read', thrown)
-    } finally {
-      this.#pendingRead = undefined
+  /** @param nextCount the size of a batch that continues the scan; omitted for a seek */
+  #read(lower: Uint8Array, upper: Uint8Array, isReverse: boolean, nextCount?: number): MaybePromise<boolean> {
+    this.#batch = emptyBatch
+    if (upper.length > 0 && compareBytes(lower, upper) >= 0) return false
+    const maxCount = nextCount ?? this.#firstBatchCount
+    this.#request = {
+      cf: this.#cf,
+      lower,
+      upper,
+      isReverse,
+      keysOnly: this.#keysOnly,
+      maxCount,
+      maxBytes: maxBatchBytes,
     }
-    this.#checkOpen()
-    this.#entries = entries
-    this.#exhausted = entries.length < this.#readLimit
-    this.#valid = entries.length > 0
-    return this.#valid
+    const batch = this.#source.scan(this.#request, nextCount !== undefined)
+    return isPromise(batch) ? batch.then((read) => this.#setBatch(read)) : this.#setBatch(batch)
   }
 
-  #nextReadLimit(): number {
-    if (this.#readLimit === 0)
-      return Math.min(Math.max(this.#options.expectedCount ?? initialReadLimit, 1), maxReadLimit)
-    let bytes = 0
-    for (const [key, value] of this.#entries) bytes += key.length + (value?.length ?? 0)
-    const countForTargetBytes = Math.floor((readBytesTarget * this.#entries.length) / Math.max(bytes, 1))
-    return Math.max(Math.min(this.#readLimit * readGrowthFactor, maxReadLimit, countForTargetBytes), 1)
+  #setBatch(batch: ScanResult): boolean {
+    this.#checkOpen()
+    this.#batch = batch
+    this.#index = 0
+    return batch.keys.length > 0
   }
 
-  #current(): Entry {
-    this.#checkOpen()
-    assert(this.#valid, 'iterator must be valid')
-    return this.#entries[this.#index]!
+  #limitUpper(upper: Uint8Array): Uint8Array {
+    return this.#upper.length > 0 && compareBytes(this.#upper, upper) < 0 ? this.#upper : upper
   }
 
   #checkOpen(): void {
-    if (this.#closed) throw new ClosedError('engine iterator')
+    if (this.#isClosed) throw new ClosedError('engine iterator')
   }
+
+  #checkValid(): void {
+    this.#checkOpen()
+    assert(this.valid, 'iterator must be valid')
+  }
+}
+
+/** The smallest key that is greater than `key`. */
+function successor(key: Uint8Array): Uint8Array {
+  const next = new Uint8Array(key.length + 1)
+  next.set(key)
+  return next
 }

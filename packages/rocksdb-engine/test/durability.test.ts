@@ -1,4 +1,3 @@
-// @module-tag tools
 import { execFile, spawn, spawnSync } from 'node:child_process'
 import { cp, mkdtemp, readdir, readFile, rm, stat, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -68,7 +67,7 @@ it('recovers a batch atomically if the WAL ends in the middle of it', () =>
     await engine.write(batch(1), { sync: true })
     const log = (await readdir(path)).find((name) => name.endsWith('.log'))!
     const firstEnd = (await stat(join(path, log))).size
-    await engine.write(batch(2), { sync: true })
+    await engine.write(batch(2), { sync: false })
     const secondEnd = (await stat(join(path, log))).size
     // The second batch is larger than a WAL block (32 KiB), so RocksDB fragments it. Some truncation points are at
     // fragment boundaries.
@@ -142,17 +141,6 @@ describe('durability, checked with strace', () => {
       // The 50 writes of the group must have been a single write to RocksDB, which is one record and one system call.
       const group = checkpoints.findIndex(({ text }) => text === 'ACK group')
       expect(checkpoints[group]!.logWriteCount - checkpoints[group - 1]!.logWriteCount).toBe(1)
-    },
-  )
-
-  it.skipIf(skipReason)(
-    `is needed: the binding alone never syncs a log${skipReason ? ` (skipped: ${skipReason})` : ''}`,
-    async () => {
-      const { checkpoints, logs, neverSynced } = await trace('rocksdb alone')
-      expect(logs.length).toBe(1)
-      // But the bytes reached the OS, so an external sync works.
-      expect(checkpoints.map(({ unsyncedLogs }) => unsyncedLogs)).toEqual([logs])
-      expect(neverSynced).toEqual(logs)
     },
   )
 })

@@ -1,8 +1,9 @@
-// @module-tag tools
 import { spawnSync } from 'node:child_process'
-import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
+import { statSync } from 'node:fs'
+import { cp, mkdtemp, readdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { crc32 } from 'node:zlib'
 import {
   EngineCorruptionError,
   EnginePoisonedError,
@@ -13,12 +14,13 @@ import {
   type KvEngine,
   MiB,
   NoSpaceError,
+  seededRandom,
 } from '@stratakv/core'
-import { inspectRocksdb, openRocksdbEngine } from '@stratakv/rocksdb-engine'
+import { openRocksdbEngine, resetSyncMarker, SyncedWritesLostError } from '@stratakv/rocksdb-engine'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { createDatabase } from '../src/rocksdb-binding.ts'
 import { fromRocksdbError } from '../src/rocksdb-errors.ts'
+import { flipBit } from './flip-bit.ts'
 
 let path: string
 
@@ -57,16 +59,24 @@ async function writeTables(): Promise<string[]> {
     { sync: true },
   )
   await engine.close()
-  // On open, RocksDB flushes the WAL to an SST file.
-  await (await openRocksdbEngine({ path })).close()
-  return (await readdir(path)).filter((name) => name.endsWith('.sst'))
+  // The largest file comes first. The others belong to the column family `meta`.
+  const tables = (await readdir(path)).filter((name) => name.endsWith('.sst'))
+  return tables.sort((left, right) => statSync(join(path, right)).size - statSync(join(path, left)).size)
+}
+
+/** Closes the engine, and puts its files back as a crash would have left them: closing flushes the WAL. */
+async function crash(engine: KvEngine): Promise<void> {
+  await cp(path, `${path}.crashed`, { recursive: true })
+  await engine.close()
+  await rm(path, { recursive: true })
+  await rename(`${path}.crashed`, path)
 }
 
 /** Creates a database whose data is in a WAL, and closes it. Returns the path of the WAL. */
-async function writeLog(count: number): Promise<string> {
+async function writeLog(count: number, sync: boolean): Promise<string> {
   const engine = await openRocksdbEngine({ path })
-  for (let index = 0; index < count; index++) await engine.write([put(index, noise(index, 100))], { sync: true })
-  await engine.close()
+  for (let index = 0; index < count; index++) await engine.write([put(index, noise(index, 100))], { sync })
+  await crash(engine)
   for (const name of (await readdir(path)).filter((file) => file.endsWith('.log'))) {
     if ((await readFile(join(path, name))).length > 0) return join(path, name)
   }
@@ -80,9 +90,7 @@ describe('a corrupt database', () => {
     const error = await caught(() => openRocksdbEngine({ path }))
     expect(error).toBeInstanceOf(EngineCorruptionError)
     expect((error as EngineCorruptionError).path).toBe(join(path, 'CURRENT'))
-    expect(String(error)).toContain('"nonsense"')
     expect(String(error)).toContain('other replicas')
-    expect((await inspectRocksdb(path)).corruptions).toMatchObject([{ in: 'tables' }])
   })
 
   it('is rejected if CURRENT is missing, instead of being recreated over its SST files', async () => {
@@ -91,7 +99,7 @@ describe('a corrupt database', () => {
     await rm(join(path, 'CURRENT'))
     const error = await caught(() => openRocksdbEngine({ path }))
     expect(error).toBeInstanceOf(EngineCorruptionError)
-    expect(String(error)).toMatch(/CURRENT is corrupted: file is missing, but \d+\.(sst|log) exists/)
+    expect(String(error)).toMatch(/CURRENT is corrupted: the file is missing, but \d+\.(sst|log) exists/)
     expect(await readdir(path)).toEqual(expect.arrayContaining(tables))
     await writeFile(join(path, 'CURRENT'), current)
     const engine = await openRocksdbEngine({ path })
@@ -123,11 +131,10 @@ describe('a corrupt database', () => {
       const error = await caught(() => openRocksdbEngine({ path }))
       expect(error).toBeInstanceOf(EngineCorruptionError)
       expect((error as EngineCorruptionError).path).toBe(join(path, table!))
-      expect((await inspectRocksdb(path)).corruptions).toMatchObject([{ in: 'tables', isTail: false }])
     })
   }
 
-  it('fails every kind of read of a block with a flipped bit; inspection names the SST file', async () => {
+  it('fails every kind of read of a block with a flipped bit, and names the SST file', async () => {
     const [table] = await writeTables()
     const bytes = await readFile(join(path, table!))
     const at = bytes.indexOf(noise(1500, 100).subarray(20, 60))
@@ -152,51 +159,100 @@ describe('a corrupt database', () => {
     // All other data can be read, and writes work.
     expect((await engine.get('default', key(1)))?.length).toBe(100)
     await engine.write([put(5000, noise(1, 10))], { sync: true })
+    expect((await engine.corrupted)?.path).toBe(join(path, table!))
     await engine.close()
-    const { corruptions, entryCount } = await inspectRocksdb(path)
-    expect(corruptions).toMatchObject([{ in: 'tables', isTail: false }])
-    expect(corruptions[0]!.detail).toContain(table)
-    expect(entryCount).toBeGreaterThan(100)
   })
 
-  it('silently loses the WAL records after a corruption, as RocksDB does; inspection reports it', async () => {
-    const log = await writeLog(10)
-    const bytes = await readFile(log)
-    const at = bytes.indexOf(noise(5, 100).subarray(20, 60))
-    bytes[at]! ^= 1
-    await writeFile(log, bytes)
-    expect((await inspectRocksdb(path)).corruptions).toMatchObject([{ in: 'log', isTail: false }])
-    const again = await openRocksdbEngine({ path })
-    const found = await again.getMany(
+  const presentKeys = async (count: number) => {
+    const engine = await openRocksdbEngine({ path })
+    const values = await engine.getMany(
       'default',
-      Array.from({ length: 10 }, (_, index) => key(index)),
+      Array.from({ length: count }, (_, index) => key(index)),
     )
-    expect(found.map((value) => value !== undefined)).toEqual([...Array(5).fill(true), ...Array(5).fill(false)])
-    await again.close()
-    expect((await inspectRocksdb(path)).corruptions).toEqual([])
+    await engine.close()
+    return values.map((value) => (value === undefined ? '-' : 'x')).join('')
+  }
+
+  it('is rejected and left unchanged if the WAL has lost synced records, until the loss is accepted', async () => {
+    const log = await writeLog(10, true)
+    const bytes = await readFile(log)
+    bytes[bytes.indexOf(noise(5, 100).subarray(20, 60))]! ^= 1
+    await writeFile(log, bytes)
+    const before = await contents()
+    expect(await caught(() => openRocksdbEngine({ path }))).toBeInstanceOf(SyncedWritesLostError)
+    expect(await contents()).toEqual(before)
+    await resetSyncMarker(path)
+    expect(await presentKeys(10)).toBe('xxxxx-----')
   })
 
-  it('drops a torn last record on open; inspection reports it as tail corruption', async () => {
-    const log = await writeLog(10)
+  it('drops a torn last record that was not synced', async () => {
+    const log = await writeLog(10, false)
     await truncate(log, (await readFile(log)).length - 20)
-    const inspection = await inspectRocksdb(path)
-    expect(inspection.corruptions).toMatchObject([{ in: 'log', isTail: true }])
-    // Nine entries, and the record of the format.
-    expect(inspection.entryCount).toBe(10)
+    expect(await presentKeys(10)).toBe('xxxxxxxxx-')
   })
 
-  it('is rejected if it was created by another RocksDB application', async () => {
-    await writeRaw(Uint8Array.of(0x61))
-    const error = await caught(() => openRocksdbEngine({ path }))
-    expect(error).toBeInstanceOf(EngineCorruptionError)
-    expect(String(error)).toContain('not created by this engine')
-    expect((await inspectRocksdb(path)).corruptions).toMatchObject([{ in: 'format' }])
+  it('returns no wrong value and no shortened scan after any of 200 bit flips', { tags: 'long' }, async () => {
+    // A third of the rows each are in SST files, in blob files, and in the WAL.
+    const rows = Array.from({ length: 600 }, (_, index) => noise(index, index % 3 === 0 ? 2500 : 150))
+    const fill = (engine: KvEngine, remainders: number[]) =>
+      engine.write(
+        rows.flatMap((value, index) => (remainders.includes(index % 3) ? [put(index, value)] : [])),
+        { sync: true },
+      )
+    const first = await openRocksdbEngine({ path })
+    await fill(first, [0, 1])
+    await first.close()
+    const second = await openRocksdbEngine({ path })
+    await fill(second, [2])
+    await crash(second)
+    const random = seededRandom(32)
+    let reportedCount = 0
+    for (let round = 0; round < 200; round++) {
+      const restore = await flipBit(path, random.uint32())
+      let isReported = false
+      const unlessReported = (read: () => Promise<void>) =>
+        read().catch((error) => {
+          if (!(error instanceof EngineCorruptionError)) throw error
+          isReported = true
+        })
+      await unlessReported(async () => {
+        const engine = await openRocksdbEngine({ path })
+        const isRow = (value: Uint8Array | undefined, index: number) =>
+          value && Buffer.compare(value, rows[index]!) === 0
+        for (const index of rows.keys())
+          await unlessReported(async () => expect(isRow(await engine.get('default', key(index)), index)).toBe(true))
+        for (const isReverse of [false, true]) {
+          await unlessReported(async () => {
+            const iterator = engine.iterate('default')
+            let count = 0
+            let found = await (isReverse ? iterator.seekToLast() : iterator.seekToFirst())
+            for (; found; count++, found = await (isReverse ? iterator.prev() : iterator.next()))
+              expect(isRow(iterator.value, isReverse ? rows.length - 1 - count : count)).toBe(true)
+            expect(count).toBe(rows.length)
+          })
+        }
+        await engine.close()
+      })
+      if (isReported) reportedCount++
+      await restore()
+    }
+    expect(reportedCount).toBeGreaterThan(150)
   })
 
   it('is rejected if its format is newer', async () => {
     await writeTables()
-    await writeRaw(Uint8Array.of(0, 1), Uint8Array.of(0x52, 2))
-    expect(String(await caught(() => openRocksdbEngine({ path })))).toContain('its format marker has the bytes 82 2')
+    // The bytes of FORMAT.md's example, with version 2.
+    const bytes = Buffer.from('534b56524f434b5300000002000000000000000700000000', 'hex')
+    bytes.writeUInt32BE(crc32(bytes.subarray(0, 20)), 20)
+    await writeFile(join(path, 'STRATAKV-SYNCED'), bytes)
+    expect(String(await caught(() => openRocksdbEngine({ path })))).toContain('it has format version 2')
+  })
+
+  it('has the sync marker that FORMAT.md shows', async () => {
+    await writeLog(7, true)
+    const hex = await readFile(join(path, 'STRATAKV-SYNCED'), 'hex')
+    const page = await readFile(new URL('../FORMAT.md', import.meta.url), 'utf8')
+    expect(page.replaceAll(' ', '')).toContain(hex)
   })
 
   it('is rejected if it is a LevelDB database, which stays readable by LevelDB', async () => {
@@ -206,24 +262,21 @@ describe('a corrupt database', () => {
     const before = await readdir(path)
     const error = await caught(() => openRocksdbEngine({ path }))
     expect(error).toBeInstanceOf(EngineCorruptionError)
-    expect(String(error)).toContain('not created by RocksDB')
+    expect(String(error)).toContain('not created by this engine')
     expect(await readdir(path)).toEqual(before)
     await level.open()
     expect(await level.get('a')).toBe('b')
     await level.close()
   })
 
-  it('is not modified by inspection, which reads all of an intact database', async () => {
-    await writeTables()
+  it('is not modified by a read-only engine, which sees the WAL and rejects writes', async () => {
+    await writeLog(3, true)
     const before = await contents()
-    const progress: number[] = []
-    const { corruptions, entryCount, byteCount } = await inspectRocksdb(path, (count) => progress.push(count))
-    expect({ corruptions, entryCount, progress }).toEqual({
-      corruptions: [],
-      entryCount: 2001,
-      progress: [1000, 2000, 2001],
-    })
-    expect(byteCount).toBe(2000 * (1 + 10 + 100) + 4)
+    const engine = await openRocksdbEngine({ path, readOnly: true })
+    const iterator = engine.iterate('default')
+    expect([await iterator.seekToLast(), iterator.key]).toEqual([true, key(2)])
+    await expect(engine.write([put(9, noise(9, 1))], { sync: false })).rejects.toMatchObject({ errno: 'EROFS' })
+    await engine.close()
     expect(await contents()).toEqual(before)
   })
 
@@ -232,16 +285,6 @@ describe('a corrupt database', () => {
     return Object.fromEntries(
       await Promise.all(names.map(async (name) => [name, await readFile(join(path, name), 'latin1')])),
     )
-  }
-
-  async function writeRaw(rawKey: Uint8Array, value: Uint8Array = rawKey): Promise<void> {
-    const db = createDatabase(path, {})
-    await db.ready()
-    const batch = db.write({ capacity: 1 })
-    batch.tryPut(rawKey, value)
-    await batch.flush()
-    batch.destroy()
-    await db.close()
   }
 })
 
@@ -255,29 +298,21 @@ it('rejects a database that is already open, and leaves it usable', async () => 
   await again.close()
 })
 
-it('distinguishes the errors that the binding maps to one errno', () => {
-  const native = (code: string, text: string) =>
-    fromRocksdbError(
-      '/db',
-      'read',
-      new Error('Batch was not applied', { cause: Object.assign(new Error(text), { code }) }),
-    )
-  expect(native('EIO', 'While pread offset 0 len 8170: /db/000008.sst: Input/output error')).toBeInstanceOf(FileIoError)
-  expect(native('EIO', 'While lock file: /db/LOCK: Resource temporarily unavailable')).toBeInstanceOf(FileLockedError)
-  expect(native('ENOSPC', 'While appending to file: /db/000009.log: No space left on device')).toBeInstanceOf(
-    NoSpaceError,
+it("classifies RocksDB's messages", () => {
+  const native = (text: string) => fromRocksdbError('/db', 'read', new Error(`Get failed: ${text}`))
+  expect(native('IO error: While pread offset 0 len 8170: /db/000008.sst: Input/output error')).toBeInstanceOf(
+    FileIoError,
   )
-  expect(native('EIO', 'While appending to file: /db/000009.log: Disk quota exceeded')).toBeInstanceOf(NoSpaceError)
-  expect(native('ENOENT', 'While open a file for random read: /db/000008.sst: No such file')).toMatchObject({
+  expect(native('IO error: While lock file: /db/LOCK: Resource temporarily unavailable')).toBeInstanceOf(
+    FileLockedError,
+  )
+  expect(native('IO error: While appending to file: /db/000009.log: Disk quota exceeded')).toBeInstanceOf(NoSpaceError)
+  expect(
+    native('IO error: No such file or directory: While open a file for random read: /db/000008.sst'),
+  ).toMatchObject({
     code: 'ENGINE_CORRUPTION',
     path: '/db/000008.sst',
   })
-  expect(native('EIO', 'block checksum mismatch: stored = 1, computed = 2 in /db/000008.sst')).toBeInstanceOf(
-    EngineCorruptionError,
-  )
-  expect(
-    fromRocksdbError('/db', 'sync', Object.assign(new Error('EIO: i/o error'), { code: 'EIO', syscall: 'fdatasync' })),
-  ).toBeInstanceOf(FileIoError)
 })
 
 describe('a full disk', () => {
@@ -285,7 +320,7 @@ describe('a full disk', () => {
   const skipReason = mounted ? '' : ' (skipped: mounting a small disk needs Linux and root)'
 
   it.skipIf(!mounted)(`fails the write, poisons the engine and keeps serving reads${skipReason}`, async () => {
-    mount(path, ['-t', 'tmpfs', '-o', 'size=4m', 'none'])
+    mount(path, ['-t', 'tmpfs', '-o', 'size=8m', 'none'])
     let engine: KvEngine | undefined
     try {
       engine = await openRocksdbEngine({ path, memtableBytes: KiB(256) })
@@ -307,7 +342,7 @@ describe('a full disk', () => {
       expect(await countIntact(engine, acknowledged)).toBe(acknowledged)
       await engine.close()
 
-      mount(path, ['-o', `remount,size=${MiB(64)}`])
+      mount(path, ['-o', `remount,size=${MiB(256)}`])
       engine = await openRocksdbEngine({ path, memtableBytes: KiB(256) })
       // The machine did not crash, so even unsynced writes are present.
       expect(await countIntact(engine, acknowledged)).toBe(acknowledged)

@@ -10,19 +10,20 @@ interface Loader {
   _load(request: string, ...rest: unknown[]): unknown
 }
 
-it('reports the platform if RocksDB has no binary for it', async () => {
+it('reports the platform and the alternatives if RocksDB has no binary for it', async () => {
   const path = await mkdtemp(join(tmpdir(), 'rocksdb-unavailable-'))
   const loader = Module as unknown as Loader
   const load = loader._load
   const cause = new Error('Cannot find addon')
   loader._load = (request, ...rest) => {
-    if (request === 'rocksdb-native') throw cause
+    if (request === '@harperfast/rocksdb-js') throw cause
     return load.call(loader, request, ...rest)
   }
   try {
     const error = await openRocksdbEngine({ path }).catch((thrown: unknown) => thrown)
     expect(error).toBeInstanceOf(RocksdbUnavailableError)
     expect(error).toMatchObject({ code: 'ROCKSDB_UNAVAILABLE', platform: `${process.platform}-${process.arch}`, cause })
+    expect(String(error)).toMatch(/npm install @harperfast\/rocksdb-js-.*storage.engine = "level"/)
   } finally {
     loader._load = load
     await rm(path, { recursive: true })

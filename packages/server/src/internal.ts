@@ -27,4 +27,5 @@ export {
   readMarker,
   writeMarker,
 } from './data-directory/marker.ts'
+export { upgradeDirectory } from './data-directory/upgrade.ts'
 export { openRaftLogAt, type RaftLogDeps } from './parts/open-raft-log.ts'

@@ -172,6 +172,7 @@ const sharedMethods = {
       kind: oneOf('raw', 'txn'),
       retention: record({ name, ttlSeconds: count }, 'name', 'ttlSeconds'),
       maxBufferBytes: large,
+      maxSpillBytes: large,
       checkpointIntervalMs: duration,
     }),
   ]),

@@ -275,10 +275,8 @@ describe('a node on a real directory', () => {
 
   it('fails to open when an engine table is missing, naming it', async () => {
     await nodeWith(dataDir, 'safe')
-    // The next start flushes the log to a table.
-    await (await StorageNode.open({ dataDir })).close()
     const directory = join(dataDir, 'kv')
-    const table = (await readdir(directory)).find((name) => name.endsWith('.ldb'))!
+    const table = (await readdir(directory)).find((name) => name.endsWith('.sst'))!
     await rename(join(directory, table), join(parent, table))
     await expectRejected(EngineCorruptionError, new RegExp(`${table} is corrupted`), () =>
       rename(join(parent, table), join(directory, table)),
@@ -295,8 +293,6 @@ describe('a node on a real directory', () => {
       await using node = await StorageNode.open({ dataDir })
       await node.storage.raw.batchPut({ context: contextOf(), pairs })
     }
-    // The next start flushes the log to a table with many blocks.
-    await (await StorageNode.open({ dataDir })).close()
     const logged: string[] = []
     const logger: Logger = {
       ...silentLogger(),
@@ -304,13 +300,11 @@ describe('a node on a real directory', () => {
     }
     await using served = await serveTestNode({}, { dataDir, logger })
     const directory = join(dataDir, 'kv')
-    const tables = (await readdir(directory)).filter((name) => name.endsWith('.ldb'))
+    const tables = (await readdir(directory)).filter((name) => name.endsWith('.sst'))
     for (const name of tables) {
       const file = await open(join(directory, name), 'r+')
       const { size } = await file.stat()
-      // Corrupt the middle of a large table. The index is at the end, and corruption there would crash the process,
-      // because LevelDB memory-maps it without validation.
-      if (size > KiB(64)) await file.write(new Uint8Array(size >> 2).fill(0xff), 0, size >> 2, size >> 1)
+      if (size > KiB(32)) await file.write(new Uint8Array(size >> 3).fill(0xff), 0, size >> 3, size >> 2)
       await file.close()
     }
     const outcomes = await Promise.all(
@@ -327,8 +321,10 @@ describe('a node on a real directory', () => {
     // A read either succeeds or fails. It never returns a wrong value or a missing key.
     expect(failed.length + intact.length).toBe(pairs.length)
     for (const { error } of failed) expect(error).toMatch(/data\/kv\S* is corrupted: .*restore a backup/)
-    expect(logged).toHaveLength(failed.length)
-    expect(logged[0]).toMatch(/request failed: internal error .*is corrupted/)
+    expect(logged.filter((line) => /request failed: internal error .*is corrupted/.test(line))).toHaveLength(
+      failed.length,
+    )
+    expect(logged.filter((line) => /storage engine error .*\d+\.sst is corrupted/.test(line))).toHaveLength(1)
   })
 
   it('fails to open when a directory is in place of a file', async () => {

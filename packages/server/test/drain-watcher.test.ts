@@ -1,8 +1,7 @@
-import { getStoreDrain, type PdStore, StoreDrainClient } from '@stratakv/client/pd-http'
+import { DrainWatcher, getStoreDrain, type PdStore, StoreDrainClient } from '@stratakv/client/pd-http'
 import { silentLogger } from '@stratakv/core'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { region, type SampleDriver, sampleDriver, storeMeta, wholeRange } from '../../pd-server/test/sample-driver.ts'
-import { DrainWatcher } from '../src/modules/drain-watcher.ts'
 import { inProcessPd } from './support/in-process-pd.ts'
 
 const startedAt = 1_700_000_000

@@ -38,7 +38,7 @@ describe('the status server', () => {
       const response = await status(path)
       expect(response.headers.get('content-type')).toBe('application/json')
       expect(await response.json()).toMatchObject({
-        storage: { 'api-version': 1, engine: 'memory', 'block-cache': { capacity: '128MiB' } },
+        storage: { 'api-version': 1, engine: 'memory', 'block-cache': { capacity: '0B' } },
         raftstore: { 'raft-entry-max-size': '8MiB' },
         server: { addr: '127.0.0.1:0' },
       })

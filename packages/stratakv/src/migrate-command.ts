@@ -1,3 +1,4 @@
+import { type MigrationProgress, migrateEngine } from '@stratakv/admin'
 import {
   checkKeys,
   enforceKeyspaceBoundaries,
@@ -7,7 +8,7 @@ import {
 } from '@stratakv/api-migration'
 import { createClient } from '@stratakv/client'
 import { PdHttpClient } from '@stratakv/client/pd-http'
-import { noTelemetry, systemClock, systemRandom } from '@stratakv/core'
+import { MiB, noTelemetry, systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { Command } from 'commander'
@@ -25,7 +26,7 @@ interface ApiV2Flags extends MigrateFlags {
 
 /**
  * `stratakv migrate api-v2` migrates the raw keys of a running cluster from API V1 to API V2, or rolls the migration
- * back.
+ * back. `stratakv migrate engine` converts a data directory to RocksDB.
  */
 export function migrateCommand(): Command {
   const apiV2 = withConnectionFlags(new Command('api-v2'))
@@ -40,9 +41,24 @@ export function migrateCommand(): Command {
   const rollback = withConnectionFlags(new Command('rollback'))
     .description('Return to API V1, keeping all writes from both V1 and V2 clients. Not available after "commit".')
     .action((_: MigrateFlags, command: Command) => rollBack(command.optsWithGlobals()))
+  const engine = new Command('engine')
+    .description(
+      'Convert the data directory of a stopped node from LevelDB to RocksDB. Needs as much free space as the data takes. Safe to interrupt and rerun.',
+    )
+    .option('-s, --data-dir <dir>', 'the data directory', './stratakv-data')
+    .action(({ dataDir }: { dataDir: string }) => runInterruptibly((signal) => convertDirectory(dataDir, signal)))
   return new Command('migrate')
-    .description('Migrate a running cluster to another format.')
+    .description('Migrate data to another format.')
+    .addCommand(engine)
     .addCommand(apiV2.addCommand(commit).addCommand(rollback))
+}
+
+async function convertDirectory(directory: string, signal: AbortSignal): Promise<void> {
+  const progress = new ProgressLine(process.stderr, systemClock())
+  const onProgress = ({ phase, doneBytes, totalBytes }: MigrationProgress) =>
+    progress.show(`${phase}: ${Math.round(doneBytes / MiB(1))} MiB of about ${Math.round(totalBytes / MiB(1))} MiB`)
+  const isConverted = await migrateEngine(directory, { signal, onProgress }).finally(() => progress.end())
+  process.stdout.write(`${directory} ${isConverted ? 'now' : 'already'} uses RocksDB\n`)
 }
 
 function withConnectionFlags(command: Command): Command {

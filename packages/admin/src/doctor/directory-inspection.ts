@@ -5,6 +5,9 @@ import {
   type Checksum,
   type Clock,
   type ClusterId,
+  columnFamilies,
+  EngineCorruptionError,
+  emptyBytes,
   FileIoError,
   type FileSystem,
   type KvEngine,
@@ -13,6 +16,7 @@ import {
 } from '@stratakv/core'
 import { inspectLevelFiles, openLevelCopy } from '@stratakv/level-engine'
 import { type PlacementDriverRecords, readPlacementDriverRecords } from '@stratakv/pd-server'
+import { openRocksdbEngine, SyncedWritesLostError } from '@stratakv/rocksdb-engine'
 import { MarkerCorruptionError, productVersion } from '@stratakv/server'
 import {
   createMarker,
@@ -26,6 +30,7 @@ import {
   readMarker,
   validateMarker,
 } from '@stratakv/server/internal'
+import { detectEngine } from './engine-kind.ts'
 import { type Finding, FindingList } from './finding.ts'
 import { checkLostLogs } from './lost-log-check.ts'
 import { MvccRecordChecker, type RecordCounts } from './mvcc-record-checker.ts'
@@ -94,7 +99,7 @@ export class DirectoryInspection {
     const isPdExpected = marker?.parts.includes(placementDriverDirectory) ?? true
     const pd = await this.#checkPlacementDriver(isPdExpected)
     const isCustom = marker === undefined ? looksCustom : marker.engine === 'custom'
-    const { store, records } = isCustom ? await this.#skipEngine(marker) : await this.#checkEngine()
+    const { store, records } = isCustom ? await this.#skipEngine(marker) : await this.#checkEngine(marker)
     await checkRaftLog(this.#deps, this.#path, marker, this.#findings)
     const clusterIds = { marker: marker?.clusterId, pd: pd?.clusterId, kv: store?.identity?.clusterId }
     this.#checkClusterIds(clusterIds)
@@ -208,14 +213,20 @@ export class DirectoryInspection {
 
   #reportMissingEngine(location: string): EngineContents {
     const detail = 'the KV engine files are missing'
-    this.#findings.add({ severity: 'error', code: 'DIRECTORY_MISSING', location, detail, advice: restoreKvAdvice })
+    this.#findings.add({ severity: 'error', code: 'DIRECTORY_MISSING', location, detail, advice: replaceStoreAdvice })
     return {}
   }
 
-  async #checkEngine(): Promise<EngineContents> {
+  async #checkEngine(marker: Marker | undefined): Promise<EngineContents> {
     const location = `${this.#path}/${engineDirectory}`
     const { fs, checksum, onProgress } = this.#deps
+    if (marker?.engine === 'migrating') {
+      const [detail, advice] = ['the conversion to RocksDB was interrupted', 'run "stratakv migrate engine" again']
+      this.#findings.add({ severity: 'error', code: 'MIGRATION_UNFINISHED', location, detail, advice })
+      return {}
+    }
     if (await isEmptyOrMissing(fs, location)) return this.#reportMissingEngine(location)
+    if ((await detectEngine(fs, location)) === 'rocksdb') return this.#checkRocksdb(location)
     const corrupted = await inspectLevelFiles({ checksum }, location, (done, total) =>
       onProgress?.({ phase: 'files', done, total }),
     )
@@ -236,13 +247,49 @@ export class DirectoryInspection {
         })
       }
     }
-    return this.#withEngine(location, async (engine, tempPath) => {
-      const store = await checkStoreRecords(engine, this.#findings)
-      const onRecords = (done: number) => onProgress?.({ phase: 'records', done, total: undefined })
-      const records = await new MvccRecordChecker(engine, store.apiVersion, this.#findings, onRecords).run()
-      await checkLostLogs(this.#deps, this.#path, engine, join(tempPath, 'log'), this.#findings)
-      return { store, records }
-    })
+    return this.#withEngine(location, (engine, tempPath) => this.#checkRecords(engine, tempPath))
+  }
+
+  async #checkRecords(engine: KvEngine, tempPath: string): Promise<EngineContents> {
+    const store = await checkStoreRecords(engine, this.#findings)
+    const onRecords = (done: number) => this.#deps.onProgress?.({ phase: 'records', done, total: undefined })
+    const records = await new MvccRecordChecker(engine, store.apiVersion, this.#findings, onRecords).run()
+    await checkLostLogs(this.#deps, this.#path, engine, join(tempPath, 'log'), this.#findings)
+    return { store, records }
+  }
+
+  /** RocksDB verifies the checksum of every block that it reads, so reading all entries checks the files. */
+  async #checkRocksdb(location: string): Promise<EngineContents> {
+    const tempPath = await mkdtemp(join(this.#tempDirectory, 'stratakv-doctor-'))
+    let engine: KvEngine | undefined
+    try {
+      const opened = await openRocksdbEngine({ path: location, readOnly: true })
+      engine = opened
+      const sizes = await Promise.all(
+        columnFamilies.map((cf) => opened.approximateSizeBytes(cf, emptyBytes, emptyBytes)),
+      )
+      const total = sizes.reduce((sum, size) => sum + size)
+      let done = 0
+      for (const [index, cf] of columnFamilies.entries()) {
+        const iterator = engine.iterate(cf)
+        for (let found = await iterator.seekToFirst(); found; ) found = await iterator.next()
+        done += sizes[index]!
+        this.#deps.onProgress?.({ phase: 'files', done, total })
+      }
+      return await this.#checkRecords(engine, tempPath)
+    } catch (error) {
+      if (!(error instanceof EngineCorruptionError)) throw error
+      const fields = { severity: 'error', location: error.path, detail: error.message } as const
+      this.#findings.add(
+        error instanceof SyncedWritesLostError
+          ? { ...fields, code: 'ENGINE_WRITES_LOST', advice: acceptLossAdvice, repair: 'accept-lost-writes' }
+          : { ...fields, code: 'ENGINE_FILE_CORRUPTED', advice: replaceStoreAdvice },
+      )
+      return {}
+    } finally {
+      await engine?.close()
+      await rm(tempPath, { recursive: true })
+    }
   }
 
   /** Calls `inspect` with a copy of the engine. LevelDB errors from opening or reading the copy become findings. */
@@ -309,6 +356,9 @@ const restorePdAdvice =
  */
 const corruptedWalAdvice =
   'right after a power failure this can be a write that was never acknowledged, and the next start skips it. Otherwise'
+const replaceStoreAdvice =
+  'in a cluster, remove this store from PD and start it with an empty data directory. Otherwise restore a backup into a new data directory'
+const acceptLossAdvice = `${replaceStoreAdvice}. Without one, --repair saves a copy and lets RocksDB continue from its last intact state. The node then applies its Raft log again, and refuses to start if that no longer reaches back far enough`
 const restoreKvAdvice =
   'restore a backup into a new data directory. Without one, --repair saves a copy and has LevelDB rebuild the ' +
   'database from the readable data. The rest is lost, so review the findings afterwards'

@@ -19,7 +19,7 @@ export interface Finding {
 }
 
 /** The repairs that the option `repair` can apply. */
-export type RepairKind = 'rewrite-marker' | 'rebuild-engine' | 'skip-lost-log'
+export type RepairKind = 'rewrite-marker' | 'rebuild-engine' | 'accept-lost-writes' | 'skip-lost-log'
 
 /** Kinds of findings. `NOT_CHECKED` marks the files of a custom engine or Raft log, which may or may not be intact. */
 export type FindingCode =
@@ -31,6 +31,8 @@ export type FindingCode =
   | 'CLUSTER_MISMATCH'
   | 'ENGINE_FILE_CORRUPTED'
   | 'ENGINE_LOG_TAIL'
+  | 'ENGINE_WRITES_LOST'
+  | 'MIGRATION_UNFINISHED'
   | 'ENGINE_CANNOT_OPEN'
   | 'RAFT_LOG'
   | 'RAFT_LOG_LOST'

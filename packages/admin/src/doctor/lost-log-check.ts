@@ -10,6 +10,7 @@ import {
 } from '@stratakv/core'
 import { backUpLevelDatabase, openLevelEngine } from '@stratakv/level-engine'
 import { findLostLogs, resetLostLog } from '@stratakv/raftstore'
+import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { configSchema } from '@stratakv/server'
 import {
   engineDirectory,
@@ -19,6 +20,7 @@ import {
   raftDbDirectory,
   raftEngineDirectory,
 } from '@stratakv/server/internal'
+import { detectEngine } from './engine-kind.ts'
 import type { FindingList } from './finding.ts'
 import { restoreLogAdvice } from './raft-log-check.ts'
 
@@ -92,7 +94,8 @@ export async function skipLostLogs(
   // If this `--repair` run has also rebuilt the engine, that step already made the backup.
   if ((await deps.fs.stat(engineBackupPath)) === undefined) await backUpLevelDatabase(enginePath, engineBackupPath)
   await copyDirectory(logPath, logBackupPath)
-  const engine = await openLevelEngine({ path: enginePath })
+  const open = (await detectEngine(deps.fs, enginePath)) === 'rocksdb' ? openRocksdbEngine : openLevelEngine
+  const engine = await open({ path: enginePath })
   try {
     const logEngine = await openLog(deps, logPath, logDirectory)
     try {

@@ -1,4 +1,5 @@
-import { repairLevelDatabase } from '@stratakv/level-engine'
+import { backUpLevelDatabase, repairLevelDatabase } from '@stratakv/level-engine'
+import { resetSyncMarker } from '@stratakv/rocksdb-engine'
 import { productVersion } from '@stratakv/server'
 import {
   customLogDirectory,
@@ -14,6 +15,7 @@ import {
   writeMarker,
 } from '@stratakv/server/internal'
 import type { DoctorDeps, DoctorReport } from './directory-inspection.ts'
+import { detectEngine } from './engine-kind.ts'
 import { skipLostLogs } from './lost-log-check.ts'
 
 /**
@@ -28,24 +30,30 @@ export async function repairDirectory(
   const kinds = new Set(report.findings.map(({ repair }) => repair))
   const backupSuffix = new Date(deps.clock.unixMs()).toISOString().replaceAll(':', '-')
   const actions: string[] = []
+  const [enginePath, backupPath] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${backupSuffix}`]
+  if (kinds.has('accept-lost-writes')) {
+    // RocksDB's SST files are immutable too, so the same kind of copy works.
+    await backUpLevelDatabase(enginePath, backupPath)
+    await resetSyncMarker(enginePath)
+    actions.push(`${enginePath} continues from its last intact state; the old files are in ${backupPath}`)
+  }
   if (kinds.has('rebuild-engine')) {
-    const [enginePath, backupPath] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${backupSuffix}`]
     await repairLevelDatabase({ checksum: deps.checksum }, enginePath, backupPath)
     actions.push(`${enginePath} was rebuilt from its readable data; the old files are in ${backupPath}`)
   }
   if (kinds.has('skip-lost-log')) actions.push(...(await skipLostLogs(deps, path, backupSuffix)))
   if (kinds.has('rewrite-marker')) {
-    const backupPath = await backUpMarker(deps, path, backupSuffix)
+    const markerBackupPath = await backUpMarker(deps, path, backupSuffix)
     await writeMarker(deps.fs, path, await rebuildMarker(deps, path, report))
     actions.push(
-      `${path}/${markerFileName} was rewritten${backupPath === undefined ? '' : `; the old file is ${backupPath}`}`,
+      `${path}/${markerFileName} was rewritten${markerBackupPath === undefined ? '' : `; the old file is ${markerBackupPath}`}`,
     )
   }
   return actions
 }
 
 /**
- * Builds a marker from the contents of the directory. The engine is LevelDB, and the cluster id is the one on which
+ * Builds a marker from the contents of the directory. The cluster id is the one on which
  * `kv/` and `pd/` agree.
  */
 async function rebuildMarker(deps: DoctorDeps, path: string, report: DoctorReport): Promise<Marker> {
@@ -69,7 +77,7 @@ async function rebuildMarker(deps: DoctorDeps, path: string, report: DoctorRepor
   }
   return {
     format: formatVersion,
-    engine: 'level',
+    engine: await detectEngine(deps.fs, `${path}/${engineDirectory}`),
     clusterId,
     parts,
     createdBy: undefined,

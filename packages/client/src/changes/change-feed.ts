@@ -46,6 +46,7 @@ export interface ChangeFeedOptions {
   readonly sources: readonly ChangeSource[]
   readonly from: Timestamp
   readonly maxBufferBytes: number
+  readonly maxSpillBytes: number
   readonly checkpointIntervalMs: number
   readonly retention: ChangeRetention | undefined
 }
@@ -97,11 +98,11 @@ export class ChangeFeed implements SubscriptionOwner {
   onClosed: () => void = () => {}
 
   constructor(deps: ChangeFeedDeps, options: ChangeFeedOptions) {
-    const { from, maxBufferBytes, sources } = options
+    const { from, maxBufferBytes, maxSpillBytes, sources } = options
     this.#deps = deps
     this.rowReaderDeps = { memory: { bytes: 0 }, toOwned: deps.toOwned }
     this.#options = options
-    this.merger = new ChangeMerger({ from, maxBytes: maxBufferBytes, maxBatchSize })
+    this.merger = new ChangeMerger({ from, maxBytes: maxBufferBytes, maxSpillBytes, maxBatchSize })
     const spans = sources.map((source): Span => {
       return { source, keys: source.encodedRange, resolvedTs: from, scope: undefined }
     })
@@ -125,6 +126,8 @@ export class ChangeFeed implements SubscriptionOwner {
     if (this.#lastCheckpoint !== undefined) this.#safePoint?.advance(this.#lastCheckpoint)
     const batch = this.#takeBatch()
     if (batch !== undefined) return Promise.resolve(batch)
+    // Reading the spill file may have failed.
+    if (this.#closeReason !== undefined) return this.next()
     return new Promise((resolve, reject) => {
       this.#pendingNext = { resolve, reject }
       this.#pauseOrResume()
@@ -137,6 +140,7 @@ export class ChangeFeed implements SubscriptionOwner {
     this.#closeReason = { error }
     this.#safePoint?.close()
     this.#lockResolver.close()
+    this.merger.close()
     this.#abortController.abort()
     for (const subscription of this.#subscriptions.values()) subscription.end()
     this.#subscriptions.clear()
@@ -371,7 +375,12 @@ export class ChangeFeed implements SubscriptionOwner {
   }
 
   #takeBatch(): ChangeBatch | undefined {
-    const batch = this.merger.take()
+    let batch: ChangeBatch | undefined
+    try {
+      batch = this.merger.take()
+    } catch (error) {
+      this.close(error)
+    }
     if (batch === undefined) return undefined
     if (this.merger.tryClearCutoff()) this.#resubscribeSuspendedSpans()
     this.#pauseOrResume()

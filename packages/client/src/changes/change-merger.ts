@@ -1,6 +1,7 @@
 import { maxTimestamp, type Timestamp } from '@stratakv/core'
 import type { Change, ChangeBatch } from './change.ts'
 import { ChangeSorter } from './change-sorter.ts'
+import { SpillFile } from './spill-file.ts'
 
 /** The resolved timestamp of one span of the subscribed range. */
 export interface SpanProgress {
@@ -14,20 +15,22 @@ export interface SpanProgress {
 export interface ChangeMergerOptions {
   readonly from: Timestamp
   readonly maxBytes: number
+  readonly maxSpillBytes: number
   readonly maxBatchSize: number
 }
 
 /**
  * Merges the changes of all regions into commit order. A change is emitted once no region can deliver an earlier one.
  *
- * A lagging region or a slow consumer delays all changes. Memory still stays within `maxBytes`: the newest changes are
- * dropped, and `cutoffTs` records the timestamp above which changes must be fetched again. Incoming changes above
+ * A lagging region or a slow consumer delays all changes. Memory still stays within `maxBytes`: the newest changes go
+ * to a temporary file. If that is full too, they are dropped, and `cutoffTs` records the timestamp above which changes must be fetched again. Incoming changes above
  * `cutoffTs` are discarded until the consumer has caught up to `cutoffTs`.
  */
 export class ChangeMerger {
   readonly #options: ChangeMergerOptions
   readonly #spans = new Set<SpanProgress>()
-  readonly #sorter = new ChangeSorter()
+  readonly #file: SpillFile
+  readonly #sorter: ChangeSorter
   #checkpoint: Timestamp
   #cutoffTs: Timestamp = maxTimestamp
   /**
@@ -39,6 +42,12 @@ export class ChangeMerger {
   constructor(options: ChangeMergerOptions) {
     this.#options = options
     this.#checkpoint = options.from
+    this.#file = new SpillFile(options.maxSpillBytes)
+    this.#sorter = new ChangeSorter(this.#file, options.maxBytes)
+  }
+
+  close(): void {
+    this.#file.clear()
   }
 
   /** Changes above this timestamp are discarded. `maxTimestamp` if there is no cutoff. */
@@ -99,14 +108,17 @@ export class ChangeMerger {
   }
 
   /**
-   * Drops the newest changes if memory is over the limit, and returns whether it did. The resolved timestamps of all
+   * Spills or drops the newest changes if memory is over the limit, and returns whether it dropped any. The resolved timestamps of all
    * spans are then capped at the new `cutoffTs`.
    */
   shrink(): boolean {
     const { maxBytes } = this.#options
+    if (this.#sorter.bytes > maxBytes) this.#sorter.spill(maxBytes / 2)
     if (this.#sorter.bytes <= maxBytes) return false
     const cutoffTs = this.#sorter.dropNewest(maxBytes / 2)
     if (cutoffTs === undefined) return false
+    // The file may hold changes that are older than all those in memory, but the cutoff must never rise.
+    if (cutoffTs >= this.#cutoffTs) return true
     this.#cutoffTs = cutoffTs
     this.#frontier = undefined
     for (const span of this.#spans) if (span.resolvedTs > cutoffTs) span.resolvedTs = cutoffTs

@@ -1,5 +1,6 @@
 import { compareBytes, maxTimestamp, type Timestamp } from '@stratakv/core'
 import type { Change } from './change.ts'
+import type { SpillFile } from './spill-file.ts'
 
 /** Memory overhead of one change beyond its key and value, in bytes: four objects and an array slot. */
 const changeOverheadBytes = 300
@@ -10,7 +11,7 @@ function sizeOf({ key, value }: Change): number {
 
 /**
  * Buffers changes that cannot be emitted yet. They arrive from many regions out of order, sometimes duplicated, and are
- * emitted in commit order.
+ * emitted in commit order. The newest can be moved to a file, from which they return when their turn comes.
  */
 export class ChangeSorter {
   #changes: Change[] = []
@@ -19,13 +20,24 @@ export class ChangeSorter {
   #bytes = 0
   #minTimestamp: Timestamp = maxTimestamp
 
+  readonly #file: SpillFile
+  readonly #maxBytes: number
+
+  /** @param maxBytes the memory limit that the caller enforces with `spill` and `dropNewest` */
+  constructor(file: SpillFile, maxBytes: number) {
+    this.#file = file
+    this.#maxBytes = maxBytes
+  }
+
+  /** Memory in use. */
   get bytes(): number {
     return this.#bytes
   }
 
   /** The lowest buffered timestamp, or `maxTimestamp` if the buffer is empty. */
   get minTimestamp(): Timestamp {
-    return this.#minTimestamp
+    const spilled = this.#file.minTimestamp
+    return spilled !== undefined && spilled < this.#minTimestamp ? spilled : this.#minTimestamp
   }
 
   add(change: Change): void {
@@ -40,11 +52,12 @@ export class ChangeSorter {
   }
 
   /**
-   * Removes and returns the changes up to and including `timestamp`, sorted and deduplicated. Stops at `maxCount`, but
-   * never between two changes with the same timestamp.
+   * Removes and returns the changes up to and including `limitTs`, sorted and deduplicated. Stops at `maxCount` or
+   * earlier, but never between two changes with the same timestamp.
    */
-  take(timestamp: Timestamp, maxCount: number): Change[] {
-    if (this.#minTimestamp > timestamp) return []
+  take(limitTs: Timestamp, maxCount: number): Change[] {
+    if (this.minTimestamp > limitTs) return []
+    const timestamp = this.#loadSpilled(limitTs)
     this.#sort()
     const changes = this.#changes
     const taken: Change[] = []
@@ -67,6 +80,35 @@ export class ChangeSorter {
    * remaining timestamp, or `undefined` if nothing was dropped.
    */
   dropNewest(maxBytes: number): Timestamp | undefined {
+    return this.#removeNewest(maxBytes, () => true)
+  }
+
+  /** Like `dropNewest`, but moves the changes to the file. Does nothing if the file has no room. */
+  spill(maxBytes: number): void {
+    this.#removeNewest(maxBytes, (changes) => this.#file.write(this.#splitIntoBlocks(changes)))
+  }
+
+  /** Merging needs a block of each spill in memory, so blocks are small compared with the limit. */
+  *#splitIntoBlocks(changes: readonly Change[]): Iterable<readonly Change[]> {
+    const blockBytes = Math.max(4096, this.#maxBytes / 256)
+    for (let start = 0, end = 0; start < changes.length; start = end) {
+      for (let bytes = 0; end < changes.length && bytes < blockBytes; end++) bytes += sizeOf(changes[end]!)
+      yield changes.slice(start, end)
+    }
+  }
+
+  /** Loads the file's oldest changes if they are due. Returns the timestamp up to which all changes are in memory. */
+  #loadSpilled(limitTs: Timestamp): Timestamp {
+    const file = this.#file
+    const isDue = () => file.minTimestamp !== undefined && file.minTimestamp <= this.#minTimestamp
+    // Loading ahead spreads the cost of sorting over many changes.
+    const targetBytes = isDue() ? this.#maxBytes / 2 : 0
+    while (isDue() || (file.minTimestamp !== undefined && this.#bytes < targetBytes))
+      for (const change of file.takeBlock()) this.add(change)
+    return file.minTimestamp !== undefined && file.minTimestamp <= limitTs ? file.minTimestamp - 1n : limitTs
+  }
+
+  #removeNewest(maxBytes: number, accept: (changes: readonly Change[]) => boolean): Timestamp | undefined {
     this.#sort()
     const changes = this.#changes
     let keptCount = 0
@@ -79,7 +121,7 @@ export class ChangeSorter {
       keptCount = index
       keptBytes = bytes
     }
-    if (keptCount === changes.length) return undefined
+    if (keptCount === changes.length || !accept(changes.slice(keptCount))) return undefined
     this.#bytes = keptBytes
     this.#setChanges(changes.slice(0, keptCount))
     return this.#changes[keptCount - 1]!.timestamp

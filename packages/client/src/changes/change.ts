@@ -62,10 +62,16 @@ export interface ChangeOptions {
   readonly signal?: AbortSignal | undefined
   /**
    * Memory limit for changes that are waiting for other regions or for the consumer. At the limit, the newest changes
-   * are dropped and fetched again later. A single transaction may exceed the limit.
+   * go to a temporary file; see `maxSpillBytes`. A single transaction may exceed the limit.
    * Default: {@link defaultChangeBufferBytes}.
    */
   readonly maxBufferBytes?: number | undefined
+  /**
+   * Size limit of the temporary file for changes beyond `maxBufferBytes`. It is in the system's temporary directory, has
+   * no name, and is not encrypted. With 0, in a browser, or when the file is full, such changes are dropped and fetched
+   * again later, which makes the stores scan a large backlog many times. Default: 4 GiB.
+   */
+  readonly maxSpillBytes?: number | undefined
   /**
    * How often `batches()` yields an empty batch with a new checkpoint while nothing changes, in milliseconds. The first
    * batch is yielded as soon as all regions are subscribed. Default: 1000.
@@ -89,10 +95,12 @@ export const validChangesOptions = is.options<ChangesOptions>({
   }),
   signal: is.abortSignal,
   maxBufferBytes: is.integer(0),
+  maxSpillBytes: is.integer(0),
   checkpointIntervalMs: is.number(0),
 })
 
 export const defaultChangeBufferBytes = 64 * 1024 * 1024
+export const defaultMaxSpillBytes = 4 * 1024 ** 3
 export const defaultCheckpointIntervalMs = 1000
 
 /**

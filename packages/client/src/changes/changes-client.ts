@@ -18,6 +18,7 @@ import {
   type ChangesOptions,
   defaultChangeBufferBytes,
   defaultCheckpointIntervalMs,
+  defaultMaxSpillBytes,
   validChangesOptions,
 } from './change.ts'
 import { ChangeFeed } from './change-feed.ts'
@@ -100,6 +101,7 @@ export class ChangesClient {
         sources,
         from,
         maxBufferBytes: options.maxBufferBytes ?? defaultChangeBufferBytes,
+        maxSpillBytes: options.maxSpillBytes ?? defaultMaxSpillBytes,
         checkpointIntervalMs: options.checkpointIntervalMs ?? defaultCheckpointIntervalMs,
         retention: options.retention,
       },

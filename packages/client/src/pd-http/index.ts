@@ -12,6 +12,7 @@ export type {
   SchedulerStatus,
   StoreStatus,
 } from './cluster-status-report.ts'
+export { DrainWatcher, type DrainWatcherDeps, type DrainWatcherOptions } from './drain-watcher.ts'
 export { type HttpClientResponse, type HttpRequestOptions, sendHttpRequest } from './http-request.ts'
 export {
   type HttpTransport,

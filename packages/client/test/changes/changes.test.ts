@@ -275,25 +275,31 @@ describe('the change buffer', () => {
   beforeEach(() => open())
   const value = 'x'.repeat(700)
 
-  it('stays within its limit while one region is behind, and nothing is lost', async () => {
-    store.cluster.split(encodeBytes(bytes('m')))
-    const held = store.timestamp()
-    const reading = reader(client.changes({ from: store.now, maxBufferBytes: 20_000 }).batches())
-    await settle()
-    store.prewrite(held, new Map([['a', 'late']]))
-    // 1000 bytes each, as the limit counts them: ten times the limit.
-    for (let count = 0; count < 200; count++) {
-      store.write(new Map([[`z${count}`, value]]))
-      if (count % 10 === 0) await settle()
-    }
-    expect(reading.shown).toEqual([])
-    store.commit(held, store.timestamp(), ['a'])
-    for (let round = 0; round < 60; round++) await settle()
-    expect(reading.shown).toEqual([...Array.from({ length: 200 }, (_, count) => `z${count}=${value}`), 'a=late'])
-  })
+  it.each([0, 30_000, undefined])(
+    'loses nothing while one region is behind, with maxSpillBytes %s',
+    async (maxSpillBytes) => {
+      store.cluster.split(encodeBytes(bytes('m')))
+      const held = store.timestamp()
+      const reading = reader(client.changes({ from: store.now, maxBufferBytes: 20_000, maxSpillBytes }).batches())
+      await settle()
+      store.prewrite(held, new Map([['a', 'late']]))
+      // 1000 bytes each, as the limit counts them: ten times the limit.
+      for (let count = 0; count < 200; count++) {
+        store.write(new Map([[`z${count}`, value]]))
+        if (count % 10 === 0) await settle()
+      }
+      expect(reading.shown).toEqual([])
+      store.commit(held, store.timestamp(), ['a'])
+      for (let round = 0; round < 60; round++) await settle()
+      expect(reading.shown).toEqual([...Array.from({ length: 200 }, (_, count) => `z${count}=${value}`), 'a=late'])
+    },
+  )
 
   it('pauses the streams while the consumer is slow', async () => {
-    const batches = client.changes({ from: store.now, maxBufferBytes: 20_000 }).batches()[Symbol.asyncIterator]()
+    const batches = client
+      .changes({ from: store.now, maxBufferBytes: 20_000, maxSpillBytes: 0 })
+      .batches()
+      [Symbol.asyncIterator]()
     const first = batches.next()
     await settle()
     await first
@@ -347,7 +353,8 @@ it('replaying changes into a map matches the store at each checkpoint, under reg
     open()
     store.supportsDeregister = randomBelow(random, 4) !== 0
     const pick = (count: number) => randomBelow(random, count)
-    const maxBufferBytes = pick(3) === 0 ? 3000 : undefined
+    const maxBufferBytes = pick(2) === 0 ? 3000 : undefined
+    const maxSpillBytes = [0, 2000, undefined][pick(3)]
     const replayed = new Map<string, string>()
     let checkpoint: Timestamp = store.now
     let last: Timestamp = checkpoint
@@ -355,7 +362,9 @@ it('replaying changes into a map matches the store at each checkpoint, under reg
     let reading = follow()
     function follow() {
       return (async () => {
-        for await (const batch of client.changes({ from: checkpoint, signal: stop.signal, maxBufferBytes }).batches()) {
+        for await (const batch of client
+          .changes({ from: checkpoint, signal: stop.signal, maxBufferBytes, maxSpillBytes })
+          .batches()) {
           const once = new Set<string>()
           for (const { key, value, timestamp } of batch.changes) {
             expect(timestamp >= last, 'changes arrive in commit order').toBe(true)

@@ -17,7 +17,7 @@ async function follow(maxBufferBytes?: number) {
   for (const key of 'bh') store.cluster.split(boundary(key))
   const delivered: string[] = []
   async function read() {
-    for await (const { key } of client.changes({ from: store.now, maxBufferBytes })) {
+    for await (const { key } of client.changes({ from: store.now, maxBufferBytes, maxSpillBytes: 0 })) {
       delivered.push(Buffer.from(key).toString())
     }
   }

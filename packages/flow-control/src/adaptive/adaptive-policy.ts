@@ -8,12 +8,17 @@ import {
 } from '../flow-policy.ts'
 import { ClientDemand } from './client-demand.ts'
 import { CompactionEstimator } from './compaction-estimator.ts'
+import { FlushEstimator } from './flush-estimator.ts'
 
 export interface AdaptiveThresholds {
   /** Throttling starts at this compaction backlog, measured in L0 files. Pending work at deeper levels is included. */
   readonly throttleStartFiles: number
   /** Target peak L0 file count. Must be below the engine's write-stop trigger. */
   readonly maxLevel0Files: number
+  /** The number of immutable memtables at which the engine stalls. Omit it if the engine does not report them. */
+  readonly stallMemtables?: number
+  /** The pending compaction bytes at which the engine stalls, if it does. */
+  readonly stallPendingBytes?: number
 }
 
 const unlimited = Number.POSITIVE_INFINITY
@@ -26,6 +31,14 @@ const minBytesPerSecond = 16 * 1024
  */
 const slowdownFiles = 2
 const minSlowdownRatio = 0.08
+/**
+ * The limit equals the flush throughput when the memtables are this far from a stall, and falls to `minSlowdownRatio` of
+ * it at `minMemtableHeadroom`. In between, a flush is always running, and the next memtable is ready when it ends.
+ */
+const targetMemtableHeadroom = 1.5
+const minMemtableHeadroom = 0.5
+/** The limit starts to drop at this fraction of `stallPendingBytes`. */
+const pendingSlowdownRatio = 0.5
 /** Fraction of `throttleStartFiles` below which the backlog counts as small. */
 const smallBacklogRatio = 0.75
 /**
@@ -39,11 +52,15 @@ const minReportedChange = 1.25
 interface LsmTree {
   readonly cf: string
   readonly estimator: CompactionEstimator
+  readonly flushes: FlushEstimator
+  pendingBytes: number
 }
 
 const adaptiveThresholdsCheck = is.object<AdaptiveThresholds>({
   throttleStartFiles: is.nonNegative,
   maxLevel0Files: is.nonNegative,
+  stallMemtables: is.optional(is.number(1)),
+  stallPendingBytes: is.optional(is.number(1)),
 })
 
 /**
@@ -52,7 +69,7 @@ const adaptiveThresholdsCheck = is.object<AdaptiveThresholds>({
  * policy needs no knowledge of the disk or the shape of the LSM tree.
  *
  * L0 is allowed to get fairly full, because LevelDB and RocksDB do less work per file when they compact many L0 files
- * together.
+ * together. If memtables queue up, writes are also limited to the measured flush throughput.
  */
 export class AdaptivePolicy implements FlowPolicy {
   readonly name = 'adaptive'
@@ -80,8 +97,10 @@ export class AdaptivePolicy implements FlowPolicy {
     this.#lastObservedAt = now
     this.#demand.observe(observation)
     for (const [index, backlog] of backlogs.entries()) {
-      const estimator = this.#estimatorFor(index, backlog)
-      estimator.observe(observation, backlog, this.#limit < unlimited)
+      const tree = this.#treeFor(index, backlog)
+      tree.estimator.observe(observation, backlog, this.#limit < unlimited)
+      tree.flushes.observe(observation, backlog.immutableMemtables)
+      tree.pendingBytes = backlog.pendingCompactionBytes
     }
     const previousLimit = this.#limit
     if (this.#shouldUnthrottle) this.#limit = unlimited
@@ -90,33 +109,59 @@ export class AdaptivePolicy implements FlowPolicy {
       this.#growthFactor = this.#isBacklogBelow(smallBacklogRatio)
         ? this.#growthFactor * (1 + (growthPerSecond * elapsedMs) / 1000)
         : 1
-      this.#limit = Math.min(...this.#trees.map((tree) => this.#limitFor(tree)))
+      this.#limit = Math.min(
+        ...this.#trees.flatMap((tree) => [this.#compactionLimitFor(tree), this.#flushLimitFor(tree)]),
+      )
     }
     return { limits: { bytesPerSecond: this.#limit, discardRatio: 0 }, actions: this.#actions(previousLimit) }
   }
 
-  #estimatorFor(index: number, { columnFamilies }: CompactionBacklog): CompactionEstimator {
+  #treeFor(index: number, { columnFamilies }: CompactionBacklog): LsmTree {
     this.#trees[index] ??= {
       cf: columnFamilies[0]!,
       estimator: new CompactionEstimator(this.thresholds.throttleStartFiles * smallBacklogRatio),
+      flushes: new FlushEstimator(),
+      pendingBytes: 0,
     }
-    return this.#trees[index].estimator
+    return this.#trees[index]
   }
 
   get #shouldUnthrottle(): boolean {
     if (this.#demand.isIdle) return true
+    if (this.#trees.some((tree) => this.#hasFlushBacklog(tree))) return false
     return this.#limit === unlimited
       ? this.#isBacklogBelow(1)
       : this.#isBacklogBelow(smallBacklogRatio) && this.#demand.isSatisfied
   }
 
   #isBacklogBelow(ratio: number): boolean {
-    const limitFiles = this.thresholds.throttleStartFiles * ratio
-    return this.#trees.every(({ estimator }) => Math.max(estimator.level0Files, estimator.backlogFiles) < limitFiles)
+    return this.#trees.every((tree) => this.#isTreeBelow(tree, ratio))
   }
 
-  #limitFor({ estimator }: LsmTree): number {
-    const { throttleStartFiles, maxLevel0Files } = this.thresholds
+  #isTreeBelow({ estimator }: LsmTree, ratio: number): boolean {
+    return Math.max(estimator.level0Files, estimator.backlogFiles) < this.thresholds.throttleStartFiles * ratio
+  }
+
+  /** One immutable memtable is normal. A second one means that a memtable has filled up faster than it is flushed. */
+  #hasFlushBacklog({ flushes }: LsmTree): boolean {
+    return this.thresholds.stallMemtables !== undefined && flushes.count >= 2
+  }
+
+  #flushLimitFor({ flushes }: LsmTree): number {
+    const { stallMemtables } = this.thresholds
+    const { flushedBytesPerSecond, fractionalCount } = flushes
+    if (stallMemtables === undefined || flushedBytesPerSecond === undefined || flushes.count === 0) return unlimited
+    const factor =
+      (stallMemtables - minMemtableHeadroom - fractionalCount) / (targetMemtableHeadroom - minMemtableHeadroom)
+    return Math.max(minBytesPerSecond, flushedBytesPerSecond * Math.max(minSlowdownRatio, factor))
+  }
+
+  #compactionLimitFor(tree: LsmTree): number {
+    const { estimator, pendingBytes } = tree
+    // A column family that is hardly written has no throughput to measure, and must not hold back the others.
+    const isThrottledByOthers = this.#trees.length > 1 && this.#isTreeBelow(tree, smallBacklogRatio)
+    if (isThrottledByOthers && estimator.compactedBytesPerSecond === undefined) return unlimited
+    const { throttleStartFiles, maxLevel0Files, stallPendingBytes = unlimited } = this.thresholds
     const { compactedBytesPerSecond, fractionalLevel0Files, lastPeakFiles } = estimator
     if (compactedBytesPerSecond === undefined) {
       // Until compaction throughput has been measured, scale the unthrottled write rate by the remaining L0 headroom,
@@ -128,10 +173,9 @@ export class AdaptivePolicy implements FlowPolicy {
       )
     }
     const correction = 1 + (maxLevel0Files - lastPeakFiles) / maxLevel0Files
-    const slowdown = Math.min(
-      1,
-      Math.max(minSlowdownRatio, (maxLevel0Files + 1.5 - fractionalLevel0Files) / slowdownFiles),
-    )
+    const level0Headroom = (maxLevel0Files + 1.5 - fractionalLevel0Files) / slowdownFiles
+    const pendingHeadroom = (1 - pendingBytes / stallPendingBytes) / (1 - pendingSlowdownRatio)
+    const slowdown = Math.max(minSlowdownRatio, Math.min(1, level0Headroom, pendingHeadroom))
     return Math.max(minBytesPerSecond, compactedBytesPerSecond * correction * slowdown * this.#growthFactor)
   }
 
@@ -139,10 +183,11 @@ export class AdaptivePolicy implements FlowPolicy {
     const changeRatio = this.#limit === previousLimit ? 1 : this.#limit / this.#reportedLimit
     if (changeRatio < minReportedChange && changeRatio > 1 / minReportedChange) return []
     this.#reportedLimit = this.#limit
-    const { cf, estimator } = this.#trees.reduce((worst, tree) =>
+    const { cf, estimator, flushes } = this.#trees.reduce((worst, tree) =>
       tree.estimator.backlogFiles > worst.estimator.backlogFiles ? tree : worst,
     )
-    const backlog = `${estimator.level0Files} files at level 0, compaction backlog equivalent to ${Math.round(estimator.backlogFiles)} files`
+    const memtables = flushes.count > 1 ? `${flushes.count} memtables wait for a flush, ` : ''
+    const backlog = `${memtables}${estimator.level0Files} files at level 0, compaction backlog equivalent to ${Math.round(estimator.backlogFiles)} files`
     if (previousLimit === unlimited) return [{ action: 'begin', cause: backlog, cf }]
     if (this.#limit < unlimited) return [{ action: changeRatio > 1 ? 'faster' : 'slower', cause: backlog, cf }]
     return [{ action: 'end', cause: `write demand is within compaction throughput: ${backlog}`, cf }]

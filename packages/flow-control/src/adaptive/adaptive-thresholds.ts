@@ -11,12 +11,21 @@ const throttleStartRatio = 0.6
  * Derives the adaptive policy's thresholds for an engine. The target L0 file count is at most `maxLevel0Files`, and at
  * least two files below the engine's write-stop trigger. Within those bounds the target is as high as possible, because
  * LevelDB does less work per file when it compacts many L0 files together. The target may exceed LevelDB's slowdown
- * trigger, because that slowdown costs only a millisecond per write batch.
+ * trigger, because that slowdown costs only a millisecond per write batch. It stays below RocksDB's.
  */
 export function adaptiveThresholds(maxLevel0Files: number, stallThresholds: WriteStallThresholds): AdaptiveThresholds {
   checkArgument('maxLevel0Files', maxLevel0Files, is.anyNumber)
   checkArgument('stallThresholds', stallThresholds, writeStallThresholdsCheck)
-  const stop = stallThresholds.level0Files?.stop ?? Number.POSITIVE_INFINITY
-  const limitFiles = Math.max(2, Math.min(maxLevel0Files, stop - 2))
-  return { throttleStartFiles: Math.max(1, Math.floor(limitFiles * throttleStartRatio)), maxLevel0Files: limitFiles }
+  const { level0Files, immutableMemtables, pendingCompactionBytes, isSlowdownSevere = false } = stallThresholds
+  // The policy lets L0 exceed its target by up to two files.
+  const highest =
+    level0Files === undefined ? maxLevel0Files : isSlowdownSevere ? level0Files.slow - 3 : level0Files.stop - 2
+  const limitFiles = Math.max(2, Math.min(maxLevel0Files, highest))
+  return {
+    throttleStartFiles: Math.max(1, Math.floor(limitFiles * throttleStartRatio)),
+    maxLevel0Files: limitFiles,
+    // With fewer memtables than this, the engine stalls before a queue can be seen.
+    ...(immutableMemtables && immutableMemtables.slow >= 3 && { stallMemtables: immutableMemtables.slow }),
+    ...(pendingCompactionBytes && { stallPendingBytes: pendingCompactionBytes.slow }),
+  }
 }

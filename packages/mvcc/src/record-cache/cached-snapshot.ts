@@ -5,7 +5,6 @@ import {
   type Counter,
   chain,
   compareBytes,
-  concatBytes,
   type EngineIterator,
   type EngineSnapshot,
   emptyBytes,
@@ -136,8 +135,6 @@ export class CachedSnapshot implements EngineSnapshot {
   }
 }
 
-const zeroByte = new Uint8Array(1)
-
 /**
  * A cursor over versioned keys, for callers that read only the versions of the key they seek. A seek is served from the
  * cache if the key's newest record is cached and not newer than the seek timestamp. Otherwise an engine cursor is
@@ -209,8 +206,9 @@ class CachedVersionsCursor implements EngineIterator {
   next(): MaybePromise<boolean> {
     this.#checkOpen()
     const { key } = this.#current()
-    if (this.#record === undefined) return this.#switchToEngine().next()
-    return this.#switchToEngine().seek(concatBytes(key, zeroByte))
+    const isFromCache = this.#record !== undefined
+    const cursor = this.#switchToEngine()
+    return isFromCache ? chain(cursor.seek(key), () => cursor.next()) : cursor.next()
   }
 
   prev(): MaybePromise<boolean> {

@@ -83,6 +83,9 @@ class CachedEngine implements RecordCache {
   readonly supports: KvEngine['supports']
   readonly compactRange?: NonNullable<KvEngine['compactRange']>
   readonly flowControlFactors?: NonNullable<KvEngine['flowControlFactors']>
+  readonly approximateKeyCount?: NonNullable<KvEngine['approximateKeyCount']>
+  readonly stats?: NonNullable<KvEngine['stats']>
+  readonly corrupted?: NonNullable<KvEngine['corrupted']>
   readonly records: CachedRecords
   readonly rawIndex?: SortedKeyIndex
   readonly lookups: Counter
@@ -98,6 +101,9 @@ class CachedEngine implements RecordCache {
     this.supports = engine.supports
     if (engine.compactRange !== undefined) this.compactRange = engine.compactRange.bind(engine)
     if (engine.flowControlFactors !== undefined) this.flowControlFactors = engine.flowControlFactors
+    if (engine.approximateKeyCount !== undefined) this.approximateKeyCount = engine.approximateKeyCount.bind(engine)
+    if (engine.stats !== undefined) this.stats = engine.stats.bind(engine)
+    if (engine.corrupted !== undefined) this.corrupted = engine.corrupted
     if (rawVersions !== undefined) this.rawIndex = new SortedKeyIndex(maxBytes * rawIndexShare)
     const share = rawVersions === undefined ? memoryShares : memorySharesWithRaw
     this.records = {

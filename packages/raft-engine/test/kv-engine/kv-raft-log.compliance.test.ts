@@ -55,7 +55,7 @@ describe('Raft log on LevelDB, threaded reads, small memtables', { tags: 'long' 
   )
 })
 
-describe('Raft log on RocksDB', { tags: 'tools' }, () => {
+describe('Raft log on RocksDB', () => {
   raftLogEngineCompliance(
     { describe, it, expect },
     onDisk((path) => openRocksdbEngine({ path })),

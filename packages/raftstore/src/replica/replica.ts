@@ -69,6 +69,8 @@ export class Replica {
   /** Total bytes of the writes applied since the replica was opened. */
   bytesWritten = 0
   keysWritten = 0
+  /** An estimate, without locks. */
+  keysDeleted = 0
   /** Total bytes read from this replica since it was opened. */
   bytesRead = 0
   keysRead = 0

@@ -1,4 +1,4 @@
-import { assert, type KeyChange, type KvEngine, type Region, type RegionId } from '@stratakv/core'
+import { assert, type KeyChange, type KvEngine, type RegionId } from '@stratakv/core'
 import type { ConfChangeCodec, Entry } from '@stratakv/raft'
 import {
   type AppliedEntry,
@@ -10,8 +10,9 @@ import {
   isDataOnlyWrite,
 } from '../apply/apply-entry.ts'
 import type { MergeSource } from '../apply/merge-source.ts'
-import { applyStateKey } from '../keys.ts'
+import { applyStateKey, dataEndKey, dataKey } from '../keys.ts'
 import { encodeApplyState } from '../state-records.ts'
+import { type DeletedKeys, estimateDeletion } from './space-reclaimer.ts'
 
 interface ApplyTask {
   readonly target: ApplyDelegate
@@ -19,17 +20,35 @@ interface ApplyTask {
 }
 
 interface SequencedTask extends ApplyTask {
-  /** Sequence number. Tasks are completed in this order. */
+  /** Sequence number. The tasks of one replica are completed in this order. */
   readonly sequence: number
+  /** True if the ranges that the first entry deletes have been deleted already. */
+  readonly isDeleted?: boolean
 }
 
 /** A task whose entries have been executed and staged for the engine. */
 interface StagedTask {
   readonly target: ApplyDelegate
   readonly sequence: number
-  /** At least one entry. */
+  /** At least one entry, unless the task only starts `deletion`. */
   readonly staged: readonly AppliedEntry[]
+  readonly deletion?: BackgroundDeletion
 }
+
+type RangeDeletion = Extract<EngineMutation, { readonly type: 'delete-range' }>
+
+/** The range deletions of one entry, which run while other replicas keep applying. */
+interface BackgroundDeletion {
+  readonly type: 'background'
+  readonly target: ApplyDelegate
+  readonly ranges: readonly RangeDeletion[]
+  /** The replica's tasks that wait for the deletion. The first one starts with the deleting entry. */
+  readonly tasks: SequencedTask[]
+  /** Set once the deletion has started. Resolves when the tasks are back in the queue, or the loop has failed. */
+  done?: Promise<void>
+}
+
+const isRangeDeletion = (mutation: EngineMutation): mutation is RangeDeletion => mutation.type === 'delete-range'
 
 /**
  * True if a batch must end with this entry. That is the case for ComputeHash, which hashes the engine's data and must
@@ -37,15 +56,6 @@ interface StagedTask {
  */
 function isLastOfBatch({ effect }: AppliedEntry): boolean {
   return effect?.type === 'compute-hash'
-}
-
-/**
- * Returns how many keys the mutation deletes, as an estimate of reclaimable space; Infinity for a range delete. The
- * `lock` and `raft` CFs are ignored. Locks are small, and every commit deletes some.
- */
-function deletedKeyCount(mutation: EngineMutation): number {
-  if (mutation.type === 'put' || mutation.cf === 'lock' || mutation.cf === 'raft') return 0
-  return mutation.type === 'delete' ? 1 : Number.POSITIVE_INFINITY
 }
 
 /**
@@ -67,8 +77,8 @@ export interface ApplyLoopDeps {
   readonly onFailed: (error: Error) => void
   readonly reserveSplit: ApplyContext['reserveSplit']
   readonly getMergeCandidate: (regionId: RegionId) => MergeCandidate | undefined
-  /** Called when keys of a region are deleted from the engine. `keyCount` is Infinity for a range. */
-  readonly onDeleted: (region: Region, keyCount: number) => void
+  /** Called after keys of a region have been deleted from the `default` or `write` column family, or a range from any. */
+  readonly onDeleted: (regionId: RegionId, deleted: DeletedKeys) => void
   /**
    * True if writes may be acknowledged as soon as they are staged. Otherwise they are acknowledged once they are in the
    * engine.
@@ -92,6 +102,9 @@ export interface ApplyLoopOptions {
  * Most batches are not synced. After a crash the engine may lack them, and their entries are applied again: the Raft
  * log keeps an entry until its changes are durable in the engine. A batch is synced if it changes region metadata, as
  * splits and merges do.
+ *
+ * Deleting a range can take seconds. Its replica is paused meanwhile, and the entry counts as applied only afterwards,
+ * so that a crash repeats the deletion.
  */
 export class ApplyLoop {
   readonly #engine: KvEngine
@@ -105,6 +118,9 @@ export class ApplyLoop {
   #staged: StagedTask[] = []
   /** The tasks of the batch that is being written to the engine. */
   #inFlight: readonly StagedTask[] = []
+  readonly #deletions = new Map<ApplyDelegate, BackgroundDeletion>()
+  /** Staged entries whose mutations have already run in the background. */
+  readonly #completedDeletions = new WeakSet<AppliedEntry>()
   #addedCount = 0
   #stagedBytes = 0
   #isFailed = false
@@ -166,18 +182,20 @@ export class ApplyLoop {
    * the loop has failed. It does not wait for later entries, because under load that could take forever.
    */
   async drained(target?: ApplyDelegate): Promise<void> {
-    const pending = [...this.#inFlight, ...this.#staged, ...this.#queue]
-    const last = pending.findLast((task) => target === undefined || task.target === target)
-    if (last === undefined) return
-    while (!this.#isFailed && this.#oldestPendingSequence <= last.sequence) {
-      this.flush()
-      await this.#waitForCurrentBatch()
+    const lastSequence = this.#addedCount
+    const isAwaited = (task: SequencedTask | StagedTask) =>
+      task.sequence <= lastSequence && (target === undefined || task.target === target)
+    while (!this.#isFailed) {
+      if ([this.#inFlight, this.#staged, this.#queue].some((tasks) => tasks.some(isAwaited))) {
+        this.flush()
+        await this.#waitForCurrentBatch()
+        continue
+      }
+      const deletion = [...this.#deletions.values()].find(({ tasks }) => tasks.some(isAwaited))
+      if (deletion === undefined) return
+      assert(deletion.done !== undefined, 'a deletion must have started once its task has been written')
+      await deletion.done
     }
-  }
-
-  /** Sequence number of the oldest task that is not yet in the engine. */
-  get #oldestPendingSequence(): number {
-    return (this.#inFlight[0] ?? this.#staged[0] ?? this.#queue[0])?.sequence ?? Number.POSITIVE_INFINITY
   }
 
   /** Resolves when everything staged so far is in the engine, or when the loop has failed. */
@@ -229,11 +247,25 @@ export class ApplyLoop {
   }
 
   #stageNext(): void {
-    const { target, entries, sequence } = this.#queue[0]!
+    const { target, entries, sequence, isDeleted = false } = this.#queue[0]!
+    const running = this.#deletions.size === 0 ? undefined : this.#deletions.get(target)
+    if (running !== undefined) {
+      running.tasks.push(this.#queue.shift()!)
+      return
+    }
     const ackEarly = this.#shouldAckEarly()
     const staged: AppliedEntry[] = []
     for (const entry of target.isMerged ? [] : entries) {
       const result = applyEntry(target.state, entry, this.#context, target.getProposedCommand(entry))
+      const { mutations } = result
+      if (mutations.length > 0 && mutations.every(isRangeDeletion)) {
+        if (staged.length > 0) break
+        if (!isDeleted) {
+          this.#pause(this.#queue.shift()!, mutations)
+          return
+        }
+        this.#completedDeletions.add(result)
+      }
       target.state = result.stateAfter
       this.#markSourceMerged(result.effect)
       this.#stagedBytes += entry.data.length
@@ -249,8 +281,37 @@ export class ApplyLoop {
     if (ackEarly) target.onStaged(staged)
   }
 
+  /** The deletion starts as part of the next batch, so that the engine orders it after the changes staged so far. */
+  #pause(task: SequencedTask, ranges: readonly RangeDeletion[]): void {
+    const { target, sequence } = task
+    const deletion: BackgroundDeletion = { type: 'background', target, ranges, tasks: [{ ...task, isDeleted: true }] }
+    this.#deletions.set(target, deletion)
+    this.#staged.push({ target, sequence, staged: [], deletion })
+    this.#stagedCount++
+    this.#isUrgent = true
+  }
+
+  async #runDeletion({ target, ranges, tasks }: BackgroundDeletion): Promise<void> {
+    try {
+      await Promise.all(ranges.map((range) => this.#deleteRange(target, range)))
+      if (this.#isFailed) return
+      this.#deletions.delete(target)
+      this.#queue.unshift(...tasks)
+      this.#stage()
+      this.flush()
+    } catch (error) {
+      this.#fail(error as Error)
+    }
+  }
+
+  async #deleteRange(target: ApplyDelegate | undefined, range: RangeDeletion): Promise<void> {
+    const deleted = estimateDeletion(this.#engine, range.cf, range)
+    await this.#engine.deleteRange(range.cf, range.start, range.end, { sync: false })
+    if (target !== undefined) this.#onDeleted(target.state.region.id, deleted)
+  }
+
   #takeBatch(): StagedTask[] {
-    const boundaryIndex = this.#staged.findIndex(({ staged }) => isLastOfBatch(staged.at(-1)!))
+    const boundaryIndex = this.#staged.findIndex(({ staged }) => staged.length > 0 && isLastOfBatch(staged.at(-1)!))
     const batch = this.#staged.splice(0, boundaryIndex < 0 ? this.#staged.length : boundaryIndex + 1)
     if (this.#staged.length > 0) return batch
     this.#stagedBytes = 0
@@ -261,20 +322,17 @@ export class ApplyLoop {
   async #runBatch(): Promise<void> {
     const batch = this.#takeBatch()
     this.#inFlight = batch
-    const lastTaskByTarget = new Map(batch.map((task) => [task.target, task]))
-    const mutations: EngineMutation[] = []
+    const applied = batch.filter(({ deletion }) => deletion === undefined)
+    const lastTaskByTarget = new Map(applied.map((task) => [task.target, task]))
+    const mutations: (EngineMutation | BackgroundDeletion)[] = []
     let mustSync = false
     for (const task of batch) {
-      const { target, staged } = task
-      let deletedCount = 0
-      for (const { mutations: entryMutations, effect } of staged) {
-        for (const mutation of entryMutations) {
-          mutations.push(mutation)
-          deletedCount += deletedKeyCount(mutation)
-        }
-        mustSync ||= effect !== undefined && !unsyncedEffects.has(effect.type)
+      const { target, staged, deletion } = task
+      if (deletion !== undefined) mutations.push(deletion)
+      for (const entry of staged) {
+        if (!this.#completedDeletions.has(entry)) for (const mutation of entry.mutations) mutations.push(mutation)
+        mustSync ||= entry.effect !== undefined && !unsyncedEffects.has(entry.effect.type)
       }
-      if (deletedCount > 0) this.#onDeleted(target.state.region, deletedCount)
       // Write the apply state right after the replica's last entry. If it were written at the end of the batch, it
       // could recreate a record that a merge in the same batch has deleted.
       if (lastTaskByTarget.get(target) !== task) continue
@@ -287,7 +345,20 @@ export class ApplyLoop {
     await written
     this.#inFlight = []
     this.#appliedCount += batch.length
-    for (const { target, staged } of batch) target.onApplied(staged)
+    for (const { target, staged } of applied) {
+      this.#reportDeletes(staged)
+      target.onApplied(staged)
+    }
+  }
+
+  #reportDeletes(entries: readonly AppliedEntry[]): void {
+    const counts = { default: 0, write: 0, lock: 0, raft: 0 }
+    for (const { mutations } of entries) for (const { type, cf } of mutations) if (type === 'delete') counts[cf]++
+    if (counts.default + counts.write === 0) return
+    const { id, startKey, endKey } = entries[0]!.stateAfter.region
+    for (const cf of ['default', 'write'] as const)
+      if (counts[cf] > 0)
+        this.#onDeleted(id, { cf, start: dataKey(startKey), end: dataEndKey(endKey), keyCount: counts[cf] })
   }
 
   #markSourceMerged(effect: ApplyEffect | undefined): void {
@@ -297,21 +368,20 @@ export class ApplyLoop {
     for (const { effect: earlier } of effect.catchUpEntries) this.#markSourceMerged(earlier)
   }
 
-  /** Writes puts and deletes in batches. A range delete is a separate engine call, issued in order between them. */
-  async #write(mutations: readonly EngineMutation[], sync: boolean): Promise<void> {
-    const pending: Promise<void>[] = []
+  /** Writes puts and deletes in batches. A range deletion is a separate engine call, issued in order between them. */
+  async #write(mutations: readonly (EngineMutation | BackgroundDeletion)[], sync: boolean): Promise<void> {
     let batch: KeyChange[] = []
     for (const mutation of mutations) {
-      if (mutation.type !== 'delete-range') {
+      if (mutation.type === 'put' || mutation.type === 'delete') {
         batch.push(mutation)
         continue
       }
-      if (batch.length > 0) pending.push(this.#engine.write(batch, { sync: false }))
+      if (batch.length > 0) await this.#engine.write(batch, { sync: false })
       batch = []
-      pending.push(this.#engine.deleteRange(mutation.cf, mutation.start, mutation.end, { sync: false }))
+      if (mutation.type === 'background') mutation.done = this.#runDeletion(mutation)
+      // Later writes could overtake the deletion, and one of them records that it has been applied.
+      else await this.#deleteRange(undefined, mutation)
     }
-    if (batch.length > 0) pending.push(this.#engine.write(batch, { sync }))
-    // The engine applies the calls in order. Await all of them so that no error is missed.
-    await Promise.all(pending)
+    if (batch.length > 0 || sync) await this.#engine.write(batch, { sync })
   }
 }

@@ -16,6 +16,7 @@ import { type PeerTransport, peerTransportCheck } from '../peer-message.ts'
 import type { LogGcOptions } from '../replica/log-gc.ts'
 import type { MergeLimits } from '../replica/merge-readiness.ts'
 import { hibernationOptionsCheck, type ReplicaOptions } from '../replica/replica-options.ts'
+import type { CompactionOptions } from './space-reclaimer.ts'
 
 export interface RaftStoreDeps {
   readonly engine: KvEngine
@@ -37,6 +38,11 @@ export interface RaftStoreDeps {
    * snapshot. Must not throw.
    */
   readonly onSnapshotCorrupted?: (regionId: RegionId, error: Error) => void
+  /**
+   * Called when the engine finds a corrupt file, or a manual compaction fails. Must not throw. After corruption the store
+   * stops, unless none of its regions has a voter elsewhere.
+   */
+  readonly onEngineError?: (error: Error) => void
   /** Called when an async callback of a region observer rejects. Must not throw. Default: the store stops. */
   readonly onObserverRejected?: (error: unknown) => void
   /** Schedules the store's next poll round. Must not run it synchronously. Default: `queueMicrotask`. */
@@ -58,6 +64,7 @@ export interface RaftStoreOptions extends ReplicaOptions {
     /** `raftstore.merge-check-tick-interval`: how often the store tries to finish prepared merges. */
     readonly checkIntervalMs: number
   }
+  readonly compaction: CompactionOptions
   readonly storeId: StoreId
   /** `raftstore.raft-base-tick-interval`. */
   readonly baseTickMs: number
@@ -109,6 +116,8 @@ export const defaultRaftStoreOptions: Omit<RaftStoreOptions, 'storeId' | 'snapsh
   logPurgeIntervalMs: 10_000,
   logGc: { intervalMs: 3000, threshold: 50, maxCount: 73_728, maxBytes: MiB(72), maxReserveRounds: 6 },
   merge: { checkIntervalMs: 2000, maxLogGap: 10, maxEntryBytes: MiB(8) },
+  // TiKV checks every five minutes, because it reads the properties of SST files to do so.
+  compaction: { checkIntervalMs: 10_000, minTombstones: 10_000, tombstonesPercent: 30, fullIntervalMs: 600_000 },
   snapshotChunkBytes: KiB(512),
 }
 
@@ -122,6 +131,7 @@ export const raftStoreDepsCheck = is.object<RaftStoreDeps>({
   fileSystem: is.fileSystem,
   canAckEarly: is.optional(is.function),
   onSnapshotCorrupted: is.optional(is.function),
+  onEngineError: is.optional(is.function),
   onObserverRejected: is.optional(is.function),
   schedule: is.optional(is.function),
 })
@@ -134,6 +144,12 @@ export const raftStoreOptionsCheck = is.object<RaftStoreOptions>({
     intervalMs: is.nonNegative,
   }),
   merge: is.object({ maxLogGap: is.nonNegative, maxEntryBytes: is.nonNegative, checkIntervalMs: is.nonNegative }),
+  compaction: is.object<CompactionOptions>({
+    checkIntervalMs: is.nonNegative,
+    minTombstones: is.nonNegative,
+    tombstonesPercent: is.nonNegative,
+    fullIntervalMs: is.nonNegative,
+  }),
   storeId: is.nonNegative,
   baseTickMs: is.number(1),
   storeIoPoolSize: is.nonNegative,

@@ -1,6 +1,9 @@
 import {
   type Clock,
+  type ColumnFamily,
   checkArgument,
+  checkBytes,
+  compareBytes,
   is,
   type KvEngine,
   type Peer,
@@ -16,6 +19,7 @@ import {
 } from '@stratakv/core'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { RegionObserverError, SnapshotRejectedError } from '../errors.ts'
+import { dataEndKey, dataKey } from '../keys.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import { loadRegionRecords } from '../region-records.ts'
 import { isSoleVoter } from '../region-voters.ts'
@@ -51,7 +55,7 @@ import { ReplicaLifecycle } from './replica-lifecycle.ts'
 import { recoverInterruptedOperations } from './replica-removal.ts'
 import { ReplicaTable } from './replica-table.ts'
 import { findSnapshotOverlaps } from './snapshot-overlaps.ts'
-import { SpaceReclaimer } from './space-reclaimer.ts'
+import { type DeletedKeys, estimateDeletion, SpaceReclaimer } from './space-reclaimer.ts'
 import { Ticker } from './ticker.ts'
 
 export const raftStoreCheck = is.implementing('RaftStore', 'views', 'view')
@@ -120,7 +124,11 @@ export class RaftStore {
     this.#observers = new RegionObservers(
       deps.onObserverRejected ?? ((cause) => onFailed(new RegionObserverError(cause))),
     )
-    this.#spaceReclaimer = new SpaceReclaimer(deps)
+    this.#spaceReclaimer = new SpaceReclaimer(
+      { ...deps, onError: deps.onEngineError ?? (() => {}) },
+      options.compaction,
+    )
+    void deps.engine.corrupted?.then((error) => this.#onCorrupted(error, deps.onEngineError))
     this.#consistency = new ConsistencyChecker(
       { ...deps, replicas: this.replicas, onFailed },
       { intervalMs: options.consistencyCheckIntervalMs },
@@ -138,7 +146,7 @@ export class RaftStore {
         onFailed,
         reserveSplit: (created) => this.#lifecycle.reserveSplit(created),
         getMergeCandidate: (id) => this.#lifecycle.getMergeCandidate(id),
-        onDeleted: (region, keyCount) => this.#spaceReclaimer.recordDeletes(region, keyCount),
+        onDeleted: (regionId, deleted) => this.#recordDeletes(regionId, deleted),
         shouldAckEarly: () => !this.#applyScheduler.hasRecentBlockedReads && (deps.canAckEarly?.() ?? true),
       },
       { maxBatchBytes: options.maxApplyBatchBytes },
@@ -177,6 +185,10 @@ export class RaftStore {
         onRemoved: (replica) => {
           this.#poller.remove(replica)
           this.#consistency.onReplicaRemoved(replica.regionId)
+          if (!replica.isInitialized || replica.applyTarget.isMerged) return
+          const range = { start: dataKey(replica.region.startKey), end: dataEndKey(replica.region.endKey) }
+          for (const cf of ['default', 'write'] as const)
+            this.#spaceReclaimer.recordDeletes(replica.regionId, estimateDeletion(deps.engine, cf, range))
         },
         observers: this.#observers,
         onFailed,
@@ -252,6 +264,7 @@ export class RaftStore {
     await store.#lifecycle.load(records)
     store.#ticker.scheduleNext()
     store.#purger.start()
+    store.#spaceReclaimer.start()
     return store
   }
 
@@ -449,6 +462,53 @@ export class RaftStore {
   }
 
   /**
+   * Deletes the keys in `[start, end)` from this store's engine without going through Raft, as TiKV's UnsafeDestroyRange
+   * does. An empty `end` is unbounded. The deletion is durable when the promise resolves.
+   */
+  async destroyRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('start', start)
+    checkBytes('end', end)
+    await this.awaitApplied()
+    // Delete one region at a time: the range can be arbitrarily large, and an engine may block other writes during
+    // each call.
+    const regions = this.views()
+      .map(({ region }) => region)
+      .filter(({ startKey }) => end.length === 0 || compareBytes(startKey, end) < 0)
+      .sort((left, right) => compareBytes(left.startKey, right.startKey))
+    let from = start
+    const deleteUpTo = async (to: Uint8Array, regionId: RegionId, sync: boolean) => {
+      const deleted = estimateDeletion(this.engine, cf, { start: dataKey(from), end: dataEndKey(to) })
+      await this.engine.deleteRange(cf, deleted.start, deleted.end, { sync })
+      this.#recordDeletes(regionId, deleted)
+      from = to
+    }
+    for (const [index, { startKey }] of regions.entries())
+      if (compareBytes(from, startKey) < 0) await deleteUpTo(startKey, regions[index - 1]?.id ?? 0, false)
+    await deleteUpTo(end, regions.at(-1)?.id ?? 0, true)
+  }
+
+  #recordDeletes(regionId: RegionId, deleted: DeletedKeys): void {
+    this.#spaceReclaimer.recordDeletes(regionId, deleted)
+    const replica = this.replicas.get(regionId)
+    if (replica !== undefined) replica.keysDeleted += deleted.keyCount
+  }
+
+  /**
+   * A leader with a corrupt file would fail the same reads forever, so the store leaves its regions to their other
+   * replicas and stops. If there are none, it keeps serving the data that is intact.
+   */
+  async #onCorrupted(error: Error, report: RaftStoreDeps['onEngineError']): Promise<void> {
+    if (this.#isStopped) return
+    report?.(error)
+    const hasOtherVoter = ({ region }: RegionView) =>
+      region.peers.some(({ storeId, role }) => storeId !== this.storeId && role !== 'learner')
+    if (!this.views().some(hasOtherVoter)) return
+    await evictLeaders(this, this.#options.baseTickMs).catch(() => {})
+    if (!this.#isClosed) this.#fail(error)
+  }
+
+  /**
    * Stops all replicas and waits for the store's disk writes to finish. It does not wait for other stores: writes that
    * are still pending fail with a WriteOutcomeUnknownError. The caller closes the engines afterwards. Idempotent.
    */
@@ -463,6 +523,7 @@ export class RaftStore {
     this.#applyScheduler.close()
     this.#compactor.close()
     this.#purger.close()
+    this.#spaceReclaimer.close()
     this.#stopReplicas()
     await this.#applyLoop.drained()
     await this.#consistency.close()

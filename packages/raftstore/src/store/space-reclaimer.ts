@@ -1,55 +1,165 @@
-import type { Clock, Instant, KvEngine, Region, RegionId } from '@stratakv/core'
-import { dataEndKey, dataKey } from '../keys.ts'
+import {
+  type Clock,
+  type ColumnFamily,
+  columnFamilies,
+  compareBytes,
+  emptyBytes,
+  type Instant,
+  type KeyRange,
+  type KvEngine,
+  MiB,
+  type RegionId,
+  type Timer,
+} from '@stratakv/core'
 
 export interface SpaceReclaimerDeps {
   readonly engine: KvEngine
   readonly clock: Clock
+  readonly onError: (error: Error) => void
 }
 
-/** Minimum time between two compactions of a region, however many keys are deleted. */
-const cooldownMs = 60_000
+/** When ranges with many tombstones are compacted. (TiKV components/raftstore/src/store/worker/compact.rs.) */
+export interface CompactionOptions {
+  /** `raftstore.region-compact-check-interval`. 0 disables the checks. */
+  readonly checkIntervalMs: number
+  /** `raftstore.region-compact-min-tombstones`. Fewer are enough if they free a few MiB. */
+  readonly minTombstones: number
+  /** `raftstore.region-compact-tombstones-percent`: the minimum share of tombstones among the keys of a range. */
+  readonly tombstonesPercent: number
+  /** `raftstore.lock-cf-compact-interval`: minimum time between two compactions of a whole column family. */
+  readonly fullIntervalMs: number
+}
 
-interface DeletedKeys {
-  region: Region
-  keyCount: number
+/** Keys that were deleted from one column family, in a range of engine keys. */
+export interface DeletedKeys extends KeyRange {
+  readonly cf: ColumnFamily
+  readonly keyCount: number
+}
+
+interface Candidate extends DeletedKeys {
+  readonly firstDeletedAt: Instant
+  readonly lastDeletedAt: Instant
+}
+
+const minReclaimableBytes = MiB(4)
+/** While deletes continue in a range, its compaction is postponed for at most this many checks. */
+const maxPostponedChecks = 6
+/** Minimum time between two compactions of a region on a nearly full disk, however many keys are deleted. */
+const lowSpaceCooldownMs = 60_000
+/** Stands for the number of keys in a range if the engine cannot estimate it. */
+const unknownKeyCount = 1e9
+
+/** Estimates how many keys a range deletion is going to delete. */
+export function estimateDeletion(engine: KvEngine, cf: ColumnFamily, { start, end }: KeyRange): DeletedKeys {
+  return { cf, start, end, keyCount: 1 + (engine.approximateKeyCount?.(cf, start, end) ?? unknownKeyCount) }
 }
 
 /**
- * Counts the deleted keys of each region, and manually compacts the region with the most deletes. The engine's own
- * compaction eventually frees that space, but possibly too late for a nearly full disk.
+ * Compacts ranges with many tombstones. An LSM tree compacts only as new data arrives, so without this, deleted data
+ * would keep its disk space and slow down scans indefinitely.
+ *
+ * Deletes are counted per region, in memory. The engine's statistics for whole column families cover what that misses:
+ * deletes from before a restart, and the `lock` column family, in which every transaction leaves tombstones.
  */
 export class SpaceReclaimer {
   readonly #deps: SpaceReclaimerDeps
-  readonly #deletedKeys = new Map<RegionId, DeletedKeys>()
-  readonly #cooldownUntil = new Map<RegionId, Instant>()
+  readonly #options: CompactionOptions
+  /** By region and column family. An entry stays until its range is compacted. */
+  readonly #candidates = new Map<string, Candidate>()
+  /** By candidate or column family. */
+  readonly #cooldownUntil = new Map<string, Instant>()
+  #timer: Timer | undefined
+  #isClosed = false
 
-  constructor(deps: SpaceReclaimerDeps) {
+  constructor(deps: SpaceReclaimerDeps, options: CompactionOptions) {
     this.#deps = deps
+    this.#options = options
   }
 
-  /** @param keyCount number of deleted keys, or Infinity for a range delete */
-  recordDeletes(region: Region, keyCount: number): void {
-    const existing = this.#deletedKeys.get(region.id)
-    if (existing === undefined) this.#deletedKeys.set(region.id, { region, keyCount })
-    else {
-      existing.region = region
-      existing.keyCount += keyCount
-    }
+  start(): void {
+    const { engine, clock, onError } = this.#deps
+    if (this.#isClosed || this.#options.checkIntervalMs === 0 || !engine.stats || !engine.approximateKeyCount) return
+    this.#timer = clock.after(this.#options.checkIntervalMs, () => {
+      void this.#check()
+        .catch((error) => this.#isClosed || onError(error))
+        .then(() => this.start())
+    })
   }
 
-  /** Compacts the region with the most deleted keys, if there is any. */
-  async reclaim(): Promise<void> {
+  /** Does not wait for a running compaction. Closing the engine cancels it. */
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+  }
+
+  recordDeletes(regionId: RegionId, deleted: DeletedKeys): void {
     const { engine, clock } = this.#deps
     if (engine.compactRange === undefined) return
-    let candidate: DeletedKeys | undefined
-    for (const deletedKeys of this.#deletedKeys.values()) {
-      if (clock.now() < (this.#cooldownUntil.get(deletedKeys.region.id) ?? 0)) continue
-      if (candidate === undefined || deletedKeys.keyCount > candidate.keyCount) candidate = deletedKeys
+    const id = `${regionId} ${deleted.cf}`
+    const now = clock.now()
+    const earlier = this.#candidates.get(id) ?? { ...deleted, keyCount: 0, firstDeletedAt: now }
+    this.#candidates.set(id, {
+      cf: deleted.cf,
+      start: compareBytes(earlier.start, deleted.start) < 0 ? earlier.start : deleted.start,
+      end: compareBytes(earlier.end, deleted.end) > 0 ? earlier.end : deleted.end,
+      keyCount: earlier.keyCount + deleted.keyCount,
+      firstDeletedAt: earlier.firstDeletedAt,
+      lastDeletedAt: now,
+    })
+  }
+
+  /** For a nearly full disk: compacts the range with the most deleted keys, however few they are. */
+  async reclaim(): Promise<void> {
+    const [best] = [...this.#candidates]
+      .filter(([id]) => !this.#isCoolingDown(id))
+      .sort(([, left], [, right]) => right.keyCount - left.keyCount)
+    if (best === undefined) return
+    this.#cooldownUntil.set(best[0], this.#deps.clock.now() + lowSpaceCooldownMs)
+    await this.#compact(...best)
+  }
+
+  async #check(): Promise<void> {
+    const { engine, clock } = this.#deps
+    const { checkIntervalMs, minTombstones, tombstonesPercent, fullIntervalMs } = this.#options
+    const stats = engine.stats!().columnFamilies
+    const meanBytes = new Map<ColumnFamily, number>()
+    for (const cf of columnFamilies) {
+      const { memtableBytes, entryCount, tombstoneCount } = stats[cf]
+      const fileBytes = await engine.approximateSizeBytes(cf, emptyBytes, emptyBytes)
+      meanBytes.set(cf, (fileBytes + memtableBytes) / Math.max(1000, entryCount - tombstoneCount))
     }
-    if (candidate === undefined) return
-    const { id, startKey, endKey } = candidate.region
-    this.#deletedKeys.delete(id)
-    this.#cooldownUntil.set(id, clock.now() + cooldownMs)
-    for (const cf of ['default', 'write'] as const) await engine.compactRange(cf, dataKey(startKey), dataEndKey(endKey))
+    const isWorthwhile = (cf: ColumnFamily, tombstoneCount: number, countKeys: () => number) =>
+      (tombstoneCount >= minTombstones || tombstoneCount * meanBytes.get(cf)! >= minReclaimableBytes) &&
+      100 * tombstoneCount >= tombstonesPercent * countKeys()
+    const busy = new Set<ColumnFamily>()
+    for (const id of [...this.#candidates.keys()]) {
+      const candidate = this.#candidates.get(id)
+      if (this.#isClosed || engine.flowControlFactors?.rangeDeletionCount) return
+      if (candidate === undefined) continue
+      const { cf, start, end, keyCount, firstDeletedAt, lastDeletedAt } = candidate
+      if (!isWorthwhile(cf, keyCount, () => engine.approximateKeyCount!(cf, start, end))) continue
+      busy.add(cf)
+      const now = clock.now()
+      if (now - lastDeletedAt >= checkIntervalMs / 2 || now - firstDeletedAt >= maxPostponedChecks * checkIntervalMs)
+        await this.#compact(id, candidate)
+    }
+    for (const cf of columnFamilies) {
+      const { tombstoneCount, entryCount } = stats[cf]
+      if (this.#isClosed || busy.has(cf) || this.#isCoolingDown(cf)) continue
+      if (!isWorthwhile(cf, tombstoneCount, () => entryCount)) continue
+      this.#cooldownUntil.set(cf, clock.now() + fullIntervalMs)
+      await engine.compactRange?.(cf, emptyBytes, emptyBytes)
+    }
+  }
+
+  #isCoolingDown(id: string): boolean {
+    if (this.#deps.clock.now() < (this.#cooldownUntil.get(id) ?? 0)) return true
+    this.#cooldownUntil.delete(id)
+    return false
+  }
+
+  async #compact(id: string, { cf, start, end }: Candidate): Promise<void> {
+    this.#candidates.delete(id)
+    await this.#deps.engine.compactRange?.(cf, start, end)
   }
 }

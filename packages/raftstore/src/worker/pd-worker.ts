@@ -383,14 +383,14 @@ export class PdWorker {
   async #checkSizes(): Promise<void> {
     for (const replica of [...this.#deps.store.replicas.values()]) {
       if (this.#isClosed || !replica.isLeader) continue
-      const bytesSinceMeasurement = this.#stats.bytesSinceMeasurement(replica)
+      const { splitCheckDiffBytes: diffBytes, split } = this.#options
+      const needsScan = this.#stats.needsScan(replica, { ...split, diffBytes })
+      if (needsScan === false) continue
       // If the region has no valid size measurement, count the writes since the replica was opened. Earlier writes
       // can be ignored, because a previous leader would have split the region if they had made it too large.
-      const hasGrown = (bytesSinceMeasurement ?? replica.bytesWritten) >= this.#options.splitCheckDiffBytes
-      if (bytesSinceMeasurement !== undefined && !hasGrown) continue
+      const hasChanged = needsScan ?? (replica.bytesWritten >= diffBytes || replica.keysDeleted > 0)
       try {
-        if (hasGrown || (await this.#estimateSize(replica)) >= this.#options.split.maxBytes)
-          await this.#checkSize(replica)
+        if (hasChanged || (await this.#estimateSize(replica)) >= split.maxBytes) await this.#checkSize(replica)
       } catch (error) {
         this.#reportError(error as Error, replica.regionId)
       }
@@ -402,23 +402,23 @@ export class PdWorker {
    * scanning them all would take hours.
    */
   async #estimateSize(replica: Replica): Promise<number> {
-    const { region, bytesWritten } = replica
+    const { region, bytesWritten, keysWritten, keysDeleted } = replica
     const sizeBytes = await estimateSizeBytes(this.#deps.store.engine, region)
     if (replica.region.epoch.version !== region.epoch.version) return 0
-    this.#stats.recordSize(replica, { sizeBytes, keyCount: 0 }, bytesWritten)
+    this.#stats.recordSize(replica, { sizeBytes, keyCount: 0 }, { bytesWritten, keysWritten, keysDeleted })
     return sizeBytes
   }
 
   async #checkSize(replica: Replica): Promise<void> {
     const { store } = this.#deps
-    const bytesWrittenAtStart = replica.bytesWritten
+    const { bytesWritten, keysWritten, keysDeleted } = replica
     const snapshot = store.engine.snapshot()
     try {
       const { region } = replica
       const scan = await scanForSplit(snapshot, region, this.#options.split, () => this.#yieldToEventLoop())
       // A region that was split or merged during the scan has to be measured again.
       if (replica.region.epoch.version !== region.epoch.version) return
-      this.#stats.recordSize(replica, scan, bytesWrittenAtStart)
+      this.#stats.recordSize(replica, scan, { bytesWritten, keysWritten, keysDeleted })
       if (scan.splitKeys.length > 0 && replica.isLeader) await this.#split(replica, region, scan.splitKeys)
     } finally {
       snapshot.release()

@@ -6,6 +6,7 @@ export interface RegionStatsSource {
   /** Bytes written since the replica was opened. */
   readonly bytesWritten: number
   readonly keysWritten: number
+  readonly keysDeleted: number
   /** Bytes read on this store since the replica was opened. */
   readonly bytesRead: number
   readonly keysRead: number
@@ -19,9 +20,12 @@ export interface MeasuredSize {
   readonly keyCount: number
 }
 
+/** The counters of a replica that show how much it has changed. */
+export type WriteCounters = Pick<RegionStatsSource, 'bytesWritten' | 'keysWritten' | 'keysDeleted'>
+
 interface Measurement extends MeasuredSize {
-  /** The replica's `bytesWritten` when the measurement started. */
-  readonly bytesWrittenAtStart: number
+  /** The counters when the measurement started. */
+  readonly atStart: WriteCounters
   readonly regionVersion: number
   readonly snapshotEpoch: RegionEpoch | undefined
 }
@@ -55,17 +59,36 @@ export class RegionStats {
   readonly #measurements = new WeakMap<RegionStatsSource, Measurement>()
   readonly #intervals = new WeakMap<RegionStatsSource, IntervalBaseline>()
 
-  /** @param bytesWrittenAtStart the replica's `bytesWritten` when the measurement started */
-  recordSize(replica: RegionStatsSource, { sizeBytes, keyCount }: MeasuredSize, bytesWrittenAtStart: number): void {
+  /** @param atStart the replica's counters when the measurement started */
+  recordSize(replica: RegionStatsSource, { sizeBytes, keyCount }: MeasuredSize, atStart: WriteCounters): void {
     const { region, snapshotEpoch } = replica
-    const regionVersion = region.epoch.version
-    this.#measurements.set(replica, { sizeBytes, keyCount, bytesWrittenAtStart, regionVersion, snapshotEpoch })
+    this.#measurements.set(replica, {
+      sizeBytes,
+      keyCount,
+      atStart,
+      regionVersion: region.epoch.version,
+      snapshotEpoch,
+    })
   }
 
-  /** Bytes written since the size was measured, or `undefined` if there is no valid measurement. */
-  bytesSinceMeasurement(replica: RegionStatsSource): number | undefined {
+  /**
+   * Decides whether a region must be scanned again. A scan reads the whole region, so it is worthwhile only if the region
+   * may have to split, may have doubled, or has lost a good part of its keys. Returns `undefined` if there is no valid
+   * measurement.
+   */
+  needsScan(
+    replica: RegionStatsSource,
+    limits: { readonly diffBytes: number; readonly maxBytes: number; readonly maxKeys: number },
+  ): boolean | undefined {
     const measurement = this.#validMeasurement(replica)
-    return measurement && replica.bytesWritten - measurement.bytesWrittenAtStart
+    if (measurement === undefined) return undefined
+    const { sizeBytes, keyCount, atStart } = measurement
+    if (replica.keysDeleted - atStart.keysDeleted > keyCount / 8) return true
+    const bytes = replica.bytesWritten - atStart.bytesWritten
+    const keys = replica.keysWritten - atStart.keysWritten
+    // An estimate has no key count, and may be far too low.
+    const mayExceed = keyCount === 0 || sizeBytes + bytes >= limits.maxBytes || keyCount + keys >= limits.maxKeys
+    return bytes >= limits.diffBytes && (mayExceed || bytes >= sizeBytes)
   }
 
   /**
@@ -95,7 +118,7 @@ export class RegionStats {
       intervalEnd: nowUnixSeconds,
       // PD treats a size of zero as unknown and keeps the previous size, so an empty region reports one byte.
       approximateSizeBytes: measurement
-        ? Math.max(1, measurement.sizeBytes + bytesWritten - measurement.bytesWrittenAtStart)
+        ? Math.max(1, measurement.sizeBytes + bytesWritten - measurement.atStart.bytesWritten)
         : 0,
       approximateKeyCount: measurement?.keyCount ?? 0,
     }

@@ -218,7 +218,7 @@ export class StoreHeartbeater {
     }
     this.#metrics.recordStats(stats, views.filter(({ isLeader }) => isLeader).length)
     this.#metrics.recordFlow(flow)
-    this.#metrics.recordBacklog(this.#deps.engine.flowControlFactors)
+    this.#metrics.recordEngine(this.#deps.engine)
     await placementDriver.storeHeartbeat(stats)
     pdLog.recordSuccess()
     this.#reportedFlow = flow

@@ -1,4 +1,4 @@
-import type { ColumnFamily, FlowControlFactors, StoreStats, Telemetry } from '@stratakv/core'
+import type { ColumnFamily, KvEngine, StoreStats, Telemetry } from '@stratakv/core'
 import type { KvFlow } from '../raft-kv.ts'
 
 export interface StoreMetrics {
@@ -8,8 +8,8 @@ export interface StoreMetrics {
   recordStats(stats: StoreStats, leaderCount: number): void
   /** Records the total bytes written and read since the store was opened. */
   recordFlow(total: Pick<KvFlow, 'bytesWritten' | 'bytesRead'>): void
-  /** Records the engine's compaction backlog. */
-  recordBacklog(factors: FlowControlFactors | undefined): void
+  /** Records the engine's compaction backlog and statistics. */
+  recordEngine(engine: KvEngine): void
 }
 
 /**
@@ -30,6 +30,18 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
   const loopDelay = gauge('stratakv_event_loop_delay_seconds', 'p99 event loop delay since the last heartbeat')
   const pendingBytes = gauge('tikv_engine_pending_compaction_bytes', 'Pending compaction bytes', 'db', 'cf')
   const files = gauge('tikv_engine_num_files_at_level', 'Number of files at a level', 'db', 'cf', 'level')
+  const immutables = gauge('tikv_engine_num_immutable_mem_table', 'Memtables that wait for a flush', 'db', 'cf')
+  const keys = gauge('tikv_engine_estimate_num_keys', 'Estimated number of keys', 'db', 'cf')
+  const memory = gauge(
+    'tikv_engine_memory_bytes',
+    'Memory of memtables, and of indexes and filters',
+    'db',
+    'cf',
+    'type',
+  )
+  const blockCache = gauge('tikv_engine_block_cache_size_bytes', 'Memory in use by the block cache', 'db', 'cf')
+  const tombstones = gauge('stratakv_engine_tombstones', 'Deletes that compaction has not removed yet', 'cf')
+  const stalls = gauge('stratakv_engine_write_stalls', 'Write stalls since the engine was opened', 'cf')
   // TiKV's dashboards read write throughput from RocksDB's WAL byte count, so writes are labeled `wal_file_bytes`.
   const flow = telemetry.counter({
     name: 'tikv_engine_flow_bytes',
@@ -55,11 +67,24 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
       if (stats.slowScore !== undefined) slowScore.set(stats.slowScore)
       if (stats.loopDelayMs !== undefined) loopDelay.set(stats.loopDelayMs / 1000)
     },
-    recordBacklog(factors) {
-      for (const backlog of factors?.backlogs() ?? []) {
+    recordEngine(engine) {
+      for (const backlog of engine.flowControlFactors?.backlogs() ?? []) {
         const cf = backlog.columnFamilies[0]!
         pendingBytes.set(backlog.pendingCompactionBytes, database, cf)
+        immutables.set(backlog.immutableMemtables, database, cf)
         files.set(backlog.level0Files, database, cf, '0')
+      }
+      const stats = engine.stats?.()
+      if (stats === undefined) return
+      blockCache.set(stats.blockCacheBytes, database, 'all')
+      for (const [cf, tree] of Object.entries(stats.columnFamilies)) {
+        for (const [level, count] of tree.fileCounts.entries()) files.set(count, database, cf, String(level))
+        // Each tombstone also cancels one earlier entry.
+        keys.set(Math.max(0, tree.entryCount - 2 * tree.tombstoneCount), database, cf)
+        memory.set(tree.memtableBytes, database, cf, 'mem-tables')
+        memory.set(tree.tableReaderBytes, database, cf, 'readers-mem')
+        tombstones.set(tree.tombstoneCount, cf)
+        stalls.set(tree.writeStallCount, cf)
       }
     },
   }

@@ -1,5 +1,4 @@
-import { readdirSync, writeSync } from 'node:fs'
-import { createRequire } from 'node:module'
+import { writeSync } from 'node:fs'
 import { emptyBytes, type KeyChange, KiB, MiB } from '@stratakv/core'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 
@@ -8,7 +7,7 @@ import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
  * strace shows among the other system calls. `ACK` means that everything so far must be durable. `WROTE` means that it
  * need not be.
  */
-const [scenario, path] = process.argv.slice(2) as ['engine' | 'rocksdb alone' | 'until killed', string]
+const [scenario, path] = process.argv.slice(2) as ['engine' | 'until killed', string]
 const memtableBytes = MiB(1)
 
 function print(word: 'ACK' | 'WROTE', what: string): void {
@@ -49,7 +48,7 @@ if (scenario === 'engine') {
   await engine.deleteRange('default', emptyBytes, emptyBytes, { sync: true })
   print('ACK', 'synced delete range')
   await engine.close()
-} else if (scenario === 'until killed') {
+} else {
   const engine = await openRocksdbEngine({ path, memtableBytes })
   for (let index = 0; ; index++) {
     await Promise.all([
@@ -58,13 +57,4 @@ if (scenario === 'engine') {
     ])
     print('WROTE', String(2 * index + 1))
   }
-} else {
-  const Database = createRequire(import.meta.url)('rocksdb-native') as new (
-    path: string,
-  ) => { ready(): Promise<void>; put(key: Uint8Array, value: Uint8Array): Promise<void>; close(): Promise<void> }
-  const db = new Database(path)
-  await db.ready()
-  await db.put(Uint8Array.of(1), Uint8Array.of(1))
-  print('WROTE', `one put, in ${readdirSync(path).find((name) => name.endsWith('.log'))}`)
-  await db.close()
 }

@@ -19,6 +19,7 @@ import {
 } from './key-types.ts'
 import { pdKeys } from './pd-keys.ts'
 import { raftKeys } from './raft-keys.ts'
+import { rocksdbKeys } from './rocksdb-keys.ts'
 
 /** Values of `storage.io-backend`. */
 export type IoBackend = 'auto' | 'node' | 'native' | 'native-direct' | 'native-uring'
@@ -31,7 +32,7 @@ export const configKeys = {
   'memory-usage-limit': size(
     '0B',
     { min: '0B' },
-    'Memory limit of the node, divided among the block cache, in-flight writes, responses and the data of the memory engine. 0 = 75% of the memory of the machine or container, as in TiKV.',
+    'Memory limit of the node, divided among the block cache, memtables, in-flight writes, responses and the data of the memory engine. 0 = 75% of the memory of the machine or container, as in TiKV.',
   ),
 
   'log.level': oneOf('info', ['debug', 'info', 'warn', 'error', 'fatal'], 'Messages below this level are not logged.'),
@@ -129,14 +130,14 @@ export const configKeys = {
 
   'storage.data-dir': path('./stratakv-data', 'The data directory, which holds all persistent state of the node.'),
   'storage.engine': oneOf(
-    'level',
-    ['level', 'memory'],
-    'The storage engine. level: LevelDB on disk. memory: data is lost when the process exits. TiKV does not have this key.',
+    'auto',
+    ['auto', 'rocksdb', 'level', 'memory'],
+    'The storage engine. auto: the engine of an existing data directory, and rocksdb for a new one. level: LevelDB, which does not detect corruption. memory: data is lost when the process exits. TiKV does not have this key.',
   ),
   'storage.io-backend': oneOf<IoBackend>(
     'auto',
     ['auto', 'node', 'native', 'native-direct', 'native-uring'],
-    'The file I/O backend. node: the fs module of Node.js. native: a Rust library with its own threads. native-direct: native with direct I/O (Linux). native-uring: native-direct with io_uring (Linux). auto: native if the library is installed, otherwise node. LevelDB does its own I/O and ignores this key. TiKV does not have this key.',
+    'The file I/O backend. node: the fs module of Node.js. native: a Rust library with its own threads. native-direct: native with direct I/O (Linux). native-uring: native-direct with io_uring (Linux). auto: native if the library is installed, otherwise node. The storage engine does its own I/O and ignores this key. TiKV does not have this key.',
   ),
   ...apiVersionKeys,
   'storage.max-key-size': size('8KiB', { min: '1B', max: '64KiB' }, 'Maximum size of a key in a write.'),
@@ -161,7 +162,12 @@ export const configKeys = {
       'Writes of new data are rejected when free disk space falls below this. Reads, deletes and commits still work. TiKV reserves 5 GB; this default is small so that a node can run on a laptop. 0 = disabled.',
     ),
   ),
-  'storage.block-cache.capacity': size('128MiB', { min: '1MiB' }, 'Size of the cache for uncompressed LevelDB blocks.'),
+  'storage.block-cache.capacity': size(
+    '0B',
+    { min: '0B' },
+    "Size of the engine's cache for uncompressed blocks. 0 = 45% of memory-usage-limit beyond its first GiB, and at least 32MiB; with LevelDB at most 128MiB.",
+  ),
+  ...rocksdbKeys,
 
   ...raftKeys,
 

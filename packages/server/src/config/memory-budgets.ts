@@ -1,5 +1,5 @@
 import { totalmem } from 'node:os'
-import { MiB } from '@stratakv/core'
+import { GiB, MiB } from '@stratakv/core'
 import { ConfigValueError } from './errors.ts'
 import type { Config } from './keys.ts'
 import { formatSize } from './quantities.ts'
@@ -7,6 +7,9 @@ import { formatSize } from './quantities.ts'
 /** The budgets that `memory-usage-limit` is divided into. Requests that would exceed a budget are rejected. */
 export interface MemoryBudgets {
   readonly limitBytes: number
+  readonly blockCacheBytes: number
+  /** The size of one memtable. Usually two exist at a time, and under a heavy write load a few more. */
+  readonly memtableBytes: number
   /**
    * Budget for responses that are being built or that clients have not read yet. When it is exhausted, large reads fail
    * with ServerIsBusy. Connections that do not read their responses have new calls rejected and are eventually closed.
@@ -44,23 +47,32 @@ const defaultFraction = 0.75
 export function memoryBudgets(config: Config, machineBytes = machineMemoryBytes()): MemoryBudgets {
   const configuredBytes = config['memory-usage-limit']
   const isMemoryEngine = config['storage.engine'] === 'memory'
-  const cacheBytes = isMemoryEngine ? 0 : config['storage.block-cache.capacity']
-  const fixedBytes = baseBytes + cacheBytes + config['storage.scheduler-pending-write-threshold']
+  const machineLimitBytes = configuredBytes || Math.floor(machineBytes * defaultFraction)
+  const blockCacheBytes = Math.max(
+    config['storage.block-cache.capacity'] || Math.max(MiB(32), Math.floor((machineLimitBytes - GiB(1)) * 0.45)),
+    MiB(1),
+  )
+  const memtableBytes =
+    config['rocksdb.defaultcf.write-buffer-size'] ||
+    Math.min(MiB(64), Math.max(MiB(8), Math.floor(machineLimitBytes / 32)))
+  const engineBytes = isMemoryEngine ? 0 : blockCacheBytes + 3 * memtableBytes
+  const fixedBytes = baseBytes + engineBytes + config['storage.scheduler-pending-write-threshold']
   const minLimitBytes = fixedBytes + 2 * minResponseBudgetBytes
   if (configuredBytes !== 0 && configuredBytes < minLimitBytes) {
     throw new ConfigValueError(
       'memory-usage-limit',
       formatSize(configuredBytes),
-      `at least ${formatSize(minLimitBytes)} with this storage.block-cache.capacity and storage.scheduler-pending-write-threshold (or reduce those)`,
+      `at least ${formatSize(minLimitBytes)} with this storage.block-cache.capacity, rocksdb.defaultcf.write-buffer-size and storage.scheduler-pending-write-threshold (or reduce those)`,
     )
   }
   // On a small machine the default is raised to the minimum, because a slow node is better than one that does not
   // start.
-  const limitBytes =
-    configuredBytes === 0 ? Math.max(minLimitBytes, Math.floor(machineBytes * defaultFraction)) : configuredBytes
+  const limitBytes = Math.max(minLimitBytes, machineLimitBytes)
   const remainingBytes = limitBytes - fixedBytes
   return {
     limitBytes,
+    blockCacheBytes,
+    memtableBytes,
     maxResponseBytes: Math.min(
       Math.max(Math.floor(remainingBytes / 4), minResponseBudgetBytes),
       maxResponseBudgetBytes,

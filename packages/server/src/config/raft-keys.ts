@@ -117,6 +117,26 @@ export const raftKeys = {
     { min: '1B' },
     'Amount of data that must be written to a region before its next split check.',
   ),
+  'raftstore.region-compact-check-interval': duration(
+    '10s',
+    '0s',
+    "Interval between checks for ranges with many tombstones, which are then compacted. 0s = disabled. TiKV's default is 5m, because its check is more expensive.",
+  ),
+  'raftstore.region-compact-min-tombstones': integer(
+    10_000,
+    { min: 1, max: 1_000_000_000 },
+    'Minimum number of tombstones for which a range is compacted. Fewer are enough if they free about 4MiB.',
+  ),
+  'raftstore.region-compact-tombstones-percent': integer(
+    30,
+    { min: 1, max: 100 },
+    'Minimum share of tombstones among the keys of a range for which it is compacted.',
+  ),
+  'raftstore.lock-cf-compact-interval': duration(
+    '10m',
+    '1s',
+    'Minimum time between two compactions of a whole column family that has many tombstones, usually the lock CF.',
+  ),
   'raftstore.pd-heartbeat-tick-interval': duration('60s', '1s', 'Interval between region heartbeats to PD.'),
   'raftstore.pd-store-heartbeat-tick-interval': duration('10s', '1s', 'Interval between store heartbeats to PD.'),
 

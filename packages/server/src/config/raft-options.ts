@@ -50,6 +50,12 @@ export function raftStoreOptions(
       maxBytes: config['raftstore.raft-log-gc-size-limit'],
       maxReserveRounds: config['raftstore.raft-log-reserve-max-ticks'],
     },
+    compaction: {
+      checkIntervalMs: config['raftstore.region-compact-check-interval'],
+      minTombstones: config['raftstore.region-compact-min-tombstones'],
+      tombstonesPercent: config['raftstore.region-compact-tombstones-percent'],
+      fullIntervalMs: config['raftstore.lock-cf-compact-interval'],
+    },
     merge: {
       checkIntervalMs: config['raftstore.merge-check-tick-interval'],
       maxLogGap: config['raftstore.merge-max-log-gap'],

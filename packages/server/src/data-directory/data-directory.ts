@@ -98,9 +98,9 @@ export interface DataDirectory {
   readonly requiredDirectories: readonly string[]
   /**
    * Checks that the directory holds data of `engine`. A directory that has no engine yet is assigned to it.
-   * @throws EngineMismatchError
+   * Returns the engine, with `auto` resolved. @throws EngineMismatchError
    */
-  claimEngine(engine: string): Promise<void>
+  claimEngine(engine: string): Promise<string>
   /** Durably records the required subdirectories in the marker. The subdirectories must already be durable. */
   setRequiredDirectories(requiredDirectories: readonly string[]): Promise<void>
   /**
@@ -156,15 +156,17 @@ export async function openDataDirectory(
       // The marker's stored field `parts` lists the required subdirectories, not the node's parts.
       return marker.parts
     },
-    async claimEngine(engine) {
+    async claimEngine(configured) {
       // The engine may hold data even without a cluster id in the marker: the marker was written in format 1, or the
       // first start crashed after the store joined the cluster.
       const isNew =
         marker.clusterId === undefined &&
-        marker.engine !== 'custom' &&
+        builtInEngines.includes(marker.engine) &&
         (await isEmptyOrMissing(fs, `${path}/${engineDirectory}`))
-      if (!isNew && marker.engine !== engine) throw new EngineMismatchError(path, marker.engine, engine)
+      if (!isNew) checkEngine(path, marker, configured)
+      const engine = isNew ? newEngine(configured) : marker.engine
       await updateMarker({ ...marker, engine })
+      return engine
     },
     setRequiredDirectories: (requiredDirectories) => updateMarker({ ...marker, parts: requiredDirectories }),
     bindToCluster(clusterId, requiredDirectories) {
@@ -176,6 +178,14 @@ export async function openDataDirectory(
     },
     release: () => lock.release(),
   }
+}
+
+const builtInEngines = ['rocksdb', 'level']
+const newEngine = (configured: string) => (configured === 'auto' ? 'rocksdb' : configured)
+
+function checkEngine(path: string, { engine }: Marker, configured: string): void {
+  const isMatch = configured === 'auto' ? builtInEngines.includes(engine) : engine === configured
+  if (!isMatch) throw new EngineMismatchError(path, engine, configured)
 }
 
 function raftEnginePath(path: string, options: DataDirectoryOptions): string {
@@ -208,7 +218,8 @@ async function loadOrCreateMarker(
   created: readonly string[],
 ): Promise<Marker> {
   const { fs } = deps
-  const { engine, version } = options
+  const { version } = options
+  const engine = newEngine(options.engine)
   const readResult = await readMarker(fs, path)
   if (readResult === undefined) {
     const unexpectedEntries = (await fs.list(path)).filter(
@@ -227,7 +238,9 @@ async function loadOrCreateMarker(
     return marker
   }
   const marker = validateMarker(path, readResult, createMarker(engine, version))
-  if (marker.engine !== engine && !options.hasCustomEngine) throw new EngineMismatchError(path, marker.engine, engine)
+  // Until the first start has succeeded, the built-in engine may still change, for example if RocksDB did not load.
+  const mayChange = marker.clusterId === undefined && builtInEngines.includes(marker.engine)
+  if (!mayChange && !options.hasCustomEngine) checkEngine(path, marker, options.engine)
   if (marker.clusterId !== undefined)
     await checkRequiredDirectories(fs, path, options, { ...marker, clusterId: marker.clusterId })
   return upgradeDirectory(deps, path, marker)

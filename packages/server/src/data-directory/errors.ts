@@ -74,7 +74,12 @@ export class EngineMismatchError extends StrataError {
     const custom = 'a custom engine part'
     const before = found === 'custom' ? custom : `storage.engine = "${found}"`
     const now = configured === 'custom' ? custom : `"${configured}"`
-    super(`data directory ${directory} was created with ${before}, but ${now} is configured`)
+    const advice = found === 'level' && configured === 'rocksdb' ? ': convert it with "stratakv migrate engine"' : ''
+    super(
+      found === 'migrating'
+        ? `the conversion of ${directory} to RocksDB was interrupted: run "stratakv migrate engine" again`
+        : `data directory ${directory} was created with ${before}, but ${now} is configured${advice}`,
+    )
   }
 }
 

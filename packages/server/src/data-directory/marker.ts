@@ -21,7 +21,7 @@ const maxMarkerBytes = 4096
 /** Content of the marker file. */
 export interface Marker {
   readonly format: number
-  /** `storage.engine` of the node that created the directory, or `custom` if a part replaced the engine. */
+  /** `rocksdb`, `level`, `migrating` between these two, or `custom` if a part replaced the engine. */
   readonly engine: string
   /** `undefined` until the first start has created or joined the cluster. */
   readonly clusterId: ClusterId | undefined

@@ -5,7 +5,7 @@ import { CompositionError } from '../node/errors.ts'
 
 /** The config keys that a part's default implements. They would have no effect on a replacement that ignores them. */
 const defaultKeyPatterns: Readonly<Record<string, RegExp>> = {
-  engine: /^storage\.block-cache\./,
+  engine: /^(storage\.block-cache|rocksdb|readpool)\./,
   raftLog: /^raft-engine\./,
   fileSystem: /^storage\.io-backend$/,
   flowControl: /^storage\.flow-control\./,

@@ -1,4 +1,4 @@
-import { type Checksum, type KvEngine, MiB, type RaftLogEngine, withComponent } from '@stratakv/core'
+import { type Checksum, type KvEngine, type RaftLogEngine, withComponent } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { type Codecs, verifyCodecs } from '@stratakv/raft-engine/verify-codecs'
 import { storeIdentKey } from '@stratakv/raftstore'
@@ -15,6 +15,7 @@ import {
 } from '../data-directory/data-directory.ts'
 import { CompositionError } from '../node/errors.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
+import { openDefaultEngine } from './default-engine.ts'
 import { blamePart, createPart, type DirectoryContext } from './parts.ts'
 
 /** Where a store keeps its data and its Raft log. */
@@ -25,9 +26,6 @@ export interface Engines {
   /** Returns the subdirectories of the data directory that must exist when the node restarts. */
   requiredDirectories(pdDirectories: readonly string[]): Promise<string[]>
 }
-
-const minMemtableBytes = MiB(4)
-const maxMemtableBytes = MiB(32)
 
 /** @param directory `undefined` for an in-memory node @throws CompositionError, EngineMismatchError, engine errors */
 export async function openEngines(runtime: NodeRuntime, directory: DataDirectory | undefined): Promise<Engines> {
@@ -67,19 +65,15 @@ async function openEngine(runtime: NodeRuntime, directory: DataDirectory | undef
   const engine = await createPart(runtime.parts, 'engine', context, async () => {
     engineDirectoryName = engineDirectory
     if (directory === undefined) return createMemoryEngine()
-    await directory.claimEngine(config['storage.engine'])
-    // Imported lazily, because an in-memory node starts faster without LevelDB's native module.
-    const { openLevelEngine } = await import('@stratakv/level-engine').catch((cause) => {
-      const reason = 'cannot load the native addon classic-level: install it, and mark it as external in a bundler'
-      throw new CompositionError('part engine', `${reason} (${cause})`, { cause })
-    })
-    const { capacityBytes } = await fileSystem.diskSpace(directory.path)
-    return openLevelEngine({
+    const name = await directory.claimEngine(config['storage.engine'])
+    const { capacityBytes: diskCapacityBytes } = await fileSystem.diskSpace(directory.path)
+    const logger = withComponent(runtime.context.logger, 'engine')
+    return openDefaultEngine(name, {
       path: directory.enginePath,
-      blockCacheBytes: config['storage.block-cache.capacity'],
-      // During a flush, a memtable's data is on disk twice: in the WAL and in the new SST file. The memtable size is
-      // therefore scaled to the disk capacity.
-      memtableBytes: Math.min(maxMemtableBytes, Math.max(minMemtableBytes, Math.floor(capacityBytes / 64))),
+      config,
+      budgets: runtime.budgets,
+      diskCapacityBytes,
+      logger,
     })
   })
   const invalid = (reason: string) => new CompositionError('part engine', reason)

@@ -2,7 +2,6 @@ import {
   type ApiVersion,
   type ClusterRecords,
   columnFamilies,
-  compareBytes,
   type DiskSpace,
   emptyBytes,
   KiB,
@@ -18,8 +17,6 @@ import { openRecordCache } from '@stratakv/mvcc'
 import { createLockTable } from '@stratakv/pessimistic-lock'
 import {
   DiskSpaceGuard,
-  dataEndKey,
-  dataKey,
   joinCluster,
   PdWorker,
   RaftKv,
@@ -255,6 +252,7 @@ async function openReplication(
       // Do not acknowledge a write before it is applied if the disk is nearly full: the engine might run out of space
       // while applying it.
       canAckEarly: () => diskSpaceGuard.hasDiskHeadroom,
+      onEngineError: (error) => logger.error('storage engine error', { error: String(error) }),
       onObserverRejected: (error) => logger.error('an async region observer rejected', { error: String(error) }),
       onSnapshotCorrupted: (regionId, error) =>
         logger.warn('snapshot file is corrupted; requesting it again (check the disk)', {
@@ -267,7 +265,7 @@ async function openReplication(
   storeTransport.deliverTo(raftStore)
   const failed = raftStore.failed.then((error) => {
     const cause =
-      error instanceof RegionObserverError ? 'a region observer that threw' : 'usually a failed or full disk'
+      error instanceof RegionObserverError ? 'a region observer that threw' : 'usually a failed, corrupt or full disk'
     logger.error(`the store has stopped: fix the cause, ${cause}, and restart it`, { error: String(error) })
     return error
   })
@@ -368,22 +366,9 @@ function fixedKeyFormat(version: ApiVersion): KeyFormat {
   return { requests: version, committed: version, gc: version, clients: version.name, isMixed: false }
 }
 
-function rangeDestroyer(deps: { engine: KvEngine; raftStore: RaftStore; lockTable: MemoryLockTable }): DestroyRange {
-  const { engine, raftStore, lockTable } = deps
+function rangeDestroyer({ raftStore, lockTable }: { raftStore: RaftStore; lockTable: MemoryLockTable }): DestroyRange {
   return async (cf, start, end) => {
-    await raftStore.awaitApplied()
-    // Delete one region at a time: the range can be arbitrarily large, and the engine may block other writes during
-    // each call.
-    const boundaries = raftStore
-      .views()
-      .map(({ region }) => region.startKey)
-      .filter((key) => compareBytes(start, key) < 0 && compareBytes(key, end) < 0)
-    let from = start
-    for (const boundary of boundaries.sort(compareBytes)) {
-      await engine.deleteRange(cf, dataKey(from), dataEndKey(boundary), { sync: false })
-      from = boundary
-    }
-    await engine.deleteRange(cf, dataKey(from), dataEndKey(end), { sync: true })
+    await raftStore.destroyRange(cf, start, end)
     if (cf === 'lock') lockTable.removeRange(start, end)
   }
 }

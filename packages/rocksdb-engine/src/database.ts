@@ -1,0 +1,254 @@
+import { realpathSync } from 'node:fs'
+import {
+  type ColumnFamily,
+  columnFamilies,
+  emptyBytes,
+  FileLockedError,
+  KiB,
+  MiB,
+  sleep,
+  systemClock,
+} from '@stratakv/core'
+import { type Binding, loadBinding, type NativeColumnFamily } from './binding.ts'
+import type { Settings } from './rocksdb-engine-options.ts'
+import { SyncedWritesLostError } from './rocksdb-errors.ts'
+
+/** The key, in the column family `meta`, of the number of the last commit. */
+export const commitNumberKey = new TextEncoder().encode('commit')
+
+/** Small keys and values are copied into shared slabs, because allocating an ArrayBuffer costs more than a cached read. */
+const slabBytes = KiB(32)
+const maxSlabEntryBytes = KiB(4)
+
+/** A range to read in one batch. */
+export interface ScanRequest {
+  readonly cf: ColumnFamily
+  /** Inclusive; empty is unbounded. */
+  readonly lower: Uint8Array
+  /** Exclusive; empty is unbounded. */
+  readonly upper: Uint8Array
+  readonly isReverse: boolean
+  readonly keysOnly: boolean
+  readonly maxCount: number
+  /** The entry that exceeds this size is still read. */
+  readonly maxBytes: number
+}
+
+export interface ScanResult {
+  /** In scan order. */
+  readonly keys: Uint8Array[]
+  readonly values: Uint8Array[]
+  /** True if the range has no further entries. */
+  readonly isComplete: boolean
+}
+
+/** The result of a cache-only read that would need the disk. */
+export const notCached = Symbol('not cached')
+
+/** RocksDB checks every five seconds whether a full disk has space again, and cannot be resumed meanwhile. */
+const maxRecoveryWaitMs = 6000
+
+/** Closes the database at `path` if an earlier engine could not, for example because the disk was full. */
+export async function closeUnflushedDatabase(path: string): Promise<void> {
+  for (let waitedMs = 0; ; waitedMs += 100) {
+    try {
+      return unflushedDatabases.get(realpathSync(path))?.close()
+    } catch (error) {
+      if (Object(error).code !== 'ERR_BUSY' || waitedMs >= maxRecoveryWaitMs) throw error
+      await sleep(systemClock(), 100)
+    }
+  }
+}
+
+/** The block cache size that each open database of this thread has asked for. */
+const blockCacheRequests = new Map<Database, number>()
+
+/** Databases that could not be closed, by path. The next open of that path tries again. */
+const unflushedDatabases = new Map<string, Database>()
+
+/** An open RocksDB database. All calls except `getAsync` block the thread, and throw the binding's errors. */
+export class Database {
+  readonly path: string
+  readonly isReadOnly: boolean
+  readonly native: Binding
+  readonly bindingPath: string
+  readonly handles: Readonly<Record<ColumnFamily | 'meta', NativeColumnFamily>>
+  /** The binding copies keys, values and their lengths through these buffers. */
+  #keyBuffer = new Uint8Array(KiB(32))
+  readonly #valueBuffer = new Uint8Array(KiB(64))
+  readonly #lengths = new Uint32Array(new ArrayBuffer(8))
+  #slab = new ArrayBuffer(slabBytes)
+  #slabOffset = 0
+
+  constructor(settings: Settings) {
+    const { native, path: bindingPath } = loadBinding()
+    this.isReadOnly = settings.readOnly
+    this.native = native
+    this.bindingPath = bindingPath
+    this.path = realpathSync(settings.path)
+    this.#checkNotOpen()
+    blockCacheRequests.set(this, settings.blockCacheBytes)
+    // Only one commit is in flight at a time, so it needs neither more threads nor a lock table.
+    native.config({
+      blockCacheSize: Math.max(...blockCacheRequests.values()),
+      commitThreads: 1,
+      occValidation: 'serial',
+    })
+    const handles: Record<string, NativeColumnFamily> = {}
+    this.handles = handles as Database['handles']
+    try {
+      for (const name of [...columnFamilies, 'meta']) {
+        const handle = new native.Database()
+        handle.open(this.path, { ...nativeOptions(settings), name, readOnly: settings.readOnly })
+        handles[name] = handle
+        handle.setDefaultKeyBuffer(this.#keyBuffer)
+        handle.setDefaultValueBuffer(this.#valueBuffer)
+        handle.setIteratorState(new Uint8Array(this.#lengths.buffer))
+      }
+    } catch (error) {
+      this.close()
+      throw error
+    }
+  }
+
+  /** The binding would let two engines in one process share a database. */
+  #checkNotOpen(): void {
+    if (this.native.registryStatus().some(({ path }) => path === this.path))
+      throw new FileLockedError(this.path, 'this process')
+  }
+
+  /** Returns the number of the last commit. @throws EngineCorruptionError if it is below `syncedNumber` */
+  checkCommitNumber(syncedNumber: number): number {
+    const stored = this.get('meta', commitNumberKey, undefined, 0)
+    const number = stored instanceof Uint8Array ? Number(Buffer.from(stored).readBigUInt64BE()) : 0
+    if (number >= syncedNumber) return number
+    const detail = `its WAL or MANIFEST ends at commit ${number}, but commit ${syncedNumber} had been synced`
+    throw new SyncedWritesLostError(this.path, detail)
+  }
+
+  /** @param flags 0, or `ONLY_IF_IN_MEMORY_CACHE_FLAG` */
+  get(
+    cf: ColumnFamily | 'meta',
+    key: Uint8Array,
+    snapshotId: number | undefined,
+    flags: number,
+  ): Uint8Array | undefined | typeof notCached {
+    if (key.length === 0) return undefined
+    this.#reserveKeyBuffer(key.length).set(key)
+    const result: Uint8Array | number | undefined = this.handles[cf].getSync(key.length, flags, snapshotId)
+    if (typeof result !== 'number') return result && plainView(result)
+    return result === this.native.constants.NOT_IN_MEMORY_CACHE_FLAG ? notCached : this.#copy(this.#valueBuffer, result)
+  }
+
+  /** Reads on the libuv thread pool. The snapshot must stay open until the promise settles. */
+  getAsync(cf: ColumnFamily, key: Uint8Array, snapshotId: number | undefined): Promise<Uint8Array | undefined> {
+    return new Promise((resolve, reject) => {
+      this.#reserveKeyBuffer(key.length).set(key)
+      const onValue = (value: Uint8Array | number | undefined) =>
+        resolve(typeof value === 'number' ? this.#copy(this.#valueBuffer, value) : value && plainView(value))
+      this.handles[cf].get(key.length, onValue, reject, snapshotId)
+    })
+  }
+
+  /**
+   * Reads a batch of at least one entry, unless the range is empty. It does not fill the block cache: the binding
+   * could not reuse such an iterator, which costs more than reading the blocks from the OS page cache again.
+   *
+   * @param shouldStop called after each entry
+   */
+  scan(request: ScanRequest, snapshotId: number | undefined, shouldStop: () => boolean): ScanResult {
+    const { lower, upper, keysOnly, maxCount, maxBytes } = request
+    const { constants, Iterator: NativeIterator } = this.native
+    const end = lower.length + upper.length
+    this.#reserveKeyBuffer(end).set(lower)
+    this.#keyBuffer.set(upper, lower.length)
+    const flags =
+      (request.isReverse ? constants.ITERATOR_REVERSE_FLAG : 0) |
+      (keysOnly ? 0 : constants.ITERATOR_INCLUDE_VALUES_FLAG) |
+      (snapshotId === undefined ? 0 : constants.ITERATOR_HAS_TRANSACTION_ID_FLAG)
+    const handle = this.handles[request.cf]
+    const iterator = new NativeIterator(handle, flags, lower.length, lower.length, end, undefined, snapshotId)
+    const keys: Uint8Array[] = []
+    const values: Uint8Array[] = []
+    try {
+      let bytes = 0
+      do {
+        const result = iterator.next()
+        const isShared = typeof result === 'number'
+        if (isShared && result !== constants.ITERATOR_RESULT_FAST) return { keys, values, isComplete: true }
+        const key = isShared ? this.#copy(this.#keyBuffer, this.#lengths[0]!) : plainView(result.key)
+        const value = keysOnly
+          ? emptyBytes
+          : isShared
+            ? this.#copy(this.#valueBuffer, this.#lengths[1]!)
+            : plainView(result.value!)
+        keys.push(key)
+        values.push(value)
+        bytes += key.length + value.length
+      } while (keys.length < maxCount && bytes < maxBytes && !shouldStop())
+      return { keys, values, isComplete: false }
+    } finally {
+      iterator.return()
+    }
+  }
+
+  /** Returns an integer property of a column family, e.g. `num-immutable-mem-table`. */
+  property(cf: ColumnFamily, name: string): number {
+    return Number(this.handles[cf].getDBProperty(`rocksdb.${name}`) ?? 0)
+  }
+
+  /** Flushes the memtables, and cancels compactions. If it throws, the database stays open. */
+  close(): void {
+    blockCacheRequests.delete(this)
+    if (blockCacheRequests.size > 0) this.native.config({ blockCacheSize: Math.max(...blockCacheRequests.values()) })
+    const handles = Object.values(this.handles)
+    // After an error such as a full disk, the binding can close a database only if it has been resumed first.
+    if (handles[0]?.getLastError()) {
+      unflushedDatabases.set(this.path, this)
+      handles[0].resume()
+      unflushedDatabases.delete(this.path)
+    }
+    for (const handle of handles) handle.close()
+  }
+
+  #reserveKeyBuffer(length: number): Uint8Array {
+    if (length <= this.#keyBuffer.length) return this.#keyBuffer
+    this.#keyBuffer = new Uint8Array(length)
+    for (const handle of Object.values(this.handles)) handle.setDefaultKeyBuffer(this.#keyBuffer)
+    return this.#keyBuffer
+  }
+
+  #copy(source: Uint8Array, length: number): Uint8Array {
+    if (length > maxSlabEntryBytes) return source.slice(0, length)
+    if (this.#slabOffset + length > slabBytes) {
+      this.#slab = new ArrayBuffer(slabBytes)
+      this.#slabOffset = 0
+    }
+    const copy = new Uint8Array(this.#slab, this.#slabOffset, length)
+    this.#slabOffset += length
+    // For short keys a loop is faster than creating the view that `set` needs.
+    if (length <= 64) for (let at = 0; at < length; at++) copy[at] = source[at]!
+    else copy.set(source.subarray(0, length))
+    return copy
+  }
+}
+
+/** Callers expect the methods of Uint8Array. `Buffer.slice`, for one, does not copy. */
+function plainView({ buffer, byteOffset, length }: Uint8Array): Uint8Array {
+  return new Uint8Array(buffer, byteOffset, length)
+}
+
+function nativeOptions(settings: Settings): NonNullable<Parameters<NativeColumnFamily['open']>[1]> {
+  return {
+    writeBufferSize: settings.memtableBytes,
+    maxWriteBufferNumber: settings.maxMemtableCount,
+    // Limits the sum over all column families, which are always flushed together.
+    dbWriteBufferSize: Math.max(2 * settings.memtableBytes, MiB(8)),
+    // The minimum. Flushed memtables are kept only to detect conflicts between transactions, and ours never overlap.
+    maxWriteBufferSizeToMaintain: 1,
+    parallelismThreads: settings.maxBackgroundJobs,
+    maxOpenFiles: settings.maxOpenFiles,
+    bloomFilterBitsPerKey: settings.bloomFilterBitsPerKey,
+    maxLogFileSize: MiB(2),
+  }
+}

@@ -1,0 +1,97 @@
+import type { Binding, NativeColumnFamily } from './binding.ts'
+import type { ScanRequest } from './database.ts'
+
+/** What a read pool thread loads into the block cache: a batch of a scan, or the values of some keys. */
+export type PrefetchRequest = ScanRequest | { readonly cf: ScanRequest['cf']; readonly keys: readonly Uint8Array[] }
+
+/** How long a read took, and how much it read. */
+export interface ReadCost {
+  readonly elapsedMs: number
+  /** Number of seeks and point lookups. */
+  readonly lookupCount: number
+  /** Number of entries that an iterator stepped over. */
+  readonly entryCount: number
+}
+
+export interface ThreadData {
+  readonly bindingPath: string
+  readonly databasePath: string
+}
+
+/**
+ * The main function of a read pool thread. It responds to each {@link PrefetchRequest} with a {@link ReadCost}, in order,
+ * and ends at the message `close`.
+ *
+ * The thread runs the source text of this function, which therefore must not refer to anything outside it. A separate
+ * script file would be missing from the bundle of an application.
+ */
+export function runReadPoolThread(load: NodeJS.Require): void {
+  const { parentPort, workerData }: typeof import('node:worker_threads') = load('node:worker_threads')
+  const { bindingPath, databasePath }: ThreadData = workerData
+  const native: Binding = load(bindingPath)
+  const { constants } = native
+  let keyBuffer = new Uint8Array(1 << 15)
+  const valueBuffer = new Uint8Array(1 << 16)
+  const lengths = new Uint32Array(new ArrayBuffer(8))
+  const handles = new Map<string, NativeColumnFamily>()
+
+  function prepare(name: string, keyBytes: number): NativeColumnFamily {
+    let handle = handles.get(name)
+    if (handle === undefined) {
+      handle = new native.Database()
+      handle.open(databasePath, { name })
+      handle.setDefaultValueBuffer(valueBuffer)
+      handle.setIteratorState(new Uint8Array(lengths.buffer))
+      handles.set(name, handle)
+    }
+    if (keyBytes > keyBuffer.length) keyBuffer = new Uint8Array(keyBytes)
+    handle.setDefaultKeyBuffer(keyBuffer)
+    return handle
+  }
+
+  function scan({ cf, lower, upper, isReverse, maxCount, maxBytes }: ScanRequest): number {
+    const end = lower.length + upper.length
+    const handle = prepare(cf, end)
+    keyBuffer.set(lower)
+    keyBuffer.set(upper, lower.length)
+    const flags = constants.ITERATOR_INCLUDE_VALUES_FLAG | (isReverse ? constants.ITERATOR_REVERSE_FLAG : 0)
+    const iterator = new native.Iterator(handle, flags, lower.length, lower.length, end, { fillCache: true })
+    let count = 0
+    try {
+      for (let bytes = 0; count < maxCount && bytes < maxBytes; count++) {
+        const result = iterator.next()
+        if (typeof result !== 'number') bytes += result.key.length + result.value!.length
+        else if (result === constants.ITERATOR_RESULT_FAST) bytes += lengths[0]! + lengths[1]!
+        else break
+      }
+    } finally {
+      iterator.return()
+    }
+    return count
+  }
+
+  parentPort!.on('message', (request: PrefetchRequest | 'close') => {
+    if (request === 'close') {
+      for (const handle of handles.values()) handle.close()
+      return parentPort!.close()
+    }
+    prepare(request.cf, 0)
+    const startedAt = process.hrtime.bigint()
+    let entryCount = 0
+    try {
+      if (!('keys' in request)) entryCount = scan(request)
+      else {
+        for (const key of request.keys) {
+          const handle = prepare(request.cf, key.length)
+          keyBuffer.set(key)
+          handle.getSync(key.length, 0)
+        }
+      }
+    } catch {
+      // The engine repeats the read on its snapshot, and reports the error if that read fails too.
+    }
+    const elapsedMs = Number(process.hrtime.bigint() - startedAt) / 1e6
+    const cost: ReadCost = { elapsedMs, entryCount, lookupCount: 'keys' in request ? request.keys.length : 1 }
+    parentPort!.postMessage(cost)
+  })
+}

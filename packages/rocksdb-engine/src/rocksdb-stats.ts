@@ -1,0 +1,70 @@
+import {
+  type ColumnFamily,
+  type ColumnFamilyStats,
+  type CompactionBacklog,
+  columnFamilies,
+  type EngineStats,
+  GiB,
+  type WriteStallThresholds,
+} from '@stratakv/core'
+import type { Database } from './database.ts'
+
+const levelCount = 7
+
+export function stallThresholds(maxMemtableCount: number): WriteStallThresholds {
+  return {
+    // RocksDB slows writes down at one memtable below the limit and stops them at the limit. With a limit of 3 or
+    // less, it has no slowdown stage.
+    immutableMemtables: {
+      slow: maxMemtableCount > 3 ? maxMemtableCount - 1 : maxMemtableCount,
+      stop: maxMemtableCount,
+    },
+    // The other thresholds are RocksDB's defaults. The binding cannot change them.
+    level0Files: { slow: 20, stop: 36 },
+    pendingCompactionBytes: { slow: GiB(64), stop: GiB(256) },
+    isSlowdownSevere: true,
+  }
+}
+
+export function readBacklogs(database: Database): CompactionBacklog[] {
+  return columnFamilies.map((cf) => ({
+    columnFamilies: [cf],
+    immutableMemtables: database.property(cf, 'num-immutable-mem-table'),
+    level0Files: database.property(cf, 'num-files-at-level0'),
+    pendingCompactionBytes: database.property(cf, 'estimate-pending-compaction-bytes'),
+  }))
+}
+
+export function readStats(database: Database): EngineStats {
+  const stats = columnFamilies.map((cf) => [cf, readColumnFamilyStats(database, cf)])
+  return {
+    columnFamilies: Object.fromEntries(stats),
+    blockCacheBytes: database.property('default', 'block-cache-usage'),
+  }
+}
+
+function readColumnFamilyStats(database: Database, cf: ColumnFamily): ColumnFamilyStats {
+  const property = (name: string) => database.property(cf, name)
+  /** Reads a number from a property that RocksDB reports only as text. */
+  const field = (name: string) => {
+    const text = database.handles[cf].getDBProperty(`rocksdb.${name}`) ?? ''
+    return (label: string) => Number(new RegExp(`${label}(\\d+)`).exec(text)?.[1] ?? 0)
+  }
+  const inTables = field('aggregated-table-properties')
+  const stalls = field('cf-write-stall-stats')
+  const inMemtables = (what: string) =>
+    property(`num-${what}-active-mem-table`) + property(`num-${what}-imm-mem-tables`)
+  return {
+    entryCount: inTables('# entries=') + inMemtables('entries'),
+    tombstoneCount: inTables('# deletions=') + inMemtables('deletes'),
+    memtableBytes: property('size-all-mem-tables'),
+    tableReaderBytes: property('estimate-table-readers-mem'),
+    fileCounts: Array.from({ length: levelCount }, (_, level) => property(`num-files-at-level${level}`)),
+    writeStallCount: stalls('total-delays: ') + stalls('total-stops: '),
+  }
+}
+
+/** The size of a column family's SST and blob files. */
+export function readFileBytes(database: Database, cf: ColumnFamily): number {
+  return database.property(cf, 'live-sst-files-size') + database.property(cf, 'live-blob-file-size')
+}

@@ -1,0 +1,120 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { emptyBytes, isPromise, type KeyChange, type KvEngine, MiB, seededRandom, silentLogger } from '@stratakv/core'
+import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { ReadPool } from '../src/read-pool.ts'
+import { bindingVersion } from '../src/rocksdb-errors.ts'
+
+let path: string
+let engine: KvEngine
+
+beforeEach(async () => {
+  path = await mkdtemp(join(tmpdir(), 'rocksdb-engine-'))
+  engine = await openRocksdbEngine({ path })
+})
+afterEach(async () => {
+  vi.restoreAllMocks()
+  await engine.close()
+  await rm(path, { recursive: true })
+})
+
+const key = (index: number) => new TextEncoder().encode(`key ${String(index).padStart(6, '0')}`)
+const put = (index: number, value: Uint8Array = key(index)): KeyChange => ({
+  type: 'put',
+  cf: 'default',
+  key: key(index),
+  value,
+})
+const unsynced = { sync: false }
+const random = seededRandom(1)
+
+async function fill(count: number, valueBytes: number): Promise<void> {
+  const noise = new Uint8Array(Uint32Array.from({ length: (count * valueBytes) / 4 }, () => random.uint32()).buffer)
+  const batch = Array.from({ length: count }, (_, index) =>
+    put(index, noise.subarray(index * valueBytes, (index + 1) * valueBytes)),
+  )
+  await engine.write(batch, unsynced)
+  await engine.compactRange!('default', emptyBytes, emptyBytes)
+}
+
+it('lets writes outside a range overtake its deletion, but not writes into it', async () => {
+  await fill(20_000, 8)
+  const order: string[] = []
+  await Promise.all([
+    engine.deleteRange('default', key(0), key(20_000), unsynced).then(() => order.push('deletion')),
+    engine.write([put(20_000)], { sync: true }).then(async () => {
+      order.push('outside')
+      await engine.write([put(19_999)], unsynced)
+      order.push('inside')
+    }),
+  ])
+  expect(order).toEqual(['outside', 'deletion', 'inside'])
+  expect(await engine.getMany('default', [key(19_998), key(19_999)])).toEqual([undefined, key(19_999)])
+})
+
+it.each([200, 5000])('estimates ranges and frees the space of deleted values of %d bytes', async (valueBytes) => {
+  const count = 4_000_000 / valueBytes
+  await fill(count, valueBytes)
+  const half = await engine.approximateSizeBytes('default', key(0), key(count / 2))
+  expect(Math.abs(half / 2e6 - 1)).toBeLessThan(0.35)
+  await engine.deleteRange('default', key(count / 10), emptyBytes, unsynced)
+  expect(engine.stats!().columnFamilies.default).toMatchObject({ tombstoneCount: 0.9 * count, entryCount: 1.9 * count })
+  await engine.compactRange!('default', emptyBytes, emptyBytes)
+  expect(engine.stats!().columnFamilies.default).toMatchObject({ tombstoneCount: 0, entryCount: 0.1 * count })
+  expect(await engine.approximateSizeBytes('default', emptyBytes, emptyBytes)).toBeLessThan(MiB(0.5))
+})
+
+it('ends a prefix seek at the versions of its key', async () => {
+  await engine.write([put(10), put(11), put(20)], unsynced)
+  const iterator = engine.iterate('default', { prefixSeekSuffixBytes: 1 })
+  expect([await iterator.seek(key(10)), await iterator.next(), await iterator.next()]).toEqual([true, true, false])
+  expect(await iterator.seek(key(12))).toBe(false)
+})
+
+it('closes while a compaction is in flight', async () => {
+  await fill(20_000, 100)
+  const outcome = engine.compactRange!('default', emptyBytes, emptyBytes).catch(({ code }) => code)
+  await new Promise(setImmediate)
+  await engine.close()
+  expect([undefined, 'CORE_CLOSED']).toContain(await outcome)
+})
+
+describe('the read pool', () => {
+  const newPool = (logger = silentLogger()) => new ReadPool({ bindingPath: '/missing', databasePath: path }, 1, logger)
+
+  it('is needed after a few slow reads, but not after an occasional one, and no longer once reads are fast', () => {
+    const pool = newPool()
+    const read = (count: number, elapsedMs: number) => {
+      for (let done = 0; done < count; done++) pool.record(elapsedMs, 1, 0)
+      return pool.isNeeded
+    }
+    expect([read(1, 8), read(200, 0.02), read(1, 8), read(200, 0.02)]).toEqual([false, false, false, false])
+    expect([read(3, 5), read(10_000, 5), read(500, 0.02), read(1000, 0.02)]).toEqual([true, true, true, false])
+  })
+
+  it('warns and leaves reads to the event loop if its threads cannot start', async () => {
+    const warn = vi.fn()
+    const pool = newPool({ ...silentLogger(), warn })
+    pool.record(100, 1, 0)
+    await pool.prefetch({ cf: 'default', keys: [key(1)] })
+    expect([warn.mock.calls.length, pool.isNeeded]).toEqual([1, false])
+  })
+
+  it('loads blocks into the cache, after which point reads are synchronous', async () => {
+    await fill(1000, 200)
+    vi.spyOn(ReadPool.prototype, 'isNeeded', 'get').mockReturnValue(true)
+    const missed = engine.get('default', key(1))
+    expect([isPromise(missed), (await missed)?.length]).toEqual([true, 200])
+    expect(await engine.iterate('default').seek(key(900))).toBe(true)
+    const reads = [1, 900, 500].map((index) => engine.get('default', key(index)))
+    await Promise.all(reads)
+    expect(reads.map(isPromise)).toEqual([false, false, true])
+  })
+})
+
+it('names the pinned version of the binding in its error', async () => {
+  const { default: manifest } = await import('../package.json', { with: { type: 'json' } })
+  expect(manifest.dependencies['@harperfast/rocksdb-js']).toBe(bindingVersion)
+})

@@ -1,0 +1,87 @@
+import { randomBytes } from 'node:crypto'
+import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { EngineCorruptionError } from '@stratakv/core'
+import { PlacementDriverNode, StorageNode } from '@stratakv/server'
+import { expect, it } from 'vitest'
+import { becomesVoter, fastReplication, inMemory, temporaryDirectory } from '../support/composition.ts'
+import { anyPorts } from '../support/test-node.ts'
+
+const pairs = Array.from({ length: 1000 }, (_, index) => ({ key: `key ${1000 + index}`, value: randomBytes(500) }))
+
+async function corruptLargestTable(enginePath: string): Promise<string> {
+  const paths = (await readdir(enginePath))
+    .filter((name) => name.endsWith('.sst'))
+    .map((name) => join(enginePath, name))
+  const sizes = await Promise.all(paths.map(async (path) => (await stat(path)).size))
+  const path = paths[sizes.indexOf(Math.max(...sizes))]!
+  const bytes = await readFile(path)
+  bytes[bytes.length >> 1]! ^= 1
+  await writeFile(path, bytes)
+  return path
+}
+
+/** Follows "Replace a store with corrupt data" in docs/guides/operations.md. */
+it('a store with a corrupt block stops, the others keep serving, and an empty store replaces it', {
+  tags: 'long',
+}, async () => {
+  await using directory = await temporaryDirectory()
+  await using pd = await PlacementDriverNode.open({ config: { ...inMemory, 'schedule.leader-schedule-limit': 0 } })
+  const { address } = await pd.serve()
+  const start = async (name: string) => {
+    const config = { ...anyPorts, ...fastReplication, 'pd.endpoints': [address] }
+    const node = await StorageNode.open({ dataDir: join(directory.path, name), config })
+    await node.serve()
+    await becomesVoter(node)
+    return node
+  }
+  await using first = await start('first')
+  await using second = await start('second')
+  await using _third = await start('third')
+  await first.raw.batchPut(pairs)
+  await first.store.raftStore.awaitApplied()
+  await first.store.engine.compactRange!('default', new Uint8Array(), new Uint8Array())
+  const table = await corruptLargestTable(join(directory.path, 'first', 'kv'))
+  const readAll = async (node: StorageNode) => {
+    const values = await node.raw.batchGet(pairs.map(({ key }) => key))
+    return values.every((value, index) => value !== undefined && pairs[index]!.value.equals(value))
+  }
+
+  expect(first.store.leaderRegions).toHaveLength(1)
+  // The read fails, unless the client retries it after the leader has moved.
+  expect(await readAll(second).catch((error) => String(error).includes(`${table} is corrupted`))).toBe(true)
+  const cause = await first.failed
+  expect([cause instanceof EngineCorruptionError, cause.message]).toEqual([true, expect.stringContaining(table)])
+  await first.close()
+  expect(await readAll(second)).toBe(true)
+  await second.raw.put('written', 'meanwhile')
+
+  const { storeId } = first.store
+  const removal = await fetch(`http://${address}/pd/api/v1/store/${storeId}?force=true`, { method: 'DELETE' })
+  expect(removal.status).toBe(200)
+  await rm(join(directory.path, 'first'), { recursive: true })
+  await using replacement = await start('replacement')
+  const storeIds = () => replacement.store.regions[0]!.peers.map((peer) => peer.storeId)
+  await expect.poll(() => storeIds().length === 3 && !storeIds().includes(storeId)).toBe(true)
+  const stored = (key: string) => replacement.store.engine.get('default', new TextEncoder().encode(`z${key}`))
+  for (const { key, value } of pairs) expect(value.equals((await stored(key))!)).toBe(true)
+  expect(await stored('written')).toBeDefined()
+})
+
+it('a store does not send corrupt data in a snapshot', { tags: 'long' }, async () => {
+  await using directory = await temporaryDirectory()
+  const config = { ...anyPorts, ...fastReplication }
+  await using first = await StorageNode.open({ dataDir: directory.path, config })
+  const { pd } = await first.serve()
+  await first.raw.batchPut(pairs)
+  await first.store.raftStore.awaitApplied()
+  await first.store.engine.compactRange!('default', new Uint8Array(), new Uint8Array())
+  await corruptLargestTable(join(directory.path, 'kv'))
+  await using second = await StorageNode.open({ config: { ...config, ...inMemory, 'pd.endpoints': [pd] } })
+  await second.serve()
+  await first.store.engine.corrupted
+  // The only replica keeps serving what is intact.
+  await first.raw.put('written', 'afterwards')
+  expect(pairs[0]!.value.equals((await first.raw.get(pairs[0]!.key))!)).toBe(true)
+  expect(await second.store.engine.get('default', new TextEncoder().encode(`z${pairs[0]!.key}`))).toBeUndefined()
+})
