@@ -40,12 +40,18 @@ function drawPanel({ name, title }: (typeof panels)[number], index: number): str
     const dots = points.map(([cx, cy]) => `<circle cx="${cx}" cy="${cy}" r="3" fill="${color}"/>`).join('')
     return `<polyline points="${points.join(' ')}" fill="none" stroke="${color}" stroke-width="2"/>${dots}`
   })
-  const labels = sizeLabels.map((label, at) => `<text x="${x(at)}" y="${bottom + 20}" text-anchor="middle">${label}</text>`)
-  return [`<text x="${left}" y="${top - 14}" font-weight="bold">${title}</text>`, ...grid, ...curves, ...labels].join('\n')
+  const labels = sizeLabels.map(
+    (label, at) => `<text x="${x(at)}" y="${bottom + 20}" text-anchor="middle">${label}</text>`,
+  )
+  return [`<text x="${left}" y="${top - 14}" font-weight="bold">${title}</text>`, ...grid, ...curves, ...labels].join(
+    '\n',
+  )
 }
 
 const title = 'Server CPU time per operation in microseconds, by number of rows (lower is better)'
-const legend = series.map(({ label, color }, at) => `<text x="${55 + 170 * at}" y="42" fill="${color}">● ${label}</text>`)
+const legend = series.map(
+  ({ label, color }, at) => `<text x="${55 + 170 * at}" y="42" fill="${color}">● ${label}</text>`,
+)
 console.log(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 1020 285" font-family="sans-serif" font-size="12" role="img">
 <title>${title}</title>
 <rect width="1020" height="285" fill="#fff"/>

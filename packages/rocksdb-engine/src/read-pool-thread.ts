@@ -4,7 +4,7 @@ import type { ScanRequest } from './database.ts'
 /** What a read pool thread loads into the block cache: a batch of a scan, or the values of some keys. */
 export type PrefetchRequest = ScanRequest | { readonly cf: ScanRequest['cf']; readonly keys: readonly Uint8Array[] }
 
-/** How long a read took, and how much it read. */
+/** How long a read took, not counting waits for a CPU, and how much it read. */
 export interface ReadCost {
   readonly elapsedMs: number
   /** Number of seeks and point lookups. */
@@ -19,13 +19,27 @@ export interface ThreadData {
 }
 
 /**
+ * Returns the total time that this thread was runnable but had no CPU, or 0 where the OS does not report it. Pool threads
+ * run the source text of this function too. Source: Linux `Documentation/scheduler/sched-stats.rst`.
+ */
+export function runQueueWaitMs(fs: Pick<typeof import('node:fs'), 'readFileSync'>): number {
+  if (process.platform !== 'linux') return 0
+  try {
+    return Number(fs.readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ')[1]) / 1e6 || 0
+  } catch {
+    return 0
+  }
+}
+
+/**
  * The main function of a read pool thread. It responds to each {@link PrefetchRequest} with a {@link ReadCost}, in order,
  * and ends at the message `close`.
  *
  * The thread runs the source text of this function, which therefore must not refer to anything outside it. A separate
  * script file would be missing from the bundle of an application.
  */
-export function runReadPoolThread(load: NodeJS.Require): void {
+export function runReadPoolThread(load: NodeJS.Require, waitMsOf: typeof runQueueWaitMs): void {
+  const fs: typeof import('node:fs') = load('node:fs')
   const { parentPort, workerData }: typeof import('node:worker_threads') = load('node:worker_threads')
   const { bindingPath, databasePath }: ThreadData = workerData
   const native: Binding = load(bindingPath)
@@ -76,6 +90,7 @@ export function runReadPoolThread(load: NodeJS.Require): void {
       return parentPort!.close()
     }
     prepare(request.cf, 0)
+    const waitedMs = waitMsOf(fs)
     const startedAt = process.hrtime.bigint()
     let entryCount = 0
     try {
@@ -90,7 +105,7 @@ export function runReadPoolThread(load: NodeJS.Require): void {
     } catch {
       // The engine repeats the read on its snapshot, and reports the error if that read fails too.
     }
-    const elapsedMs = Number(process.hrtime.bigint() - startedAt) / 1e6
+    const elapsedMs = Number(process.hrtime.bigint() - startedAt) / 1e6 - (waitMsOf(fs) - waitedMs)
     const cost: ReadCost = { elapsedMs, entryCount, lookupCount: 'keys' in request ? request.keys.length : 1 }
     parentPort!.postMessage(cost)
   })

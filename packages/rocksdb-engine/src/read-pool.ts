@@ -1,6 +1,13 @@
+import fs from 'node:fs'
 import { Worker } from 'node:worker_threads'
 import type { Logger } from '@stratakv/core'
-import { type PrefetchRequest, type ReadCost, runReadPoolThread, type ThreadData } from './read-pool-thread.ts'
+import {
+  type PrefetchRequest,
+  type ReadCost,
+  runQueueWaitMs,
+  runReadPoolThread,
+  type ThreadData,
+} from './read-pool-thread.ts'
 
 /** The time that a read may take without counting as slow. Reads from the OS page cache take about a tenth of it. */
 const lookupAllowanceMs = 0.1
@@ -11,7 +18,7 @@ const maxInlineExcessMs = 10
 const maxExcessMs = 100
 
 /** `__name` is a helper that esbuild's option `keepNames` inserts into functions. */
-const threadSource = `const __name = (value) => value; (${runReadPoolThread})(require)`
+const threadSource = `const __name = (value) => value; (${runReadPoolThread})(require, ${runQueueWaitMs})`
 
 interface Thread {
   readonly worker: Worker
@@ -35,6 +42,8 @@ export class ReadPool {
   #maxThreadCount: number
   readonly #threads = new Set<Thread>()
   #excessMs = 0
+  /** The run queue wait when the inline read started, if it was sampled. */
+  #waitedMs: number | undefined
 
   constructor(data: ThreadData, maxThreadCount: number, logger: Logger) {
     this.#data = data
@@ -47,8 +56,22 @@ export class ReadPool {
     return this.#excessMs > maxInlineExcessMs && this.#maxThreadCount > 0
   }
 
-  /** Accounts for a read that was not prefetched, or for a prefetch. */
-  record(elapsedMs: number, lookupCount: number, entryCount: number): void {
+  /**
+   * Call before a read on the event loop. On a busy machine a read also takes long if the thread is preempted, and more
+   * threads would make that worse. Sampling the run queue wait costs as much as a read, so it starts after a slow read.
+   */
+  startInlineRead(): void {
+    this.#waitedMs = this.#excessMs > 0 ? runQueueWaitMs(fs) : undefined
+  }
+
+  /** Accounts for the read announced by {@link startInlineRead}. One that was not sampled cannot enable the pool. */
+  endInlineRead(elapsedMs: number, entryCount: number): void {
+    if (this.#waitedMs === undefined) this.#record(Math.min(elapsedMs, maxInlineExcessMs / 2), 1, entryCount)
+    else if (elapsedMs < lookupAllowanceMs) this.#record(elapsedMs, 1, entryCount)
+    else this.#record(elapsedMs - (runQueueWaitMs(fs) - this.#waitedMs), 1, entryCount)
+  }
+
+  #record(elapsedMs: number, lookupCount: number, entryCount: number): void {
     const excessMs = elapsedMs - lookupCount * lookupAllowanceMs - entryCount * entryAllowanceMs
     this.#excessMs = Math.min(Math.max(this.#excessMs + excessMs, 0), maxExcessMs)
   }
@@ -91,7 +114,7 @@ export class ReadPool {
     })
     const waiters: Thread['waiters'] = []
     worker.on('message', ({ elapsedMs, lookupCount, entryCount }: ReadCost) => {
-      this.record(elapsedMs, lookupCount, entryCount)
+      this.#record(elapsedMs, lookupCount, entryCount)
       waiters.shift()!()
       if (waiters.length === 0 && this.#maxThreadCount > 0) worker.unref()
     })

@@ -71,13 +71,14 @@ export class Reader {
   #tryGet(snapshot: SharedSnapshot, cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined | typeof notCached {
     if (this.#deps.pool.isNeeded) return this.#getCached(snapshot, cf, key)
     const { database, snapshots, pool, toError } = this.#deps
+    pool.startInlineRead()
     const startedAt = this.#clock.now()
     try {
       return database.get(cf, key, snapshots.idOf(snapshot), 0)
     } catch (cause) {
       throw toError('read', cause)
     } finally {
-      pool.record(this.#clock.now() - startedAt, 1, 0)
+      pool.endInlineRead(this.#clock.now() - startedAt, 0)
     }
   }
 
@@ -128,10 +129,11 @@ export class Reader {
 
   #scan(snapshot: SharedSnapshot, request: ScanRequest, isPrefetched: boolean): ScanResult {
     const { database, snapshots, pool, toError } = this.#deps
+    if (!isPrefetched) pool.startInlineRead()
     const startedAt = this.#clock.now()
     try {
       const result = database.scan(request, snapshots.idOf(snapshot), () => this.#clock.now() > startedAt + sliceMs)
-      if (!isPrefetched) pool.record(this.#clock.now() - startedAt, 1, result.keys.length)
+      if (!isPrefetched) pool.endInlineRead(this.#clock.now() - startedAt, result.keys.length)
       return result
     } catch (cause) {
       throw toError('read', cause)

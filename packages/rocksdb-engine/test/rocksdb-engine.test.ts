@@ -1,3 +1,4 @@
+import fs from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -84,20 +85,35 @@ it('closes while a compaction is in flight', async () => {
 describe('the read pool', () => {
   const newPool = (logger = silentLogger()) => new ReadPool({ bindingPath: '/missing', databasePath: path }, 1, logger)
 
+  /** Reports `count` reads that each take `elapsedMs`, of which they wait `queuedMs` for a CPU. */
+  const read = (pool: ReadPool, count: number, elapsedMs: number, queuedMs = 0) => {
+    let waitedNs = 0
+    using _ = vi.spyOn(fs, 'readFileSync').mockImplementation(() => `1 ${waitedNs} 1\n`)
+    for (let done = 0; done < count; done++) {
+      pool.startInlineRead()
+      waitedNs += queuedMs * 1e6
+      pool.endInlineRead(elapsedMs, 0)
+    }
+    return pool.isNeeded
+  }
+
   it('is needed after a few slow reads, but not after an occasional one, and no longer once reads are fast', () => {
     const pool = newPool()
-    const read = (count: number, elapsedMs: number) => {
-      for (let done = 0; done < count; done++) pool.record(elapsedMs, 1, 0)
-      return pool.isNeeded
-    }
-    expect([read(1, 8), read(200, 0.02), read(1, 8), read(200, 0.02)]).toEqual([false, false, false, false])
-    expect([read(3, 5), read(10_000, 5), read(500, 0.02), read(1000, 0.02)]).toEqual([true, true, true, false])
+    const occasional = [read(pool, 1, 80), read(pool, 200, 0.02), read(pool, 1, 8), read(pool, 200, 0.02)]
+    expect(occasional).toEqual([false, false, false, false])
+    const lasting = [read(pool, 3, 5), read(pool, 10_000, 5), read(pool, 500, 0.02), read(pool, 1000, 0.02)]
+    expect(lasting).toEqual([true, true, true, false])
+  })
+
+  it.runIf(process.platform === 'linux')('tells reads that wait for a CPU from reads that wait for the disk', () => {
+    const pool = newPool()
+    expect([read(pool, 100, 20.02, 20), read(pool, 3, 25, 20)]).toEqual([false, true])
   })
 
   it('warns and leaves reads to the event loop if its threads cannot start', async () => {
     const warn = vi.fn()
     const pool = newPool({ ...silentLogger(), warn })
-    pool.record(100, 1, 0)
+    read(pool, 3, 100)
     await pool.prefetch({ cf: 'default', keys: [key(1)] })
     expect([warn.mock.calls.length, pool.isNeeded]).toEqual([1, false])
   })
