@@ -1,3 +1,4 @@
+import { lstat, stat } from 'node:fs/promises'
 import {
   type ColumnFamily,
   checkArgument,
@@ -71,30 +72,48 @@ export async function migrateEngine(directory: string, options: MigrateEngineOpt
   checkArgument('options', options, optionsCheck)
   const { fs } = systemDeps()
   const path = normalizeDirectoryPath(directory)
-  const [source, target] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.rocksdb`]
+  const source = `${path}/${engineDirectory}`
+  const [target, replaced] = [`${source}.rocksdb`, `${source}.replaced`]
   // Checked before locking, which would leave a file in an unrelated directory.
   if ((await fs.stat(path))?.kind !== 'directory' || (await readMarker(fs, path)) === undefined)
     throw new EngineMigrationError(`${path} is not a data directory`)
   const lock = await lockDirectory(fs, path)
   try {
     let marker = validateMarker(path, (await readMarker(fs, path))!, createMarker('level', productVersion))
-    if (marker.engine === 'rocksdb') return false
-    if (marker.engine !== 'migrating') {
-      if (marker.engine !== 'level')
-        throw new EngineMigrationError(`${path} uses a ${marker.engine} engine, not LevelDB`)
-      if (await isEmptyOrMissing(fs, source)) throw new EngineMigrationError(`${source} is missing or empty`)
-      await copyAndVerify(source, target, options)
-      marker = await upgradeDirectory({ fs, logger: silentLogger() }, path, marker)
-      // From here on no node opens the directory until the migration has finished.
-      await writeMarker(fs, path, { ...marker, engine: 'migrating' })
-    }
-    if ((await fs.stat(target)) !== undefined) {
-      await fs.removeDirectory(source)
+    const exists = async (name: string) => (await fs.stat(name)) !== undefined
+    const move = async (from: string, to: string) => {
+      await fs.rename(from, to)
       await fs.syncDirectory(path)
-      await fs.rename(target, source)
     }
-    await fs.syncDirectory(path)
+    if (marker.engine === 'rocksdb') {
+      if (await exists(replaced)) await fs.removeDirectory(replaced)
+      return false
+    }
+    if (marker.engine === 'migrating') {
+      // The swap is undone rather than finished, because the copy may have been changed since it was verified.
+      if (await exists(replaced)) {
+        if (await exists(source)) await move(source, target)
+        await move(replaced, source)
+      }
+      if ((await isEmptyOrMissing(fs, source)) || (await exists(`${source}/STRATAKV-SYNCED`)))
+        throw new EngineMigrationError(`the LevelDB files are in neither ${source} nor ${replaced}: restore them`)
+      marker = { ...marker, engine: 'level' }
+      await writeMarker(fs, path, marker)
+    }
+    if (marker.engine !== 'level') throw new EngineMigrationError(`${path} uses a ${marker.engine} engine, not LevelDB`)
+    if (await isEmptyOrMissing(fs, source)) throw new EngineMigrationError(`${source} is missing or empty`)
+    if (await exists(replaced)) throw new EngineMigrationError(`${replaced} is in the way: move or remove it`)
+    const sourceStats = await lstat(source)
+    if (sourceStats.isSymbolicLink() || sourceStats.dev !== (await stat(path)).dev)
+      throw new EngineMigrationError(`${source} is a symbolic link or a mount point: move its files into ${path} first`)
+    await copyAndVerify(source, target, options)
+    marker = await upgradeDirectory({ fs, logger: silentLogger() }, path, marker)
+    // No node opens the directory between the two renames.
+    await writeMarker(fs, path, { ...marker, engine: 'migrating' })
+    await move(source, replaced)
+    await move(target, source)
     await writeMarker(fs, path, { ...marker, engine: 'rocksdb' })
+    await fs.removeDirectory(replaced)
     return true
   } finally {
     await lock.release()

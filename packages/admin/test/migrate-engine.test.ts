@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { cp, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdtemp, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { EngineMigrationError, inspectDataDirectory, type MigrationProgress, migrateEngine } from '@stratakv/admin'
@@ -82,23 +82,50 @@ it('starts over if the node has run since the interruption', async () => {
   await expectRows('rocksdb', new Map(rows).set('row/1000', value))
 })
 
-it.each(['before it removed kv/', 'after it removed kv/', 'after the rename'])(
-  'finishes after a crash %s',
-  async (when) => {
-    const fs = createNodeFileSystem()
-    await migrateEngine(dataDir)
-    const result = await readMarker(fs, dataDir)
-    if (result?.kind === 'marker') await writeMarker(fs, dataDir, { ...result.marker, engine: 'migrating' })
-    if (when !== 'after the rename') await rename(join(dataDir, 'kv'), join(dataDir, 'kv.rocksdb'))
-    if (when === 'before it removed kv/')
-      await cp(join(parent, 'level', 'kv'), join(dataDir, 'kv'), { recursive: true })
-    await expect(StorageNode.open({ dataDir })).rejects.toThrow('run "stratakv migrate engine" again')
-    const { findings } = await inspectDataDirectory(dataDir, { repair: true })
-    expect(findings.map(({ code }) => code)).toEqual(['MIGRATION_UNFINISHED'])
-    expect(await migrateEngine(dataDir)).toBe(true)
-    await expectRows('rocksdb')
-  },
-)
+/** Leaves the directory as a crash does after this many of the two renames. */
+async function crashInSwap(renameCount: number) {
+  const fs = createNodeFileSystem()
+  await migrateEngine(dataDir)
+  const result = await readMarker(fs, dataDir)
+  if (result?.kind === 'marker') await writeMarker(fs, dataDir, { ...result.marker, engine: 'migrating' })
+  if (renameCount < 2) await rename(join(dataDir, 'kv'), join(dataDir, 'kv.rocksdb'))
+  await cp(join(parent, 'level', 'kv'), join(dataDir, renameCount === 0 ? 'kv' : 'kv.replaced'), { recursive: true })
+}
+
+it.each([0, 1, 2])('finishes after a crash that followed %i renames', async (renameCount) => {
+  await crashInSwap(renameCount)
+  await expect(StorageNode.open({ dataDir })).rejects.toThrow('run "stratakv migrate engine" again')
+  const { findings } = await inspectDataDirectory(dataDir, { repair: true })
+  expect(findings.map(({ code }) => code)).toEqual(['MIGRATION_UNFINISHED'])
+  expect(await migrateEngine(dataDir)).toBe(true)
+  await expectRows('rocksdb')
+  expect((await readdir(dataDir)).filter((name) => name.startsWith('kv'))).toEqual(['kv'])
+})
+
+it.each([
+  { renameCount: 0, lost: '' },
+  { renameCount: 0, lost: '.blob' },
+  { renameCount: 2, lost: '.blob' },
+])('copies again if the verified copy is damaged after a crash: %o', async ({ renameCount, lost }) => {
+  await crashInSwap(renameCount)
+  const copy = join(dataDir, renameCount === 0 ? 'kv.rocksdb' : 'kv')
+  await rm(join(copy, lost && (await readdir(copy)).find((name) => name.endsWith(lost))!), { recursive: true })
+  expect(await migrateEngine(dataDir)).toBe(true)
+  await expectRows('rocksdb')
+})
+
+it('does not report success if the original is gone', async () => {
+  await crashInSwap(1)
+  await rm(join(dataDir, 'kv.replaced'), { recursive: true })
+  await expect(migrateEngine(dataDir)).rejects.toThrow('the LevelDB files are in neither')
+})
+
+it('does not move the data off the disk that kv/ links to', async () => {
+  await rename(join(dataDir, 'kv'), join(dataDir, 'elsewhere'))
+  await symlink('elsewhere', join(dataDir, 'kv'))
+  await expect(migrateEngine(dataDir)).rejects.toThrow('symbolic link')
+  await expectRows('level')
+})
 
 it('does not copy corrupt data', async () => {
   await expectRows('level')
