@@ -43,7 +43,8 @@ export function scanCursor(
       }
       if (!moved || !visit(cursor.key, cursor.value)) return false
       moved = order === 'ascending' ? cursor.next() : cursor.prev()
-      if (++visitedCount % entriesPerClockCheck === 0) return true
+      // A move must not be in flight during a pause, because nothing would handle its rejection.
+      if (++visitedCount % entriesPerClockCheck === 0 && !isPromise(moved)) return true
     }
   })
 }
