@@ -2,7 +2,7 @@ import { compareBytes } from '@stratakv/core'
 import type { ClusterView } from './cluster-view.ts'
 import type { OperatorPlan } from './operator-plan.ts'
 import { isMergeDenied } from './placement/region-label.ts'
-import { isHealthyAndReplicated, placementOf } from './region-health.ts'
+import { isHealthyAndOnEveryStore, isHealthyAndReplicated, placementOf } from './region-health.ts'
 import type { RegionState } from './regions/region-state.ts'
 import { leaderCandidates } from './store-filters.ts'
 
@@ -52,7 +52,9 @@ export function createMergePlan(source: RegionState, target: RegionState, view: 
 function isMergeable(state: RegionState, view: ClusterView): boolean {
   const { region } = state
   const isSchedulable = view.hasLeaderStream(state) && !view.hasOperator(region.id) && !view.isRecentlySplit(region.id)
-  return isSchedulable && isHealthyAndReplicated(state, view) && !isMergeDenied(region, view.labels)
+  if (!isSchedulable || isMergeDenied(region, view.labels)) return false
+  // PD requires all replicas, so it never merges the regions of a cluster that has fewer stores than `max-replicas`.
+  return isHealthyAndReplicated(state, view) || isHealthyAndOnEveryStore(state, view)
 }
 
 /** True if a rule or label boundary separates two adjacent regions. If merged, they would have to be split again. */

@@ -13,7 +13,7 @@ function isRegionHealthy({ downPeers, pendingPeers }: RegionState): boolean {
 
 /**
  * True if the region has exactly the peers that its placement rules require, all healthy, and is not labeled
- * `schedule=deny`. Only such regions are balanced or merged.
+ * `schedule=deny`. Only such regions are balanced.
  */
 export function isHealthyAndReplicated(state: RegionState, view: ClusterView): boolean {
   const { region, leader } = state
@@ -31,6 +31,19 @@ export function isHealthyAndReplicated(state: RegionState, view: ClusterView): b
       (peer, index) => hasRole(rule, peer, leader.id) && matchesLabelConstraints(rule, stores[index]!.labels),
     )
   )
+}
+
+/**
+ * True if the region is healthy, is not labeled `schedule=deny`, and has a peer on every store of the cluster. If it still
+ * lacks replicas, as on a single node with `max-replicas = 3`, it cannot get them.
+ */
+export function isHealthyAndOnEveryStore(state: RegionState, view: ClusterView): boolean {
+  const { region, leader } = state
+  if (leader === undefined || !isRegionHealthy(state) || isJoint(region)) return false
+  if (isSchedulingDenied(region, view.labels)) return false
+  const stores = view.stores.filter((store) => store.state !== 'Tombstone')
+  const hasVoterOn = (id: StoreId) => region.peers.some((peer) => peer.storeId === id && isVoter(peer))
+  return region.peers.length === stores.length && stores.every((store) => store.state === 'Up' && hasVoterOn(store.id))
 }
 
 export function storeIds(peers: readonly Peer[]): StoreId[] {

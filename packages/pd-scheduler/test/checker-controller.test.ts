@@ -54,6 +54,17 @@ describe('region checkers', () => {
     )
     expect(found(withBoundary, neighbors(withBoundary))).toBe('nothing')
   })
+
+  it('merge regions that lack replicas only if the cluster has no other store', () => {
+    const onFirstStore = (view: SampleView) => {
+      placed(view, 11, ['m', ''], '1')
+      return found(view, placed(view, 10, ['', 'm'], '1'))
+    }
+    expect(onFirstStore(sampleView(1))).toBe('merge: merge-region')
+    const view = sampleView(2)
+    view.table.set(2, { ...view.table.get(2)!, state: 'Down' })
+    expect(onFirstStore(view)).toBe('nothing')
+  })
 })
 
 describe('region patrol', () => {
