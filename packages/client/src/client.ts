@@ -146,8 +146,8 @@ export interface TikvClient extends AsyncDisposable {
    * regions. The iteration survives splits, merges, leader changes and store restarts without duplicating changes, and
    * retries indefinitely.
    *
-   * The iteration may throw ChangesExpiredError, ChangesUnavailableError, CallAbortedError, CallRejectedError or
-   * ClosedError.
+   * The iteration may throw ChangesExpiredError, ChangesUnavailableError, ChangesSpillError, CallAbortedError,
+   * CallRejectedError or ClosedError.
    */
   changes(options?: ChangesOptions): Changes
   /** Fetches a timestamp from PD. It is greater than all timestamps allocated before, to any client. */

@@ -18,7 +18,7 @@ export {
   defaultChangeBufferBytes,
   defaultCheckpointIntervalMs,
 } from './changes/change.ts'
-export { ChangesExpiredError, ChangesUnavailableError } from './changes/errors.ts'
+export { ChangesExpiredError, ChangesSpillError, ChangesUnavailableError } from './changes/errors.ts'
 export { type ClientDeps, type ClientKeyspace, type ClientOptions, createClient, type TikvClient } from './client.ts'
 export {
   ApiVersionMismatchError,

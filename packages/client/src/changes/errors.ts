@@ -25,3 +25,13 @@ export class ChangesExpiredError extends ClientError {
 export class ChangesUnavailableError extends ClientError {
   readonly code = 'CLIENT_CHANGES_UNAVAILABLE'
 }
+
+/** The temporary file that holds a feed's backlog is unreadable or corrupt. Resume from the feed's checkpoint. */
+export class ChangesSpillError extends ClientError {
+  readonly code = 'CLIENT_CHANGES_SPILL'
+  constructor(cause: unknown) {
+    super(`cannot read the temporary file of the change feed (${cause}): check the disk, and resume the feed`, {
+      cause,
+    })
+  }
+}

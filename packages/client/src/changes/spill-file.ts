@@ -1,17 +1,19 @@
 import type { Timestamp } from '@stratakv/core'
 import type { Change } from './change.ts'
+import { ChangesSpillError } from './errors.ts'
 
 /** Sorted changes in the file. */
 interface Block {
   readonly minTimestamp: Timestamp
   readonly offset: number
   readonly length: number
+  readonly crc32: number
 }
 
 /** Looked up at run time, because the client also runs in browsers. */
 function nodeModules() {
   const load = globalThis.process?.getBuiltinModule
-  return load && { fs: load('node:fs'), os: load('node:os'), v8: load('node:v8') }
+  return load && { fs: load('node:fs'), os: load('node:os'), v8: load('node:v8'), zlib: load('node:zlib') }
 }
 
 /**
@@ -40,7 +42,7 @@ export class SpillFile {
   /** Writes blocks of sorted changes. Returns false, and keeps none of them, if there is no room. */
   write(blocks: Iterable<readonly Change[]>): boolean {
     if (this.#sizeBytes >= this.#maxBytes) return false
-    const { fs, v8 } = this.#node!
+    const { fs, v8, zlib } = this.#node!
     const written: Block[] = []
     let offset = this.#sizeBytes
     try {
@@ -49,7 +51,7 @@ export class SpillFile {
         const bytes = v8.serialize(changes)
         if (offset + bytes.length > this.#maxBytes) return false
         if (fs.writeSync(this.#descriptor, bytes, 0, bytes.length, offset) < bytes.length) return false
-        written.push({ minTimestamp: changes[0]!.timestamp, offset, length: bytes.length })
+        written.push({ minTimestamp: changes[0]!.timestamp, offset, length: bytes.length, crc32: zlib.crc32(bytes) })
         offset += bytes.length
       }
     } catch {
@@ -63,13 +65,17 @@ export class SpillFile {
     return true
   }
 
-  /** Removes and returns the block with the lowest timestamp. @throws errors of `node:fs` */
+  /** Removes and returns the block with the lowest timestamp. @throws ChangesSpillError */
   takeBlock(): Change[] {
-    const { fs, v8 } = this.#node!
-    const { offset, length } = this.#blocks.at(-1)!
+    const { fs, v8, zlib } = this.#node!
+    const { offset, length, crc32 } = this.#blocks.at(-1)!
     const bytes = new Uint8Array(length)
-    if (fs.readSync(this.#descriptor!, bytes, 0, length, offset) < length)
-      throw new Error('the temporary file of a change feed has been truncated')
+    try {
+      fs.readSync(this.#descriptor!, bytes, 0, length, offset)
+    } catch (cause) {
+      throw new ChangesSpillError(cause)
+    }
+    if (zlib.crc32(bytes) !== crc32) throw new ChangesSpillError('checksum mismatch')
     this.#blocks.pop()
     if (this.#blocks.length === 0) this.clear()
     return v8.deserialize(bytes)

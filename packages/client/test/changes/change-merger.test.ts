@@ -1,7 +1,10 @@
+import fs from 'node:fs'
 import { seededRandom } from '@stratakv/core'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import type { Change } from '../../src/changes/change.ts'
 import { ChangeMerger } from '../../src/changes/change-merger.ts'
+import { ChangesSpillError } from '../../src/changes/errors.ts'
+import { SpillFile } from '../../src/changes/spill-file.ts'
 
 it.each([1, 2, 3])('sorts a backlog of 50 buffers in one pass and within its memory limit (seed %d)', (seed) => {
   const random = seededRandom(seed)
@@ -32,4 +35,14 @@ it.each([1, 2, 3])('sorts a backlog of 50 buffers in one pass and within its mem
     expect(merger.bytes).toBeLessThanOrEqual(maxBytes)
   }
   expect([next, merger.checkpoint]).toEqual([count, 1_000_000n])
+})
+
+it('does not deliver a change that was corrupted in the temporary file', () => {
+  using writeSync = vi.spyOn(fs, 'writeSync')
+  const file = new SpillFile(1e6)
+  const [key, value] = [Uint8Array.of(1), new Uint8Array(1000)]
+  file.write([[{ kind: 'txn', key, value, timestamp: 2n, startTimestamp: 1n, expiresAtUnixSeconds: 0 }]])
+  fs.writeSync(writeSync.mock.calls[0]![0], Uint8Array.of(1), 0, 1, 500)
+  expect(() => file.takeBlock()).toThrow(ChangesSpillError)
+  file.clear()
 })
