@@ -38,6 +38,8 @@ export interface ScanResult {
   /** In scan order. */
   readonly keys: Uint8Array[]
   readonly values: Uint8Array[]
+  /** Total size of the keys and values. */
+  readonly bytes: number
   /** True if the range has no further entries. */
   readonly isComplete: boolean
 }
@@ -175,7 +177,7 @@ export class Database {
       do {
         const result = iterator.next()
         const isShared = typeof result === 'number'
-        if (isShared && result !== constants.ITERATOR_RESULT_FAST) return { keys, values, isComplete: true }
+        if (isShared && result !== constants.ITERATOR_RESULT_FAST) return { keys, values, bytes, isComplete: true }
         const key = isShared ? this.#copy(this.#keyBuffer, this.#lengths[0]!) : plainView(result.key)
         const value = keysOnly
           ? emptyBytes
@@ -186,7 +188,7 @@ export class Database {
         values.push(value)
         bytes += key.length + value.length
       } while (keys.length < maxCount && bytes < maxBytes && !shouldStop())
-      return { keys, values, isComplete: false }
+      return { keys, values, bytes, isComplete: false }
     } finally {
       iterator.return()
     }

@@ -11,6 +11,8 @@ export interface ReadCost {
   readonly lookupCount: number
   /** Number of entries that an iterator stepped over. */
   readonly entryCount: number
+  /** Total size of what was read. */
+  readonly bytes: number
 }
 
 export interface ThreadData {
@@ -63,7 +65,7 @@ export function runReadPoolThread(load: NodeJS.Require, waitMsOf: typeof runQueu
     return handle
   }
 
-  function scan({ cf, lower, upper, isReverse, maxCount, maxBytes }: ScanRequest): number {
+  function scan({ cf, lower, upper, isReverse, maxCount, maxBytes }: ScanRequest): [count: number, bytes: number] {
     const end = lower.length + upper.length
     const handle = prepare(cf, end)
     keyBuffer.set(lower)
@@ -71,8 +73,9 @@ export function runReadPoolThread(load: NodeJS.Require, waitMsOf: typeof runQueu
     const flags = constants.ITERATOR_INCLUDE_VALUES_FLAG | (isReverse ? constants.ITERATOR_REVERSE_FLAG : 0)
     const iterator = new native.Iterator(handle, flags, lower.length, lower.length, end, { fillCache: true })
     let count = 0
+    let bytes = 0
     try {
-      for (let bytes = 0; count < maxCount && bytes < maxBytes; count++) {
+      for (; count < maxCount && bytes < maxBytes; count++) {
         const result = iterator.next()
         if (typeof result !== 'number') bytes += result.key.length + result.value!.length
         else if (result === constants.ITERATOR_RESULT_FAST) bytes += lengths[0]! + lengths[1]!
@@ -81,7 +84,7 @@ export function runReadPoolThread(load: NodeJS.Require, waitMsOf: typeof runQueu
     } finally {
       iterator.return()
     }
-    return count
+    return [count, bytes]
   }
 
   parentPort!.on('message', (request: PrefetchRequest | 'close') => {
@@ -93,20 +96,22 @@ export function runReadPoolThread(load: NodeJS.Require, waitMsOf: typeof runQueu
     const waitedMs = waitMsOf(fs)
     const startedAt = process.hrtime.bigint()
     let entryCount = 0
+    let bytes = 0
     try {
-      if (!('keys' in request)) entryCount = scan(request)
+      if (!('keys' in request)) [entryCount, bytes] = scan(request)
       else {
         for (const key of request.keys) {
           const handle = prepare(request.cf, key.length)
           keyBuffer.set(key)
-          handle.getSync(key.length, 0)
+          const value: Uint8Array | number | undefined = handle.getSync(key.length, 0)
+          bytes += typeof value === 'number' ? value : (value?.length ?? 0)
         }
       }
     } catch {
       // The engine repeats the read on its snapshot, and reports the error if that read fails too.
     }
     const elapsedMs = Number(process.hrtime.bigint() - startedAt) / 1e6 - (waitMsOf(fs) - waitedMs)
-    const cost: ReadCost = { elapsedMs, entryCount, lookupCount: 'keys' in request ? request.keys.length : 1 }
+    const cost: ReadCost = { elapsedMs, entryCount, bytes, lookupCount: 'keys' in request ? request.keys.length : 1 }
     parentPort!.postMessage(cost)
   })
 }

@@ -12,6 +12,7 @@ import {
 /** The time that a read may take without counting as slow. Reads from the OS page cache take about a tenth of it. */
 const lookupAllowanceMs = 0.1
 const entryAllowanceMs = 0.005
+const byteAllowanceMs = 0.005 / 1024
 /** Reads go through the pool while they have exceeded their allowance by more than this in total. */
 const maxInlineExcessMs = 10
 /** Limits how long a slow phase is remembered: about a thousand fast reads. */
@@ -65,14 +66,16 @@ export class ReadPool {
   }
 
   /** Accounts for the read announced by {@link startInlineRead}. One that was not sampled cannot enable the pool. */
-  endInlineRead(elapsedMs: number, entryCount: number): void {
-    if (this.#waitedMs === undefined) this.#record(Math.min(elapsedMs, maxInlineExcessMs / 2), 1, entryCount)
-    else if (elapsedMs < lookupAllowanceMs) this.#record(elapsedMs, 1, entryCount)
-    else this.#record(elapsedMs - (runQueueWaitMs(fs) - this.#waitedMs), 1, entryCount)
+  endInlineRead(elapsedMs: number, entryCount: number, bytes: number): void {
+    let diskMs = elapsedMs
+    if (this.#waitedMs === undefined) diskMs = Math.min(elapsedMs, maxInlineExcessMs / 2)
+    else if (elapsedMs > lookupAllowanceMs) diskMs -= runQueueWaitMs(fs) - this.#waitedMs
+    this.#record({ elapsedMs: diskMs, lookupCount: 1, entryCount, bytes })
   }
 
-  #record(elapsedMs: number, lookupCount: number, entryCount: number): void {
-    const excessMs = elapsedMs - lookupCount * lookupAllowanceMs - entryCount * entryAllowanceMs
+  #record({ elapsedMs, lookupCount, entryCount, bytes }: ReadCost): void {
+    const excessMs =
+      elapsedMs - lookupCount * lookupAllowanceMs - entryCount * entryAllowanceMs - bytes * byteAllowanceMs
     this.#excessMs = Math.min(Math.max(this.#excessMs + excessMs, 0), maxExcessMs)
   }
 
@@ -113,8 +116,8 @@ export class ReadPool {
       resourceLimits: { maxYoungGenerationSizeMb: 2 },
     })
     const waiters: Thread['waiters'] = []
-    worker.on('message', ({ elapsedMs, lookupCount, entryCount }: ReadCost) => {
-      this.#record(elapsedMs, lookupCount, entryCount)
+    worker.on('message', (cost: ReadCost) => {
+      this.#record(cost)
       waiters.shift()!()
       if (waiters.length === 0 && this.#maxThreadCount > 0) worker.unref()
     })

@@ -74,11 +74,11 @@ export class Reader {
     pool.startInlineRead()
     const startedAt = this.#clock.now()
     try {
-      return database.get(cf, key, snapshots.idOf(snapshot), 0)
+      const value = database.get(cf, key, snapshots.idOf(snapshot), 0)
+      pool.endInlineRead(this.#clock.now() - startedAt, 0, value === notCached ? 0 : (value?.length ?? 0))
+      return value
     } catch (cause) {
       throw toError('read', cause)
-    } finally {
-      pool.endInlineRead(this.#clock.now() - startedAt, 0)
     }
   }
 
@@ -133,7 +133,7 @@ export class Reader {
     const startedAt = this.#clock.now()
     try {
       const result = database.scan(request, snapshots.idOf(snapshot), () => this.#clock.now() > startedAt + sliceMs)
-      if (!isPrefetched) pool.endInlineRead(this.#clock.now() - startedAt, result.keys.length)
+      if (!isPrefetched) pool.endInlineRead(this.#clock.now() - startedAt, result.keys.length, result.bytes)
       return result
     } catch (cause) {
       throw toError('read', cause)

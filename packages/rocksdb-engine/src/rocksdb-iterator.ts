@@ -19,7 +19,7 @@ const defaultBatchCount = 8
 const maxBatchCount = 1024
 const maxBatchBytes = KiB(256)
 
-const emptyBatch: ScanResult = { keys: [], values: [], isComplete: true }
+const emptyBatch: ScanResult = { keys: [], values: [], bytes: 0, isComplete: true }
 
 export interface IteratorSource {
   scan(request: ScanRequest, mayYield: boolean): MaybePromise<ScanResult>
@@ -121,7 +121,10 @@ export class RocksdbIterator implements EngineIterator {
     this.#index += isSameDirection ? 1 : -1
     if (this.valid) return true
     if (isSameDirection && this.#batch.isComplete) return false
-    const count = isSameDirection ? Math.min(request.maxCount * batchGrowth, maxBatchCount) : 1
+    // A batch that ran out of time does not grow, or the read pool would prefetch the same entries again and again.
+    const { length } = this.#batch.keys
+    const grownCount = length < request.maxCount ? length : Math.min(length * batchGrowth, maxBatchCount)
+    const count = isSameDirection ? grownCount : 1
     return isReverse
       ? this.#read(this.#lower, key, true, count)
       : this.#read(successor(key), isSameDirection ? request.upper : this.#upper, false, count)

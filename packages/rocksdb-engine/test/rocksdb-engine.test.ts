@@ -7,6 +7,7 @@ import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { ReadPool } from '../src/read-pool.ts'
 import { bindingVersion } from '../src/rocksdb-errors.ts'
+import { RocksdbIterator } from '../src/rocksdb-iterator.ts'
 
 let path: string
 let engine: KvEngine
@@ -86,13 +87,13 @@ describe('the read pool', () => {
   const newPool = (logger = silentLogger()) => new ReadPool({ bindingPath: '/missing', databasePath: path }, 1, logger)
 
   /** Reports `count` reads that each take `elapsedMs`, of which they wait `queuedMs` for a CPU. */
-  const read = (pool: ReadPool, count: number, elapsedMs: number, queuedMs = 0) => {
+  const read = (pool: ReadPool, count: number, elapsedMs: number, queuedMs = 0, bytes = 0) => {
     let waitedNs = 0
     using _ = vi.spyOn(fs, 'readFileSync').mockImplementation(() => `1 ${waitedNs} 1\n`)
     for (let done = 0; done < count; done++) {
       pool.startInlineRead()
       waitedNs += queuedMs * 1e6
-      pool.endInlineRead(elapsedMs, 0)
+      pool.endInlineRead(elapsedMs, 0, bytes)
     }
     return pool.isNeeded
   }
@@ -108,6 +109,22 @@ describe('the read pool', () => {
   it.runIf(process.platform === 'linux')('tells reads that wait for a CPU from reads that wait for the disk', () => {
     const pool = newPool()
     expect([read(pool, 100, 20.02, 20), read(pool, 3, 25, 20)]).toEqual([false, true])
+  })
+
+  it('allows large reads more time', () => {
+    expect([read(newPool(), 100, 2, 0, MiB(1)), read(newPool(), 100, 2, 0, 1000)]).toEqual([false, true])
+  })
+
+  it('is not asked for far more entries than a slow scan can read in its time slice', () => {
+    let [readCount, requestedCount] = [0, 0]
+    const scan = ({ maxCount }: { readonly maxCount: number }) => {
+      requestedCount += maxCount
+      const keys = Array.from({ length: Math.min(maxCount, 10) }, () => key(readCount++))
+      return { keys, values: keys, bytes: 0, isComplete: readCount >= 1000 }
+    }
+    const iterator = new RocksdbIterator({ scan, onClose() {} }, 'default', {})
+    for (let found = iterator.seekToFirst(); found; found = iterator.next());
+    expect(requestedCount).toBeLessThan(3 * readCount)
   })
 
   it('warns and leaves reads to the event loop if its threads cannot start', async () => {

@@ -60,3 +60,7 @@ describe('a memory engine', () => {
     await placementDriver.close()
   })
 })
+
+it.each(['storage.block-cache.capacity', 'rocksdb.defaultcf.write-buffer-size'])('rejects a tiny %s', (key) => {
+  expect(() => memoryBudgets({ ...configSchema().complete(), [key]: 1024 })).toThrow(`${key}: expected 0, or at least`)
+})

@@ -1,5 +1,5 @@
 import { totalmem } from 'node:os'
-import { GiB, MiB } from '@stratakv/core'
+import { GiB, KiB, MiB } from '@stratakv/core'
 import { ConfigValueError } from './errors.ts'
 import type { Config } from './keys.ts'
 import { formatSize } from './quantities.ts'
@@ -42,18 +42,21 @@ const defaultFraction = 0.75
  * garbage.
  *
  * @param machineBytes memory of the machine or container
- * @throws ConfigValueError if the configured limit is too small for the fixed overhead and the response budget
+ * @throws ConfigValueError if the configured limit is too small for the fixed overhead and the response budget, or a
+ * cache or memtable size is below the engine's minimum
  */
 export function memoryBudgets(config: Config, machineBytes = machineMemoryBytes()): MemoryBudgets {
   const configuredBytes = config['memory-usage-limit']
   const isMemoryEngine = config['storage.engine'] === 'memory'
   const machineLimitBytes = configuredBytes || Math.floor(machineBytes * defaultFraction)
-  const blockCacheBytes = Math.max(
-    config['storage.block-cache.capacity'] || Math.max(MiB(32), Math.floor((machineLimitBytes - GiB(1)) * 0.45)),
-    MiB(1),
-  )
+  const sizeOf = (key: 'storage.block-cache.capacity' | 'rocksdb.defaultcf.write-buffer-size', minBytes: number) => {
+    if (config[key] === 0 || config[key] >= minBytes) return config[key]
+    throw new ConfigValueError(key, formatSize(config[key]), `0, or at least ${formatSize(minBytes)}`)
+  }
+  const blockCacheBytes =
+    sizeOf('storage.block-cache.capacity', MiB(1)) || Math.max(MiB(32), Math.floor((machineLimitBytes - GiB(1)) * 0.45))
   const memtableBytes =
-    config['rocksdb.defaultcf.write-buffer-size'] ||
+    sizeOf('rocksdb.defaultcf.write-buffer-size', KiB(64)) ||
     Math.min(MiB(64), Math.max(MiB(8), Math.floor(machineLimitBytes / 32)))
   const engineBytes = isMemoryEngine ? 0 : blockCacheBytes + 3 * memtableBytes
   const fixedBytes = baseBytes + engineBytes + config['storage.scheduler-pending-write-threshold']

@@ -1,5 +1,5 @@
 import { availableParallelism } from 'node:os'
-import { KiB, type KvEngine, type Logger, MiB } from '@stratakv/core'
+import { type KvEngine, type Logger, MiB } from '@stratakv/core'
 import { ConfigValueError } from '../config/errors.ts'
 import type { Config, ConfigKeyName } from '../config/keys.ts'
 import type { MemoryBudgets } from '../config/memory-budgets.ts'
@@ -26,7 +26,7 @@ export async function openDefaultEngine(name: string, options: DefaultEngineOpti
     const { openRocksdbEngine } = await import('@stratakv/rocksdb-engine')
     return openRocksdbEngine({
       ...{ path, logger, blockCacheBytes },
-      memtableBytes: Math.max(config['rocksdb.defaultcf.write-buffer-size'] || memtableBytes, KiB(64)),
+      memtableBytes: config['rocksdb.defaultcf.write-buffer-size'] || memtableBytes,
       maxMemtableCount: config['rocksdb.defaultcf.max-write-buffer-number'],
       maxBackgroundJobs: config['rocksdb.max-background-jobs'] || clamp(availableParallelism() - 1, 2, 9),
       maxOpenFiles: config['rocksdb.max-open-files'],
