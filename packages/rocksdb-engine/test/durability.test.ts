@@ -52,6 +52,20 @@ async function trace(scenario: string): Promise<SyncTrace> {
   return read!
 }
 
+/** On a busy machine the flush can delete the older log before the writer prints its line. Such a run proves less. */
+async function traceWithTwoUnsyncedLogs(): Promise<SyncTrace> {
+  for (let attempt = 0; attempt < 8; attempt++) {
+    const result = await trace('engine')
+    const { checkpoints } = result
+    if (checkpoints.find(({ text }) => text === 'WROTE unsynced writes in two logs')?.unsyncedLogs.length === 2)
+      return result
+    expect(checkpoints.filter(({ text, unsyncedLogs }) => text.startsWith('ACK') && unsyncedLogs.length > 0)).toEqual(
+      [],
+    )
+  }
+  throw new Error('the scenario never had unsynced bytes in two logs')
+}
+
 it('recovers a batch atomically if the WAL ends in the middle of it', () =>
   withDirectory(async (directory) => {
     const path = join(directory, 'db')
@@ -122,7 +136,7 @@ describe('durability, checked with strace', () => {
   it.skipIf(skipReason)(
     `syncs every log before it acknowledges${skipReason ? ` (skipped: ${skipReason})` : ''}`,
     async () => {
-      const { checkpoints, logs } = await trace('engine')
+      const { checkpoints, logs } = await traceWithTwoUnsyncedLogs()
       const acknowledged = checkpoints.filter(({ text }) => text.startsWith('ACK'))
       expect(
         acknowledged.map(({ text, unsyncedLogs }) => `${text}: ${unsyncedLogs.join(' ') || 'all synced'}`),
@@ -136,7 +150,6 @@ describe('durability, checked with strace', () => {
       ])
       // Checks the scenario itself: there must have been unsynced bytes and several logs.
       expect(checkpoints.find(({ text }) => text === 'WROTE unsynced write')?.unsyncedLogs.length).toBe(1)
-      expect(checkpoints.find(({ text }) => text === 'WROTE unsynced writes in two logs')?.unsyncedLogs.length).toBe(2)
       expect(logs.length).toBeGreaterThan(3)
       // The 50 writes of the group must have been a single write to RocksDB, which is one record and one system call.
       const group = checkpoints.findIndex(({ text }) => text === 'ACK group')
