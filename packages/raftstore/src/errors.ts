@@ -73,9 +73,13 @@ export class StateRecordError extends StrataError {
 export class RaftLogLostError extends StrataError {
   readonly code = 'RAFTSTORE_LOG_LOST'
   readonly regionId: RegionId
-  constructor(regionId: RegionId, committed: LogIndex, lastIndex: LogIndex) {
+  constructor(regionId: RegionId, committed: LogIndex, lastIndex: LogIndex, firstIndex?: LogIndex) {
+    const cause =
+      firstIndex === undefined
+        ? `entry ${committed} was committed, but the Raft log ends at ${lastIndex} or has a different entry at that index`
+        : `the KV engine needs entry ${committed}, but the Raft log starts at ${firstIndex}: the engine has lost writes, or the log has lost files`
     super(
-      `region ${regionId}: entry ${committed} was committed, but the Raft log ends at ${lastIndex} or has a different entry at that index. ` +
+      `region ${regionId}: ${cause}. ` +
         'Starting could lose data: restore the Raft log directory, or remove this store from the cluster and start it empty. ' +
         'If no other store has the region, `stratakv doctor` explains how to continue with the local data',
     )

@@ -18,3 +18,9 @@ export function parseIntegerFlag(flag: string, actual: string, min: number, max:
   if (!(value >= min && value <= max)) throw new FlagValueError(flag, actual, `an integer from ${min} to ${max}`)
   return value
 }
+
+/** @throws FlagValueError if `--data-dir` is given for an engine that writes nothing to disk */
+export function checkDataDirFlag(dataDir: string | undefined, engine: string): void {
+  if (dataDir !== undefined && engine === 'memory')
+    throw new FlagValueError('--data-dir', dataDir, 'no directory with --memory or storage.engine = "memory"')
+}

@@ -1,6 +1,7 @@
 import type { Dashboard } from '@stratakv/dashboard'
 import { type ConfigKeyName, PlacementDriverNode } from '@stratakv/server'
 import { Command } from 'commander'
+import { checkDataDirFlag } from './flag-value.ts'
 import { nodeConfig } from './node-flags.ts'
 import { loadPlugins, PluginError, pluginOption } from './node-modules.ts'
 import { pdMembersCommand } from './pd-members-command.ts'
@@ -68,6 +69,7 @@ function runPd(flags: PdFlags): Promise<void> {
       file: flags.config,
       flags: { ...Object.fromEntries(flagValues), ...engine, 'embedded-pd.join': flags.join?.split(',') },
     })
+    checkDataDirFlag(flags.dataDir, config['storage.engine'])
     const logger = openLog(config)
     warnAboutUnknownKeys(unknownKeys, logger)
     const stopSignal = waitForStopSignal()

@@ -1,6 +1,7 @@
 import type { ConfigKeyName } from '@stratakv/server'
 import { Command } from 'commander'
 import { addFaultFlags, type FaultFlags, parseFaultFlags } from './fault-flags.ts'
+import { checkDataDirFlag } from './flag-value.ts'
 import { nodeConfig } from './node-flags.ts'
 import { loadPlugins, pluginOption } from './node-modules.ts'
 import { runAndExit, runNode } from './run-node.ts'
@@ -97,7 +98,9 @@ function runServer(flags: ServerFlags): Promise<void> {
     // Online configuration changes are written back to the configuration file, which is impossible if it was read from
     // standard input.
     const configFile = flags.config === '-' ? undefined : flags.config
-    const dataLocation = flags.memory ? 'in memory' : checkedConfig.config['storage.data-dir']
+    const { config } = checkedConfig
+    checkDataDirFlag(flags.dataDir, config['storage.engine'])
+    const dataLocation = config['storage.engine'] === 'memory' ? 'in memory' : config['storage.data-dir']
     await runNode({ checkedConfig, composition, configFile, dataLocation, faults: parseFaultFlags(flags) })
   })
 }

@@ -243,8 +243,14 @@ describe('the startup banner', () => {
 })
 
 describe('--memory', () => {
+  it('is rejected together with --data-dir', async () => {
+    expect(await rejection('--memory', '--data-dir', dataDir)).toContain('expected no directory with --memory')
+  })
+
   it('leaves nothing behind', async () => {
-    await using node = await start('--memory')
+    const file = join(directory, 'config.toml')
+    await writeFile(file, `[storage]\ndata-dir = ${JSON.stringify(dataDir)}\n`)
+    await using node = await NodeProcess.start({ command, flags: [...anyPorts, '--memory', '--config', file] })
     using store = new RpcClient(node.store)
     using pd = new RpcClient(node.pd)
     const route = await findRoute(pd)

@@ -56,7 +56,7 @@ export async function checkLostLogs(
         severity: 'error',
         code: 'RAFT_LOG_LOST',
         location,
-        detail: `region ${regionId}: the Raft log ends before the applied index ${appliedIndex}, so the node cannot start`,
+        detail: `region ${regionId}: the Raft log does not continue the data in kv/, whose applied index is ${appliedIndex}. One of them has lost writes, so the node cannot start`,
         advice: canReset ? skipLostLogAdvice : restoreLogAdvice,
         ...(canReset ? { repair: 'skip-lost-log' } : {}),
       })

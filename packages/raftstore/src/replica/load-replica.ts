@@ -99,7 +99,9 @@ async function readLog(
   if (lastIndex <= truncated.index) return []
   const first = logEngine.firstIndex(regionId)
   const last = logEngine.lastIndex(regionId)
-  if (first === undefined || last === undefined || first > truncated.index + 1 || last < lastIndex) {
+  if (first !== undefined && first > truncated.index + 1)
+    throw new RaftLogLostError(regionId, truncated.index + 1, lastIndex, first)
+  if (last === undefined || last < lastIndex) {
     throw new RaftLogLostError(regionId, lastIndex, last ?? truncated.index)
   }
   const read = logEngine.entries(regionId, truncated.index + 1, lastIndex + 1)
