@@ -18,9 +18,9 @@ const widths = [
 /** One page of each kind in the reference: a package's index, a class, an interface and a function. */
 const referencePages = [
   'modules/_stratakv_core.index.html',
-  'classes/_stratakv_server.index.StorageNode.html',
+  'classes/_stratakv_server.StorageNode.html',
   'interfaces/_stratakv_core.index.KvEngine.html',
-  'functions/_stratakv_server.index.defineModule.html',
+  'functions/_stratakv_server.defineModule.html',
 ]
 /** Words to search for, and the result that each search must show. */
 const searches = [
