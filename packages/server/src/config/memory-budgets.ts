@@ -27,7 +27,7 @@ export interface MemoryBudgets {
   readonly maxRecordCacheBytes: number
 }
 
-/** Baseline memory usage of an empty node: runtime, code and tables. Measured at 75 MiB and rounded up. */
+/** Baseline memory usage of an empty node: runtime, code and tables. Measured at 109 MiB and rounded up. */
 const baseBytes = MiB(128)
 /** Minimum response budget: enough to build a maximum-size (64 MiB) response while another is being sent. */
 const minResponseBudgetBytes = MiB(128)
