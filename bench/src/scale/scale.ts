@@ -115,15 +115,26 @@ async function compare(run: Run, size: string, rows: number, impls: readonly str
   }
   const directoryOf = (impl: string) => join(run.directory, size, impl)
   const servers: SingleProcessServer[] = []
+  const loadRssBytes = new Map<string, number>()
   try {
     for (const impl of impls) {
-      const server = await start(directoryOf(impl), impl, build)
-      servers.push(server)
-      const { opsPerSecond, operations, serverCpuUs } = await drive(run, server, 'rows-load', rows)
+      const loader = await start(directoryOf(impl), impl, build)
+      servers.push(loader)
+      const { opsPerSecond, operations, serverCpuUs } = await drive(run, loader, 'rows-load', rows)
       record('load', impl, (opsPerSecond * rows) / operations, 'rows/s', 'higher')
       record('load-cpu', impl, (serverCpuUs * operations) / rows, 'us')
-      if (!quick) await waitUntilQuiet(server)
-      record('write-amplification', impl, writtenBytes(server.pid) / (rows * rowBytes), 'B/B')
+      loadRssBytes.set(impl, peakRssBytes(loader.pid))
+      const loadBytes = writtenBytes(loader.pid)
+      // Recovery takes longest now, before the idle store has purged its log.
+      await loader.stop('SIGKILL')
+      const killedAt = clock.now()
+      const server = await start(directoryOf(impl), impl, build)
+      servers.splice(-1, 1, server)
+      const firstRead = { operation: 'rows-get', recordCount: rows, callerCount: 1, durationMs: 1, seed: 1 } as const
+      await run.driver.drive(server, { ...firstRead, valueBytes })
+      record('restart', impl, clock.now() - killedAt, 'ms')
+      if (!quick && rows > 20_000) await waitUntilQuiet(server)
+      record('write-amplification', impl, (loadBytes + writtenBytes(server.pid)) / (rows * rowBytes), 'B/B')
       record('space', impl, (await diskUsageBytes(directoryOf(impl))) / (rows * rowBytes), 'B/B')
     }
     for (const { name, operation, callerCount } of workloads) {
@@ -137,27 +148,15 @@ async function compare(run: Run, size: string, rows: number, impls: readonly str
         record(`${name}-cpu`, impl, median.serverCpuUs, 'us')
       }
     }
-    for (const [index, { impl, pid, stop }] of servers.entries()) {
-      record('rss', impl, peakRssBytes(pid) / MiB(1), 'MiB')
-      await stop('SIGKILL')
-      const startedAt = clock.now()
-      const server = await start(directoryOf(impl), impl, build)
-      servers[index] = server
-      await run.driver.drive(server, {
-        operation: 'rows-get',
-        recordCount: rows,
-        callerCount: 1,
-        valueBytes,
-        durationMs: 1,
-        seed: 1,
-      })
-      record('restart', impl, clock.now() - startedAt, 'ms')
+    for (const server of servers) {
+      const { impl, pid } = server
       if (impl === 'rocksdb') {
         const { opsPerSecond } = await drive(run, server, 'rows-verify', rows)
         record('verify', impl, opsPerSecond * rows, 'rows/s', 'higher')
       }
       if (impl === 'rocksdb' || impl === 'level')
         record('fill-replica', impl, await fillReplica(server, directoryOf(impl)), 's')
+      record('rss', impl, Math.max(loadRssBytes.get(impl)!, peakRssBytes(pid)) / MiB(1), 'MiB')
     }
   } finally {
     for (const server of servers) await server.stop('SIGKILL')
@@ -171,8 +170,6 @@ async function waitUntilQuiet({ pid }: SingleProcessServer): Promise<void> {
     const before = writtenBytes(pid)
     await sleep(clock, 5000)
     quietCount = writtenBytes(pid) - before < MiB(1) ? quietCount + 1 : 0
-    // A small load has left nothing to wait for.
-    if (before < MiB(200) && quietCount > 0) return
   }
 }
 

@@ -40,6 +40,11 @@ export interface RaftEngineOptions {
   /** Append queue size above which `purge` removes old files. Default 10 GiB, at least `targetFileSize`. */
   readonly purgeThreshold?: number
   /**
+   * Append queue size above which `purge` removes the old files that it can free without forced log compaction. This
+   * bounds the recovery time, which grows with the size of the log. Default 1 GiB. TiKV has no such option.
+   */
+  readonly earlyPurgeThreshold?: number
+  /**
    * Rewrite queue size above which `purge` may rewrite that queue. Default: a tenth of `purgeThreshold`, at least
    * `targetFileSize`.
    */
@@ -172,6 +177,12 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
     formatVersion,
     targetFileSize,
     purgeThreshold,
+    earlyPurgeThreshold: checkSize(
+      'early-purge-threshold',
+      options.earlyPurgeThreshold ?? GiB(1),
+      0,
+      'a number of bytes',
+    ),
     purgeRewriteThreshold: checkSize(
       'purge-rewrite-threshold',
       options.purgeRewriteThreshold ?? Math.max(Math.floor(purgeThreshold / 10), targetFileSize),
@@ -203,6 +214,7 @@ export const raftEngineOptionsCheck = is.object<RaftEngineOptions>({
   formatVersion: is.optional(formatVersionCheck),
   targetFileSize: is.optional(is.nonNegative),
   purgeThreshold: is.optional(is.nonNegative),
+  earlyPurgeThreshold: is.optional(is.nonNegative),
   purgeRewriteThreshold: is.optional(is.nonNegative),
   purgeRewriteGarbageRatio: is.optional(is.nonNegative),
   memoryLimit: is.optional(is.nonNegative),

@@ -72,6 +72,8 @@ export class Purger {
     if (this.#needsRewriteQueuePurge()) await this.#purgeRewriteQueue(regionsToCompact)
     if (this.#isIdle()) await this.#purgeIdleLog(regionsToCompact)
     else if (this.#needsAppendQueuePurge()) await this.#purgeAppendQueue(regionsToCompact, purgeWatermarks)
+    else if (this.#deps.append.usedBytes > this.#options.earlyPurgeThreshold)
+      await this.#purgeAppendQueue(undefined, purgeWatermarks)
     this.#forceCompactForMemoryLimit(regionsToCompact)
     metrics.observePurge(clock.now() - started)
     metrics.setEntryCount('append', this.#deps.counts.live('append'))
@@ -135,17 +137,26 @@ export class Purger {
     if (rewrite.firstSeq > lastOldSeq) counts.resetGarbage()
   }
 
-  /** Rewrites the live data of the oldest append files, then purges the files that have no live data left. */
-  async #purgeAppendQueue(regionsToCompact: Set<RegionId>, watermarks: typeof purgeWatermarks): Promise<void> {
+  /**
+   * Rewrites the live data of the oldest append files, then purges the files that have no live data left.
+   * @param regionsToCompact `undefined` leaves regions with long logs alone, because a follower may still need them
+   */
+  async #purgeAppendQueue(
+    regionsToCompact: Set<RegionId> | undefined,
+    watermarks: typeof purgeWatermarks,
+  ): Promise<void> {
     const { append, rewriter, regions } = this.#deps
     // All writes to files before the active file have been applied to the memtables: write groups run sequentially,
     // and the file is rotated only before a group is written.
     const barrierSeq = append.active.seq
     await this.#writeTombstones(regions.takeTombstones())
     const { compactSeq, rewriteSeq } = watermarks(append.firstSeq, barrierSeq)
+    if (regionsToCompact === undefined) this.#forceCompactCounts = new Map()
     const plan = planPurge(this.#candidates(), { compactSeq, rewriteSeq }, this.#forceCompactCounts)
-    this.#forceCompactCounts = plan.forceCompactCounts
-    for (const regionId of plan.regionsToCompact) regionsToCompact.add(regionId)
+    if (regionsToCompact !== undefined) {
+      this.#forceCompactCounts = plan.forceCompactCounts
+      for (const regionId of plan.regionsToCompact) regionsToCompact.add(regionId)
+    }
     const regionsToRewrite = plan.regionsToRewrite
       .map((regionId) => regions.get(regionId))
       .filter((region) => region !== undefined)

@@ -228,3 +228,34 @@ it.each([MiB(4), MiB(64)])(
     await reopened.close()
   },
 )
+
+it('keeps a growing log short below the purge threshold, without forcing a region to compact', async () => {
+  const [disk, time] = [newDisk(), simulatedClock()]
+  const options = {
+    directory: '/log',
+    targetFileSize: MiB(1),
+    earlyPurgeThreshold: MiB(4),
+    batchCompressionThreshold: 0,
+    formatVersion: 2,
+    enableLogRecycle: true,
+  } as const
+  const engine = await openRaftEngine({ fileSystem: disk, clock: time }, options)
+  const [busy, idle, lagging] = [new Region(1), new Region(2), new Region(3)]
+  const grow = async () => {
+    for (let round = 0; round < 15; round++) {
+      for (let count = 0; count < 20; count++) await engine.write(busy.next(KiB(100), 2), { sync: true })
+      expect(await engine.purge()).toEqual([])
+    }
+  }
+  await engine.write(idle.next(10, 2), { sync: true })
+  await grow()
+  expect(await diskBytes(disk)).toBeLessThan(MiB(9))
+  for (let count = 0; count < 100; count++) await engine.write(lagging.next(10, count), { sync: true })
+  await grow()
+  expect(await diskBytes(disk)).toBeGreaterThan(MiB(29))
+  await engine.close()
+  const reopened = await openRaftEngine({ fileSystem: disk, clock: time }, options)
+  expect([1, 2, 3].map((regionId) => reopened.lastIndex(regionId))).toEqual([600, 1, 100])
+  expect(reopened.firstIndex(3)).toBe(1)
+  await reopened.close()
+})
