@@ -116,7 +116,7 @@ const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly numbe
   'server/src/config/memory-budgets.ts': { maxRecordCacheBudgetBytes: [16_384, 65_536] },
   'storage/src/commands/command-yielder.ts': { keysPerClockCheck: tinyCounts },
   'storage/src/commands/scan-and-resolve-locks.ts': { resolveBatchLockCount: tinyCounts },
-  'storage/src/commands/prewrite.ts': { minBulkCheckMutationCount: [1, 2] },
+  'mvcc/src/batch-lookup.ts': { minSweepKeyCount: [1, 2], lookupPageSize: [1, 2] },
   'storage/src/cursor-scan.ts': { entriesPerClockCheck: tinyCounts },
   'storage/src/gc/garbage-collector.ts': {
     scanKeyCount: tinyCounts,

@@ -2,28 +2,23 @@ import {
   chain,
   checkArgument,
   checkBytes,
-  compareBytes,
   type EngineIterator,
   type EngineReader,
   is,
   isPromise,
   type MaybePromise,
   maxTimestamp,
+  type Timestamp,
 } from '@stratakv/core'
-import { MvccError, WriteConflictError } from './errors.ts'
-import { checkLockConflict, type IsolationLevel, type ReadView, readViewCheck } from './isolation.ts'
-import { decodeKey, timestampBytes, versionsEnd } from './key.ts'
+import { visitVersions } from './batch-lookup.ts'
+import { DefaultNotFoundError, MvccError, WriteConflictError } from './errors.ts'
+import { checkLockConflict, type ReadView, readViewCheck } from './isolation.ts'
+import { appendTs, decodeKey, timestampBytes, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
 import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
-import { loadValue } from './value.ts'
-import {
-  findVisiblePut,
-  peekUnfencedPut,
-  seekVersion,
-  skipNewerVersions,
-  timestampSuffix,
-  versionAt,
-} from './version-cursor.ts'
+import { loadValue, type ValueLocator } from './value.ts'
+import { findVisiblePut, peekUnfencedPut, seekVersion, versionAt } from './version-cursor.ts'
+import type { Write } from './write-record.ts'
 
 /**
  * Reads the value of one key at `view.readTs`; `undefined` when there is none.
@@ -88,12 +83,14 @@ function* readWithCursor(
 ): Steps<Uint8Array | undefined> {
   const found = seekVersion(cursor, key, seekTimestamp(view))
   if (isPromise(found)) yield* awaitPromise(found)
-  if (view.isolation === 'rc-check-ts') {
-    checkNoNewerVersion(cursor, key, view)
-    yield* skipNewerVersions(cursor, key, timestampSuffix(view.readTs))
-  }
-  const write = peekUnfencedPut(cursor, key) ?? (yield* findVisiblePut(cursor, key, view.readTs))
+  const write = yield* wait(findPut(cursor, key, view))
   return write === undefined ? undefined : yield* wait(loadValue(source, key, write))
+}
+
+/** Finds the visible put. The cursor must be where a seek to {@link seekTimestamp} leaves it. */
+function findPut(cursor: EngineIterator, key: Uint8Array, view: ReadView): MaybePromise<Write | undefined> {
+  if (view.isolation === 'rc-check-ts') checkNoNewerVersion(cursor, key, view)
+  return peekUnfencedPut(cursor, key) ?? runSteps(findVisiblePut(cursor, key, view.readTs))
 }
 
 /**
@@ -111,8 +108,8 @@ export function checkNoNewerVersion(cursor: EngineIterator, key: Uint8Array, vie
 export type ReadOutcome = Uint8Array | undefined | MvccError
 
 /**
- * Reads many keys at one timestamp. This is cheaper than single reads: one lookup finds all locks, and one cursor
- * visits the keys in order. The outcomes are in the order of `keys`, which may hold duplicates.
+ * Reads many keys at one timestamp. This is cheaper than single reads: one lookup finds all locks, another all long
+ * values, and adjacent keys share a seek. The outcomes are in the order of `keys`, which may hold duplicates.
  * @param keys encoded
  * @throws MvccCorruptionError, and errors of the engine. An MvccError is not thrown, but returned as the outcome of the
  * affected key
@@ -134,36 +131,30 @@ function* batchGetSteps(
   keys: readonly Uint8Array[],
   view: ReadView,
 ): Steps<readonly ReadOutcome[]> {
-  const locks = checksLocks(view.isolation) ? yield* wait(source.getMany('lock', keys)) : []
-  const sortedIndexes = [...keys.keys()].sort((left, right) => compareBytes(keys[left]!, keys[right]!))
+  const locks = view.isolation === 'rc' ? [] : yield* wait(source.getMany('lock', keys))
   const outcomes = new Array<ReadOutcome>(keys.length).fill(undefined)
-  const cursor = source.iterate('write', {
-    lowerBound: keys[sortedIndexes[0]!]!,
-    upperBound: versionsEnd(keys[sortedIndexes.at(-1)!]!),
-    expectedCount: keys.length,
-    prefixSeekSuffixBytes: timestampBytes,
-  })
-  try {
-    for (const index of sortedIndexes) {
-      const key = keys[index]!
-      const record = locks[index]
-      try {
-        const lock = record === undefined ? undefined : decodeLock(record)
-        const conflict = lock === undefined ? 'ignore' : checkLockConflict(key, lock, view)
-        if (conflict === 'ignore') outcomes[index] = yield* readWithCursor(cursor, source, key, view)
-        else if (conflict !== 'read-through') outcomes[index] = conflict
-        else if (lock?.kind === 'put') outcomes[index] = yield* wait(loadValue(source, key, lock))
-      } catch (error) {
-        if (!(error instanceof MvccError)) throw error
-        outcomes[index] = error
-      }
-    }
-  } finally {
-    cursor.close()
+  const longValues: { readonly index: number; readonly startTs: Timestamp }[] = []
+  const addPut = (index: number, put: ValueLocator | undefined) => {
+    if (put?.shortValue !== undefined) outcomes[index] = put.shortValue
+    else if (put !== undefined) longValues.push({ index, startTs: put.startTs })
   }
+  yield* visitVersions(source, keys, seekTimestamp(view), (cursor, index) => {
+    const [key, record] = [keys[index]!, locks[index]]
+    try {
+      const lock = record === undefined ? undefined : decodeLock(record)
+      const conflict = lock === undefined ? 'ignore' : checkLockConflict(key, lock, view)
+      if (conflict === 'ignore') return chain(findPut(cursor, key, view), (put) => addPut(index, put))
+      if (conflict !== 'read-through') outcomes[index] = conflict
+      else if (lock?.kind === 'put') addPut(index, lock)
+    } catch (error) {
+      if (!(error instanceof MvccError)) throw error
+      outcomes[index] = error
+    }
+  })
+  if (longValues.length === 0) return outcomes
+  const valueKeys = longValues.map(({ index, startTs }) => appendTs(keys[index]!, startTs))
+  const values = yield* wait(source.getMany('default', valueKeys))
+  for (const [at, { index, startTs }] of longValues.entries())
+    outcomes[index] = values[at] ?? new DefaultNotFoundError(decodeKey(keys[index]!), startTs)
   return outcomes
-}
-
-function checksLocks(isolation: IsolationLevel): boolean {
-  return isolation !== 'rc'
 }

@@ -11,6 +11,7 @@ import {
   maxTimestamp,
   type Timestamp,
 } from '@stratakv/core'
+import { PagedLookup, visitVersions } from './batch-lookup.ts'
 import { timestampBytes } from './key.ts'
 import { decodeLock, type Lock, lockFromMemory } from './lock-record.ts'
 import { awaitPromise, runSteps, type Steps } from './steps.ts'
@@ -42,6 +43,13 @@ export interface OverlappedWrite {
   readonly gcFence: Timestamp
 }
 
+/** The keys of a command, with their lock records and their newest write records. */
+interface KeyBatch {
+  readonly indexes: ReadonlyMap<Uint8Array, number>
+  readonly locks: PagedLookup<Uint8Array | undefined>
+  readonly newestWrites: PagedLookup<VersionedWrite | undefined>
+}
+
 export const mvccReaderCheck = is.implementing('MvccReader', 'loadLock', 'seekWrite')
 const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
 
@@ -54,6 +62,9 @@ export class MvccReader {
   private readonly source: EngineReader
   private readonly memoryLocks: MemoryLocks | undefined
   private cursor: EngineIterator | undefined
+  private batch: KeyBatch | undefined
+  /** The result of the last `seekWrite`, if it came from the batch and so did not move the cursor. */
+  private batchedWrite: VersionedWrite | 'none' | undefined
 
   /**
    * @param memoryLocks pessimistic locks of the region that are in memory only; if omitted, only locks on disk are read
@@ -65,18 +76,44 @@ export class MvccReader {
     this.memoryLocks = memoryLocks
   }
 
+  /**
+   * Announces the keys that the caller is going to read, in that order. Their locks and newest write records are then
+   * looked up in batches, when the first of them is needed. The source must be a snapshot, and later calls must pass the
+   * same `Uint8Array` objects to benefit.
+   */
+  expectKeys(keys: readonly Uint8Array[]): void {
+    checkArgument('keys', keys, is.byteArrays)
+    if (keys.length < 2) return
+    const { source } = this
+    this.batch = {
+      indexes: new Map(keys.map((key, index) => [key, index])),
+      locks: new PagedLookup(keys, (page) => source.getMany('lock', page)),
+      newestWrites: new PagedLookup(keys, (page) => runSteps(findNewestWrites(source, page))),
+    }
+  }
+
   /** The lock on `key`, in memory or on disk. @throws MvccCorruptionError */
   loadLock(key: Uint8Array): MaybePromise<Lock | undefined> {
     checkBytes('key', key)
     const inMemory = this.memoryLocks?.get(key)
     if (inMemory !== undefined) return lockFromMemory(inMemory)
-    return chain(this.source.get('lock', key), (record) => (record === undefined ? undefined : decodeLock(record)))
+    const index = this.batch?.indexes.get(key)
+    const found = index === undefined ? this.source.get('lock', key) : this.batch!.locks.get(index)
+    return chain(found, (record) => (record === undefined ? undefined : decodeLock(record)))
   }
 
   /** The newest record of `key` committed at or below `timestamp`, of any kind. */
   seekWrite(key: Uint8Array, timestamp: Timestamp): MaybePromise<VersionedWrite | undefined> {
     checkBytes('key', key)
     checkArgument('timestamp', timestamp, is.bigint)
+    const index = timestamp === maxTimestamp ? this.batch?.indexes.get(key) : undefined
+    if (index !== undefined) {
+      return chain(this.batch!.newestWrites.get(index), (newest) => {
+        this.batchedWrite = newest ?? 'none'
+        return newest
+      })
+    }
+    this.batchedWrite = undefined
     const cursor = this.writeCursor()
     return chain(seekVersion(cursor, key, timestamp), () => versionAt(cursor, key))
   }
@@ -84,6 +121,9 @@ export class MvccReader {
   /** The next older record of `key`. The previous call must have been `seekWrite` or `nextWrite` for the same key. */
   nextWrite(key: Uint8Array): MaybePromise<VersionedWrite | undefined> {
     checkBytes('key', key)
+    const previous = this.batchedWrite
+    if (previous === 'none' || previous?.commitTs === 0n) return undefined
+    if (previous !== undefined) return this.seekWrite(key, previous.commitTs - 1n)
     const cursor = this.writeCursor()
     if (!cursor.valid) return undefined
     return chain(cursor.next(), () => versionAt(cursor, key))
@@ -160,17 +200,6 @@ export class MvccReader {
     }
   }
 
-  /** True when the write column family holds anything in `[lowerBound, upperBound)`. */
-  hasWrites(lowerBound: Uint8Array, upperBound: Uint8Array): MaybePromise<boolean> {
-    checkBytes('lowerBound', lowerBound)
-    checkBytes('upperBound', upperBound)
-    const cursor = this.source.iterate('write', { lowerBound, upperBound, keysOnly: true, expectedCount: 1 })
-    const found = cursor.seekToFirst()
-    if (isPromise(found)) return found.finally(() => cursor.close())
-    cursor.close()
-    return found
-  }
-
   /** Idempotent; the next read opens a new cursor. */
   close(): void {
     this.cursor?.close()
@@ -181,6 +210,14 @@ export class MvccReader {
     this.cursor ??= this.source.iterate('write', { expectedCount: 1, prefixSeekSuffixBytes: timestampBytes })
     return this.cursor
   }
+}
+
+function* findNewestWrites(source: EngineReader, keys: readonly Uint8Array[]): Steps<(VersionedWrite | undefined)[]> {
+  const newest = new Array<VersionedWrite | undefined>(keys.length).fill(undefined)
+  yield* visitVersions(source, keys, maxTimestamp, (cursor, index) => {
+    newest[index] = versionAt(cursor, keys[index]!)
+  })
+  return newest
 }
 
 /** Runs `body` with a reader, and closes the reader afterwards, even if `body` throws. */

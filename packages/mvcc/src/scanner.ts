@@ -9,10 +9,11 @@ import {
 } from '@stratakv/core'
 import { KeyIsLockedError, type MvccError, WriteConflictError } from './errors.ts'
 import { checkLockConflict, isolationLevelCheck, type ReadView } from './isolation.ts'
-import { decodeKey, keyOf } from './key.ts'
+import { appendTs, decodeKey, keyOf, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
 import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 import { loadValue, type ValueLocator } from './value.ts'
+import { stepsBeforeSeek } from './version-cursor.ts'
 
 export interface ScanOptions extends ReadView {
   /** Encoded key, inclusive; empty or omitted is unbounded. */
@@ -44,6 +45,8 @@ export interface ScanLimits {
 const maxWindowEntries = 256
 const maxWindowKeys = 4096
 const defaultWindowEntries = 16
+/** Fewer long values in a window are looked up one by one, which the record cache can serve. */
+const minValueCursorEntries = 8
 
 /** The visible put of a key, or the conflict that reading the key runs into unless its lock decides the outcome. */
 interface Version {
@@ -65,6 +68,8 @@ export abstract class Scanner {
   protected readonly writeCursor: EngineIterator
   /** The locks of the current window. Always `undefined` at isolation level `rc` (read committed), which ignores locks. */
   private lockCursor: EngineIterator | undefined
+  /** Steps over the long values of the current window, as long as they are close to each other. */
+  private valueCursor: EngineIterator | undefined
   /** The versions of the current window that have not been returned yet, the next one last. */
   private versions: Version[] = []
   /** The range after the current window. */
@@ -104,6 +109,12 @@ export abstract class Scanner {
     this.state = 'closed'
     this.writeCursor.close()
     this.lockCursor?.close()
+    this.closeValueCursor()
+  }
+
+  private closeValueCursor(): void {
+    this.valueCursor?.close()
+    this.valueCursor = undefined
   }
 
   private *scanSteps({ limit }: ScanLimits): Steps<ScanEntry[]> {
@@ -140,10 +151,42 @@ export abstract class Scanner {
       }
       if (found === undefined) continue
       if (found instanceof WriteConflictError) throw found
-      const value = this.options.keysOnly ? emptyBytes : loadValue(this.source, key, found)
-      return { key: decodeKey(key), value: isPromise(value) ? yield* awaitPromise(value) : value }
+      const value = this.options.keysOnly ? emptyBytes : (found.shortValue ?? (yield* this.loadLongValue(key, found)))
+      return { key: decodeKey(key), value }
     }
     return undefined
+  }
+
+  private *loadLongValue(key: Uint8Array, put: ValueLocator): Steps<Uint8Array> {
+    const cursor = this.valueCursor
+    if (cursor !== undefined) {
+      const target = appendTs(key, put.startTs)
+      for (let step = 0; cursor.valid && step <= stepsBeforeSeek; step++) {
+        const order = this.compare(cursor.key, target)
+        if (order === 0) return cursor.value
+        if (order > 0) break
+        const moved = this.options.order === 'ascending' ? cursor.next() : cursor.prev()
+        if (isPromise(moved)) yield* awaitPromise(moved)
+      }
+      // Stepping over many old versions would read all of their values.
+      this.closeValueCursor()
+    }
+    return yield* wait(loadValue(this.source, key, put))
+  }
+
+  /** @param versions those of the window, in scan order */
+  private *openValueCursor(versions: readonly Version[]): Steps<void> {
+    this.closeValueCursor()
+    if (this.options.keysOnly || versions.length < minValueCursorEntries) return
+    const long = versions.filter(
+      ({ found }) => !(found instanceof WriteConflictError) && found.shortValue === undefined,
+    )
+    if (long.length < minValueCursorEntries) return
+    const isAscending = this.options.order === 'ascending'
+    const [first, last] = isAscending ? [long[0]!, long.at(-1)!] : [long.at(-1)!, long[0]!]
+    const cursor = this.source.iterate('default', { lowerBound: first.key, upperBound: versionsEnd(last.key) })
+    this.valueCursor = cursor
+    yield* wait(isAscending ? cursor.seekToFirst() : cursor.seekToLast())
   }
 
   private *readWindow(maxEntries: number): Steps<void> {
@@ -169,6 +212,7 @@ export abstract class Scanner {
         break
       }
     }
+    if (this.state === 'open') yield* this.openValueCursor(versions)
     this.versions = versions.reverse()
     const window = { lowerBound: this.lowerBound, upperBound: this.upperBound, expectedCount: 1 }
     if (this.state !== 'open') return

@@ -7,7 +7,7 @@ import { decodeWrite, isFenced, type VersionedWrite, type Write } from './write-
  * Number of `next` calls a cursor tries before it seeks. A `next` costs a fraction of a seek, and most keys have few
  * versions. (TiKV's `SEEK_BOUND` is also 8.)
  */
-const stepsBeforeSeek = 8
+export const stepsBeforeSeek = 8
 
 /** Encodes `timestamp` as the last eight bytes of a versioned key, for {@link isAtOrBelow}. */
 export function timestampSuffix(timestamp: Timestamp): Uint8Array {

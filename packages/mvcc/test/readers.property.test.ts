@@ -11,6 +11,7 @@ import {
   encodeLock,
   encodeWrite,
   MvccError,
+  MvccReader,
   openScanner,
   pointGet,
   type ReadView,
@@ -49,6 +50,8 @@ describe.each(seeds)('readers compared with the reference implementation, seed %
       const requested = Array.from({ length: 20 }, () =>
         random.uint32() % 5 === 0 ? `missing${random.uint32() % 9}` : data[random.uint32() % data.length]!.name,
       )
+      // Long runs of adjacent keys are read by stepping instead of seeking.
+      if (random.uint32() % 2 === 0) requested.splice(2, 18, ...data.map(({ name }) => name))
       const expected = requested.map((name) => {
         const known = data.find((each) => each.name === name)
         return known && naiveRead(known, view)
@@ -61,6 +64,27 @@ describe.each(seeds)('readers compared with the reference implementation, seed %
     }
   })
 
+  it('find the same locks and write records with and without announced keys', async () => {
+    const source = await stored(data)
+    const keys = ['missing', ...data.map(({ name }) => name)].filter(() => random.uint32() % 8 > 0).map(key)
+    const readAll = async (reader: MvccReader) => {
+      const found: unknown[] = []
+      for (const each of keys)
+        found.push(
+          await reader.loadLock(each),
+          await reader.seekWrite(each, maxTimestamp),
+          await reader.nextWrite(each),
+        )
+      reader.close()
+      return found.map((record, index) => (index % 3 === 2 && found[index - 1] === undefined ? undefined : record))
+    }
+    for (const engine of [source, asyncEngine(source)]) {
+      const batched = new MvccReader(engine)
+      batched.expectKeys(keys)
+      expect(await readAll(batched)).toEqual(await readAll(new MvccReader(engine)))
+    }
+  })
+
   it('scan both ways, whole and in parts', async () => {
     const source = await stored(data)
     for (const view of views) {
@@ -69,7 +93,7 @@ describe.each(seeds)('readers compared with the reference implementation, seed %
         const upper = to === from ? '' : to
         const inRange = data.filter(({ name }) => name >= from && (upper === '' || name < upper))
         const expected = naiveScan(order === 'ascending' ? inRange : inRange.toReversed(), view)
-        const limit = 1 + (random.uint32() % 12)
+        const limit = 1 + (random.uint32() % 30)
         for (const reader of [source, asyncEngine(source)]) {
           const options = {
             ...view,

@@ -162,16 +162,6 @@ describe('MvccReader', () => {
     expect(await reader.loadLock(key('a'))).toMatchObject({ ...inMemory, kind: 'pessimistic', txnSize: 0 })
     expect(await reader.loadLock(key('b'))).toBeUndefined()
   })
-
-  it('reports whether a range has any writes', async () => {
-    const store = new PercolatorStore()
-    await store.placeWrite('b', 5n, createRollback(5n, false))
-    for (const source of [store.engine, asyncEngine(store.engine)]) {
-      const reader = new MvccReader(source)
-      expect(await reader.hasWrites(key('a'), key('b'))).toBe(false)
-      expect(await reader.hasWrites(key('a'), key('c'))).toBe(true)
-    }
-  })
 })
 
 describe('a scan for locks', () => {

@@ -55,9 +55,23 @@ it('postpones the compaction while deletes continue, but not for ever', async ()
   for (let second = 0; second < 65; second++) {
     if (second === 55) expect(compacted).toEqual([])
     deleteKeys(1, 5000)
-    await clock.advance(1000)
+    await clock.advance(500)
+    deleteKeys(1, 5000)
+    await clock.advance(500)
   }
   expect(compacted).toEqual(['write 1-2'])
+})
+
+it('compacts right after a burst of deletes, but not after each of a series of bursts', async () => {
+  const { clock, space, compacted, deleteKeys } = setUp()
+  space.start()
+  for (let burst = 0; burst < 15; burst++) {
+    deleteKeys(1, 5000)
+    await clock.advance(3000)
+    expect(compacted).toEqual(['write 1-2'])
+  }
+  space.close()
+  clock.assertIdle()
 })
 
 it('compacts a whole column family with tombstones that it has not counted, at most once per interval', async () => {

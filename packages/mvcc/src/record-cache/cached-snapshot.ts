@@ -94,7 +94,28 @@ export class CachedSnapshot implements EngineSnapshot {
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
-    return this.engine.getMany(cf, keys)
+    // A raw key is looked up by a version, and the cache holds only the newest.
+    const isCacheable = (cf === 'lock' || (cf === 'default' && this.cache.records.raw === undefined)) && this.isOpen
+    if (!isCacheable) return this.engine.getMany(cf, keys)
+    const table = this.cache.records[cf]
+    const misses: { readonly index: number; readonly slot: number }[] = []
+    const values = keys.map((key, index) => {
+      const slot = table.slotOf(key)
+      const record = table.isUnchangedSince(this.completedSequence, slot) ? table.find(slot, key) : 'unknown'
+      if (record === 'unknown') misses.push({ index, slot })
+      return typeof record === 'string' ? undefined : record.value
+    })
+    this.cache.lookups.add(keys.length - misses.length, cf, 'hit')
+    if (misses.length === 0) return values
+    this.cache.lookups.add(misses.length, cf, 'miss')
+    const missedKeys = misses.map(({ index }) => keys[index]!)
+    return chain(this.engine.getMany(cf, missedKeys), (found) => {
+      for (const [at, { index, slot }] of misses.entries()) {
+        values[index] = found[at]
+        if (table.isUnchangedSince(this.completedSequence, slot)) table.insert(slot, missedKeys[at]!, found[at])
+      }
+      return values
+    })
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {

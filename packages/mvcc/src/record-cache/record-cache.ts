@@ -56,7 +56,7 @@ const recordCacheOptionsCheck = is.object<RecordCacheOptions>({
  * a key. A transaction looks up the same write record twice, to read the key and to check for conflicts, and each
  * lookup is a seek, the most expensive engine read.
  *
- * Three kinds of snapshot reads use the cache: `get`, cursors over write records or versions of raw keys with
+ * Three kinds of snapshot reads use the cache: `get` and `getMany`, cursors over write records or versions of raw keys with
  * {@link IterateOptions.prefixSeekSuffixBytes}, and cursors over the newest versions of raw keys with
  * {@link IterateOptions.newestOnlySuffixBytes}. All other calls go directly to the engine.
  *

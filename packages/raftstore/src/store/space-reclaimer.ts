@@ -44,6 +44,8 @@ interface Candidate extends DeletedKeys {
 const minReclaimableBytes = MiB(4)
 /** While deletes continue in a range, its compaction is postponed for at most this many checks. */
 const maxPostponedChecks = 6
+/** A burst of deletes, such as a GC round, has ended after this time without another delete in its range. */
+const burstGapMs = 1000
 /** Minimum time between two compactions of a region on a nearly full disk, however many keys are deleted. */
 const lowSpaceCooldownMs = 60_000
 /** Stands for the number of keys in a range if the engine cannot estimate it. */
@@ -69,6 +71,8 @@ export class SpaceReclaimer {
   /** By candidate or column family. */
   readonly #cooldownUntil = new Map<string, Instant>()
   #timer: Timer | undefined
+  /** Set while a range with many tombstones waits for the end of its burst. */
+  #burstTimer: Timer | undefined
   #isClosed = false
 
   constructor(deps: SpaceReclaimerDeps, options: CompactionOptions) {
@@ -90,6 +94,7 @@ export class SpaceReclaimer {
   close(): void {
     this.#isClosed = true
     this.#timer?.cancel()
+    this.#burstTimer?.cancel()
   }
 
   recordDeletes(regionId: RegionId, deleted: DeletedKeys): void {
@@ -106,6 +111,36 @@ export class SpaceReclaimer {
       firstDeletedAt: earlier.firstDeletedAt,
       lastDeletedAt: now,
     })
+    if (this.#burstTimer === undefined && this.#isBurst(id)) this.#awaitBurstEnd()
+  }
+
+  /** True if the range may be compacted without waiting for a check. That happens at most once in several checks. */
+  #isBurst(id: string): boolean {
+    const keyCount = this.#candidates.get(id)?.keyCount ?? 0
+    return keyCount >= Math.max(1, this.#options.minTombstones) && !this.#isCoolingDown(`burst ${id}`)
+  }
+
+  #awaitBurstEnd(): void {
+    if (this.#isClosed || this.#timer === undefined) return
+    this.#burstTimer = this.#deps.clock.after(burstGapMs, async () => {
+      await this.#compactEndedBursts().catch((error) => this.#isClosed || this.#deps.onError(error))
+      this.#burstTimer = undefined
+      if ([...this.#candidates.keys()].some((id) => this.#isBurst(id))) this.#awaitBurstEnd()
+    })
+  }
+
+  async #compactEndedBursts(): Promise<void> {
+    const { engine, clock } = this.#deps
+    const { checkIntervalMs, tombstonesPercent } = this.#options
+    for (const id of [...this.#candidates.keys()]) {
+      if (this.#isClosed || engine.flowControlFactors?.rangeDeletionCount) return
+      const candidate = this.#candidates.get(id)
+      if (candidate === undefined || !this.#isBurst(id) || clock.now() - candidate.lastDeletedAt < burstGapMs) continue
+      this.#cooldownUntil.set(`burst ${id}`, clock.now() + maxPostponedChecks * checkIntervalMs)
+      const { cf, start, end, keyCount } = candidate
+      if (100 * keyCount >= tombstonesPercent * engine.approximateKeyCount!(cf, start, end))
+        await this.#compact(id, candidate)
+    }
   }
 
   /** For a nearly full disk: compacts the range with the most deleted keys, however few they are. */

@@ -1,16 +1,7 @@
-import {
-  checkArgument,
-  compareBytes,
-  equalBytes,
-  is,
-  MaxTimestampNotSyncedError,
-  maxTimestamp,
-  type Timestamp,
-} from '@stratakv/core'
+import { checkArgument, equalBytes, is, MaxTimestampNotSyncedError, maxTimestamp, type Timestamp } from '@stratakv/core'
 import {
   AssertionFailedError,
   type AssertionLevel,
-  appendTs,
   assertionLevelCheck,
   type CommitKind,
   CommitTsTooLargeError,
@@ -106,13 +97,6 @@ export interface PrewriteResponse {
   /** Commit timestamp of a one-phase commit; 0 when there was none. */
   readonly onePhaseCommitTs: Timestamp
 }
-
-/**
- * A request with at least this many mutations first checks for any write record between its smallest and largest key.
- * If there is none, as in a bulk load into a new range, the per-key constraint checks are skipped (TiKV
- * `commands/prewrite.rs`).
- */
-export const minBulkCheckMutationCount = 13
 
 const mutationCheck = is.having<Mutation>({
   kind: mutationKindCheck,
@@ -279,7 +263,7 @@ class Prewriter implements TxnConcurrencyControl {
   }
 
   private *prewriteAll(reader: MvccReader): Steps<WriteResult<PrewriteResponse>> {
-    const mode = yield* this.resolveMode(reader)
+    const mode = this.mode()
     const locked: KeyIsLockedError[] = []
     let lockedBytes = 0
     let failedAssertion: AssertionFailedError | undefined
@@ -394,24 +378,11 @@ class Prewriter implements TxnConcurrencyControl {
     return { changes: [], response, keyGuards: this.guards }
   }
 
-  private *resolveMode(reader: MvccReader): Steps<PrewriteProperties['mode']> {
+  private mode(): PrewriteProperties['mode'] {
     const { forUpdateTs = 0n, isRetryRequest = false, skipConstraintCheck = false } = this.request
-    if (isPessimistic(this.request)) return { type: 'pessimistic', forUpdateTs, isRetryRequest }
-    const shouldSkipCheck = skipConstraintCheck || (yield* this.rangeHasNoWrites(reader))
-    return { type: 'optimistic', skipsConstraintCheck: shouldSkipCheck }
-  }
-
-  private *rangeHasNoWrites(reader: MvccReader): Steps<boolean> {
-    if (this.mutations.length < minBulkCheckMutationCount) return false
-    let smallest = this.mutations[0]!.key
-    let largest = smallest
-    for (const { key } of this.mutations) {
-      if (compareBytes(key, smallest) < 0) smallest = key
-      else if (compareBytes(key, largest) > 0) largest = key
-    }
-    // The exclusive upper bound still covers all records of `largest`: versions sort newest first, and none has
-    // timestamp 0.
-    return !(yield* wait(reader.hasWrites(smallest, appendTs(largest, 0n))))
+    return isPessimistic(this.request)
+      ? { type: 'pessimistic', forUpdateTs, isRetryRequest }
+      : { type: 'optimistic', skipsConstraintCheck: skipConstraintCheck }
   }
 
   private properties(mode: PrewriteProperties['mode']): PrewriteProperties {

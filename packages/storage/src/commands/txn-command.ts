@@ -39,7 +39,10 @@ export function txnCommand<R>(spec: TxnCommandSpec<R>): WriteCommand<R> {
     isHighPriority: spec.isHighPriority ?? false,
     process(snapshot: KvSnapshot, env: CommandEnv): MaybePromise<WriteResult<R>> {
       for (const key of spec.keys) checkKeyInRegion(key, snapshot.region)
-      return withReader(snapshot, snapshot.locks, (reader) => spec.processWrite(reader, env, snapshot.locks))
+      return withReader(snapshot, snapshot.locks, (reader) => {
+        reader.expectKeys(spec.keys)
+        return spec.processWrite(reader, env, snapshot.locks)
+      })
     },
   }
 }

@@ -11,7 +11,7 @@ import {
   WriteConflictError,
 } from '@stratakv/mvcc'
 import { describe, expect, it } from 'vitest'
-import { minBulkCheckMutationCount, type PrewriteRequest, prewriteCommand } from '../../src/commands/prewrite.ts'
+import { type PrewriteRequest, prewriteCommand } from '../../src/commands/prewrite.ts'
 import { bytes, wholeRegion } from '../memory-kv.ts'
 import { CommandRunner, context, key, prewriteRequest, put } from './command-runner.ts'
 
@@ -127,11 +127,9 @@ describe('a prewrite that arrives after its commit', () => {
 })
 
 describe('a large optimistic prewrite', () => {
-  const many = Array.from({ length: minBulkCheckMutationCount }, (_, index) =>
-    put(`k${String(index).padStart(2, '0')}`),
-  )
+  const many = Array.from({ length: 100 }, (_, index) => put(`k${String(index).padStart(2, '0')}`))
 
-  it('checks the whole range for records once', async () => {
+  it('needs one cursor for an empty range', async () => {
     const runner = new CommandRunner()
     let cursors = 0
     const snapshotOf = runner.kv.snapshot.bind(runner.kv)
@@ -150,7 +148,7 @@ describe('a large optimistic prewrite', () => {
   })
 
   it('checks each key if the range has records', async () => {
-    for (const name of ['k00', 'k12']) {
+    for (const name of ['k00', 'k12', 'k99']) {
       const runner = new CommandRunner()
       await runner.placeWrite(name, 9n, createWrite('put', 8n))
       await expect(prewrite(runner, 5n, many)).rejects.toBeInstanceOf(WriteConflictError)
