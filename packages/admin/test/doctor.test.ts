@@ -348,6 +348,14 @@ describe('a corrupted RocksDB', () => {
   })
 })
 
+it('reports a LevelDB that has lost all its data with its write-ahead log, and the node does not start on it', async () => {
+  await rm(dataDir, { recursive: true })
+  await (await StorageNode.open({ dataDir, config: { 'storage.engine': 'level' } })).close()
+  await rm(await kvFile(/\.log$/))
+  await expect(StorageNode.open({ dataDir })).rejects.toThrow('the store identity is missing')
+  expect(await codes()).toEqual(['ENGINE_WRITES_LOST'])
+})
+
 describe('a corrupted LevelDB', () => {
   beforeEach(async () => {
     await rm(dataDir, { recursive: true })

@@ -100,6 +100,16 @@ export class DirectoryInspection {
     const pd = await this.#checkPlacementDriver(isPdExpected)
     const isCustom = marker === undefined ? looksCustom : marker.engine === 'custom'
     const { store, records } = isCustom ? await this.#skipEngine(marker) : await this.#checkEngine(marker)
+    if (store !== undefined && store.identity === undefined && marker?.clusterId !== undefined) {
+      const [location, detail] = [`${this.#path}/${engineDirectory}`, 'the store identity is missing or unreadable']
+      this.#findings.add({
+        severity: 'error',
+        code: 'ENGINE_WRITES_LOST',
+        location,
+        detail,
+        advice: replaceStoreAdvice,
+      })
+    }
     await checkRaftLog(this.#deps, this.#path, marker, this.#findings)
     const clusterIds = { marker: marker?.clusterId, pd: pd?.clusterId, kv: store?.identity?.clusterId }
     this.#checkClusterIds(clusterIds)

@@ -1,6 +1,7 @@
 import type { Profiler } from 'node:inspector'
 import { toFrame } from '../call-frame.ts'
 import type { ProfileBuilder, SampleType, StackId } from '../stacks/profile-builder.ts'
+import { addonFunctionNames } from './addon-functions.ts'
 import { beginRecording } from './cpu-sampler.ts'
 
 /**
@@ -67,8 +68,11 @@ function buildStacks(builder: ProfileBuilder, nodes: readonly Profiler.ProfileNo
   const callers = new Map<number, number>()
   for (const { id, children = [] } of nodes) for (const child of children) callers.set(child, id)
   stacks.set(root.id, 0)
+  const addonNames = addonFunctionNames()
   for (const { id, callFrame } of others) {
-    stacks.set(id, builder.stack(stacks.get(callers.get(id)!)!, builder.frame(toFrame(callFrame))))
+    const isAddon = callFrame.url === '' && callFrame.lineNumber < 0 && addonNames.has(callFrame.functionName)
+    const frame = toFrame(isAddon ? { ...callFrame, functionName: '(native addon)' } : callFrame)
+    stacks.set(id, builder.stack(stacks.get(callers.get(id)!)!, builder.frame(frame)))
   }
   return stacks
 }

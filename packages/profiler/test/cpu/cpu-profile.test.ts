@@ -1,4 +1,5 @@
 import type { Profiler } from 'node:inspector'
+import { createRequire } from 'node:module'
 import { expect, test } from 'vitest'
 import { addCpuProfile, cpuSampleTypes } from '../../src/cpu/cpu-profile.ts'
 import { beginRecording } from '../../src/cpu/cpu-sampler.ts'
@@ -36,4 +37,17 @@ test('the time of a sample injected when another recording starts goes to the pr
 
 test('a recording that stopped before its first real sample adds nothing', async () => {
   expect(await wallOf({ samples: [2], timeDeltas: [2] })).toEqual({})
+})
+
+test('does not name the function of a native addon, because V8 picks an arbitrary one', async () => {
+  const require = createRequire(import.meta.url)
+  require('@datadog/pprof')
+  const addon = Object.values(require.cache).find((module) => /pprof.*\.node$/.test(module?.id ?? ''))!.exports
+  const name = Object.keys(addon).find((key) => typeof addon[key] === 'function')!
+  const nodes = [
+    { id: 1, callFrame: frame('(root)'), children: [2, 3] },
+    { id: 2, callFrame: { ...frame(name), lineNumber: -1 } },
+    { id: 3, callFrame: frame(name) },
+  ]
+  expect(await wallOf({ nodes, samples: [2, 3], timeDeltas: [0, 30] })).toEqual({ '(native addon)': 30, [name]: 70 })
 })

@@ -1,4 +1,4 @@
-import { type Checksum, type KvEngine, type RaftLogEngine, withComponent } from '@stratakv/core'
+import { type Checksum, EngineCorruptionError, type KvEngine, type RaftLogEngine, withComponent } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { type Codecs, verifyCodecs } from '@stratakv/raft-engine/verify-codecs'
 import { storeIdentKey } from '@stratakv/raftstore'
@@ -83,11 +83,12 @@ async function openEngine(runtime: NodeRuntime, directory: DataDirectory | undef
   }
   if (!engine.supports.durable)
     throw invalid('it is not durable, but the node has a data directory: set storage.engine = "memory"')
-  if (runtime.parts.engine === undefined) return { engine, engineDirectoryName }
   if (engineDirectoryName === customEngineDirectory) await directory.claimEngine('custom')
-  if (directory.clusterId !== undefined && (await engine.get('default', storeIdentKey)) === undefined)
-    throw invalid(`it is empty, but ${directory.path} holds a store: use the engine that the store was created with`)
-  return { engine, engineDirectoryName }
+  if (directory.clusterId === undefined || (await engine.get('default', storeIdentKey)) !== undefined)
+    return { engine, engineDirectoryName }
+  if (runtime.parts.engine === undefined)
+    throw new EngineCorruptionError(directory.enginePath, 'the store identity is missing: run "stratakv doctor"')
+  throw invalid(`it is empty, but ${directory.path} holds a store: use the engine that the store was created with`)
 }
 
 async function openRaftLog(runtime: NodeRuntime, directory: DataDirectory | undefined, codecs: Codecs) {
