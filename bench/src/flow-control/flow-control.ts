@@ -163,7 +163,7 @@ async function run(context: BenchContext): Promise<void> {
       report.note(
         `${name}: the cores of this machine were busy for ${(cpuUtilization() * 100).toFixed(0)} % of the time.`,
       )
-      if (!quick && factor > 0 && running.length === variants.length) writeFileSync(chartFile, chartOf(name, results))
+      if (!quick && factor > 0 && running.length > 1) writeFileSync(chartFile, chartOf(name, results))
     }
     report.note(
       'All variants run concurrently, each on its own cluster. Latencies are measured from the scheduled start of a write.',

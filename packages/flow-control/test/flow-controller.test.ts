@@ -86,17 +86,16 @@ describe('flow controller', () => {
     expect(isCharged).toBe(true)
   })
 
-  it('absorbs bursts of a second, but rejects commands early under sustained overload', async () => {
+  it('slows down a bounded number of callers without rejecting any, however long they keep it busy', async () => {
     await limitTo(10_000)
-    await controller.charge(5_000, far, 'normal')
-    expect(controller.admit(normal)).toBe('admitted')
-    for (let passed = 0; passed < 1_500; passed += 100) {
-      await clock.advance(100)
-      void controller.charge(1_000, far, 'normal')
-    }
-    expect(controller.admit(normal)).toMatchObject({ retryAfterMs: expect.any(Number) })
-    await clock.advance(2_000)
-    expect(controller.admit(normal)).toBe('admitted')
+    const outcomes: unknown[] = []
+    const callers = Array.from({ length: 8 }, async () => {
+      for (let count = 0; count < 10; count++)
+        outcomes.push(controller.admit(normal), await controller.charge(1_000, far, 'normal'))
+    })
+    await clock.advance(9_000)
+    await Promise.all(callers)
+    expect(new Set(outcomes)).toEqual(new Set(['admitted', 'charged']))
   })
 
   it('refunds a failed write', async () => {

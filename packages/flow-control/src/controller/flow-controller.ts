@@ -54,12 +54,7 @@ export interface FlowControllerDeps {
  * its latches.
  */
 const maxWaitMs = 1_000
-/**
- * Maximum wait under sustained overload, that is, once writes have been queuing for {@link overloadAfterMs}. Commands
- * that would wait longer are rejected.
- */
-const maxOverloadWaitMs = 100
-const overloadAfterMs = 1_000
+const minRetryAfterMs = 100
 const maxRecordedActions = 1_000
 const metricsIntervalMs = 1_000
 
@@ -74,8 +69,8 @@ const flowControllerDepsCheck = is.having<FlowControllerDeps>({
 /**
  * Monitors the engine's compaction backlog and throttles clients according to a {@link FlowPolicy}.
  *
- * A short burst may wait for up to a second. Under sustained overload, queuing only adds latency without adding
- * throughput, so commands are rejected early, before they acquire latches, and admitted ones wait for at most 0.1 s.
+ * Writes wait in arrival order for up to a second. Commands that would wait longer are rejected before they acquire
+ * latches. Rejecting sooner would only add latency, because TiKV's clients back off for one to two seconds.
  */
 export class FlowController implements WriteAdmission {
   readonly #deps: FlowControllerDeps
@@ -88,8 +83,6 @@ export class FlowController implements WriteAdmission {
   /** Bytes of client writes charged to the rate limiter since the last observation. */
   #chargedBytes = 0
   #wasLimitReached = false
-  /** Last time at which a write did not have to wait. */
-  #lastNoWaitAt: Instant
   #reportedAt: Instant
   #bytesSinceReport = 0
   #timer: Timer | undefined
@@ -102,8 +95,7 @@ export class FlowController implements WriteAdmission {
     this.#limiter = new WriteRateLimiter(deps, { maxWaitMs })
     this.#metrics = createFlowMetrics(deps.telemetry ?? noTelemetry())
     this.#policy = policy
-    this.#lastNoWaitAt = deps.clock.now()
-    this.#reportedAt = this.#lastNoWaitAt
+    this.#reportedAt = deps.clock.now()
     this.#schedule()
   }
 
@@ -153,13 +145,9 @@ export class FlowController implements WriteAdmission {
     checkArgument('request', request, admissionRequestCheck)
     if (request.isHighPriority || this.#limits === noLimits) return 'admitted'
     const { waitMs } = this.#limiter
-    const now = this.#deps.clock.now()
-    if (waitMs === 0) this.#lastNoWaitAt = now
-    const isOverloaded = now - this.#lastNoWaitAt > overloadAfterMs
-    const isWaitTooLong = waitMs > (isOverloaded ? maxOverloadWaitMs : maxWaitMs)
-    if (!isWaitTooLong && !this.#shouldDiscard()) return 'admitted'
+    if (waitMs <= maxWaitMs && !this.#shouldDiscard()) return 'admitted'
     this.#wasLimitReached = true
-    return rejectionFor(Math.max(maxOverloadWaitMs, waitMs))
+    return rejectionFor(Math.max(minRetryAfterMs, waitMs))
   }
 
   charge(
@@ -246,7 +234,6 @@ export class FlowController implements WriteAdmission {
   }
 
   #apply(limits: FlowLimits): void {
-    if (this.#limits === noLimits) this.#lastNoWaitAt = this.#deps.clock.now()
     this.#limits = limits.bytesPerSecond === Number.POSITIVE_INFINITY && limits.discardRatio === 0 ? noLimits : limits
     if (limits.bytesPerSecond !== this.#limiter.bytesPerSecond) this.#limiter.bytesPerSecond = limits.bytesPerSecond
   }
