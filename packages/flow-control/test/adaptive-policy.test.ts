@@ -206,4 +206,57 @@ describe('adaptive policy on RocksDB', () => {
       expect(state.totalBytes).toBeGreaterThan(0.9 * 0.75 * 6000 * diskBytesPerStep)
     },
   )
+
+  /** Flushes and compactions share a disk of 1.45 MiB/s. Each flush writes all waiting memtables to one L0 file. */
+  class SlowStore {
+    waiting = 0
+    maxWaiting = 0
+    level0Files: number
+    #activeMiB = 0
+    #flush = { count: 0, leftMiB: 0 }
+    #compaction = { count: 0, leftMiB: 0 }
+
+    constructor(level0Files: number) {
+      this.level0Files = level0Files
+    }
+
+    /** Advances by 100 ms. */
+    step(writtenMiB: number): void {
+      this.#activeMiB += writtenMiB
+      if (this.#activeMiB >= 2.5) [this.#activeMiB, this.waiting] = [this.#activeMiB - 2.5, this.waiting + 1]
+      this.maxWaiting = Math.max(this.maxWaiting, this.waiting)
+      if (this.#flush.count === 0) this.#flush = { count: this.waiting, leftMiB: 2.5 * this.waiting }
+      if (this.#compaction.count === 0 && this.level0Files >= 4)
+        this.#compaction = { count: this.level0Files, leftMiB: 11 }
+      const jobs = [this.#flush, this.#compaction].filter(({ count }) => count > 0)
+      for (const job of jobs) {
+        job.leftMiB -= 0.145 / jobs.length
+        if (job.leftMiB > 0) continue
+        if (job === this.#flush) this.waiting -= job.count
+        this.level0Files += job === this.#flush ? 1 : -job.count
+        job.count = 0
+      }
+    }
+  }
+
+  it.each([1, 2, 3])('leaves headroom for a follower that compacts %d flushes before its leader', (lead) => {
+    const slow = 11
+    const policy = new AdaptivePolicy(adaptiveThresholds(20, { ...stalls, immutableMemtables: { slow, stop: 12 } }))
+    const [leader, follower] = [new SlowStore(0), new SlowStore(lead)]
+    for (let step = 1, limit = unlimited; step <= 6000; step++) {
+      const chargedBytes = Math.min(MiB(0.2), limit / 10)
+      for (const store of [leader, follower]) store.step(chargedBytes / MiB(1))
+      const backlogs = (['default', 'lock'] as const).map((cf) => ({
+        columnFamilies: [cf],
+        immutableMemtables: cf === 'default' ? leader.waiting : 0,
+        level0Files: cf === 'default' ? leader.level0Files : 0,
+        pendingCompactionBytes: 0,
+      }))
+      const wasLimitReached = limit < unlimited
+      limit = policy.observe({ now: 100 * step, backlogs, chargedBytes, isDeletingRange: false, wasLimitReached })
+        .limits.bytesPerSecond
+    }
+    expect(leader.maxWaiting).toBeLessThan(5)
+    expect(follower.maxWaiting).toBeLessThan(slow)
+  })
 })

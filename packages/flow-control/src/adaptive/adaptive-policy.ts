@@ -15,7 +15,10 @@ export interface AdaptiveThresholds {
   readonly throttleStartFiles: number
   /** Target peak L0 file count. Must be below the engine's write-stop trigger. */
   readonly maxLevel0Files: number
-  /** The number of immutable memtables at which the engine stalls. Omit it if the engine does not report them. */
+  /**
+   * The number of immutable memtables to stay below: at most the number at which the engine stalls. Omit it if the
+   * engine does not report them.
+   */
   readonly stallMemtables?: number
   /** The pending compaction bytes at which the engine stalls, if it does. */
   readonly stallPendingBytes?: number
@@ -32,7 +35,7 @@ const minBytesPerSecond = 16 * 1024
 const slowdownFiles = 2
 const minSlowdownRatio = 0.08
 /**
- * The limit equals the flush throughput when the memtables are this far from a stall, and falls to `minSlowdownRatio` of
+ * The limit equals the flush throughput when the memtables are this far from `stallMemtables`, and falls to `minSlowdownRatio` of
  * it at `minMemtableHeadroom`. In between, a flush is always running, and the next memtable is ready when it ends.
  */
 const targetMemtableHeadroom = 1.5

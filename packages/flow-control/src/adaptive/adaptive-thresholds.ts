@@ -12,8 +12,16 @@ const throttleStartRatio = 0.6
  * least two files below the engine's write-stop trigger. Within those bounds the target is as high as possible, because
  * LevelDB does less work per file when it compacts many L0 files together. The target may exceed LevelDB's slowdown
  * trigger, because that slowdown costs only a millisecond per write batch. It stays below RocksDB's.
+ *
+ * @param maxMemtables the number of immutable memtables to stay below; values below 3 count as 3. Keep it at about half
+ * of the engine's slowdown trigger: a follower is not throttled, and needs the rest while it compacts and its leader does not.
  */
-export function adaptiveThresholds(maxLevel0Files: number, stallThresholds: WriteStallThresholds): AdaptiveThresholds {
+export function adaptiveThresholds(
+  maxLevel0Files: number,
+  stallThresholds: WriteStallThresholds,
+  maxMemtables = 5,
+): AdaptiveThresholds {
+  checkArgument('maxMemtables', maxMemtables, is.number(1))
   checkArgument('maxLevel0Files', maxLevel0Files, is.anyNumber)
   checkArgument('stallThresholds', stallThresholds, writeStallThresholdsCheck)
   const { level0Files, immutableMemtables, pendingCompactionBytes, isSlowdownSevere = false } = stallThresholds
@@ -25,7 +33,8 @@ export function adaptiveThresholds(maxLevel0Files: number, stallThresholds: Writ
     throttleStartFiles: Math.max(1, Math.floor(limitFiles * throttleStartRatio)),
     maxLevel0Files: limitFiles,
     // With fewer memtables than this, the engine stalls before a queue can be seen.
-    ...(immutableMemtables && immutableMemtables.slow >= 3 && { stallMemtables: immutableMemtables.slow }),
+    ...(immutableMemtables &&
+      immutableMemtables.slow >= 3 && { stallMemtables: Math.max(3, Math.min(maxMemtables, immutableMemtables.slow)) }),
     ...(pendingCompactionBytes && { stallPendingBytes: pendingCompactionBytes.slow }),
   }
 }

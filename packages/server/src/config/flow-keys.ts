@@ -22,7 +22,7 @@ export const flowKeys = {
     integer(
       5,
       { min: 1, max: 1_000 },
-      'Number of immutable memtables waiting to be flushed at which throttling starts. The adaptive policy derives this from rocksdb.defaultcf.max-write-buffer-number instead.',
+      'Number of immutable memtables waiting to be flushed at which throttling starts. The adaptive policy starts earlier and stays below this number, or below 3 if it is smaller.',
     ),
   ),
   'storage.flow-control.l0-files-threshold': online(

@@ -18,9 +18,9 @@ export const rocksdbKeys = {
     'Size of a memtable, for every column family. 0 = 64MiB, or less with a small memory-usage-limit or disk.',
   ),
   'rocksdb.defaultcf.max-write-buffer-number': integer(
-    5,
+    12,
     { min: 2, max: 64 },
-    'Number of memtables of one column family at which RocksDB stops writes. Applies to every column family.',
+    'Number of memtables of one column family at which RocksDB stops writes. Applies to every column family. TiKV has 5, but disables write stalls; here flow control keeps a leader below 5, and the rest is headroom for followers.',
   ),
   'rocksdb.defaultcf.bloom-filter-bits-per-key': integer(
     10,

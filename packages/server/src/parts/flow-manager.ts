@@ -69,7 +69,11 @@ function createPolicy(values: Config, stallThresholds: WriteStallThresholds, log
   if (name === undefined) return undefined
   if (name === 'adaptive') {
     const thresholdsFor = (values: Config) =>
-      adaptiveThresholds(values['storage.flow-control.l0-files-threshold'], stallThresholds)
+      adaptiveThresholds(
+        values['storage.flow-control.l0-files-threshold'],
+        stallThresholds,
+        values['storage.flow-control.memtables-threshold'],
+      )
     const policy = new AdaptivePolicy(thresholdsFor(values))
     logger.debug('flow control enabled', { policy: name, ...policy.thresholds })
     return {
