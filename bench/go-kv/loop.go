@@ -54,6 +54,7 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 	var next, scheduledCount, retries atomic.Int64
 	latencies := make([][]time.Duration, o.callers)
 	errs := make([]error, o.callers)
+	var hasFailed atomic.Bool
 	var callers sync.WaitGroup
 	cpuBefore := cpuSeconds()
 	start := time.Now()
@@ -62,7 +63,7 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 			random := rand.New(rand.NewSource(o.seed*1_000_003 + int64(caller)))
 			value := make([]byte, o.valueSize)
 			random.Read(value)
-			for {
+			for !hasFailed.Load() {
 				index := random.Intn(o.records)
 				if isLoad {
 					index = int(next.Add(1)) - 1
@@ -79,6 +80,7 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 				retryCount, err := run(ctx, index, value)
 				if err != nil {
 					errs[caller] = fmt.Errorf("%s of %s: %w", o.operation, keyOf(index), err)
+					hasFailed.Store(true)
 					return
 				}
 				retries.Add(int64(retryCount))

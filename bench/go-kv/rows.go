@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"context"
 	"crypto/md5"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 
+	tikverr "github.com/tikv/client-go/v2/error"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -14,6 +16,7 @@ import (
 // every read can be verified.
 
 const rowsPerTxn = 250
+const maxTxnRetries = 10
 
 // Rows is a server with snapshot reads and multi-row transactions.
 type Rows interface {
@@ -57,7 +60,14 @@ func newRowOperation(o options, server Server) (run operation, loadCount int) {
 					values = append(values, rowValue(rowKey(index), o.valueSize))
 				}
 			}
-			return 0, rows.WriteRows(ctx, keys, values)
+			// A transaction that outlives its locks on an overloaded machine is rolled back, and has to be repeated.
+			for retries := 0; ; retries++ {
+				err := rows.WriteRows(ctx, keys, values)
+				var retryable *tikverr.ErrRetryable
+				if retries == maxTxnRetries || !(errors.As(err, &retryable) || tikverr.IsErrWriteConflict(err)) {
+					return retries, err
+				}
+			}
 		}, (o.records + rowsPerTxn - 1) / rowsPerTxn
 	case "rows-get":
 		return func(ctx context.Context, index int, _ []byte) (int, error) {

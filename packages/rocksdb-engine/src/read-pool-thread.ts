@@ -20,28 +20,41 @@ export interface ThreadData {
   readonly databasePath: string
 }
 
+/** Reports the total time that one thread was runnable but had no CPU, or 0 where the OS does not know it. */
+export interface RunQueueWait {
+  readMs(): number
+  close(): void
+}
+
 /**
- * Returns the total time that this thread was runnable but had no CPU, or 0 where the OS does not report it. Pool threads
- * run the source text of this function too. Source: Linux `Documentation/scheduler/sched-stats.rst`.
+ * Opens the statistics of the calling thread. Pool threads run the source text of this function too. Source: Linux
+ * `Documentation/scheduler/sched-stats.rst`.
  */
-export function runQueueWaitMs(fs: Pick<typeof import('node:fs'), 'readFileSync'>): number {
-  if (process.platform !== 'linux') return 0
+export function openRunQueueWait(
+  fs: Pick<typeof import('node:fs'), 'openSync' | 'readSync' | 'closeSync'>,
+): RunQueueWait {
   try {
-    return Number(fs.readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ')[1]) / 1e6 || 0
+    const file = fs.openSync('/proc/thread-self/schedstat', 'r')
+    const line = Buffer.alloc(64)
+    return {
+      readMs: () =>
+        Number(line.toString('latin1', 0, fs.readSync(file, line, 0, line.length, 0)).split(' ')[1]) / 1e6 || 0,
+      close: () => fs.closeSync(file),
+    }
   } catch {
-    return 0
+    return { readMs: () => 0, close() {} }
   }
 }
 
 /**
- * The main function of a read pool thread. It responds to each {@link PrefetchRequest} with a {@link ReadCost}, in order,
- * and ends at the message `close`.
+ * The main function of a read pool thread. It responds to each array of {@link PrefetchRequest}s with their
+ * {@link ReadCost}s, and ends at the message `close`.
  *
  * The thread runs the source text of this function, which therefore must not refer to anything outside it. A separate
  * script file would be missing from the bundle of an application.
  */
-export function runReadPoolThread(load: NodeJS.Require, waitMsOf: typeof runQueueWaitMs): void {
-  const fs: typeof import('node:fs') = load('node:fs')
+export function runReadPoolThread(load: NodeJS.Require, openWait: typeof openRunQueueWait): void {
+  const runQueueWait = openWait(load('node:fs'))
   const { parentPort, workerData }: typeof import('node:worker_threads') = load('node:worker_threads')
   const { bindingPath, databasePath }: ThreadData = workerData
   const native: Binding = load(bindingPath)
@@ -87,13 +100,9 @@ export function runReadPoolThread(load: NodeJS.Require, waitMsOf: typeof runQueu
     return [count, bytes]
   }
 
-  parentPort!.on('message', (request: PrefetchRequest | 'close') => {
-    if (request === 'close') {
-      for (const handle of handles.values()) handle.close()
-      return parentPort!.close()
-    }
+  function prefetch(request: PrefetchRequest): ReadCost {
     prepare(request.cf, 0)
-    const waitedMs = waitMsOf(fs)
+    const waitedMs = runQueueWait.readMs()
     const startedAt = process.hrtime.bigint()
     let entryCount = 0
     let bytes = 0
@@ -110,8 +119,14 @@ export function runReadPoolThread(load: NodeJS.Require, waitMsOf: typeof runQueu
     } catch {
       // The engine repeats the read on its snapshot, and reports the error if that read fails too.
     }
-    const elapsedMs = Number(process.hrtime.bigint() - startedAt) / 1e6 - (waitMsOf(fs) - waitedMs)
-    const cost: ReadCost = { elapsedMs, entryCount, bytes, lookupCount: 'keys' in request ? request.keys.length : 1 }
-    parentPort!.postMessage(cost)
+    const elapsedMs = Number(process.hrtime.bigint() - startedAt) / 1e6 - (runQueueWait.readMs() - waitedMs)
+    return { elapsedMs, entryCount, bytes, lookupCount: 'keys' in request ? request.keys.length : 1 }
+  }
+
+  parentPort!.on('message', (requests: readonly PrefetchRequest[] | 'close') => {
+    if (requests !== 'close') return parentPort!.postMessage(requests.map(prefetch))
+    for (const handle of handles.values()) handle.close()
+    runQueueWait.close()
+    parentPort!.close()
   })
 }

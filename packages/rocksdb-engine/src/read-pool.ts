@@ -1,10 +1,11 @@
 import fs from 'node:fs'
 import { Worker } from 'node:worker_threads'
-import type { Logger } from '@stratakv/core'
+import type { ColumnFamily, Logger } from '@stratakv/core'
 import {
+  openRunQueueWait,
   type PrefetchRequest,
   type ReadCost,
-  runQueueWaitMs,
+  type RunQueueWait,
   runReadPoolThread,
   type ThreadData,
 } from './read-pool-thread.ts'
@@ -17,14 +18,21 @@ const byteAllowanceMs = 0.005 / 1024
 const maxInlineExcessMs = 10
 /** Limits how long a slow phase is remembered: about a thousand fast reads. */
 const maxExcessMs = 100
+/** Requests that queue up are sent together, because waking a thread costs as much CPU as several reads. */
+const maxRequestsPerMessage = 8
 
 /** `__name` is a helper that esbuild's option `keepNames` inserts into functions. */
-const threadSource = `const __name = (value) => value; (${runReadPoolThread})(require, ${runQueueWaitMs})`
+const threadSource = `const __name = (value) => value; (${runReadPoolThread})(require, ${openRunQueueWait})`
+
+interface Task {
+  readonly request: PrefetchRequest
+  resolve(): void
+}
 
 interface Thread {
   readonly worker: Worker
-  /** Resolves the requests in flight, oldest first. */
-  readonly waiters: (() => void)[]
+  /** The tasks of the one message in flight. Empty while the thread is idle. */
+  tasks: Task[]
   readonly exited: Promise<void>
 }
 
@@ -36,13 +44,16 @@ interface Thread {
  * event loop then repeats the read on its snapshot. The result never depends on the prefetch.
  *
  * That costs several times as much CPU as a read from the OS page cache, so the pool is used only while reads are slow.
+ * That is decided for each column family, because the caches may hold all write records but few of the values.
  */
 export class ReadPool {
   readonly #data: ThreadData
   readonly #logger: Logger
   #maxThreadCount: number
   readonly #threads = new Set<Thread>()
-  #excessMs = 0
+  readonly #queue: Task[] = []
+  readonly #excessMs = new Map<ColumnFamily, number>()
+  #runQueueWait: RunQueueWait | undefined
   /** The run queue wait when the inline read started, if it was sampled. */
   #waitedMs: number | undefined
 
@@ -53,50 +64,54 @@ export class ReadPool {
   }
 
   /** True if recent reads were slow, so that the next one should be prefetched. */
-  get isNeeded(): boolean {
-    return this.#excessMs > maxInlineExcessMs && this.#maxThreadCount > 0
+  isNeeded(cf: ColumnFamily): boolean {
+    return (this.#excessMs.get(cf) ?? 0) > maxInlineExcessMs && this.#maxThreadCount > 0
   }
 
   /**
    * Call before a read on the event loop. On a busy machine a read also takes long if the thread is preempted, and more
-   * threads would make that worse. Sampling the run queue wait costs as much as a read, so it starts after a slow read.
+   * threads would make that worse. Sampling the run queue wait needs a system call, so it starts after a slow read.
    */
-  startInlineRead(): void {
-    this.#waitedMs = this.#excessMs > 0 ? runQueueWaitMs(fs) : undefined
+  startInlineRead(cf: ColumnFamily): void {
+    this.#waitedMs = undefined
+    if (!this.#excessMs.get(cf) || this.#maxThreadCount === 0) return
+    this.#runQueueWait ??= openRunQueueWait(fs)
+    this.#waitedMs = this.#runQueueWait.readMs()
   }
 
   /** Accounts for the read announced by {@link startInlineRead}. One that was not sampled cannot enable the pool. */
-  endInlineRead(elapsedMs: number, entryCount: number, bytes: number): void {
+  endInlineRead(cf: ColumnFamily, elapsedMs: number, entryCount: number, bytes: number): void {
     let diskMs = elapsedMs
     if (this.#waitedMs === undefined) diskMs = Math.min(elapsedMs, maxInlineExcessMs / 2)
-    else if (elapsedMs > lookupAllowanceMs) diskMs -= runQueueWaitMs(fs) - this.#waitedMs
-    this.#record({ elapsedMs: diskMs, lookupCount: 1, entryCount, bytes })
+    else if (elapsedMs > lookupAllowanceMs) diskMs -= this.#runQueueWait!.readMs() - this.#waitedMs
+    this.#record(cf, { elapsedMs: diskMs, lookupCount: 1, entryCount, bytes })
   }
 
-  #record({ elapsedMs, lookupCount, entryCount, bytes }: ReadCost): void {
+  #record(cf: ColumnFamily, { elapsedMs, lookupCount, entryCount, bytes }: ReadCost): void {
     const excessMs =
       elapsedMs - lookupCount * lookupAllowanceMs - entryCount * entryAllowanceMs - bytes * byteAllowanceMs
-    this.#excessMs = Math.min(Math.max(this.#excessMs + excessMs, 0), maxExcessMs)
+    this.#excessMs.set(cf, Math.min(Math.max((this.#excessMs.get(cf) ?? 0) + excessMs, 0), maxExcessMs))
   }
 
   /** Never rejects. The queue is unbounded, because each reader has one batch of requests in flight. */
   prefetch(request: PrefetchRequest): Promise<void> {
-    if (this.#maxThreadCount === 0) return Promise.resolve()
-    const { worker, waiters } = this.#leastLoadedThread()
-    if (waiters.length === 0) worker.ref()
     // `postMessage` would copy the whole buffer behind a view.
     const copy = (bytes: Uint8Array) => new Uint8Array(bytes)
-    worker.postMessage(
+    const copied =
       'keys' in request
         ? { cf: request.cf, keys: request.keys.map(copy) }
-        : { ...request, lower: copy(request.lower), upper: copy(request.upper) },
-    )
-    return new Promise((resolve) => waiters.push(resolve))
+        : { ...request, lower: copy(request.lower), upper: copy(request.upper) }
+    return new Promise((resolve) => {
+      if (this.#queue.push({ request: copied, resolve }) === 1) queueMicrotask(() => this.#dispatch())
+    })
   }
 
   /** Resolves when all threads have closed their handles of the database. */
   async close(): Promise<void> {
     this.#maxThreadCount = 0
+    this.#dispatch()
+    this.#runQueueWait?.close()
+    this.#runQueueWait = undefined
     for (const { worker } of this.#threads) {
       worker.ref()
       worker.postMessage('close')
@@ -104,10 +119,32 @@ export class ReadPool {
     await Promise.all([...this.#threads].map(({ exited }) => exited))
   }
 
-  #leastLoadedThread(): Thread {
-    let best: Thread | undefined
-    for (const thread of this.#threads) if (!best || thread.waiters.length < best.waiters.length) best = thread
-    if (best && (best.waiters.length === 0 || this.#threads.size >= this.#maxThreadCount)) return best
+  /** Gives each idle thread its share of the queue. */
+  #dispatch(): void {
+    if (this.#maxThreadCount === 0) for (const { resolve } of this.#queue.splice(0)) resolve()
+    const count = Math.min(maxRequestsPerMessage, Math.ceil(this.#queue.length / this.#maxThreadCount))
+    while (this.#queue.length > 0) {
+      let thread = [...this.#threads].find(({ tasks }) => tasks.length === 0)
+      if (thread === undefined && this.#threads.size >= this.#maxThreadCount) return
+      try {
+        thread ??= this.#startThread()
+      } catch (error) {
+        this.#onThreadFailure(error)
+        this.#dispatch()
+        return
+      }
+      thread.tasks = this.#queue.splice(0, count)
+      thread.worker.ref()
+      thread.worker.postMessage(thread.tasks.map(({ request }) => request))
+    }
+  }
+
+  #onThreadFailure(error: unknown): void {
+    this.#maxThreadCount = Math.max(0, this.#maxThreadCount - 1)
+    this.#logger.warn('a read pool thread failed', { error: String(error), threadsLeft: this.#maxThreadCount })
+  }
+
+  #startThread(): Thread {
     const worker = new Worker(threadSource, {
       eval: true,
       execArgv: [],
@@ -115,24 +152,24 @@ export class ReadPool {
       name: 'read-pool',
       resourceLimits: { maxYoungGenerationSizeMb: 2 },
     })
-    const waiters: Thread['waiters'] = []
-    worker.on('message', (cost: ReadCost) => {
-      this.#record(cost)
-      waiters.shift()!()
-      if (waiters.length === 0 && this.#maxThreadCount > 0) worker.unref()
+    worker.on('message', (costs: readonly ReadCost[]) => {
+      for (const [index, { request, resolve }] of thread.tasks.splice(0).entries()) {
+        this.#record(request.cf, costs[index]!)
+        resolve()
+      }
+      if (this.#maxThreadCount > 0) worker.unref()
+      this.#dispatch()
     })
-    worker.on('error', (error) => {
-      this.#maxThreadCount = Math.max(0, this.#maxThreadCount - 1)
-      this.#logger.warn('a read pool thread failed', { error: String(error), threadsLeft: this.#maxThreadCount })
-    })
+    worker.on('error', (error) => this.#onThreadFailure(error))
     const exited = new Promise<void>((resolve) => {
       worker.on('exit', () => {
         this.#threads.delete(thread)
-        for (const waiter of waiters.splice(0)) waiter()
+        for (const task of thread.tasks) task.resolve()
+        this.#dispatch()
         resolve()
       })
     })
-    const thread = { worker, waiters, exited }
+    const thread: Thread = { worker, tasks: [], exited }
     this.#threads.add(thread)
     return thread
   }

@@ -57,7 +57,8 @@ export class Reader {
   /** @param mayYield true if the request continues a scan, which must not keep the event loop for long */
   scan(snapshot: SharedSnapshot, request: ScanRequest, mayYield: boolean): MaybePromise<ScanResult> {
     const { pool } = this.#deps
-    if (pool.isNeeded) return this.#after(pool.prefetch(request), snapshot, () => this.#scan(snapshot, request, true))
+    if (pool.isNeeded(request.cf))
+      return this.#after(pool.prefetch(request), snapshot, () => this.#scan(snapshot, request, true))
     if (!mayYield || !this.#isSliceExhausted()) return this.#scan(snapshot, request, false)
     return this.#after(nextIteration(), snapshot, () => this.scan(snapshot, request, false))
   }
@@ -69,13 +70,13 @@ export class Reader {
   }
 
   #tryGet(snapshot: SharedSnapshot, cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined | typeof notCached {
-    if (this.#deps.pool.isNeeded) return this.#getCached(snapshot, cf, key)
+    if (this.#deps.pool.isNeeded(cf)) return this.#getCached(snapshot, cf, key)
     const { database, snapshots, pool, toError } = this.#deps
-    pool.startInlineRead()
+    pool.startInlineRead(cf)
     const startedAt = this.#clock.now()
     try {
       const value = database.get(cf, key, snapshots.idOf(snapshot), 0)
-      pool.endInlineRead(this.#clock.now() - startedAt, 0, value === notCached ? 0 : (value?.length ?? 0))
+      pool.endInlineRead(cf, this.#clock.now() - startedAt, 0, value === notCached ? 0 : (value?.length ?? 0))
       return value
     } catch (cause) {
       throw toError('read', cause)
@@ -129,11 +130,11 @@ export class Reader {
 
   #scan(snapshot: SharedSnapshot, request: ScanRequest, isPrefetched: boolean): ScanResult {
     const { database, snapshots, pool, toError } = this.#deps
-    if (!isPrefetched) pool.startInlineRead()
+    if (!isPrefetched) pool.startInlineRead(request.cf)
     const startedAt = this.#clock.now()
     try {
       const result = database.scan(request, snapshots.idOf(snapshot), () => this.#clock.now() > startedAt + sliceMs)
-      if (!isPrefetched) pool.endInlineRead(this.#clock.now() - startedAt, result.keys.length, result.bytes)
+      if (!isPrefetched) pool.endInlineRead(request.cf, this.#clock.now() - startedAt, result.keys.length, result.bytes)
       return result
     } catch (cause) {
       throw toError('read', cause)

@@ -35,7 +35,7 @@ describe('rocksdb engine', () => {
 
 // With RocksDB's smallest memtable, most tests cause WAL switches and flushes.
 describe('rocksdb engine, with small memtables and every read through the read pool', () => {
-  beforeAll(() => void vi.spyOn(ReadPool.prototype, 'isNeeded', 'get').mockReturnValue(true))
+  beforeAll(() => void vi.spyOn(ReadPool.prototype, 'isNeeded').mockReturnValue(true))
   afterAll(() => void vi.restoreAllMocks())
   kvEngineCompliance({ describe, it, expect }, on({ memtableBytes: KiB(64), maxMemtableCount: 2, readPoolSize: 2 }))
 })

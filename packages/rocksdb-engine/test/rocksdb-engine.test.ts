@@ -89,13 +89,13 @@ describe('the read pool', () => {
   /** Reports `count` reads that each take `elapsedMs`, of which they wait `queuedMs` for a CPU. */
   const read = (pool: ReadPool, count: number, elapsedMs: number, queuedMs = 0, bytes = 0) => {
     let waitedNs = 0
-    using _ = vi.spyOn(fs, 'readFileSync').mockImplementation(() => `1 ${waitedNs} 1\n`)
+    using _ = vi.spyOn(fs, 'readSync').mockImplementation((_file, line) => (line as Buffer).write(`1 ${waitedNs} 1\n`))
     for (let done = 0; done < count; done++) {
-      pool.startInlineRead()
+      pool.startInlineRead('default')
       waitedNs += queuedMs * 1e6
-      pool.endInlineRead(elapsedMs, 0, bytes)
+      pool.endInlineRead('default', elapsedMs, 0, bytes)
     }
-    return pool.isNeeded
+    return pool.isNeeded('default')
   }
 
   it('is needed after a few slow reads, but not after an occasional one, and no longer once reads are fast', () => {
@@ -109,6 +109,11 @@ describe('the read pool', () => {
   it.runIf(process.platform === 'linux')('tells reads that wait for a CPU from reads that wait for the disk', () => {
     const pool = newPool()
     expect([read(pool, 100, 20.02, 20), read(pool, 3, 25, 20)]).toEqual([false, true])
+  })
+
+  it('is needed only for the column family whose reads are slow', () => {
+    const pool = newPool()
+    expect([read(pool, 10, 5), pool.isNeeded('write')]).toEqual([true, false])
   })
 
   it('allows large reads more time', () => {
@@ -131,13 +136,13 @@ describe('the read pool', () => {
     const warn = vi.fn()
     const pool = newPool({ ...silentLogger(), warn })
     read(pool, 3, 100)
-    await pool.prefetch({ cf: 'default', keys: [key(1)] })
-    expect([warn.mock.calls.length, pool.isNeeded]).toEqual([1, false])
+    await Promise.all(Array.from({ length: 20 }, () => pool.prefetch({ cf: 'default', keys: [key(1)] })))
+    expect([warn.mock.calls.length, pool.isNeeded('default')]).toEqual([1, false])
   })
 
   it('loads blocks into the cache, after which point reads are synchronous', async () => {
     await fill(1000, 200)
-    vi.spyOn(ReadPool.prototype, 'isNeeded', 'get').mockReturnValue(true)
+    vi.spyOn(ReadPool.prototype, 'isNeeded').mockReturnValue(true)
     const missed = engine.get('default', key(1))
     expect([isPromise(missed), (await missed)?.length]).toEqual([true, 200])
     expect(await engine.iterate('default').seek(key(900))).toBe(true)
