@@ -163,6 +163,10 @@ describe('adaptive policy on RocksDB', () => {
     isSlowdownSevere: true,
   }
 
+  it('does not throttle before the engine starts to compact level 0', () => {
+    expect(adaptiveThresholds(1, stalls).throttleStartFiles).toBe(4)
+  })
+
   it('stays below the slowdown trigger', () => {
     expect(adaptiveThresholds(20, stalls)).toEqual({ throttleStartFiles: 10, maxLevel0Files: 17, stallMemtables: 4 })
   })

@@ -177,12 +177,7 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
     formatVersion,
     targetFileSize,
     purgeThreshold,
-    earlyPurgeThreshold: checkSize(
-      'early-purge-threshold',
-      options.earlyPurgeThreshold ?? GiB(1),
-      0,
-      'a number of bytes',
-    ),
+    earlyPurgeThreshold: options.earlyPurgeThreshold ?? GiB(1),
     purgeRewriteThreshold: checkSize(
       'purge-rewrite-threshold',
       options.purgeRewriteThreshold ?? Math.max(Math.floor(purgeThreshold / 10), targetFileSize),

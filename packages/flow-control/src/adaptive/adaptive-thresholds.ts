@@ -6,10 +6,12 @@ import type { AdaptiveThresholds } from './adaptive-policy.ts'
  * sustainable rate before L0 is full.
  */
 const throttleStartRatio = 0.6
+/** Engines compact L0 from four files on. Throttling any earlier would hold back the writes that trigger the compaction. */
+const minLevel0Files = 8
 
 /**
- * Derives the adaptive policy's thresholds for an engine. The target L0 file count is at most `maxLevel0Files`, and at
- * least two files below the engine's write-stop trigger. Within those bounds the target is as high as possible, because
+ * Derives the adaptive policy's thresholds for an engine. The target L0 file count is `maxLevel0Files` or 8 if that is more, but at
+ * least two files below the engine's write-stop trigger. It is as high as that because
  * LevelDB does less work per file when it compacts many L0 files together. The target may exceed LevelDB's slowdown
  * trigger, because that slowdown costs only a millisecond per write batch. It stays below RocksDB's.
  *
@@ -27,8 +29,12 @@ export function adaptiveThresholds(
   const { level0Files, immutableMemtables, pendingCompactionBytes, isSlowdownSevere = false } = stallThresholds
   // The policy lets L0 exceed its target by up to two files.
   const highest =
-    level0Files === undefined ? maxLevel0Files : isSlowdownSevere ? level0Files.slow - 3 : level0Files.stop - 2
-  const limitFiles = Math.max(2, Math.min(maxLevel0Files, highest))
+    level0Files === undefined
+      ? Number.POSITIVE_INFINITY
+      : isSlowdownSevere
+        ? level0Files.slow - 3
+        : level0Files.stop - 2
+  const limitFiles = Math.max(2, Math.min(Math.max(maxLevel0Files, minLevel0Files), highest))
   return {
     throttleStartFiles: Math.max(1, Math.floor(limitFiles * throttleStartRatio)),
     maxLevel0Files: limitFiles,

@@ -29,7 +29,7 @@ export const flowKeys = {
     integer(
       20,
       { min: 1, max: 10_000 },
-      'Number of level 0 files at which throttling starts. It is lowered automatically to stay below the write stall threshold of the engine.',
+      'Number of level 0 files at which throttling starts. It is lowered automatically to stay below the write stall threshold of the engine. The adaptive policy starts earlier and stays below this number, or below 8 if it is smaller.',
     ),
   ),
   'storage.flow-control.soft-pending-compaction-bytes-limit': online(

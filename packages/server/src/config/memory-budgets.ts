@@ -8,7 +8,7 @@ import { formatSize } from './quantities.ts'
 export interface MemoryBudgets {
   readonly limitBytes: number
   readonly blockCacheBytes: number
-  /** The size of one memtable. Usually two exist at a time, and under a heavy write load a few more. */
+  /** The size of one memtable. Usually two exist at a time, and up to a dozen if the disk cannot keep up. */
   readonly memtableBytes: number
   /**
    * Budget for responses that are being built or that clients have not read yet. When it is exhausted, large reads fail
