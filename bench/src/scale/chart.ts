@@ -2,8 +2,7 @@
 //   node bench/dist/scale/chart.js bench/results/*-scale*.jsonl > docs/scale.svg
 import { readFileSync } from 'node:fs'
 
-const sizes = ['20k', '1m', '10m']
-const sizeLabels = ['20,000', '1 million', '10 million']
+const sizeLabels = { '20k': '20,000', '1m': '1 million', '10m': '10 million' }
 const panels = [
   { name: 'load-cpu', title: 'Load, per row' },
   { name: 'get-cpu', title: 'Get' },
@@ -21,10 +20,11 @@ const lines = process.argv.slice(2).flatMap((path) => readFileSync(path, 'utf8')
 const results = lines.map((line): { case?: string; impl?: string; value?: number } => JSON.parse(line))
 const find = (name: string, size: string, impl: string) =>
   results.findLast((result) => result.case === `${name}/${size}` && result.impl === impl)?.value
+const sizes = (['20k', '1m', '10m'] as const).filter((size) => find('get-cpu', size, 'rocksdb') !== undefined)
 
 function drawPanel({ name, title }: (typeof panels)[number], index: number): string {
   const left = 55 + index * panelWidth
-  const x = (sizeIndex: number) => left + 10 + 80 * sizeIndex
+  const x = (sizeIndex: number) => left + 10 + (160 * sizeIndex) / Math.max(1, sizes.length - 1)
   const values = series.flatMap(({ impl }) => sizes.flatMap((size) => find(name, size, impl) ?? []))
   const [low, high] = [Math.floor(Math.log10(Math.min(...values))), Math.ceil(Math.log10(Math.max(...values)))]
   const y = (value: number) => (bottom - ((Math.log10(value) - low) / (high - low)) * (bottom - top)).toFixed(1)
@@ -40,8 +40,8 @@ function drawPanel({ name, title }: (typeof panels)[number], index: number): str
     const dots = points.map(([cx, cy]) => `<circle cx="${cx}" cy="${cy}" r="3" fill="${color}"/>`).join('')
     return `<polyline points="${points.join(' ')}" fill="none" stroke="${color}" stroke-width="2"/>${dots}`
   })
-  const labels = sizeLabels.map(
-    (label, at) => `<text x="${x(at)}" y="${bottom + 20}" text-anchor="middle">${label}</text>`,
+  const labels = sizes.map(
+    (size, at) => `<text x="${x(at)}" y="${bottom + 20}" text-anchor="middle">${sizeLabels[size]}</text>`,
   )
   return [`<text x="${left}" y="${top - 14}" font-weight="bold">${title}</text>`, ...grid, ...curves, ...labels].join(
     '\n',
