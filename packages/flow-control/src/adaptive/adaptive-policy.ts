@@ -35,8 +35,8 @@ const minBytesPerSecond = 16 * 1024
 const slowdownFiles = 2
 const minSlowdownRatio = 0.08
 /**
- * The limit equals the flush throughput when the memtables are this far from `stallMemtables`, and falls to `minSlowdownRatio` of
- * it at `minMemtableHeadroom`. In between, a flush is always running, and the next memtable is ready when it ends.
+ * The limit equals the flush throughput when the memtables are this far from `stallMemtables`, and falls to
+ * `minSlowdownRatio` of it at `minMemtableHeadroom`. In between, a flush is always running, and the next memtable is ready when it ends.
  */
 const targetMemtableHeadroom = 1.5
 const minMemtableHeadroom = 0.5

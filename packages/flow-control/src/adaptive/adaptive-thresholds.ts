@@ -10,8 +10,8 @@ const throttleStartRatio = 0.6
 const minLevel0Files = 8
 
 /**
- * Derives the adaptive policy's thresholds for an engine. The target L0 file count is `maxLevel0Files` or 8 if that is more, but at
- * least two files below the engine's write-stop trigger. It is as high as that because
+ * Derives the adaptive policy's thresholds for an engine. The target L0 file count is `maxLevel0Files`, raised to 8 if it
+ * is lower, and kept at least two files below the engine's write-stop trigger. A high target is efficient, because
  * LevelDB does less work per file when it compacts many L0 files together. The target may exceed LevelDB's slowdown
  * trigger, because that slowdown costs only a millisecond per write batch. It stays below RocksDB's.
  *
