@@ -28,6 +28,19 @@ describe('the budgets of memory-usage-limit', () => {
     expect(budgetsOf({ config: { 'storage.engine': 'memory' } }, GiB(16)).maxRecordCacheBytes).toBe(0)
   })
 
+  it.each([600, 700, 1024, 2048, 8192])('fit into %i MiB while every memtable waits for a flush', (limitMiB) => {
+    const config = { ...configSchema().complete(), 'memory-usage-limit': MiB(limitMiB) }
+    const { blockCacheBytes, memtableBytes, maxResponseBytes, maxRecordCacheBytes } = memoryBudgets(config)
+    const engineBytes = blockCacheBytes + config['rocksdb.defaultcf.max-write-buffer-number'] * memtableBytes
+    const requestBytes = config['storage.scheduler-pending-write-threshold'] + maxResponseBytes
+    expect(MiB(128) + engineBytes + requestBytes + maxRecordCacheBytes).toBeLessThanOrEqual(MiB(limitMiB))
+  })
+
+  it('reject memtables that could outgrow the limit', () => {
+    const config = { 'memory-usage-limit': GiB(2), 'rocksdb.defaultcf.write-buffer-size': MiB(256) }
+    expect(() => budgetsOf({ config }, GiB(16))).toThrow(/expected at least .*max-write-buffer-number/)
+  })
+
   it('reject a limit below the fixed overhead, naming the keys to change', () => {
     const open = () => budgetsOf({ config: { 'memory-usage-limit': MiB(256) } }, GiB(16))
     expect(open).toThrow(ConfigValueError)

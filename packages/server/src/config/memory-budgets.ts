@@ -8,7 +8,7 @@ import { formatSize } from './quantities.ts'
 export interface MemoryBudgets {
   readonly limitBytes: number
   readonly blockCacheBytes: number
-  /** The size of one memtable. Usually two exist at a time, and up to a dozen if the disk cannot keep up. */
+  /** The size of one memtable. The limit has room for as many as RocksDB may queue up on a slow disk. */
   readonly memtableBytes: number
   /**
    * Budget for responses that are being built or that clients have not read yet. When it is exhausted, large reads fail
@@ -55,17 +55,20 @@ export function memoryBudgets(config: Config, machineBytes = machineMemoryBytes(
   }
   const blockCacheBytes =
     sizeOf('storage.block-cache.capacity', MiB(1)) || Math.max(MiB(32), Math.floor((machineLimitBytes - GiB(1)) * 0.45))
+  const memtableCount = config['rocksdb.defaultcf.max-write-buffer-number']
+  const otherBytes =
+    baseBytes + (isMemoryEngine ? 0 : blockCacheBytes) + config['storage.scheduler-pending-write-threshold']
+  const roomBytes = machineLimitBytes - otherBytes - 2 * minResponseBudgetBytes
   const memtableBytes =
     sizeOf('rocksdb.defaultcf.write-buffer-size', KiB(64)) ||
-    Math.min(MiB(64), Math.max(MiB(8), Math.floor(machineLimitBytes / 32)))
-  const engineBytes = isMemoryEngine ? 0 : blockCacheBytes + 3 * memtableBytes
-  const fixedBytes = baseBytes + engineBytes + config['storage.scheduler-pending-write-threshold']
+    Math.max(MiB(4), Math.floor(Math.min(MiB(64), machineLimitBytes / 32, roomBytes / memtableCount)))
+  const fixedBytes = otherBytes + (isMemoryEngine ? 0 : memtableCount * memtableBytes)
   const minLimitBytes = fixedBytes + 2 * minResponseBudgetBytes
   if (configuredBytes !== 0 && configuredBytes < minLimitBytes) {
     throw new ConfigValueError(
       'memory-usage-limit',
       formatSize(configuredBytes),
-      `at least ${formatSize(minLimitBytes)} with this storage.block-cache.capacity, rocksdb.defaultcf.write-buffer-size and storage.scheduler-pending-write-threshold (or reduce those)`,
+      `at least ${formatSize(minLimitBytes)} with this storage.block-cache.capacity, rocksdb.defaultcf.write-buffer-size, rocksdb.defaultcf.max-write-buffer-number and storage.scheduler-pending-write-threshold (or reduce those)`,
     )
   }
   // On a small machine the default is raised to the minimum, because a slow node is better than one that does not
