@@ -6,7 +6,7 @@ import type { Bench, BenchContext } from '../bench.ts'
 import { Clone } from '../clone.ts'
 import { countLeaderChanges } from '../flow-control/leader-changes.ts'
 import { buildDriver, type Driver, type DriverResult, type Operation } from '../kv/driver.ts'
-import { hasCommand, startServer } from '../kv/process.ts'
+import { hasCommand, runCommand, startServer } from '../kv/process.ts'
 import { type BaselineBuild, commandPath, type SingleProcessServer, startEtcd, startStrata } from '../kv/servers.ts'
 import { startStrataCluster } from '../raft/clusters.ts'
 import { buildSlowDisk } from '../raft-engine/slow-disk.ts'
@@ -138,10 +138,17 @@ async function compare(run: Run, size: string, rows: number, impls: readonly str
       record('space', impl, (await diskUsageBytes(directoryOf(impl))) / (rows * rowBytes), 'B/B')
     }
     for (const { name, operation, callerCount } of workloads) {
+      // The first round warms up the JIT compiler and the server's caches, and is reported separately.
+      for (const server of servers) {
+        const { opsPerSecond } = await drive(run, server, operation, rows, callerCount)
+        record(`${name}-first`, server.impl, opsPerSecond, 'ops/s', 'higher')
+      }
       const results = new Map(servers.map((server) => [server, [] as Awaited<ReturnType<typeof drive>>[]]))
       for (let round = 0; round < (quick ? 1 : 3); round++)
-        for (const server of rotateForRound(servers, round))
+        for (const server of rotateForRound(servers, round)) {
+          await fillPageCache(directoryOf(server.impl))
           results.get(server)!.push(await drive(run, server, operation, rows, callerCount))
+        }
       for (const [{ impl }, rounds] of results) {
         const median = rounds.sort((left, right) => left.opsPerSecond - right.opsPerSecond)[rounds.length >> 1]!
         record(name, impl, median.opsPerSecond, 'ops/s', 'higher')
@@ -162,6 +169,12 @@ async function compare(run: Run, size: string, rows: number, impls: readonly str
     for (const server of servers) await server.stop('SIGKILL')
     rmSync(join(run.directory, size), { recursive: true, force: true })
   }
+}
+
+/** Reads all files. Some machines evict idle pages, which would penalize the server that was loaded first. */
+async function fillPageCache(directory: string): Promise<void> {
+  // `cat` fails if a compaction removes a file meanwhile.
+  await runCommand('sh', ['-c', 'find "$0" -type f -exec cat {} + >/dev/null 2>&1; true', directory], '.')
 }
 
 /** Waits until the server has finished compacting and has purged its log, which it does after 30 idle seconds. */
