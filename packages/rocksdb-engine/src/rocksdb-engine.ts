@@ -1,3 +1,4 @@
+import { resolve as resolvePath } from 'node:path'
 import {
   ClosedError,
   type ColumnFamily,
@@ -11,6 +12,7 @@ import {
   type EngineWriteOptions,
   engineWriteOptionsCheck,
   FileIoError,
+  FileLockedError,
   type FlowControlFactors,
   type IterateOptions,
   is,
@@ -44,6 +46,9 @@ const batchCheck = is.arrayOf(keyChangeCheck)
 /** The entries at the start of a range that are read to estimate its mean entry size. */
 const sizeSample = { isReverse: false, keysOnly: false, maxCount: 32, maxBytes: KiB(64) }
 
+/** RocksDB locks a directory only after the sync marker has been created in it. */
+const openingPaths = new Set<string>()
+
 /**
  * Opens the engine in `options.path`, creating the database if it does not exist. After a crash, replaying the WAL blocks
  * the event loop for up to a few seconds.
@@ -55,6 +60,9 @@ export async function openRocksdbEngine(options: RocksdbEngineOptions): Promise<
   checkArgument('options', options, rocksdbEngineOptionsCheck)
   const settings = withDefaults(options)
   loadBinding()
+  const absolutePath = resolvePath(settings.path)
+  if (openingPaths.has(absolutePath)) throw new FileLockedError(absolutePath, 'this process')
+  openingPaths.add(absolutePath)
   let syncMarker: SyncMarker | undefined
   let database: Database | undefined
   try {
@@ -76,6 +84,8 @@ export async function openRocksdbEngine(options: RocksdbEngineOptions): Promise<
     await syncMarker?.close()
     database?.close()
     throw fromRocksdbError(settings.path, 'open', cause)
+  } finally {
+    openingPaths.delete(absolutePath)
   }
 }
 

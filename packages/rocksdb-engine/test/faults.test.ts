@@ -298,6 +298,13 @@ it('rejects a database that is already open, and leaves it usable', async () => 
   await again.close()
 })
 
+it('lets one of two concurrent calls create a database', async () => {
+  const options = { path: join(path, 'new', 'db') }
+  const [engine, error] = await Promise.all([openRocksdbEngine(options), caught(() => openRocksdbEngine(options))])
+  expect(error).toBeInstanceOf(FileLockedError)
+  await engine.close()
+})
+
 it("classifies RocksDB's messages", () => {
   const native = (text: string) => fromRocksdbError('/db', 'read', new Error(`Get failed: ${text}`))
   expect(native('IO error: While pread offset 0 len 8170: /db/000008.sst: Input/output error')).toBeInstanceOf(
