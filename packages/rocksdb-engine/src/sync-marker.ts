@@ -1,4 +1,4 @@
-import { type FileHandle, mkdir, open, readdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { constants, type FileHandle, mkdir, open, readdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { checkArgument, is } from '@stratakv/core'
@@ -32,8 +32,18 @@ export class SyncMarker {
     await createDirectory(directory)
     const path = join(directory, syncMarkerName)
     const commitNumber = await readSyncMarker(directory)
-    if (commitNumber === undefined) await resetSyncMarker(directory)
-    return new SyncMarker(await open(path, 'r+'), commitNumber ?? 0)
+    // RocksDB has not locked the directory yet, so a rename could replace the file that another caller has open.
+    const marker = new SyncMarker(await open(path, constants.O_RDWR | constants.O_CREAT), commitNumber ?? 0)
+    if (commitNumber !== undefined) return marker
+    try {
+      await marker.update(0)
+      await marker.#file.sync()
+      await syncDirectory(directory)
+      return marker
+    } catch (error) {
+      await marker.close()
+      throw error
+    }
   }
 
   async update(commitNumber: number): Promise<void> {
@@ -92,6 +102,8 @@ export async function readSyncMarker(directory: string): Promise<number | undefi
     if (!names.includes(manifest)) throw createCorruptionError(join(directory, manifest), 'the file is missing')
   }
   const bytes = await readFile(path)
+  // The file has been created but not written yet, or a crash interrupted that.
+  if (!names.includes('CURRENT') && bytes.every((byte) => byte === 0)) return undefined
   if (bytes.length !== markerBytes || bytes.readUInt32BE(20) !== crc32(bytes.subarray(0, 20)))
     throw new SyncedWritesLostError(
       path,
@@ -120,7 +132,7 @@ async function createDirectory(path: string): Promise<void> {
     if (code === 'EEXIST') return
     if (code !== 'ENOENT' || parent === path) throw thrown
     await createDirectory(parent)
-    await mkdir(path)
+    await mkdir(path).catch((error) => (error.code === 'EEXIST' ? undefined : Promise.reject(error)))
   }
   await syncDirectory(parent)
 }

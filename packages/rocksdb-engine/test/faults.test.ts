@@ -20,6 +20,7 @@ import { openRocksdbEngine, resetSyncMarker, SyncedWritesLostError } from '@stra
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { fromRocksdbError } from '../src/rocksdb-errors.ts'
+import { readSyncMarker, SyncMarker } from '../src/sync-marker.ts'
 import { flipBit } from './flip-bit.ts'
 
 let path: string
@@ -303,6 +304,27 @@ it('lets one of two concurrent calls create a database', async () => {
   const [engine, error] = await Promise.all([openRocksdbEngine(options), caught(() => openRocksdbEngine(options))])
   expect(error).toBeInstanceOf(FileLockedError)
   await engine.close()
+})
+
+it('creates two databases under the same missing parents concurrently', async () => {
+  const engines = await Promise.all(['x', 'y'].map((name) => openRocksdbEngine({ path: join(path, 'a', 'b', name) })))
+  for (const engine of engines) await engine.close()
+})
+
+it('never replaces the sync marker that a concurrent caller has created', async () => {
+  const directory = join(path, 'new')
+  const markers = await Promise.all([SyncMarker.open(directory), SyncMarker.open(directory)])
+  for (const [index, marker] of markers.entries()) {
+    await marker.update(index + 1)
+    expect(await readSyncMarker(directory)).toBe(index + 1)
+    await marker.close()
+  }
+})
+
+it('creates the database after a crash has left only an empty sync marker', async () => {
+  await writeFile(join(path, 'STRATAKV-SYNCED'), '')
+  await (await openRocksdbEngine({ path })).close()
+  expect(await readSyncMarker(path)).toBe(0)
 })
 
 it("classifies RocksDB's messages", () => {
