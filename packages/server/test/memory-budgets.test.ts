@@ -41,6 +41,19 @@ describe('the budgets of memory-usage-limit', () => {
     expect(() => budgetsOf({ config }, GiB(16))).toThrow(/expected at least .*max-write-buffer-number/)
   })
 
+  it.each([0, 32, 64, 256])('suggest a limit that is accepted, with memtables of %i MiB', (memtableMiB) => {
+    const open = (limitMiB: number) => {
+      const config = { 'memory-usage-limit': MiB(limitMiB), 'rocksdb.defaultcf.write-buffer-size': MiB(memtableMiB) }
+      try {
+        return budgetsOf({ config }, GiB(16)).limitBytes
+      } catch (error) {
+        return String(error)
+      }
+    }
+    const suggestedMiB = Number(/at least (\d+)MiB/.exec(String(open(300)))![1])
+    expect(open(suggestedMiB)).toBe(MiB(suggestedMiB))
+  })
+
   it('reject a limit below the fixed overhead, naming the keys to change', () => {
     const open = () => budgetsOf({ config: { 'memory-usage-limit': MiB(256) } }, GiB(16))
     expect(open).toThrow(ConfigValueError)

@@ -36,6 +36,8 @@ const maxResponseBudgetBytes = MiB(256)
 /** Maximum record cache budget, enough for about half a million keys. */
 const maxRecordCacheBudgetBytes = MiB(64)
 const defaultFraction = 0.75
+/** The default block cache's share of the limit beyond the first GiB. */
+const blockCacheShare = 0.45
 
 /**
  * Divides `memory-usage-limit` into budgets. The remainder is headroom for incoming requests and uncollected
@@ -54,7 +56,8 @@ export function memoryBudgets(config: Config, machineBytes = machineMemoryBytes(
     throw new ConfigValueError(key, formatSize(config[key]), `0, or at least ${formatSize(minBytes)}`)
   }
   const blockCacheBytes =
-    sizeOf('storage.block-cache.capacity', MiB(1)) || Math.max(MiB(32), Math.floor((machineLimitBytes - GiB(1)) * 0.45))
+    sizeOf('storage.block-cache.capacity', MiB(1)) ||
+    Math.max(MiB(32), Math.floor((machineLimitBytes - GiB(1)) * blockCacheShare))
   const memtableCount = config['rocksdb.defaultcf.max-write-buffer-number']
   const otherBytes =
     baseBytes + (isMemoryEngine ? 0 : blockCacheBytes) + config['storage.scheduler-pending-write-threshold']
@@ -65,10 +68,14 @@ export function memoryBudgets(config: Config, machineBytes = machineMemoryBytes(
   const fixedBytes = otherBytes + (isMemoryEngine ? 0 : memtableCount * memtableBytes)
   const minLimitBytes = fixedBytes + 2 * minResponseBudgetBytes
   if (configuredBytes !== 0 && configuredBytes < minLimitBytes) {
+    // The default block cache takes its share of a higher limit too.
+    const cacheGrows = !isMemoryEngine && config['storage.block-cache.capacity'] === 0
+    const withLargerCacheBytes = GiB(1) + (minLimitBytes - blockCacheBytes - GiB(1)) / (1 - blockCacheShare)
+    const neededBytes = Math.max(minLimitBytes, cacheGrows ? withLargerCacheBytes : 0)
     throw new ConfigValueError(
       'memory-usage-limit',
       formatSize(configuredBytes),
-      `at least ${formatSize(minLimitBytes)} with this storage.block-cache.capacity, rocksdb.defaultcf.write-buffer-size, rocksdb.defaultcf.max-write-buffer-number and storage.scheduler-pending-write-threshold (or reduce those)`,
+      `at least ${formatSize(MiB(Math.ceil(neededBytes / MiB(1))))} with this storage.block-cache.capacity, rocksdb.defaultcf.write-buffer-size, rocksdb.defaultcf.max-write-buffer-number and storage.scheduler-pending-write-threshold (or reduce those)`,
     )
   }
   // On a small machine the default is raised to the minimum, because a slow node is better than one that does not
