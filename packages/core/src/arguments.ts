@@ -119,8 +119,45 @@ function arrayOf(check: Check): Check {
   }
 }
 
-function having<T = Record<string, unknown>>(shape: NoInfer<Shape<T>>): Check {
-  const checks = Object.entries<Check>(shape).map(([name, check]) => ({ name, check }))
+/** Number of calls after which the check of a shape is compiled. Most checks run only a few times, at startup. */
+const callsBeforeCompiling = 64
+
+/**
+ * Adds a fast path to the check of a shape. The generic check reads properties by a computed name, which V8 cannot
+ * optimize; on a store that took 4% of the CPU time. The generated code only accepts values. Whatever it does not
+ * accept goes to `check`, as does everything where code generation is forbidden.
+ */
+function withFastPath(shape: Record<string, Check>, allowsUnknown: boolean, check: Check): Check {
+  let callCount = 0
+  let current = check
+  return (value) => {
+    if (callCount < callsBeforeCompiling && ++callCount === callsBeforeCompiling)
+      current = compileShape(shape, allowsUnknown, check)
+    return current(value)
+  }
+}
+
+function compileShape(shape: Record<string, Check>, allowsUnknown: boolean, fallback: Check): Check {
+  const names = Object.keys(shape).map((name) => JSON.stringify(name))
+  const rejectUnknown = `
+    if (Object.getPrototypeOf(value) !== Object.prototype) return fallback(value)
+    for (const name in value) if (${[...names.map((name) => `name !== ${name}`), true].join(' && ')}) return fallback(value)`
+  const body = `return (value) => {
+    if (typeof value !== 'object' || value === null) return fallback(value)
+    ${allowsUnknown ? '' : rejectUnknown}
+    ${names.map((name, index) => `if (check${index}(value[${name}]) !== undefined) return fallback(value)`).join('\n')}
+  }`
+  try {
+    const parameters = names.map((_, index) => `check${index}`)
+    return new Function('fallback', ...parameters, body)(fallback, ...Object.values(shape))
+  } catch (error) {
+    if (error instanceof EvalError) return fallback
+    throw error
+  }
+}
+
+function checkOfProperties(shape: Record<string, Check>): Check {
+  const checks = Object.entries(shape).map(([name, check]) => ({ name, check }))
   return (value) => {
     if (typeof value !== 'object' || value === null) return mismatch('an object', value)
     for (const { name, check } of checks) {
@@ -131,9 +168,13 @@ function having<T = Record<string, unknown>>(shape: NoInfer<Shape<T>>): Check {
   }
 }
 
+function having<T = Record<string, unknown>>(shape: NoInfer<Shape<T>>): Check {
+  return withFastPath(shape, true, checkOfProperties(shape))
+}
+
 function object<T>(shape: NoInfer<Shape<T>>): Check {
-  const checkProperties = having<T>(shape)
-  return (value) => {
+  const checkProperties = checkOfProperties(shape)
+  return withFastPath(shape, false, (value) => {
     // Without this check, an array, a buffer, a Map or a Promise would be accepted as an options object with no
     // options set.
     if (tagOf(value) !== 'Object') return mismatch('an object', value)
@@ -142,7 +183,7 @@ function object<T>(shape: NoInfer<Shape<T>>): Check {
       return { path: `.${name}`, reason: `is not a known property; use one of: ${Object.keys(shape).join(', ')}` }
     }
     return checkProperties(value)
-  }
+  })
 }
 
 function options<T>(shape: NoInfer<Shape<T>>): Check {

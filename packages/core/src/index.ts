@@ -143,6 +143,8 @@ export type {
   DownPeer,
   KeyspaceInfo,
   PlacementDriver,
+  QueryCounts,
+  QueryKind,
   RegionHeartbeat,
   RegionHeartbeats,
   RegionReadStats,

@@ -6,7 +6,17 @@ import type { MaybePromise } from './maybe-promise.ts'
 
 /** A put or delete of one key. */
 export type KeyChange =
-  | { readonly type: 'put'; readonly cf: ColumnFamily; readonly key: Uint8Array; readonly value: Uint8Array }
+  | {
+      readonly type: 'put'
+      readonly cf: ColumnFamily
+      readonly key: Uint8Array
+      readonly value: Uint8Array
+      /**
+       * An optional hint: the caller guarantees that the key has no value. An engine may then drop this put together
+       * with a later delete, as RocksDB does for SingleDelete.
+       */
+      readonly isInsert?: boolean
+    }
   | { readonly type: 'delete'; readonly cf: ColumnFamily; readonly key: Uint8Array }
 
 export interface KvEngineSupports {
@@ -204,7 +214,7 @@ export const iterateOptionsCheck = is.options<IterateOptions>({
 })
 /** Run-time check for arguments of type {@link KeyChange}. */
 export const keyChangeCheck = is.variant<KeyChange['type']>('type', {
-  put: { cf: is.columnFamily, key: is.bytes, value: is.bytes },
+  put: { cf: is.columnFamily, key: is.bytes, value: is.bytes, isInsert: is.optional(is.boolean) },
   delete: { cf: is.columnFamily, key: is.bytes },
 })
 /** Run-time check for arguments of type {@link EngineWriteOptions}. */

@@ -24,7 +24,7 @@ export interface KvContext {
   /** Not checked if omitted, as in the node's internal commands. */
   readonly epoch?: RegionEpoch
   /** Not checked if omitted. */
-  readonly peer?: { readonly id: PeerId; readonly storeId: StoreId }
+  readonly peer?: { readonly id: PeerId; readonly storeId: StoreId } | undefined
   /**
    * The leader's term as known to the sender; not checked if 0 or omitted. A write that depends on a snapshot passes
    * the snapshot's term. The request is rejected if the region's current term is greater by two or more, because
@@ -40,13 +40,13 @@ export interface KvContext {
    * The reader must ignore those locks, because their transactions either commit with a `commit_ts` greater than
    * `staleReadTs` or roll back. Ignored for writes.
    */
-  readonly staleReadTs?: Timestamp
+  readonly staleReadTs?: Timestamp | undefined
   /**
    * Marks a write as a one-phase commit (1PC) of short values, so that a store that is low on disk space rejects it.
    * The flag is needed because such a write adds new data, although its changes look like those of an ordinary commit.
    * Ignored for reads.
    */
-  readonly addsData?: boolean
+  readonly addsData?: boolean | undefined
 }
 
 /** One modification of a region's data. Keys are encoded or raw keys, without the `z` data prefix. */

@@ -27,12 +27,29 @@ export interface StoreMeta {
   readonly deployPath: string
 }
 
+/** A kind of client request, as PD counts it (pdpb.QueryStats). */
+export type QueryKind =
+  | 'get'
+  | 'scan'
+  | 'put'
+  | 'delete'
+  | 'deleteRange'
+  | 'prewrite'
+  | 'acquirePessimisticLock'
+  | 'commit'
+  | 'rollback'
+
+/** Numbers of client requests by kind. A missing kind counts as 0. */
+export type QueryCounts = { readonly [Kind in QueryKind]?: number }
+
 /** Read statistics of one region on one store. */
 export interface RegionReadStats {
   readonly regionId: RegionId
   /** Total size of the keys and values that were found. */
   readonly bytesRead: number
   readonly keysRead: number
+  /** Omitted if requests are not counted. */
+  readonly queries?: QueryCounts
 }
 
 export interface StoreStats {
@@ -46,6 +63,8 @@ export interface StoreStats {
   readonly keysWritten: number
   readonly bytesRead: number
   readonly keysRead: number
+  /** Omitted if requests are not counted. */
+  readonly queries?: QueryCounts
   /** Start of the interval that the read and write counters above cover, in Unix seconds. */
   readonly intervalStart: number
   readonly intervalEnd: number
@@ -86,6 +105,8 @@ export interface RegionHeartbeat {
   readonly keysWritten: number
   readonly bytesRead: number
   readonly keysRead: number
+  /** Requests in the same interval. Omitted if they are not counted. */
+  readonly queries?: QueryCounts
   /** Unix seconds. If omitted, the interval is unknown and no rates can be derived from the counters. */
   readonly intervalStart?: number
   readonly intervalEnd?: number

@@ -67,12 +67,21 @@ export interface WaiterManagerSupports {
  */
 export interface WaiterManager {
   readonly supports: WaiterManagerSupports
+  /** True if no transaction is waiting, so that the caller can skip `release`. Default: false. */
+  readonly isIdle?: boolean
   /** Waits until the lock is released, the wait times out, or a deadlock is detected. */
   wait(wait: LockWait): Promise<LockWaitResult>
   /**
    * Wakes the waiters for these keys. If a key has several waiters, the implementation decides when to wake each one.
    */
   release(release: LockRelease): void
+  /**
+   * Reports that a transaction has locked these keys. Waiters that a release has not woken yet can then keep waiting,
+   * instead of retrying in vain. Optional.
+   */
+  onAcquired?(locks: Pick<LockRelease, 'startTs' | 'keys'>): void
+  /** Ends a transaction's waits for these keys with `timeout`, because it has given them up. Optional. */
+  cancel?(waits: Pick<LockRelease, 'startTs' | 'keys'>): void
 }
 
 /**

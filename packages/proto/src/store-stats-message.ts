@@ -1,5 +1,5 @@
 import { checkArgument, is, type RegionReadStats, type StoreStats } from '@stratakv/core'
-import { PeerStat, type RecordPair, StoreStats as StoreStatsMessage } from './gen/pdpb.ts'
+import { PeerStat, QueryStats, type RecordPair, StoreStats as StoreStatsMessage } from './gen/pdpb.ts'
 
 /**
  * StrataKV-specific latencies, sent as entries of `op_latencies`. The values must be integers, so the unit is
@@ -26,14 +26,20 @@ export function storeStatsToMessage(stats: StoreStats): StoreStatsMessage {
     keysWritten: stats.keysWritten,
     bytesRead: stats.bytesRead,
     keysRead: stats.keysRead,
+    queryStats: stats.queries && QueryStats.create(stats.queries),
     interval: { startTimestamp: stats.intervalStart, endTimestamp: stats.intervalEnd },
     sendingSnapCount: stats.sendingSnapshotCount ?? 0,
     receivingSnapCount: stats.receivingSnapshotCount ?? 0,
     applyingSnapCount: stats.applyingSnapshotCount ?? 0,
     startTime: stats.startTimestamp ?? 0,
     slowScore: Math.floor(stats.slowScore ?? 0),
-    peerStats: (stats.hotReads ?? []).map(({ regionId, bytesRead, keysRead }) =>
-      PeerStat.create({ regionId, readBytes: bytesRead, readKeys: keysRead }),
+    peerStats: (stats.hotReads ?? []).map(({ regionId, bytesRead, keysRead, queries }) =>
+      PeerStat.create({
+        regionId,
+        readBytes: bytesRead,
+        readKeys: keysRead,
+        queryStats: queries && QueryStats.create(queries),
+      }),
     ),
     opLatencies: latencies.flatMap(([key, ms]) => (ms === undefined ? [] : [{ key, value: Math.round(ms * 1000) }])),
   })
@@ -54,6 +60,7 @@ export function storeStatsFromMessage(message: StoreStatsMessage): StoreStats {
     keysWritten: message.keysWritten,
     bytesRead: message.bytesRead,
     keysRead: message.keysRead,
+    ...(message.queryStats && { queries: message.queryStats }),
     intervalStart: message.interval?.startTimestamp ?? 0,
     intervalEnd: message.interval?.endTimestamp ?? 0,
     sendingSnapshotCount: message.sendingSnapCount,
@@ -67,8 +74,8 @@ export function storeStatsFromMessage(message: StoreStatsMessage): StoreStats {
   }
 }
 
-function toRegionReadStats({ regionId, readBytes, readKeys }: PeerStat): RegionReadStats {
-  return { regionId, bytesRead: readBytes, keysRead: readKeys }
+function toRegionReadStats({ regionId, readBytes, readKeys, queryStats }: PeerStat): RegionReadStats {
+  return { regionId, bytesRead: readBytes, keysRead: readKeys, ...(queryStats && { queries: queryStats }) }
 }
 
 function latencyMs(latencies: readonly RecordPair[], targetKey: string): number | undefined {

@@ -144,7 +144,7 @@ abstract class MetricFamily<T> {
    * runs a dozen times per write. A wrong label count is a caller bug but must not fail a request: missing labels are
    * empty, and extra ones are ignored.
    */
-  protected getOrCreate(labelValues: readonly string[], create: () => T): T {
+  protected getOrCreate(labelValues: readonly string[]): T {
     let node = this.#root
     for (let index = 0; index < this.labels.length; index++) {
       const labelValue = labelValues[index] ?? ''
@@ -155,7 +155,7 @@ abstract class MetricFamily<T> {
       }
       node = next
     }
-    node.value ??= create()
+    node.value ??= this.create()
     return node.value
   }
 
@@ -181,6 +181,7 @@ abstract class MetricFamily<T> {
     return Promise.resolve({ name, help, type, aggregator, values: this.samples() })
   }
 
+  protected abstract create(): T
   protected abstract samples(): SampleValue[]
 }
 
@@ -197,11 +198,15 @@ class ScalarFamily extends MetricFamily<{ value: number }> implements Counter, G
   add(amount: number, ...labelValues: readonly string[]): void {
     // A counter must be monotonic, because Prometheus treats a decrease as a process restart.
     if (!(amount >= 0)) return
-    this.getOrCreate(labelValues, () => ({ value: 0 })).value += amount
+    this.getOrCreate(labelValues).value += amount
   }
 
   set(value: number, ...labelValues: readonly string[]): void {
-    this.getOrCreate(labelValues, () => ({ value: 0 })).value = value
+    this.getOrCreate(labelValues).value = value
+  }
+
+  protected create(): { value: number } {
+    return { value: 0 }
   }
 
   scalarValues(): ReadonlyMap<string, number> {
@@ -229,14 +234,15 @@ class HistogramFamily extends MetricFamily<Distribution> implements Histogram {
   }
 
   observe(value: number, ...labelValues: readonly string[]): void {
-    const distribution = this.getOrCreate(labelValues, () => ({
-      counts: new Float64Array(this.#buckets.length + 1),
-      sum: 0,
-    }))
+    const distribution = this.getOrCreate(labelValues)
     let bucket = 0
     while (bucket < this.#buckets.length && value > this.#buckets[bucket]!) bucket++
     distribution.counts[bucket]! += 1
     distribution.sum += value
+  }
+
+  protected create(): Distribution {
+    return { counts: new Float64Array(this.#buckets.length + 1), sum: 0 }
   }
 
   distributions(): ReadonlyMap<string, MetricDistribution> {
