@@ -4,7 +4,7 @@ import type { ScanRequest } from './database.ts'
 /** What a read pool thread loads into the block cache: a batch of a scan, or the values of some keys. */
 export type PrefetchRequest = ScanRequest | { readonly cf: ScanRequest['cf']; readonly keys: readonly Uint8Array[] }
 
-/** How long a read took, not counting waits for a CPU, and how much it read. */
+/** How long a read was blocked, and how much it read. */
 export interface ReadCost {
   readonly elapsedMs: number
   /** Number of seeks and point lookups. */
@@ -20,9 +20,11 @@ export interface ThreadData {
   readonly databasePath: string
 }
 
-/** Reports the total time that one thread was runnable but had no CPU, or 0 where the OS does not know it. */
-export interface RunQueueWait {
-  readMs(): number
+/** Measures how long one thread is blocked, as opposed to running or waiting for a CPU. */
+export interface BlockedTimer {
+  start(): void
+  /** The part of the `elapsedMs` since `start` that was spent blocked; all of it where the OS has no statistics. */
+  blockedMs(elapsedMs: number): number
   close(): void
 }
 
@@ -30,19 +32,31 @@ export interface RunQueueWait {
  * Opens the statistics of the calling thread. Pool threads run the source text of this function too. Source: Linux
  * `Documentation/scheduler/sched-stats.rst`.
  */
-export function openRunQueueWait(
+export function openBlockedTimer(
   fs: Pick<typeof import('node:fs'), 'openSync' | 'readSync' | 'closeSync'>,
-): RunQueueWait {
+): BlockedTimer {
+  // The run time is updated only at scheduler ticks, so up to one tick of its increase may precede `start`.
+  const tickMs = 4
+  let file: number
   try {
-    const file = fs.openSync('/proc/thread-self/schedstat', 'r')
-    const line = Buffer.alloc(64)
-    return {
-      readMs: () =>
-        Number(line.toString('latin1', 0, fs.readSync(file, line, 0, line.length, 0)).split(' ')[1]) / 1e6 || 0,
-      close: () => fs.closeSync(file),
-    }
+    file = fs.openSync('/proc/thread-self/schedstat', 'r')
   } catch {
-    return { readMs: () => 0, close() {} }
+    return { start() {}, blockedMs: (elapsedMs) => elapsedMs, close() {} }
+  }
+  const line = Buffer.alloc(64)
+  const read = () => line.toString('latin1', 0, fs.readSync(file, line, 0, line.length, 0))
+  let atStart = ''
+  return {
+    start() {
+      atStart = read()
+    },
+    blockedMs(elapsedMs) {
+      const [before, after] = [atStart.split(' ').map(Number), read().split(' ').map(Number)]
+      if (!after[2]) return elapsedMs
+      const [runNs, waitNs, timeSliceCount] = after.map((value, index) => value - before[index]!)
+      return timeSliceCount === 0 ? 0 : elapsedMs - waitNs! / 1e6 - Math.max(0, runNs! / 1e6 - tickMs)
+    },
+    close: () => fs.closeSync(file),
   }
 }
 
@@ -53,8 +67,8 @@ export function openRunQueueWait(
  * The thread runs the source text of this function, which therefore must not refer to anything outside it. A separate
  * script file would be missing from the bundle of an application.
  */
-export function runReadPoolThread(load: NodeJS.Require, openWait: typeof openRunQueueWait): void {
-  const runQueueWait = openWait(load('node:fs'))
+export function runReadPoolThread(load: NodeJS.Require, openTimer: typeof openBlockedTimer): void {
+  const timer = openTimer(load('node:fs'))
   const { parentPort, workerData }: typeof import('node:worker_threads') = load('node:worker_threads')
   const { bindingPath, databasePath }: ThreadData = workerData
   const native: Binding = load(bindingPath)
@@ -102,7 +116,7 @@ export function runReadPoolThread(load: NodeJS.Require, openWait: typeof openRun
 
   function prefetch(request: PrefetchRequest): ReadCost {
     prepare(request.cf, 0)
-    const waitedMs = runQueueWait.readMs()
+    timer.start()
     const startedAt = process.hrtime.bigint()
     let entryCount = 0
     let bytes = 0
@@ -119,14 +133,14 @@ export function runReadPoolThread(load: NodeJS.Require, openWait: typeof openRun
     } catch {
       // The engine repeats the read on its snapshot, and reports the error if that read fails too.
     }
-    const elapsedMs = Number(process.hrtime.bigint() - startedAt) / 1e6 - (runQueueWait.readMs() - waitedMs)
+    const elapsedMs = timer.blockedMs(Number(process.hrtime.bigint() - startedAt) / 1e6)
     return { elapsedMs, entryCount, bytes, lookupCount: 'keys' in request ? request.keys.length : 1 }
   }
 
   parentPort!.on('message', (requests: readonly PrefetchRequest[] | 'close') => {
     if (requests !== 'close') return parentPort!.postMessage(requests.map(prefetch))
     for (const handle of handles.values()) handle.close()
-    runQueueWait.close()
+    timer.close()
     parentPort!.close()
   })
 }

@@ -2,10 +2,10 @@ import fs from 'node:fs'
 import { Worker } from 'node:worker_threads'
 import type { ColumnFamily, Logger } from '@stratakv/core'
 import {
-  openRunQueueWait,
+  type BlockedTimer,
+  openBlockedTimer,
   type PrefetchRequest,
   type ReadCost,
-  type RunQueueWait,
   runReadPoolThread,
   type ThreadData,
 } from './read-pool-thread.ts'
@@ -22,7 +22,7 @@ const maxExcessMs = 100
 const maxRequestsPerMessage = 8
 
 /** `__name` is a helper that esbuild's option `keepNames` inserts into functions. */
-const threadSource = `const __name = (value) => value; (${runReadPoolThread})(require, ${openRunQueueWait})`
+const threadSource = `const __name = (value) => value; (${runReadPoolThread})(require, ${openBlockedTimer})`
 
 interface Task {
   readonly request: PrefetchRequest
@@ -53,9 +53,9 @@ export class ReadPool {
   readonly #threads = new Set<Thread>()
   readonly #queue: Task[] = []
   readonly #excessMs = new Map<ColumnFamily, number>()
-  #runQueueWait: RunQueueWait | undefined
-  /** The run queue wait when the inline read started, if it was sampled. */
-  #waitedMs: number | undefined
+  #timer: BlockedTimer | undefined
+  /** True if `#timer` measures the current inline read. */
+  #isSampled = false
 
   constructor(data: ThreadData, maxThreadCount: number, logger: Logger) {
     this.#data = data
@@ -69,21 +69,21 @@ export class ReadPool {
   }
 
   /**
-   * Call before a read on the event loop. On a busy machine a read also takes long if the thread is preempted, and more
-   * threads would make that worse. Sampling the run queue wait needs a system call, so it starts after a slow read.
+   * Call before a read on the event loop. A read also takes long if the thread is preempted or collects garbage, and more
+   * threads would make that worse. Measuring the blocked time needs a system call, so it starts after a slow read.
    */
   startInlineRead(cf: ColumnFamily): void {
-    this.#waitedMs = undefined
-    if (!this.#excessMs.get(cf) || this.#maxThreadCount === 0) return
-    this.#runQueueWait ??= openRunQueueWait(fs)
-    this.#waitedMs = this.#runQueueWait.readMs()
+    this.#isSampled = Boolean(this.#excessMs.get(cf)) && this.#maxThreadCount > 0
+    if (!this.#isSampled) return
+    this.#timer ??= openBlockedTimer(fs)
+    this.#timer.start()
   }
 
   /** Accounts for the read announced by {@link startInlineRead}. One that was not sampled cannot enable the pool. */
   endInlineRead(cf: ColumnFamily, elapsedMs: number, entryCount: number, bytes: number): void {
     let diskMs = elapsedMs
-    if (this.#waitedMs === undefined) diskMs = Math.min(elapsedMs, maxInlineExcessMs / 2)
-    else if (elapsedMs > lookupAllowanceMs) diskMs -= this.#runQueueWait!.readMs() - this.#waitedMs
+    if (!this.#isSampled) diskMs = Math.min(elapsedMs, maxInlineExcessMs / 2)
+    else if (elapsedMs > lookupAllowanceMs) diskMs = this.#timer!.blockedMs(elapsedMs)
     this.#record(cf, { elapsedMs: diskMs, lookupCount: 1, entryCount, bytes })
   }
 
@@ -110,8 +110,8 @@ export class ReadPool {
   async close(): Promise<void> {
     this.#maxThreadCount = 0
     this.#dispatch()
-    this.#runQueueWait?.close()
-    this.#runQueueWait = undefined
+    this.#timer?.close()
+    this.#timer = undefined
     for (const { worker } of this.#threads) {
       worker.ref()
       worker.postMessage('close')

@@ -29,7 +29,7 @@ export class SharedSnapshots {
   }
 
   release(snapshot: SharedSnapshot): void {
-    if (--snapshot.refCount === 0 && snapshot.transaction !== undefined) this.#touch(snapshot)
+    if (--snapshot.refCount === 0 && snapshot !== this.#current) this.#touch(snapshot)
   }
 
   /** Returns the id by which the binding reads from `snapshot`. A read-only database needs none. */
@@ -51,7 +51,9 @@ export class SharedSnapshots {
   }
 
   afterCommit(): void {
-    if (this.#current.transaction !== undefined) this.#current = { refCount: 0, transaction: undefined }
+    if (this.#current.transaction === undefined) return
+    this.#touch(this.#current)
+    this.#current = { refCount: 0, transaction: undefined }
   }
 
   close(): void {
@@ -65,7 +67,8 @@ export class SharedSnapshots {
 
   readonly #cleanUp = (): void => {
     for (const snapshot of this.#touched) {
-      if (snapshot.refCount === 0) this.#unpin(snapshot)
+      // The current snapshot keeps no old data alive, and taking it again would cost as much as several reads.
+      if (snapshot.refCount === 0 && snapshot !== this.#current) this.#unpin(snapshot)
       else snapshot.transaction?.trimIterators()
     }
     this.#touched.clear()

@@ -86,13 +86,17 @@ it('closes while a compaction is in flight', async () => {
 describe('the read pool', () => {
   const newPool = (logger = silentLogger()) => new ReadPool({ bindingPath: '/missing', databasePath: path }, 1, logger)
 
-  /** Reports `count` reads that each take `elapsedMs`, of which they wait `queuedMs` for a CPU. */
-  const read = (pool: ReadPool, count: number, elapsedMs: number, queuedMs = 0, bytes = 0) => {
-    let waitedNs = 0
-    using _ = vi.spyOn(fs, 'readSync').mockImplementation((_file, line) => (line as Buffer).write(`1 ${waitedNs} 1\n`))
+  /** Reports `count` reads that each take `elapsedMs`, of which they wait `queuedMs` for a CPU and run for `runMs`. */
+  const read = (pool: ReadPool, count: number, elapsedMs: number, queuedMs = 0, bytes = 0, runMs = 0) => {
+    let [ranNs, waitedNs, sliceCount] = [0, 0, 1]
+    using _ = vi
+      .spyOn(fs, 'readSync')
+      .mockImplementation((_file, line) => (line as Buffer).write(`${ranNs} ${waitedNs} ${sliceCount}\n`))
     for (let done = 0; done < count; done++) {
       pool.startInlineRead('default')
       waitedNs += queuedMs * 1e6
+      ranNs += runMs * 1e6
+      if (runMs < elapsedMs) sliceCount++
       pool.endInlineRead('default', elapsedMs, 0, bytes)
     }
     return pool.isNeeded('default')
@@ -109,6 +113,10 @@ describe('the read pool', () => {
   it.runIf(process.platform === 'linux')('tells reads that wait for a CPU from reads that wait for the disk', () => {
     const pool = newPool()
     expect([read(pool, 100, 20.02, 20), read(pool, 3, 25, 20)]).toEqual([false, true])
+  })
+
+  it.runIf(process.platform === 'linux')('is not needed for reads that garbage collection interrupts', () => {
+    expect(read(newPool(), 100, 8, 0, 0, 8)).toBe(false)
   })
 
   it('is needed only for the column family whose reads are slow', () => {
