@@ -19,6 +19,7 @@ func main() {
 	command.Main(revision.Revision{
 		Name:               "client-go-head",
 		PutsEmptyRawValues: true,
+		RunFairLocking:     runFairLocking,
 		ConnectRaw: func(ctx context.Context, pd string, api revision.API) (*rawkv.Client, error) {
 			return rawkv.NewClientWithOpts(
 				ctx, []string{pd}, rawkv.WithAPIVersion(api.ClientVersion()), rawkv.WithKeyspace(api.Keyspace))

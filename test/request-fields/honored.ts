@@ -23,7 +23,7 @@ export const honored: Readonly<Record<string, string>> = {
   'kvrpcpb.AssertionLevel': 'Off Fast Strict',
   'kvrpcpb.PessimisticLockRequest': `context mutations primary_lock start_version lock_ttl for_update_ts is_first_lock wait_timeout
     return_values min_commit_ts check_existence lock_only_if_exists wake_up_mode`,
-  'kvrpcpb.PessimisticLockWakeUpMode': 'WakeUpModeNormal',
+  'kvrpcpb.PessimisticLockWakeUpMode': 'WakeUpModeNormal WakeUpModeForceLock',
   'kvrpcpb.PessimisticRollbackRequest': 'context start_version for_update_ts keys',
   'kvrpcpb.CommitRequest': 'context start_version keys commit_version',
   'kvrpcpb.BatchRollbackRequest': 'context start_version keys',

@@ -56,12 +56,6 @@ export const rejected: readonly Rejection[] = [
     'mutations of op 8',
   ],
   ['kvrpcpb.PessimisticLockRequest.force', tikv('KvPessimisticLock'), { ...txn, force: true }, 'force is'],
-  [
-    'kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeForceLock',
-    tikv('KvPessimisticLock'),
-    { ...txn, wake_up_mode: 'WakeUpModeForceLock' },
-    'wake_up_mode',
-  ],
   ...each(
     'Import GC Coprocessor RawCoprocessor FlashbackToVersion PrepareFlashbackToVersion Flush BufferBatchGet',
     (name) => [

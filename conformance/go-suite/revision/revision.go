@@ -11,6 +11,7 @@ import (
 	"github.com/tikv/client-go/v2/txnkv"
 	"github.com/tikv/client-go/v2/txnkv/transaction"
 	"github.com/tikv/client-go/v2/txnkv/txnsnapshot"
+	"stratakv/conformance/go-suite/check"
 )
 
 // Iterator is what both revisions return from a scan.
@@ -44,4 +45,6 @@ type Revision struct {
 	Intercept func(snapshot *txnsnapshot.KVSnapshot, wrap func(interceptor.RPCInterceptorFunc) interceptor.RPCInterceptorFunc)
 	// SetLocked marks all keys of a prewrite as pessimistically locked.
 	SetLocked func(request *kvrpcpb.PrewriteRequest)
+	// RunFairLocking runs the checks of fair locking. It is nil if this revision has no fair locking.
+	RunFairLocking func(runner *check.Runner, client *txnkv.Client)
 }

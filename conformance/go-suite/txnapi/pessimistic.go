@@ -41,6 +41,9 @@ func RunPessimistic(pd string, api revision.API, rev revision.Revision) int {
 	runner.Run("dead-pessimistic-async-commit-is-committed", s.deadPessimisticAsyncCommit)
 	runner.Run("one-phase-commit-removes-the-locks", s.pessimisticOnePhase)
 	runner.Run("heartbeat-keeps-a-pessimistic-lock-alive", s.pessimisticHeartbeat)
+	if rev.RunFairLocking != nil {
+		rev.RunFairLocking(&runner, client)
+	}
 	return runner.ExitCode()
 }
 

@@ -17,12 +17,12 @@ export interface ReadView {
   readonly readTs: Timestamp
   readonly isolation: IsolationLevel
   /** Start timestamps of transactions that were rolled back, or commit after `readTs`. Their locks are ignored (Context.resolved_locks). */
-  readonly resolvedLocks?: ReadonlySet<Timestamp>
+  readonly resolvedLocks?: ReadonlySet<Timestamp> | undefined
   /**
    * Start timestamps of transactions that committed at or below `readTs`. A read that encounters one of their locks
    * returns the value that the lock would commit (Context.committed_locks).
    */
-  readonly committedLocks?: ReadonlySet<Timestamp>
+  readonly committedLocks?: ReadonlySet<Timestamp> | undefined
 }
 
 /**

@@ -68,6 +68,14 @@ export class RecordReader {
    * count that large is effectively unlimited.
    */
   varintNumber(): number {
+    // Lengths and TTLs have at most four bytes, and need no bigint.
+    for (let index = 0, value = 0; index < 4 && this.offset + index < this.source.length; index++) {
+      const byte = this.source[this.offset + index]!
+      value |= (byte & 0x7f) << (7 * index)
+      if (byte >= 0x80) continue
+      this.offset += index + 1
+      return value
+    }
     return clampToSafeInteger(this.varint())
   }
 
@@ -84,5 +92,5 @@ export class RecordReader {
 }
 
 function clampToSafeInteger(value: bigint): number {
-  return value > BigInt(Number.MAX_SAFE_INTEGER) ? Number.MAX_SAFE_INTEGER : Number(value)
+  return Math.min(Number(value), Number.MAX_SAFE_INTEGER)
 }

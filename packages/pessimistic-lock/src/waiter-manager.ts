@@ -7,6 +7,7 @@ import {
   type LockWaitResult,
   type Telemetry,
   type Timer,
+  type Timestamp,
   type WaiterManager,
   type WaitForEdge,
 } from '@stratakv/core'
@@ -25,7 +26,7 @@ export interface WaiterManagerOptions {
   readonly waitTimeoutMs?: number
   /**
    * `pessimistic-txn.wake-up-delay-duration`: when a lock is released, the waiter with the lowest start timestamp is
-   * woken immediately and the others after this delay, so that it acquires the lock first. Default: 20 ms.
+   * woken immediately. The others are woken after this delay, unless the key has been locked again. Default: 20 ms.
    */
   readonly wakeUpDelayMs?: number
 }
@@ -52,9 +53,13 @@ const timeoutResult: LockWaitResult = { type: 'timeout' }
 
 /** One waiter. `result` is what it receives at its deadline. */
 interface Waiter extends ActiveWait {
+  edge: WaitForEdge
   readonly hash: number
+  readonly isFirstLock: boolean
   result: LockWaitResult
-  deadline: Instant
+  readonly deadline: Instant
+  /** True from a release of the key until it is locked again. */
+  isReleased: boolean
   timer: Timer | undefined
   /** True if the edge is registered with the detector. */
   isRegistered: boolean
@@ -72,8 +77,8 @@ const waiterManagerOptionsCheck = is.options<WaiterManagerOptions>({
 })
 
 /**
- * Creates the waiter manager of one store. Waking a transaction does not grant it the lock: its client retries the
- * request, and the first request to arrive acquires the lock. `detector` must not be shared, because it supports only
+ * Creates the waiter manager of one store. Waking a transaction does not grant it the lock: the request is retried,
+ * by the store (fair locking) or by the client, and the first request to arrive acquires the lock. `detector` must not be shared, because it supports only
  * one listener.
  */
 export function createWaiterManager(
@@ -143,11 +148,22 @@ export function createWaiterManager(
     waiter.isRegistered = false
   }
 
-  function shortenDeadline(waiter: Waiter, deadline: Instant): void {
-    if (deadline >= waiter.deadline) return
-    waiter.deadline = deadline
+  /** Ends the wait at `time` or at its deadline, whichever comes first. */
+  function wakeAt(waiter: Waiter, time: Instant): void {
     waiter.timer?.cancel()
-    waiter.timer = clock.after(deadline - clock.now(), () => finish(waiter, waiter.result))
+    waiter.timer = clock.after(Math.min(time, waiter.deadline) - clock.now(), () => finish(waiter, waiter.result))
+  }
+
+  /** Makes the remaining waiters of a released key wait for its new holder. */
+  function onLocked(key: Uint8Array, holderTs: Timestamp): void {
+    for (const waiter of waitersFor(key)) {
+      if (!waiter.isReleased || waiter.edge.startTs === holderTs || !waiters.get(waiter.hash)?.has(waiter)) continue
+      waiter.isReleased = false
+      waiter.edge = { ...waiter.edge, waitsForTs: holderTs }
+      waiter.isRegistered = !waiter.isFirstLock
+      wakeAt(waiter, waiter.deadline)
+      if (waiter.isRegistered) detector.detect(waiter.edge)
+    }
   }
 
   detector.listen(({ deadlockKeyHash, chain }) => {
@@ -156,8 +172,7 @@ export function createWaiterManager(
       const { startTs, waitsForTs } = waiter.edge
       // The deadlock report may be stale: the lock may have been released since, or the report may concern a different
       // wait for this key.
-      if (startTs !== closingEdge.startTs || waitsForTs !== closingEdge.waitsForTs || waiter.result.type !== 'timeout')
-        continue
+      if (startTs !== closingEdge.startTs || waitsForTs !== closingEdge.waitsForTs || waiter.isReleased) continue
       // The edge closed a cycle, so the detector did not store it.
       waiter.isRegistered = false
       finish(waiter, { type: 'deadlock', deadlockKeyHash, chain })
@@ -167,31 +182,37 @@ export function createWaiterManager(
   return {
     supports: { waits: true },
 
+    get isIdle() {
+      return waitCount === 0
+    },
+
     async wait({ key, startTs, lockTs, deadline, isFirstLock, tag, signal }) {
       const startedAt = clock.now()
       taskCounter.add(1, 'wait_for')
       // A retry from the same transaction supersedes its earlier wait for this key.
       for (const waiter of waitersFor(key)) if (waiter.edge.startTs === startTs) finish(waiter, timeoutResult)
+      onLocked(key, lockTs)
       if (isClosed || deadline <= startedAt || signal?.aborted || waitCount >= maxWaitCount) return timeoutResult
       const keyCopy = key.slice()
       const edge = { startTs, waitsForTs: lockTs, key: keyCopy, keyHash: fingerprint64(keyCopy), tag: tag.slice() }
       let onAbort = () => {}
       const resultPromise = new Promise<LockWaitResult>((resolve) => {
         const [hash, isRegistered] = [hashKey(keyCopy), !isFirstLock]
-        const noDeadline = Number.POSITIVE_INFINITY
         const waiter: Waiter = {
           edge,
           startedAt,
           hash,
           result: timeoutResult,
-          deadline: noDeadline,
+          deadline: Math.min(deadline, startedAt + waitTimeoutMs),
+          isFirstLock,
+          isReleased: false,
           timer: undefined,
           isRegistered,
           resolve,
         }
         onAbort = () => finish(waiter, timeoutResult)
         add(waiter)
-        shortenDeadline(waiter, Math.min(deadline, startedAt + waitTimeoutMs))
+        wakeAt(waiter, waiter.deadline)
       })
       signal?.addEventListener('abort', onAbort)
       // `detect` may report a deadlock synchronously, so the waiter must already be in the table.
@@ -206,7 +227,7 @@ export function createWaiterManager(
       // Fast path: usually no transaction is waiting.
       if (waitCount === 0) return
       taskCounter.add(1, 'wake_up')
-      const wakeAt = clock.now() + wakeUpDelayMs
+      const delayedUntil = clock.now() + wakeUpDelayMs
       for (const key of keys) {
         let oldest: Waiter | undefined
         const keyWaiters = waitersFor(key)
@@ -219,9 +240,20 @@ export function createWaiterManager(
         }
         for (const waiter of keyWaiters) {
           if (waiter === oldest) finish(waiter, waiter.result)
-          else shortenDeadline(waiter, wakeAt)
+          else if (!waiter.isReleased) wakeAt(waiter, delayedUntil)
+          waiter.isReleased = true
         }
       }
+    },
+
+    onAcquired({ startTs, keys }) {
+      if (waitCount > 0) for (const key of keys) onLocked(key, startTs)
+    },
+
+    cancel({ startTs, keys }) {
+      if (waitCount === 0) return
+      for (const key of keys)
+        for (const waiter of waitersFor(key)) if (waiter.edge.startTs === startTs) finish(waiter, timeoutResult)
     },
 
     get activeWaits() {

@@ -47,6 +47,36 @@ describe('lock waits', () => {
     clock.assertIdle()
   })
 
+  it('go on if the key is locked again, until the next release or their own deadline', async () => {
+    const { clock, waits, wait, release, ends } = open()
+    for (const startTs of [22n, 20n, 21n]) wait(startTs, 'a', 10n)
+    release(10n, 15n, 'a')
+    waits.onAcquired!({ startTs: 20n, keys: [text('a')] })
+    expect(waits.activeWaits.map(({ edge }) => edge.waitsForTs)).toEqual([20n, 20n])
+    await clock.advance(100)
+    release(20n, 25n, 'a')
+    // A new waiter also shows that the key is locked again.
+    wait(23n, 'a', 21n)
+    await clock.advance(2_000)
+    expect(ends).toEqual([
+      '20 at 0: released by 10 at 15',
+      '21 at 100: released by 20 at 25',
+      '22 at 1000: released by 20 at 25',
+      '23 at 1100: timeout',
+    ])
+    clock.assertIdle()
+  })
+
+  it('detect a deadlock with the new holder of the key', async () => {
+    const { clock, waits, wait, release, ends } = open()
+    for (const startTs of [20n, 21n]) wait(startTs, 'a', 10n)
+    release(10n, 15n, 'a')
+    waits.onAcquired!({ startTs: 20n, keys: [text('a')] })
+    wait(20n, 'b', 21n)
+    await clock.advance(100)
+    expect(ends).toEqual(['20 at 0: released by 10 at 15', '20 at 0: deadlock'])
+  })
+
   it('never last longer because of a release', async () => {
     const { clock, wait, release, ends } = open({ wakeUpDelayMs: 50 })
     wait(20n, 'a', 10n)

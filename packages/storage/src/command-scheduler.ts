@@ -53,6 +53,8 @@ const heapBytesPerKey = 1024
 const maxHeapBytes = MiB(512)
 const smallCommandHeapBytes = 64 * heapBytesPerKey
 
+const noGuards: readonly KeyGuard[] = []
+
 const defaultDeadlineMs = 24 * 60 * 60 * 1000
 
 /** A command, or changes passed to {@link CommandScheduler.write}. */
@@ -93,6 +95,8 @@ interface Task<R> {
    * write definitely was not applied.
    */
   refundableBytes: number
+  /** Set while the command reads. */
+  snapshot: KvSnapshot | undefined
   guards: readonly KeyGuard[]
   /** The region's in-memory pessimistic locks as of the last snapshot; `undefined` before the first snapshot. */
   locks: MemoryLocks | undefined
@@ -133,7 +137,7 @@ export class CommandScheduler {
    * Tasks whose next round (see `WriteResult.continue`) can start. Without this queue, a long chain of commands waking
    * each other would overflow the stack.
    */
-  readonly #ready: (() => void)[] = []
+  #ready: Task<unknown>[] = []
   #draining = false
   /** Number of commands in flight whose callers already have a response: see `Task.hasResponded`. */
   #respondedCount = 0
@@ -284,7 +288,8 @@ export class CommandScheduler {
         wait: undefined,
         heapBytes,
         refundableBytes: 0,
-        guards: [],
+        snapshot: undefined,
+        guards: noGuards,
         locks: undefined,
         lockRemoval: undefined,
         hasSubmittedWrite: false,
@@ -359,12 +364,25 @@ export class CommandScheduler {
    * loop.
    */
   #schedule<R>(task: Task<R>): void {
-    this.#ready.push(() => this.#runStep(task, () => this.#run(task)))
-    if (this.#draining) return
+    if (this.#draining) {
+      this.#ready.push(task as Task<unknown>)
+      return
+    }
     this.#draining = true
-    for (let index = 0; index < this.#ready.length; index++) this.#ready[index]!()
-    this.#ready.length = 0
+    this.#runRound(task)
+    if (this.#ready.length > 0) {
+      for (const next of this.#ready) this.#runRound(next)
+      this.#ready = []
+    }
     this.#draining = false
+  }
+
+  #runRound<R>(task: Task<R>): void {
+    try {
+      this.#run(task)
+    } catch (error) {
+      this.#onInternalError(task, error)
+    }
   }
 
   #run<R>(task: Task<R>): void {
@@ -374,22 +392,24 @@ export class CommandScheduler {
       this.#handleResult(task, job.precomputed)
       return
     }
-    this.#awaitStep(
-      task,
-      'snapshotMs',
-      () => this.#deps.kv.snapshot(job.kv),
-      (snapshot) => {
-        this.#countStage(job, 'snapshot_ok')
-        this.#process(task, snapshot, () => job.process(snapshot, this.#env))
-      },
-      (error) => {
-        this.#countStage(job, 'snapshot_err')
-        this.#fail(task, error)
-      },
-    )
+    let snapshot: MaybePromise<KvSnapshot>
+    try {
+      snapshot = this.#deps.kv.snapshot(job.kv)
+    } catch (error) {
+      this.#onSnapshotError(task, error)
+      return
+    }
+    if (isPromise(snapshot)) this.#awaitStep(task, 'snapshotMs', snapshot, this.#process, this.#onSnapshotError)
+    else this.#process(task, snapshot)
   }
 
-  #process<R>(task: Task<R>, snapshot: KvSnapshot, process: () => MaybePromise<WriteResult<R>>): void {
+  #onSnapshotError<R>(task: Task<R>, error: unknown): void {
+    this.#countStage(task.job, 'snapshot_err')
+    this.#fail(task, error)
+  }
+
+  #process<R>(task: Task<R>, snapshot: KvSnapshot): void {
+    this.#countStage(task.job, 'snapshot_ok')
     if (this.#failIfCancelled(task)) {
       snapshot.release()
       return
@@ -399,24 +419,33 @@ export class CommandScheduler {
     // between, so the write must be rejected if the term has changed (TiKV src/storage/txn/scheduler.rs sets the term
     // in the same way). The snapshot's epoch is set too, so that the write gets an epoch check even if the client sent
     // no epoch. `snapshot.region` may be missing if the Kv never splits its region.
-    task.target = { ...task.job.kv, epoch: snapshot.region?.epoch, term: snapshot.term }
+    const { regionId, peer, addsData } = task.job.kv
+    task.target = { regionId, peer, addsData, epoch: snapshot.region?.epoch, term: snapshot.term }
     task.locks = snapshot.locks
-    this.#awaitStep(
-      task,
-      'readMs',
-      process,
-      (result) => {
-        // Store the guards first, so that any failure from here on releases them.
-        task.guards = result.keyGuards ?? []
-        if (result.addsData) task.target = { ...task.target, addsData: true }
-        snapshot.release()
-        this.#handleResult(task, result)
-      },
-      (error) => {
-        snapshot.release()
-        this.#fail(task, error)
-      },
-    )
+    task.snapshot = snapshot
+    let result: MaybePromise<WriteResult<R>>
+    try {
+      result = (task.job as WriteCommand<R>).process(snapshot, this.#env)
+    } catch (error) {
+      this.#fail(task, error)
+      return
+    }
+    if (isPromise(result)) this.#awaitStep(task, 'readMs', result, this.#onProcessed, this.#fail)
+    else this.#onProcessed(task, result)
+  }
+
+  #onProcessed<R>(task: Task<R>, result: WriteResult<R>): void {
+    // Store the guards first, so that any failure from here on releases them.
+    task.guards = result.keyGuards ?? noGuards
+    if (result.addsData) task.target = { ...task.target, addsData: true }
+    this.#releaseSnapshot(task)
+    this.#handleResult(task, result)
+  }
+
+  #releaseSnapshot<R>(task: Task<R>): void {
+    const { snapshot } = task
+    task.snapshot = undefined
+    snapshot?.release()
   }
 
   #handleResult<R>(task: Task<R>, result: WriteResult<R>): void {
@@ -432,20 +461,23 @@ export class CommandScheduler {
       return
     }
     const deadline = task.options.deadline ?? task.startedAt + defaultDeadlineMs
-    this.#awaitStep(
-      task,
-      'flowControlMs',
-      () => this.#admission.charge(task.job, writeBytes, deadline),
-      (rejection) => {
-        if (rejection !== undefined) {
-          this.#fail(task, rejection)
-          return
-        }
-        task.refundableBytes = writeBytes
-        this.#write(task, result)
-      },
-      (error) => this.#fail(task, error),
-    )
+    const onCharged = (_: Task<R>, rejection: Error | undefined) => {
+      if (rejection !== undefined) {
+        this.#fail(task, rejection)
+        return
+      }
+      task.refundableBytes = writeBytes
+      this.#write(task, result)
+    }
+    let charged: MaybePromise<Error | undefined>
+    try {
+      charged = this.#admission.charge(task.job, writeBytes, deadline)
+    } catch (error) {
+      this.#fail(task, error)
+      return
+    }
+    if (isPromise(charged)) this.#awaitStep(task, 'flowControlMs', charged, onCharged, this.#fail)
+    else onCharged(task, charged)
   }
 
   #write<R>(task: Task<R>, result: WriteResult<R>): void {
@@ -465,36 +497,41 @@ export class CommandScheduler {
       task.resolve(result.response)
       this.#markResponded(task)
     }
-    this.#awaitStep(
-      task,
-      // No stage is passed, because `timer` measures this wait.
-      undefined,
-      () => {
-        task.lockRemoval = beginLockRemoval(task.locks, result.changes)
-        return (result.writer ?? this.#deps.kv).write(task.target, result.changes, onStage)
-      },
-      () => {
-        task.waits.raftMs += timer.end()
-        deadlineTimer?.cancel()
-        this.#endRemoval(task, 'finish')
-        this.#countStage(task.job, 'write_finish')
-        this.#writtenBytes += chargedBytes
-        this.#completeRound(task, result)
-      },
-      (thrown) => {
-        task.waits.raftMs += timer.end(thrown)
-        deadlineTimer?.cancel()
-        const error = thrown instanceof RegionError ? thrown : toOutcomeUnknownError(task, thrown)
-        // If the outcome is unknown, the engine may still store the write, so its flow control quota is not refunded.
-        // TiKV does refund it.
-        if (error instanceof RegionError) task.refundableBytes = chargedBytes
-        else this.#writtenBytes += chargedBytes
-        this.#endRemoval(task, error instanceof RegionError ? 'undo' : 'finish')
-        // After a store failure, the write may be committed but invisible to reads, so its memory locks must stay.
-        if (error instanceof WriteOutcomeUnknownError && error.reason === 'failure') this.#keepGuards(task)
-        this.#fail(task, error)
-      },
-    )
+    const onWritten = () => {
+      task.waits.raftMs += timer.end()
+      deadlineTimer?.cancel()
+      this.#endRemoval(task, 'finish')
+      this.#countStage(task.job, 'write_finish')
+      this.#writtenBytes += chargedBytes
+      this.#completeRound(task, result)
+    }
+    const onError = (thrown: unknown) => {
+      task.waits.raftMs += timer.end(thrown)
+      deadlineTimer?.cancel()
+      const error = thrown instanceof RegionError ? thrown : toOutcomeUnknownError(task, thrown)
+      // If the outcome is unknown, the engine may still store the write, so its flow control quota is not refunded.
+      // TiKV does refund it.
+      if (error instanceof RegionError) task.refundableBytes = chargedBytes
+      else this.#writtenBytes += chargedBytes
+      this.#endRemoval(task, error instanceof RegionError ? 'undo' : 'finish')
+      // After a store failure, the write may be committed but invisible to reads, so its memory locks must stay.
+      if (error instanceof WriteOutcomeUnknownError && error.reason === 'failure') this.#keepGuards(task)
+      this.#fail(task, error)
+    }
+    let written: MaybePromise<void>
+    try {
+      task.lockRemoval = beginLockRemoval(task.locks, result.changes)
+      written = (result.writer ?? this.#deps.kv).write(task.target, result.changes, onStage)
+    } catch (error) {
+      onError(error)
+      return
+    }
+    if (!isPromise(written)) onWritten()
+    else
+      written.then(
+        () => this.#runStep(task, onWritten),
+        (error) => this.#runStep(task, () => onError(error)),
+      )
   }
 
   /**
@@ -560,6 +597,7 @@ export class CommandScheduler {
     if (task.hasResponded) this.#respondedCount--
     try {
       this.#endWait(task)
+      this.#releaseSnapshot(task)
       // A lock removal is still pending here only after a bug, in which case the outcome of the write is unknown.
       this.#endRemoval(task, 'finish')
       this.#releaseGuards(task)
@@ -608,12 +646,12 @@ export class CommandScheduler {
   /** Keeps the memory locks, because the outcome of the write is unknown. */
   #keepGuards<R>(task: Task<R>): void {
     this.#deps.concurrency.keepLocked(task.guards)
-    task.guards = []
+    task.guards = noGuards
   }
 
   #releaseGuards<R>(task: Task<R>): void {
     for (const guard of task.guards) guard.release()
-    task.guards = []
+    task.guards = noGuards
   }
 
   /**
@@ -630,44 +668,24 @@ export class CommandScheduler {
     return true
   }
 
-  /**
-   * Calls `operation` and passes its result to `onSuccess`, synchronously or when the promise resolves. If `operation`
-   * throws or rejects, calls `onError`. The time spent waiting is added to `task.waits[stage]`, if `stage` is set.
-   */
+  /** Continues with one of two methods when `pending` settles, and adds the time until then to `task.waits[stage]`. */
   #awaitStep<R, T>(
     task: Task<R>,
-    stage: keyof WriteWaitTimes | undefined,
-    operation: () => MaybePromise<T>,
-    onSuccess: (value: T) => void,
-    onError: (error: unknown) => void,
+    stage: keyof WriteWaitTimes,
+    pending: Promise<T>,
+    onSuccess: (task: Task<R>, value: T) => void,
+    onError: (task: Task<R>, error: unknown) => void,
   ): void {
-    let value: MaybePromise<T>
-    try {
-      value = operation()
-    } catch (error) {
-      onError(error)
-      return
-    }
-    if (!isPromise(value)) {
-      onSuccess(value)
-      return
-    }
     const startedAt = this.#deps.clock.now()
-    const recordWaitTime = () => {
-      if (stage !== undefined) task.waits[stage] += this.#deps.clock.now() - startedAt
-    }
-    value
-      .then(
-        (awaited) => {
-          recordWaitTime()
-          onSuccess(awaited)
-        },
-        (error) => {
-          recordWaitTime()
-          onError(error)
-        },
-      )
-      .catch((error) => this.#onInternalError(task, error))
+    const resume = <V>(next: (task: Task<R>, value: V) => void, value: V) =>
+      this.#runStep(task, () => {
+        task.waits[stage] += this.#deps.clock.now() - startedAt
+        next.call(this, task, value)
+      })
+    pending.then(
+      (value) => resume(onSuccess, value),
+      (error) => resume(onError, error),
+    )
   }
 
   #countStage(job: Job<unknown>, stage: SchedulerStage): void {

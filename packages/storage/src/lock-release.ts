@@ -4,7 +4,7 @@ import type { ReleasedLocks } from './command.ts'
 
 /** Wakes the transactions that are waiting for these locks. */
 export function wakeUpWaiters(waiterManager: WaiterManager, released: readonly ReleasedLocks[]): void {
-  if (!waiterManager.supports.waits) return
+  if (!waiterManager.supports.waits || waiterManager.isIdle) return
   for (const { startTs, commitTs, changes } of released) {
     const keys: Uint8Array[] = []
     for (const change of changes) if (change.type === 'delete' && change.cf === 'lock') keys.push(decodeKey(change.key))

@@ -33,6 +33,7 @@ import { CommandScheduler } from './command-scheduler.ts'
 import {
   errorAfterWait,
   type LockedKeyResult,
+  maxWaitMs,
   type PessimisticLockOptions,
   type PessimisticLockRequest,
   pessimisticLockCommand,
@@ -366,7 +367,8 @@ export class Storage {
 
   /**
    * Locks keys for a pessimistic transaction: all or none. If another transaction holds a lock on one of them, waits
-   * for its release. After any wait, the call throws and the client must retry, because the keys may have changed.
+   * for its release. After any wait, the call throws and the client must retry, because the keys may have changed. With
+   * `allowsConflict`, the call itself retries after a release.
    *
    * @returns the state of the keys, in request order
    * @throws KeyIsLockedError if the wait timed out, WriteConflictError if the lock was released or a key has a newer
@@ -375,11 +377,19 @@ export class Storage {
    */
   async lockKeys(request: PessimisticLockRequest): Promise<readonly LockedKeyResult[]> {
     checkArgument('request', request, pessimisticLockRequestCheck)
-    const command = pessimisticLockCommand(request, { ...this.#pessimisticLocks })
-    const keysToCheck = request.keys.map(({ key }) => key)
-    const result = await this.execute(command, { ...request.context, keysToCheck })
-    if (result.type === 'locked') return result.results
-    throw errorAfterWait(request, result.blocker, await result.wait)
+    const { clock } = this.#deps
+    const options = { ...this.#pessimisticLocks }
+    const context = Object.assign({ keysToCheck: request.keys.map(({ key }) => key) }, request.context)
+    const deadline = clock.now() + maxWaitMs(request, options)
+    for (let attempt = request; ; ) {
+      const result = await this.execute(pessimisticLockCommand(attempt, options), context)
+      if (result.type === 'locked') return result.results
+      const waitResult = await result.wait
+      if (waitResult.type !== 'released' || !request.allowsConflict)
+        throw errorAfterWait(request, result.blocker, waitResult)
+      // The last attempt does not wait, and so reports the current holder of the lock.
+      attempt = { ...request, waitTimeoutMs: Math.floor(deadline - clock.now()) || -1 }
+    }
   }
 
   /** @throws InvalidRequestRangeError */

@@ -328,8 +328,8 @@ function readView(readTs: Timestamp, { isolation = 'si', resolvedLocks, committe
   return {
     readTs,
     isolation,
-    ...(resolvedLocks?.length ? { resolvedLocks: new Set(resolvedLocks) } : {}),
-    ...(committedLocks?.length ? { committedLocks: new Set(committedLocks) } : {}),
+    resolvedLocks: resolvedLocks?.length ? new Set(resolvedLocks) : undefined,
+    committedLocks: committedLocks?.length ? new Set(committedLocks) : undefined,
   }
 }
 
@@ -338,9 +338,8 @@ function readView(readTs: Timestamp, { isolation = 'si', resolvedLocks, committe
  * blocks, because its value is not persisted yet and cannot be read.
  */
 function memoryLockCheck(view: ReadView): (lock: Lock, key: Uint8Array) => void {
-  const { committedLocks: _, ...memoryView } = view
   return (lock, key) => {
-    const conflict = checkMemoryLockConflict(key, lock, memoryView)
+    const conflict = checkMemoryLockConflict(key, lock, { ...view, committedLocks: undefined })
     if (conflict instanceof MvccError) throw conflict
   }
 }

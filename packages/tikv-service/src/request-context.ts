@@ -13,7 +13,10 @@ const isolationLevels: Record<number, IsolationLevel> = {
 /** Used when a request has no context. No region has id 0, so the client gets a region error. */
 const emptyContext = kvrpcpb.Context.create()
 
-function kvContext(context: kvrpcpb.Context): KvContext {
+// These functions run for every request and avoid spread syntax: in Node 20, adding a property to a spread creates a
+// new hidden class each time, which slows down every function that reads the object.
+
+function kvContext(context: kvrpcpb.Context, replicaRead = false, staleReadTs?: Timestamp): KvContext {
   const { regionEpoch, peer } = context
   return {
     regionId: context.regionId,
@@ -21,6 +24,8 @@ function kvContext(context: kvrpcpb.Context): KvContext {
     epoch: { confVer: regionEpoch?.confVer ?? 0, version: regionEpoch?.version ?? 0 },
     peer: { id: peer?.id ?? 0, storeId: peer?.storeId ?? 0 },
     term: context.term,
+    replicaRead,
+    staleReadTs,
   }
 }
 
@@ -36,10 +41,10 @@ export function checkContext({ apiVersion, keyspace, txnSource }: kvrpcpb.Contex
 }
 
 /** Converts the protobuf context of a write to a storage context. Writes ignore `replica_read`, as in TiKV. */
-export function requestContext(context: kvrpcpb.Context = emptyContext): RequestContext {
+export function requestContext(context: kvrpcpb.Context = emptyContext, kv = kvContext(context)): RequestContext {
   checkContext(context)
   return {
-    kv: kvContext(context),
+    kv,
     apiVersion: context.apiVersion,
     maxExecutionDurationMs: context.maxExecutionDurationMs,
     isHighPriority: context.priority === kvrpcpb.CommandPri.High,
@@ -49,24 +54,20 @@ export function requestContext(context: kvrpcpb.Context = emptyContext): Request
 
 /** Converts the protobuf context of a raw read to a storage context. */
 export function rawReadContext(context: kvrpcpb.Context = emptyContext): RequestContext {
-  const request = requestContext(context)
-  return context.replicaRead ? { ...request, kv: { ...request.kv, replicaRead: true } } : request
+  return requestContext(context, kvContext(context, context.replicaRead))
 }
 
 /** Converts the protobuf context of a transactional read at `readTs` to a storage context. */
 export function readContext(context: kvrpcpb.Context = emptyContext, readTs: Timestamp): ReadContext {
   // A stale read ignores locks, because their transactions can only commit with a `commit_ts` greater than `readTs`.
   // See `KvContext.staleReadTs`.
-  if (context.staleRead) {
-    const request = requestContext(context)
-    return { ...request, kv: { ...request.kv, staleReadTs: readTs }, isolation: 'rc' }
-  }
-  return {
-    ...rawReadContext(context),
+  if (context.staleRead)
+    return Object.assign(requestContext(context, kvContext(context, false, readTs)), { isolation: 'rc' as const })
+  return Object.assign(rawReadContext(context), {
     isolation: enumValue('isolation_level', context.isolationLevel, isolationLevels),
     resolvedLocks: context.resolvedLocks,
     committedLocks: context.committedLocks,
-  }
+  })
 }
 
 /**

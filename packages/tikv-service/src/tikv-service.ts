@@ -9,7 +9,9 @@ import {
   loggerCheck,
   type MethodBinding,
   type MethodDefinition,
+  type QueryKind,
   RegionError,
+  type RegionId,
   streaming,
   type Telemetry,
   unary,
@@ -58,6 +60,8 @@ export interface TikvServiceDeps {
    * `RegionError`, the client receives it as the response's region error.
    */
   readonly intercept?: CommandInterceptor
+  /** Called for each read or write request, for the statistics that PD and load-based splitting use. */
+  readonly recordQuery?: (regionId: RegionId, kind: QueryKind) => void
   /** The slow log. If omitted, slow commands are not recorded. */
   readonly slowCommands?: SlowCommandLog
   /** Called for errors that indicate a bug. `path` names the failed RPC method or batched command. */
@@ -82,6 +86,7 @@ const depsCheck = is.having<TikvServiceDeps>({
   readIndex: is.function,
   raw: is.optional(is.implementing('RawRequestHandler', 'get', 'put')),
   intercept: is.optional(is.function),
+  recordQuery: is.optional(is.function),
   slowCommands: is.optional(is.implementing('SlowCommandLog', 'recordCommand')),
   onUnexpectedError: is.function,
 })
@@ -102,11 +107,13 @@ export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions):
   const withChecks = <Req extends CommandRequest, Res>(
     method: MethodDefinition<Req, Res>,
     command: Command<Req, Res>,
+    queryKind: QueryKind | undefined,
   ): Command<Req, Res> => {
     const intercepted = deps.intercept?.(command, method) ?? command
     const run = intercepted === command ? command : withRegionErrors(method, intercepted)
     return (request, call) => {
       checkClusterId(request.context, clusterId)
+      if (queryKind !== undefined) deps.recordQuery?.(request.context?.regionId ?? 0, queryKind)
       return run(request, call)
     }
   }
@@ -145,7 +152,11 @@ export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions):
   }
   const unaryMethods = Object.entries(commands).map(([methodName, command]) => {
     const method = tikvMethods[methodName as keyof typeof commands] as MethodDefinition<CommandRequest, unknown>
-    const run = withChecks(method, command as unknown as Command<CommandRequest, unknown>)
+    const run = withChecks(
+      method,
+      command as unknown as Command<CommandRequest, unknown>,
+      queryKinds[methodName as keyof typeof commands],
+    )
     // BatchCommands names the transactional commands without their prefix: `get` for `kvGet`.
     const name = methodName.replace(/^kv(.)/, (_, initial: string) => initial.toLowerCase())
     batched[name] = { run }
@@ -175,6 +186,14 @@ export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions):
       ),
     ),
   ]
+}
+
+const queryKinds: { readonly [Name in keyof typeof tikvMethods]?: QueryKind } = {
+  ...{ kvGet: 'get', kvBatchGet: 'get', rawGet: 'get', rawBatchGet: 'get', rawGetKeyTTL: 'get' },
+  ...{ kvScan: 'scan', rawScan: 'scan', rawBatchScan: 'scan' },
+  ...{ rawPut: 'put', rawBatchPut: 'put', rawCompareAndSwap: 'put', rawDelete: 'delete', rawBatchDelete: 'delete' },
+  ...{ kvDeleteRange: 'deleteRange', rawDeleteRange: 'deleteRange', kvPessimisticLock: 'acquirePessimisticLock' },
+  ...{ kvPrewrite: 'prewrite', kvCommit: 'commit', kvBatchRollback: 'rollback' },
 }
 
 const batchBuckets = Array.from({ length: 10 }, (_, power) => 2 ** power)

@@ -25,6 +25,7 @@ import { keyErrorToMessage, lockInfoToMessage } from './key-error-message.ts'
 import { mvccInfoToMessage } from './mvcc-info-message.ts'
 import { checkContext, readContext, requestContext } from './request-context.ts'
 import {
+  isForceLock,
   parseTxnStatuses,
   pointReadContext,
   rejectTxnFile,
@@ -82,6 +83,14 @@ const commitErrors = keyErrorResponses(() => kvrpcpb.CommitResponse.create())
 const cleanupErrors = keyErrorResponses(() => kvrpcpb.CleanupResponse.create())
 const batchRollbackErrors = keyErrorResponses(() => kvrpcpb.BatchRollbackResponse.create())
 const pessimisticLockErrors = keyErrorListResponses(() => kvrpcpb.PessimisticLockResponse.create())
+/** With `WakeUpModeForceLock`, clients resolve a lock only if the key's result says that it failed. */
+const forceLockErrors: ErrorResponses<kvrpcpb.PessimisticLockResponse> = {
+  region: pessimisticLockErrors.region,
+  command: (error) => ({
+    ...pessimisticLockErrors.command(error),
+    results: [kvrpcpb.PessimisticLockKeyResult.create({ type: kvrpcpb.PessimisticLockKeyResultType.LockResultFailed })],
+  }),
+}
 const pessimisticRollbackErrors = keyErrorListResponses(() => kvrpcpb.PessimisticRollbackResponse.create())
 const scanLockErrors = keyErrorResponses(() => kvrpcpb.ScanLockResponse.create())
 const resolveLockErrors = keyErrorResponses(() => kvrpcpb.ResolveLockResponse.create())
@@ -153,7 +162,7 @@ export function createTxnCommands(storage: Storage, onInternalError: InternalErr
       runCommand(prewriteErrors, async () => {
         const { locked, minCommitTs, onePhaseCommitTs } = await storage.execute(
           prewriteCommand(toPrewriteRequest(request)),
-          { ...requestContext(request.context), keysToCheck: request.mutations.map(({ key }) => key) },
+          Object.assign(requestContext(request.context), { keysToCheck: request.mutations.map(({ key }) => key) }),
         )
         return kvrpcpb.PrewriteResponse.create({
           errors: locked.map(keyErrorToMessage),
@@ -204,7 +213,7 @@ export function createTxnCommands(storage: Storage, onInternalError: InternalErr
       request: kvrpcpb.PessimisticLockRequest,
       call: Pick<RpcCall, 'signal'>,
     ): MaybePromise<kvrpcpb.PessimisticLockResponse> =>
-      runCommand(pessimisticLockErrors, async () =>
+      runCommand(isForceLock(request) ? forceLockErrors : pessimisticLockErrors, async () =>
         toPessimisticLockResponse(request, await storage.lockKeys(toPessimisticLockRequest(request, call.signal))),
       ),
 

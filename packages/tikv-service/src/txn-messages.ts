@@ -43,7 +43,7 @@ export function toPrewriteRequest(request: kvrpcpb.PrewriteRequest): PrewriteReq
     tryOnePhase: request.tryOnePc,
     maxCommitTs: request.maxCommitTs,
     // Only `use_async_commit` enables async commit, because some clients send secondaries without requesting it.
-    ...(request.useAsyncCommit ? { asyncCommitSecondaries: request.secondaries } : {}),
+    asyncCommitSecondaries: request.useAsyncCommit ? request.secondaries : undefined,
   }
 }
 
@@ -83,16 +83,22 @@ function toMutations({ mutations, pessimisticActions, forUpdateTsConstraints }: 
   return converted
 }
 
+const allowsConflictByMode = {
+  [kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeNormal]: false,
+  [kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeForceLock]: true,
+}
+
+export function isForceLock({ wakeUpMode }: kvrpcpb.PessimisticLockRequest): boolean {
+  return wakeUpMode === kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeForceLock
+}
+
 export function toPessimisticLockRequest(
   request: kvrpcpb.PessimisticLockRequest,
   signal: AbortSignal,
 ): PessimisticLockRequest {
   if (request.force) throw new UnsupportedFieldError('force', 'retry with a newer for_update_ts after a write conflict')
-  if (request.wakeUpMode !== kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeNormal) {
-    throw new UnsupportedFieldError(`wake_up_mode = ${request.wakeUpMode}`, 'turn off fair (aggressive) locking')
-  }
   return {
-    context: { ...requestContext(request.context), signal },
+    context: Object.assign(requestContext(request.context), { signal }),
     keys: request.mutations.map(({ op, key, assertion }) => {
       if (op !== kvrpcpb.Op.PessimisticLock) {
         throw new InvalidTxnRequestError(`a pessimistic lock request cannot carry mutations of op ${op}`)
@@ -106,6 +112,7 @@ export function toPessimisticLockRequest(
     minCommitTs: request.minCommitTs,
     returns: request.returnValues ? 'value' : request.checkExistence ? 'existence' : 'nothing',
     locksOnlyIfExists: request.lockOnlyIfExists,
+    allowsConflict: enumValue('wake_up_mode', request.wakeUpMode, allowsConflictByMode),
     isFirstLock: request.isFirstLock,
     waitTimeoutMs: request.waitTimeout,
     tag: request.context?.resourceGroupTag ?? emptyBytes,
@@ -113,13 +120,25 @@ export function toPessimisticLockRequest(
 }
 
 export function toPessimisticLockResponse(
-  { returnValues, checkExistence }: kvrpcpb.PessimisticLockRequest,
+  request: kvrpcpb.PessimisticLockRequest,
   results: readonly LockedKeyResult[],
 ): kvrpcpb.PessimisticLockResponse {
+  if (isForceLock(request)) return kvrpcpb.PessimisticLockResponse.create({ results: results.map(toKeyResult) })
+  const { returnValues, checkExistence } = request
   return kvrpcpb.PessimisticLockResponse.create({
     ...(returnValues && { values: results.map(({ value }) => value ?? emptyBytes) }),
     ...((returnValues || checkExistence) && { notFounds: results.map(({ exists }) => !exists) }),
   })
+}
+
+function toKeyResult({
+  exists,
+  value = emptyBytes,
+  conflictTs = 0n,
+}: LockedKeyResult): kvrpcpb.PessimisticLockKeyResult {
+  const { LockResultNormal, LockResultLockedWithConflict } = kvrpcpb.PessimisticLockKeyResultType
+  const type = conflictTs === 0n ? LockResultNormal : LockResultLockedWithConflict
+  return kvrpcpb.PessimisticLockKeyResult.create({ type, value, existence: exists, lockedWithConflictTs: conflictTs })
 }
 
 export function parseTxnStatuses(request: kvrpcpb.ResolveLockRequest): ReadonlyMap<Timestamp, Timestamp> {

@@ -1,4 +1,4 @@
-import { assert, emptyBytes, type Timestamp } from '@stratakv/core'
+import { assert, emptyBytes, maxTimestamp, type Timestamp } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
@@ -29,6 +29,8 @@ export class HeldLocks {
   readonly #txn: CommittingTxn
   readonly #buffer: MemBuffer
   readonly #held = new Map<string, Uint8Array>()
+  /** The for_update_ts of the held locks that were acquired with fair locking. */
+  readonly #fairLocks = new Map<string, Timestamp>()
   #primary: Uint8Array | undefined
   #forUpdateTs: Timestamp
   #heartbeat: LockHeartbeat | undefined
@@ -89,7 +91,10 @@ export class HeldLocks {
     if (this.#held.size === 0) return undefined
     this.#heartbeat?.stop()
     const primary = keyToString(this.#primary!)
-    const mutations = this.#buffer.mutations().map(withoutExistenceCheck)
+    const mutations = this.#buffer.mutations().map((mutation): Mutation => {
+      const expectedForUpdateTs = this.#fairLocks.get(keyToString(mutation.key))
+      return { ...withoutExistenceCheck(mutation), expectedForUpdateTs }
+    })
     const primaryIndex = mutations.findIndex(({ key }) => keyToString(key) === primary)
     assert(primaryIndex >= 0, 'every locked key must be in the buffer')
     const [primaryMutation] = mutations.splice(primaryIndex, 1)
@@ -164,8 +169,12 @@ export class HeldLocks {
       await acquisition.run(scope, keys).finally(() => this.#raiseForUpdateTs(acquisition.forUpdateTs))
       this.#buffer.addLocked(acquisition.values)
       for (const { key } of keys) this.#held.set(keyToString(key), key)
+      for (const [key, forUpdateTs] of acquisition.fairLocks) this.#fairLocks.set(keyToString(key), forUpdateTs)
     } catch (error) {
-      this.#rollBack(keys.map(({ key }) => key))
+      this.#rollBack(
+        keys.map(({ key }) => key),
+        acquisition.hasUnansweredRequest ? maxTimestamp : this.#forUpdateTs,
+      )
       throw error
     }
   }
@@ -175,7 +184,7 @@ export class HeldLocks {
   }
 
   /** Rolls back the pessimistic locks on `keys` in the background. */
-  #rollBack(keys: readonly Uint8Array[]): void {
+  #rollBack(keys: readonly Uint8Array[], forUpdateTs = this.#forUpdateTs): void {
     if (this.#held.size === 0) {
       this.#heartbeat?.stop()
       this.#heartbeat = undefined
@@ -184,7 +193,7 @@ export class HeldLocks {
     const { background } = this.#env
     let rollback: Promise<void> | undefined
     const startRollback = (signal: AbortSignal | undefined) => {
-      rollback = this.#removeLocks(this.#env.openScope(signal), keys)
+      rollback = this.#removeLocks(this.#env.openScope(signal), keys, forUpdateTs)
       return rollback
     }
     if (!background.start(startRollback)) startRollback(undefined)
@@ -194,7 +203,7 @@ export class HeldLocks {
     this.#pendingRollbacks = pendingRollbacks
   }
 
-  async #removeLocks(scope: CallScope, keys: readonly Uint8Array[]): Promise<void> {
+  async #removeLocks(scope: CallScope, keys: readonly Uint8Array[], forUpdateTs: Timestamp): Promise<void> {
     const { regions } = this.#env
     const groups = await regions.groupByRegion(scope, keys.map(encodeBytes))
     await inParallel(groups, maxRequestsInFlight, async ({ region, indexes }) => {
@@ -202,11 +211,11 @@ export class HeldLocks {
       const regionKeys = indexes.map((index) => keys[index]!)
       const request = kvrpcpb.PessimisticRollbackRequest.create({
         startVersion: this.#txn.startTs,
-        forUpdateTs: this.#forUpdateTs,
+        forUpdateTs,
         keys: regionKeys,
       })
       const response = await regions.callRegion(childScope, txnCommands.pessimisticRollback, region, request)
-      if (response === 'stale-route') return this.#removeLocks(childScope, regionKeys)
+      if (response === 'stale-route') return this.#removeLocks(childScope, regionKeys, forUpdateTs)
       if (response.errors.length > 0) throw extractKeyError(response.errors[0]!, this.#txn.startTs)
     })
   }

@@ -43,6 +43,9 @@ interface Batch {
  * A key that the transaction has not written (mutation kind `lock`) is locked at its latest version, and its value is
  * returned. A key that the transaction has already written must not have changed since the transaction started, because
  * the written value may depend on an earlier read.
+ *
+ * A request for a single unwritten key uses fair locking: it keeps its place in the store's queue and acquires the lock
+ * even if the key has a newer version. Stores without fair locking ignore the mode and respond as usual.
  */
 export class LockAcquisition {
   readonly #env: TxnEnv
@@ -51,6 +54,9 @@ export class LockAcquisition {
   readonly #values = new Map<Uint8Array, Uint8Array | undefined>()
   #forUpdateTs: Timestamp
   #hasFailed = false
+  /** The for_update_ts of each lock that was acquired with fair locking. */
+  readonly fairLocks = new Map<Uint8Array, Timestamp>()
+  #unansweredFairCount = 0
 
   constructor(env: TxnEnv, txn: CommittingTxn, options: LockAcquisitionOptions) {
     this.#env = env
@@ -59,7 +65,12 @@ export class LockAcquisition {
     this.#forUpdateTs = options.forUpdateTs
   }
 
-  /** Upper bound on the for_update_ts of the locks that this call acquired. */
+  /** True if a fair lock request got no response, so that it may have locked its key with any for_update_ts. */
+  get hasUnansweredRequest(): boolean {
+    return this.#unansweredFairCount > 0
+  }
+
+  /** Upper bound on the for_update_ts of the locks that this call is known to have acquired. */
   get forUpdateTs(): Timestamp {
     return this.#forUpdateTs
   }
@@ -114,9 +125,17 @@ export class LockAcquisition {
     try {
       while (!this.#hasFailed) {
         const sentAt = clock.now()
-        const response = await regions.callRegion(scope, txnCommands.pessimisticLock, region, this.#buildRequest(keys))
+        const request = this.#buildRequest(keys)
+        this.#unansweredFairCount += Number(usesFairLocking(keys))
+        const response = await regions.callRegion(scope, txnCommands.pessimisticLock, region, request)
+        this.#unansweredFairCount -= Number(usesFairLocking(keys))
         if (response === 'stale-route') return await this.run(scope, keys)
         const [error] = response.errors
+        const [result] = response.results
+        if (error === undefined && result !== undefined) {
+          if (result.type === kvrpcpb.PessimisticLockKeyResultType.LockResultFailed) continue
+          return await this.#onFairLocked(scope, keys[0]!.key, request.forUpdateTs, result)
+        }
         if (error === undefined) return this.#onLocked(keys, response)
         await this.#handleKeyError(scope, keys, error, sentAt)
       }
@@ -131,6 +150,24 @@ export class LockAcquisition {
     for (const [index, { key }] of keys.entries()) this.#values.set(key, notFounds[index] ? undefined : values[index])
   }
 
+  async #onFairLocked(
+    scope: CallScope,
+    key: Uint8Array,
+    requestedTs: Timestamp,
+    { existence, value, lockedWithConflictTs }: kvrpcpb.PessimisticLockKeyResult,
+  ): Promise<void> {
+    this.#values.set(key, existence ? value : undefined)
+    this.fairLocks.set(key, lockedWithConflictTs || requestedTs)
+    if (lockedWithConflictTs === 0n) return
+    this.#raiseForUpdateTs(lockedWithConflictTs)
+    // The conflicting commit timestamp may be one that PD has not allocated yet.
+    this.#raiseForUpdateTs(await fetchTimestamp(this.#env, scope))
+  }
+
+  #raiseForUpdateTs(timestamp: Timestamp): void {
+    if (timestamp > this.#forUpdateTs) this.#forUpdateTs = timestamp
+  }
+
   /** Handles a key error so that the request can be retried. @throws if the error is not retryable */
   async #handleKeyError(
     scope: CallScope,
@@ -142,8 +179,7 @@ export class LockAcquisition {
     const { deadline } = this.#options
     if (error.conflict !== undefined && !isWritten(keys[0]!)) {
       // A newer version of the key was committed. Retry with a newer for_update_ts to lock that version.
-      const latestTs = await fetchTimestamp(this.#env, scope)
-      if (latestTs > this.#forUpdateTs) this.#forUpdateTs = latestTs
+      this.#raiseForUpdateTs(await fetchTimestamp(this.#env, scope))
       return
     }
     if (error.locked === undefined) throw extractKeyError(error, this.#txn.startTs)
@@ -179,8 +215,15 @@ export class LockAcquisition {
       waitTimeout: remainingMs <= 0 ? -1 : Math.min(remainingMs, maxStoreWaitMs),
       returnValues: !hasWritten,
       minCommitTs: forUpdateTs + 1n,
+      wakeUpMode: usesFairLocking(keys)
+        ? kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeForceLock
+        : kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeNormal,
     })
   }
+}
+
+function usesFairLocking(keys: readonly Mutation[]): boolean {
+  return keys.length === 1 && !isWritten(keys[0]!)
 }
 
 function isWritten({ kind }: Mutation): boolean {

@@ -1,4 +1,4 @@
-import { assert } from '@stratakv/core'
+import { assert, type Timestamp } from '@stratakv/core'
 import { EntryTooLargeError, KeyExistsError, TransactionTooLargeError } from './errors.ts'
 import { keyToString } from './key-to-string.ts'
 
@@ -8,6 +8,11 @@ export interface Mutation {
   readonly key: Uint8Array
   /** Value of a put or an insert; empty for the other kinds. */
   readonly value: Uint8Array
+  /**
+   * Set for a lock acquired with fair locking. If that lock is lost, a delayed copy of its request can lock a newer
+   * version, so the prewrite must check the lock's for_update_ts.
+   */
+  readonly expectedForUpdateTs?: Timestamp | undefined
   /**
    * For `lock` only: the value that a pessimistic transaction read when it locked the key. Later reads in the
    * transaction return this value.

@@ -224,6 +224,9 @@ export class Prewriter {
       ...(forUpdateTs !== undefined && {
         forUpdateTs,
         pessimisticActions: batchMutations.map(() => doPessimisticCheck),
+        forUpdateTsConstraints: batchMutations.flatMap(({ expectedForUpdateTs }, index) =>
+          expectedForUpdateTs === undefined ? [] : [{ index, expectedForUpdateTs }],
+        ),
       }),
       txnSize: BigInt(regionKeyCount),
       minCommitTs: this.#minCommitTs,

@@ -29,6 +29,11 @@ export interface PessimisticLockProperties {
   readonly returns: LockReturnMode
   /** Do not acquire a new lock on a key that has no value. Default: false. */
   readonly locksOnlyIfExists?: boolean
+  /**
+   * Lock a key that has a version newer than `forUpdateTs` instead of throwing WriteConflictError (TiKV's
+   * `allow_lock_with_conflict`, for fair locking). Default: false.
+   */
+  readonly allowsConflict?: boolean
 }
 
 export interface PessimisticLockOutcome {
@@ -41,6 +46,11 @@ export interface PessimisticLockOutcome {
   readonly exists: boolean
   /** `undefined` if the key has no value or the value was not requested. */
   readonly value: Uint8Array | undefined
+  /**
+   * Set if the key was locked despite a conflict: the lock's for_update_ts, which is above the requested one. `exists`
+   * and `value` are then always set, and describe the newest version.
+   */
+  readonly conflictTs?: Timestamp
 }
 
 /** Run-time check for arguments of type {@link LockReturnMode}. */
@@ -53,6 +63,7 @@ const pessimisticLockPropertiesCheck = is.having<PessimisticLockProperties>({
   minCommitTs: is.bigint,
   returns: lockReturnModeCheck,
   locksOnlyIfExists: is.optional(is.boolean),
+  allowsConflict: is.optional(is.boolean),
 })
 const concurrencyControlCheck = is.implementing('TxnConcurrencyControl', 'updateMaxTs')
 
@@ -86,6 +97,13 @@ export function* acquirePessimisticLock(
   if (existingLock !== undefined) {
     if (existingLock.startTs !== startTs) throw new KeyIsLockedError(lockInfo(key, existingLock))
     if (existingLock.kind !== 'pessimistic') throw new LockTypeNotMatchError(startTs, decodeKey(key), false)
+    // A retry must report the conflict again, because the client may have missed the first response.
+    if (properties.allowsConflict && existingLock.forUpdateTs > forUpdateTs) {
+      const newestData = yield* reader.dataWriteSteps(key, maxTimestamp)
+      if (mustNotExist && newestData?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
+      const outcome = yield* buildOutcome(reader, key, 'value', newestData, undefined)
+      return { ...outcome, conflictTs: existingLock.forUpdateTs }
+    }
     // The existing lock rules out a write conflict, but the request that acquired it may not have checked for
     // existence (tikv#14037).
     const dataWrite = needsData ? yield* reader.dataWriteSteps(key, forUpdateTs) : undefined
@@ -97,10 +115,7 @@ export function* acquirePessimisticLock(
   if (newest === undefined) {
     return { lock: locksOnlyIfExists ? undefined : newLock(properties), exists: false, value: undefined }
   }
-  if (newest.commitTs > forUpdateTs) {
-    const { commitTs, write } = newest
-    throw new WriteConflictError(startTs, write.startTs, commitTs, decodeKey(key), properties.primary)
-  }
+  if (newest.commitTs > forUpdateTs) return yield* lockWithConflict(reader, properties, key, mustNotExist, newest)
   yield* checkRollback(reader, startTs, key, newest)
   // `checkRollback` may have moved the reader's cursor. That is harmless because `newestDataSteps` seeks again if it
   // needs the cursor.
@@ -108,6 +123,31 @@ export function* acquirePessimisticLock(
   if (mustNotExist && dataWrite?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
   const takesLock = !locksOnlyIfExists || dataWrite?.write.kind === 'put'
   return yield* buildOutcome(reader, key, returns, dataWrite, takesLock ? newLock(properties) : undefined)
+}
+
+/** Locks a key whose newest record is above `forUpdateTs`, if the request allows that. @throws WriteConflictError */
+function* lockWithConflict(
+  reader: MvccReader,
+  properties: PessimisticLockProperties,
+  key: Uint8Array,
+  mustNotExist: boolean,
+  newest: VersionedWrite,
+): Steps<PessimisticLockOutcome> {
+  const { startTs, primary, allowsConflict, locksOnlyIfExists } = properties
+  const { commitTs } = newest
+  // No commit timestamp could follow the highest timestamp.
+  if (allowsConflict && commitTs < maxTimestamp) {
+    yield* checkRollback(reader, startTs, key, newest)
+    const dataWrite = yield* reader.newestDataSteps(key, newest)
+    // Without a lock, the client must not act on a version that is newer than its for_update_ts.
+    if (dataWrite?.write.kind === 'put' ? !mustNotExist : !locksOnlyIfExists) {
+      const minCommitTs = maxTimestampOf(properties.minCommitTs, commitTs + 1n)
+      const lock = { ...newLock(properties), forUpdateTs: commitTs, minCommitTs }
+      const { exists, value } = yield* buildOutcome(reader, key, 'value', dataWrite, lock)
+      return { lock, exists, value, conflictTs: commitTs }
+    }
+  }
+  throw new WriteConflictError(startTs, newest.write.startTs, commitTs, decodeKey(key), primary)
 }
 
 /**

@@ -152,13 +152,20 @@ class CachedEngine implements RecordCache {
 
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
     const sequence = this.#sequencer.begin()
-    for (const change of batch) {
-      if (change.cf === 'raft') continue
+    const hinted = batch.map((change): KeyChange => {
+      if (change.cf === 'raft') return change
       const table = this.tableFor(change.cf, change.key)
+      // Most locks are deleted within milliseconds, so an engine that buffers writes need not store them at all.
+      const isInsert = table === this.records.lock && table.peek(change.key) === 'none'
       table.applyChange(change, sequence)
+      // The next read of a key needs its new value. Only keys in use are cached, so that a bulk load evicts nothing.
+      if (table === this.records.default && change.type === 'put' && this.records.write.peek(change.key) === 'record')
+        table.insert(table.slotOf(change.key), change.key, change.value)
       if (table === this.records.raw) this.rawIndex?.applyChange(change, sequence)
-    }
-    this.#lastWrite = this.#trackWrite(sequence, () => this.#engine.write(batch, options))
+      if (!isInsert || change.type !== 'put') return change
+      return { type: 'put', cf: change.cf, key: change.key, value: change.value, isInsert }
+    })
+    this.#lastWrite = this.#trackWrite(sequence, () => this.#engine.write(hinted, options))
     return this.#lastWrite
   }
 

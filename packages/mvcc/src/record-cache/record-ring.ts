@@ -14,6 +14,7 @@ const negativeEntryLength = 0xffff
 /** Maximum entry size. Larger entries are not cached, because even a few of them would evict many small entries. */
 const maxEntryBytes = KiB(4)
 const initialBufferBytes = KiB(64)
+const slabBytes = KiB(32)
 
 /**
  * A ring buffer of the newest records of keys. When it is full, new entries overwrite the oldest. Entries are packed
@@ -28,6 +29,8 @@ export class RecordRing {
   #buffer = new Uint8Array(initialBufferBytes)
   /** Position of the next entry. Begins at 1, so that 0 can mean "none" in a table of positions. */
   #end = 1
+  #slab = new ArrayBuffer(slabBytes)
+  #slabOffset = 0
 
   /**
    * @param timestampBytes length of the timestamp at the end of each key, 0 if there is none
@@ -81,14 +84,20 @@ export class RecordRing {
    * and a positive number if `versionedKey` is older.
    */
   compareVersion(position: number, versionedKey: Uint8Array): number {
+    if (this.isNegative(position)) return -1
     const offset = position % this.#capacityBytes
     const buffer = this.#buffer
-    if (((buffer[offset + 2]! << 8) | buffer[offset + 3]!) === negativeEntryLength) return -1
     for (let index = versionedKey.length - this.#timestampBytes; index < versionedKey.length; index++) {
       const difference = versionedKey[index]! - buffer[offset + headerBytes + index]!
       if (difference !== 0) return difference
     }
     return 0
+  }
+
+  /** True if the entry at `position` says that its key has no record. */
+  isNegative(position: number): boolean {
+    const offset = position % this.#capacityBytes
+    return ((this.#buffer[offset + 2]! << 8) | this.#buffer[offset + 3]!) === negativeEntryLength
   }
 
   /** True when the entry is in the oldest quarter of a full ring, so that it will soon be overwritten. */
@@ -106,9 +115,23 @@ export class RecordRing {
     const valueLength = (buffer[offset + 2]! << 8) | buffer[offset + 3]!
     if (valueLength === negativeEntryLength) return undefined
     const keyLength = (buffer[offset]! << 8) | buffer[offset + 1]!
-    // The key and the value share one copy, because allocating a buffer takes longer than filling it.
-    const copy = buffer.slice(offset + headerBytes, offset + headerBytes + keyLength + valueLength)
-    return { key: copy.subarray(0, keyLength), value: copy.subarray(keyLength) }
+    const keyOffset = offset + headerBytes
+    return { key: this.#copy(keyOffset, keyLength), value: this.#copy(keyOffset + keyLength, valueLength) }
+  }
+
+  /** Copies into shared slabs, because allocating an ArrayBuffer takes longer than filling it. */
+  #copy(offset: number, length: number): Uint8Array {
+    if (this.#slabOffset + length > slabBytes) {
+      this.#slab = new ArrayBuffer(slabBytes)
+      this.#slabOffset = 0
+    }
+    const copy = new Uint8Array(this.#slab, this.#slabOffset, length)
+    this.#slabOffset += length
+    const buffer = this.#buffer
+    // For a few bytes a loop is faster than creating the view that `set` needs.
+    if (length <= 64) for (let at = 0; at < length; at++) copy[at] = buffer[offset + at]!
+    else copy.set(buffer.subarray(offset, offset + length))
+    return copy
   }
 
   /**

@@ -87,9 +87,16 @@ export class RecordTable {
     return record ?? 'none'
   }
 
+  /** Whether the key has a record after the last change, including changes that are still in flight. */
+  peek(key: Uint8Array): 'record' | 'none' | 'unknown' {
+    const entrySlot = key.length > this.#timestampBytes ? this.#findEntrySlot(this.slotOf(key), key) : undefined
+    if (entrySlot === undefined) return 'unknown'
+    return this.#ring.isNegative(this.#positions[entrySlot]!) ? 'none' : 'record'
+  }
+
   /**
    * Caches the newest record of a key, including its timestamp. Without `value`, caches that the key has no record. The
-   * record must come from a snapshot for which `isUnchangedSince` is currently true.
+   * record must come from a snapshot for which `isUnchangedSince` is currently true, or from the last change.
    */
   insert(slot: number, key: Uint8Array, value: Uint8Array | undefined): void {
     const entrySlot = this.#findEntrySlot(slot, key) ?? this.#victimSlot(slot)

@@ -1,6 +1,14 @@
 import { checkArgument, is, type Timestamp } from '@stratakv/core'
-import { commitKey, encodeKey, InvalidTxnTsoError, MvccTxn, TxnLockNotFoundError } from '@stratakv/mvcc'
-import type { WriteCommand } from '../command.ts'
+import {
+  commitKey,
+  encodeKey,
+  InvalidTxnTsoError,
+  type MvccReader,
+  MvccTxn,
+  type Steps,
+  TxnLockNotFoundError,
+} from '@stratakv/mvcc'
+import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandYielder } from './command-yielder.ts'
 import { resultWithReleasedLocks, txnCommand } from './txn-command.ts'
@@ -27,28 +35,34 @@ const commitRequestCheck = is.object<CommitRequest>({
 /** Implements KvCommit: commits all keys or none. Throws InvalidTxnTsoError, CommitTsExpiredError, TxnLockNotFoundError. */
 export function commitCommand(request: CommitRequest): WriteCommand<CommitResponse> {
   checkArgument('request', request, commitRequestCheck)
-  const { startTs, commitTs } = request
   const keys = request.keys.map(encodeKey)
   return txnCommand({
     name: 'commit',
     purpose: 'release',
     context: request.context,
     keys,
-    *processWrite(reader, { clock, checkSafePoint }) {
-      if (commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
-      const txn = new MvccTxn(startTs)
-      const yielder = new CommandYielder(clock)
-      for (const key of keys) {
-        try {
-          yield* commitKey(reader, txn, key, commitTs)
-        } catch (error) {
-          // GC may have removed the commit record of an earlier attempt, so a missing lock does not prove a rollback.
-          if (error instanceof TxnLockNotFoundError) checkSafePoint?.(startTs)
-          throw error
-        }
-        if (yielder.isPauseDue()) yield yielder.pause()
-      }
-      return resultWithReleasedLocks(txn, commitTs, { commitTs })
-    },
+    processWrite: (reader, env) => commitKeys(reader, env, request, keys),
   })
+}
+
+function* commitKeys(
+  reader: MvccReader,
+  { clock, checkSafePoint }: CommandEnv,
+  { startTs, commitTs }: CommitRequest,
+  keys: readonly Uint8Array[],
+): Steps<WriteResult<CommitResponse>> {
+  if (commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
+  const txn = new MvccTxn(startTs)
+  const yielder = new CommandYielder(clock)
+  for (const key of keys) {
+    try {
+      yield* commitKey(reader, txn, key, commitTs)
+    } catch (error) {
+      // GC may have removed the commit record of an earlier attempt, so a missing lock does not prove a rollback.
+      if (error instanceof TxnLockNotFoundError) checkSafePoint?.(startTs)
+      throw error
+    }
+    if (yielder.isPauseDue()) yield yielder.pause()
+  }
+  return resultWithReleasedLocks(txn, commitTs, { commitTs })
 }

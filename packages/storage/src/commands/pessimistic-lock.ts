@@ -1,7 +1,16 @@
-import { compareBytes, emptyBytes, is, type LockWaitResult, type MemoryLockEntry, type Timestamp } from '@stratakv/core'
+import {
+  compareBytes,
+  emptyBytes,
+  is,
+  type LockWaitResult,
+  type MemoryLockEntry,
+  type MemoryLocks,
+  type Timestamp,
+} from '@stratakv/core'
 import {
   acquirePessimisticLock,
   DeadlockError,
+  decodeKey,
   encodeKey,
   InvalidTxnRequestError,
   KeyIsLockedError,
@@ -16,7 +25,7 @@ import {
   type Steps,
   WriteConflictError,
 } from '@stratakv/mvcc'
-import type { CommandEnv, WriteCommand } from '../command.ts'
+import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import { ResponseTooLargeError } from '../errors.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
 import { maxCommandResponseBytes } from '../response-budget.ts'
@@ -60,6 +69,12 @@ export interface PessimisticLockRequest {
    * Default: false.
    */
   readonly locksOnlyIfExists?: boolean
+  /**
+   * Fair locking (`WakeUpModeForceLock`), for a single key. The store retries the request when it is woken, and locks
+   * the key even if it has a version newer than `forUpdateTs`: see `LockedKeyResult.conflictTs`. The transaction must
+   * then prewrite the key with `Mutation.expectedForUpdateTs`. Default: false.
+   */
+  readonly allowsConflict?: boolean
   /** The transaction has no other lock yet. */
   readonly isFirstLock?: boolean
   /**
@@ -72,7 +87,7 @@ export interface PessimisticLockRequest {
 }
 
 /** The state of a key when it was locked. */
-export type LockedKeyResult = Pick<PessimisticLockOutcome, 'exists' | 'value'>
+export type LockedKeyResult = Pick<PessimisticLockOutcome, 'exists' | 'value' | 'conflictTs'>
 
 export type PessimisticLockResult =
   /** All keys are locked. The results are in request order. */
@@ -99,30 +114,43 @@ export function pessimisticLockCommand(
     context: request.context,
     keys,
     extraWriteBytes: keys.length * request.primary.length,
-    *processWrite(reader, env, memoryLocks) {
-      checkRequest(request, keys, env)
-      let batch: LockBatch
-      try {
-        batch = yield* acquireLocks(reader, request, keys, env)
-      } catch (error) {
-        if (!(error instanceof KeyIsLockedError)) throw error
-        return finalResult([], beginWait(request, options, error, env))
-      }
-      const { locks, results } = batch
-      const locked = { type: 'locked', results } as const
-      const useInMemoryLocks = options.pipelined && options.inMemory && memoryLocks.supports.holds
-      if (useInMemoryLocks && memoryLocks.acquire(locks) === 'acquired') return finalResult([], locked)
-      const txn = new MvccTxn(request.startTs)
-      const yielder = new CommandYielder(env.clock)
-      for (const { key, lock } of locks) {
-        txn.putLock(key, lockFromMemory(lock))
-        if (yielder.isPauseDue()) yield yielder.pause()
-      }
-      const result = finalResult(txn.changes, locked)
-      // As in TiKV, a lock that could not be kept in memory is acknowledged only when it is applied.
-      return options.pipelined && !useInMemoryLocks ? { ...result, respondAt: 'proposed' } : result
-    },
+    processWrite: (reader, env, memoryLocks) => lockKeys(reader, env, memoryLocks, { request, options, keys }),
   })
+}
+
+function* lockKeys(
+  reader: MvccReader,
+  env: CommandEnv,
+  memoryLocks: MemoryLocks,
+  {
+    request,
+    options,
+    keys,
+  }: { request: PessimisticLockRequest; options: PessimisticLockOptions; keys: readonly Uint8Array[] },
+): Steps<WriteResult<PessimisticLockResult>> {
+  checkRequest(request, keys, env)
+  let batch: LockBatch
+  try {
+    batch = yield* acquireLocks(reader, request, keys, env)
+  } catch (error) {
+    if (!(error instanceof KeyIsLockedError)) throw error
+    return finalResult([], beginWait(request, options, error, env))
+  }
+  const { locks, results } = batch
+  if (env.waiterManager.isIdle !== true)
+    env.waiterManager.onAcquired?.({ startTs: request.startTs, keys: locks.map(({ key }) => decodeKey(key)) })
+  const locked = { type: 'locked', results } as const
+  const useInMemoryLocks = options.pipelined && options.inMemory && memoryLocks.supports.holds
+  if (useInMemoryLocks && memoryLocks.acquire(locks) === 'acquired') return finalResult([], locked)
+  const txn = new MvccTxn(request.startTs)
+  const yielder = new CommandYielder(env.clock)
+  for (const { key, lock } of locks) {
+    txn.putLock(key, lockFromMemory(lock))
+    if (yielder.isPauseDue()) yield yielder.pause()
+  }
+  const result = finalResult(txn.changes, locked)
+  // As in TiKV, a lock that could not be kept in memory is acknowledged only when it is applied.
+  return options.pipelined && !useInMemoryLocks ? { ...result, respondAt: 'proposed' } : result
 }
 
 /** The error for a client whose lock wait has ended. No locks were acquired; the client decides whether to retry. */
@@ -143,7 +171,7 @@ export function errorAfterWait(
 }
 
 function checkRequest(
-  { startTs, primary, locksOnlyIfExists, returns }: PessimisticLockRequest,
+  { startTs, primary, locksOnlyIfExists, allowsConflict, returns }: PessimisticLockRequest,
   keys: readonly Uint8Array[],
   env: CommandEnv,
 ): void {
@@ -153,6 +181,8 @@ function checkRequest(
   if (locksOnlyIfExists && returns !== 'value') {
     throw new InvalidTxnRequestError('LockIfExistsFailed: lock_only_if_exists requires return_values')
   }
+  if (allowsConflict && keys.length !== 1)
+    throw new InvalidTxnRequestError(`WakeUpModeForceLock requires exactly one key, got ${keys.length}`)
   for (const key of keys) if (key.length > env.maxKeyBytes) throw new KeyTooLargeError(key.length, env.maxKeyBytes)
 }
 
@@ -167,14 +197,25 @@ function* acquireLocks(
   keys: readonly Uint8Array[],
   env: CommandEnv,
 ): Steps<LockBatch> {
-  const properties = { ...request, minCommitTs: request.minCommitTs ?? 0n, returns: request.returns ?? 'nothing' }
+  const { startTs, primary, lockTtlMs, forUpdateTs, minCommitTs = 0n, returns = 'nothing' } = request
+  const { locksOnlyIfExists = false, allowsConflict = false } = request
+  const properties = {
+    startTs,
+    primary,
+    lockTtlMs,
+    forUpdateTs,
+    minCommitTs,
+    returns,
+    locksOnlyIfExists,
+    allowsConflict,
+  }
   const locks: MemoryLockEntry[] = []
   const results: LockedKeyResult[] = []
   let valueBytes = 0
   const yielder = new CommandYielder(env.clock)
   for (const [index, key] of keys.entries()) {
     const { mustNotExist = false } = request.keys[index]!
-    const { lock, exists, value } = yield* acquirePessimisticLock(
+    const { lock, exists, value, conflictTs } = yield* acquirePessimisticLock(
       reader,
       properties,
       env.concurrency,
@@ -184,7 +225,7 @@ function* acquireLocks(
     if (lock !== undefined) locks.push({ key, lock })
     valueBytes += value?.length ?? 0
     if (valueBytes > maxCommandResponseBytes) throw new ResponseTooLargeError(maxCommandResponseBytes)
-    results.push({ exists, value })
+    results.push(conflictTs === undefined ? { exists, value } : { exists, value, conflictTs })
     if (yielder.isPauseDue()) yield yielder.pause()
   }
   return { locks: deduplicateLocks(locks), results }
@@ -195,6 +236,19 @@ function deduplicateLocks(locks: readonly MemoryLockEntry[]): readonly MemoryLoc
   if (locks.length < 2) return locks
   const sorted = [...locks].sort((left, right) => compareBytes(left.key, right.key))
   return sorted.filter(({ key }, index) => index === 0 || compareBytes(key, sorted[index - 1]!.key) !== 0)
+}
+
+/** How long a request may wait for locks. Negative if it must not wait. */
+export function maxWaitMs(
+  { waitTimeoutMs = 0, context }: PessimisticLockRequest,
+  options: PessimisticLockOptions,
+): number {
+  // For both `waitTimeoutMs` and `maxExecutionDurationMs`, 0 means that the client set no limit.
+  return Math.min(
+    waitTimeoutMs || options.maxWaitMs,
+    context.maxExecutionDurationMs || options.maxWaitMs,
+    options.maxWaitMs,
+  )
 }
 
 /**
@@ -208,17 +262,11 @@ function beginWait(
 ): PessimisticLockResult {
   const { waitTimeoutMs = 0, context } = request
   if (waitTimeoutMs < 0) throw blocker
-  // For both `waitTimeoutMs` and `maxExecutionDurationMs`, 0 means that the client set no limit.
-  const waitMs = Math.min(
-    waitTimeoutMs || options.maxWaitMs,
-    context.maxExecutionDurationMs || options.maxWaitMs,
-    options.maxWaitMs,
-  )
   const wait = waiterManager.wait({
     key: blocker.lockInfo.key,
     startTs: request.startTs,
     lockTs: blocker.lockInfo.startTs,
-    deadline: clock.now() + waitMs,
+    deadline: clock.now() + maxWaitMs(request, options),
     isFirstLock: request.isFirstLock ?? false,
     tag: request.tag ?? emptyBytes,
     signal: context.signal,
@@ -242,6 +290,7 @@ export const pessimisticLockRequestCheck = is.object<PessimisticLockRequest>({
   minCommitTs: is.optional(is.uint64),
   returns: is.optional(lockReturnModeCheck),
   locksOnlyIfExists: is.optional(is.boolean),
+  allowsConflict: is.optional(is.boolean),
   isFirstLock: is.optional(is.boolean),
   waitTimeoutMs: is.optional(is.anyNumber),
   tag: is.optional(is.bytes),

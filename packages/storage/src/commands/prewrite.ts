@@ -82,7 +82,7 @@ export interface PrewriteRequest {
    * list is empty in requests without the primary. If omitted, the response's `minCommitTs` is 0 and the client uses
    * two-phase commit. The service layer may omit the list to disable async commit.
    */
-  readonly asyncCommitSecondaries?: readonly Uint8Array[]
+  readonly asyncCommitSecondaries?: readonly Uint8Array[] | undefined
   /** True if the client requests one-phase commit. The service layer may omit this to disable one-phase commit. */
   readonly tryOnePhase?: boolean
   /** Upper limit for a calculated commit timestamp; 0 or omitted: no limit. */

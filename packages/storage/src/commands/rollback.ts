@@ -121,7 +121,9 @@ export function pessimisticRollbackCommand(request: PessimisticRollbackRequest):
     purpose: 'release',
     context: request.context,
     keys,
-    *processWrite(reader, { clock }) {
+    *processWrite(reader, { clock, waiterManager }) {
+      // With fair locking, a request that is still waiting would later lock the key for a transaction that is gone.
+      waiterManager.cancel?.({ startTs: request.startTs, keys: request.keys })
       const txn = new MvccTxn(request.startTs)
       const yielder = new CommandYielder(clock)
       for (const key of keys) {

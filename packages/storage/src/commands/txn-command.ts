@@ -22,7 +22,8 @@ export interface TxnCommandSpec<R> {
   readonly isHighPriority?: boolean
   /**
    * Computes the changes and the response. `locks` are the region's in-memory pessimistic locks, which `reader` also
-   * sees.
+   * sees. For a frequent command, call a top-level generator function: V8 creates a new prototype and hidden class for
+   * each generator closure.
    */
   readonly processWrite: (reader: MvccReader, env: CommandEnv, locks: MemoryLocks) => Steps<WriteResult<R>>
 }

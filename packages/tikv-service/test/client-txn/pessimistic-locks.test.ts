@@ -71,15 +71,15 @@ describe('the locks of a pessimistic transaction', () => {
     }))
     expect(seen).toEqual([
       { keys: 'ab', primary: 'a', isFirstLock: true, isRaised: false },
-      // The conflict makes the client request the newer version.
+      // With fair locking, one request locks the newer version.
       { keys: 'x', primary: 'a', isFirstLock: false, isRaised: false },
-      { keys: 'x', primary: 'a', isFirstLock: false, isRaised: true },
       // Written without a lock: it must not have changed since the start timestamp.
       { keys: 'c', primary: 'a', isFirstLock: false, isRaised: false },
     ])
     expect(prewrites.map(({ pessimisticActions }) => pessimisticActions)).toEqual([[1, 1, 1], [1]])
     for (const { forUpdateTs, primaryLock } of prewrites) {
-      expect([forUpdateTs, text(primaryLock)]).toEqual([locks[2]!.forUpdateTs, 'a'])
+      // Raised to the version that fair locking found.
+      expect([forUpdateTs > txn.startTs, text(primaryLock)]).toEqual([true, 'a'])
     }
   })
 
