@@ -77,6 +77,7 @@ export {
 } from './store-bootstrap.ts'
 export { CommandDecodeError } from './wire/command-decode-error.ts'
 export { PeerMessageError } from './wire/peer-message-codec.ts'
+export type { LoadSplitOptions } from './worker/load-splitter.ts'
 export { PdWorker, type PdWorkerDeps, type PdWorkerOptions } from './worker/pd-worker.ts'
 export type { SplitCheckOptions } from './worker/split-checker.ts'
 export type { StalePeerCheckerOptions } from './worker/stale-peer-checker.ts'
@@ -85,3 +86,8 @@ export {
   type StoreHeartbeaterDeps,
   type StoreHeartbeaterOptions,
 } from './worker/store-heartbeater.ts'
+export {
+  openWriteBackEngine,
+  type WriteBackEngineDeps,
+  type WriteBackEngineOptions,
+} from './write-back/write-back-engine.ts'

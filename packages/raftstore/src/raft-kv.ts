@@ -16,6 +16,8 @@ import {
   NotLeaderError,
   type Peer,
   PeerMismatchError,
+  type QueryCounts,
+  type QueryKind,
   RaftEntryTooLargeError,
   ReadIndexNotReadyError,
   type RegionId,
@@ -34,6 +36,7 @@ import { RegionSnapshot } from './region-snapshot.ts'
 import { isSoleVoter } from './region-voters.ts'
 import type { Replica } from './replica/replica.ts'
 import { type RaftStore, raftStoreCheck } from './store/raft-store.ts'
+import { QueryCounter, queryKindCheck } from './worker/query-counter.ts'
 import { writeErrorAfterFailure } from './write-rejection.ts'
 
 export interface RaftKvDeps {
@@ -60,6 +63,8 @@ export interface KvFlow {
   /** Size of the keys found and their values. A read is counted when its snapshot is released. */
   readonly bytesRead: number
   readonly keysRead: number
+  /** The requests passed to `recordQuery`. */
+  readonly queries: QueryCounts
 }
 
 /** Maximum number of extra regions in an EpochNotMatchError: those that precede the requested one in key order. */
@@ -89,6 +94,7 @@ export class RaftKv implements Kv {
   #keysWritten = 0
   #bytesRead = 0
   #keysRead = 0
+  readonly #queries = new QueryCounter()
 
   constructor(deps: RaftKvDeps, options: RaftKvOptions) {
     checkArgument('deps', deps, raftKvDepsCheck)
@@ -108,7 +114,19 @@ export class RaftKv implements Kv {
       keysWritten: this.#keysWritten,
       bytesRead: this.#bytesRead,
       keysRead: this.#keysRead,
+      queries: this.#queries.counts,
     }
+  }
+
+  /** Counts a client request, for heartbeats and load-based splitting. A region without a local replica is skipped. */
+  recordQuery(regionId: RegionId, kind: QueryKind): void {
+    checkArgument('regionId', regionId, is.unsigned)
+    checkArgument('kind', kind, queryKindCheck)
+    const replica = this.#store.replicas.get(regionId)
+    if (replica === undefined) return
+    this.#queries.add(kind)
+    replica.queries ??= new QueryCounter()
+    replica.queries.add(kind)
   }
 
   snapshot(context: KvContext, read?: ReplicaRead): MaybePromise<KvSnapshot> {
@@ -189,6 +207,8 @@ export class RaftKv implements Kv {
     const rejection = this.#diskSpace.rejectionReason(changes, context.addsData)
     if (rejection !== undefined) throw new StoreDiskFullError([this.#store.storeId], rejection)
     this.#diskSpace.recordWrite(writeBytes)
+    const sample = replica.keySampler?.nextRequest()
+    if (sample !== undefined) for (const change of changes) if (change.type !== 'delete-range') sample.touch(change.key)
     // A request without an epoch uses the region's current epoch.
     const epoch = context.epoch ?? region.epoch
     await replica.propose({ epoch, body: { type: 'write', changes } }, onStage)
@@ -216,6 +236,7 @@ export class RaftKv implements Kv {
         replica.bytesRead += bytes
         replica.keysRead += keys
       },
+      replica.keySampler?.nextRequest(),
     )
   }
 

@@ -19,11 +19,14 @@ import {
 } from '@stratakv/core'
 import { applyStateKey, dataEndKey, dataKey, originKey } from './keys.ts'
 import { decodeApplyState } from './state-records.ts'
+import type { KeySample } from './worker/key-sampler.ts'
 
 /** Read flow of a snapshot: the number of keys found, and the bytes of those keys and their values. */
 interface ReadFlow {
   bytes: number
   keys: number
+  /** Set if this read was sampled for load-based splitting. */
+  readonly sample: KeySample | undefined
 }
 
 /** An engine snapshot restricted to one region. Its keys are origin keys, without the data prefix. */
@@ -32,7 +35,7 @@ export class RegionSnapshot implements KvSnapshot {
   readonly term: Term
   readonly #engineSnapshot: EngineSnapshot
   readonly #locks: MemoryLockTable | undefined
-  readonly #readFlow: ReadFlow = { bytes: 0, keys: 0 }
+  readonly #readFlow: ReadFlow
   readonly #onRead: ((bytes: number, keys: number) => void) | undefined
 
   /** @param onRead called with the read flow when the snapshot is released */
@@ -42,7 +45,9 @@ export class RegionSnapshot implements KvSnapshot {
     term: Term,
     locks?: MemoryLockTable,
     onRead?: (bytes: number, keys: number) => void,
+    sample?: KeySample,
   ) {
+    this.#readFlow = { bytes: 0, keys: 0, sample }
     this.#engineSnapshot = engineSnapshot
     this.region = region
     this.term = term
@@ -64,6 +69,7 @@ export class RegionSnapshot implements KvSnapshot {
   }
 
   #countRead(key: Uint8Array, value: Uint8Array | undefined): Uint8Array | undefined {
+    this.#readFlow.sample?.touch(key)
     if (value === undefined) return undefined
     this.#readFlow.keys++
     this.#readFlow.bytes += key.length + value.length
@@ -93,11 +99,11 @@ export class RegionSnapshot implements KvSnapshot {
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
     const lower = maxStartKey(options.lowerBound ?? emptyBytes, this.region.startKey)
     const upper = minEndKey(options.upperBound ?? emptyBytes, this.region.endKey)
-    const inner = this.#engineSnapshot.iterate(cf, {
-      ...options,
-      lowerBound: dataKey(lower),
-      upperBound: dataEndKey(upper),
-    })
+    // Spread syntax would create a new hidden class for each call.
+    const bounded = Object.assign({ lowerBound: lower, upperBound: upper }, options)
+    bounded.lowerBound = dataKey(lower)
+    bounded.upperBound = dataEndKey(upper)
+    const inner = this.#engineSnapshot.iterate(cf, bounded)
     return new DataIterator(inner, this.#readFlow)
   }
 
@@ -152,6 +158,7 @@ class DataIterator implements EngineIterator {
     const { key } = this.#inner
     if (this.#key !== undefined) return this.#key
     this.#key = originKey(key)
+    this.#readFlow.sample?.touch(this.#key)
     this.#readFlow.keys++
     this.#readFlow.bytes += this.#key.length
     return this.#key

@@ -56,6 +56,8 @@ export type ApplyEffect =
 export interface AppliedEntry {
   readonly stateAfter: RegionState
   readonly mutations: readonly EngineMutation[]
+  /** The changes of a write, with origin keys. Empty for any other entry. */
+  readonly changes: readonly Modify[]
   readonly effect: ApplyEffect | undefined
   /** Set if the entry was rejected and has no effect. */
   readonly rejection: Error | undefined
@@ -254,7 +256,16 @@ export function commandOf({ type, data }: Entry, confChangeCodec: ConfChangeCode
 }
 
 function noopResult(stateAfter: RegionState, rejection: Error | undefined): AppliedEntry {
-  return { stateAfter, mutations: [], effect: undefined, rejection, isEmpty: false, bytesWritten: 0, keysWritten: 0 }
+  return {
+    stateAfter,
+    mutations: [],
+    changes: [],
+    effect: undefined,
+    rejection,
+    isEmpty: false,
+    bytesWritten: 0,
+    keysWritten: 0,
+  }
 }
 
 function catchRejection(stateAfter: RegionState, run: () => AppliedEntry): AppliedEntry {
@@ -308,6 +319,7 @@ function applyWrite(stateAfter: RegionState, changes: readonly Modify[]): Applie
   return {
     stateAfter,
     mutations,
+    changes,
     effect: undefined,
     rejection: undefined,
     isEmpty: false,

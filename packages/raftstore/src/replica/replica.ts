@@ -30,6 +30,8 @@ import type { RegionCommand } from '../command/region-command.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { ApplyState, LogPosition, MergeState, RegionState } from '../region-state.ts'
 import { isSoleVoter } from '../region-voters.ts'
+import type { KeySampler } from '../worker/key-sampler.ts'
+import type { QueryCounter } from '../worker/query-counter.ts'
 import { checkCommand, isForwardable } from './command-checks.ts'
 import { createRaftNode } from './create-raft-node.ts'
 import { Handover } from './handover.ts'
@@ -74,6 +76,10 @@ export class Replica {
   /** Total bytes read from this replica since it was opened. */
   bytesRead = 0
   keysRead = 0
+  /** Client requests since the replica was opened. Created at the first request. */
+  queries: QueryCounter | undefined
+  /** Set while the region is busy enough for a load-based split. */
+  keySampler: KeySampler | undefined
   readonly #leadershipWaiters = new Waiters()
   #stopped: RegionError | undefined
   #role: RaftRole = 'follower'

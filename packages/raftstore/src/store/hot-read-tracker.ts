@@ -1,4 +1,5 @@
-import type { RegionId, RegionReadStats } from '@stratakv/core'
+import type { QueryCounts, RegionId, RegionReadStats } from '@stratakv/core'
+import { queriesSince } from '../worker/query-counter.ts'
 
 /** The fields of a replica that {@link HotReadTracker} reads. */
 export interface ReadSource {
@@ -6,6 +7,7 @@ export interface ReadSource {
   /** Total bytes read since the replica was opened. */
   readonly bytesRead: number
   readonly keysRead: number
+  readonly queries?: { readonly counts: QueryCounts } | undefined
 }
 
 // A region is reported if it reaches `minBytes` or `minKeys` in the 10 s between store heartbeats. At most
@@ -16,7 +18,7 @@ const maxRegions = 1000
 
 /** Finds a store's read hotspots, among both leaders and followers. */
 export class HotReadTracker {
-  readonly #previous = new WeakMap<ReadSource, { readonly bytesRead: number; readonly keysRead: number }>()
+  readonly #previous = new WeakMap<ReadSource, Omit<RegionReadStats, 'regionId'>>()
 
   /**
    * Returns the read flow per region since the last call, by descending bytes. Regions below the thresholds are
@@ -28,8 +30,14 @@ export class HotReadTracker {
       const { regionId, bytesRead, keysRead } = replica
       const previous = this.#previous.get(replica) ?? { bytesRead: 0, keysRead: 0 }
       if (previous.keysRead === keysRead) continue
-      this.#previous.set(replica, { bytesRead, keysRead })
-      const reads = { regionId, bytesRead: bytesRead - previous.bytesRead, keysRead: keysRead - previous.keysRead }
+      const queries = replica.queries?.counts
+      this.#previous.set(replica, { bytesRead, keysRead, ...(queries && { queries }) })
+      const reads = {
+        regionId,
+        bytesRead: bytesRead - previous.bytesRead,
+        keysRead: keysRead - previous.keysRead,
+        ...(queries && { queries: queriesSince(queries, previous.queries) }),
+      }
       if (reads.bytesRead >= minBytes || reads.keysRead >= minKeys) hot.push(reads)
     }
     return hot.sort((left, right) => right.bytesRead - left.bytesRead).slice(0, maxRegions)

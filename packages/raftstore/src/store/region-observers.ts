@@ -1,7 +1,6 @@
-import type { AppliedWrite, Modify, Region, RegionObserver, WriteBeforeHandover } from '@stratakv/core'
-import type { AppliedEntry, EngineMutation } from '../apply/apply-entry.ts'
+import type { AppliedWrite, Region, RegionObserver, WriteBeforeHandover } from '@stratakv/core'
+import type { AppliedEntry } from '../apply/apply-entry.ts'
 import { RegionObserverError } from '../errors.ts'
-import { originEndKey, originKey } from '../keys.ts'
 
 /** The observers of a store. */
 export class RegionObservers {
@@ -48,7 +47,7 @@ export class RegionObservers {
   onApplied(entry: AppliedEntry): void {
     if (entry.keysWritten === 0) return
     const { region, progress } = entry.stateAfter
-    const write: AppliedWrite = { ...progress.applied, changes: entry.mutations.map(stripDataPrefix) }
+    const write: AppliedWrite = { index: progress.applied.index, term: progress.applied.term, changes: entry.changes }
     this.notify((observer) => observer.onWrite?.(region, write))
   }
 
@@ -61,12 +60,4 @@ export class RegionObservers {
     if (participants.length === 0) return undefined
     return Promise.all(participants.map(async (observer) => observer.beforeHandover?.(region, write))).then(() => {})
   }
-}
-
-/** Converts an engine mutation to one whose keys have no data prefix (`z`). */
-function stripDataPrefix(mutation: EngineMutation): Modify {
-  if (mutation.type === 'delete-range') {
-    return { ...mutation, start: originKey(mutation.start), end: originEndKey(mutation.end) }
-  }
-  return { ...mutation, key: originKey(mutation.key) }
 }

@@ -9,6 +9,7 @@ import {
   type PeerChange,
   type PeerId,
   type PlacementDriver,
+  type Random,
   type Region,
   RegionError,
   type RegionHeartbeat,
@@ -30,10 +31,12 @@ import { formsQuorum, isSoleVoter } from '../region-voters.ts'
 import type { Replica } from '../replica/replica.ts'
 import { isTransferReady } from '../store/leader-eviction.ts'
 import { type RaftStore, raftStoreCheck } from '../store/raft-store.ts'
+import { type LoadSplitOptions, LoadSplitter, loadCheckIntervalMs } from './load-splitter.ts'
 import { RegionStats } from './region-stats.ts'
 import {
   estimateSizeBytes,
   findMiddleKey,
+  findSplitKeyFrom,
   type SplitCheckOptions,
   scanForSplit,
   splitCheckOptionsCheck,
@@ -49,6 +52,12 @@ export interface PdWorkerDeps {
    * operator step or split check.
    */
   readonly onError?: (error: Error, regionId: RegionId | undefined) => void
+  /** Enables load-based splitting, which counts the requests passed to `RaftKv.recordQuery`. Default: off. */
+  readonly loadSplit?: {
+    readonly random: Random
+    /** Called once a second, so the options can change at run time. */
+    readonly options: () => LoadSplitOptions
+  }
 }
 
 export interface PdWorkerOptions {
@@ -88,6 +97,7 @@ const pdWorkerDepsCheck = is.object<PdWorkerDeps>({
   placementDriver: is.implementing('PlacementDriver', 'openRegionHeartbeats'),
   clock: is.clock,
   onError: is.optional(is.function),
+  loadSplit: is.optional(is.object({ random: is.random, options: is.function })),
 })
 const pdWorkerOptionsCheck = is.object<PdWorkerOptions>({
   heartbeatIntervalMs: is.nonNegative,
@@ -100,7 +110,7 @@ const pdWorkerOptionsCheck = is.object<PdWorkerOptions>({
 
 /**
  * Communicates with PD for the regions that this store leads. It sends region heartbeats periodically and after every
- * change, executes operator steps, and splits regions that have grown too large.
+ * change, executes operator steps, and splits regions that have grown too large or too busy.
  */
 export class PdWorker {
   readonly #deps: PdWorkerDeps
@@ -115,6 +125,7 @@ export class PdWorker {
   readonly #stalePeers: StalePeerChecker
   #heartbeatTimer: Timer | undefined
   #splitTimer: Timer | undefined
+  #loadTimer: Timer | undefined
   #isFlushScheduled = false
   #isClosed = false
   #splitCheck: Promise<void> = Promise.resolve()
@@ -140,6 +151,7 @@ export class PdWorker {
     )
     this.#scheduleHeartbeats()
     this.#scheduleSplitCheck()
+    if (deps.loadSplit) this.#scheduleLoadCheck(new LoadSplitter({ clock: deps.clock, ...deps.loadSplit }))
   }
 
   /** Sends a heartbeat for every region that this store leads. Resolves when each has been delivered or has failed. */
@@ -156,6 +168,7 @@ export class PdWorker {
     this.#heartbeats.close()
     this.#heartbeatTimer?.cancel()
     this.#splitTimer?.cancel()
+    this.#loadTimer?.cancel()
     this.#stalePeers.close()
     for (const cancel of this.#inFlightSplits.values()) cancel()
     await this.#splitCheck
@@ -368,6 +381,24 @@ export class PdWorker {
     } finally {
       this.#inFlightSplits.delete(region.id)
     }
+  }
+
+  // Load-based splitting.
+
+  #scheduleLoadCheck(splitter: LoadSplitter<Replica>): void {
+    this.#loadTimer = this.#deps.clock.after(loadCheckIntervalMs, () => {
+      this.#scheduleLoadCheck(splitter)
+      const { splits, busy } = splitter.check(this.#deps.store.replicas.values())
+      for (const { region } of busy) this.#scheduleImmediateHeartbeat(region)
+      for (const { replica, position } of splits)
+        this.#splitAt(replica, position).catch((error: Error) => this.#reportError(error, replica.regionId))
+    })
+  }
+
+  async #splitAt(replica: Replica, position: Uint8Array): Promise<void> {
+    const { region } = replica
+    const key = await findSplitKeyFrom(this.#deps.store.engine, region, position)
+    if (key !== undefined) await this.#split(replica, region, [key])
   }
 
   // Split check.

@@ -1,4 +1,5 @@
-import type { Region, RegionEpoch, RegionHeartbeat } from '@stratakv/core'
+import type { QueryCounts, Region, RegionEpoch, RegionHeartbeat } from '@stratakv/core'
+import { queriesSince } from './query-counter.ts'
 
 /** The properties of a replica that {@link RegionStats} reads. */
 export interface RegionStatsSource {
@@ -10,6 +11,7 @@ export interface RegionStatsSource {
   /** Bytes read on this store since the replica was opened. */
   readonly bytesRead: number
   readonly keysRead: number
+  readonly queries?: { readonly counts: QueryCounts } | undefined
   /** Changes when a Raft snapshot replaces the replica's data. */
   readonly snapshotEpoch: RegionEpoch | undefined
 }
@@ -36,6 +38,7 @@ interface IntervalBaseline {
   readonly keysWritten: number
   readonly bytesRead: number
   readonly keysRead: number
+  readonly queries: QueryCounts | undefined
 }
 
 type ReportedStats = Pick<
@@ -44,6 +47,7 @@ type ReportedStats = Pick<
   | 'keysWritten'
   | 'bytesRead'
   | 'keysRead'
+  | 'queries'
   | 'intervalStart'
   | 'intervalEnd'
   | 'approximateSizeBytes'
@@ -105,7 +109,8 @@ export class RegionStats {
    */
   take(replica: RegionStatsSource, nowUnixSeconds: number): ReportedStats {
     const { bytesWritten, keysWritten, bytesRead, keysRead } = replica
-    const current = { startUnixSeconds: nowUnixSeconds, bytesWritten, keysWritten, bytesRead, keysRead }
+    const queries = replica.queries?.counts
+    const current = { startUnixSeconds: nowUnixSeconds, bytesWritten, keysWritten, bytesRead, keysRead, queries }
     const last = this.#intervals.get(replica) ?? current
     this.#intervals.set(replica, current)
     const measurement = this.#validMeasurement(replica)
@@ -114,6 +119,7 @@ export class RegionStats {
       keysWritten: keysWritten - last.keysWritten,
       bytesRead: bytesRead - last.bytesRead,
       keysRead: keysRead - last.keysRead,
+      ...(queries && { queries: queriesSince(queries, last.queries) }),
       intervalStart: last.startUnixSeconds,
       intervalEnd: nowUnixSeconds,
       // PD treats a size of zero as unknown and keeps the previous size, so an empty region reports one byte.

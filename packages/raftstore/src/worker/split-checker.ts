@@ -141,6 +141,32 @@ export async function findMiddleKey(
   return (await scanForSplit(engine, region, halfSplitOptions, yieldToEventLoop)).splitKeys[0]
 }
 
+/**
+ * The first stored key from `position` on that can split the region. A key from a request cannot be used as it is:
+ * clients decode region boundaries, and all versions of a key must stay in one region.
+ */
+export async function findSplitKeyFrom(
+  engine: EngineReader,
+  { startKey, endKey }: Region,
+  position: Uint8Array,
+): Promise<Uint8Array | undefined> {
+  const keys: Uint8Array[] = []
+  for (const cf of snapshotColumnFamilies) {
+    const cursor = engine.iterate(cf, {
+      lowerBound: dataKey(position),
+      upperBound: dataEndKey(endKey),
+      keysOnly: true,
+      expectedCount: 1,
+    })
+    try {
+      if (await cursor.seekToFirst()) keys.push(truncateTimestamp(originKey(cursor.key)).slice())
+    } finally {
+      cursor.close()
+    }
+  }
+  return keys.filter((key) => compareBytes(key, startKey) > 0).sort(compareBytes)[0]
+}
+
 const memcomparableGroupBytes = 8
 const timestampBytes = 8
 

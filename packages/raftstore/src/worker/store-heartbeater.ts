@@ -15,6 +15,7 @@ import {
 import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import type { KvFlow, RaftKv } from '../raft-kv.ts'
 import type { RaftStore } from '../store/raft-store.ts'
+import { queriesSince } from './query-counter.ts'
 import { StoreHealth } from './store-health.ts'
 import { createStoreMetrics, type StoreMetrics } from './store-metrics.ts'
 
@@ -84,7 +85,7 @@ export class StoreHeartbeater {
   /** In-flight disk and engine operations, which `close` waits for. */
   readonly #running = new Set<Promise<unknown>>()
   #space: DiskSpace = { capacityBytes: 0, availableBytes: 0 }
-  #reportedFlow: KvFlow = { bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0 }
+  #reportedFlow: KvFlow = { bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0, queries: {} }
   #intervalStart: number
   #isReclaiming = false
   #isShuttingDown = false
@@ -206,6 +207,7 @@ export class StoreHeartbeater {
       keysWritten: flow.keysWritten - reported.keysWritten,
       bytesRead: flow.bytesRead - reported.bytesRead,
       keysRead: flow.keysRead - reported.keysRead,
+      queries: queriesSince(flow.queries, reported.queries),
       intervalStart: this.#intervalStart,
       intervalEnd,
       sendingSnapshotCount: sending,
