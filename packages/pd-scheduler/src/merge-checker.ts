@@ -53,6 +53,8 @@ function isMergeable(state: RegionState, view: ClusterView): boolean {
   const { region } = state
   const isSchedulable = view.hasLeaderStream(state) && !view.hasOperator(region.id) && !view.isRecentlySplit(region.id)
   if (!isSchedulable || isMergeDenied(region, view.labels)) return false
+  // A merge would undo a load-based split.
+  if (view.flows.isHot(region.id, view.config.hotRegionCacheHitsThreshold)) return false
   // PD requires all replicas, so it never merges the regions of a cluster that has fewer stores than `max-replicas`.
   return isHealthyAndReplicated(state, view) || isHealthyAndOnEveryStore(state, view)
 }

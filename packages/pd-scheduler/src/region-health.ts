@@ -1,10 +1,11 @@
 import type { Peer, StoreId } from '@stratakv/core'
 import type { ClusterView } from './cluster-view.ts'
 import { isJoint, isVoter } from './operator-step.ts'
-import { hasRole, matchesLabelConstraints } from './placement/placement-rule.ts'
+import { hasRole, matchesLabelConstraints, type PlacementRule } from './placement/placement-rule.ts'
 import { fitRegion, isSatisfied } from './placement/region-fit.ts'
 import { isSchedulingDenied } from './placement/region-label.ts'
 import type { RegionState } from './regions/region-state.ts'
+import { countLocations } from './store-filters.ts'
 
 /** True if the region has no down or pending peers. */
 function isRegionHealthy({ downPeers, pendingPeers }: RegionState): boolean {
@@ -13,7 +14,8 @@ function isRegionHealthy({ downPeers, pendingPeers }: RegionState): boolean {
 
 /**
  * True if the region has exactly the peers that its placement rules require, all healthy, and is not labeled
- * `schedule=deny`. Only such regions are balanced.
+ * `schedule=deny`. Only such regions are balanced. With an isolation level, one peer in every location is enough, so that
+ * the stores of a single machine are balanced too.
  */
 export function isHealthyAndReplicated(state: RegionState, view: ClusterView): boolean {
   const { region, leader } = state
@@ -26,11 +28,19 @@ export function isHealthyAndReplicated(state: RegionState, view: ClusterView): b
   if (rule === undefined || rules.length > 1) return isSatisfied(fitRegion(state, rules, view))
   // Fast path: nearly all regions have a single rule, which needs no search for the best fit.
   return (
-    region.peers.length === rule.count &&
+    (region.peers.length === rule.count || isInEveryLocation(region.peers.length, rule, view)) &&
     region.peers.every(
       (peer, index) => hasRole(rule, peer, leader.id) && matchesLabelConstraints(rule, stores[index]!.labels),
     )
   )
+}
+
+function isInEveryLocation(peerCount: number, rule: PlacementRule, view: ClusterView): boolean {
+  if (rule.isolationLevel === '' || peerCount > rule.count) return false
+  const stores = view.stores.filter(
+    ({ state, labels }) => state !== 'Tombstone' && matchesLabelConstraints(rule, labels),
+  )
+  return peerCount === countLocations(stores, rule)
 }
 
 /**

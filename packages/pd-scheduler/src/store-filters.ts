@@ -116,12 +116,29 @@ export function selectTargetStore(
 
 /** False if `store` shares its location with one of `others` at the rule's isolation level. */
 export function isIsolated(store: StoreView, others: readonly StoreView[], rule: PlacementRule): boolean {
-  const level = rule.locationLabels.indexOf(rule.isolationLevel)
-  if (level < 0) return true
-  const isolationLabels = rule.locationLabels.slice(0, level + 1)
-  return others.every((other) =>
-    isolationLabels.some((key) => labelValue(store.labels, key) !== labelValue(other.labels, key)),
-  )
+  const location = locationOf(store, rule)
+  return others.every((other) => locationOf(other, rule) !== location)
+}
+
+type Isolation = Pick<PlacementRule, 'locationLabels' | 'isolationLevel'>
+type LabeledStore = Pick<StoreView, 'id' | 'labels'>
+
+/** The most replicas of one region that `stores` can hold without sharing a location at the isolation level. */
+export function countLocations(stores: readonly LabeledStore[], isolation: Isolation): number {
+  return new Set(stores.map((store) => locationOf(store, isolation))).size
+}
+
+/**
+ * Unlike in PD, a store without a `host` label is a host of its own. Otherwise, when one machine switched to
+ * `--stores`, all the others would count as a single host.
+ */
+function locationOf({ id, labels }: LabeledStore, { locationLabels, isolationLevel }: Isolation): string | StoreId {
+  const level = locationLabels.indexOf(isolationLevel)
+  if (level < 0 || (isolationLevel === 'host' && labelValue(labels, 'host') === '')) return id
+  return locationLabels
+    .slice(0, level + 1)
+    .map((key) => labelValue(labels, key))
+    .join(',')
 }
 
 /** The store's region score, including operator influence. */

@@ -55,6 +55,12 @@ const trafficChecks = {
   keysWritten: isFiniteNumber,
   bytesRead: isFiniteNumber,
   keysRead: isFiniteNumber,
+  queries: is.optional(
+    is.satisfying(
+      'an object of counts',
+      (value) => is.record(value) === undefined && Object.values(value as object).every(Number.isFinite),
+    ),
+  ),
 }
 
 export const isRegionHeartbeat = is.having<RegionHeartbeat>({

@@ -1,6 +1,6 @@
 import type { BootstrapOutcome, Clock, Region, StoreId, StoreLabel, StoreMeta } from '@stratakv/core'
 import { labelValue, type PdConfig, StoreNotFoundError } from '@stratakv/pd-scheduler'
-import { isLabelKey, isLabelValue, type RegionsInfo } from '@stratakv/pd-scheduler/internal'
+import { countLocations, isLabelKey, isLabelValue, type RegionsInfo } from '@stratakv/pd-scheduler/internal'
 import { checkBootstrap } from './cluster.ts'
 import { compareVersions, isCompatibleVersion, parseVersion } from './cluster-version.ts'
 import {
@@ -119,14 +119,18 @@ export class ClusterRegistry {
     const record = this.liveStore(id)
     const { meta } = record
     if (record.isDestroyed && !options.force) throw new StoreDestroyedError(id)
-    const upCount = this.stores
+    const upStores = this.stores
       .all({ includeTombstones: false })
-      .filter((store) => store.meta.state === 'up' && canHoldVoters(store.meta)).length
-    const { maxReplicas } = this.#deps.pdConfig()
-    if (meta.state === 'up' && canHoldVoters(meta) && !options.force && upCount - 1 < maxReplicas) {
+      .map((store) => store.meta)
+      .filter((store) => store.state === 'up' && canHoldVoters(store))
+    const remaining = upStores.filter((store) => store.id !== id)
+    const config = this.#deps.pdConfig()
+    // Another store in the same location, such as the same host, can take over all replicas.
+    const losesLocation = countLocations(remaining, config) < countLocations(upStores, config)
+    if (losesLocation && !options.force && remaining.length < config.maxReplicas) {
       throw new InvalidStoreError(
         id,
-        `only ${upCount - 1} stores would remain up, but max-replicas is ${maxReplicas}; add a store first`,
+        `only ${remaining.length} stores would remain up, but max-replicas is ${config.maxReplicas}; add a store first`,
       )
     }
     const offline: StoreMeta = { ...meta, state: 'offline' }

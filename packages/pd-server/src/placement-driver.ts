@@ -276,7 +276,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       this.regions,
       this.storeRecords({ includeTombstones: false }),
       this.rules.index,
-      this.placement.maxReplicas,
+      this.placement,
     )
   }
 

@@ -7,7 +7,7 @@ import { isHealthyAndReplicated } from '../region-health.ts'
 import type { RegionState } from '../regions/region-state.ts'
 import { createMovePeerPlan, replicaTargets } from '../replica-move.ts'
 import { storesOf } from '../store-filters.ts'
-import type { Flow, FlowKind, FlowRole, HotRegion } from './region-flows.ts'
+import { type Flow, type FlowKind, type FlowRole, type HotRegion, mapFlow } from './region-flows.ts'
 
 export type FlowDimension = keyof Flow
 
@@ -72,7 +72,7 @@ export function balanceFlow(
   const stores = view.stores.filter(({ state }) => state === 'Up')
   const loads = computeLoads(view, stores, kind, role, inflightMoves)
   const [primary, secondary] = options.priorities
-  const mean = { bytes: meanLoad(loads, 'bytes'), keys: meanLoad(loads, 'keys') }
+  const mean = mapFlow((dimension) => meanLoad(loads, dimension))
   const exceedsTolerance = (test: (dimension: FlowDimension) => boolean) =>
     test(primary) && (!options.strictPickingStore || test(secondary))
   const isSource = ({ id }: StoreView) =>
@@ -152,7 +152,7 @@ function computeLoads(
   role: FlowRole,
   inflightMoves: readonly HotMove[],
 ): ReadonlyMap<StoreId, Flow> {
-  const loads = new Map(stores.map(({ id }) => [id, { ...view.flows.load(kind, role, id) }]))
+  const loads = new Map(stores.map(({ id }) => [id, view.flows.load(kind, role, id)]))
   for (const move of inflightMoves) {
     // Write load is tracked separately per role, so only moves of the same role affect it. Read load follows the
     // leader, so moves of both roles affect it.
@@ -163,8 +163,10 @@ function computeLoads(
     ] as const) {
       const load = loads.get(id)
       if (load === undefined) continue
-      load.bytes += sign * move.flow.bytes
-      load.keys += sign * move.flow.keys
+      loads.set(
+        id,
+        mapFlow((dimension) => load[dimension] + sign * move.flow[dimension]),
+      )
     }
   }
   return loads

@@ -1,4 +1,4 @@
-import type { RegionId, StoreId } from '@stratakv/core'
+import type { QueryCounts, RegionId, StoreId } from '@stratakv/core'
 import type { RegionState } from '../regions/region-state.ts'
 
 export type FlowKind = 'write' | 'read'
@@ -7,6 +7,19 @@ export type FlowKind = 'write' | 'read'
 export interface Flow {
   readonly bytes: number
   readonly keys: number
+  /** Client requests. */
+  readonly queries: number
+}
+
+type MutableFlow = { -readonly [Dimension in keyof Flow]: number }
+
+const dimensions = ['bytes', 'keys', 'queries'] as const
+
+/** Sums the read or the write requests. */
+export function countQueries(queries: QueryCounts | undefined, kind: FlowKind): number {
+  if (queries === undefined) return 0
+  const reads = (queries.get ?? 0) + (queries.scan ?? 0)
+  return kind === 'read' ? reads : Object.values(queries).reduce((sum, count) => sum + count, -reads)
 }
 
 /** `leader`: the flow of the store's leaders. `peer`: the flow of all its replicas. Only leaders serve reads. */
@@ -33,8 +46,8 @@ export interface FlowStats {
 
 /** Minimum per-second flow of a hot region (pd v6.1.0, server/statistics/hot_peer_cache.go). */
 const minHotFlows: Readonly<Record<FlowKind, Flow>> = {
-  write: { bytes: 1024, keys: 32 },
-  read: { bytes: 8 * 1024, keys: 128 },
+  write: { bytes: 1024, keys: 32, queries: 32 },
+  read: { bytes: 8 * 1024, keys: 128, queries: 128 },
 }
 
 /**
@@ -49,20 +62,25 @@ const hotRatio = 1.5
  */
 const minMeasurementSeconds = 30
 /**
+ * A region with this many requests per second takes a noticeable share of its store's single core. It is hot even if
+ * all other regions are as busy, as they are after load-based splits, and is measured in shorter windows.
+ */
+const busyQueryRate = 250
+const minBusyMeasurementSeconds = 5
+/**
  * Number of consecutive cold measurements after which a region is no longer hot. A single cold measurement may be
  * noise.
  */
 const maxColdCount = 2
 
 const kinds: readonly FlowKind[] = ['write', 'read']
-const noFlow: Flow = { bytes: 0, keys: 0 }
+const noFlow: Flow = { bytes: 0, keys: 0, queries: 0 }
 
 interface Entry {
   readonly regionId: RegionId
   readonly kind: FlowKind
   /** Totals reported since the last measurement. */
-  bytes: number
-  keys: number
+  totals: MutableFlow
   seconds: number
   flow: Flow
   hotDegree: number
@@ -79,10 +97,10 @@ export class RegionFlows implements FlowStats {
   readonly #entries: Readonly<Record<FlowKind, Map<RegionId, Entry>>> = { write: new Map(), read: new Map() }
   /** The entries whose hot degree is above 0. */
   readonly #hot: Readonly<Record<FlowKind, Set<Entry>>> = { write: new Set(), read: new Set() }
-  readonly #loads = new Map<string, { bytes: number; keys: number }>()
-  readonly #totals: Readonly<Record<FlowKind, { bytes: number; keys: number }>> = {
-    write: { bytes: 0, keys: 0 },
-    read: { bytes: 0, keys: 0 },
+  readonly #loads = new Map<string, MutableFlow>()
+  readonly #totals: Readonly<Record<FlowKind, MutableFlow>> = {
+    write: { ...noFlow },
+    read: { ...noFlow },
   }
   readonly #regionCount: () => number
 
@@ -93,8 +111,12 @@ export class RegionFlows implements FlowStats {
 
   /** Handles an accepted heartbeat. */
   record(state: RegionState): void {
-    this.#record('write', state, state.bytesWritten, state.keysWritten)
-    this.#record('read', state, state.bytesRead, state.keysRead)
+    this.#record('write', state, {
+      bytes: state.bytesWritten,
+      keys: state.keysWritten,
+      queries: state.writeQueries ?? 0,
+    })
+    this.#record('read', state, { bytes: state.bytesRead, keys: state.keysRead, queries: state.readQueries ?? 0 })
   }
 
   /** Called when a region no longer exists. */
@@ -117,12 +139,12 @@ export class RegionFlows implements FlowStats {
     return this.#loads.get(loadKey(kind, role, id)) ?? noFlow
   }
 
-  #record(kind: FlowKind, { region, leader, flowSeconds }: RegionState, bytes: number, keys: number): void {
+  #record(kind: FlowKind, { region, leader, flowSeconds }: RegionState, reported: Flow): void {
     let entry = this.#entries[kind].get(region.id)
     if (entry === undefined) {
-      if ((bytes === 0 && keys === 0) || flowSeconds <= 0) return
+      if (dimensions.every((dimension) => reported[dimension] === 0) || flowSeconds <= 0) return
       entry = {
-        ...{ regionId: region.id, kind, bytes: 0, keys: 0, seconds: 0, flow: noFlow },
+        ...{ regionId: region.id, kind, totals: { ...noFlow }, seconds: 0, flow: noFlow },
         ...{ hotDegree: 0, coldCount: 0, leader: 0, peers: [] },
       }
       this.#entries[kind].set(region.id, entry)
@@ -131,12 +153,12 @@ export class RegionFlows implements FlowStats {
     entry.leader = leader?.storeId ?? 0
     entry.peers = kind === 'write' ? region.peers.map(({ storeId }) => storeId) : [entry.leader]
     if (flowSeconds > 0) {
-      entry.bytes += bytes
-      entry.keys += keys
+      addTo(entry.totals, reported, 1)
       entry.seconds += flowSeconds
     }
-    if (entry.seconds >= minMeasurementSeconds) this.#measure(entry)
-    if (entry.hotDegree === 0 && entry.seconds === 0 && entry.flow.bytes < 1 && entry.flow.keys < 1) {
+    const isBusy = entry.totals.queries >= busyQueryRate * entry.seconds
+    if (entry.seconds >= (isBusy ? minBusyMeasurementSeconds : minMeasurementSeconds)) this.#measure(entry)
+    if (entry.hotDegree === 0 && entry.seconds === 0 && dimensions.every((dimension) => entry.flow[dimension] < 1)) {
       this.#entries[kind].delete(region.id)
       return
     }
@@ -144,20 +166,19 @@ export class RegionFlows implements FlowStats {
   }
 
   #measure(entry: Entry): void {
-    const measured = { bytes: entry.bytes / entry.seconds, keys: entry.keys / entry.seconds }
+    const measured = mapFlow((dimension) => entry.totals[dimension] / entry.seconds)
     const isFirstMeasurement = entry.flow === noFlow
     entry.flow = isFirstMeasurement
       ? measured
-      : { bytes: (entry.flow.bytes + measured.bytes) / 2, keys: (entry.flow.keys + measured.keys) / 2 }
-    entry.bytes = 0
-    entry.keys = 0
+      : mapFlow((dimension) => (entry.flow[dimension] + measured[dimension]) / 2)
+    entry.totals = { ...noFlow }
     entry.seconds = 0
     const [minFlow, total] = [minHotFlows[entry.kind], this.#totals[entry.kind]]
     const thresholdFraction = hotRatio / Math.max(1, this.#regionCount())
     const exceedsThreshold = (dimension: keyof Flow) =>
       measured[dimension] >=
       Math.max(minFlow[dimension], (total[dimension] + entry.flow[dimension]) * thresholdFraction)
-    const isHot = exceedsThreshold('bytes') || exceedsThreshold('keys')
+    const isHot = dimensions.some(exceedsThreshold) || measured.queries >= busyQueryRate
     entry.coldCount = isHot ? 0 : entry.coldCount + 1
     if (isHot) entry.hotDegree++
     else if (entry.coldCount >= maxColdCount) entry.hotDegree = 0
@@ -178,10 +199,10 @@ export class RegionFlows implements FlowStats {
     for (const id of peers) addTo(this.#mutableLoad(loadKey(kind, 'peer', id)), flow, sign)
   }
 
-  #mutableLoad(key: string): { bytes: number; keys: number } {
+  #mutableLoad(key: string): MutableFlow {
     let load = this.#loads.get(key)
     if (load === undefined) {
-      load = { bytes: 0, keys: 0 }
+      load = { ...noFlow }
       this.#loads.set(key, load)
     }
     return load
@@ -189,9 +210,12 @@ export class RegionFlows implements FlowStats {
 }
 
 /** Adds or subtracts a flow. The sums are clamped at 0, because rounding errors could make them negative. */
-function addTo(sum: { bytes: number; keys: number }, { bytes, keys }: Flow, sign: 1 | -1): void {
-  sum.bytes = Math.max(0, sum.bytes + sign * bytes)
-  sum.keys = Math.max(0, sum.keys + sign * keys)
+function addTo(sum: MutableFlow, flow: Flow, sign: 1 | -1): void {
+  for (const dimension of dimensions) sum[dimension] = Math.max(0, sum[dimension] + sign * flow[dimension])
+}
+
+export function mapFlow(rateOf: (dimension: keyof Flow) => number): Flow {
+  return { bytes: rateOf('bytes'), keys: rateOf('keys'), queries: rateOf('queries') }
 }
 
 function loadKey(kind: FlowKind, role: FlowRole, id: StoreId): string {

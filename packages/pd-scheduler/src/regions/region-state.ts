@@ -15,12 +15,15 @@ export interface RegionState {
   readonly term: Term
   readonly downPeers: readonly DownPeer[]
   readonly pendingPeers: readonly Peer[]
-  /** Length of the reporting interval that the four flow counters below cover; 0 if unknown. */
+  /** Length of the reporting interval that the flow counters below cover; 0 if unknown. */
   readonly flowSeconds: number
   readonly bytesWritten: number
   readonly keysWritten: number
   readonly bytesRead: number
   readonly keysRead: number
+  /** Numbers of client requests. Default: 0. */
+  readonly readQueries?: number
+  readonly writeQueries?: number
   /** At least 1 after the first heartbeat; 0 before it. */
   readonly approximateSizeMiB: number
   readonly approximateKeyCount: number

@@ -8,6 +8,7 @@ import {
   type StoreId,
 } from '@stratakv/core'
 import { InvalidRegionError, StaleRegionError } from '../errors.ts'
+import { countQueries } from '../flow/region-flows.ts'
 import { FallbackRegionRoutes, type RegionRoutes } from './fallback-region-routes.ts'
 import { type RegionList, RegionSet } from './region-list.ts'
 import type { RegionBuckets, RegionState } from './region-state.ts'
@@ -133,6 +134,8 @@ export class RegionsInfo implements RegionLookup {
       keysWritten: sanitizeFlow(report.keysWritten),
       bytesRead: sanitizeFlow(report.bytesRead),
       keysRead: sanitizeFlow(report.keysRead),
+      readQueries: sanitizeFlow(countQueries(report.queries, 'read')),
+      writeQueries: sanitizeFlow(countQueries(report.queries, 'write')),
       ...resolveApproximateSize(report, cached),
       buckets: cached?.buckets,
     }

@@ -23,12 +23,12 @@ const flag = v.nullish(
   'true',
 )
 
-/** Stores do not report query counts, so a list that contains `query` falls back to the default, as in PD. */
+const dimensions = { byte: 'bytes', key: 'keys', query: 'queries' } as const
+
 function priorities(...defaults: ('byte' | 'key')[]) {
   const pair = v.pipe(
     v.array(v.picklist(['byte', 'key', 'query'])),
     v.check((names) => names.length === 2 && names[0] !== names[1]),
-    v.transform((names) => (names.includes('query') ? defaults : names)),
   )
   return v.optional(v.message(pair, 'priorities should be two of byte, key and query'), defaults)
 }
@@ -42,8 +42,8 @@ const schema = v.object({
   'minor-dec-ratio': ratio(0.99),
   'src-tolerance-ratio': number(1.05),
   'dst-tolerance-ratio': number(1.05),
-  // The next six fields are accepted for compatibility with PD, and have no effect.
   'min-hot-query-rate': number(10),
+  // The next five fields are accepted for compatibility with PD, and have no effect.
   'max-zombie-rounds': number(3),
   'byte-rate-rank-step-ratio': number(0.05),
   'key-rate-rank-step-ratio': number(0.05),
@@ -64,8 +64,8 @@ export function hotRegionSettings(input: SchedulerSettings): HotRegionSettings {
   checkKnownSettings(hotRegionSchedulerName, Object.keys(schema.entries), input)
   const json = parseSetting(hotRegionSchedulerName, schema, input)
   const options = (field: `${'read' | 'write-leader' | 'write-peer'}-priorities`): Options => ({
-    priorities: json[field].map((name) => (name === 'key' ? 'keys' : 'bytes')) as [FlowDimension, FlowDimension],
-    minFlow: { bytes: json['min-hot-byte-rate'], keys: json['min-hot-key-rate'] },
+    priorities: json[field].map((name) => dimensions[name]) as [FlowDimension, FlowDimension],
+    minFlow: { bytes: json['min-hot-byte-rate'], keys: json['min-hot-key-rate'], queries: json['min-hot-query-rate'] },
     sourceTolerance: json['src-tolerance-ratio'],
     targetTolerance: json['dst-tolerance-ratio'],
     strictPickingStore: json['strict-picking-store'] === 'true',

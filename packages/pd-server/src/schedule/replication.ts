@@ -1,5 +1,5 @@
-import type { RegionLookup } from '@stratakv/pd-scheduler'
-import type { RuleIndex } from '@stratakv/pd-scheduler/internal'
+import type { PdConfig, RegionLookup } from '@stratakv/pd-scheduler'
+import { countLocations, type RuleIndex } from '@stratakv/pd-scheduler/internal'
 import type { StoreRecord } from '../stores.ts'
 
 /** How many regions are fully replicated. */
@@ -8,8 +8,8 @@ export interface ReplicationProgress {
   /** Regions with enough caught-up voters on stores that are not being removed. */
   readonly replicatedCount: number
   /**
-   * Number of voters that a region should have: `replication.max-replicas`, or the number of Up stores if that is
-   * lower.
+   * Number of voters that a region should have: `replication.max-replicas`, or the number of isolated Up stores if
+   * that is lower.
    */
   readonly voterCount: number
   /** Offline stores, with their remaining replica counts. */
@@ -23,16 +23,18 @@ export function replicationProgress(
   regions: RegionLookup,
   stores: readonly StoreRecord[],
   rules: RuleIndex,
-  maxReplicas: number,
+  config: PdConfig,
 ): ReplicationProgress {
-  const upStoreIds = new Set(stores.filter(({ meta }) => meta.state === 'up').map(({ meta }) => meta.id))
-  const voterCount = Math.min(maxReplicas, upStoreIds.size)
+  const upStores = stores.map(({ meta }) => meta).filter(({ state }) => state === 'up')
+  const upStoreIds = new Set(upStores.map(({ id }) => id))
+  const locationCount = countLocations(upStores, config)
+  const voterCount = Math.min(config.maxReplicas, locationCount)
   const all = regions.scan(emptyKey, emptyKey, 0)
   const replicated = all.filter(({ region, pendingPeers }) => {
     const caughtUpVoters = region.peers.filter(({ role, storeId, id }) => {
       return role === 'voter' && upStoreIds.has(storeId) && !pendingPeers.some((pending) => pending.id === id)
     })
-    return caughtUpVoters.length >= Math.min(rules.peerCount(region, 'voter'), upStoreIds.size)
+    return caughtUpVoters.length >= Math.min(rules.peerCount(region, 'voter'), locationCount)
   })
   const draining = stores
     .filter(({ meta }) => meta.state === 'offline')

@@ -1,5 +1,6 @@
 import type { StoreId } from '@stratakv/core'
 import type { FlowKind, FlowRole, HotRegion } from '@stratakv/pd-scheduler'
+import { countQueries } from '@stratakv/pd-scheduler/internal'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { StoreHeartbeatStats, StoreRecord } from '../stores.ts'
 import { HttpError, type Route } from './http-routes.ts'
@@ -56,10 +57,10 @@ function hotStatsByStore(
       const stats = {
         store_bytes: load.bytes,
         store_keys: load.keys,
-        store_query: 0,
+        store_query: load.queries,
         total_flow_bytes: hotOnStore.reduce((sum, { flow }) => sum + flow.bytes, 0),
         total_flow_keys: hotOnStore.reduce((sum, { flow }) => sum + flow.keys, 0),
-        total_flow_query: 0,
+        total_flow_query: hotOnStore.reduce((sum, { flow }) => sum + flow.queries, 0),
         regions_count: hotOnStore.length,
         statistics: hotOnStore.map(({ regionId, flow, hotDegree }) => ({
           store_id: id,
@@ -67,7 +68,7 @@ function hotStatsByStore(
           hot_degree: hotDegree,
           flow_bytes: flow.bytes,
           flow_keys: flow.keys,
-          flow_query: 0,
+          flow_query: flow.queries,
         })),
       }
       return [id, stats]
@@ -111,5 +112,7 @@ function storeRates(pd: EmbeddedPlacementDriver): Json {
     'bytes-read-rate': rates(({ bytesRead }) => bytesRead),
     'keys-write-rate': rates(({ keysWritten }) => keysWritten),
     'keys-read-rate': rates(({ keysRead }) => keysRead),
+    'query-write-rate': rates(({ queries }) => countQueries(queries, 'write')),
+    'query-read-rate': rates(({ queries }) => countQueries(queries, 'read')),
   }
 }

@@ -34,6 +34,7 @@ export function regionHeartbeatFromMessage(message: RegionHeartbeatRequest): Reg
     keysWritten: message.keysWritten,
     bytesRead: message.bytesRead,
     keysRead: message.keysRead,
+    ...(message.queryStats && { queries: message.queryStats }),
     intervalStart: message.interval?.startTimestamp ?? 0,
     intervalEnd: message.interval?.endTimestamp ?? 0,
     approximateSizeBytes: message.approximateSize,
