@@ -20,6 +20,16 @@ export async function freePorts(count: number, random: Random = systemRandom()):
   return [...ports]
 }
 
+/** Like `freePorts`, but the ports are consecutive. */
+export async function consecutiveFreePorts(count: number, random: Random = systemRandom()): Promise<number[]> {
+  for (let attempt = 0; attempt < maxAttempts; attempt++) {
+    const first = minPort + randomBelow(random, maxPort - minPort - count)
+    const ports = Array.from({ length: count }, (_, index) => first + index)
+    if ((await Promise.all(ports.map(isFree))).every(Boolean)) return ports
+  }
+  throw new Error(`cannot find ${count} consecutive free ports in ${minPort}..${maxPort}`)
+}
+
 function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer()

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { type Clock, systemClock } from '@stratakv/core'
 import { ProgramFailedError } from './child-program.ts'
 import type { ClusterUnderTest } from './cluster-load.ts'
-import { freePorts } from './free-ports.ts'
+import { consecutiveFreePorts } from './free-ports.ts'
 import { poll } from './poll.ts'
 import { maxStartMs } from './process-startup.ts'
 import { ClusterProcess, type PdRegion, voterCount } from './strata-cluster.ts'
@@ -13,11 +13,11 @@ import { ClusterProcess, type PdRegion, voterCount } from './strata-cluster.ts'
 const maxRequestMs = 5000
 const machineCount = 3
 
-/** One machine: a single `stratakv server --join` process that runs a store and a PD member. */
+/** One machine: a single `stratakv server --join` command that runs one or more stores and a PD member. */
 export interface Machine {
   readonly process: ClusterProcess
   readonly pdAddress: string
-  readonly storeAddress: string
+  readonly storeAddresses: readonly string[]
 }
 
 /** A self-contained cluster of three machines, each started with one command, as in production. */
@@ -28,18 +28,19 @@ export class MachineCluster implements ClusterUnderTest {
   readonly machines: readonly Machine[]
   readonly #clock: Clock
 
-  private constructor(directory: string, ports: readonly number[], clock: Clock) {
+  private constructor(directory: string, ports: readonly number[], storeCount: number, clock: Clock) {
     this.directory = directory
     this.#clock = clock
     const addresses = ports.map((port) => `127.0.0.1:${port}`)
-    const [pdAddresses, storeAddresses] = [addresses.slice(0, machineCount), addresses.slice(machineCount)]
+    const pdAddresses = addresses.splice(0, machineCount)
     this.pdAddress = pdAddresses[0]!
     this.machines = pdAddresses.map((pdAddress, index) => ({
       pdAddress,
-      storeAddress: storeAddresses[index]!,
+      storeAddresses: addresses.slice(index * storeCount, (index + 1) * storeCount),
       process: new ClusterProcess(`machine ${index + 1}`, [
         ...['server', '--join', pdAddresses.join(','), '--pd-addr', pdAddress],
-        ...['--addr', storeAddresses[index]!, '--status-addr', ''],
+        ...['--addr', addresses[index * storeCount]!, '--status-addr', ''],
+        ...(storeCount > 1 ? ['--stores', `${storeCount}`] : []),
         ...['--data-dir', join(directory, `machine-${index + 1}`), '--config', join(directory, 'machines.toml')],
       ]),
     }))
@@ -62,11 +63,11 @@ export class MachineCluster implements ClusterUnderTest {
   }
 
   /** Prepares the directory and the ports without starting any process. */
-  static async create(config: string, clock: Clock): Promise<MachineCluster> {
-    const ports = await freePorts(2 * machineCount)
+  static async create(config: string, clock: Clock, storesPerMachine = 1): Promise<MachineCluster> {
+    const ports = await consecutiveFreePorts((1 + storesPerMachine) * machineCount)
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-machines-'))
     await writeFile(join(directory, 'machines.toml'), config)
-    return new MachineCluster(directory, ports, clock)
+    return new MachineCluster(directory, ports, storesPerMachine, clock)
   }
 
   /** Resolves when the first region has a voter on each machine. */
@@ -106,6 +107,13 @@ export class MachineCluster implements ClusterUnderTest {
   async regions(machine?: Machine): Promise<readonly PdRegion[]> {
     const { regions } = (await this.request('regions', machine)) as { readonly regions: readonly PdRegion[] | null }
     return regions ?? []
+  }
+
+  async storeIdsOf(machine: Machine): Promise<number[]> {
+    const { stores } = (await this.request('stores', machine)) as {
+      stores: { store: { id: number; address: string } }[]
+    }
+    return stores.filter(({ store }) => machine.storeAddresses.includes(store.address)).map(({ store }) => store.id)
   }
 
   /** Calls PD's HTTP API on a machine: a GET, or a POST of `body`. */

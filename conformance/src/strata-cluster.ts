@@ -67,7 +67,7 @@ export interface PdRegion {
   /** Upper-case hex; empty is unbounded. */
   readonly start_key: string
   readonly end_key: string
-  readonly peers: readonly { readonly role_name: string }[]
+  readonly peers: readonly { readonly role_name: string; readonly store_id: number }[]
   readonly pending_peers?: readonly unknown[]
   readonly leader: { readonly store_id: number }
 }

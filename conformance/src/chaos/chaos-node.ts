@@ -1,18 +1,23 @@
-import { appendFileSync } from 'node:fs'
+import assert from 'node:assert/strict'
+import { appendFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Clock, sleep } from '@stratakv/core'
 import type { Machine } from '../machine-cluster.ts'
+import { poll } from '../poll.ts'
 import { LinkProxy } from './link-proxy.ts'
 
 /** Wraps a machine with fault injection. Create the wrapper and call `setUpProxies` before the machine starts. */
 export class ChaosNode {
   readonly machine: Machine
   /**
-   * For each other node, the proxies that carry this node's connections to it: one for its store and one for its PD.
+   * For each other node, the proxies that carry this node's connections to it: one per store and one for its PD.
    */
   readonly outboundProxies = new Map<ChaosNode, LinkProxy[]>()
   readonly #clock: Clock
-  readonly #env = { CHAOS_CLOCK_OFFSET_MS: '0', CHAOS_ROUTES: '{}' }
+  readonly #env = { CHAOS_CLOCK_OFFSET_MS: '0', CHAOS_CLOCK_FILE: '', CHAOS_ROUTES: '{}' }
+  /** The pid of each store process, by the store's name. Empty if the machine is a single process. */
+  readonly #storePids = new Map<string, number>()
+  #storeStartCount = 0
   #confirmedOffsetMs: number | undefined
 
   /** @param fail called if the process exits unexpectedly */
@@ -20,6 +25,8 @@ export class ChaosNode {
     this.machine = machine
     this.#clock = clock
     const logPath = join(directory, `${this.name.replace(' ', '-')}.log`)
+    this.#env.CHAOS_CLOCK_FILE = logPath.replace(/log$/, 'clock')
+    this.#setOffset(0)
     machine.process.options = {
       nodeArgs: ['--import', new URL('preload.js', import.meta.url).href],
       env: this.#env,
@@ -28,6 +35,11 @@ export class ChaosNode {
       onLine: (line) => {
         // Prefix each line with the runner's time, because clock jumps distort the node's own timestamps.
         appendFileSync(logPath, `${(clock.now() / 1000).toFixed(3)} ${line}\n`)
+        const started = /store process started.*store=([\w-]+).*pid=(\d+)/.exec(line)
+        if (started) {
+          this.#storePids.set(started[1]!, Number(started[2]))
+          this.#storeStartCount++
+        }
         const confirmed = /^chaos: clock offset (.+)/.exec(line)
         if (confirmed) this.#confirmedOffsetMs = Number(confirmed[1])
       },
@@ -43,7 +55,7 @@ export class ChaosNode {
     for (const node of nodes.filter((other) => other !== this)) {
       const proxies: LinkProxy[] = []
       this.outboundProxies.set(node, proxies)
-      for (const address of [node.machine.storeAddress, node.machine.pdAddress]) {
+      for (const address of [...node.machine.storeAddresses, node.machine.pdAddress]) {
         const port = Number(address.split(':')[1])
         const proxy = new LinkProxy(port)
         proxies.push(proxy)
@@ -54,31 +66,51 @@ export class ChaosNode {
   }
 
   /**
-   * Kills the process with SIGKILL and restarts it after `durationMs`.
+   * Kills the machine with SIGKILL and restarts it after `durationMs`.
    *
    * @returns whether the signal terminated the process
    * @throws ProgramFailedError if the restart fails
    */
   async kill(durationMs: number): Promise<boolean> {
+    // This waits until the output is closed, and so fails if a store process outlives its supervisor.
     const exitStatus = await this.machine.process.stop('SIGKILL')
+    this.#storePids.clear()
     await sleep(this.#clock, durationMs)
     await this.machine.process.start(this.#clock)
     return exitStatus === 'SIGKILL'
   }
 
   /**
-   * Suspends the process with SIGSTOP for `durationMs`. Halfway through, resends the current clock offset as a probe,
+   * Kills one store process with SIGKILL, and waits for the supervisor to restart it.
+   *
+   * @throws if the store is not back within `timeoutMs`
+   */
+  async killStore(index: number, timeoutMs: number): Promise<boolean> {
+    const startCount = this.#storeStartCount
+    process.kill([...this.#storePids.values()][index]!, 'SIGKILL')
+    return poll(this.#clock, timeoutMs, `a store of ${this.name} was not restarted`, () => {
+      assert(this.#storeStartCount > startCount, 'no store has started')
+      return true
+    })
+  }
+
+  #signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
+    this.machine.process.program?.signal(signal)
+    for (const pid of this.#storePids.values()) process.kill(pid, signal)
+  }
+
+  /**
+   * Suspends all processes with SIGSTOP for `durationMs`. Halfway through, resends the current clock offset as a probe,
    * which a running process would confirm.
    *
    * @returns whether the process was unresponsive during the pause
    */
   async pause(durationMs: number): Promise<boolean> {
-    const { program } = this.machine.process
-    program?.signal('SIGSTOP')
+    this.#signal('SIGSTOP')
     await sleep(this.#clock, durationMs / 2)
     this.#setOffset(Number(this.#env.CHAOS_CLOCK_OFFSET_MS))
     await sleep(this.#clock, durationMs / 2)
-    program?.signal('SIGCONT')
+    this.#signal('SIGCONT')
     return this.#confirmedOffsetMs === undefined
   }
 
@@ -99,6 +131,8 @@ export class ChaosNode {
   #setOffset(offsetMs: number): void {
     this.#confirmedOffsetMs = undefined
     this.#env.CHAOS_CLOCK_OFFSET_MS = String(offsetMs)
+    writeFileSync(`${this.#env.CHAOS_CLOCK_FILE}.new`, String(offsetMs))
+    renameSync(`${this.#env.CHAOS_CLOCK_FILE}.new`, this.#env.CHAOS_CLOCK_FILE)
     this.machine.process.program?.writeLine(String(offsetMs))
   }
 }

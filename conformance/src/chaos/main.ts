@@ -32,14 +32,14 @@ advance-ts-interval = "1s"
 enable = false
 ${serverConfig({ version: 'v2' })}`
 
-const { seconds, seed } = readOptions()
+const { seconds, seed, stores } = readOptions()
 const go = await findGo()
 if ('missing' in go) exitWith(`${go.missing}: install Go 1.26, which the linearizability checker needs`)
 const porcupine = await buildPorcupine()
 const clock = systemClock()
 const random = seededRandom(seed)
-const cluster = await MachineCluster.create(config, clock)
-console.log(`chaos: ${seconds} s with seed ${seed} in ${cluster.directory}`)
+const cluster = await MachineCluster.create(config, clock, stores)
+console.log(`chaos: ${seconds} s with seed ${seed} and ${stores} stores per machine in ${cluster.directory}`)
 
 let fail: (error: unknown) => void = () => {}
 const failure = new Promise<never>((_, reject) => {
@@ -115,7 +115,7 @@ async function waitForRecovery(): Promise<void> {
 }
 
 /**
- * Waits until every region has a voter on each node. Two nodes can serve all requests, so no other check would detect a
+ * Waits until every region has exactly one voter on each node. Two nodes can serve all requests, so no other check would detect a
  * third node that never catches up.
  */
 function waitForReplication(): Promise<void> {
@@ -123,7 +123,11 @@ function waitForReplication(): Promise<void> {
     for (const machine of cluster.machines) {
       const regions = await cluster.regions(machine)
       assert(regions.length > 0, 'PD has no regions')
-      for (const region of regions) assert(voterCount(region) === nodes.length, JSON.stringify(region))
+      const storeIds = await cluster.storeIdsOf(machine)
+      for (const region of regions) {
+        const localCount = region.peers.filter(({ store_id }) => storeIds.includes(store_id)).length
+        assert(voterCount(region) === nodes.length && localCount === 1, JSON.stringify(region))
+      }
     }
   })
 }
@@ -180,15 +184,23 @@ function formatCounts(counts: Readonly<Record<string, number>>): string {
     .join(', ')
 }
 
-function readOptions(): { readonly seconds: number; readonly seed: number } {
+function readOptions(): { readonly seconds: number; readonly seed: number; readonly stores: number } {
   try {
-    const { values } = parseArgs({ options: { seconds: { type: 'string' }, seed: { type: 'string' } } })
+    const { values } = parseArgs({
+      options: { seconds: { type: 'string' }, seed: { type: 'string' }, stores: { type: 'string' } },
+    })
     for (const [name, text] of Object.entries(values)) {
       assert(/^\d{1,15}$/.test(text), `--${name} must be an integer, got '${text}'`)
     }
-    return { seconds: Number(values.seconds ?? 60), seed: Number(values.seed ?? randomBelow(systemRandom(), 2 ** 31)) }
+    const stores = Number(values.stores ?? 2)
+    assert(stores >= 1 && stores <= 8, `--stores must be from 1 to 8, got ${stores}`)
+    return {
+      stores,
+      seconds: Number(values.seconds ?? 60),
+      seed: Number(values.seed ?? randomBelow(systemRandom(), 2 ** 31)),
+    }
   } catch (error) {
-    return exitWith(`${(error as Error).message}\nusage: npm run chaos -- [--seconds N] [--seed N]`)
+    return exitWith(`${(error as Error).message}\nusage: npm run chaos -- [--seconds N] [--seed N] [--stores N]`)
   }
 }
 

@@ -6,12 +6,14 @@ import { poll } from '../poll.ts'
 import type { ChaosNode } from './chaos-node.ts'
 import { keyOf, slotCount } from './history.ts'
 
-const outageKinds = ['kill', 'kill-all', 'pause', 'partition'] as const
+const outageKinds = ['kill', 'kill-all', 'kill-store', 'pause', 'partition'] as const
 type OutageKind = (typeof outageKinds)[number]
-type FaultKind = OutageKind | 'clock-jump' | 'split' | 'merge'
+type FaultKind = OutageKind | 'clock-jump' | 'split' | 'merge' | 'move'
 
 /** Maximum time by which a run is extended so that every kind of fault occurs at least once. */
 const maxOvertimeMs = 180_000
+/** The supervisor's longest backoff, and a slow start. */
+const maxStoreRestartMs = 90_000
 const maxOperatorMs = 10_000
 
 export interface NemesisDeps {
@@ -24,17 +26,19 @@ export interface NemesisDeps {
   readonly waitForRecovery: () => Promise<void>
 }
 
-/** Injects outages, clock jumps, and region splits and merges, in three concurrent loops. */
+/** Injects outages, clock jumps, region splits and merges, and replica moves, in concurrent loops. */
 export class Nemesis {
   /** Number of faults of each kind whose effect was observed. */
   readonly counts: Record<FaultKind, number> = {
     kill: 0,
     'kill-all': 0,
+    'kill-store': 0,
     pause: 0,
     partition: 0,
     'clock-jump': 0,
     split: 0,
     merge: 0,
+    move: 0,
   }
   readonly #deps: NemesisDeps
   /** Outages are drawn without replacement, so that even a short run includes every kind. */
@@ -44,8 +48,13 @@ export class Nemesis {
     this.#deps = deps
   }
 
+  get #storesPerMachine(): number {
+    return this.#deps.cluster.machines[0]!.storeAddresses.length
+  }
+
   get missingKinds(): string[] {
-    return Object.entries(this.counts).flatMap(([kind, count]) => (count === 0 ? [kind] : []))
+    const isRequired = (kind: string) => this.#storesPerMachine > 1 || (kind !== 'kill-store' && kind !== 'move')
+    return Object.entries(this.counts).flatMap(([kind, count]) => (count === 0 && isRequired(kind) ? [kind] : []))
   }
 
   /**
@@ -66,6 +75,7 @@ export class Nemesis {
       repeat('outages', (random) => this.#injectOutage(random)),
       repeat('clocks', (random) => this.#jumpClock(random)),
       repeat('regions', (random) => this.#changeRegion(random)),
+      this.#storesPerMachine > 1 && repeat('moves', (random) => this.#movePeer(random)),
     ])
   }
 
@@ -86,6 +96,11 @@ export class Nemesis {
     const killAll = async () => (await Promise.all(nodes.map((target) => target.kill(durationMs / 4)))).every(Boolean)
     await Promise.all([
       kind === 'kill-all' && this.#inject(kind, 'machines', killAll),
+      kind === 'kill-store' &&
+        this.#storesPerMachine > 1 &&
+        this.#inject(kind, node.name, () =>
+          node.killStore(randomBelow(random, this.#storesPerMachine), maxStoreRestartMs),
+        ),
       (kind === 'kill' || kind === 'pause') && this.#inject(kind, node.name, () => node[kind](durationMs)),
       (kind === 'partition' || randomBelow(random, 4) === 0) && this.#partition(random),
     ])
@@ -119,6 +134,39 @@ export class Nemesis {
     const offsetMs = pick(random, [-3_600_000, -20_000, -2000, 500, 4000, 15_000])
     const durationMs = 2000 + randomBelow(random, 8000)
     return this.#inject('clock-jump', `${node.name} by ${offsetMs} ms`, () => node.jumpClock(offsetMs, durationMs))
+  }
+
+  /** Moves a replica to another store of the same machine. */
+  async #movePeer(random: Random): Promise<void> {
+    const { cluster, clock, log } = this.#deps
+    const machine = pick(random, cluster.machines)
+    try {
+      const storeIds = await cluster.storeIdsOf(machine)
+      const { id, peers } = pick(random, await cluster.regions(machine))
+      const source = storeIds.find((storeId) => peers.some(({ store_id }) => store_id === storeId))
+      const target = pick(
+        random,
+        storeIds.filter((storeId) => storeId !== source),
+      )
+      await this.#inject('move', `of region ${id} from store ${source} to ${target}`, async () => {
+        await cluster.request('operators', machine, {
+          name: 'transfer-peer',
+          region_id: id,
+          from_store_id: source,
+          to_store_id: target,
+        })
+        return poll(clock, maxOperatorMs, 'the operator did not finish', async () => {
+          const region = (await cluster.regions(machine)).find((each) => each.id === id)
+          assert(
+            region?.peers.every(({ store_id }) => store_id !== source),
+            'the replica has not moved',
+          )
+          return true
+        })
+      })
+    } catch (error) {
+      log(`no move: ${String(error).trim()}`)
+    }
   }
 
   /**

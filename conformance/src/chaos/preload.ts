@@ -2,6 +2,7 @@
  * Loaded into each node with `node --import`, so that faults need neither root nor hooks in the server. It shifts
  * the wall clock, and routes connections to other nodes through the runner's proxies.
  */
+import { readFileSync, watchFile } from 'node:fs'
 import { createRequire, syncBuiltinESMExports } from 'node:module'
 import type { TcpNetConnectOpts } from 'node:net'
 import { createInterface } from 'node:readline'
@@ -11,14 +12,23 @@ if (isMainThread) {
   const realNow = Date.now
   let offsetMs = Number(process.env.CHAOS_CLOCK_OFFSET_MS)
   Date.now = () => realNow() + offsetMs
-  createInterface({ input: process.stdin })
-    .on('line', (line) => {
-      offsetMs = Number(line)
-      console.log(`chaos: clock offset ${offsetMs}`)
-    })
-    // Standard input closes if the runner was killed before it could stop this node.
-    .on('close', () => process.kill(process.pid, 'SIGKILL'))
-  process.stdin.unref()
+  if (process.argv.includes('--supervised')) {
+    // The standard input of a store process belongs to its supervisor.
+    const readOffset = () => {
+      offsetMs = Number(readFileSync(process.env.CHAOS_CLOCK_FILE!, 'utf8'))
+    }
+    readOffset()
+    watchFile(process.env.CHAOS_CLOCK_FILE!, { interval: 50, persistent: false }, readOffset)
+  } else {
+    createInterface({ input: process.stdin })
+      .on('line', (line) => {
+        offsetMs = Number(line)
+        console.log(`chaos: clock offset ${offsetMs}`)
+      })
+      // Standard input closes if the runner was killed before it could stop this node.
+      .on('close', () => process.kill(process.pid, 'SIGKILL'))
+    process.stdin.unref()
+  }
 
   const routes = JSON.parse(process.env.CHAOS_ROUTES!) as Record<number, number>
   const net = createRequire(import.meta.url)('node:net')

@@ -1,22 +1,37 @@
+/**
+ * Serves HTTP/1.1 routes with authorization, a limit on request bodies, and compression. Pass the listener to
+ * `startRpcServer` as `http1`.
+ *
+ * @packageDocumentation
+ */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
-import { checkArgument, type HttpResponse, is, textResponse } from '@stratakv/core'
-import type { HttpRouter } from '@stratakv/grpc/http-router'
+import { checkArgument, type HttpResponse, type HttpRoute, is, textResponse } from '@stratakv/core'
 import { compressResponse } from './compress-response.ts'
-import type { HttpAuthorizer } from './http-authorizer.ts'
+import type { HttpRouter } from './http-router.ts'
 
 /** Maximum size of a request body. No request needs more than a small JSON object. */
 const maxBodyBytes = 1024 * 1024
 
+/** The dependencies of {@link createHttpListener}. */
 export interface HttpListenerDeps {
   /** Returns the current routes of the port. */
   readonly router: () => HttpRouter
-  /** Authorizes requests. */
-  readonly httpAuthorizer: HttpAuthorizer
+  /** Resolves to the response for a request that is not authorized, and otherwise to `undefined`. */
+  readonly authorize: (
+    request: IncomingMessage,
+    access: NonNullable<HttpRoute['access']>,
+  ) => Promise<HttpResponse | undefined>
+  /** Called when a route throws or returns an invalid response. */
   readonly onUnexpectedError: (path: string, error: unknown) => void
 }
 
-/** Serves routes to the clients that `httpAuthorizer` authorizes. */
+/** Serves routes to the clients that `authorize` accepts. @throws InvalidArgumentError */
 export function createHttpListener(deps: HttpListenerDeps): RequestListener {
+  checkArgument(
+    'deps',
+    deps,
+    is.object<HttpListenerDeps>({ router: is.function, authorize: is.function, onUnexpectedError: is.function }),
+  )
   return async (request, response) => {
     const reply = await handleRequest(request, deps, disconnectSignal(response))
     // Close the connection, so that the unread rest of an oversized body is not parsed as the next request.
@@ -37,7 +52,7 @@ export function createHttpListener(deps: HttpListenerDeps): RequestListener {
 /** Never rejects. An unhandled rejection in a request listener would terminate the process. */
 async function handleRequest(
   request: IncomingMessage,
-  { router, httpAuthorizer, onUnexpectedError }: HttpListenerDeps,
+  { router, authorize, onUnexpectedError }: HttpListenerDeps,
   signal: AbortSignal,
 ): Promise<HttpResponse> {
   const url = parseTarget(request.url)
@@ -46,7 +61,7 @@ async function handleRequest(
   const { pathname: path, searchParams: query, search } = url
   try {
     const match = router().find(method, path)
-    const rejection = await httpAuthorizer.authorize(request, match?.route.access ?? 'admin')
+    const rejection = await authorize(request, match?.route.access ?? 'admin')
     if (rejection !== undefined) return rejection
     if (match === undefined) return router().methodNotAllowed(path) ?? notFound()
     const body = await readBody(request)
@@ -86,6 +101,7 @@ function notFound(): HttpResponse {
 
 /** Parses a request target: a path with an optional query. Returns `undefined` for an invalid one, such as `//`. */
 export function parseTarget(target = '/'): URL | undefined {
+  checkArgument('target', target, is.string)
   return URL.canParse(target, 'http://node') ? new URL(target, 'http://node') : undefined
 }
 

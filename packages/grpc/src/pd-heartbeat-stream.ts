@@ -9,7 +9,7 @@ import {
   type Timer,
 } from '@stratakv/core'
 import { operatorFromMessage, pdMethods, peerToMessage, regionToMessage } from '@stratakv/proto'
-import { RegionHeartbeatRequest, type RegionHeartbeatResponse, RequestHeader } from '@stratakv/proto/pdpb'
+import { QueryStats, RegionHeartbeatRequest, type RegionHeartbeatResponse, RequestHeader } from '@stratakv/proto/pdpb'
 import type { PdLeader, PdMembers } from './pd-members.ts'
 
 interface OpenStream {
@@ -151,6 +151,7 @@ function toMessage(heartbeat: RegionHeartbeat, leader: PdLeader): RegionHeartbea
     keysWritten: heartbeat.keysWritten,
     bytesRead: heartbeat.bytesRead,
     keysRead: heartbeat.keysRead,
+    queryStats: heartbeat.queries && QueryStats.create(heartbeat.queries),
     interval: { startTimestamp: heartbeat.intervalStart ?? 0, endTimestamp: heartbeat.intervalEnd ?? 0 },
     approximateSize: heartbeat.approximateSizeBytes,
     approximateKeys: heartbeat.approximateKeyCount,

@@ -5,6 +5,9 @@
  * @packageDocumentation
  */
 
+export { applyJoinList } from './config/join-list.ts'
+export { memoryBudgets } from './config/memory-budgets.ts'
+export { clientTlsOptions } from './config/security.ts'
 export {
   createMarker,
   customEngineDirectory,
@@ -13,6 +16,7 @@ export {
   isEmptyOrMissing,
   lockDirectory,
   normalizeDirectoryPath,
+  openDataDirectory,
   placementDriverDirectory,
   type RaftLogDirectory,
   raftDbDirectory,

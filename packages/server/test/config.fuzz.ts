@@ -1,11 +1,11 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import { assert } from '@stratakv/core'
+import { parseTarget } from '@stratakv/grpc/http-listener'
 import type { FuzzTarget } from '@stratakv/testkit'
 import { parseAddress } from '../src/config/addresses.ts'
 import { type CheckedConfig, readToml } from '../src/config/config-schema.ts'
 import { ConfigFileError, ConfigValueError, ConfigValuesError } from '../src/config/errors.ts'
 import { formatDuration, formatSize, parseDuration, parseSize } from '../src/config/quantities.ts'
-import { parseTarget } from '../src/http/http-listener.ts'
 import { configSchema } from '../src/modules/default-modules.ts'
 import { CompositionError } from '../src/node/errors.ts'
 

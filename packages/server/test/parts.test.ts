@@ -73,7 +73,10 @@ const cases: {
   compressor: { calls: 'compressInto', replacement: () => () => createReferenceCompressor() },
   flowControl: { calls: 'admit', replacement: () => () => unlimitedAdmission() },
   lockTable: { calls: 'forRegion', replacement: () => () => createLockTable({ telemetry: noTelemetry() }) },
-  waiterManager: { calls: 'release', replacement: () => () => ({ ...noopWaiterManager(), supports: { waits: true } }) },
+  waiterManager: {
+    calls: 'cancel',
+    replacement: () => () => ({ ...noopWaiterManager(), supports: { waits: true }, cancel() {} }),
+  },
   apiVersion: { calls: 'checkKeys', replacement: () => () => v1() },
   transport: {
     calls: 'sendSnapshot',
@@ -163,6 +166,10 @@ describe.each(['replaced', 'wrapped'])('a %s part is used, and the node still re
       { mode: 'pessimistic' },
     )
     expect(text(await (await first.snapshot()).get('after'))).toBe('joined')
+    // Locks are released through the waiter manager only while it has waiters, but a rollback always cancels waits.
+    const abandoned = await second.begin({ mode: 'pessimistic' })
+    await abandoned.getForUpdate('after')
+    await abandoned.rollback()
     const replicated = await second.store.engine.get('default', new TextEncoder().encode('zbefore'))
     expect(text(replicated)).toBe(large)
     // A listener has no methods: the other store has reached this one at the address that it returned.

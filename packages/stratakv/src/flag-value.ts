@@ -19,8 +19,16 @@ export function parseIntegerFlag(flag: string, actual: string, min: number, max:
   return value
 }
 
-/** @throws FlagValueError if `--data-dir` is given for an engine that writes nothing to disk */
-export function checkDataDirFlag(dataDir: string | undefined, engine: string): void {
-  if (dataDir !== undefined && engine === 'memory')
-    throw new FlagValueError('--data-dir', dataDir, 'no directory with --memory or storage.engine = "memory"')
+/**
+ * Reports a `--data-dir` for an engine that writes nothing to disk. If the engine comes from the configuration file, that
+ * is only a warning, because launchers pass the same flags whatever the file says.
+ *
+ * @throws FlagValueError if `--memory` is given too
+ */
+export function checkDataDirFlag({ dataDir, memory }: { dataDir?: string; memory?: boolean }, engine: string): void {
+  if (dataDir === undefined || engine !== 'memory') return
+  if (memory) throw new FlagValueError('--data-dir', dataDir, 'no directory with --memory')
+  process.stderr.write(
+    `warning: storage.engine is "memory", so nothing is written to ${dataDir} and all data is lost on exit\n`,
+  )
 }

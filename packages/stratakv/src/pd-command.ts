@@ -69,7 +69,7 @@ function runPd(flags: PdFlags): Promise<void> {
       file: flags.config,
       flags: { ...Object.fromEntries(flagValues), ...engine, 'embedded-pd.join': flags.join?.split(',') },
     })
-    checkDataDirFlag(flags.dataDir, config['storage.engine'])
+    checkDataDirFlag(flags, config['storage.engine'])
     const logger = openLog(config)
     warnAboutUnknownKeys(unknownKeys, logger)
     const stopSignal = waitForStopSignal()

@@ -43,7 +43,10 @@ export function playgroundCommand(): Command {
       'Run a local node or cluster for experiments and tests. Its data is removed on exit unless --dir is given.',
     )
     .option('--stores <count>', 'number of stores; each region has a replica on up to three of them', '1')
-    .option('--processes', 'run each store in a separate process, so that you can kill one')
+    .option(
+      '--processes',
+      'run each store in a separate process, so that you can kill one; it is restarted unless --memory is given',
+    )
     .option('--dir <dir>', 'data directory, kept after exit (default: a temporary directory, removed on exit)')
     .option('--memory', 'keep all data in memory')
     .option(

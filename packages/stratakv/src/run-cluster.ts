@@ -1,4 +1,4 @@
-import { sleep, systemClock } from '@stratakv/core'
+import { type Logger, sleep, systemClock } from '@stratakv/core'
 import type { Dashboard } from '@stratakv/dashboard'
 import { type FaultOptions, faultInjection } from '@stratakv/fault-injection'
 import {
@@ -13,7 +13,9 @@ import { toFaultArguments } from './fault-flags.ts'
 import { standardModules } from './node-modules.ts'
 import { ProgressLine } from './progress-line.ts'
 import { openLog, printBanner, waitForStopSignal, warnAboutUnknownKeys } from './run-node.ts'
-import { StoreProcess } from './store-process.ts'
+import { closeTimeoutMs } from './supervisor/run-machine.ts'
+import { storeName } from './supervisor/store-configs.ts'
+import { SupervisedStore } from './supervisor/supervised-store.ts'
 
 export interface RunClusterOptions {
   /**
@@ -46,7 +48,7 @@ interface RunningStore {
   readonly processId: number | undefined
   /** Undefined if the store runs in a child process. */
   readonly node: StorageNode | undefined
-  close(): Promise<void>
+  close(): Promise<unknown>
 }
 
 /**
@@ -86,7 +88,7 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
       }
       runningStores.push(
         await (options.useProcesses
-          ? startInChildProcess(storeConfig, options.faults)
+          ? startInChildProcess(storeName(index + 1), storeConfig, logger, options.faults)
           : startInProcess({ config: storeConfig, logger }, runningStores[0]?.node, options.faults)),
       )
     }
@@ -130,15 +132,25 @@ async function startInProcess(
   }
 }
 
-async function startInChildProcess(config: Config, faults: FaultOptions | undefined): Promise<RunningStore> {
-  const child = await StoreProcess.start(config, toFaultArguments(faults))
-  return {
-    address: child.address,
-    statusAddress: child.statusAddress,
-    processId: child.pid,
-    node: undefined,
-    close: () => child.stop(),
-  }
+async function startInChildProcess(
+  name: string,
+  config: Config,
+  logger: Logger,
+  faults: FaultOptions | undefined,
+): Promise<RunningStore> {
+  const store = new SupervisedStore(
+    { clock: systemClock(), logger },
+    {
+      name,
+      config: configSchema(standardModules()).toToml(config),
+      flags: toFaultArguments(faults),
+      isRestartable: config['storage.engine'] !== 'memory',
+      maxStopMs: config['server.graceful-shutdown-timeout'] + closeTimeoutMs,
+    },
+  )
+  const { address, statusAddress } = await store.ready
+  void store.lost.then((error) => logger.warn(error.message))
+  return { address, statusAddress, processId: store.pid, node: undefined, close: () => store.stop() }
 }
 
 /** How often the replication status is polled. */

@@ -12,6 +12,7 @@ import {
 } from '@stratakv/server'
 import { pinoLogger } from '@stratakv/telemetry'
 import type { Plugin } from './node-modules.ts'
+import type { StoreReady } from './supervisor/supervised-store.ts'
 
 export interface RunNodeOptions {
   readonly checkedConfig: CheckedConfig
@@ -22,6 +23,8 @@ export interface RunNodeOptions {
   readonly dataLocation: string
   /** If omitted, fault injection is disabled. */
   readonly faults?: FaultOptions | undefined
+  /** True in a child process of a supervisor, which gets a message instead of the banner. */
+  readonly isSupervised?: boolean | undefined
 }
 
 /** The log goes to standard error by default. Standard output is reserved for machine-readable output. */
@@ -38,6 +41,7 @@ export async function runNode({
   configFile,
   dataLocation,
   faults,
+  isSupervised,
 }: RunNodeOptions): Promise<void> {
   const { config, unknownKeys } = checkedConfig
   const logger = openLog(config)
@@ -64,15 +68,23 @@ export async function runNode({
   let reason: string
   try {
     const endpoints = await node.serve()
-    printBanner(
-      formatBanner(
-        node,
-        endpoints,
-        dataLocation,
-        faults === undefined ? undefined : node.module<Faults>('faults').seed,
-      ),
-      logger,
-    )
+    const storeReady: StoreReady = {
+      storeId: node.store.storeId,
+      clusterId: `${node.clusterId}`,
+      address: endpoints.store,
+      statusAddress: endpoints.status,
+    }
+    if (isSupervised) process.send?.({ storeReady })
+    else
+      printBanner(
+        formatBanner(
+          node,
+          endpoints,
+          dataLocation,
+          faults === undefined ? undefined : node.module<Faults>('faults').seed,
+        ),
+        logger,
+      )
     reason = await Promise.race([stopReason, waitForFatalError(node)])
   } catch (error) {
     await node.close()
@@ -180,7 +192,7 @@ export function isStopRequested(signal: AbortSignal): boolean {
 const signalExitCodes = { SIGINT: 130, SIGTERM: 143 } as const
 
 /**
- * Resolves with the reason to stop: SIGINT, SIGTERM, or the exit of the parent process. A second signal terminates the
+ * Resolves with the reason to stop: SIGINT or SIGTERM. A second signal terminates the
  * process immediately, which does not risk data loss.
  */
 export function waitForStopSignal(): Promise<string> {
@@ -193,11 +205,6 @@ export function waitForStopSignal(): Promise<string> {
         resolve(signal)
       })
     }
-    // The stores of `playground --processes` are child processes. They must exit when the playground exits, which
-    // closes their IPC channel.
-    process.once('disconnect', () => resolve('parent process exited'))
-    // Do not let the IPC channel keep the process alive.
-    process.channel?.unref()
   })
 }
 

@@ -1,10 +1,14 @@
-import type { ConfigKeyName } from '@stratakv/server'
-import { Command } from 'commander'
-import { addFaultFlags, type FaultFlags, parseFaultFlags } from './fault-flags.ts'
+import { type Config, type ConfigKeyName, configSchema, type Module } from '@stratakv/server'
+import { Command, Option } from 'commander'
+import { addFaultFlags, type FaultFlags, parseFaultFlags, toFaultArguments } from './fault-flags.ts'
 import { checkDataDirFlag } from './flag-value.ts'
 import { nodeConfig } from './node-flags.ts'
-import { loadPlugins, pluginOption } from './node-modules.ts'
+import { loadPlugins, PluginError, pluginOption } from './node-modules.ts'
 import { runAndExit, runNode } from './run-node.ts'
+import { lastStoreCount } from './supervisor/machine-directory.ts'
+import { runMachine } from './supervisor/run-machine.ts'
+import { parseStoreCount } from './supervisor/store-configs.ts'
+import { exitWithSupervisor } from './supervisor/supervised-store.ts'
 
 interface ServerFlags extends FaultFlags {
   readonly config?: string
@@ -21,11 +25,25 @@ interface ServerFlags extends FaultFlags {
   readonly logLevel?: string
   readonly logFormat?: string
   readonly logFile?: string
+  readonly stores?: string
+  readonly supervised?: boolean
+  readonly onlineConfig?: string
 }
 
 /** The configuration key that each flag sets. Flags override the configuration file. */
 const configKeyByFlag: Record<
-  Exclude<keyof ServerFlags, keyof FaultFlags | 'config' | 'plugin' | 'memory' | 'pdEndpoints' | 'join'>,
+  Exclude<
+    keyof ServerFlags,
+    | keyof FaultFlags
+    | 'config'
+    | 'plugin'
+    | 'memory'
+    | 'pdEndpoints'
+    | 'join'
+    | 'stores'
+    | 'supervised'
+    | 'onlineConfig'
+  >,
   ConfigKeyName
 > = {
   dataDir: 'storage.data-dir',
@@ -39,7 +57,7 @@ const configKeyByFlag: Record<
   logFile: 'log.file.filename',
 }
 
-/** `stratakv server` runs one store until SIGINT or SIGTERM, with an embedded PD unless `--pd-endpoints` is given. */
+/** `stratakv server` runs one store, or several with `--stores`, until SIGINT or SIGTERM, with an embedded PD unless `--pd-endpoints` is given. */
 export function serverCommand(): Command {
   const command = new Command('server')
     .description('Run a store, with an embedded PD (placement driver) or as part of an existing cluster.')
@@ -49,6 +67,10 @@ export function serverCommand(): Command {
     )
     .option('-s, --data-dir <dir>', 'data directory (default: ./stratakv-data)')
     .option('--memory', 'keep all data in memory; it is lost on exit')
+    .option(
+      '--stores <count|auto>',
+      'run this many store processes, on consecutive ports, to use several cores; auto: one per core (default: as last time, else 1)',
+    )
     .option('-A, --addr <host:port>', 'store listen address (default: 127.0.0.1:20160)')
     .option('--advertise-addr <host:port>', 'store address advertised to clients (default: --addr)')
     .option('--pd-addr <host:port>', 'listen address of the embedded PD (default: 127.0.0.1:2379)')
@@ -69,16 +91,19 @@ export function serverCommand(): Command {
     .option('--log-format <format>', 'text or json (default: text)')
     .option('-f, --log-file <file>', 'write the log to this file (default: standard error)')
     .addOption(pluginOption())
+    .addOption(new Option('--supervised').hideHelp())
+    .addOption(new Option('--online-config <file>').hideHelp())
     .addHelpText(
       'after',
-      '\nExamples:\n  stratakv server                      a node that keeps its data in ./stratakv-data\n  stratakv server --memory             a node for tests\n  stratakv server --addr 0.0.0.0:20160 --advertise-addr db1:20160 --pd-addr 0.0.0.0:2379 --advertise-pd-addr db1:2379\n  stratakv server --data-dir two --addr 127.0.0.1:20161 --status-addr 127.0.0.1:20181 --pd-endpoints 127.0.0.1:2379\n',
+      '\nExamples:\n  stratakv server                      a node that keeps its data in ./stratakv-data\n  stratakv server --memory             a node for tests\n  stratakv server --stores auto        a node that uses every core\n  stratakv server --addr 0.0.0.0:20160 --advertise-addr db1:20160 --pd-addr 0.0.0.0:2379 --advertise-pd-addr db1:2379\n  stratakv server --data-dir two --addr 127.0.0.1:20161 --status-addr 127.0.0.1:20181 --pd-endpoints 127.0.0.1:2379\n',
     )
     .action(runServer)
-  // Hidden flags: the playground passes them to the stores that it starts with this command.
+  // Hidden flags: a supervisor passes them to the stores that it starts with this command.
   return addFaultFlags(command, true)
 }
 
 function runServer(flags: ServerFlags): Promise<void> {
+  if (flags.supervised) exitWithSupervisor()
   return runAndExit(async () => {
     const flagValues = Object.entries(configKeyByFlag).map(([flag, key]) => [
       key,
@@ -97,10 +122,42 @@ function runServer(flags: ServerFlags): Promise<void> {
     })
     // Online configuration changes are written back to the configuration file, which is impossible if it was read from
     // standard input.
-    const configFile = flags.config === '-' ? undefined : flags.config
+    const configFile = flags.config === '-' ? flags.onlineConfig : flags.config
     const { config } = checkedConfig
-    checkDataDirFlag(flags.dataDir, config['storage.engine'])
-    const dataLocation = config['storage.engine'] === 'memory' ? 'in memory' : config['storage.data-dir']
-    await runNode({ checkedConfig, composition, configFile, dataLocation, faults: parseFaultFlags(flags) })
+    checkDataDirFlag(flags, config['storage.engine'])
+    const isMemory = config['storage.engine'] === 'memory'
+    const [dataLocation, faults] = [isMemory ? 'in memory' : config['storage.data-dir'], parseFaultFlags(flags)]
+    if (flags.supervised) {
+      const current = { ...config, ...(configFile && readOnlineValues(composition.modules, configFile)) }
+      // Schedulers run in the supervisor's PD.
+      return runNode({
+        checkedConfig: { config: current, unknownKeys: [] },
+        composition: { ...composition, schedulers: [] },
+        configFile,
+        dataLocation,
+        faults,
+        isSupervised: true,
+      })
+    }
+    // A directory with several stores must never be started with only the first of them.
+    const lastCount =
+      flags.stores !== undefined || isMemory ? undefined : await lastStoreCount(config['storage.data-dir'])
+    const storeCount = flags.stores === undefined ? lastCount : parseStoreCount(flags.stores, config)
+    if (storeCount === undefined) return runNode({ checkedConfig, composition, configFile, dataLocation, faults })
+    if (config['pd.endpoints'].length > 0 && composition.schedulers.length > 0)
+      throw new PluginError(flags.plugin!.join(', '), 'schedulers run inside PD: pass them to the PD nodes instead')
+    const storeFlags = [
+      ...(flags.plugin ?? []).flatMap((path) => ['--plugin', path]),
+      ...(configFile === undefined ? [] : ['--online-config', configFile]),
+      ...toFaultArguments(faults),
+    ]
+    await runMachine({ checkedConfig, composition, storeCount, storeFlags })
   })
+}
+
+/** The file's values of the keys that can change online. They may be newer than those that the supervisor has read. */
+function readOnlineValues(modules: readonly Module[], file: string): Partial<Config> {
+  const { keys } = configSchema(modules)
+  const { config } = nodeConfig({ modules, file, flags: {} })
+  return Object.fromEntries(Object.entries(config).filter(([key]) => keys.get(key)?.isOnline))
 }

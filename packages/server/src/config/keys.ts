@@ -20,6 +20,7 @@ import {
 import { pdKeys } from './pd-keys.ts'
 import { raftKeys } from './raft-keys.ts'
 import { rocksdbKeys } from './rocksdb-keys.ts'
+import { splitKeys } from './split-keys.ts'
 
 /** Values of `storage.io-backend`. */
 export type IoBackend = 'auto' | 'node' | 'native' | 'native-direct' | 'native-uring'
@@ -162,6 +163,11 @@ export const configKeys = {
       'Writes of new data are rejected when free disk space falls below this. Reads, deletes and commits still work. TiKV reserves 5 GB; this default is small so that a node can run on a laptop. 0 = disabled.',
     ),
   ),
+  'storage.stores-per-disk': integer(
+    1,
+    { min: 1, max: 10_000 },
+    'Number of stores that share the disk. Each counts only its share of the capacity and the free space. `stratakv server --stores` multiplies it by the number of stores. TiKV does not have this key.',
+  ),
   'storage.block-cache.capacity': size(
     '0B',
     { min: '0B' },
@@ -170,6 +176,7 @@ export const configKeys = {
   ...rocksdbKeys,
 
   ...raftKeys,
+  ...splitKeys,
 
   'pessimistic-txn.wait-for-lock-timeout': online(
     durationOrMs(
@@ -182,7 +189,7 @@ export const configKeys = {
     durationOrMs(
       '20ms',
       '0s',
-      'When a lock is released, the oldest waiting transaction is woken first, and the others after this delay.',
+      'When a lock is released, the oldest waiting transaction is woken first, and the others after this delay unless the key has been locked again.',
     ),
   ),
   'pessimistic-txn.pipelined': online(

@@ -1,9 +1,9 @@
 import { type Logger, type MethodBinding, StrataError } from '@stratakv/core'
 import { AddressInUseError, type ServerSecurity, startRpcServer, type UnexpectedErrorHandler } from '@stratakv/grpc'
+import { createHttpListener } from '@stratakv/grpc/http-listener'
 import { parseAddress } from '../config/addresses.ts'
 import { isTlsEnabled, type ListenKey, openServerSecurity, warnIfUnprotected } from '../config/security.ts'
 import { HttpAuthorizer } from '../http/http-authorizer.ts'
-import { createHttpListener } from '../http/http-listener.ts'
 import { type HttpPort, portAccessPolicy, reachableAddress } from '../http/port-access.ts'
 import { fileDescriptorLimit } from './descriptor-limit.ts'
 import type { DisposalStack } from './disposal-stack.ts'
@@ -59,14 +59,17 @@ export class Ports {
     this.#security ??= openServerSecurity(config, logger)
     const security = await this.#security
     const onUnexpectedError = createUnexpectedErrorLogger(logger)
-    const http = port !== 'store' && {
-      http1: createHttpListener({
-        router: () => modules.router(port),
-        httpAuthorizer: new HttpAuthorizer({ token, clock, security }, portAccessPolicy(config, port)),
-        onUnexpectedError,
-      }),
-      http1AllowsUnauthenticated: port === 'status',
-    }
+    const authorizer =
+      port !== 'store' && new HttpAuthorizer({ token, clock, security }, portAccessPolicy(config, port))
+    const http = port !== 'store' &&
+      authorizer && {
+        http1: createHttpListener({
+          router: () => modules.router(port),
+          authorize: (request, access) => authorizer.authorize(request, access),
+          onUnexpectedError,
+        }),
+        http1AllowsUnauthenticated: port === 'status',
+      }
     const server = await startRpcServer(
       { clock, methods, security, onUnexpectedError, ...http },
       {

@@ -16,6 +16,7 @@ import {
 import { CompositionError } from '../node/errors.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
 import { openDefaultEngine } from './default-engine.ts'
+import { diskShare } from './disk-share.ts'
 import { blamePart, createPart, type DirectoryContext } from './parts.ts'
 
 /** Where a store keeps its data and its Raft log. */
@@ -66,7 +67,7 @@ async function openEngine(runtime: NodeRuntime, directory: DataDirectory | undef
     engineDirectoryName = engineDirectory
     if (directory === undefined) return createMemoryEngine()
     const name = await directory.claimEngine(config['storage.engine'])
-    const { capacityBytes: diskCapacityBytes } = await fileSystem.diskSpace(directory.path)
+    const { capacityBytes: diskCapacityBytes } = await diskShare(fileSystem, directory.path, config)
     const logger = withComponent(runtime.context.logger, 'engine')
     return openDefaultEngine(name, {
       path: directory.enginePath,

@@ -10,6 +10,7 @@ import {
   raftEngineDirectory,
   raftLogDirectory,
 } from '../data-directory/data-directory.ts'
+import { diskShare } from './disk-share.ts'
 
 export interface RaftLogDeps extends Pick<RaftEngineDeps, 'checksum' | 'compressor'> {
   readonly fs: FileSystem
@@ -83,7 +84,7 @@ export async function openRaftLogAt(
 ): Promise<RaftLogEngine> {
   if (kind === raftEngineDirectory) {
     await fs.createDirectory(path)
-    const { capacityBytes } = await fs.diskSpace(path)
+    const { capacityBytes } = await diskShare(fs, path, config)
     const codecs = { ...(checksum && { checksum }), ...(compressor && { compressor }) }
     return openRaftEngine(
       { fileSystem: fs, clock, telemetry, ...codecs },

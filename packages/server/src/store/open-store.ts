@@ -3,6 +3,7 @@ import {
   type ClusterRecords,
   columnFamilies,
   type DiskSpace,
+  EnginePoisonedError,
   emptyBytes,
   KiB,
   type KvEngine,
@@ -18,6 +19,7 @@ import { createLockTable } from '@stratakv/pessimistic-lock'
 import {
   DiskSpaceGuard,
   joinCluster,
+  openWriteBackEngine,
   PdWorker,
   RaftKv,
   RaftStore,
@@ -31,10 +33,12 @@ import { createLoopDelayMonitor } from '@stratakv/telemetry'
 import { openLockManager, SlowCommandLog, type TikvServiceDeps, tikvService } from '@stratakv/tikv-service'
 import type { Config } from '../config/keys.ts'
 import { pdWorkerOptions, raftStoreOptions } from '../config/raft-options.ts'
+import { loadSplitOptions } from '../config/split-keys.ts'
 import type { DataDirectory } from '../data-directory/data-directory.ts'
 import type { DestroyRange, SafeTsLookup } from '../modules/module.ts'
 import { createUnexpectedErrorLogger } from '../node/ports.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
+import { diskShare } from '../parts/disk-share.ts'
 import type { Engines } from '../parts/engines.ts'
 import { type FlowManager, openFlowControl } from '../parts/flow-manager.ts'
 import { checkedDiskSpace, createPart } from '../parts/parts.ts'
@@ -49,6 +53,9 @@ export const tikvVersion = '6.1.0'
 
 /** Maximum size of one write that persists in-memory locks before a leader transfer or merge. */
 const maxHandoverWriteBytes = KiB(512)
+
+/** How long applied writes are buffered before they go to the engine. The Raft log has made them durable already. */
+const writeBackDelayMs = 200
 
 export interface StoreDeps extends Engines {
   readonly placementDriver: PlacementDriver
@@ -95,11 +102,12 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   if (recordCache && joined.apiVersion.rawVersions) enableRawWriteCaching(recordCache, placementDriver)
   const onError = (error: unknown, regionId?: number) =>
     pdLog.recordFailure('failed to report to PD', error, { regionId })
+  const loadSplit = { random: context.random, options: () => loadSplitOptions(context.config.current) }
   // The PD worker reports all regions and runs PD's operators as soon as it is created. It is therefore created after
   // the `beforeStart` hooks, or earlier if a hook splits a region.
   const ensurePdWorker = () => {
     pdWorker ??= new PdWorker(
-      { store: raftStore, placementDriver, clock: context.clock, onError },
+      { store: raftStore, placementDriver, clock: context.clock, onError, loadSplit },
       joined.workerOptions,
     )
     return pdWorker
@@ -210,16 +218,24 @@ async function openReplication(
   const config = context.config.current
   const logger = withComponent(context.logger, 'raftstore')
   const cacheOptions = { maxBytes: budgets.maxRecordCacheBytes, rawVersions: rawVersionKeyRange(apiVersion) }
+  const buffered = directory
+    ? openWriteBackEngine({ engine: deps.engine, clock }, { maxDelayMs: writeBackDelayMs })
+    : deps.engine
+  const onCloseError = (error: unknown) => {
+    if (!(error instanceof EnginePoisonedError)) throw error
+    logger.warn('the last writes did not reach the engine; the next start applies them from the Raft log', { error })
+  }
+  if (directory) stack.defer(() => buffered.close().catch(onCloseError))
   const recordCache =
-    cacheOptions.maxBytes > 0 ? openRecordCache({ engine: deps.engine, telemetry }, cacheOptions) : undefined
-  const engine = recordCache ?? deps.engine
+    cacheOptions.maxBytes > 0 ? openRecordCache({ engine: buffered, telemetry }, cacheOptions) : undefined
+  const engine = recordCache ?? buffered
   const eventLoop = await createPart(parts, 'eventLoop', context, () => ({
     schedule: (poll: () => void) => void setImmediate(poll),
     monitorDelay: createLoopDelayMonitor,
   }))
   const measureDisk = await createPart(parts, 'diskSpace', context, () =>
     directory
-      ? () => fileSystem.diskSpace(directory.path)
+      ? () => diskShare(fileSystem, directory.path, config)
       : () => memoryEngineDiskSpace(engine, budgets.maxMemoryEngineBytes),
   )
   const diskSpace = parts.diskSpace ? checkedDiskSpace(measureDisk) : measureDisk
@@ -285,7 +301,9 @@ async function openReplication(
     {
       ...{ clock, telemetry, logger, pdLog, placementDriver, engine, diskSpaceGuard, diskSpace },
       ...{ store: raftStore, kv: raftKv, openLoopDelay: eventLoop.monitorDelay?.bind(eventLoop) },
-      logAvailableBytes: logPath ? async () => (await fileSystem.diskSpace(logPath)).availableBytes : undefined,
+      logAvailableBytes: logPath
+        ? async () => (await diskShare(fileSystem, logPath, config)).availableBytes
+        : undefined,
     },
     {
       heartbeatIntervalMs: config['raftstore.pd-store-heartbeat-tick-interval'],
@@ -383,6 +401,7 @@ function clientMethods({ context, modules }: NodeRuntime, store: Store, { isInPr
     raw: modules.intercept('raw', store.storage.raw),
     intercept: (next, method) => modules.intercept('command', next as never, method as never),
     onUnexpectedError: createUnexpectedErrorLogger(context.logger),
+    recordQuery: (regionId, kind) => store.raftKv.recordQuery(regionId, kind),
     readIndex: (kvContext, read) => store.raftKv.readIndex(kvContext, read),
     async splitRegion(kvContext, keys) {
       const snapshot = await store.kv.snapshot(kvContext)

@@ -56,9 +56,9 @@ describe('a node whose safe point advances', () => {
         await write(node, key, value, BigInt(10 * version), BigInt(10 * version + 5))
       }
     }
-    expect([await countOf(engine, 'write'), await countOf(engine, 'default')]).toEqual([2 * versionCount, versionCount])
     // One poll records the initial safe point, the next sees it advance, and GC runs an interval later.
     await clock.advance(10_000)
+    expect([await countOf(engine, 'write'), await countOf(engine, 'default')]).toEqual([2 * versionCount, versionCount])
     await placementDriver.updateGcSafePoint(1_000_000n)
     await clock.advance(10_000)
     expect(await countOf(engine, 'write')).toBe(2 * versionCount)

@@ -1,0 +1,104 @@
+import { availableParallelism } from 'node:os'
+import { format, parse } from 'node:path'
+import { GiB, MiB } from '@stratakv/core'
+import { type Config, ConfigValueError, formatSize, parseAddress } from '@stratakv/server'
+import { memoryBudgets } from '@stratakv/server/internal'
+import { parseIntegerFlag } from '../flag-value.ts'
+
+const maxStoreCount = 100
+/** With more stores, the default store ports would reach the default status ports. */
+const maxAutoStoreCount = 20
+/** The memory that is kept for the supervisor and PD. */
+const supervisorBytes = MiB(256)
+
+/** Parses `--stores`. `auto` is one store per core, if each gets at least 1 GiB of memory. @throws FlagValueError */
+export function parseStoreCount(flag: string, config: Config, coreCount = availableParallelism()): number {
+  if (flag !== 'auto') return parseIntegerFlag('--stores', flag, 1, maxStoreCount)
+  const byMemory = Math.floor((memoryBudgets(config).limitBytes - supervisorBytes) / GiB(1))
+  return Math.max(1, Math.min(coreCount, byMemory, maxAutoStoreCount))
+}
+
+export const storeName = (number: number) => `store-${number}`
+
+/** The first store uses the directory itself, so that a node can switch to `--stores` without moving its data. */
+export function storeDirectory(directory: string, number: number): string {
+  return number === 1 ? directory : `${directory}/${storeName(number)}`
+}
+
+export interface Machine {
+  /** The value of the stores' `host` label. */
+  readonly host: string
+  /** The numbers of the stores that run, from 1. They include stores that are being removed. */
+  readonly storeNumbers: readonly number[]
+}
+
+/**
+ * Derives the configuration of each store from that of the machine: consecutive ports, separate files, and a share of
+ * the memory, disk and snapshot bandwidth. `pd.endpoints` is left to the caller.
+ *
+ * @throws ConfigValueError if ports collide, or the memory is not enough
+ */
+export function storeConfigs(config: Config, { host, storeNumbers }: Machine): Config[] {
+  const count = storeNumbers.length
+  const share = (bytes: number) => Math.ceil(bytes / count)
+  const { limitBytes } = memoryBudgets(config)
+  const shared: Config = {
+    ...config,
+    'embedded-pd.join': [],
+    'server.labels': { host, ...config['server.labels'] },
+    'memory-usage-limit': share(limitBytes - supervisorBytes),
+    'storage.block-cache.capacity': share(config['storage.block-cache.capacity']),
+    'storage.stores-per-disk': config['storage.stores-per-disk'] * count,
+    'raft-engine.purge-threshold': Math.max(
+      share(config['raft-engine.purge-threshold']),
+      Math.min(config['raft-engine.purge-threshold'], config['raft-engine.target-file-size']),
+    ),
+    'server.snap-max-write-bytes-per-sec': share(config['server.snap-max-write-bytes-per-sec']),
+  }
+  try {
+    memoryBudgets(shared)
+  } catch (cause) {
+    if (!(cause instanceof ConfigValueError)) throw cause
+    const expected = `enough for ${count} stores and ${formatSize(supervisorBytes)} for PD; the share of one store is too small (${cause.message})`
+    throw new ConfigValueError('memory-usage-limit', formatSize(limitBytes), expected)
+  }
+  const configs = storeNumbers.map((number): Config => {
+    const [logDirectory, logFile] = [config['raft-engine.dir'], config['log.file.filename']]
+    const { dir, name, ext } = parse(logFile)
+    return {
+      ...shared,
+      ...Object.fromEntries(addressKeys.map((key) => [key, offsetPort(config, key, number - 1)])),
+      'storage.data-dir': storeDirectory(config['storage.data-dir'], number),
+      'raft-engine.dir': logDirectory && storeDirectory(logDirectory, number),
+      'log.file.filename': logFile && format({ dir, name: `${name}-${storeName(number)}`, ext }),
+    }
+  })
+  checkPorts(config, configs)
+  return configs
+}
+
+const addressKeys = [
+  'server.addr',
+  'server.advertise-addr',
+  'server.status-addr',
+  'server.advertise-status-addr',
+] as const
+
+const portOf = (address: string) => parseAddress(address)?.port ?? 0
+
+function offsetPort(config: Config, key: (typeof addressKeys)[number], offset: number): string {
+  const [address, port] = [config[key], portOf(config[key])]
+  if (port + offset > 65_535) throw new ConfigValueError(key, address, `a port with ${offset} more ports after it`)
+  return port === 0 ? address : address.replace(/\d+$/, `${port + offset}`)
+}
+
+function checkPorts(config: Config, stores: readonly Config[]): void {
+  const used = new Set(config['pd.endpoints'].length > 0 ? [] : [portOf(config['embedded-pd.addr'])])
+  for (const key of ['server.addr', 'server.status-addr'] as const) {
+    for (const port of stores.map((store) => portOf(store[key]))) {
+      const expected = `the first of ${stores.length} free ports, one per store, but port ${port} has another use`
+      if (port !== 0 && used.has(port)) throw new ConfigValueError(key, config[key], expected)
+      used.add(port)
+    }
+  }
+}

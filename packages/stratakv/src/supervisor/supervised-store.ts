@@ -1,0 +1,140 @@
+import { type ChildProcess, spawn } from 'node:child_process'
+import { type Clock, type Logger, StrataError } from '@stratakv/core'
+import { abortableSleep } from './abortable-sleep.ts'
+
+/** What a store process sends to its supervisor once it serves requests. */
+export interface StoreReady {
+  readonly storeId: number
+  /** In decimal. */
+  readonly clusterId: string
+  readonly address: string
+  readonly statusAddress: string | undefined
+}
+
+/** A store process exited before it was ready, or did not shut down cleanly. */
+export class StoreProcessError extends StrataError {
+  readonly code = 'STRATAKV_STORE_PROCESS'
+  constructor(name: string, exitStatus: string, when: string) {
+    super(`the process of ${name} exited (exit code or signal: ${exitStatus}) ${when}; see its log`)
+  }
+}
+
+export interface SupervisedStoreOptions {
+  /** For messages, such as `store-2`. */
+  readonly name: string
+  /** The complete configuration, as TOML. */
+  readonly config: string
+  /** Further flags of `stratakv server`. */
+  readonly flags: readonly string[]
+  /** False for an in-memory store, which would come back empty. */
+  readonly isRestartable: boolean
+  /** The process is killed if a graceful shutdown takes longer. */
+  readonly maxStopMs: number
+}
+
+const minBackoffMs = 500
+const maxBackoffMs = 30_000
+/** A process that has run for this long resets the backoff. */
+const stableAfterMs = 60_000
+
+/** Runs a store in a child process, and restarts it with exponential backoff. It shares this process's output. */
+export class SupervisedStore {
+  /** Resolves when the store first serves requests. Rejects with StoreProcessError if the process exits before that. */
+  readonly ready: Promise<StoreReady>
+  /** Resolves with the cause if the store has exited on its own and is not restarted. */
+  readonly lost: Promise<Error>
+  readonly name: string
+  readonly #deps: { readonly clock: Clock; readonly logger: Logger }
+  readonly #options: SupervisedStoreOptions
+  readonly #stopping = new AbortController()
+  readonly #finished: Promise<Error | undefined>
+  #child: ChildProcess | undefined
+  #wasReady = false
+
+  constructor(deps: { readonly clock: Clock; readonly logger: Logger }, options: SupervisedStoreOptions) {
+    this.#deps = deps
+    this.#options = options
+    this.name = options.name
+    let onReady: (ready: StoreReady) => void
+    const ready = new Promise<StoreReady>((resolve) => {
+      onReady = resolve
+    })
+    this.#finished = this.#supervise(onReady!)
+    this.lost = this.#finished.then((error) =>
+      error && !this.#stopping.signal.aborted ? error : new Promise(() => {}),
+    )
+    this.ready = Promise.race([ready, this.lost.then((error) => Promise.reject(error))])
+    // The caller may be waiting for another store at that moment.
+    this.ready.catch(() => {})
+  }
+
+  get pid(): number | undefined {
+    return this.#child?.pid
+  }
+
+  /** Shuts the store down gracefully. Resolves to an error if its process did not exit cleanly. Idempotent. */
+  async stop(): Promise<Error | undefined> {
+    const child = this.#child
+    // A second SIGTERM would end the shutdown at once.
+    if (!this.#stopping.signal.aborted) child?.kill('SIGTERM')
+    this.#stopping.abort()
+    const timer = this.#deps.clock.after(this.#options.maxStopMs, () => child?.kill('SIGKILL'))
+    const error = await this.#finished
+    timer.cancel()
+    return child && error
+  }
+
+  async #supervise(onReady: (ready: StoreReady) => void): Promise<Error | undefined> {
+    const { clock, logger } = this.#deps
+    const { name, isRestartable } = this.#options
+    const { signal } = this.#stopping
+    for (let backoffMs = minBackoffMs; !signal.aborted; backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
+      const startedAt = clock.now()
+      const status = await this.#runProcess(onReady)
+      // SIGTERM ends a process that has not installed its handlers yet, and so has opened nothing.
+      if (signal.aborted)
+        return ['0', 'SIGTERM'].includes(status) ? undefined : new StoreProcessError(name, status, 'during shutdown')
+      if (!this.#wasReady) return new StoreProcessError(name, status, 'before it was ready')
+      if (!isRestartable) return new StoreProcessError(name, status, 'and its in-memory data is lost')
+      if (clock.now() - startedAt >= stableAfterMs) backoffMs = minBackoffMs
+      logger.warn('store process exited; restarting it', { store: name, status, afterMs: backoffMs })
+      await abortableSleep(clock, backoffMs, signal).catch(() => {})
+    }
+    return undefined
+  }
+
+  /** Resolves to the exit code or the signal. */
+  #runProcess(onReady: (ready: StoreReady) => void): Promise<string> {
+    const { name, config, flags } = this.#options
+    // Only one process can listen on the inspector's port.
+    const nodeArgs = process.execArgv.filter((arg) => !arg.startsWith('--inspect'))
+    // `detached` puts the child in its own process group, so that Ctrl-C reaches only this process, which then stops
+    // the child. If this process dies, the `ipc` channel closes and the child exits.
+    const args = [...nodeArgs, process.argv[1]!, 'server', '--supervised', '--config', '-', ...flags]
+    const child = spawn(process.execPath, args, { stdio: ['pipe', 'inherit', 'inherit', 'ipc'], detached: true })
+    this.#child = child
+    // A failure to start the process or to write to it is reported through its exit.
+    child.stdin?.on('error', () => {}).end(config)
+    child.on('message', (message: { readonly storeReady?: StoreReady } | null) => {
+      if (message?.storeReady === undefined) return
+      this.#wasReady = true
+      this.#deps.logger.info('store process started', { store: name, pid: child.pid, addr: message.storeReady.address })
+      onReady(message.storeReady)
+    })
+    return new Promise<string>((resolve) => {
+      child.on('error', (error) => child.pid === undefined && resolve(error.message))
+      child.once('exit', (code, signal) => resolve(`${code ?? signal}`))
+    }).finally(() => {
+      this.#child = undefined
+    })
+  }
+}
+
+/** Makes a store process exit with its supervisor. An abrupt exit loses no data, and frees the locks for a restart. */
+export function exitWithSupervisor(): void {
+  const exit = () => process.kill(process.pid, 'SIGKILL')
+  if (process.connected === false) exit()
+  process.once('disconnect', exit)
+  // Do not let the IPC channel keep the process alive.
+  process.channel?.unref()
+}
