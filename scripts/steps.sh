@@ -19,8 +19,8 @@ summary() {
 
 install_tool() {
   local package
-  case $1 in strace | chromium) package=$1 ;; etcd) package=etcd-server ;; ip) package=iproute2 ;; *) return 1 ;; esac
-  # In run level 1 a package does not start its daemon. etcd's would take port 2379.
+  case $1 in strace | chromium) package=$1 ;; ip) package=iproute2 ;; *) return 1 ;; esac
+  # In run level 1 a package does not start its daemon.
   apt-get update -qq && DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 apt-get install -y -qq --no-install-recommends "$package" >/dev/null
 }
 

@@ -37,6 +37,18 @@ func (e *etcd) Put(ctx context.Context, key, value []byte) error {
 	return err
 }
 
+func (e *etcd) Scan(ctx context.Context, start []byte, limit int) ([][]byte, error) {
+	resp, err := e.client.Get(ctx, string(start), clientv3.WithFromKey(), clientv3.WithLimit(int64(limit)))
+	if err != nil {
+		return nil, err
+	}
+	values := make([][]byte, len(resp.Kvs))
+	for at, kv := range resp.Kvs {
+		values[at] = kv.Value
+	}
+	return values, nil
+}
+
 func (e *etcd) TxnPut(ctx context.Context, key, value []byte) error {
 	return e.Put(ctx, key, value)
 }

@@ -23,6 +23,8 @@ type Result struct {
 	// LockP50Ms and LockP99Ms are the latencies of acquiring a lock. They are set only for pessimistic transactions.
 	LockP50Ms float64 `json:"lockP50Ms,omitempty"`
 	LockP99Ms float64 `json:"lockP99Ms,omitempty"`
+	// Inserts is the number of new records of a YCSB workload.
+	Inserts int `json:"inserts,omitempty"`
 	// CPUSeconds is the user and system time of all threads of this process during the run.
 	CPUSeconds float64 `json:"cpuSeconds"`
 }
@@ -44,8 +46,13 @@ func keyOf(index int) []byte {
 func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 	run, loadCount := newRowOperation(o, server)
 	isLoad := loadCount > 0
-	if run == nil {
-		var err error
+	workload, err := newYcsbRun(o, server)
+	if err != nil {
+		return Result{}, err
+	}
+	if workload != nil {
+		run, isLoad, loadCount = workload.run, workload.isLoad, o.records
+	} else if run == nil {
 		if run, isLoad, err = newOperation(o, server); err != nil {
 			return Result{}, err
 		}
@@ -63,6 +70,10 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 			random := rand.New(rand.NewSource(o.seed*1_000_003 + int64(caller)))
 			value := make([]byte, o.valueSize)
 			random.Read(value)
+			ctx := ctx
+			if workload != nil {
+				ctx = workload.workload.InitThread(ctx, caller, o.callers)
+			}
 			for !hasFailed.Load() {
 				index := random.Intn(o.records)
 				if isLoad {
@@ -109,6 +120,9 @@ func runLoop(ctx context.Context, o options, server Server) (Result, error) {
 		P99Ms:         milliseconds(all[len(all)*99/100]),
 		MeanBatchSize: server.MeanBatchSize(),
 		CPUSeconds:    cpu,
+	}
+	if workload != nil {
+		result.Inserts = int(workload.inserts.Load())
 	}
 	if locker, ok := server.(Locker); ok {
 		if locks := locker.TakeLockTimes(); len(locks) > 0 {
@@ -170,7 +184,7 @@ func newOperation(o options, server Server) (run operation, isLoad bool, err err
 		return func(ctx context.Context, index int, value []byte) (int, error) {
 			return 0, server.TxnPut(ctx, keyOf(index), value)
 		}, true, nil
-	case "txn-rmw":
+	case "txn-rmw", "txn-1pc":
 		return func(ctx context.Context, index int, value []byte) (int, error) {
 			return server.ReadModifyWrite(ctx, keyOf(index), value)
 		}, false, nil

@@ -24,6 +24,8 @@ type strata struct {
 	raw     *rawkv.Client
 	txn     *txnkv.Client
 	batches *prometheus.Registry
+	// onePhase enables async commit and one-phase commit in ReadModifyWrite, as TiDB does.
+	onePhase bool
 
 	mutex     sync.Mutex
 	lockTimes []time.Duration
@@ -33,7 +35,7 @@ type strata struct {
 	readErr  error
 }
 
-func connectStrata(ctx context.Context, address string, v2 bool) (Server, error) {
+func connectStrata(ctx context.Context, address string, v2, onePhase bool) (Server, error) {
 	logger, properties, err := log.InitLogger(&log.Config{Level: "fatal"})
 	if err != nil {
 		return nil, err
@@ -53,7 +55,7 @@ func connectStrata(ctx context.Context, address string, v2 bool) (Server, error)
 	}
 	batches := prometheus.NewRegistry()
 	batches.MustRegister(metrics.TiKVBatchRequests)
-	return &strata{raw: raw, txn: txn, batches: batches}, nil
+	return &strata{raw: raw, txn: txn, batches: batches, onePhase: onePhase}, nil
 }
 
 func (s *strata) Get(ctx context.Context, key []byte) ([]byte, error) {
@@ -86,6 +88,8 @@ func (s *strata) ReadModifyWrite(ctx context.Context, key, value []byte) (int, e
 		if err != nil {
 			return retries, err
 		}
+		txn.SetEnableAsyncCommit(s.onePhase)
+		txn.SetEnable1PC(s.onePhase)
 		if _, err := txn.Get(ctx, key); err != nil {
 			return retries, err
 		}

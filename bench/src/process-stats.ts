@@ -1,12 +1,14 @@
 import { readFileSync } from 'node:fs'
-import { runCommand } from '../kv/process.ts'
+import { runCommand } from './kv/process.ts'
 
 const readProc = (pid: number, file: string) => readFileSync(`/proc/${pid}/${file}`, 'utf8')
 
-/** User and system time of all threads. Linux counts it in ticks of 10 ms. */
+/** User and system time of all threads, and of the running child processes. Linux counts it in ticks of 10 ms. */
 export function cpuMicroseconds(pid: number): number {
   const fields = readProc(pid, 'stat').split(') ')[1]!.split(' ')
-  return 10_000 * (Number(fields[11]) + Number(fields[12]))
+  const ownTime = 10_000 * (Number(fields[11]) + Number(fields[12]))
+  const children = readProc(pid, `task/${pid}/children`).match(/\d+/g) ?? []
+  return children.map((child) => cpuMicroseconds(Number(child))).reduce((sum, time) => sum + time, ownTime)
 }
 
 /** Bytes that the process has caused to be written to a disk. */

@@ -6,7 +6,9 @@ import { fileIoBench } from './file-io/file-io.ts'
 import { firstMinuteBench } from './first-minute/first-minute.ts'
 import { flowControlBench } from './flow-control/flow-control.ts'
 import { idleRegionsBench } from './idle-regions/idle-regions.ts'
+import { coresBench } from './kv/cores.ts'
 import { kvBench } from './kv/kv.ts'
+import { ycsbBench } from './kv/ycsb.ts'
 import { leaderBalanceBench } from './leader-balance/leader-balance.ts'
 import { leaderReturnBench } from './leader-return/leader-return.ts'
 import { pessimisticLockBench } from './pessimistic-lock/pessimistic-lock.ts'
@@ -24,6 +26,8 @@ import { wasmBench } from './wasm.ts'
 export const benches: readonly Bench[] = [
   wasmBench,
   kvBench,
+  ycsbBench,
+  coresBench,
   scaleBench,
   apiV2Bench,
   firstMinuteBench,

@@ -53,8 +53,8 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
       (_, round): Trial => ({ seed: seed + round, durationMs, directory }),
     )
     if (isSelected('changes-throughput') || isSelected('changes-lag')) {
-      if (await hasCommand('etcd', '--version')) servers.push(await startEtcd(join(directory, 'data')))
-      else report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
+      if (await hasCommand('go', 'version')) servers.push(await startEtcd(join(directory, 'data')))
+      else report.note('No baseline: etcd is built with Go, which is not installed.')
     }
     if (isSelected('changes-throughput')) await measureThroughput(servers, trials, report)
     if (isSelected('changes-lag')) await measureLag(servers, trials, report)

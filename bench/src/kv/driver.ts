@@ -10,6 +10,8 @@ export type Operation =
   | 'raw-batch-get'
   | 'txn-load'
   | 'txn-rmw'
+  | 'txn-1pc'
+  | `ycsb-${'load' | 'a' | 'b' | 'c' | 'd' | 'e' | 'f'}`
   | 'txn-two'
   | 'txn-lock'
   | `rows-${'load' | 'get' | 'scan' | 'update' | 'delete' | 'verify'}`
@@ -44,6 +46,8 @@ export interface DriverResult {
   /** For `txn-lock`: the latency of acquiring a pessimistic lock. */
   readonly lockP50Ms?: number
   readonly lockP99Ms?: number
+  /** For YCSB: the number of new records. */
+  readonly inserts?: number
   /** CPU time of all threads of the driver process. */
   readonly cpuSeconds: number
 }

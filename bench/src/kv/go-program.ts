@@ -15,3 +15,13 @@ export async function buildGoProgram(packagePath: '.' | './phases' | './timeline
   await runCommand('go', ['build', '-o', binary, packagePath], moduleDirectory)
   return binary
 }
+
+let etcdBinary: Promise<string> | undefined
+
+/** Builds the etcd server at the version that `etcd/go.mod` pins, once per process. @returns the path of the binary */
+export function buildEtcd(): Promise<string> {
+  const binary = join(binaryDirectory, 'etcd')
+  const args = ['build', '-o', binary, 'go.etcd.io/etcd/server/v3']
+  etcdBinary ??= runCommand('go', args, join(moduleDirectory, '..', 'etcd')).then(() => binary)
+  return etcdBinary
+}

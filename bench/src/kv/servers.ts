@@ -1,6 +1,7 @@
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { buildEtcd } from './go-program.ts'
 import { type ServerProcess, startServer } from './process.ts'
 
 /** A server under load: its address, and how to stop it. */
@@ -14,7 +15,7 @@ export interface ServerUnderTest extends Pick<ServerProcess, 'stop'> {
   readonly apiVersion?: 2
 }
 
-/** A server that consists of a single process. */
+/** A server that consists of one process, and possibly its children. */
 export interface SingleProcessServer extends ServerUnderTest {
   readonly pid: number
 }
@@ -35,14 +36,16 @@ export interface StrataOptions {
   readonly build?: BaselineBuild | undefined
   /** Path of a TOML config file. */
   readonly configPath?: string
+  /** `--stores`. Default: one store, in the same process as PD. */
+  readonly storeCount?: number
 }
 
 /** Starts a node on free loopback ports, with its data under `directory`. */
 export async function startStrata(
   directory: string,
-  { profileDirectory, build, configPath }: StrataOptions = {},
+  { profileDirectory, build, configPath, storeCount }: StrataOptions = {},
 ): Promise<SingleProcessServer> {
-  const impl = build?.commit ?? 'stratakv'
+  const impl = build?.commit ?? (storeCount === undefined ? 'stratakv' : `stores-${storeCount}`)
   const profile = profileDirectory === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileDirectory}`]
   const anyPort = '127.0.0.1:0'
   const server = await startServer({
@@ -53,6 +56,7 @@ export async function startStrata(
       ...['server', '--data-dir', join(directory, impl), '--addr', anyPort],
       ...['--pd-addr', anyPort, '--status-addr', anyPort],
       ...(configPath === undefined ? [] : ['--config', configPath]),
+      ...(storeCount === undefined ? [] : ['--stores', `${storeCount}`]),
     ],
     cwd: directory,
     readyText: 'Ctrl-C',
@@ -69,7 +73,7 @@ export async function startStrata(
 export async function startEtcd(directory: string, flags: readonly string[] = []): Promise<SingleProcessServer> {
   const [client, peer] = [await findFreeAddress(), await findFreeAddress()]
   const server = await startServer({
-    command: 'etcd',
+    command: await buildEtcd(),
     args: [
       ...['--name', 'peer', '--data-dir', join(directory, 'etcd')],
       ...['--listen-client-urls', `http://${client}`, '--advertise-client-urls', `http://${client}`],

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { buildEtcd } from '../kv/go-program.ts'
 import { type ServerProcess, startServer } from '../kv/process.ts'
 import { type BaselineBuild, commandPath, findFreeAddress, type ServerUnderTest } from '../kv/servers.ts'
 
@@ -95,9 +96,10 @@ export async function startEtcdCluster(directory: string, memberCount: number): 
     members.push({ name: `m${index}`, client: await findFreeAddress(), peer: await findFreeAddress() })
   }
   const cluster = members.map(({ name, peer }) => `${name}=http://${peer}`).join(',')
+  const command = await buildEtcd()
   const starting = members.map(({ name, client, peer }) =>
     startServer({
-      command: 'etcd',
+      command,
       args: [
         ...['--name', name, '--data-dir', join(directory, name), '--initial-cluster', cluster],
         ...['--listen-client-urls', `http://${client}`, '--advertise-client-urls', `http://${client}`],

@@ -38,14 +38,12 @@ async function run(context: BenchContext): Promise<void> {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
-  const hasEtcd = await hasCommand('etcd', '--version')
-  if (!hasEtcd) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
   using clone = against === undefined ? undefined : await Clone.createAndBuild(against)
   const build = clone && { commit: against!, command: clone.command }
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-raft-'))
   try {
     const driver = await buildDriver(directory)
-    await compare(context, driver, directory, { hasEtcd, build })
+    await compare(context, driver, directory, build)
     report.note(
       'Three servers per system and the driver share the cores of this machine; only one system is under load at a time.',
     )
@@ -63,7 +61,7 @@ async function compare(
   context: BenchContext,
   driver: Driver,
   directory: string,
-  { hasEtcd, build }: { readonly hasEtcd: boolean; readonly build: BaselineBuild | undefined },
+  build: BaselineBuild | undefined,
 ): Promise<void> {
   const { quick, report, seed } = context
   const roundCount = quick ? 1 : 5
@@ -78,7 +76,7 @@ async function compare(
     servers.push(await startStrataCluster(serverDirectory('stratakv'), replicaCount))
     if (build !== undefined)
       servers.push(await startStrataCluster(serverDirectory(build.commit), replicaCount, { build }))
-    if (hasEtcd) servers.push(await startEtcdCluster(serverDirectory('etcd'), replicaCount))
+    servers.push(await startEtcdCluster(serverDirectory('etcd'), replicaCount))
     const common = { operation: 'raw-put', recordCount, valueBytes, durationMs, seed } as const
     for (const server of servers) {
       await driver.drive(server, { ...common, operation: 'load', callerCount: 64 })

@@ -4,6 +4,7 @@ import { createHook } from 'node:async_hooks'
 import { Session } from 'node:inspector/promises'
 import { sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { GCProfiler, getHeapStatistics } from 'node:v8'
 import { StorageNode } from '@stratakv/server'
 
 /** The counters accumulated since the `begin` message. */
@@ -14,6 +15,8 @@ export interface Counts {
   readonly files: readonly (readonly [path: string, callCount: number])[]
   /** Promises created by any code. */
   readonly promiseCount: number
+  /** Bytes allocated on the JavaScript heap by any code. */
+  readonly allocatedBytes: number
 }
 
 const repository = fileURLToPath(new URL('../../../', import.meta.url))
@@ -32,13 +35,21 @@ const promiseHook = createHook({
   },
 })
 
+const gcProfiler = new GCProfiler()
+let heapBytesAtBegin = 0
+
 async function begin(): Promise<void> {
   await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: false })
   promiseCount = 0
   promiseHook.enable()
+  gcProfiler.start()
+  heapBytesAtBegin = getHeapStatistics().used_heap_size
 }
 
 async function end(): Promise<Counts> {
+  let allocatedBytes = getHeapStatistics().used_heap_size - heapBytesAtBegin
+  for (const { beforeGC, afterGC } of gcProfiler.stop().statistics)
+    allocatedBytes += beforeGC.heapStatistics.usedHeapSize - afterGC.heapStatistics.usedHeapSize
   promiseHook.disable()
   const { result } = await session.post('Profiler.takePreciseCoverage')
   await session.post('Profiler.stopPreciseCoverage')
@@ -50,7 +61,7 @@ async function end(): Promise<Counts> {
     const callCount = functions.reduce((sum, { ranges }) => sum + (ranges[0]?.count ?? 0), 0)
     if (callCount > 0) files.push([path.slice(repository.length), callCount])
   }
-  return { callCount: files.reduce((sum, [, count]) => sum + count, 0), files, promiseCount }
+  return { callCount: files.reduce((sum, [, count]) => sum + count, 0), files, promiseCount, allocatedBytes }
 }
 
 const anyPort = '127.0.0.1:0'

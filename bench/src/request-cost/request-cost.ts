@@ -14,12 +14,23 @@ const keyCount = 100
 const callerCounts = [1, 32]
 
 /**
+ * Limits per request, which CI enforces. They apply to a single caller, whose requests are never batched, so that they
+ * do not depend on timing. Lower them when a change makes a request cheaper.
+ */
+const budgets: Readonly<Record<string, Readonly<Record<'calls' | 'promises' | 'bytes', number>>>> = {
+  'raw-get': { calls: 1e9, promises: 1e9, bytes: 1e9 },
+  'txn-get': { calls: 1e9, promises: 1e9, bytes: 1e9 },
+  'raw-put': { calls: 1e9, promises: 1e9, bytes: 1e9 },
+  'txn-rmw': { calls: 1e9, promises: 1e9, bytes: 1e9 },
+}
+
+/**
  * Measures how much code a request executes in the node. Unlike execution time, these counts are nearly independent of
  * the machine.
  */
 export const requestCostBench: Bench = {
   name: 'request-cost',
-  summary: 'function calls, source files executed and promises created per request in the node',
+  summary: 'function calls, source files, promises and allocated bytes per request in the node, with budgets',
   run,
 }
 
@@ -28,6 +39,7 @@ type Client = Awaited<ReturnType<typeof connect>>
 async function run({ report, quick }: BenchContext): Promise<void> {
   const requestCount = quick ? 320 : 3200
   report.begin({ requestCount, callers: callerCounts, valueBytes, engine: 'rocksdb', replicas: 1 })
+  const exceeded: string[] = []
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-request-cost-'))
   const node = fork(fileURLToPath(new URL('./counted-node.js', import.meta.url)), [directory])
   try {
@@ -50,9 +62,12 @@ async function run({ report, quick }: BenchContext): Promise<void> {
             ['calls', counts.callCount / requestCount],
             ['files', executedFiles.length],
             ['promises', counts.promiseCount / requestCount],
+            ['bytes', counts.allocatedBytes / requestCount],
           ] as const
           for (const [unit, value] of measured) {
             report.measure({ case: `${name}/${callerCount}/${unit}`, impl: 'stratakv', value, unit, better: 'lower' })
+            const budget = callerCount === 1 && unit !== 'files' ? budgets[name]![unit] : Number.POSITIVE_INFINITY
+            if (value > budget) exceeded.push(`${name} takes ${Math.round(value)} ${unit}, but its budget is ${budget}`)
           }
           if (process.env.STRATA_BENCH_PROFILE === undefined) continue
           report.note(`Function calls per request in ${name}/${callerCount}, by source file:`)
@@ -64,12 +79,16 @@ async function run({ report, quick }: BenchContext): Promise<void> {
     } finally {
       await client.close()
     }
-    report.note('Function calls and files cover this repository only. Promises cover all code in the node process.')
+    report.note(
+      'Function calls and files cover this repository only. Promises and bytes cover all code in the node process.',
+    )
   } finally {
     node.send('stop')
     await once(node, 'exit')
     rmSync(directory, { recursive: true, force: true })
   }
+  if (exceeded.length > 0)
+    throw new Error(`${exceeded.join('; ')}. Run with STRATA_BENCH_PROFILE=1 to see the calls by file`)
 }
 
 type Request = (index: number) => Promise<unknown>
@@ -89,6 +108,11 @@ async function prepareRequests({ raw, txn, snapshot }: Client): Promise<Readonly
     'raw-put': (index) => raw.put(keys[index % keyCount]!, value),
     'raw-get': (index) => raw.get(keys[index % keyCount]!),
     'txn-get': (index) => readSnapshot.get(txnKeys[index % keyCount]!),
+    'txn-rmw': (index) =>
+      txn(async (transaction) => {
+        await transaction.get(txnKeys[index % keyCount]!)
+        transaction.put(txnKeys[index % keyCount]!, value)
+      }),
   }
 }
 

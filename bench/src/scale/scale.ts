@@ -8,11 +8,11 @@ import { countLeaderChanges } from '../flow-control/leader-changes.ts'
 import { buildDriver, type Driver, type DriverResult, type Operation } from '../kv/driver.ts'
 import { hasCommand, runCommand, startServer } from '../kv/process.ts'
 import { type BaselineBuild, commandPath, type SingleProcessServer, startEtcd, startStrata } from '../kv/servers.ts'
+import { cpuMicroseconds, diskUsageBytes, peakRssBytes, writtenBytes } from '../process-stats.ts'
 import { startStrataCluster } from '../raft/clusters.ts'
 import { buildSlowDisk } from '../raft-engine/slow-disk.ts'
 import type { Better } from '../report.ts'
 import { rotateForRound } from '../rounds.ts'
-import { cpuMicroseconds, diskUsageBytes, peakRssBytes, writtenBytes } from './process-stats.ts'
 
 const clock = systemClock()
 const valueBytes = 1024
@@ -47,14 +47,13 @@ async function run(context: BenchContext): Promise<void> {
   report.begin({ rows: Object.values(sizes), valueBytes, rowsPerTransaction: 250, memoryLimit: '2GiB', readDelayMs })
   if (process.platform !== 'linux' || !(await hasCommand('go', 'version')))
     return report.note('Skipped: this benchmark needs Linux and Go.')
-  const hasEtcd = await hasCommand('etcd', '--version')
   using clone = against === undefined ? undefined : await Clone.createAndBuild(against)
   const build = clone && { commit: against!, command: clone.command }
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-scale-'))
   try {
     const run = { ...context, directory, driver: await buildDriver(directory) }
     for (const [size, rows] of Object.entries(sizes)) {
-      const impls = ['rocksdb', ...(build ? [build.commit] : []), 'level', ...(hasEtcd && rows <= 1e6 ? ['etcd'] : [])]
+      const impls = ['rocksdb', ...(build ? [build.commit] : []), 'level', ...(rows <= 1e6 ? ['etcd'] : [])]
       await compare(
         run,
         size,

@@ -5,6 +5,7 @@ import { type Random, randomBelow } from '@stratakv/core'
 import { seededRandom } from '@stratakv/testkit'
 import type { Bench, BenchContext } from '../bench.ts'
 import { Clone } from '../clone.ts'
+import { buildEtcd } from '../kv/go-program.ts'
 import { hasCommand } from '../kv/process.ts'
 import type { Trial } from './trial.ts'
 import { commandPath, etcdTrial, firstNodeTrial, playgroundTrial, warmNodeTrial } from './trials.ts'
@@ -38,8 +39,9 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
     stratakv: 'in memory; the client queries PD for the region and the store first',
     etcd: `a process, one member, an empty directory ${root === tmpdir() ? 'on disk' : 'in memory (tmpfs)'}`,
   })
-  const hasEtcd = await hasCommand('etcd', '--version')
-  if (!hasEtcd) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
+  const hasEtcd = await hasCommand('go', 'version')
+  if (!hasEtcd) report.note('No baseline: etcd is built with Go, which is not installed.')
+  else await buildEtcd()
   const directory = mkdtempSync(join(root, 'stratakv-bench-start-'))
   using baselineClone = against === undefined ? undefined : await Clone.createAndBuild(against)
   const loadedMs: number[] = []
