@@ -21,37 +21,51 @@ export class RoundResults {
     const cpuUs = () => (hasCpuTimes ? cpuMicroseconds(server.pid) : 0)
     const before = cpuUs()
     const result = await driver.drive(server, options)
-    this.#rounds.get(server)!.push({ ...result, serverCpuUs: (cpuUs() - before) / result.operations })
+    this.#rounds.get(server)!.push({ ...result, serverCpuUs: cpuUs() - before })
     return result
   }
 
-  /** Reports the median throughput as `name`, and the median server CPU time per operation as `name/cpu`. */
+  /**
+   * Reports the median throughput as `name`, and the server CPU time per operation as `name/cpu`. The CPU time is that
+   * of all rounds, because a median would leave out flushes and compactions.
+   */
   report(report: Report, name: string): void {
-    this.#reportMedians(report, { case: name, unit: 'ops/s', better: 'higher' }, (round) => round.opsPerSecond, {
-      'p50 ms': (round) => round.p50Ms,
-      'p99 ms': (round) => round.p99Ms,
-      'mean batch': (round) => round.meanBatchSize,
-      retries: (round) => round.retries,
-      'client us': (round) => (round.cpuSeconds * 1e6) / round.operations,
+    const throughput = median((round) => round.opsPerSecond)
+    this.#report(report, { case: name, unit: 'ops/s', better: 'higher' }, throughput, {
+      'p50 ms': median((round) => round.p50Ms),
+      'p99 ms': median((round) => round.p99Ms),
+      'mean batch': median((round) => round.meanBatchSize),
+      retries: median((round) => round.retries),
+      'client us': perOperation((round) => round.cpuSeconds * 1e6),
     })
-    if (!hasCpuTimes) return
-    this.#reportMedians(report, { case: `${name}/cpu`, unit: 'us/op', better: 'lower' }, (round) => round.serverCpuUs)
+    const serverCpuUs = perOperation((round) => round.serverCpuUs)
+    if (hasCpuTimes) this.#report(report, { case: `${name}/cpu`, unit: 'us/op', better: 'lower' }, serverCpuUs)
   }
 
-  #reportMedians(
+  #report(
     report: Report,
     { unit, ...common }: { readonly case: string; readonly unit: string; readonly better: 'higher' | 'lower' },
-    metric: (round: Round) => number,
-    columns: Readonly<Record<string, (round: Round) => number>> = {},
+    metric: Statistic,
+    columns: Readonly<Record<string, Statistic>> = {},
   ): void {
     let first: number | undefined
     for (const [{ impl }, rounds] of this.#rounds) {
-      const medianOf = (of: typeof metric) => rounds.map(of).sort((left, right) => left - right)[rounds.length >> 1]!
-      const cells = Object.entries(columns).map(([title, of]) => [title, medianOf(of).toFixed(1)])
-      const value = medianOf(metric)
+      const cells = Object.entries(columns).map(([title, of]) => [title, of(rounds).toFixed(1)])
+      const value = metric(rounds)
       report.measure({ ...common, impl, value, unit, extraColumns: Object.fromEntries(cells) })
       if (first === undefined) first = value
       else report.ratio({ ...common, ratio: first / value, against: impl })
     }
   }
+}
+
+type Statistic = (rounds: readonly Round[]) => number
+
+function median(of: (round: Round) => number): Statistic {
+  return (rounds) => rounds.map(of).sort((left, right) => left - right)[rounds.length >> 1]!
+}
+
+function perOperation(of: (round: Round) => number): Statistic {
+  return (rounds) =>
+    rounds.reduce((sum, round) => sum + of(round), 0) / rounds.reduce((sum, round) => sum + round.operations, 0)
 }

@@ -93,8 +93,9 @@ export async function openRocksdbEngine(options: RocksdbEngineOptions): Promise<
 interface ReadContext {
   readonly reader: Reader
   readonly snapshots: SharedSnapshots
-  /** The snapshots that closing the engine must release. */
+  /** The snapshots that have created iterators, which closing the engine must close. */
   readonly open: Set<RocksdbSnapshot>
+  isClosed: boolean
 }
 
 class RocksdbEngine implements KvEngine {
@@ -123,11 +124,12 @@ class RocksdbEngine implements KvEngine {
       reader: new Reader({ database, snapshots, pool, toError }),
       snapshots,
       open: new Set<RocksdbSnapshot>(),
+      isClosed: false,
     }
     this.#context = context
     // A range deletion continues while the engine closes, so its snapshot is not among those that `close` releases.
     const iterate = (cf: ColumnFamily, options: IterateOptions) =>
-      new RocksdbSnapshot({ ...context, open: new Set() }).intoIterator(cf, options)
+      new RocksdbSnapshot({ ...context, open: new Set(), isClosed: false }).intoIterator(cf, options)
     const queue = new WriteQueue({ database, snapshots, syncMarker, iterate, toError }, commitNumber)
     this.#queue = queue
     this.flowControlFactors = {
@@ -235,6 +237,7 @@ class RocksdbEngine implements KvEngine {
 
   async #close(): Promise<void> {
     const { reader, snapshots, open } = this.#context
+    this.#context.isClosed = true
     for (const snapshot of open) snapshot.release()
     const isWritable = (await this.#queue.drain()) && !this.#database.isReadOnly
     await reader.close()
@@ -300,7 +303,6 @@ class RocksdbSnapshot implements EngineSnapshot, IteratorSource {
   constructor(context: ReadContext) {
     this.#context = context
     this.#shared = context.snapshots.acquire()
-    context.open.add(this)
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
@@ -321,6 +323,7 @@ class RocksdbSnapshot implements EngineSnapshot, IteratorSource {
     this.#requireOpen()
     const iterator = new RocksdbIterator(this, cf, options)
     this.#iterators.push(iterator)
+    this.#context.open.add(this)
     return iterator
   }
 
@@ -344,12 +347,12 @@ class RocksdbSnapshot implements EngineSnapshot, IteratorSource {
     if (this.#shared === undefined) return
     this.#context.snapshots.release(this.#shared)
     this.#shared = undefined
-    this.#context.open.delete(this)
+    if (this.#context.open.size > 0) this.#context.open.delete(this)
     for (const iterator of this.#iterators.splice(0)) iterator.close()
   }
 
   #requireOpen(): SharedSnapshot {
-    if (this.#shared === undefined) throw new ClosedError('engine snapshot')
+    if (this.#shared === undefined || this.#context.isClosed) throw new ClosedError('engine snapshot')
     return this.#shared
   }
 }

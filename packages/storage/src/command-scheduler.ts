@@ -33,6 +33,7 @@ import {
 } from './command-scheduler-options.ts'
 import type { KeyGuard } from './concurrency-manager.ts'
 import { CommandCancelledError } from './errors.ts'
+import { Deadlines } from './deadlines.ts'
 import { createLatches, type Latches, type LatchTicket } from './latches.ts'
 import { beginLockRemoval, wakeUpWaiters } from './lock-release.ts'
 import { createWriteTimerFactory, type WriteTimer } from './raft-metrics.ts'
@@ -70,6 +71,15 @@ interface LatchWait {
   readonly fail: (error: unknown) => void
 }
 
+/** A class, because V8 would migrate every instance of a literal from integer to floating-point fields. */
+class WaitTimes implements WriteWaitTimes {
+  latchesMs = 0
+  snapshotMs = 0
+  readMs = 0
+  flowControlMs = 0
+  raftMs = 0
+}
+
 /** A command in flight. `#finish` completes it exactly once. */
 interface Task<R> {
   /** Increases in submission order. */
@@ -79,7 +89,7 @@ interface Task<R> {
   readonly heapBytes: number
   readonly startedAt: Instant
   /** Time spent waiting so far, by stage. */
-  readonly waits: { -readonly [Stage in keyof WriteWaitTimes]: number }
+  readonly waits: WaitTimes
   readonly resolve: (response: R) => void
   readonly reject: (error: unknown) => void
   /**
@@ -128,6 +138,7 @@ export class CommandScheduler {
   readonly #options: CommandSchedulerOptions
   readonly #env: CommandEnv
   readonly #latches: Latches
+  readonly #deadlines: Deadlines
   readonly #metrics: SchedulerMetrics
   readonly #startWriteTimer: () => WriteTimer
   readonly #admission: CommandAdmission
@@ -167,6 +178,7 @@ export class CommandScheduler {
       maxKeyBytes: options.maxKeyBytes,
     }
     this.#latches = createLatches(options.latchSlotCount)
+    this.#deadlines = new Deadlines(clock)
     this.#metrics = schedulerMetrics(deps.telemetry)
     this.#startWriteTimer = createWriteTimerFactory(deps)
     this.#admission = new CommandAdmission(deps, options, this.#metrics)
@@ -279,7 +291,7 @@ export class CommandScheduler {
         job,
         options,
         startedAt,
-        waits: { latchesMs: 0, snapshotMs: 0, readMs: 0, flowControlMs: 0, raftMs: 0 },
+        waits: new WaitTimes(),
         resolve,
         reject,
         target: job.kv,
@@ -539,10 +551,9 @@ export class CommandScheduler {
    * Kv responds. Otherwise another command could act on a snapshot without this write, which may still be applied.
    */
   #respondAtDeadline<R>(task: Task<R>): Timer | undefined {
-    const { clock } = this.#deps
     const { deadline } = task.options
     if (deadline === undefined) return undefined
-    return clock.after(deadline - clock.now(), () => {
+    return this.#deadlines.at(deadline, () => {
       task.reject(new WriteOutcomeUnknownError(task.job.kv.regionId, 'deadline'))
       this.#markResponded(task)
     })
@@ -617,7 +628,7 @@ export class CommandScheduler {
     const { slowWrites } = this.#deps
     // If the caller already has its response, it did not experience this latency.
     if (slowWrites === undefined || hasResponded || durationMs < slowWrites.thresholdMs) return
-    slowWrites.add({ name: job.name, regionId: job.kv.regionId, startedAt, durationMs, waits })
+    slowWrites.add({ name: job.name, regionId: job.kv.regionId, startedAt, durationMs, waits: { ...waits } })
   }
 
   /**

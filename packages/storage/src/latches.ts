@@ -40,7 +40,11 @@ interface Ticket extends LatchTicket {
   acquiredCount: number
   /** The next ticket in the same wait queue. A ticket is in at most one queue. */
   next: Ticket | undefined
-  readonly onAcquired: () => void
+  /**
+   * Cleared on release. V8 links each outgrown table of a Map to its successor and keeps its entries, so released tickets
+   * survive until a full collection, and would keep their commands alive with them.
+   */
+  onAcquired: (() => void) | undefined
 }
 
 /**
@@ -97,6 +101,7 @@ export function createLatches(slotCount: number): Latches {
   function release(ticket: Ticket): void {
     if (ticket.released) return
     ticket.released = true
+    ticket.onAcquired = undefined
     if (!ticket.held) dequeue(ticket)
     ticket.held = false
     // Transfer every slot before waking any waiter, so that callbacks see a consistent table.
@@ -121,7 +126,7 @@ export function createLatches(slotCount: number): Latches {
     // Determine which tickets to wake before calling any callback, because a woken command may finish synchronously
     // and wake other tickets itself.
     const granted = successors.filter((successor) => successor.held)
-    for (const successor of granted) if (!successor.released) successor.onAcquired()
+    for (const successor of granted) successor.onAcquired?.()
   }
 
   return {

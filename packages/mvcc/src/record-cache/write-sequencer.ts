@@ -2,23 +2,21 @@
 export class WriteSequencer {
   #lastSequence = 0
   /** Sequence numbers of the writes in flight, in ascending order. */
-  readonly #inFlight = new Set<number>()
+  readonly #inFlight: number[] = []
 
   /** Returns the sequence number of a write that starts now. */
   begin(): number {
     this.#lastSequence++
-    this.#inFlight.add(this.#lastSequence)
+    this.#inFlight.push(this.#lastSequence)
     return this.#lastSequence
   }
 
   end(sequence: number): void {
-    this.#inFlight.delete(sequence)
+    this.#inFlight.splice(this.#inFlight.indexOf(sequence), 1)
   }
 
   /** All writes up to this sequence number have completed, so a snapshot taken now includes them. */
   get completedSequence(): number {
-    if (this.#inFlight.size === 0) return this.#lastSequence
-    const [oldest] = this.#inFlight
-    return oldest! - 1
+    return this.#inFlight.length === 0 ? this.#lastSequence : this.#inFlight[0]! - 1
   }
 }

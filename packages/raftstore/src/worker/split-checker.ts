@@ -58,7 +58,7 @@ export async function scanForSplit(
     let cfBytes = 0
     let cfKeys = 0
     try {
-      for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {
+      for (let found = cursor.seekToFirst(); found === true || (await found); found = cursor.next()) {
         const last = points.at(-1)
         const reachedSplitThreshold =
           cfBytes - (last?.sizeBytes ?? 0) >= options.splitBytes || cfKeys - (last?.keyCount ?? 0) >= options.splitKeys
