@@ -24,9 +24,12 @@ export class BlockReader {
     return this.#deps.cache.get(location.slot, location.offset) ?? this.#load(location)
   }
 
-  /** Like `read`, but does not fill the cache. For blocks that are read only once. */
-  async readOnce(location: BlockLocation): Promise<Uint8Array> {
-    return this.#deps.cache.get(location.slot, location.offset) ?? (await this.#fetch(location))
+  /**
+   * Like `read`, but does not fill the cache. For blocks that are read only once.
+   * @param buffer used for the read if it is large enough, so the result may be a view of it
+   */
+  async readOnce(location: BlockLocation, buffer?: Uint8Array): Promise<Uint8Array> {
+    return this.#deps.cache.get(location.slot, location.offset) ?? (await this.#fetch(location, buffer))
   }
 
   async #load(location: BlockLocation): Promise<Uint8Array> {
@@ -39,11 +42,14 @@ export class BlockReader {
    * Reads a block from disk. The caller must pin the file with `LogFile.acquire` before awaiting anything, so
    * that a purge cannot remove the file during the read.
    */
-  async #fetch({ slot, offset, storedBytes, isCompressed }: BlockLocation): Promise<Uint8Array> {
+  async #fetch(
+    { slot, offset, storedBytes, isCompressed }: BlockLocation,
+    buffer: Uint8Array = emptyBytes,
+  ): Promise<Uint8Array> {
     // An empty block is not stored: all its entries are empty.
     if (storedBytes === 0) return emptyBytes
     const file = this.#deps.files.at(slot)
-    const stored = new Uint8Array(storedBytes)
+    const stored = storedBytes <= buffer.length ? buffer.subarray(0, storedBytes) : new Uint8Array(storedBytes)
     const readBytes = await file.handle.readAt(stored, offset)
     if (readBytes < storedBytes) {
       throw new RaftLogCorruptionError(

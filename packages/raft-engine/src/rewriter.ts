@@ -74,6 +74,11 @@ interface WrittenChunk {
  */
 export class Rewriter {
   readonly #deps: RewriterDeps
+  /**
+   * A whole block is read for each live entry. Allocating all those blocks would trigger several full garbage
+   * collections per purge.
+   */
+  readonly #readBuffer = new Uint8Array(KiB(256))
   #unsyncedBytes = 0
   #nextGroupId = 1
 
@@ -254,14 +259,18 @@ export class Rewriter {
 
   async #readPayloads(entries: readonly PlannedEntry[]): Promise<Uint8Array[]> {
     const payloads: Uint8Array[] = []
+    const copies = new Uint8Array(entries.reduce((sum, { entryBytes }) => sum + entryBytes, 0))
+    let end = 0
     let block: Uint8Array | undefined
     let previous: PlannedEntry | undefined
     for (const row of entries) {
       if (block === undefined || previous!.slot !== row.slot || previous!.blockOffset !== row.blockOffset) {
-        block = await this.#deps.blocks.readOnce({ ...row, offset: row.blockOffset })
+        block = await this.#deps.blocks.readOnce({ ...row, offset: row.blockOffset }, this.#readBuffer)
       }
       previous = row
-      payloads.push(block.subarray(row.entryOffset, row.entryOffset + row.entryBytes))
+      copies.set(block.subarray(row.entryOffset, row.entryOffset + row.entryBytes), end)
+      payloads.push(copies.subarray(end, end + row.entryBytes))
+      end += row.entryBytes
     }
     return payloads
   }

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import {
   assert,
   type ColumnFamily,
@@ -17,6 +18,8 @@ import type { SyncMarker } from './sync-marker.ts'
 
 /** Maximum changes per write group. Passing a change to the binding costs about 3 us on the event loop. */
 const maxGroupChangeCount = 1024
+/** A larger batch is passed to the binding in slices, so that it does not block the event loop. */
+const changesPerSlice = 4096
 /** Maximum size of a write group, as in RocksDB. The last batch added may take the group over this limit. */
 const maxGroupBytes = MiB(1)
 /** A commit fails its conflict check if its memtable was flushed after the commit was staged. It is then repeated. */
@@ -193,7 +196,9 @@ export class WriteQueue {
     const transaction = new database.native.Transaction(handles.default, { disableSnapshot: true })
     const { id } = transaction
     try {
-      for (const change of changes) {
+      for (let index = 0; index < changes.length; index++) {
+        if (index > 0 && index % changesPerSlice === 0) await setImmediate()
+        const change = changes[index]!
         if (change.type === 'put') handles[change.cf].putSync(change.key as NativeKey, change.value, id)
         else handles[change.cf].removeSync(change.key as NativeKey, id)
       }

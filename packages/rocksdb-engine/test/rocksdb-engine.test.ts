@@ -164,3 +164,23 @@ it('names the pinned version of the binding in its error', async () => {
   const { default: manifest } = await import('../package.json', { with: { type: 'json' } })
   expect(manifest.dependencies['@harperfast/rocksdb-js']).toBe(bindingVersion)
 })
+
+it('applies a huge batch atomically, although the event loop runs meanwhile', async () => {
+  const seen: number[] = []
+  let isDone = false
+  const written = engine
+    .write(
+      Array.from({ length: 40_000 }, (_, index) => put(index)),
+      unsynced,
+    )
+    .then(() => {
+      isDone = true
+    })
+  while (!isDone) {
+    await new Promise(setImmediate)
+    seen.push((await engine.getMany('default', [key(0), key(39_999)])).filter(Boolean).length)
+  }
+  await written
+  expect(seen).not.toContain(1)
+  expect(seen.length).toBeGreaterThan(5)
+})

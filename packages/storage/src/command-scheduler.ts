@@ -32,8 +32,8 @@ import {
   type PlainWriteOptions,
 } from './command-scheduler-options.ts'
 import type { KeyGuard } from './concurrency-manager.ts'
-import { CommandCancelledError } from './errors.ts'
 import { Deadlines } from './deadlines.ts'
+import { CommandCancelledError } from './errors.ts'
 import { createLatches, type Latches, type LatchTicket } from './latches.ts'
 import { beginLockRemoval, wakeUpWaiters } from './lock-release.ts'
 import { createWriteTimerFactory, type WriteTimer } from './raft-metrics.ts'

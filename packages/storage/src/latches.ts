@@ -62,9 +62,10 @@ export function createLatches(slotCount: number): Latches {
 
   function slotsOf(keys: readonly Uint8Array[]): readonly number[] {
     if (keys.length === 1) return [hashKey(keys[0]!) & mask]
-    const slotIndexes = new Set<number>()
-    for (const key of keys) slotIndexes.add(hashKey(key) & mask)
-    return [...slotIndexes].sort((left, right) => left - right)
+    const unique: number[] = []
+    for (const index of new Int32Array(keys.map((key) => hashKey(key) & mask)).sort())
+      if (index !== unique.at(-1)) unique.push(index)
+    return unique
   }
 
   /** Acquires slots in order. At the first one that is not free, enqueues the ticket. */

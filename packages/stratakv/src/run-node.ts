@@ -10,6 +10,7 @@ import {
   StorageNode,
   type UnknownKey,
 } from '@stratakv/server'
+import type { Profiler } from '@stratakv/status-server'
 import { pinoLogger } from '@stratakv/telemetry'
 import type { Plugin } from './node-modules.ts'
 import type { StoreReady } from './supervisor/supervised-store.ts'
@@ -67,6 +68,12 @@ export async function runNode({
   }
   let reason: string
   try {
+    // Starting the profiler pauses the process, and for longer under load. Its module logs a failure.
+    if (config['continuous-profiling.enable' as keyof Config])
+      await node
+        .module<Profiler>('profiler')
+        .get()
+        .catch(() => {})
     const endpoints = await node.serve()
     const storeReady: StoreReady = {
       storeId: node.store.storeId,
