@@ -12,6 +12,9 @@ import (
 	"time"
 )
 
+// checksumKeys is the size of the range of one raw-checksum operation.
+const checksumKeys = 1000
+
 // Result is one line of output.
 type Result struct {
 	OpsPerSecond  float64 `json:"opsPerSecond"`
@@ -161,6 +164,20 @@ func newOperation(o options, server Server) (run operation, isLoad bool, err err
 			found, err := server.BatchGet(ctx, keys)
 			for at := 0; err == nil && at < len(keys); at++ {
 				err = checkSize(found[at], value)
+			}
+			return 0, err
+		}, false, nil
+	case "raw-checksum":
+		store, ok := server.(*strata)
+		if !ok {
+			return nil, false, fmt.Errorf("%s has no checksums", o.target)
+		}
+		keyCount := min(checksumKeys, o.records)
+		return func(ctx context.Context, index int, _ []byte) (int, error) {
+			start := min(index, o.records-keyCount)
+			sum, err := store.raw.Checksum(ctx, keyOf(start), keyOf(start+keyCount))
+			if err == nil && sum.TotalKvs != uint64(keyCount) {
+				err = fmt.Errorf("the checksum covers %d keys, not %d", sum.TotalKvs, keyCount)
 			}
 			return 0, err
 		}, false, nil

@@ -50,6 +50,8 @@ func newYcsbRun(o options, server Server) (*ycsbRun, error) {
 		"writeallfields":      "true",
 	})
 	settings.Merge(properties.LoadMap(mix))
+	// go-ycsb's zipfian distribution includes its upper bound, which would be a record that was never loaded.
+	settings.MustSet("insertcount", strconv.Itoa(o.records-1))
 	measurement.InitMeasure(settings)
 	workload, err := ycsb.GetWorkloadCreator("core").Create(settings)
 	return &ycsbRun{workload: workload, server: server, codec: util.NewRowCodec(settings), isLoad: name == "load"}, err

@@ -8,6 +8,7 @@ import { flowControlBench } from './flow-control/flow-control.ts'
 import { idleRegionsBench } from './idle-regions/idle-regions.ts'
 import { coresBench } from './kv/cores.ts'
 import { kvBench } from './kv/kv.ts'
+import { pausesBench } from './kv/pauses.ts'
 import { ycsbBench } from './kv/ycsb.ts'
 import { leaderBalanceBench } from './leader-balance/leader-balance.ts'
 import { leaderReturnBench } from './leader-return/leader-return.ts'
@@ -28,6 +29,7 @@ export const benches: readonly Bench[] = [
   kvBench,
   ycsbBench,
   coresBench,
+  pausesBench,
   scaleBench,
   apiV2Bench,
   firstMinuteBench,

@@ -15,11 +15,11 @@ const regionCount = 8
 const callerCount = 256
 
 /**
- * `raw-batch-get` of small values is bound by the server: it reads 100 keys per request, and the client does little.
- * `txn-rmw` shows what smaller batches per store cost.
+ * `raw-checksum` is bound by the server: it reads 1,000 keys per request, and the client does little. `txn-rmw` shows
+ * what smaller batches per store cost.
  */
 const workloads = [
-  { operation: 'raw-batch-get', load: 'load', valueBytes: 16 },
+  { operation: 'raw-checksum', load: 'load', valueBytes: 16 },
   { operation: 'txn-rmw', load: 'txn-load', valueBytes: 1024 },
 ] as const
 
@@ -42,7 +42,7 @@ export const coresBench: Bench = {
 }
 
 async function run({ report, quick, seed, isSelected }: BenchContext): Promise<void> {
-  const [recordCount, roundCount, durationMs] = quick ? [800, 1, 200] : [20_000, 5, 4000]
+  const [recordCount, roundCount, durationMs] = quick ? [800, 1, 200] : [20_000, 3, 8000]
   // Ratios compare the first with the others.
   const storeCounts = quick ? [2, 1] : [2, 1, 4, 8]
   report.begin({ storeCounts, regionCount, recordCount, callers: callerCount, roundCount, durationMs })
@@ -64,7 +64,7 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
         await spreadRegions(server, recordCount, load === 'txn-load' ? encodeBytes : (key) => key)
         await driver.drive(server, { ...options, operation: load })
         // Each process has its own JIT compiler to warm up.
-        await driver.drive(server, { ...options, durationMs: durationMs * (1 + storeCount) })
+        await driver.drive(server, { ...options, durationMs: (durationMs * (1 + storeCount)) / 2 })
       }
       const results = new RoundResults(servers)
       for (let round = 0; round < roundCount; round++)

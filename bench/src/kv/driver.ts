@@ -8,6 +8,7 @@ export type Operation =
   | 'raw-put'
   | 'raw-scan'
   | 'raw-batch-get'
+  | 'raw-checksum'
   | 'txn-load'
   | 'txn-rmw'
   | 'txn-1pc'

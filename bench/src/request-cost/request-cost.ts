@@ -18,10 +18,10 @@ const callerCounts = [1, 32]
  * do not depend on timing. Lower them when a change makes a request cheaper.
  */
 const budgets: Readonly<Record<string, Readonly<Record<'calls' | 'promises' | 'bytes', number>>>> = {
-  'raw-get': { calls: 1e9, promises: 1e9, bytes: 1e9 },
-  'txn-get': { calls: 1e9, promises: 1e9, bytes: 1e9 },
-  'raw-put': { calls: 1e9, promises: 1e9, bytes: 1e9 },
-  'txn-rmw': { calls: 1e9, promises: 1e9, bytes: 1e9 },
+  'raw-get': { calls: 480, promises: 1, bytes: 15_000 },
+  'txn-get': { calls: 730, promises: 1, bytes: 23_000 },
+  'raw-put': { calls: 1650, promises: 52, bytes: 100_000 },
+  'txn-rmw': { calls: 3850, promises: 64, bytes: 175_000 },
 }
 
 /**

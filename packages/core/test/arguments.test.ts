@@ -33,3 +33,15 @@ describe('checkArgument', () => {
     expect(call).toThrow(expect.objectContaining({ message, argument: message.split(' ')[0] }))
   })
 })
+
+it.each(['object', 'having'] as const)('is.%s gives the same results once it is compiled', (kind) => {
+  const create = () => is[kind]<{ 'a"b': number; c?: string }>({ 'a"b': is.anyNumber, c: is.optional(is.string) })
+  const compiled = create()
+  for (let call = 0; call < 1000; call++) compiled({ 'a"b': 1 })
+  const valid = { 'a"b': 1 }
+  for (const value of [
+    ...[valid, { ...valid, c: 'x' }, { ...valid, c: 1 }, { ...valid, d: 1 }, { ...valid, d: undefined }, {}],
+    ...[null, undefined, 1, [], Object.assign([], valid), Object.create(valid), Object.assign(() => {}, valid)],
+  ])
+    expect(compiled(value)).toEqual(create()(value))
+})

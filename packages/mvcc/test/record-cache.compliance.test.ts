@@ -2,7 +2,7 @@ import { noTelemetry } from '@stratakv/core'
 import { kvEngineCompliance } from '@stratakv/core/compliance'
 import { createMemoryEngine, scriptedFlowControlFactors } from '@stratakv/memory'
 import { openRecordCache } from '@stratakv/mvcc'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 
 const ascii = (text: string) => new TextEncoder().encode(text)
 
@@ -29,4 +29,16 @@ it("passes through the engine's flow control signals", () => {
   const engine = Object.assign(createMemoryEngine(), { flowControlFactors })
   const cache = openRecordCache({ engine, telemetry: noTelemetry() }, { maxBytes: 100_000 })
   expect(cache.flowControlFactors).toBe(flowControlFactors)
+})
+
+it('marks a lock as an insert only if it knows that the key has none', async () => {
+  const engine = createMemoryEngine()
+  const write = vi.spyOn(engine, 'write')
+  const cache = openRecordCache({ engine, telemetry: noTelemetry() }, { maxBytes: 100_000 })
+  const snapshot = cache.snapshot()
+  await snapshot.get('lock', ascii('read'))
+  snapshot.release()
+  const put = (key: string) => ({ type: 'put', cf: 'lock', key: ascii(key), value: ascii('lock') }) as const
+  await cache.write([put('read'), put('unknown'), put('read')], { sync: false })
+  expect(write.mock.lastCall![0]).toEqual([{ ...put('read'), isInsert: true }, put('unknown'), put('read')])
 })

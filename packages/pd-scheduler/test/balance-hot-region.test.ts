@@ -4,11 +4,12 @@ import { balanceRegions } from '../src/balance.ts'
 import { InvalidSchedulerError } from '../src/errors.ts'
 import type { FlowKind } from '../src/flow/region-flows.ts'
 import type { OperatorPlan } from '../src/operator-plan.ts'
+import { isHealthyAndReplicated } from '../src/region-health.ts'
 import { balanceHotRegionScheduler } from '../src/schedulers/balance-hot-region.ts'
 import { grantHotRegionScheduler } from '../src/schedulers/grant-hot-region.ts'
 import { shuffleHotRegionScheduler } from '../src/schedulers/shuffle-hot-region.ts'
 import { region, report } from './sample-regions.ts'
-import { peersOf, type SampleView, sampleView } from './sample-view.ts'
+import { peersOf, type SampleView, sampleStore, sampleView } from './sample-view.ts'
 
 /** A region with traffic, in bytes and keys per second. The first peer is the leader. */
 interface RegionTraffic {
@@ -223,4 +224,21 @@ describe('grant-hot-region and shuffle-hot-region', () => {
     expect([...targets].sort()).toEqual([4, 5])
     expect(() => shuffleHotRegionScheduler.create({ limit: 0 })).toThrow(InvalidSchedulerError)
   })
+})
+
+it('equally busy regions are hot, and may move between the stores of a single machine', () => {
+  const view = sampleView(2, { locationLabels: ['host'], isolationLevel: 'host' })
+  for (const id of [1, 2]) view.table.set(id, sampleStore(id, { labels: [{ key: 'host', value: 'a' }] }))
+  for (let round = 0; round < 4; round++)
+    for (const id of [10, 11, 12, 13]) {
+      const of = { ...region(id, [`k${id}`, `k${id + 1}`]), peers: peersOf('1') }
+      const traffic = { queries: { get: 6000 }, keysRead: 6000, bytesRead: 60_000, intervalStart: 0, intervalEnd: 6 }
+      view.flows.record(view.reported.report(report(of, traffic)).state)
+    }
+  expect(view.flows.isHot(10, 3)).toBe(true)
+  expect(view.flows.load('read', 'leader', 1).queries).toBe(4000)
+  expect(isHealthyAndReplicated(view.reported.byId(10)!, view)).toBe(true)
+  // With a second machine, a single replica is too few.
+  view.table.set(3, sampleStore(3, { labels: [{ key: 'host', value: 'b' }] }))
+  expect(isHealthyAndReplicated(view.reported.byId(10)!, view)).toBe(false)
 })
