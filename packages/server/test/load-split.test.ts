@@ -36,7 +36,11 @@ describe('load-based splitting', () => {
     ['writes', ({ raw }, index) => raw.put(keyOf(index), 'v')],
     ['reads of missing keys', ({ raw }, index) => raw.get(`${keyOf(index)}-missing`)],
   ])('splits at a stored key that divides the %s evenly', async (_, request) => {
-    expect((await run(request)).keys).toEqual(nearTheMiddle)
+    expect((await run(request, { overrides: { 'storage.stores-per-disk': 2 } })).keys).toEqual(nearTheMiddle)
+  })
+
+  it('does not split a lone store for writes', async () => {
+    expect((await run(({ raw }, index) => raw.put(keyOf(index), 'v'))).keys).toEqual([])
   })
 
   it('keeps all versions of a key together, at a boundary that clients can decode', async () => {

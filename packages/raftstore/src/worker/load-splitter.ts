@@ -5,6 +5,11 @@ import { type KeySample, KeySampler } from './key-sampler.ts'
 export interface LoadSplitOptions {
   /** `split.qps-threshold`, in requests per second. 0: no limit. */
   readonly qpsThreshold: number
+  /**
+   * True if other stores share this machine. Writes count towards `qpsThreshold` only then, or if the region has other
+   * replicas. On a lone store, a split would only make its write batches smaller. TiKV never counts writes.
+   */
+  readonly sharesMachine: boolean
   /** `split.byte-threshold`, in bytes read per second. 0: no limit. */
   readonly byteThreshold: number
   /** `split.detect-times`: for how many consecutive one-second checks a region must exceed a threshold. */
@@ -23,7 +28,7 @@ export interface LoadSource {
   readonly region: Region
   readonly isLeader: boolean
   readonly bytesRead: number
-  readonly queries: { readonly total: number } | undefined
+  readonly queries: { readonly total: number; readonly reads: number } | undefined
   keySampler: KeySampler | undefined
 }
 
@@ -35,6 +40,7 @@ const maxCandidateCount = 64
 
 interface Load {
   readonly queries: number
+  readonly reads: number
   readonly bytesRead: number
   readonly version: number
   /** Consecutive checks at which the region exceeded a threshold. */
@@ -65,20 +71,23 @@ export class LoadSplitter<Source extends LoadSource> {
     const busy: Source[] = []
     for (const replica of replicas) {
       if (replica.queries === undefined) continue
-      const [queries, bytesRead, version] = [replica.queries.total, replica.bytesRead, replica.region.epoch.version]
-      const last = this.#loads.get(replica) ?? { queries: 0, bytesRead, version, hotCount: 0 }
+      const { total: queries, reads } = replica.queries
+      const [bytesRead, version] = [replica.bytesRead, replica.region.epoch.version]
+      const last = this.#loads.get(replica) ?? { queries: 0, reads: 0, bytesRead, version, hotCount: 0 }
       const queryCount = queries - last.queries
       if (queryCount === 0 && replica.keySampler === undefined) continue
       if (isHeartbeatDue && exceeds(queryCount, busyQueryRate)) busy.push(replica)
+      const countsWrites = options.sharesMachine || replica.region.peers.length > 1
       const isOverThreshold =
-        exceeds(queryCount, options.qpsThreshold) || exceeds(bytesRead - last.bytesRead, options.byteThreshold)
+        exceeds(countsWrites ? queryCount : reads - last.reads, options.qpsThreshold) ||
+        exceeds(bytesRead - last.bytesRead, options.byteThreshold)
       const isHot = isOverThreshold && queryCount > 0 && replica.isLeader && version === last.version
       const samples = replica.keySampler?.samples
       const isDone = last.hotCount >= options.detectCount && samples!.length >= options.minSampleCount
       const position = isHot && isDone ? chooseSplitPosition(samples!, options) : undefined
       if (position !== undefined) splits.push({ replica, position })
       const hotCount = isHot && !isDone ? last.hotCount + 1 : 0
-      this.#loads.set(replica, { queries, bytesRead, version, hotCount })
+      this.#loads.set(replica, { queries, reads, bytesRead, version, hotCount })
       replica.keySampler = hotCount === 0 ? undefined : (replica.keySampler ?? new KeySampler(this.#deps.random))
       replica.keySampler?.setRate(options.samplesPerCheck, queryCount)
     }

@@ -10,10 +10,12 @@ export const queryKindCheck = is.oneOf(...kinds)
 /** Counts client requests by kind. */
 export class QueryCounter {
   total = 0
+  reads = 0
   readonly #counts = kinds.map(() => 0)
 
   add(kind: QueryKind): void {
     this.total++
+    if (kind === 'get' || kind === 'scan') this.reads++
     this.#counts[kinds.indexOf(kind)]!++
   }
 

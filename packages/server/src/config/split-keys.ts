@@ -15,7 +15,7 @@ export const splitKeys = {
     integer(
       3000,
       { min: 0, max: 1_000_000_000 },
-      'A region is split if it keeps receiving more requests per second than this. TiKV counts only reads; here writes count too, because they share the core of the store. 0 = no limit.',
+      'A region is split if it keeps receiving more requests per second than this. TiKV counts only reads; here writes count too if the region has other replicas or the machine has several stores. 0 = no limit.',
     ),
   ),
   'split.byte-threshold': online(
@@ -46,9 +46,12 @@ export const splitKeys = {
   ),
 }
 
-export function loadSplitOptions(config: ConfigValues<typeof splitKeys>): LoadSplitOptions {
+export function loadSplitOptions(
+  config: ConfigValues<typeof splitKeys> & { 'storage.stores-per-disk': number },
+): LoadSplitOptions {
   return {
     qpsThreshold: config['split.qps-threshold'],
+    sharesMachine: config['storage.stores-per-disk'] > 1,
     byteThreshold: config['split.byte-threshold'],
     detectCount: config['split.detect-times'],
     samplesPerCheck: config['split.sample-num'],
