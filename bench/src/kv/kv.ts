@@ -100,6 +100,14 @@ async function compare(comparison: Comparison): Promise<void> {
     const common = { recordCount, valueBytes, durationMs }
     for (const server of servers) {
       await driver.drive(server, { ...common, operation: workload.load, callerCount: loadCallerCount, seed })
+      // Not measured: fills the caches, and lets the JIT compiler finish.
+      const warmUp = {
+        operation: workload.name,
+        callerCount: loadCallerCount,
+        durationMs: 2 * durationMs,
+        seed: seed - 1,
+      }
+      await driver.drive(server, { ...common, ...warmUp })
     }
     const results = callerCounts.map(() => new RoundResults(servers))
     for (let round = 0; round < roundCount; round++) {
