@@ -30,7 +30,8 @@ const optionsCheck = is.options<ProfilerOptions>({
 
 /**
  * Delay before the profiler starts. Starting it blocks the process once for about 100 ms. After this delay, the first
- * requests have been served, but other stores have not yet transferred leaders to this store.
+ * requests have been served, but other stores have not yet transferred leaders to this store. `stratakv server` does
+ * not wait: it starts the profiler before it serves requests.
  */
 const startDelayMs = 3000
 
