@@ -3,6 +3,8 @@ import { StrataError, systemClock } from '@stratakv/core'
 import { configSchema } from '@stratakv/server'
 import { Command } from 'commander'
 import { ProgressLine } from './progress-line.ts'
+import { listExtraStores } from './supervisor/machine-directory.ts'
+import { storeDirectory } from './supervisor/store-configs.ts'
 
 interface DoctorFlags {
   readonly dataDir?: string
@@ -45,6 +47,8 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
     })
     progressLine.end()
     process.stdout.write(flags.json ? `${formatDoctorJson(report)}\n` : formatDoctorReport(report))
+    for (const number of await listExtraStores(directory))
+      process.stderr.write(`note: another store was not checked; use --data-dir ${storeDirectory(directory, number)}\n`)
     const isHealthy = report.findings.every(({ severity }) => severity === 'info')
     process.exitCode = isHealthy ? doctorExitCodes.healthy : doctorExitCodes.findings
   } catch (error) {

@@ -95,8 +95,19 @@ describe('stratakv server --stores', () => {
     expect(await again.stop('SIGTERM')).toMatchObject({ code: 0 })
 
     await rename(join(dataDir, 'store-2'), join(directory, 'elsewhere'))
-    const { code, stderr } = await NodeProcess.run({ command, flags: flagsWith() })
-    expect([code, stderr]).toEqual([1, expect.stringContaining('store-2 is missing')])
+    await using degraded = await start()
+    await degraded.logged('store-2 is missing')
+    expect([storesOf(degraded).length, existsSync(join(dataDir, 'store-2'))]).toEqual([1, false])
+    await using client = await connect({ pd: [degraded.pd] })
+    expect(await client.raw.get(keys[99]!)).toBeDefined()
+  })
+
+  it('kills a hung store when a second signal ends the shutdown', async () => {
+    await using node = await NodeProcess.start({ command, flags: [...anyPorts, '--memory', '--stores', '2'] })
+    process.kill(storesOf(node)[1]!.pid, 'SIGSTOP')
+    void node.stop('SIGTERM')
+    await node.logged('shutting down')
+    expect(await node.stop('SIGTERM')).toMatchObject({ code: 143 })
   })
 
   it('loses nothing when the number of stores changes, even if that is interrupted', { tags: ['long'] }, async () => {

@@ -1,5 +1,5 @@
 import { PdHttpClient } from '@stratakv/client/pd-http'
-import { type Logger, StrataError, systemClock } from '@stratakv/core'
+import { type Logger, systemClock } from '@stratakv/core'
 import type { Dashboard } from '@stratakv/dashboard'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import {
@@ -31,11 +31,6 @@ export interface RunMachineOptions {
   readonly storeCount: number
   /** Flags to pass on to each store process. */
   readonly storeFlags: readonly string[]
-}
-
-/** The directory of a store that has served requests is gone. */
-class StoreDirectoryMissingError extends StrataError {
-  readonly code = 'STRATAKV_STORE_DIRECTORY_MISSING'
 }
 
 /** Time for a store to close its engine, beyond `server.graceful-shutdown-timeout`. */
@@ -103,9 +98,11 @@ class Supervisor {
     const endpoints = await this.#openPd()
     const http = new PdHttpClient({ endpoints, ...clientTlsOptions(this.#config) })
     const pd = new MachinePd({ ...this.#deps, http })
+    const missing = await this.#findMissing()
     const existing = await this.#reconcile(pd)
     const surplus = existing.filter((number) => number > storeCount).sort((left, right) => right - left)
-    const storeNumbers = [...wanted, ...surplus]
+    const kept = wanted.filter((number) => !missing.includes(number))
+    const storeNumbers = [...kept, ...surplus]
     const configs = storeConfigs(this.#config, { host: this.#state.host, storeNumbers })
     const start = (index: number) =>
       this.#start(storeNumbers[index]!, { ...configs[index]!, 'pd.endpoints': endpoints })
@@ -114,10 +111,10 @@ class Supervisor {
     await pd.isolateHosts()
     const ready = [first, ...(await Promise.all(storeNumbers.slice(1).map((_, index) => start(index + 1))))]
     await this.#save({ storeCount })
-    printBanner(this.#formatBanner(endpoints, ready.slice(0, storeCount)), this.#deps.logger)
+    printBanner(this.#formatBanner(endpoints, kept, ready), this.#deps.logger)
     const failed = [...this.#stores.values()].map(({ lost }) => lost).concat(this.#pd?.failed ?? [])
     const removeSurplus = async () => {
-      for (const [index, number] of surplus.entries()) await this.#remove(pd, number, ready[storeCount + index]!)
+      for (const [index, number] of surplus.entries()) await this.#remove(pd, number, ready[kept.length + index]!)
       return this.#aborted()
     }
     throw await Promise.race([...failed, removeSurplus()])
@@ -195,15 +192,25 @@ class Supervisor {
     return [config['embedded-pd.advertise-addr'] || address.replace(/^(0\.0\.0\.0|\[::\]):/, 'localhost:')]
   }
 
+  /**
+   * Returns the stores whose directories are gone. They are left out, and the rest of the machine still starts: its
+   * data stays available, and PD must be up to remove a lost store.
+   */
+  async #findMissing(): Promise<number[]> {
+    if (this.#directory === undefined) return []
+    const existing = await listExtraStores(this.#directory)
+    const missing = Array.from({ length: this.#state.storeCount - 1 }, (_, index) => index + 2).filter(
+      (number) => !existing.includes(number) && !(number in this.#state.removing),
+    )
+    const advice = 'restore it, or first remove its store from PD and then create an empty directory in its place'
+    for (const number of missing)
+      this.#deps.logger.error(`${storeDirectory(this.#directory, number)} is missing, so its store is down: ${advice}`)
+    return missing
+  }
+
   /** Finishes or cancels the removals of the last run. Returns the numbers of the extra stores that have data. */
   async #reconcile(pd: MachinePd): Promise<number[]> {
     if (this.#directory === undefined) return []
-    const existing = await listExtraStores(this.#directory)
-    for (let number = 2; number <= this.#state.storeCount; number++) {
-      if (existing.includes(number) || number in this.#state.removing) continue
-      const advice = 'restore it, or remove its store from PD and create an empty directory in its place'
-      throw new StoreDirectoryMissingError(`${storeDirectory(this.#directory, number)} is missing: ${advice}`)
-    }
     for (const [key, store] of Object.entries(this.#state.removing)) {
       const number = Number(key)
       const isWanted = number <= this.#options.storeCount
@@ -256,11 +263,12 @@ class Supervisor {
     if (this.#directory !== undefined) await writeMachineState(this.#directory, this.#state)
   }
 
-  #formatBanner(endpoints: readonly string[], stores: readonly StoreReady[]): string {
+  #formatBanner(endpoints: readonly string[], numbers: readonly number[], ready: readonly StoreReady[]): string {
+    const stores = ready.slice(0, numbers.length)
     const scheme = this.#config['security.cert-path'] === '' ? 'http' : 'https'
     const lines = stores.map(({ storeId, address, statusAddress }, index) => {
       const metrics = statusAddress === undefined ? '' : `${scheme}://${statusAddress}/metrics, `
-      return `  ${`store ${storeId}`.padEnd(18)} ${address}      ${metrics}process ${this.#stores.get(index + 1)!.pid}`
+      return `  ${`store ${storeId}`.padEnd(18)} ${address}      ${metrics}process ${this.#stores.get(numbers[index]!)!.pid}`
     })
     return `
 StrataKV is ready (cluster ${stores[0]!.clusterId}, ${stores.length} store${stores.length === 1 ? '' : 's'})

@@ -59,7 +59,7 @@ export function storeConfigs(config: Config, { host, storeNumbers }: Machine): C
     memoryBudgets(shared)
   } catch (cause) {
     if (!(cause instanceof ConfigValueError)) throw cause
-    const expected = `enough for ${count} stores and ${formatSize(supervisorBytes)} for PD; the share of one store is too small (${cause.message})`
+    const expected = `enough for ${count} stores: ${formatSize(supervisorBytes)} for PD, plus ${count} times the minimum of one store (${cause.message})`
     throw new ConfigValueError('memory-usage-limit', formatSize(limitBytes), expected)
   }
   const configs = storeNumbers.map((number): Config => {

@@ -78,7 +78,10 @@ export class SupervisedStore {
     // A second SIGTERM would end the shutdown at once.
     if (!this.#stopping.signal.aborted) child?.kill('SIGTERM')
     this.#stopping.abort()
-    const timer = this.#deps.clock.after(this.#options.maxStopMs, () => child?.kill('SIGKILL'))
+    const timer = this.#deps.clock.after(this.#options.maxStopMs, () => {
+      this.#deps.logger.error('killing a store process that does not shut down', { store: this.name })
+      child?.kill('SIGKILL')
+    })
     const error = await this.#finished
     timer.cancel()
     return child && error
@@ -113,6 +116,9 @@ export class SupervisedStore {
     const args = [...nodeArgs, process.argv[1]!, 'server', '--supervised', '--config', '-', ...flags]
     const child = spawn(process.execPath, args, { stdio: ['pipe', 'inherit', 'inherit', 'ipc'], detached: true })
     this.#child = child
+    // A hung process would not notice that the channel has closed.
+    const kill = () => child.kill('SIGKILL')
+    process.setMaxListeners(process.getMaxListeners() + 1).once('exit', kill)
     // A failure to start the process or to write to it is reported through its exit.
     child.stdin?.on('error', () => {}).end(config)
     child.on('message', (message: { readonly storeReady?: StoreReady } | null) => {
@@ -126,6 +132,7 @@ export class SupervisedStore {
       child.once('exit', (code, signal) => resolve(`${code ?? signal}`))
     }).finally(() => {
       this.#child = undefined
+      process.off('exit', kill).setMaxListeners(process.getMaxListeners() - 1)
     })
   }
 }
