@@ -77,7 +77,7 @@ async function spread(node: NodeProcess) {
 }
 
 describe('stratakv server --stores', () => {
-  it('restarts a crashed store, and leaves no process behind when it is killed', { timeout: 180_000 }, async () => {
+  it('restarts a crashed store, and leaves no process behind when it is killed', { tags: ['long'] }, async () => {
     await using node = await start('--stores', '2')
     const { stores } = await http(node).get<PdStores>('/stores')
     expect(new Set(stores!.map(({ store }) => store.labels![0]!.value)).size).toBe(1)
