@@ -1,7 +1,7 @@
 import { GiB, MiB } from '@stratakv/core'
 import { type ConfigInput, configSchema } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
-import { parseStoreCount, storeConfigs } from '../src/supervisor/store-configs.ts'
+import { checkPortChange, parseStoreCount, storeConfigs } from '../src/supervisor/store-configs.ts'
 
 const config = (values: ConfigInput = {}) => configSchema([]).complete({ 'memory-usage-limit': GiB(8), ...values })
 const derive = (values: ConfigInput, count = 2) =>
@@ -60,4 +60,11 @@ it('--stores auto is limited by the cores and by the memory', () => {
   const counts = [parseStoreCount('auto', config(), 4), parseStoreCount('auto', config(), 64)]
   expect([...counts, parseStoreCount('auto', config({ 'memory-usage-limit': GiB(1) }), 4)]).toEqual([4, 7, 1])
   expect(() => parseStoreCount('0', config())).toThrow('an integer from 1 to 100')
+})
+
+it('rejects new ports that overlap the old ones', () => {
+  const change = (port: number) => () =>
+    checkPortChange(config({ 'server.addr': `127.0.0.1:${port}` }), 2, { port: 3000, storeCount: 2 })
+  for (const port of [2999, 3001]) expect(change(port)).toThrow('3000 to 3001')
+  for (const port of [0, 2998, 3000, 3002]) expect(change(port)).not.toThrow()
 })

@@ -17,6 +17,8 @@ export interface MachineState {
   readonly host: string
   /** The last value of `--stores`. */
   readonly storeCount: number
+  /** The advertised port of the first store at the last start. */
+  readonly port?: number
   /** The stores whose removal has begun, by number. */
   readonly removing: Readonly<Record<number, RemovedStore>>
 }

@@ -22,7 +22,7 @@ import {
   writeMachineState,
 } from './machine-directory.ts'
 import { MachinePd } from './machine-pd.ts'
-import { storeConfigs, storeDirectory, storeName } from './store-configs.ts'
+import { advertisedPort, checkPortChange, storeConfigs, storeDirectory, storeName } from './store-configs.ts'
 import { type StoreReady, SupervisedStore } from './supervised-store.ts'
 
 export interface RunMachineOptions {
@@ -95,6 +95,7 @@ class Supervisor {
     // Report a wrong configuration before anything is written.
     storeConfigs(this.#config, { host: 'host', storeNumbers: wanted })
     await this.#openDirectory()
+    checkPortChange(this.#config, Math.max(storeCount, this.#state.storeCount), this.#state)
     const endpoints = await this.#openPd()
     const http = new PdHttpClient({ endpoints, ...clientTlsOptions(this.#config) })
     const pd = new MachinePd({ ...this.#deps, http })
@@ -110,7 +111,7 @@ class Supervisor {
     const first = await start(0)
     await pd.isolateHosts()
     const ready = [first, ...(await Promise.all(storeNumbers.slice(1).map((_, index) => start(index + 1))))]
-    await this.#save({ storeCount })
+    await this.#save({ storeCount, port: advertisedPort(this.#config) })
     printBanner(this.#formatBanner(endpoints, kept, ready), this.#deps.logger)
     const failed = [...this.#stores.values()].map(({ lost }) => lost).concat(this.#pd?.failed ?? [])
     const removeSurplus = async () => {

@@ -102,3 +102,22 @@ function checkPorts(config: Config, stores: readonly Config[]): void {
     }
   }
 }
+
+export const advertisedPort = (config: Config) => portOf(config['server.advertise-addr'] || config['server.addr'])
+
+/**
+ * PD would reject a store that takes the old address of another, and advise removing that other store.
+ * @throws ConfigValueError if the new ports overlap the old ones, but start elsewhere
+ */
+export function checkPortChange(config: Config, count: number, last: { port?: number; storeCount: number }): void {
+  const port = advertisedPort(config)
+  if (!port || !last.port || port === last.port || last.storeCount === 1) return
+  if (port >= last.port + last.storeCount || port + count <= last.port) return
+  const key = config['server.advertise-addr'] ? 'server.advertise-addr' : 'server.addr'
+  const range = `${last.port} to ${last.port + last.storeCount - 1}`
+  throw new ConfigValueError(
+    key,
+    config[key],
+    `port ${last.port}, or ports that do not overlap the old ones (${range})`,
+  )
+}
