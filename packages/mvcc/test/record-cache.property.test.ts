@@ -21,6 +21,8 @@ const keys = Array.from({ length: 10 }, (_, index) => encodeKey(Uint8Array.of(0x
 /** The first keys are raw: their versions are in the column family `default`. */
 const rawVersions = { start: keys[0]!, end: keys[6]! }
 const isRaw = (key: Uint8Array) => keyInRange(key, rawVersions.start, rawVersions.end)
+/** The keys after the raw ones hold the values of transactions, except the last two, which have no timestamp. */
+const hasVersions = (key: Uint8Array) => keyInRange(key, keys[0]!, keys[8]!)
 const maxTimestamp = 12
 const maxSnapshotCount = 5
 const operationCount = 400
@@ -32,13 +34,14 @@ const versionOf = (random: SeededRandom, key: Uint8Array) =>
 function randomChange(random: SeededRandom): KeyChange {
   const key = pick(random, keys)
   const cf = pick(random, ['write', 'write', 'lock', 'default'] as const)
-  const changed = cf === 'write' || (cf === 'default' && isRaw(key)) ? versionOf(random, key) : key
+  const changed = cf === 'write' || (cf === 'default' && hasVersions(key)) ? versionOf(random, key) : key
   if (randomBelow(random, 3) === 0) return { type: 'delete', cf, key: changed }
   return {
     type: 'put',
     cf,
     key: changed,
-    value: new Uint8Array(randomBelow(random, 400)).fill(randomBelow(random, 256)),
+    // Entries of equal size are overwritten in place.
+    value: new Uint8Array(pick(random, [100, randomBelow(random, 400)])).fill(randomBelow(random, 256)),
   }
 }
 
@@ -120,7 +123,7 @@ async function compareScans(random: SeededRandom, cached: EngineSnapshot, plain:
 async function compareValues(random: SeededRandom, cached: EngineSnapshot, plain: EngineSnapshot): Promise<void> {
   const key = pick(random, keys)
   const cf = pick(random, ['lock', 'default'] as const)
-  const sought = cf === 'default' && isRaw(key) ? versionOf(random, key) : key
+  const sought = cf === 'default' && hasVersions(key) ? versionOf(random, key) : key
   const [left, right] = [await cached.get(cf, sought), await plain.get(cf, sought)]
   expect(left && toHex(left)).toBe(right && toHex(right))
 }

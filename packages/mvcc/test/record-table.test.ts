@@ -32,6 +32,24 @@ describe('newest records', () => {
     expect(knownCount).toBeLessThan(KiB(256) / 100)
   })
 
+  it('keep the newest values of a small data set, however often it is updated', () => {
+    const values = new RecordTable({ timestampBytes: 0, maxBytes: KiB(256) })
+    const version = (key: number, ts: number) => appendTs(encodeKey(Uint8Array.of(key)), BigInt(ts))
+    const insert = (key: Uint8Array, fill: number) =>
+      values.insert(values.slotOf(key), key, new Uint8Array(1000).fill(fill))
+    const find = (key: Uint8Array) => values.find(values.slotOf(key), key)
+    insert(version(0, 1), 1)
+    insert(version(1, 1), 1)
+    const first = find(version(1, 1))
+    for (let ts = 2; ts <= 1000; ts++) insert(version(1, ts), ts)
+    // A read of an old version does not evict the newest.
+    insert(version(1, 500), 500)
+    expect(find(version(0, 1))).toMatchObject({ value: new Uint8Array(1000).fill(1) })
+    expect(find(version(1, 1000))).toMatchObject({ value: new Uint8Array(1000).fill(1000) })
+    expect(find(version(1, 999))).toBe('unknown')
+    expect(first).toMatchObject({ value: new Uint8Array(1000).fill(1) })
+  })
+
   it('are not served to snapshots older than the last range delete, even if an earlier write fails during it', () => {
     const records = new RecordTable({ timestampBytes: 0, maxBytes: KiB(256) })
     const [failed, rangeDelete] = [1, 2]

@@ -13,6 +13,7 @@ import {
   type KvEngine,
   keyInRange,
   type MaybePromise,
+  MiB,
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
@@ -43,6 +44,8 @@ const memoryShares = { default: 1 / 2, lock: 1 / 8, write: 3 / 8, raw: 0 }
 const memorySharesWithRaw = { default: 1 / 8, lock: 1 / 8, write: 1 / 4, raw: 3 / 8 }
 /** Fraction of the memory limit for the sorted index of raw keys. */
 const rawIndexShare = 1 / 8
+/** The index is a sorted array, so the cost of an insert grows with its size. */
+const maxRawIndexBytes = MiB(8)
 
 const recordCacheDepsCheck = is.object<RecordCacheDeps>({ engine: is.kvEngine, telemetry: is.telemetry })
 const keyRangeCheck = is.having<KeyRange>({ start: is.bytes, end: is.bytes })
@@ -104,7 +107,8 @@ class CachedEngine implements RecordCache {
     if (engine.approximateKeyCount !== undefined) this.approximateKeyCount = engine.approximateKeyCount.bind(engine)
     if (engine.stats !== undefined) this.stats = engine.stats.bind(engine)
     if (engine.corrupted !== undefined) this.corrupted = engine.corrupted
-    if (rawVersions !== undefined) this.rawIndex = new SortedKeyIndex(maxBytes * rawIndexShare)
+    if (rawVersions !== undefined)
+      this.rawIndex = new SortedKeyIndex(Math.min(maxBytes * rawIndexShare, maxRawIndexBytes))
     const share = rawVersions === undefined ? memoryShares : memorySharesWithRaw
     this.records = {
       default: new RecordTable({ timestampBytes: 0, maxBytes: maxBytes * share.default }),

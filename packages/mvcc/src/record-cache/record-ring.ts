@@ -13,20 +13,22 @@ const headerBytes = 4
 const negativeEntryLength = 0xffff
 /** Maximum entry size. Larger entries are not cached, because even a few of them would evict many small entries. */
 const maxEntryBytes = KiB(4)
-const initialBufferBytes = KiB(64)
+/** The ring is allocated one segment at a time, as it fills. An entry never spans two segments. */
+const segmentBytes = KiB(64)
 const slabBytes = KiB(32)
 
 /**
  * A ring buffer of the newest records of keys. When it is full, new entries overwrite the oldest. Entries are packed
- * into one byte array, because an object per entry would use several times as much memory and add garbage collector
- * work.
+ * into byte arrays, because an object per entry would use several times as much memory and add garbage collector work.
  *
  * An entry's position is the total number of bytes added before it, so positions are never reused.
  */
 export class RecordRing {
   readonly #timestampBytes: number
   readonly #capacityBytes: number
-  #buffer = new Uint8Array(initialBufferBytes)
+  readonly #segments: Uint8Array[] = []
+  /** Entries before this position were dropped by `clear`. */
+  #start = 1
   /** Position of the next entry. Begins at 1, so that 0 can mean "none" in a table of positions. */
   #end = 1
   #slab = new ArrayBuffer(slabBytes)
@@ -34,22 +36,27 @@ export class RecordRing {
 
   /**
    * @param timestampBytes length of the timestamp at the end of each key, 0 if there is none
-   * @param capacityBytes maximum buffer size; values below 64 KiB are raised to 64 KiB. The buffer grows on demand
+   * @param capacityBytes maximum size, rounded down to a multiple of 64 KiB but at least 64 KiB
    */
   constructor(timestampBytes: number, capacityBytes: number) {
     this.#timestampBytes = timestampBytes
-    this.#capacityBytes = Math.max(capacityBytes, initialBufferBytes)
+    this.#capacityBytes = Math.max(1, Math.floor(capacityBytes / segmentBytes)) * segmentBytes
   }
 
   /**
    * Copies a key and its newest record into the ring. Without `value`, adds a negative entry (the key has no record).
    * Returns the position of the entry, or 0 if it is too large.
+   *
+   * @param replaced position of a live entry that the new one replaces, or 0. Its space is reused if the size is the
+   * same, so that updates do not fill the ring with dead entries
    */
-  add(versionedKey: Uint8Array, value: Uint8Array | undefined): number {
+  add(versionedKey: Uint8Array, value: Uint8Array | undefined, replaced = 0): number {
     const entryBytes = headerBytes + versionedKey.length + (value?.length ?? 0)
     if (entryBytes > maxEntryBytes) return 0
-    const offset = this.#reserve(entryBytes)
-    const buffer = this.#buffer
+    const isReusable = replaced !== 0 && !this.isNearEviction(replaced) && this.#entryBytesAt(replaced) === entryBytes
+    const position = isReusable ? replaced : this.#reserve(entryBytes)
+    const buffer = this.#segmentAt(position)
+    const offset = position % segmentBytes
     const valueLength = value?.length ?? negativeEntryLength
     buffer[offset] = versionedKey.length >>> 8
     buffer[offset + 1] = versionedKey.length
@@ -57,22 +64,25 @@ export class RecordRing {
     buffer[offset + 3] = valueLength
     buffer.set(versionedKey, offset + headerBytes)
     if (value !== undefined) buffer.set(value, offset + headerBytes + versionedKey.length)
-    const position = this.#end
-    this.#end += entryBytes
     return position
+  }
+
+  /** Drops all entries. */
+  clear(): void {
+    this.#start = this.#end
   }
 
   /**
    * True if the entry at `position` has not been overwritten and has the same key as `versionedKey`, ignoring the
-   * timestamp.
+   * last `timestampBytes`.
    */
-  contains(position: number, versionedKey: Uint8Array): boolean {
-    if (position === 0 || position < this.#end - this.#capacityBytes) return false
-    const offset = position % this.#capacityBytes
-    const buffer = this.#buffer
+  contains(position: number, versionedKey: Uint8Array, timestampBytes = this.#timestampBytes): boolean {
+    if (position < this.#start || position < this.#end - this.#capacityBytes) return false
+    const buffer = this.#segmentAt(position)
+    const offset = position % segmentBytes
     if (((buffer[offset]! << 8) | buffer[offset + 1]!) !== versionedKey.length) return false
     // Compare from the last byte backward, because neighboring keys usually share a prefix.
-    for (let index = versionedKey.length - this.#timestampBytes - 1; index >= 0; index--) {
+    for (let index = versionedKey.length - timestampBytes - 1; index >= 0; index--) {
       if (buffer[offset + headerBytes + index] !== versionedKey[index]) return false
     }
     return true
@@ -83,11 +93,11 @@ export class RecordRing {
    * Returns a negative number if `versionedKey` is newer or the entry is a negative entry, 0 if the versions are equal,
    * and a positive number if `versionedKey` is older.
    */
-  compareVersion(position: number, versionedKey: Uint8Array): number {
+  compareVersion(position: number, versionedKey: Uint8Array, timestampBytes = this.#timestampBytes): number {
     if (this.isNegative(position)) return -1
-    const offset = position % this.#capacityBytes
-    const buffer = this.#buffer
-    for (let index = versionedKey.length - this.#timestampBytes; index < versionedKey.length; index++) {
+    const buffer = this.#segmentAt(position)
+    const offset = position % segmentBytes
+    for (let index = versionedKey.length - timestampBytes; index < versionedKey.length; index++) {
       const difference = versionedKey[index]! - buffer[offset + headerBytes + index]!
       if (difference !== 0) return difference
     }
@@ -96,8 +106,9 @@ export class RecordRing {
 
   /** True if the entry at `position` says that its key has no record. */
   isNegative(position: number): boolean {
-    const offset = position % this.#capacityBytes
-    return ((this.#buffer[offset + 2]! << 8) | this.#buffer[offset + 3]!) === negativeEntryLength
+    const buffer = this.#segmentAt(position)
+    const offset = position % segmentBytes
+    return ((buffer[offset + 2]! << 8) | buffer[offset + 3]!) === negativeEntryLength
   }
 
   /** True when the entry is in the oldest quarter of a full ring, so that it will soon be overwritten. */
@@ -110,45 +121,52 @@ export class RecordRing {
    * overwritten.
    */
   read(position: number): NewestRecord | undefined {
-    const offset = position % this.#capacityBytes
-    const buffer = this.#buffer
+    const buffer = this.#segmentAt(position)
+    const offset = position % segmentBytes
     const valueLength = (buffer[offset + 2]! << 8) | buffer[offset + 3]!
     if (valueLength === negativeEntryLength) return undefined
     const keyLength = (buffer[offset]! << 8) | buffer[offset + 1]!
     const keyOffset = offset + headerBytes
-    return { key: this.#copy(keyOffset, keyLength), value: this.#copy(keyOffset + keyLength, valueLength) }
+    return {
+      key: this.#copy(buffer, keyOffset, keyLength),
+      value: this.#copy(buffer, keyOffset + keyLength, valueLength),
+    }
   }
 
   /** Copies into shared slabs, because allocating an ArrayBuffer takes longer than filling it. */
-  #copy(offset: number, length: number): Uint8Array {
+  #copy(buffer: Uint8Array, offset: number, length: number): Uint8Array {
     if (this.#slabOffset + length > slabBytes) {
       this.#slab = new ArrayBuffer(slabBytes)
       this.#slabOffset = 0
     }
     const copy = new Uint8Array(this.#slab, this.#slabOffset, length)
     this.#slabOffset += length
-    const buffer = this.#buffer
     // For a few bytes a loop is faster than creating the view that `set` needs.
     if (length <= 64) for (let at = 0; at < length; at++) copy[at] = buffer[offset + at]!
     else copy.set(buffer.subarray(offset, offset + length))
     return copy
   }
 
-  /**
-   * Reserves `entryBytes` contiguous bytes, wrapping around or growing the buffer if needed, and returns their offset.
-   */
+  #entryBytesAt(position: number): number {
+    const buffer = this.#segmentAt(position)
+    const offset = position % segmentBytes
+    const valueLength = (buffer[offset + 2]! << 8) | buffer[offset + 3]!
+    const keyLength = (buffer[offset]! << 8) | buffer[offset + 1]!
+    return headerBytes + keyLength + (valueLength === negativeEntryLength ? 0 : valueLength)
+  }
+
+  #segmentAt(position: number): Uint8Array {
+    return this.#segments[Math.floor((position % this.#capacityBytes) / segmentBytes)]!
+  }
+
+  /** Reserves `entryBytes` contiguous bytes and returns their position. */
   #reserve(entryBytes: number): number {
-    let offset = this.#end % this.#capacityBytes
-    if (offset + entryBytes > this.#capacityBytes) {
-      // An entry is never split. The rest of the buffer stays unused until the next wraparound.
-      this.#end += this.#capacityBytes - offset
-      offset = 0
-    }
-    if (offset + entryBytes > this.#buffer.length) {
-      const larger = new Uint8Array(Math.min(this.#capacityBytes, 2 * this.#buffer.length))
-      larger.set(this.#buffer)
-      this.#buffer = larger
-    }
-    return offset
+    const remainingBytes = segmentBytes - (this.#end % segmentBytes)
+    const position = entryBytes > remainingBytes ? this.#end + remainingBytes : this.#end
+    this.#end = position + entryBytes
+    const allocatedBytes = this.#segments.length * segmentBytes
+    if (position >= allocatedBytes && allocatedBytes < this.#capacityBytes)
+      this.#segments.push(new Uint8Array(segmentBytes))
+    return position
   }
 }

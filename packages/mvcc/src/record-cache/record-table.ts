@@ -33,9 +33,11 @@ export class RecordTable {
   readonly #timestampBytes: number
   readonly #ring: RecordRing
   readonly #slotMask: number
-  /** For each slot, the ring position of its entry, or 0 if the slot is empty. */
-  readonly #positions: Float64Array
-  readonly #writeSequences: Float64Array
+  /**
+   * For each slot, the ring position of its entry (0 if the slot is empty) and then its write sequence number. They are
+   * interleaved, so that a lookup touches one cache line.
+   */
+  readonly #slots: Float64Array
   /**
    * The highest timestamp written to any key of each slot, rounded to a double. Allocated only if `cachesWrites` is
    * set.
@@ -51,8 +53,7 @@ export class RecordTable {
     if (cachesWrites) this.#maxPutTimestamps = new Float64Array(slotCount)
     this.#timestampBytes = timestampBytes
     this.#slotMask = slotCount - 1
-    this.#positions = new Float64Array(slotCount)
-    this.#writeSequences = new Float64Array(slotCount)
+    this.#slots = new Float64Array(2 * slotCount)
     this.#ring = new RecordRing(timestampBytes, maxBytes - slotCount * slotBytes)
   }
 
@@ -66,12 +67,12 @@ export class RecordTable {
   }
 
   slotOf(key: Uint8Array): number {
-    return hashKey(key, key.length - this.#timestampBytes) & this.#slotMask
+    return hashKey(key, key.length - (looksVersioned(key) ? timestampBytes : this.#timestampBytes)) & this.#slotMask
   }
 
   /** True when no key of the slot was changed by a write after `writeSequence`. */
   isUnchangedSince(writeSequence: number, slot: number): boolean {
-    return this.#writeSequences[slot]! <= writeSequence && this.#invalidatedAt <= writeSequence
+    return this.#slots[2 * slot + 1]! <= writeSequence && this.#invalidatedAt <= writeSequence
   }
 
   /**
@@ -80,7 +81,7 @@ export class RecordTable {
   find(slot: number, key: Uint8Array): NewestRecord | 'none' | 'unknown' {
     const entrySlot = this.#findEntrySlot(slot, key)
     if (entrySlot === undefined) return 'unknown'
-    const position = this.#positions[entrySlot]!
+    const position = this.#slots[2 * entrySlot]!
     const record = this.#ring.read(position)
     // Reinsert an old entry on access, so that it is not evicted.
     if (this.#ring.isNearEviction(position)) this.insert(slot, record?.key ?? key, record?.value)
@@ -91,7 +92,7 @@ export class RecordTable {
   peek(key: Uint8Array): 'record' | 'none' | 'unknown' {
     const entrySlot = key.length > this.#timestampBytes ? this.#findEntrySlot(this.slotOf(key), key) : undefined
     if (entrySlot === undefined) return 'unknown'
-    return this.#ring.isNegative(this.#positions[entrySlot]!) ? 'none' : 'record'
+    return this.#ring.isNegative(this.#slots[2 * entrySlot]!) ? 'none' : 'record'
   }
 
   /**
@@ -99,8 +100,9 @@ export class RecordTable {
    * record must come from a snapshot for which `isUnchangedSince` is currently true, or from the last change.
    */
   insert(slot: number, key: Uint8Array, value: Uint8Array | undefined): void {
-    const entrySlot = this.#findEntrySlot(slot, key) ?? this.#victimSlot(slot)
-    this.#positions[entrySlot] = this.#ring.add(key, value)
+    const replacedSlot = this.#findEntrySlot(slot, key) ?? this.#findOlderVersionSlot(slot, key)
+    const replaced = replacedSlot === undefined ? 0 : this.#slots[2 * replacedSlot]!
+    this.#slots[2 * (replacedSlot ?? this.#victimSlot(slot))] = this.#ring.add(key, value, replaced)
   }
 
   /**
@@ -110,7 +112,7 @@ export class RecordTable {
     const { key } = change
     if (key.length < this.#timestampBytes) return
     const slot = this.slotOf(key)
-    this.#writeSequences[slot] = writeSequence
+    this.#slots[2 * slot + 1] = writeSequence
     const isNewest = change.type === 'put' && this.#isNewestPut(slot, key)
     const entrySlot = this.#findEntrySlot(slot, key)
     if (entrySlot === undefined) {
@@ -122,19 +124,19 @@ export class RecordTable {
       this.insert(slot, key, change.type === 'put' ? change.value : undefined)
       return
     }
-    const order = this.#ring.compareVersion(this.#positions[entrySlot]!, key)
+    const order = this.#ring.compareVersion(this.#slots[2 * entrySlot]!, key)
     // Greater keys have older timestamps. A change to an older version does not affect the cached newest record.
     if (order > 0) return
     if (change.type === 'put') this.insert(slot, key, change.value)
     // The newest record was deleted, and the next older record is unknown, so drop the entry.
-    else if (order === 0) this.#positions[entrySlot] = 0
+    else if (order === 0) this.#slots[2 * entrySlot] = 0
   }
 
   /** Invalidates all entries, because the write with this sequence number may change any key. */
   invalidateAll(writeSequence: number): void {
     // Take the maximum, because a failed write may be reported after a later write has started.
     this.#invalidatedAt = Math.max(this.#invalidatedAt, writeSequence)
-    this.#positions.fill(0)
+    this.#ring.clear()
   }
 
   /**
@@ -152,14 +154,40 @@ export class RecordTable {
 
   /** The slot that holds the key's entry (`slot` or its neighbor); `undefined` if the key is not cached. */
   #findEntrySlot(slot: number, key: Uint8Array): number | undefined {
-    if (this.#ring.contains(this.#positions[slot]!, key)) return slot
-    return this.#ring.contains(this.#positions[slot ^ 1]!, key) ? slot ^ 1 : undefined
+    if (this.#ring.contains(this.#slots[2 * slot]!, key)) return slot
+    return this.#ring.contains(this.#slots[2 * (slot ^ 1)]!, key) ? slot ^ 1 : undefined
+  }
+
+  /**
+   * A transaction's value is cached under its full key, but is rarely read once there is a newer one. So the versions
+   * of a key share a slot, and a new version evicts an older one.
+   */
+  #findOlderVersionSlot(slot: number, key: Uint8Array): number | undefined {
+    if (this.#timestampBytes !== 0 || !looksVersioned(key)) return undefined
+    if (this.#holdsOlderVersion(slot, key)) return slot
+    return this.#holdsOlderVersion(slot ^ 1, key) ? slot ^ 1 : undefined
+  }
+
+  #holdsOlderVersion(slot: number, key: Uint8Array): boolean {
+    const position = this.#slots[2 * slot]!
+    return (
+      this.#ring.contains(position, key, timestampBytes) && this.#ring.compareVersion(position, key, timestampBytes) < 0
+    )
   }
 
   /** Chooses the slot for a new entry: `slot` or its neighbor, whichever is empty or has the older entry. */
   #victimSlot(slot: number): number {
-    return this.#positions[slot]! <= this.#positions[slot ^ 1]! ? slot : slot ^ 1
+    return this.#slots[2 * slot]! <= this.#slots[2 * (slot ^ 1)]! ? slot : slot ^ 1
   }
+}
+
+/**
+ * True if the key ends like a memcomparable key with a timestamp: padding, the marker of the last group, and an inverted
+ * timestamp. An API V1 raw key can look the same by chance, which affects only what is evicted.
+ */
+function looksVersioned(key: Uint8Array): boolean {
+  const at = key.length - timestampBytes - 1
+  return at > 0 && key[at - 1] === 0 && key[at]! >= 0xf7 && key[at]! < 0xff && key[at + 1]! >= 0x80
 }
 
 /**

@@ -33,8 +33,8 @@ const baseBytes = MiB(128)
 const minResponseBudgetBytes = MiB(128)
 /** Maximum response budget. More would not help, because a single thread builds all responses. */
 const maxResponseBudgetBytes = MiB(256)
-/** Maximum record cache budget, enough for about half a million keys. */
-const maxRecordCacheBudgetBytes = MiB(64)
+/** Maximum record cache budget, enough for the locks and write records of about two million keys. */
+const maxRecordCacheBudgetBytes = MiB(512)
 const defaultFraction = 0.75
 /** The default block cache's share of the limit beyond the first GiB. */
 const blockCacheShare = 0.45
