@@ -83,29 +83,36 @@ const mismatch = (expected: string, value: unknown): Violation => ({
 
 const prependPath = (segment: string, { path, reason }: Violation): Violation => ({ path: segment + path, reason })
 
+/** All checks built by this function share one call site, which V8 cannot inline. The most frequent checks avoid it. */
 function satisfying(expected: string, test: (value: unknown) => boolean): Check {
   return (value) => (test(value) ? undefined : mismatch(expected, value))
 }
 
 function integer(min: number, max = Number.MAX_SAFE_INTEGER): Check {
   const expected = max === Number.MAX_SAFE_INTEGER ? `an integer >= ${min}` : `an integer from ${min} to ${max}`
-  return satisfying(
-    expected,
-    (value) => Number.isInteger(value) && (value as number) >= min && (value as number) <= max,
-  )
+  return (value) =>
+    Number.isInteger(value) && (value as number) >= min && (value as number) <= max
+      ? undefined
+      : mismatch(expected, value)
 }
 
 function number(min: number, max = Number.POSITIVE_INFINITY): Check {
   const expected = max === Number.POSITIVE_INFINITY ? `a number >= ${min}` : `a number from ${min} to ${max}`
-  return satisfying(expected, (value) => typeof value === 'number' && value >= min && value <= max)
+  return (value) => (typeof value === 'number' && value >= min && value <= max ? undefined : mismatch(expected, value))
 }
 
 function oneOf(...allowed: readonly unknown[]): Check {
-  return satisfying(`one of ${allowed.map(describe).join(', ')}`, (value) => allowed.includes(value))
+  const expected = `one of ${allowed.map(describe).join(', ')}`
+  return (value) => (allowed.includes(value) ? undefined : mismatch(expected, value))
 }
 
+/** The check that each result of `optional` wraps, so that a compiled shape can call it directly. */
+const requiredChecks = new WeakMap<Check, Check>()
+
 function optional(check: Check): Check {
-  return (value) => (value === undefined ? undefined : check(value))
+  const optionalCheck: Check = (value) => (value === undefined ? undefined : check(value))
+  requiredChecks.set(optionalCheck, check)
+  return optionalCheck
 }
 
 function arrayOf(check: Check): Check {
@@ -142,14 +149,22 @@ function compileShape(shape: Record<string, Check>, allowsUnknown: boolean, fall
   const rejectUnknown = `
     if (Object.getPrototypeOf(value) !== Object.prototype) return fallback(value)
     for (const name in value) if (${[...names.map((name) => `name !== ${name}`), true].join(' && ')}) return fallback(value)`
+  const checks = Object.values(shape)
+  const tests = names.map((name, index) => {
+    const isPresent = requiredChecks.has(checks[index]!) ? `value[${name}] !== undefined && ` : ''
+    return `if (${isPresent}check${index}(value[${name}]) !== undefined) return fallback(value)`
+  })
   const body = `return (value) => {
     if (typeof value !== 'object' || value === null) return fallback(value)
     ${allowsUnknown ? '' : rejectUnknown}
-    ${names.map((name, index) => `if (check${index}(value[${name}]) !== undefined) return fallback(value)`).join('\n')}
+    ${tests.join('\n')}
   }`
   try {
     const parameters = names.map((_, index) => `check${index}`)
-    return new Function('fallback', ...parameters, body)(fallback, ...Object.values(shape))
+    return new Function('fallback', ...parameters, body)(
+      fallback,
+      ...checks.map((check) => requiredChecks.get(check) ?? check),
+    )
   } catch (error) {
     if (error instanceof EvalError) return fallback
     throw error
@@ -274,15 +289,15 @@ export const is = {
   array: satisfying('an array', Array.isArray),
   iterable: satisfying('an iterable', (value) => typeof value === 'object' && Symbol.iterator in Object(value)),
   anyObject,
-  boolean: satisfying('a boolean', (value) => typeof value === 'boolean'),
-  string: satisfying('a string', (value) => typeof value === 'string'),
+  boolean: (value: unknown) => (typeof value === 'boolean' ? undefined : mismatch('a boolean', value)),
+  string: (value: unknown) => (typeof value === 'string' ? undefined : mismatch('a string', value)),
   nonEmptyString: satisfying('a non-empty string', (value) => typeof value === 'string' && value !== ''),
-  function: satisfying('a function', (value) => typeof value === 'function'),
+  function: (value: unknown) => (typeof value === 'function' ? undefined : mismatch('a function', value)),
   /** A `bigint` that fits in 64 unsigned bits, such as a timestamp. */
-  uint64: satisfying(
-    'a bigint from 0 to 2^64 - 1',
-    (value) => typeof value === 'bigint' && value >= 0n && value <= 0xffff_ffff_ffff_ffffn,
-  ),
+  uint64: (value: unknown) =>
+    typeof value === 'bigint' && value >= 0n && value <= 0xffff_ffff_ffff_ffffn
+      ? undefined
+      : mismatch('a bigint from 0 to 2^64 - 1', value),
   abortSignal: satisfying('an AbortSignal', (value) => value instanceof AbortSignal),
   /** An object with any properties, but not an array, a Map or a Promise. */
   record: satisfying('an object', (value) => tagOf(value) === 'Object'),
