@@ -7,6 +7,8 @@ const replica = (version = 1): Replica => ({
   region: { id: 1, startKey: new Uint8Array(0), endKey: new Uint8Array(0), epoch: { confVer: 1, version }, peers: [] },
   bytesWritten: 0,
   keysWritten: 0,
+  bytesAdded: 0,
+  keysAdded: 0,
   keysDeleted: 0,
   bytesRead: 0,
   keysRead: 0,
@@ -41,9 +43,9 @@ it('reports the write flow of each interval, not the total', () => {
 it('measures a replica again after it was re-added, split, merged or restored from a snapshot', () => {
   const stats = new RegionStats()
   const peer = replica()
-  peer.bytesWritten = 400
+  peer.bytesAdded = 400
   stats.recordSize(peer, { sizeBytes: 40, keyCount: 4 }, { ...peer })
-  peer.bytesWritten = 410
+  peer.bytesAdded = 410
   expect([stats.needsScan(peer, limits), stats.take(peer, 1).approximateSizeBytes]).toEqual([false, 50])
   for (const changed of [replica(), Object.assign(peer, { snapshotEpoch: { confVer: 3, version: 1 } })]) {
     expect([stats.needsScan(changed, limits), stats.take(changed, 1).approximateSizeBytes]).toEqual([undefined, 0])
@@ -54,12 +56,13 @@ it('measures a replica again after it was re-added, split, merged or restored fr
 })
 
 it.each<[string, number, number, Partial<Replica>, boolean]>([
-  ['cannot have reached the maximum', 6000, 80, { bytesWritten: 3999 }, false],
-  ['may have reached the maximum size', 6000, 80, { bytesWritten: 4000 }, true],
-  ['may have reached the maximum key count', 6000, 80, { bytesWritten: 100, keysWritten: 920 }, true],
-  ['is at the maximum, but has hardly changed', 10_000, 80, { bytesWritten: 99 }, false],
-  ['may have doubled', 500, 80, { bytesWritten: 500 }, true],
-  ['was only estimated', 6000, 0, { bytesWritten: 100 }, true],
+  ['cannot have reached the maximum', 6000, 80, { bytesAdded: 3999 }, false],
+  ['may have reached the maximum size', 6000, 80, { bytesAdded: 4000 }, true],
+  ['may have reached the maximum key count', 6000, 80, { bytesAdded: 100, keysAdded: 920 }, true],
+  ['is at the maximum, but has hardly changed', 10_000, 80, { bytesAdded: 99 }, false],
+  ['may have doubled', 500, 80, { bytesAdded: 500 }, true],
+  ['was only estimated', 6000, 0, { bytesAdded: 100 }, true],
+  ['has only had locks written', 6000, 80, { bytesWritten: 9000, keysWritten: 2000 }, false],
   ['has lost a few keys', 6000, 80, { keysDeleted: 10 }, false],
   ['has lost many keys', 6000, 80, { keysDeleted: 11 }, true],
 ])('decides whether to scan a region that %s', (_, sizeBytes, keyCount, change, expected) => {

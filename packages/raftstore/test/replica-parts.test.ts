@@ -59,13 +59,15 @@ it('a re-elected leader includes the writes that it applied as a follower in the
     region,
     bytesWritten: 0,
     keysWritten: 0,
+    bytesAdded: 0,
+    keysAdded: 0,
     keysDeleted: 0,
     bytesRead: 0,
     keysRead: 0,
     snapshotEpoch: undefined,
   }
   stats.recordSize(replica, { sizeBytes: 100, keyCount: 1 }, { ...replica })
-  replica.bytesWritten = 5000
+  replica.bytesAdded = 5000
   stats.onBecomeLeader(replica)
   const limits = { diffBytes: 5000, maxBytes: 5100, maxKeys: 100 }
   expect([stats.take(replica, 1).approximateSizeBytes, stats.needsScan(replica, limits)]).toEqual([5100, true])

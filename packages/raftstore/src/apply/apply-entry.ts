@@ -68,6 +68,9 @@ export interface AppliedEntry {
   /** Total size of the keys and values that the entry writes. */
   readonly bytesWritten: number
   readonly keysWritten: number
+  /** The part that may make the region grow: puts, except those of locks, which are short-lived. */
+  readonly bytesAdded: number
+  readonly keysAdded: number
 }
 
 /** The replica that entries are applied to. */
@@ -265,6 +268,8 @@ function noopResult(stateAfter: RegionState, rejection: Error | undefined): Appl
     isEmpty: false,
     bytesWritten: 0,
     keysWritten: 0,
+    bytesAdded: 0,
+    keysAdded: 0,
   }
 }
 
@@ -294,6 +299,8 @@ function applyWrite(stateAfter: RegionState, changes: readonly Modify[]): Applie
   const { region } = stateAfter
   const mutations: EngineMutation[] = []
   let bytesWritten = 0
+  let bytesAdded = 0
+  let keysAdded = 0
   for (const change of changes) {
     if (change.type === 'delete-range') {
       if (!containsRange(region, change.start, change.end)) {
@@ -314,6 +321,9 @@ function applyWrite(stateAfter: RegionState, changes: readonly Modify[]): Applie
     else {
       bytesWritten += change.value.length
       mutations.push({ type: 'put', cf, key, value: change.value })
+      if (cf === 'lock') continue
+      bytesAdded += key.length + change.value.length
+      keysAdded++
     }
   }
   return {
@@ -325,6 +335,8 @@ function applyWrite(stateAfter: RegionState, changes: readonly Modify[]): Applie
     isEmpty: false,
     bytesWritten,
     keysWritten: changes.length,
+    bytesAdded,
+    keysAdded,
   }
 }
 

@@ -71,6 +71,9 @@ export class Replica {
   /** Total bytes of the writes applied since the replica was opened. */
   bytesWritten = 0
   keysWritten = 0
+  /** Only puts, without locks. */
+  bytesAdded = 0
+  keysAdded = 0
   /** An estimate, without locks. */
   keysDeleted = 0
   /** Total bytes read from this replica since it was opened. */
@@ -467,6 +470,8 @@ export class Replica {
       this.#state = entry.stateAfter
       this.bytesWritten += entry.bytesWritten
       this.keysWritten += entry.keysWritten
+      this.bytesAdded += entry.bytesAdded
+      this.keysAdded += entry.keysAdded
       const proposal = this.#proposer.takeApplied(progress.applied)
       if (proposal === undefined) continue
       const rejection = entry.rejection ?? (entry.isEmpty ? this.#confChangeDroppedError() : undefined)

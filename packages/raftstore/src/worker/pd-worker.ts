@@ -32,7 +32,7 @@ import type { Replica } from '../replica/replica.ts'
 import { isTransferReady } from '../store/leader-eviction.ts'
 import { type RaftStore, raftStoreCheck } from '../store/raft-store.ts'
 import { type LoadSplitOptions, LoadSplitter, loadCheckIntervalMs } from './load-splitter.ts'
-import { RegionStats } from './region-stats.ts'
+import { type MeasuredSize, RegionStats } from './region-stats.ts'
 import {
   estimateSizeBytes,
   findMiddleKey,
@@ -419,7 +419,7 @@ export class PdWorker {
       if (needsScan === false) continue
       // If the region has no valid size measurement, count the writes since the replica was opened. Earlier writes
       // can be ignored, because a previous leader would have split the region if they had made it too large.
-      const hasChanged = needsScan ?? (replica.bytesWritten >= diffBytes || replica.keysDeleted > 0)
+      const hasChanged = needsScan ?? (replica.bytesAdded >= diffBytes || replica.keysDeleted > 0)
       try {
         if (hasChanged || (await this.#estimateSize(replica)) >= split.maxBytes) await this.#checkSize(replica)
       } catch (error) {
@@ -433,26 +433,50 @@ export class PdWorker {
    * scanning them all would take hours.
    */
   async #estimateSize(replica: Replica): Promise<number> {
-    const { region, bytesWritten, keysWritten, keysDeleted } = replica
+    const { region, bytesAdded, keysAdded, keysDeleted } = replica
     const sizeBytes = await estimateSizeBytes(this.#deps.store.engine, region)
     if (replica.region.epoch.version !== region.epoch.version) return 0
-    this.#stats.recordSize(replica, { sizeBytes, keyCount: 0 }, { bytesWritten, keysWritten, keysDeleted })
+    this.#stats.recordSize(replica, { sizeBytes, keyCount: 0 }, { bytesAdded, keysAdded, keysDeleted })
     return sizeBytes
   }
 
   async #checkSize(replica: Replica): Promise<void> {
     const { store } = this.#deps
-    const { bytesWritten, keysWritten, keysDeleted } = replica
+    const { bytesAdded, keysAdded, keysDeleted } = replica
     const snapshot = store.engine.snapshot()
     try {
       const { region } = replica
       const scan = await scanForSplit(snapshot, region, this.#options.split, () => this.#yieldToEventLoop())
       // A region that was split or merged during the scan has to be measured again.
       if (replica.region.epoch.version !== region.epoch.version) return
-      this.#stats.recordSize(replica, scan, { bytesWritten, keysWritten, keysDeleted })
-      if (scan.splitKeys.length > 0 && replica.isLeader) await this.#split(replica, region, scan.splitKeys)
+      this.#stats.recordSize(replica, scan, { bytesAdded, keysAdded, keysDeleted })
+      if (scan.splitKeys.length === 0 || !replica.isLeader) return
+      const regions = await this.#split(replica, region, scan.splitKeys)
+      if (regions.length === scan.parts.length)
+        this.#recordSplitSizes(regions, scan.parts, replica.bytesAdded - bytesAdded)
     } finally {
       snapshot.release()
+    }
+  }
+
+  /**
+   * Gives the regions of a split the sizes that its scan found, so that they need no scan of their own. Any of them may
+   * have received the `bytesSinceScan`.
+   */
+  #recordSplitSizes(regions: readonly Region[], parts: readonly MeasuredSize[], bytesSinceScan: number): void {
+    const { maxBytes, maxKeys } = this.#options.split
+    for (const [index, { id, epoch }] of regions.entries()) {
+      const replica = this.#deps.store.replicas.get(id)
+      const { sizeBytes, keyCount } = parts[index]!
+      // A region that may still be too large stays unmeasured, so that the next check looks at it.
+      if (replica?.region.epoch.version !== epoch.version) continue
+      if (sizeBytes + bytesSinceScan >= maxBytes || keyCount >= maxKeys) continue
+      const { bytesAdded, keysAdded, keysDeleted } = replica
+      this.#stats.recordSize(
+        replica,
+        { sizeBytes, keyCount },
+        { bytesAdded: bytesAdded - bytesSinceScan, keysAdded, keysDeleted },
+      )
     }
   }
 

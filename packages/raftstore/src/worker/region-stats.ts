@@ -7,6 +7,9 @@ export interface RegionStatsSource {
   /** Bytes written since the replica was opened. */
   readonly bytesWritten: number
   readonly keysWritten: number
+  /** The puts among these writes, without locks, like TiKV's `size_diff_hint`. */
+  readonly bytesAdded: number
+  readonly keysAdded: number
   readonly keysDeleted: number
   /** Bytes read on this store since the replica was opened. */
   readonly bytesRead: number
@@ -23,7 +26,7 @@ export interface MeasuredSize {
 }
 
 /** The counters of a replica that show how much it has changed. */
-export type WriteCounters = Pick<RegionStatsSource, 'bytesWritten' | 'keysWritten' | 'keysDeleted'>
+export type WriteCounters = Pick<RegionStatsSource, 'bytesAdded' | 'keysAdded' | 'keysDeleted'>
 
 interface Measurement extends MeasuredSize {
   /** The counters when the measurement started. */
@@ -88,8 +91,8 @@ export class RegionStats {
     if (measurement === undefined) return undefined
     const { sizeBytes, keyCount, atStart } = measurement
     if (replica.keysDeleted - atStart.keysDeleted > keyCount / 8) return true
-    const bytes = replica.bytesWritten - atStart.bytesWritten
-    const keys = replica.keysWritten - atStart.keysWritten
+    const bytes = replica.bytesAdded - atStart.bytesAdded
+    const keys = replica.keysAdded - atStart.keysAdded
     // An estimate has no key count, and may be far too low.
     const mayExceed = keyCount === 0 || sizeBytes + bytes >= limits.maxBytes || keyCount + keys >= limits.maxKeys
     return bytes >= limits.diffBytes && (mayExceed || bytes >= sizeBytes)
@@ -124,7 +127,7 @@ export class RegionStats {
       intervalEnd: nowUnixSeconds,
       // PD treats a size of zero as unknown and keeps the previous size, so an empty region reports one byte.
       approximateSizeBytes: measurement
-        ? Math.max(1, measurement.sizeBytes + bytesWritten - measurement.atStart.bytesWritten)
+        ? Math.max(1, measurement.sizeBytes + replica.bytesAdded - measurement.atStart.bytesAdded)
         : 0,
       approximateKeyCount: measurement?.keyCount ?? 0,
     }
@@ -132,7 +135,7 @@ export class RegionStats {
 
   /**
    * Returns the last measurement, unless a split, a merge or a Raft snapshot has happened since. Those change the
-   * region's size without changing `bytesWritten`.
+   * region's size without changing `bytesAdded`.
    */
   #validMeasurement(replica: RegionStatsSource): Measurement | undefined {
     const measurement = this.#measurements.get(replica)

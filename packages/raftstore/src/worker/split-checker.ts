@@ -1,6 +1,7 @@
 import { compareBytes, type EngineReader, is, type KvEngine, type Region } from '@stratakv/core'
 import { dataEndKey, dataKey, originKey } from '../keys.ts'
 import { snapshotColumnFamilies } from '../snapshot/snapshot-format.ts'
+import type { MeasuredSize } from './region-stats.ts'
 
 export interface SplitCheckOptions {
   /** `coprocessor.region-split-size`: target size of the regions that a split produces. */
@@ -19,11 +20,11 @@ export interface SplitCheckOptions {
   readonly maxSplitKeyCount: number
 }
 
-export interface SplitCheckResult {
-  readonly sizeBytes: number
-  readonly keyCount: number
+export interface SplitCheckResult extends MeasuredSize {
   /** Split keys in ascending order; empty if the region is within the limits. */
   readonly splitKeys: readonly Uint8Array[]
+  /** Sizes between the split keys, assuming that the other column families are distributed like the largest. */
+  readonly parts: readonly MeasuredSize[]
 }
 
 interface SplitPoint {
@@ -76,12 +77,19 @@ export async function scanForSplit(
     if (cfBytes > (largestCf?.sizeBytes ?? -1)) largestCf = { points, sizeBytes: cfBytes, keyCount: cfKeys }
   }
   if (largestCf === undefined || (sizeBytes < options.maxBytes && keyCount < options.maxKeys)) {
-    return { sizeBytes, keyCount, splitKeys: [] }
+    return { sizeBytes, keyCount, splitKeys: [], parts: [{ sizeBytes, keyCount }] }
   }
-  return { sizeBytes, keyCount, splitKeys: chooseSplitKeys(largestCf, startKey, options) }
+  const points = chooseSplitPoints(largestCf, startKey, options)
+  const parts = [...points, largestCf].map((end, index) => ({
+    sizeBytes: Math.round(
+      ((end.sizeBytes - (points[index - 1]?.sizeBytes ?? 0)) * sizeBytes) / (largestCf.sizeBytes || 1),
+    ),
+    keyCount: Math.round(((end.keyCount - (points[index - 1]?.keyCount ?? 0)) * keyCount) / (largestCf.keyCount || 1)),
+  }))
+  return { sizeBytes, keyCount, splitKeys: points.map(({ key }) => key), parts }
 }
 
-function chooseSplitKeys(
+function chooseSplitPoints(
   {
     points,
     sizeBytes,
@@ -89,7 +97,7 @@ function chooseSplitKeys(
   }: { readonly points: readonly SplitPoint[]; readonly sizeBytes: number; readonly keyCount: number },
   startKey: Uint8Array,
   { maxBytes, splitBytes, maxKeys, splitKeys, maxSplitKeyCount }: SplitCheckOptions,
-): Uint8Array[] {
+): SplitPoint[] {
   const candidates = points.slice(0, maxSplitKeyCount)
   const last = candidates.at(-1)
   // Drop the last split key if it would leave a small final region.
@@ -102,12 +110,12 @@ function chooseSplitKeys(
   ) {
     candidates.pop()
   }
-  const keys: Uint8Array[] = []
+  const chosen: SplitPoint[] = []
   // Skip split keys that are not greater than the previous boundary. This can happen because a region boundary can be
   // any byte string, so a region may start between two MVCC versions of a key. With its timestamp stripped, that key
   // sorts before the region's start key.
-  for (const { key } of candidates) if (compareBytes(key, keys.at(-1) ?? startKey) > 0) keys.push(key)
-  return keys
+  for (const point of candidates) if (compareBytes(point.key, chosen.at(-1)?.key ?? startKey) > 0) chosen.push(point)
+  return chosen
 }
 
 /** The engine's estimate of a region's size on disk, after any compression. Reads no data. */

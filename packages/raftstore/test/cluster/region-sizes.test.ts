@@ -1,27 +1,32 @@
-import { KiB, type PlacementDriver, type RegionHeartbeat, seededRandom } from '@stratakv/core'
+import { type ColumnFamily, KiB, type PlacementDriver, type RegionHeartbeat, seededRandom } from '@stratakv/core'
 import { expect, it, vi } from 'vitest'
 import { PdWorker } from '../../src/index.ts'
+import type { SplitCheckOptions } from '../../src/worker/split-checker.ts'
 import { baseTickMs, electionTicks, SimulatedCluster } from './simulated-cluster.ts'
 
 const checkMs = 1_000
 const electionMs = 2 * electionTicks * baseTickMs
 
-it('scans a region only after enough writes, even under a new leader', async () => {
+const far = 2 ** 30
+
+/** One store whose region holds 2 KiB when its PD worker starts. */
+async function start(split: Partial<SplitCheckOptions> = {}) {
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 1 })
   const { clock } = cluster
   await clock.advance(electionMs)
   const { store, kv } = cluster.store(1)!
   const { region } = store.replicas.get(1)!
-  const write = async (name: string, valueBytes: number) => {
-    const put = { type: 'put', cf: 'default', key: Buffer.from(name), value: new Uint8Array(valueBytes) } as const
+  const write = async (name: string, valueBytes: number, cf: ColumnFamily = 'default') => {
+    const put = { type: 'put', cf, key: Buffer.from(name), value: new Uint8Array(valueBytes) } as const
     await clock.settle(kv.write({ regionId: 1, epoch: region.epoch }, [put]), electionMs)
   }
   await write('a', KiB(2))
+  let nextId = 100
   const reports: RegionHeartbeat[] = []
   const placementDriver = {
     openRegionHeartbeats: () => ({ report: async (report: RegionHeartbeat) => void reports.push(report), close() {} }),
+    askSplit: async () => [{ regionId: nextId++, peerIds: [nextId++] }],
   } as unknown as PlacementDriver
-  const far = 2 ** 30
   const pdWorker = new PdWorker(
     { store, placementDriver, clock },
     {
@@ -30,10 +35,19 @@ it('scans a region only after enough writes, even under a new leader', async () 
       splitCheckIntervalMs: checkMs,
       splitCheckDiffBytes: KiB(16),
       stalePeers: { checkIntervalMs: far, maxLeaderMissingMs: far },
-      split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, maxSplitKeyCount: 1 },
+      split: { splitBytes: far, maxBytes: far, splitKeys: far, maxKeys: far, maxSplitKeyCount: 1, ...split },
     },
   )
   const reads = vi.spyOn(store.engine, 'snapshot')
+  const close = async () => {
+    await pdWorker.close()
+    await cluster.close()
+  }
+  return { clock, store, write, reports, reads, close }
+}
+
+it('scans a region only after enough writes, even under a new leader', async () => {
+  const { clock, write, reports, reads, close } = await start()
   await clock.advance(3 * checkMs)
   expect(reports.at(-1)!.approximateSizeBytes).toBeGreaterThan(KiB(1))
   expect(reads).not.toHaveBeenCalled()
@@ -41,6 +55,32 @@ it('scans a region only after enough writes, even under a new leader', async () 
   await clock.advance(3 * checkMs)
   expect(reads).toHaveBeenCalledOnce()
   expect(reports.at(-1)!.approximateKeyCount).toBe(2)
-  await pdWorker.close()
-  await cluster.close()
+  await write('c', KiB(50), 'lock')
+  await clock.advance(3 * checkMs)
+  expect(reads).toHaveBeenCalledOnce()
+  await close()
+})
+
+it('reports the sizes of the regions of a split without scanning them again', async () => {
+  const { clock, write, reports, reads, close } = await start({ splitBytes: KiB(20), maxBytes: KiB(30) })
+  await write('b', KiB(20))
+  await write('c', KiB(17))
+  await clock.advance(5 * checkMs)
+  const sizes = reports
+    .slice(-2)
+    .map((report) => [Math.round(report.approximateSizeBytes / KiB(1)), report.approximateKeyCount])
+  expect(sizes.sort()).toEqual([
+    [17, 1],
+    [22, 2],
+  ])
+  expect(reads).toHaveBeenCalledOnce()
+  await close()
+})
+
+it('splits again if a region is still too large after a split', async () => {
+  const { clock, store, write, close } = await start({ splitBytes: KiB(20), maxBytes: KiB(30) })
+  for (const name of 'bcde') await write(name, KiB(20))
+  await clock.advance(10 * checkMs)
+  expect([...store.replicas.values()]).toHaveLength(4)
+  await close()
 })
