@@ -56,16 +56,21 @@ async function run(context: BenchContext): Promise<void> {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
-  using clone = against === undefined ? undefined : await Clone.createAndBuild(against)
-  const build = clone && { commit: against!, command: clone.command }
+  const clones: Clone[] = []
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-kv-'))
   try {
+    const builds: BaselineBuild[] = []
+    for (const commit of against?.split(',') ?? []) {
+      clones.push(await Clone.createAndBuild(commit))
+      builds.push({ commit, command: clones.at(-1)!.command })
+    }
     const driver = await buildDriver(directory)
     for (const workload of workloads.filter(({ name }) => context.isSelected(name))) {
-      await compare({ workload, directory, driver, report, seed, build, roundCount, durationMs, recordCount })
+      await compare({ workload, directory, driver, report, seed, builds, roundCount, durationMs, recordCount })
     }
     report.note('Driver and server share the cores of this machine in all configurations.')
   } finally {
+    for (const clone of clones) clone[Symbol.dispose]()
     rmSync(directory, { recursive: true, force: true })
   }
 }
@@ -76,8 +81,8 @@ interface Comparison {
   readonly driver: Driver
   readonly report: Report
   readonly seed: number
-  /** Another build to compare with. */
-  readonly build: BaselineBuild | undefined
+  /** Other builds to compare with. */
+  readonly builds: readonly BaselineBuild[]
   readonly roundCount: number
   readonly durationMs: number
   readonly recordCount: number
@@ -95,7 +100,7 @@ async function compare(comparison: Comparison): Promise<void> {
   const servers: SingleProcessServer[] = []
   try {
     servers.push(await startStrata(directory, { profileDirectory }))
-    if (comparison.build !== undefined) servers.push(await startStrata(directory, { build: comparison.build }))
+    for (const build of comparison.builds) servers.push(await startStrata(directory, { build }))
     servers.push(await startEtcd(directory))
     const common = { recordCount, valueBytes, durationMs }
     for (const server of servers) {
