@@ -55,6 +55,7 @@ describe('load-based splitting', () => {
 
   it.each<[string, Request, ConfigInput]>([
     ['a single hot key', ({ raw }) => raw.get(keyOf(50)), {}],
+    ['missing keys between two stored keys', ({ raw }, index) => raw.get(`${keyOf(50)}-${index}`), {}],
     ['requests that span every split key', ({ raw }, index) => raw.batchGet([keyOf(index % 10), keyOf(99)]), {}],
     ['a load below the threshold', ({ raw }, index) => raw.get(keyOf(index)), { 'split.qps-threshold': 100 }],
     ['a threshold of 0', ({ raw }, index) => raw.get(keyOf(index)), { 'split.qps-threshold': 0 }],

@@ -32,6 +32,14 @@ export interface LoadSource {
   keySampler: KeySampler | undefined
 }
 
+export interface LoadSplit<Source> {
+  readonly replica: Source
+  /** The best split key. It comes from a request, and so may not be a valid region boundary. */
+  readonly position: Uint8Array
+  /** Whether another key would also divide the requests well enough. */
+  accepts(key: Uint8Array): boolean
+}
+
 export const loadCheckIntervalMs = 1000
 /** A region with this many requests per second sends extra heartbeats, so that PD can move it within seconds. */
 const busyQueryRate = 250
@@ -67,7 +75,7 @@ export class LoadSplitter<Source extends LoadSource> {
     const isHeartbeatDue = ++this.#checkCount % checksPerBusyHeartbeat === 0
     const options = this.#deps.options()
     const exceeds = (count: number, rate: number) => rate > 0 && count > rate * seconds
-    const splits: { readonly replica: Source; readonly position: Uint8Array }[] = []
+    const splits: LoadSplit<Source>[] = []
     const busy: Source[] = []
     for (const replica of replicas) {
       if (replica.queries === undefined) continue
@@ -85,7 +93,8 @@ export class LoadSplitter<Source extends LoadSource> {
       const samples = replica.keySampler?.samples
       const isDone = last.hotCount >= options.detectCount && samples!.length >= options.minSampleCount
       const position = isHot && isDone ? chooseSplitPosition(samples!, options) : undefined
-      if (position !== undefined) splits.push({ replica, position })
+      if (position !== undefined)
+        splits.push({ replica, position, accepts: (key) => scoreOf(key, samples!, options) !== undefined })
       const hotCount = isHot && !isDone ? last.hotCount + 1 : 0
       this.#loads.set(replica, { queries, reads, bytesRead, version, hotCount })
       replica.keySampler = hotCount === 0 ? undefined : (replica.keySampler ?? new KeySampler(this.#deps.random))
@@ -96,19 +105,24 @@ export class LoadSplitter<Source extends LoadSource> {
 }
 
 /** The sampled key that divides the requests best; `undefined` if none is good enough, as with a single hot key. */
-function chooseSplitPosition(allSamples: readonly KeySample[], options: LoadSplitOptions): Uint8Array | undefined {
-  const samples = allSamples.filter(({ first }) => first !== undefined)
-  const candidates = samples.map(({ first }) => first!).sort(compareBytes)
+function chooseSplitPosition(samples: readonly KeySample[], options: LoadSplitOptions): Uint8Array | undefined {
+  const candidates = samples.flatMap(({ first }) => (first === undefined ? [] : [first])).sort(compareBytes)
   let best: { readonly key: Uint8Array; readonly score: number } | undefined
   for (let index = 0; index < candidates.length; index += Math.ceil(candidates.length / maxCandidateCount)) {
     const key = candidates[index]!
-    const left = samples.filter(({ last }) => compareBytes(last!, key) < 0).length
-    const right = samples.filter(({ first }) => compareBytes(first!, key) >= 0).length
-    const balanceScore = Math.abs(left - right) / (left + right)
-    const containedScore = 1 - (left + right) / samples.length
-    if (balanceScore >= options.maxBalanceScore || containedScore >= options.maxContainedScore) continue
-    if (best === undefined || balanceScore + containedScore < best.score)
-      best = { key, score: balanceScore + containedScore }
+    const score = scoreOf(key, samples, options)
+    if (score !== undefined && (best === undefined || score < best.score)) best = { key, score }
   }
   return best?.key
+}
+
+/** Lower is better; `undefined` if a score exceeds its limit. */
+function scoreOf(key: Uint8Array, allSamples: readonly KeySample[], options: LoadSplitOptions): number | undefined {
+  const samples = allSamples.filter(({ first }) => first !== undefined)
+  const left = samples.filter(({ last }) => compareBytes(last!, key) < 0).length
+  const right = samples.filter(({ first }) => compareBytes(first!, key) >= 0).length
+  const balanceScore = Math.abs(left - right) / (left + right)
+  const containedScore = 1 - (left + right) / samples.length
+  const isGood = balanceScore < options.maxBalanceScore && containedScore < options.maxContainedScore
+  return isGood ? balanceScore + containedScore : undefined
 }

@@ -31,7 +31,7 @@ import { formsQuorum, isSoleVoter } from '../region-voters.ts'
 import type { Replica } from '../replica/replica.ts'
 import { isTransferReady } from '../store/leader-eviction.ts'
 import { type RaftStore, raftStoreCheck } from '../store/raft-store.ts'
-import { type LoadSplitOptions, LoadSplitter, loadCheckIntervalMs } from './load-splitter.ts'
+import { type LoadSplit, type LoadSplitOptions, LoadSplitter, loadCheckIntervalMs } from './load-splitter.ts'
 import { type MeasuredSize, RegionStats } from './region-stats.ts'
 import {
   estimateSizeBytes,
@@ -390,15 +390,15 @@ export class PdWorker {
       this.#scheduleLoadCheck(splitter)
       const { splits, busy } = splitter.check(this.#deps.store.replicas.values())
       for (const { region } of busy) this.#scheduleImmediateHeartbeat(region)
-      for (const { replica, position } of splits)
-        this.#splitAt(replica, position).catch((error: Error) => this.#reportError(error, replica.regionId))
+      for (const split of splits)
+        this.#splitByLoad(split).catch((error: Error) => this.#reportError(error, split.replica.regionId))
     })
   }
 
-  async #splitAt(replica: Replica, position: Uint8Array): Promise<void> {
+  async #splitByLoad({ replica, position, accepts }: LoadSplit<Replica>): Promise<void> {
     const { region } = replica
     const key = await findSplitKeyFrom(this.#deps.store.engine, region, position)
-    if (key !== undefined) await this.#split(replica, region, [key])
+    if (key !== undefined && accepts(key)) await this.#split(replica, region, [key])
   }
 
   // Split check.
