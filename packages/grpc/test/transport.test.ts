@@ -3,7 +3,7 @@ import { startRpcServer } from '@stratakv/grpc'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { tikvMethods } from '@stratakv/proto'
 import { Done } from '@stratakv/proto/raft-serverpb'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { StoreNetwork } from './store-network.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
@@ -124,6 +124,22 @@ describe('the store handshake', () => {
     expect(got).toEqual([5, 300])
     await tikv.close(0)
   })
+})
+
+it('sends many snapshots at once without a listener warning', async () => {
+  const [one, two] = [await network.connect(1), await network.connect(2)]
+  const count = 12
+  const arrived: (() => void)[] = []
+  const onSnapshot = () =>
+    new Promise<void>((resolve) => {
+      if (arrived.push(resolve) === count) for (const release of arrived) release()
+    })
+  one.start(listener())
+  two.start({ ...listener(), onSnapshot })
+  using warnings = vi.spyOn(process, 'emitWarning')
+  const content = { async *open() {} }
+  await Promise.all(Array.from({ length: count }, (_, index) => one.sendSnapshot(2, index, bytes('h'), content)))
+  expect([arrived.length, warnings.mock.calls]).toEqual([count, []])
 })
 
 it('limits concurrent incoming snapshots, and reports busy to the next sender', async () => {

@@ -33,7 +33,7 @@ describe('an online config change', () => {
     })
     await expect(change).rejects.toThrow(ConfigChangeError)
     await expect(change).rejects.toThrow(
-      /wake-up-delay-duration: expected a duration[\s\S]*server.addr cannot be changed[\s\S]*no.such-key/,
+      /wake-up-delay-duration: expected a duration[\s\S]*server.addr cannot be changed[\s\S]*unknown configuration key no.such-key/,
     )
     expect(config.current).toEqual(schema.complete())
   })

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { openLevelEngine } from '@stratakv/level-engine'
@@ -37,6 +37,14 @@ describe('stratakv doctor', { tags: 'long' }, () => {
     expect([status, stderr]).toEqual([0, ''])
     expect(stdout).toMatch(/format {4}3, last opened by \S+\n {2}cluster {3}\d+\n {2}store {5}1, 1 regions\n/)
     expect(stdout).toMatch(/\nhealthy\n$/)
+  })
+
+  it('names the stores of the machine that it did not check', async () => {
+    const store = join(dataDir, 'store-2')
+    await mkdir(store)
+    const { stderr } = doctor()
+    await rm(store, { recursive: true })
+    expect(stderr).toContain(`not checked; use --data-dir ${store}`)
   })
 
   it('does not call a directory healthy if it could not check a custom part', async () => {

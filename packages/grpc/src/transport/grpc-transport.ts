@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import {
   type Clock,
   checkArgument,
@@ -196,6 +197,8 @@ export class GrpcTransport implements Transport {
       await performHandshake(rpc, address, handshake)
       if (this.#isClosed) return 'closed'
       const { signal } = this.#closeController
+      // Each transfer listens for it, and Node.js warns above ten listeners.
+      setMaxListeners(0, signal)
       return await sendSnapshot(this.#deps, this.#rateLimiter, { address, handshake, header, content, signal })
     } catch (error) {
       if (this.#isClosed) return 'closed'

@@ -86,7 +86,8 @@ export class LiveConfig<Values extends Config = Config> {
     for (const [key, value] of Object.entries(values)) {
       try {
         const definition = this.schema.keys.get(key)
-        if (!definition?.isOnline) throw new ConfigChangeError(`configuration key ${key} cannot be changed online`)
+        if (definition === undefined) throw new ConfigChangeError(`unknown configuration key ${key}`)
+        if (!definition.isOnline) throw new ConfigChangeError(`configuration key ${key} cannot be changed online`)
         parsedValues[key] = parseOnlineValue(definition, key, value)
         changes.set(key, definition.format(parsedValues[key]))
       } catch (error) {

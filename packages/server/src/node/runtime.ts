@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { type HttpTransport, PdHttpClient } from '@stratakv/client/pd-http'
 import {
   ByteQuota,
@@ -118,6 +119,8 @@ export async function withRuntime<T>(
   const drainStack = new DisposalStack(logger)
   const closing = new AbortController()
   const startupSignal = AbortSignal.any([closing.signal, ...(options.signal ? [options.signal] : [])])
+  // Every module and every call to PD may listen, and Node.js warns above ten listeners.
+  setMaxListeners(0, closing.signal, startupSignal)
   let closed: Promise<void> | undefined
   const close = () => {
     closing.abort()
