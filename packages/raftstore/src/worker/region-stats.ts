@@ -80,7 +80,7 @@ export class RegionStats {
 
   /**
    * Decides whether a region must be scanned again. A scan reads the whole region, so it is worthwhile only if the region
-   * may have to split, may have doubled, or has lost a good part of its keys. Returns `undefined` if there is no valid
+   * may have to split, is small and may have doubled, or has lost a good part of its keys. Returns `undefined` if there is no valid
    * measurement.
    */
   needsScan(
@@ -95,7 +95,9 @@ export class RegionStats {
     const keys = replica.keysAdded - atStart.keysAdded
     // An estimate has no key count, and may be far too low.
     const mayExceed = keyCount === 0 || sizeBytes + bytes >= limits.maxBytes || keyCount + keys >= limits.maxKeys
-    return bytes >= limits.diffBytes && (mayExceed || bytes >= sizeBytes)
+    // Overwrites count as growth until the next scan, which would keep PD from merging a small region.
+    const isSmall = sizeBytes < limits.maxBytes / 8
+    return bytes >= limits.diffBytes && (mayExceed || (isSmall && bytes >= sizeBytes))
   }
 
   /**
