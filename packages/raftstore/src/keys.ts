@@ -94,8 +94,3 @@ export function originKey(key: Uint8Array): Uint8Array {
   assert(key[0] === dataPrefix, 'a data key must begin with z')
   return key.subarray(1)
 }
-
-/** The origin key for an exclusive upper bound, as a view of the same bytes. Empty means unbounded. */
-export function originEndKey(dataEnd: Uint8Array): Uint8Array {
-  return dataEnd[0] === dataPrefix ? originKey(dataEnd) : dataEnd.subarray(dataEnd.length)
-}

@@ -12,7 +12,7 @@ export interface StoreReady {
 }
 
 /** A store process exited before it was ready, or did not shut down cleanly. */
-export class StoreProcessError extends StrataError {
+class StoreProcessError extends StrataError {
   readonly code = 'STRATAKV_STORE_PROCESS'
   constructor(name: string, exitStatus: string, when: string) {
     super(`the process of ${name} exited (exit code or signal: ${exitStatus}) ${when}; see its log`)
