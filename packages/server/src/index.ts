@@ -13,6 +13,7 @@
 
 export { InvalidArgumentError } from '@stratakv/core'
 export { DiskHangError } from '@stratakv/file-io'
+export { readToken, rotateToken } from '@stratakv/grpc/internal'
 export { type HostPort, isLoopback, parseAddress } from './config/addresses.ts'
 export {
   type CheckedConfig,
@@ -41,7 +42,6 @@ export {
   ForeignDataDirectoryError,
   MarkerCorruptionError,
 } from './data-directory/errors.ts'
-export { readToken, rotateToken } from './http/cluster-token.ts'
 export type { HttpPort } from './http/port-access.ts'
 export { cdc } from './modules/cdc.ts'
 export { configSchema, defaultModules } from './modules/default-modules.ts'

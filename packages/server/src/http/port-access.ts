@@ -1,7 +1,7 @@
+import type { PortAccessPolicy } from '@stratakv/grpc/internal'
 import { isLoopback, parseAddress } from '../config/addresses.ts'
 import type { Config } from '../config/keys.ts'
 import { isTlsEnabled } from '../config/security.ts'
-import type { PortAccessPolicy } from './http-authorization.ts'
 
 /** A port that serves HTTP: the store's status port or the PD port. */
 export type HttpPort = 'status' | 'pd'

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { TLSSocket } from 'node:tls'
 import { type Clock, type HttpAccess, type HttpResponse, StrataError, textResponse } from '@stratakv/core'
-import type { ServerSecurity } from '@stratakv/grpc'
+import type { ServerSecurity } from '../server-security.ts'
 import type { ClusterToken } from './cluster-token.ts'
 import { constantTimeEqual } from './constant-time.ts'
 import {

@@ -2,8 +2,8 @@ import { type ClusterRecords, StrataError, seededRandom } from '@stratakv/core'
 import { createMemoryClusterRecords } from '@stratakv/memory'
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { ClusterToken, readToken, rotateToken } from '../../src/http/cluster-token.ts'
-import { hasSessionCookie, hasValidSession, sessionCookie } from '../../src/http/session-cookie.ts'
+import { ClusterToken, readToken, rotateToken } from '../../src/http-auth/cluster-token.ts'
+import { hasSessionCookie, hasValidSession, sessionCookie } from '../../src/http-auth/session-cookie.ts'
 
 class PdDownError extends StrataError {
   readonly code = 'TEST_AWAY'

@@ -1,6 +1,6 @@
 import type { HttpAccess } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { type Credential, checkHttpAccess, type PortAccessPolicy } from '../../src/http/http-authorization.ts'
+import { type Credential, checkHttpAccess, type PortAccessPolicy } from '../../src/http-auth/http-authorization.ts'
 
 /** A loopback port. */
 const privatePort: PortAccessPolicy = {
