@@ -43,3 +43,6 @@ export {
   type MigrationProgress,
   migrateEngine,
 } from './migrate-engine.ts'
+export { RecoveryError } from './recovery/errors.ts'
+export { type PdRebuildOptions, type PdRebuildPlan, rebuildPd, writeSurvey } from './recovery/rebuild-pd.ts'
+export type { StoppedStoreOptions } from './recovery/stopped-store.ts'

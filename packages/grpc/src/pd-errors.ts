@@ -42,7 +42,9 @@ export class PdClusterMismatchError extends StrataError {
   readonly expected: ClusterId
   readonly got: ClusterId
   constructor(endpoint: string, expected: ClusterId, got: ClusterId) {
-    super(`${endpoint} belongs to cluster ${got}, not ${expected}`)
+    super(
+      `${endpoint} belongs to cluster ${got}, not ${expected}. If PD has lost its data, see "PD is lost" in docs/guides/recovery.md`,
+    )
     this.endpoint = endpoint
     this.expected = expected
     this.got = got

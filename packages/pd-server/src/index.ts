@@ -111,6 +111,13 @@ export {
   type PlacementDriverMemberOptions,
 } from './member/placement-driver-member.ts'
 export { type PlacementDriverRecords, readPlacementDriverRecords } from './metadata-inspection.ts'
+export {
+  type MetadataRebuild,
+  type RebuiltMetadata,
+  readSurvivingMetadata,
+  rebuildMetadata,
+  type SurvivingMetadata,
+} from './metadata-rebuild.ts'
 export { openPlacementDriver } from './open-placement-driver.ts'
 export { logPdConfig } from './pd-config-log.ts'
 export type {

@@ -131,7 +131,7 @@ export class Keyspaces {
     )
     const { name, id, config = {} } = keyspace
     return this.#deps.queue.run(async () => {
-      checkName(name)
+      checkKeyspaceName(name)
       checkConfig(config)
       if (this.byName(name) !== undefined) throw new KeyspaceExistsError(name)
       if (this.#byId.size >= maxKeyspaces) throw new PdLimitError('keyspaces', maxKeyspaces, maxKeyspaces + 1)
@@ -277,7 +277,8 @@ export class Keyspaces {
   }
 }
 
-function checkName(name: string): void {
+/** @throws InvalidKeyspaceError */
+export function checkKeyspaceName(name: string): void {
   if (!namePattern.test(name))
     throw new InvalidKeyspaceError(`its name must be 1 to 20 letters, digits, - and _, got ${JSON.stringify(name)}`)
 }

@@ -37,22 +37,9 @@ export async function readPlacementDriverRecords(
   checkArgument('fs', fs, isFileSystem)
   checkArgument('directory', directory, is.nonEmptyString)
   const path = `${directory}/${metadataFileName}`
-  if ((await fs.stat(path)) === undefined) return undefined
-  const file = await fs.open(path, 'read')
-  let bytes: Uint8Array
-  try {
-    const buffer = new Uint8Array(await file.sizeBytes())
-    bytes = buffer.subarray(0, await file.readAt(buffer, 0))
-  } finally {
-    await file.close()
-  }
-  const { state, validBytes } = recoverMetadata(path, bytes)
-  const source: EntrySource = {
-    path,
-    get: (key) => state.get(key),
-    entries: (prefix) =>
-      [...state].filter(([key]) => key.startsWith(prefix)).sort(([left], [right]) => (left < right ? -1 : 1)),
-  }
+  const file = await readMetadataFile(fs, path)
+  if (file === undefined) return undefined
+  const source = entrySource(path, file.state)
   if (isMemberStore(source) && source.get(metadataKeys.clusterId) === undefined) return undefined
   const values = new PersistedValues(source)
   for (const key of [metadataKeys.memberId, metadataKeys.idWindowEnd, metadataKeys.tsoWindowEnd]) {
@@ -64,6 +51,33 @@ export async function readPlacementDriverRecords(
     stores: values.decodeAll(metadataKeys.storePrefix, decodeStore),
     regions: values.decodeAll(metadataKeys.regionPrefix, decodeRegion),
     gcSafePoint: values.decimal(metadataKeys.gcSafePoint) ?? 0n,
-    tornBytes: bytes.length - validBytes,
+    tornBytes: file.tornBytes,
+  }
+}
+
+/** Returns `undefined` if there is no file. @throws MetadataCorruptionError, MetadataVersionError */
+export async function readMetadataFile(
+  fs: FileSystem,
+  path: string,
+): Promise<{ readonly state: Map<string, Uint8Array>; readonly tornBytes: number } | undefined> {
+  if ((await fs.stat(path)) === undefined) return undefined
+  const file = await fs.open(path, 'read')
+  try {
+    const buffer = new Uint8Array(await file.sizeBytes())
+    const bytes = buffer.subarray(0, await file.readAt(buffer, 0))
+    const { state, validBytes } = recoverMetadata(path, bytes)
+    return { state, tornBytes: bytes.length - validBytes }
+  } finally {
+    await file.close()
+  }
+}
+
+/** A live view of `state`. */
+export function entrySource(path: string, state: ReadonlyMap<string, Uint8Array>): EntrySource {
+  return {
+    path,
+    get: (key) => state.get(key),
+    entries: (prefix) =>
+      [...state].filter(([key]) => key.startsWith(prefix)).sort(([left], [right]) => (left < right ? -1 : 1)),
   }
 }

@@ -246,13 +246,14 @@ function temporaryPath(path: string): string {
  * Atomically creates or replaces the file at `path` with a snapshot of `state`. The new file is synced before the
  * rename, so a crash leaves either the complete old file or the complete new one.
  */
-async function writeSnapshot(
+export async function writeSnapshot(
   fs: FileSystem,
   directory: string,
   path: string,
   state: ReadonlyMap<string, Uint8Array>,
 ): Promise<{ sequence: bigint; snapshotBytes: number }> {
   const temporary = temporaryPath(path)
+  if ((await fs.stat(temporary)) !== undefined) await fs.remove(temporary)
   const file = await fs.open(temporary, 'create-new')
   let sequence = 0n
   let end = headerBytes

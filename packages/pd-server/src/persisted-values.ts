@@ -16,6 +16,8 @@ export const metadataKeys = {
   tsoWindowEnd: 'timestamp',
   /** Present once the cluster is bootstrapped. */
   bootstrapTime: 'raft/status/raft_bootstrap_time',
+  /** Present if PD was rebuilt after a disaster: the lower bound of timestamps that the last rebuild chose, in Unix ms. */
+  rebuildTime: 'rebuild_time',
   clusterVersion: 'cluster_version',
   store: (id: number) => `raft/s/${padId(id)}`,
   storePrefix: 'raft/s/',

@@ -15,7 +15,7 @@ export class ClusterIdMismatchError extends StrataError {
   readonly remoteClusterId: ClusterId
   constructor(localClusterId: ClusterId, remoteClusterId: ClusterId) {
     super(
-      `cluster ID mismatch, local ${localClusterId} != remote ${remoteClusterId}, you are trying to connect to another cluster, please reconnect to the correct PD`,
+      `cluster ID mismatch, local ${localClusterId} != remote ${remoteClusterId}, you are trying to connect to another cluster, please reconnect to the correct PD. If PD has lost its data, see "PD is lost" in docs/guides/recovery.md`,
     )
     this.localClusterId = localClusterId
     this.remoteClusterId = remoteClusterId

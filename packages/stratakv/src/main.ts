@@ -13,6 +13,7 @@ import { migrateCommand } from './migrate-command.ts'
 import { pdCommand } from './pd-command.ts'
 import { playgroundCommand } from './playground-command.ts'
 import { raftEngineCommand } from './raft-engine-command.ts'
+import { recoverCommand } from './recover-command.ts'
 import { restoreCommand } from './restore-command.ts'
 import { serverCommand } from './server-command.ts'
 import { shellCommand } from './shell-command.ts'
@@ -29,6 +30,7 @@ const program = new Command('stratakv')
   .addCommand(backupCommand())
   .addCommand(restoreCommand())
   .addCommand(doctorCommand())
+  .addCommand(recoverCommand())
   .addCommand(topCommand())
   .addCommand(locksCommand())
   .addCommand(dashboardCommand())

@@ -359,7 +359,7 @@ export class DirectoryInspection {
 }
 
 const restorePdAdvice =
-  'restore pd/ from a copy taken after the last clean shutdown. Without one, restore a backup into a new data directory: an empty pd/ would reissue timestamps and ids'
+  'if a majority of PD members has survived, start this node with an empty pd/. Otherwise rebuild PD with `stratakv recover pd`: see "PD is lost" in docs/guides/recovery.md'
 /**
  * Advice for a corrupted LevelDB write-ahead log. After a power failure, a later page of the log may have reached the
  * disk while an earlier page did not. LevelDB still opens, skipping the corrupted records.

@@ -124,11 +124,11 @@ async function findLogDirectory(fs: FileSystem, directory: string): Promise<Raft
   return undefined
 }
 
-function openLog({ fs, clock }: LostLogDeps, path: string, directory: RaftLogDirectory): Promise<RaftLogEngine> {
+export function openLog({ fs, clock }: LostLogDeps, path: string, directory: RaftLogDirectory): Promise<RaftLogEngine> {
   return openRaftLogAt({ fs, clock, telemetry: noTelemetry() }, path, configSchema().complete(), directory)
 }
 
 /** Copies a directory, using reflinks where the file system supports them. */
-function copyDirectory(from: string, to: string): Promise<void> {
+export function copyDirectory(from: string, to: string): Promise<void> {
   return cp(from, to, { recursive: true, mode: constants.COPYFILE_FICLONE })
 }

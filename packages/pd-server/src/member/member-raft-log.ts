@@ -1,6 +1,7 @@
 import { isPromise, type LogIndex, type RaftLogChange, type RaftLogEngine, type Term } from '@stratakv/core'
 import { type Entry, type HardState, MemoryRaftStorage, type NumberedReady, type Snapshot } from '@stratakv/raft'
 import { decodeEntry, encodeEntry } from '@stratakv/raft/wire'
+import { decodeRecord, type MetadataChange } from '../metadata-format.ts'
 import type { MemberApplyState } from './group-records.ts'
 import { MemberLogError } from './member-errors.ts'
 
@@ -215,6 +216,19 @@ export class MemberRaftLog {
   #entriesFrom(index: LogIndex): readonly Entry[] {
     return this.storage.entries(index, this.storage.lastIndex() + 1, Number.POSITIVE_INFINITY)
   }
+}
+
+/** The entries after `appliedIndex` in a stopped member's log. Membership changes have no `changes`. */
+export async function readUnappliedChanges(
+  engine: RaftLogEngine,
+  appliedIndex: LogIndex,
+): Promise<(LogPosition & { readonly changes: readonly MetadataChange[] })[]> {
+  const lastIndex = engine.lastIndex(regionId) ?? 0
+  if (lastIndex <= appliedIndex) return []
+  const entries = (await engine.entries(regionId, appliedIndex + 1, lastIndex + 1)).map(decodeEntry)
+  return entries.map(({ index, term, type, data }) => {
+    return { index, term, changes: type === 'normal' && data.length > 0 ? decodeRecord('a Raft log entry', data) : [] }
+  })
 }
 
 function dataBytes(entries: readonly Entry[]): number {

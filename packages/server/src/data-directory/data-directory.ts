@@ -72,6 +72,8 @@ export interface DataDirectoryOptions {
   readonly engine: string
   /** True if a custom part provides the engine. The caller must then call `claimEngine`. */
   readonly hasCustomEngine?: boolean
+  /** True if a custom part provides PD, and so `pd/` may be unused. */
+  readonly hasCustomPd?: boolean
   /** Version of this software. It is written into the marker. */
   readonly version: string
   /** `raft-engine.dir`. If omitted or empty, the Raft log is in the data directory. */
@@ -267,10 +269,10 @@ async function checkRequiredDirectories(
     // An engine would treat a missing or empty directory as new and start without data.
     if (isEmpty) throw new DataDirectoryIncompleteError(path, directory, clusterId)
   }
-  if (!isPdEmbedded || !parts.includes(placementDriverDirectory)) return
+  // Even if the store has used an external PD so far: an empty pd/ would start another cluster.
+  if (!isPdEmbedded || (options.hasCustomPd && !parts.includes(placementDriverDirectory))) return
   const records = await readPlacementDriverRecords(fs, `${path}/${placementDriverDirectory}`)
   if (records === undefined && options.isMultiMemberPd) return
-  // The directory exists, but PD's metadata file is missing.
   if (records === undefined)
     throw new DataDirectoryIncompleteError(path, `${path}/${placementDriverDirectory}`, clusterId)
   if (records.clusterId !== clusterId) throw new DataDirectoryClusterMismatchError(path, clusterId, records.clusterId)

@@ -1,5 +1,7 @@
 import { type ClusterId, StrataError } from '@stratakv/core'
 
+const lostPdAdvice = 'If PD has lost its data, see "PD is lost" in docs/guides/recovery.md'
+
 /** Another node has this directory open. */
 export class DataDirectoryInUseError extends StrataError {
   readonly code = 'SERVER_DATA_DIRECTORY_IN_USE'
@@ -94,9 +96,12 @@ export class DataDirectoryIncompleteError extends StrataError {
   readonly missing: string
   readonly clusterId: ClusterId
   constructor(directory: string, missing: string, clusterId: ClusterId) {
+    const advice =
+      missing === `${directory}/pd`
+        ? `if PD runs elsewhere, pass --pd-endpoints; for a store of --stores, start the parent directory. ${lostPdAdvice}`
+        : 'restore it or, to discard the data, start with an empty directory'
     super(
-      `data directory ${directory} belongs to cluster ${clusterId}, but ${missing} is missing: restore it or, to discard the data, ` +
-        'start with an empty directory. Nothing was changed',
+      `data directory ${directory} belongs to cluster ${clusterId}, but ${missing} is missing: ${advice}. Nothing was changed`,
     )
     this.directory = directory
     this.missing = missing
@@ -115,7 +120,8 @@ export class DataDirectoryClusterMismatchError extends StrataError {
   constructor(directory: string, expected: ClusterId, found: ClusterId) {
     super(
       `data directory ${directory} belongs to cluster ${expected}, but its pd/ belongs to cluster ${found}: restore the matching ` +
-        'directories or, if they were replaced on purpose, run `stratakv doctor --repair` to update the marker',
+        'directories or, if they were replaced on purpose, run `stratakv doctor --repair` to update the marker. ' +
+        lostPdAdvice,
     )
     this.directory = directory
     this.expected = expected

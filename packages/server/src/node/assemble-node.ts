@@ -100,6 +100,7 @@ async function openDirectory({ parts, context, stack }: NodeRuntime): Promise<Da
       path: config['storage.data-dir'],
       engine: config['storage.engine'],
       hasCustomEngine: parts.engine !== undefined,
+      hasCustomPd: parts.placementDriver !== undefined,
       version: productVersion,
       raftEnginePath: config['raft-engine.dir'],
       usesExternalPd: config['pd.endpoints'].length > 0,

@@ -1,0 +1,229 @@
+import { copyFile } from 'node:fs/promises'
+import { maxKeyspaceId } from '@stratakv/api-v2'
+import {
+  type ApiVersionName,
+  type ClusterId,
+  checkArgument,
+  composeTimestamp,
+  type FileSystem,
+  is,
+  physicalMs,
+  type StoreId,
+  type Timestamp,
+} from '@stratakv/core'
+import { rebuildMetadata, type SurvivingMetadata } from '@stratakv/pd-server'
+import { normalizeDirectoryPath, placementDriverDirectory } from '@stratakv/server/internal'
+import type { LostLogDeps } from '../doctor/lost-log-check.ts'
+import { systemDeps } from '../system-deps.ts'
+import { RecoveryError } from './errors.ts'
+import { type StoppedStoreOptions, stoppedStoreOptionChecks } from './stopped-store.ts'
+import { lockMachine, readSurveyFile, type Survey, surveyMachine, writeSurveyFile } from './survey.ts'
+
+/** Options of {@link rebuildPd}. */
+export interface PdRebuildOptions extends StoppedStoreOptions {
+  /** The other survivors: data directories of stopped nodes, and files from {@link writeSurvey}. */
+  readonly from?: readonly string[] | undefined
+  /** Ids of keyspaces by name, for those whose record is lost. */
+  readonly keyspaces?: Readonly<Record<string, number>> | undefined
+  /** An id that the old PD is known to have issued. */
+  readonly minId?: number | undefined
+  /** A timestamp that the old PD is known to have issued. */
+  readonly minTimestamp?: Timestamp | undefined
+  /** Decides whether the plan is carried out. All directories stay locked meanwhile. Return false for a dry run. */
+  readonly confirm: (plan: PdRebuildPlan) => boolean | Promise<boolean>
+}
+
+/** What {@link rebuildPd} will do. */
+export interface PdRebuildPlan {
+  /** The PD directory that is written. */
+  readonly directory: string
+  /** The suffix under which the files that are there now are kept; `undefined` if there are none. */
+  readonly backupSuffix: string | undefined
+  readonly clusterId: ClusterId
+  /** The survivor whose PD metadata is kept, as `host:path`; `undefined` if only stores have survived. */
+  readonly metadataOrigin: string | undefined
+  /** New ids are greater than this. */
+  readonly idFloor: number
+  /** New timestamps are greater than this. */
+  readonly timestampFloor: Timestamp
+  readonly regionCount: number
+  readonly surveyedStores: readonly StoreId[]
+  /** Stores that have replicas, but were not among the survivors. */
+  readonly missingStores: readonly StoreId[]
+  /** The API versions that the stores have recorded. */
+  readonly apiVersions: readonly ApiVersionName[]
+  /** Keyspaces whose record is recreated. */
+  readonly addedKeyspaces: readonly { readonly id: number; readonly name: string }[]
+  /** What could not be read or looks wrong, as sentences for the operator. */
+  readonly warnings: readonly string[]
+}
+
+/** Allowance for ids that PD issued but no survivor has recorded. */
+const idMargin = 100_000_000
+/**
+ * Allowance for PD's TSO window and for clock skew. It is small because the physical time stands still, and so no lock
+ * expires, until the clock has caught up.
+ */
+const timestampMarginMs = 30_000
+
+const optionsCheck = is.options<PdRebuildOptions>({
+  ...stoppedStoreOptionChecks,
+  from: is.arrayOf(is.nonEmptyString),
+  keyspaces: is.satisfying(
+    `an object with a different id from 1 to ${maxKeyspaceId} for each name`,
+    (value) =>
+      is.record(value) === undefined &&
+      Object.values(value as object).every(
+        (id, at, ids) => !is.integer(1, maxKeyspaceId)(id) && ids.indexOf(id) === at,
+      ),
+  ),
+  minId: is.integer(0, 2 ** 52),
+  minTimestamp: is.satisfying('a bigint below 2^63', (value) => !is.uint64(value) && (value as bigint) < 2n ** 63n),
+  confirm: is.function,
+})
+
+/**
+ * Reads the data directory of a stopped node, and writes what {@link rebuildPd} needs of it to `file`, to be copied to
+ * the machine on which PD is rebuilt. The directory is not changed.
+ *
+ * @throws InvalidArgumentError, RecoveryError, DataDirectoryInUseError, DataDirectoryTooNewError, EngineCorruptionError
+ */
+export async function writeSurvey(
+  directory: string,
+  file: string,
+  options: StoppedStoreOptions = {},
+): Promise<{ readonly storeIds: StoreId[]; readonly hasPd: boolean; readonly warnings: readonly string[] }> {
+  checkArgument('directory', directory, is.nonEmptyString)
+  checkArgument('file', file, is.nonEmptyString)
+  checkArgument('options', options, is.options<StoppedStoreOptions>(stoppedStoreOptionChecks))
+  const deps = systemDeps()
+  await using _ = await lockMachine(deps.fs, directory)
+  const survey = await surveySurvivor(deps, normalizeDirectoryPath(directory), options)
+  await writeSurveyFile(file, survey)
+  const { stores, pd, warnings } = survey
+  return { storeIds: stores.map(({ storeId }) => storeId), hasPd: pd?.isBootstrapped === true, warnings }
+}
+
+/**
+ * Rebuilds a lost PD in `<directory>/pd`, as a standalone PD of the same cluster whose ids and timestamps continue
+ * above the old ones. It uses the stores and the PD member in `directory`, if any, and those in `options.from`. Only
+ * `<directory>/pd` is changed, atomically, so an interrupted call can be repeated. `raftEngineDirectory` applies to
+ * `directory` only.
+ *
+ * @returns false if `options.confirm` has declined
+ * @throws InvalidArgumentError, RecoveryError, InvalidKeyspaceError, DataDirectoryInUseError,
+ * DataDirectoryTooNewError, MetadataVersionError, EngineCorruptionError, FileIoError
+ */
+export async function rebuildPd(directory: string, options: PdRebuildOptions): Promise<boolean> {
+  checkArgument('directory', directory, is.nonEmptyString)
+  checkArgument('options', options, optionsCheck)
+  checkArgument('options.confirm', options.confirm, is.function)
+  const deps = systemDeps()
+  const { fs } = deps
+  const path = normalizeDirectoryPath(directory)
+  const pdPath = `${path}/${placementDriverDirectory}`
+  const hasPdDirectory = (await fs.stat(pdPath)) !== undefined
+  const locks = [await lockMachine(fs, path)]
+  try {
+    const surveys: Survey[] = [await surveyMachine(deps, path, options)]
+    for (const source of new Set(options.from?.map(normalizeDirectoryPath))) {
+      if (source === path) continue
+      if ((await fs.stat(source))?.kind !== 'directory') surveys.push(await readSurveyFile(source))
+      else {
+        locks.push(await lockMachine(fs, source))
+        surveys.push(await surveySurvivor(deps, source, { tempDirectory: options.tempDirectory }))
+      }
+    }
+    const { plan, rebuilt } = planRebuild(deps, surveys, options)
+    const hasFiles = (await fs.stat(`${pdPath}/metadata.log`)) !== undefined
+    const backupSuffix = hasFiles ? `.before-recovery-${physicalMs(plan.timestampFloor)}` : undefined
+    if (!(await options.confirm({ ...plan, directory: pdPath, backupSuffix }))) return false
+    if (!hasPdDirectory) {
+      await fs.createDirectory(pdPath)
+      for (const parent of [path, `${path}/..`]) await fs.syncDirectory(parent)
+      const lock = await fs.lock(`${pdPath}/LOCK`)
+      locks.push({ [Symbol.asyncDispose]: () => lock.release() })
+    }
+    if (hasFiles) await copyFile(`${pdPath}/metadata.log`, `${pdPath}/metadata.log${backupSuffix}`)
+    await rebuilt.write(fs, pdPath)
+    // The old member's Raft log goes last: a repeated call needs it until the metadata is replaced.
+    await moveAside(fs, `${pdPath}/raft`, backupSuffix ?? `.before-recovery-${physicalMs(plan.timestampFloor)}`)
+    await fs.syncDirectory(pdPath)
+    return true
+  } finally {
+    for (const lock of locks) await lock[Symbol.asyncDispose]()
+  }
+}
+
+async function moveAside(fs: FileSystem, path: string, suffix: string): Promise<void> {
+  if ((await fs.stat(path)) !== undefined) await fs.rename(path, `${path}${suffix}`)
+}
+
+/** Rejects a directory that has nothing to contribute, because its path is probably wrong. */
+async function surveySurvivor(deps: LostLogDeps, directory: string, options: StoppedStoreOptions): Promise<Survey> {
+  const survey = await surveyMachine(deps, directory, options)
+  if (survey.stores.length > 0 || survey.pd !== undefined) return survey
+  throw new RecoveryError([`${directory} contains neither a store nor PD's metadata.`, ...survey.warnings].join(' '))
+}
+
+function planRebuild(deps: ReturnType<typeof systemDeps>, surveys: readonly Survey[], options: PdRebuildOptions) {
+  const stores = surveys.flatMap((survey) => survey.stores)
+  // A PD that was started without its data has created another cluster, which no store has joined.
+  const members = surveys.flatMap(({ pd, origin }) => (pd?.isBootstrapped ? [{ ...pd, origin }] : []))
+  const clusterId = commonClusterId(surveys)
+  const newest = members.toSorted(byPosition).at(-1)
+  const highest = (values: readonly number[]) => values.reduce((left, right) => Math.max(left, right), 0)
+  const knownMs = highest([
+    ...[...stores, ...members].map(({ highestTimestampMs }) => highestTimestampMs),
+    ...surveys.map(({ clockMs }) => clockMs),
+    physicalMs(options.minTimestamp ?? 0n),
+  ])
+  const timestampFloorMs = knownMs + timestampMarginMs
+  // The cluster's age grows from one rebuild to the next, so ids do not repeat even if PD is lost again before any
+  // store has recorded a new one. The upper half of a cluster id is its creation time in seconds.
+  const ageMs = Math.max(0, timestampFloorMs - Number(clusterId >> 32n) * 1000)
+  const idFloor = highest([...stores, ...members].map(({ highestId }) => highestId).concat(options.minId ?? 0))
+  const names = new Map(Object.entries(options.keyspaces ?? {}).map(([name, id]) => [id, name]))
+  const keyspaceIds = new Set([...names.keys(), ...stores.flatMap((store) => store.keyspaceIds)])
+  const floors = { idFloor: idFloor + idMargin + ageMs, timestampFloorMs }
+  const rebuilt = rebuildMetadata(
+    {
+      ...{ ...floors, clusterId, entries: newest?.entries ?? new Map() },
+      stores: stores.map(({ storeId, regions }) => ({ id: storeId, regions })),
+      keyspaces: [...keyspaceIds].map((id) => ({ id, name: names.get(id) })),
+    },
+    deps.random,
+  )
+  const warnings = surveys.flatMap((survey) => survey.warnings)
+  const aheadSeconds = Math.round((knownMs - deps.clock.unixMs()) / 1000)
+  if (aheadSeconds > 60) {
+    warnings.push(
+      `The survivors' timestamps or clocks are ${aheadSeconds} s ahead of this machine's clock. Correct it before you start PD: no lock expires until it has caught up.`,
+    )
+  }
+  const surveyedStores = [...new Set(stores.map(({ storeId }) => storeId))].sort((left, right) => left - right)
+  const plan = {
+    ...{ clusterId, surveyedStores, warnings, metadataOrigin: newest?.origin, idFloor: floors.idFloor },
+    timestampFloor: composeTimestamp(timestampFloorMs, 0),
+    regionCount: rebuilt.regionCount,
+    missingStores: rebuilt.storeIds.filter((id) => !surveyedStores.includes(id)),
+    apiVersions: [...new Set(stores.map(({ apiVersion }) => apiVersion))],
+    addedKeyspaces: rebuilt.addedKeyspaces.map(({ id, name }) => ({ id, name })),
+  }
+  return { plan, rebuilt }
+}
+
+function commonClusterId(surveys: readonly Survey[]): ClusterId {
+  const origins = new Map<ClusterId, string>()
+  for (const { stores, pd, origin } of surveys)
+    for (const { clusterId } of [...stores, ...(pd?.isBootstrapped ? [pd] : [])]) origins.set(clusterId, origin)
+  if (origins.size === 1) return [...origins.keys()][0]!
+  if (origins.size === 0)
+    throw new RecoveryError('found no store and no PD metadata to rebuild from: name the survivors with --from')
+  const found = [...origins].map(([id, origin]) => `${origin} has data of cluster ${id}`)
+  throw new RecoveryError(`the survivors belong to different clusters: ${found.join(', ')}`)
+}
+
+function byPosition({ position: left }: SurvivingMetadata, { position: right }: SurvivingMetadata): number {
+  return left[0] - right[0] || left[1] - right[1] || left[2] - right[2]
+}

@@ -1,0 +1,10 @@
+import { Command } from 'commander'
+import { pdRebuildCommand } from './recover/pd-rebuild-command.ts'
+
+/** `stratakv recover` groups the commands of the runbooks in docs/guides/recovery.md. */
+export function recoverCommand(): Command {
+  return new Command('recover')
+    .description('Recover from a disaster. Every subcommand has --dry-run, and asks before it changes anything.')
+    .addHelpText('after', '\nThe runbooks are in docs/guides/recovery.md.\n')
+    .addCommand(pdRebuildCommand())
+}
