@@ -79,7 +79,7 @@ export class ClusterRegistry {
   async bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
     if (this.#bootstrapTimeMs !== undefined) return 'already-bootstrapped'
     checkBootstrap(store, region)
-    const meta = this.stores.validatePut(store, this.#version)
+    const meta = this.stores.validatePut(store, this.#version, this.#deps.clock.unixMs())
     const now = this.#deps.clock.unixMs()
     const version = this.stores.lowestVersion(meta)
     await this.#deps.metadata.commit([
@@ -101,7 +101,7 @@ export class ClusterRegistry {
    */
   async putStore(store: StoreMeta): Promise<void> {
     this.checkBootstrapped()
-    const meta = this.stores.validatePut(store, this.#version)
+    const meta = this.stores.validatePut(store, this.#version, this.#deps.clock.unixMs())
     this.#checkLabels(meta)
     const lowest = this.stores.lowestVersion(meta)
     const isVersionRaised =

@@ -95,6 +95,7 @@ export {
 export type { Keyspace, KeyspaceConfig, KeyspaceState } from './keyspace-record.ts'
 export { type CreateKeyspaceRequest, type KeyspaceConfigChange, type Keyspaces, nullKeyspaceId } from './keyspaces.ts'
 export {
+  DuplicateMemberError,
   GroupDirectoryError,
   JoinListError,
   MemberChangeError,

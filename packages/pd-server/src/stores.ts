@@ -76,9 +76,12 @@ export class StoresInfo {
   /**
    * Validates a PutStore request and returns the store's new metadata. An existing store keeps its state and any labels
    * that `incoming` does not mention.
+   *
+   * Unlike in PD, a registered store may take the address of a store that is disconnected, because machines can swap
+   * addresses, and neither could register first. Stores check each other's ids, so no data reaches the wrong one.
    * @throws InvalidStoreError, DuplicateStoreAddressError, StoreTombstoneError
    */
-  validatePut(incoming: StoreMeta, clusterVersion: string | undefined): StoreMeta {
+  validatePut(incoming: StoreMeta, clusterVersion: string | undefined, unixMs: number): StoreMeta {
     if (!(incoming.id > 0)) throw new InvalidStoreError(incoming.id, 'the store id is zero')
     const existing = this.#records.get(incoming.id)?.meta
     if (existing?.state === 'tombstone') throw new StoreTombstoneError(incoming.id)
@@ -91,9 +94,13 @@ export class StoresInfo {
         `version "${incoming.version}" is older than the cluster version ${releaseSeries(clusterVersion)}`,
       )
     }
-    for (const { meta, isDestroyed } of this.#records.values()) {
+    const newAddresses = addressesOf(incoming).filter(
+      (address) => !existing || !addressesOf(existing).includes(address),
+    )
+    for (const { meta, isDestroyed, lastHeartbeatMs } of this.#records.values()) {
       if (isDestroyed || meta.state === 'tombstone') continue
-      const duplicateAddress = addressesOf(incoming).find((address) => addressesOf(meta).includes(address))
+      if (existing !== undefined && unixMs - lastHeartbeatMs > disconnectedAfterMs) continue
+      const duplicateAddress = newAddresses.find((address) => addressesOf(meta).includes(address))
       if (meta.id !== incoming.id && duplicateAddress !== undefined)
         throw new DuplicateStoreAddressError(incoming.id, meta.id, duplicateAddress)
     }

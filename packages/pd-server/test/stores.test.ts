@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { compareVersions, isCompatibleVersion, parseVersion } from '../src/cluster-version.ts'
 import { DuplicateStoreAddressError, InvalidStoreError, StoreTombstoneError } from '../src/errors.ts'
 import { defaultStoreSettings, disconnectedAfterMs, mergeLabels, StoresInfo, storeStateName } from '../src/stores.ts'
-import { storeMeta } from './sample-driver.ts'
+import { stats, storeMeta } from './sample-driver.ts'
 
 const downAfterMs = 30 * 60_000
 const version = (text: string) => parseVersion(text)!
@@ -17,36 +17,52 @@ describe('store registry', () => {
   }
 
   it('rejects invalid stores', () => {
-    expect(() => storesInfo().validatePut(storeMeta(0), undefined)).toThrow(InvalidStoreError)
-    expect(() => storesInfo().validatePut(storeMeta(9, { version: 'six' }), undefined)).toThrow(InvalidStoreError)
-    expect(() => storesInfo().validatePut(storeMeta(3), undefined)).toThrow(StoreTombstoneError)
+    expect(() => storesInfo().validatePut(storeMeta(0), undefined, 0)).toThrow(InvalidStoreError)
+    expect(() => storesInfo().validatePut(storeMeta(9, { version: 'six' }), undefined, 0)).toThrow(InvalidStoreError)
+    expect(() => storesInfo().validatePut(storeMeta(3), undefined, 0)).toThrow(StoreTombstoneError)
   })
 
   it('rejects the address of another store, unless that store is a tombstone', () => {
     for (const address of ['store1:20160', 'store2:20160']) {
-      expect(() => storesInfo().validatePut(storeMeta(9, { address }), undefined)).toThrow(DuplicateStoreAddressError)
+      expect(() => storesInfo().validatePut(storeMeta(9, { address }), undefined, 0)).toThrow(
+        DuplicateStoreAddressError,
+      )
     }
-    expect(storesInfo().validatePut(storeMeta(9, { address: 'store3:20160' }), undefined).id).toBe(9)
-    expect(storesInfo().validatePut(storeMeta(1, { address: 'store1:20160' }), undefined).id).toBe(1)
+    expect(storesInfo().validatePut(storeMeta(9, { address: 'store3:20160' }), undefined, 0).id).toBe(9)
+    expect(storesInfo().validatePut(storeMeta(1, { address: 'store1:20160' }), undefined, 0).id).toBe(1)
+  })
+
+  it('lets registered stores swap addresses, but only takes the address of one that is disconnected', () => {
+    const stores = storesInfo()
+    const moved = storeMeta(2, { address: 'store1:20160' })
+    stores.recordHeartbeat(stats(1), 1000)
+    expect(() => stores.validatePut(moved, undefined, 2000)).toThrow(DuplicateStoreAddressError)
+    const later = 2000 + disconnectedAfterMs
+    const stranger = storeMeta(9, { address: 'store1:20160' })
+    expect(() => stores.validatePut(stranger, undefined, later)).toThrow(DuplicateStoreAddressError)
+    stores.put(stores.validatePut(moved, undefined, later))
+    stores.recordHeartbeat(stats(2), later)
+    for (const address of ['store1:20160', 'store2:20160'])
+      expect(stores.validatePut(storeMeta(1, { address }), undefined, later).address).toBe(address)
   })
 
   it('accepts several stores that have port 0, because they do not listen yet', () => {
     const stores = storesInfo()
-    stores.put(stores.validatePut(storeMeta(8, { address: '127.0.0.1:0' }), undefined))
-    expect(stores.validatePut(storeMeta(9, { address: '127.0.0.1:0' }), undefined).id).toBe(9)
+    stores.put(stores.validatePut(storeMeta(8, { address: '127.0.0.1:0' }), undefined, 0))
+    expect(stores.validatePut(storeMeta(9, { address: '127.0.0.1:0' }), undefined, 0).id).toBe(9)
   })
 
   it('keeps the state of a store that registers again', () => {
-    expect(storesInfo().validatePut(storeMeta(2, { state: 'up' }), undefined).state).toBe('offline')
+    expect(storesInfo().validatePut(storeMeta(2, { state: 'up' }), undefined, 0).state).toBe('offline')
   })
 
   it('lets a store join at the cluster version or above, and below it within the minor version', () => {
     const cluster = version('6.1.2')
     for (const joining of ['6.1.2', '6.1.0', '6.1.3-alpha', '6.2.0', '7.0.0']) {
-      expect(storesInfo().validatePut(storeMeta(9, { version: joining }), cluster).version).toBe(joining)
+      expect(storesInfo().validatePut(storeMeta(9, { version: joining }), cluster, 0).version).toBe(joining)
     }
     for (const joining of ['6.0.9', '5.4.0', '']) {
-      expect(() => storesInfo().validatePut(storeMeta(9, { version: joining }), cluster)).toThrow(InvalidStoreError)
+      expect(() => storesInfo().validatePut(storeMeta(9, { version: joining }), cluster, 0)).toThrow(InvalidStoreError)
     }
   })
 

@@ -14,3 +14,17 @@ export class NotStrataKvError extends StrataError {
     this.address = address
   }
 }
+
+/** The data directory is a copy: the store to which it belongs is running at another address. */
+export class DuplicateStoreError extends StrataError {
+  readonly code = 'GRPC_DUPLICATE_STORE'
+  readonly storeId: StoreId
+  readonly address: string
+  constructor(storeId: StoreId, address: string) {
+    super(
+      `store ${storeId} is already running at ${address}, so this data directory is a copy. To move the store, stop it first. To add a store, start it with an empty data directory`,
+    )
+    this.storeId = storeId
+    this.address = address
+  }
+}

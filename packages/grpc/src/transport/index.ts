@@ -7,5 +7,6 @@
  * const transport = new GrpcTransport({ rpc, clock, random, resolve }, { clusterId, storeId })
  * const server = await startRpcServer({ clock, methods: transport.methods, onUnexpectedError }, options)
  */
-export { NotStrataKvError } from './errors.ts'
+export { checkStoreIsStopped } from './duplicate-store.ts'
+export { DuplicateStoreError, NotStrataKvError } from './errors.ts'
 export { GrpcTransport, type GrpcTransportDeps, type GrpcTransportOptions } from './grpc-transport.ts'

@@ -1,6 +1,7 @@
-import { type Clock, is, type Rpc, type Timer } from '@stratakv/core'
-import { addressOfMember, isMemberInfo, type MemberInfo } from './member-info.ts'
-import { type DescribeResponse, memberMethods } from './member-methods.ts'
+import type { Clock, Rpc, Timer } from '@stratakv/core'
+import type { MemberAddresses } from './member-addresses.ts'
+import { addressOfMember, type MemberInfo } from './member-info.ts'
+import { type DescribeResponse, describeMember, type MemberResponse, memberMethods } from './member-methods.ts'
 
 export type DiscoveryStep =
   /** Send a join request to this address. */
@@ -24,15 +25,21 @@ export type DiscoveryStep =
  * @param joinList the sorted addresses of all members, including this one
  * @param responses the other members' responses by address; unreachable members are missing
  * @param ownClusterId the id of the cluster that this member has served standalone, if any
+ * @param ownRebuiltAtMs when that cluster's PD was rebuilt, if ever
  */
 function nextDiscoveryStep(
   self: MemberInfo,
   joinList: readonly string[],
   responses: ReadonlyMap<string, DescribeResponse>,
   ownClusterId: string | undefined,
+  ownRebuiltAtMs: number | undefined,
 ): DiscoveryStep {
   const selfAddress = addressOfMember(self)
-  const membersWithCluster = [...responses].filter(([, { cluster }]) => cluster !== undefined)
+  const all = [...responses.values(), { cluster: ownClusterId, rebuiltAtMs: ownRebuiltAtMs }]
+  // The members from before a rebuild of PD do not count.
+  const isSuperseded = ({ cluster, rebuiltAtMs = 0 }: DescribeResponse) =>
+    all.some((other) => other.cluster === cluster && (other.rebuiltAtMs ?? 0) > rebuiltAtMs)
+  const membersWithCluster = [...responses].filter(([, it]) => it.cluster !== undefined && !isSuperseded(it))
   if (membersWithCluster[0] !== undefined) {
     const [address, { cluster, leader }] = membersWithCluster[0]
     const description = membersWithCluster
@@ -77,7 +84,13 @@ export interface GroupDiscoveryDeps {
   readonly createGroup: (members: readonly MemberInfo[]) => Promise<void>
   /** Returns the id, as a decimal string, of the cluster whose data this member holds. */
   readonly clusterId: () => string | undefined
+  readonly rebuiltAtMs: () => number | undefined
+  readonly addresses: MemberAddresses
+  /** This member's record in the metadata. */
+  readonly ownRecord: () => MemberInfo | undefined
   readonly onConflict: (reason: string) => void
+  /** Called when this member turns out to be superseded by a rebuild, or a copy of a running member. */
+  readonly onRejected: (response: MemberResponse) => void
   readonly onChange: () => void
 }
 
@@ -129,20 +142,43 @@ export class GroupDiscovery {
 
   /** Returns what the member is still waiting for. */
   async #discover(membership: 'none' | 'outdated'): Promise<string> {
-    const { self, leader, createGroup } = this.#deps
-    if (membership === 'outdated') {
-      const currentLeader = leader()
-      return currentLeader === undefined ? 'a leader' : this.#join(addressOfMember(currentLeader))
-    }
+    if (membership === 'outdated') return this.#announceAddress()
+    const { self, createGroup } = this.#deps
     const { join } = this.#options
     const responses = await queryMembers(this.#deps, join, this.#options)
     if (this.#isClosed || this.#deps.membership() !== 'none') return 'the cluster'
-    const step = nextDiscoveryStep(self, join, responses, this.#deps.clusterId())
+    const step = nextDiscoveryStep(self, join, responses, this.#deps.clusterId(), this.#deps.rebuiltAtMs())
     if (step.type === 'conflict') this.#deps.onConflict(step.reason)
     if (step.type === 'wait' || step.type === 'conflict') return step.reason
     if (step.type === 'join') return this.#join(step.address)
     await createGroup(step.members)
     return 'a majority of the new cluster'
+  }
+
+  /** Asks the leader to record this member's address. The others may have moved too, so it finds them by the join list. */
+  async #announceAddress(): Promise<string> {
+    const { self, addresses, ownRecord, clusterId, onRejected } = this.#deps
+    const record = ownRecord()
+    const oldAddresses = record === undefined ? [] : [addressOfMember(record)]
+    const responses = await queryMembers(this.#deps, [...this.#options.join, ...oldAddresses], this.#options)
+    if (this.#isClosed) return 'a leader'
+    const rebuiltAtMs = this.#deps.rebuiltAtMs() ?? 0
+    const sameCluster = [...responses.values()].filter(({ cluster }) => cluster === clusterId())
+    const original = sameCluster.find(
+      (it) => it.self.id === self.id && addressOfMember(it.self) !== addressOfMember(self),
+    )
+    const isRemoved = sameCluster.some((it) => (it.rebuiltAtMs ?? 0) > rebuiltAtMs)
+    if (isRemoved || original !== undefined) {
+      onRejected({ isRemoved, activeAt: original && addressOfMember(original.self) })
+      return 'a leader'
+    }
+    const sameGroup = sameCluster.filter((it) => (it.rebuiltAtMs ?? 0) === rebuiltAtMs)
+    // An address that cannot be verified now is tried again in the next round.
+    await Promise.allSettled(
+      sameGroup.map((it) => addresses.tryAccept(it.self) || addresses.verifyMove(it.self, { mayBeEmpty: false })),
+    )
+    const leader = this.#deps.leader() ?? sameGroup.find((it) => it.leader !== undefined)?.leader
+    return leader === undefined || this.#isClosed ? 'a leader' : this.#join(addressOfMember(leader))
   }
 
   async #join(address: string): Promise<string> {
@@ -156,26 +192,13 @@ export class GroupDiscovery {
   }
 }
 
-const isDescribeResponse = is.having<DescribeResponse>({
-  self: isMemberInfo,
-  cluster: is.optional(is.string),
-  leader: is.optional(isMemberInfo),
-  join: is.optional(is.arrayOf(is.string)),
-})
-
-/** Queries all other members in the list. Members that time out are missing from the result. */
+/** Queries all other members in the list, and keeps its order. Members that time out are missing from the result. */
 async function queryMembers(
   { rpc, self }: { readonly rpc: Rpc; readonly self: MemberInfo },
   addresses: readonly string[],
   { timeoutMs }: { readonly timeoutMs: number },
 ): Promise<ReadonlyMap<string, DescribeResponse>> {
-  const others = addresses.filter((address) => address !== addressOfMember(self))
-  const responses = new Map<string, DescribeResponse>()
-  const query = async (address: string) => {
-    const response = await rpc.unary(address, memberMethods.describe, {}, { timeoutMs })
-    if (isDescribeResponse(response) === undefined) responses.set(address, response)
-  }
-  await Promise.allSettled(others.map(query))
-  // Keep the list order, so that the decision does not depend on the order of the responses.
-  return new Map(others.flatMap((address) => (responses.has(address) ? [[address, responses.get(address)!]] : [])))
+  const others = [...new Set(addresses)].filter((address) => address !== addressOfMember(self))
+  const responses = await Promise.all(others.map((address) => describeMember(rpc, address, timeoutMs)))
+  return new Map(others.flatMap((address, at) => (responses[at] === undefined ? [] : [[address, responses[at]]])))
 }

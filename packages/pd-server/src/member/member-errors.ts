@@ -76,7 +76,24 @@ export class MemberRemovedError extends StrataError {
   readonly code = 'PD_MEMBER_REMOVED'
   readonly id: MemberId
   constructor(id: MemberId) {
-    super(`this member (${id}) was removed from the PD cluster. To add it again, start it with an empty data directory`)
+    super(
+      `this member (${id}) was removed from the PD cluster, or PD was rebuilt without it. To add it again, start it with an empty pd/ directory`,
+    )
     this.id = id
+  }
+}
+
+/** The data directory is a copy: the member to which it belongs is running at another address. */
+export class DuplicateMemberError extends StrataError {
+  readonly code = 'PD_DUPLICATE_MEMBER'
+  readonly id: MemberId
+  /** `host:port` of the running member. */
+  readonly address: string
+  constructor(id: MemberId, address: string) {
+    super(
+      `PD member ${id} is already running at ${address}, so this data directory is a copy. To move the member, stop it first. To add a member, start it with an empty data directory`,
+    )
+    this.id = id
+    this.address = address
   }
 }

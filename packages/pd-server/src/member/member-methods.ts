@@ -1,10 +1,12 @@
-import type { FieldBudget, MessageCodec, MethodDefinition } from '@stratakv/core'
-import type { MemberId, MemberInfo } from './member-info.ts'
+import { type FieldBudget, is, type MessageCodec, type MethodDefinition, type Rpc } from '@stratakv/core'
+import { isMemberInfo, type MemberId, type MemberInfo } from './member-info.ts'
 
 /** Identifies a request's sender and receiver. Sent between members as JSON. */
 export interface MemberRequestHeader {
   /** The cluster's id, decimal. */
   readonly cluster: string
+  /** The metadata's `rebuild_time`, if any. A rebuilt PD has the same cluster id, but is another Raft group. */
+  readonly rebuiltAtMs?: number | undefined
   readonly from: MemberInfo
   /** The intended receiver. The receiver checks this id, because another member may have taken over the address. */
   readonly to: MemberId
@@ -30,6 +32,8 @@ export interface SnapshotRequest extends MemberRequestHeader {
 export interface MemberResponse {
   /** True when the group has removed the sender. */
   readonly isRemoved: boolean
+  /** Set if the sender is a copy: the address at which the member with its id is running. */
+  readonly activeAt?: string | undefined
 }
 
 /** A member's description of itself, used for group discovery. */
@@ -37,6 +41,8 @@ export interface DescribeResponse {
   readonly self: MemberInfo
   /** The member's cluster id in decimal; `undefined` if it belongs to no cluster yet. */
   readonly cluster: string | undefined
+  /** See {@link MemberRequestHeader.rebuiltAtMs}. */
+  readonly rebuiltAtMs?: number | undefined
   readonly leader: MemberInfo | undefined
   /** The member's sorted join list; `undefined` if it has none. */
   readonly join: readonly string[] | undefined
@@ -130,3 +136,26 @@ export const memberMethods = {
   /** Requests that the leader add the sender to the group, or update its name and URLs. */
   join: defineMethod('Join', jsonCodec<MemberInfo>(), jsonCodec<Record<string, never>>()),
 } as const
+
+const isDescribeResponse = is.having<DescribeResponse>({
+  self: isMemberInfo,
+  cluster: is.optional(is.string),
+  rebuiltAtMs: is.optional(is.unsigned),
+  leader: is.optional(isMemberInfo),
+  join: is.optional(is.arrayOf(is.string)),
+})
+
+/** Queries the member at `address`. Resolves to `undefined` if there is no valid response in time. */
+export async function describeMember(
+  rpc: Rpc,
+  address: string,
+  timeoutMs: number,
+): Promise<DescribeResponse | undefined> {
+  try {
+    // During the channel's reconnect backoff, a member that is running would look unreachable.
+    const response = await rpc.unary(address, memberMethods.describe, {}, { timeoutMs, skipBackoff: true })
+    return isDescribeResponse(response) === undefined ? response : undefined
+  } catch {
+    return undefined
+  }
+}

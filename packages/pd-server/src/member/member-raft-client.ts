@@ -11,8 +11,8 @@ export interface MemberRaftClientDeps {
   readonly getMemberInfo: (id: MemberId) => MemberInfo | undefined
   /** Called when messages to a member may have been lost. */
   readonly onUnreachable: (id: MemberId) => void
-  /** Called when another member reports that this one was removed. */
-  readonly onRemoved: () => void
+  /** Called when another member reports that this one was removed, or is a copy. */
+  readonly onRejected: (response: MemberResponse) => void
 }
 
 export interface MemberRaftClientOptions {
@@ -88,11 +88,11 @@ export class MemberRaftClient {
     address: string,
     request: MemberRequestHeader & { readonly messages: readonly Uint8Array[] },
   ) {
-    const { rpc, onUnreachable, onRemoved } = this.#deps
+    const { rpc, onUnreachable, onRejected } = this.#deps
     try {
       const call = rpc.unary(address, memberMethods.step, request, { timeoutMs: this.#options.timeoutMs })
       const response: MemberResponse = isPromise(call) ? await call : call
-      if (response.isRemoved && !this.#isClosed) onRemoved()
+      if ((response.isRemoved || response.activeAt !== undefined) && !this.#isClosed) onRejected(response)
     } catch {
       // Any process may be listening at that address, so even a malformed response is treated as an unreachable member
       // rather than as a bug. Raft retransmits lost messages as needed.

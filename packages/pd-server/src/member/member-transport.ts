@@ -1,9 +1,10 @@
-import { type MethodBinding, type Rpc, RpcStatusError, rpcStatus, unary } from '@stratakv/core'
+import { type MaybePromise, type MethodBinding, type Rpc, RpcStatusError, rpcStatus, unary } from '@stratakv/core'
 import type { Message, Snapshot } from '@stratakv/raft'
 import { decodeMessage, RaftCodecError } from '@stratakv/raft/wire'
 import type { MetadataStore } from '../metadata-store.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'
 import { groupKeys } from './group-records.ts'
+import type { MemberAddresses } from './member-addresses.ts'
 import { isMemberStore, readApplyState } from './member-directory.ts'
 import { addressOfMember, isMemberInfo, type MemberId, type MemberInfo } from './member-info.ts'
 import { type MemberRequestHeader, type MemberResponse, memberMethods } from './member-methods.ts'
@@ -16,10 +17,9 @@ export interface MemberTransportDeps {
   readonly self: MemberInfo
   readonly store: MetadataStore
   readonly node: () => MemberNode
-  /** Looks up a member in the metadata. */
-  readonly findMember: (id: MemberId) => MemberInfo | undefined
-  /** Called when another member reports that this one was removed. */
-  readonly onRemoved: () => void
+  readonly addresses: MemberAddresses
+  /** Called when another member reports that this one was removed, or is a copy. */
+  readonly onRejected: (response: MemberResponse) => void
 }
 
 export interface MemberTransportOptions {
@@ -27,19 +27,12 @@ export interface MemberTransportOptions {
   readonly timeoutMs: number
 }
 
-const maxRecentSenders = 16
-
 /** The Raft transport between PD members: batched messages, and chunked snapshots. */
 export class MemberTransport {
   readonly #deps: MemberTransportDeps
   readonly #options: MemberTransportOptions
   readonly #raftClient: MemberRaftClient
   readonly #incoming = new IncomingSnapshots()
-  /**
-   * Member info from recent request headers. It takes precedence over the metadata: a member may have restarted at
-   * another address, and a new member receives messages from its leader before it has any metadata.
-   */
-  readonly #recentSenders = new Map<MemberId, MemberInfo>()
   /** The latest snapshot, kept until all transfers have finished. */
   #cachedSnapshot: { readonly index: number; readonly entries: MetadataEntries } | undefined
   #lastTransferId = 0
@@ -53,9 +46,9 @@ export class MemberTransport {
       {
         rpc: deps.rpc,
         createHeader: (id) => this.#createHeader(id),
-        getMemberInfo: (id) => this.#getMemberInfo(id),
+        getMemberInfo: (id) => deps.addresses.get(id),
         onUnreachable: (id) => deps.node().reportUnreachable(id),
-        onRemoved: deps.onRemoved,
+        onRejected: deps.onRejected,
       },
       options,
     )
@@ -64,24 +57,27 @@ export class MemberTransport {
   /** The RPC handlers to serve on the member's address. */
   get methods(): MethodBinding[] {
     return [
-      unary(memberMethods.step, (request) => {
-        const isSenderRemoved = this.#validateAndCheckRemoved(request)
-        let isRejected = false
-        for (const record of request.messages) {
-          const message = decodeOrReject(record)
-          // Reject only the vote requests of a removed member. Its other messages are accepted, because a leader that
-          // has removed itself remains the leader until another member takes over.
-          if (isSenderRemoved && (message.type === 'vote' || message.type === 'pre-vote')) isRejected = true
-          else this.#deps.node().step(message)
-        }
-        return { isRemoved: isRejected }
-      }),
-      unary(memberMethods.snapshot, (request): MemberResponse => {
-        if (this.#validateAndCheckRemoved(request)) return { isRemoved: true }
-        const entries = this.#incoming.addChunk(request)
-        if (entries !== undefined) this.#deps.node().step(decodeOrReject(request.message!), entries)
-        return { isRemoved: false }
-      }),
+      unary(memberMethods.step, (request) =>
+        this.#admit(request, (isSenderRemoved) => {
+          let isRejected = false
+          for (const record of request.messages) {
+            const message = decodeOrReject(record)
+            // Reject only the vote requests of a removed member. Its other messages are accepted, because a leader that
+            // has removed itself remains the leader until another member takes over.
+            if (isSenderRemoved && (message.type === 'vote' || message.type === 'pre-vote')) isRejected = true
+            else this.#deps.node().step(message)
+          }
+          return { isRemoved: isRejected }
+        }),
+      ),
+      unary(memberMethods.snapshot, (request) =>
+        this.#admit(request, (isSenderRemoved) => {
+          if (isSenderRemoved) return { isRemoved: true }
+          const entries = this.#incoming.addChunk(request)
+          if (entries !== undefined) this.#deps.node().step(decodeOrReject(request.message!), entries)
+          return { isRemoved: false }
+        }),
+      ),
     ]
   }
 
@@ -112,7 +108,7 @@ export class MemberTransport {
     const { rpc, node } = this.#deps
     const { to } = message
     const cachedSnapshot = this.#cachedSnapshot
-    const info = this.#getMemberInfo(to)
+    const info = this.#deps.addresses.get(to)
     const header = this.#createHeader(to)
     this.#activeTransferCount++
     let succeeded = false
@@ -132,27 +128,31 @@ export class MemberTransport {
   #createHeader(to: MemberId): MemberRequestHeader | undefined {
     // A new member responds to its leader before it knows the cluster id.
     const clusterId = this.#clusterId ?? ''
-    return { cluster: clusterId, from: this.#deps.self, to }
+    return { cluster: clusterId, rebuiltAtMs: this.#rebuiltAtMs, from: this.#deps.self, to }
   }
 
   get #clusterId(): string | undefined {
     return new PersistedValues(this.#deps.store).text(metadataKeys.clusterId)
   }
 
-  #getMemberInfo(id: MemberId): MemberInfo | undefined {
-    return this.#recentSenders.get(id) ?? this.#deps.findMember(id)
+  get #rebuiltAtMs(): number | undefined {
+    return new PersistedValues(this.#deps.store).safeInteger(metadataKeys.rebuildTime)
   }
 
   /**
-   * Validates a request's sender and receiver. Returns true if the sender was removed from the group.
+   * Validates a request's sender and receiver. Calls `handle` unless the sender is superseded or a copy.
    * @throws RpcStatusError
    */
-  #validateAndCheckRemoved({ cluster, from, to }: MemberRequestHeader): boolean {
-    const { self, store } = this.#deps
+  #admit(
+    { cluster, rebuiltAtMs = 0, from, to }: MemberRequestHeader,
+    handle: (isSenderRemoved: boolean) => MemberResponse,
+  ): MaybePromise<MemberResponse> {
+    const { self, store, addresses } = this.#deps
     const ownClusterId = this.#clusterId
     const violation = isMemberInfo(from)
     if (violation !== undefined)
       throw new RpcStatusError(rpcStatus.invalidArgument, `from${violation.path} ${violation.reason}`)
+    if (cluster === ownClusterId && rebuiltAtMs < (this.#rebuiltAtMs ?? 0)) return { isRemoved: true }
     if (to !== self.id) {
       throw new RpcStatusError(rpcStatus.notFound, `the request is for member ${to}, but this is member ${self.id}`)
     }
@@ -166,12 +166,11 @@ export class MemberTransport {
     // was created, which has the member's cluster id and member id but not its vote or its Raft log.
     if (!isMemberStore(store))
       throw new RpcStatusError(rpcStatus.failedPrecondition, 'this node has not joined a PD group yet')
-    if (store.get(groupKeys.removed(from.id)) !== undefined) return true
-    this.#recentSenders.delete(from.id)
-    this.#recentSenders.set(from.id, from)
-    const [oldest] = this.#recentSenders.keys()
-    if (this.#recentSenders.size > maxRecentSenders) this.#recentSenders.delete(oldest!)
-    return false
+    if (store.get(groupKeys.removed(from.id)) !== undefined) return handle(true)
+    if (addresses.tryAccept(from)) return handle(false)
+    return addresses
+      .verifyMove(from, { mayBeEmpty: false })
+      .then((activeAt) => (activeAt === undefined ? handle(false) : { isRemoved: false, activeAt }))
   }
 }
 

@@ -29,6 +29,7 @@ import { groupKeys } from './group-records.ts'
 import { createMemberInfo, sortedJoinList } from './join-list.ts'
 import { LeaderTerm, rethrowUnexpected } from './leader-term.ts'
 import { LeaderTransfer } from './leader-transfer.ts'
+import { MemberAddresses } from './member-addresses.ts'
 import {
   createGroup,
   type MemberDirectory,
@@ -36,16 +37,17 @@ import {
   readApplyState,
   readMembers,
 } from './member-directory.ts'
-import { JoinListError, MemberRemovedError } from './member-errors.ts'
+import { DuplicateMemberError, JoinListError, MemberRemovedError } from './member-errors.ts'
 import {
   type GroupMember,
   isClientUrls,
+  isMemberInfo,
   isMemberName,
   isSameMemberInfo,
   type MemberId,
   type MemberInfo,
 } from './member-info.ts'
-import { type DescribeResponse, memberMethods } from './member-methods.ts'
+import { type DescribeResponse, type MemberResponse, memberMethods } from './member-methods.ts'
 import { MemberNode, type MemberNodeOptions } from './member-node.ts'
 import { MemberRaftLog } from './member-raft-log.ts'
 import { MemberTransport } from './member-transport.ts'
@@ -75,7 +77,8 @@ export interface PlacementDriverMemberDeps extends PlacementDriverDeps {
 export interface PlacementDriverMemberOptions extends PlacementDriverOptions {
   /**
    * Addresses (`host:port`) of all members of a new cluster, including this one, in any order. All members must get the
-   * same list. Ignored once the member belongs to a cluster. Default: only this member's address.
+   * same list. A member that belongs to a cluster uses it only after its own address has changed, to find the others.
+   * Default: only this member's address.
    */
   readonly join?: readonly string[]
   /** Raft tick interval. The election timeout is 40 to 80 ticks. Default: 25 ms. */
@@ -116,7 +119,7 @@ export class PlacementDriverMember {
   readonly self: MemberInfo
   /**
    * Resolves with the cause when this member has stopped permanently: its disk failed, it was removed from the group,
-   * or the join list includes a member of another cluster.
+   * it is a copy of a running member, or the join list includes a member of another cluster.
    */
   readonly failed: Promise<Error>
   readonly #deps: PlacementDriverMemberDeps
@@ -124,6 +127,7 @@ export class PlacementDriverMember {
   readonly #directory: MemberDirectory
   readonly #joinList: readonly string[]
   readonly #tickMs: number
+  readonly #addresses: MemberAddresses
   readonly #transport: MemberTransport
   readonly #discovery: GroupDiscovery
   readonly #listeners = new Set<() => void>()
@@ -156,14 +160,25 @@ export class PlacementDriverMember {
       this.#resolveFailed = resolve
     })
     const timeoutMs = electionTicks * this.#tickMs
+    const clusterId = () => this.clusterId?.toString()
+    const onRejected = ({ activeAt }: MemberResponse) =>
+      this.#fail(
+        activeAt === undefined
+          ? new MemberRemovedError(this.self.id)
+          : new DuplicateMemberError(this.self.id, activeAt),
+      )
+    this.#addresses = new MemberAddresses(
+      { rpc: deps.rpc, self: this.self, findMember: (id) => this.#findMember(id), clusterId },
+      { timeoutMs },
+    )
     this.#transport = new MemberTransport(
       {
         rpc: deps.rpc,
         self: this.self,
         store: directory.store,
         node: () => this.#node,
-        findMember: (id) => this.#findMember(id),
-        onRemoved: () => this.#fail(new MemberRemovedError(this.self.id)),
+        addresses: this.#addresses,
+        onRejected,
       },
       { timeoutMs },
     )
@@ -175,7 +190,11 @@ export class PlacementDriverMember {
         membership: () => this.#membership,
         leader: () => this.leader,
         createGroup: (members) => this.#createGroup(members),
-        clusterId: () => this.clusterId?.toString(),
+        clusterId,
+        rebuiltAtMs: () => this.#rebuiltAtMs,
+        addresses: this.#addresses,
+        ownRecord: () => this.#findMember(this.self.id),
+        onRejected,
         onConflict: (reason) => this.#fail(new JoinListError(reason)),
         onChange: () => this.#notify(),
       },
@@ -191,7 +210,7 @@ export class PlacementDriverMember {
    * - A standalone PD's directory: once all other members have confirmed that they have no data, this member creates
    *   the group from its existing data, and the others join. If any other member has data, `failed` resolves with a
    *   JoinListError.
-   * - A member's directory: it resumes as that member, and `options.join` is ignored.
+   * - A member's directory: it resumes as that member, even at another address.
    *
    * @throws JoinListError, MemberLogError, FileLockedError
    * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file is corrupted,
@@ -241,7 +260,9 @@ export class PlacementDriverMember {
 
   /** The last known leader. It may not be serving yet, or may already have stepped down. */
   get leader(): GroupMember | undefined {
-    return this.#findMember(this.#node.leader)
+    const record = this.#findMember(this.#node.leader)
+    // A leader that has moved may not have recorded its address yet.
+    return record && { ...record, ...this.#addresses.get(record.id) }
   }
 
   /**
@@ -258,10 +279,11 @@ export class PlacementDriverMember {
       ...this.#transport.methods,
       unary(memberMethods.describe, (): DescribeResponse => {
         const cluster = this.clusterId?.toString()
-        return { self: this.self, cluster, leader: this.leader, join: this.#joinList }
+        return { self: this.self, cluster, rebuiltAtMs: this.#rebuiltAtMs, leader: this.leader, join: this.#joinList }
       }),
       unary(memberMethods.join, async (info) => {
         try {
+          await this.#checkIdentity(info)
           await this.addMember(info)
           return {}
         } catch (error) {
@@ -409,6 +431,19 @@ export class PlacementDriverMember {
     } catch (error) {
       this.#fail(error as Error)
     }
+  }
+
+  /** Keeps a copy of a running member from recording its own address. @throws DuplicateMemberError, RpcStatusError */
+  async #checkIdentity(info: MemberInfo): Promise<void> {
+    checkArgument('member', info, isMemberInfo)
+    const progress = this.#node.activeLeaderTerm === undefined ? undefined : this.#node.progress.get(info.id)
+    if (progress === undefined || this.#addresses.tryAccept(info)) return
+    const activeAt = await this.#addresses.verifyMove(info, { mayBeEmpty: progress.match === 0 })
+    if (activeAt !== undefined) throw new DuplicateMemberError(info.id, activeAt)
+  }
+
+  get #rebuiltAtMs(): number | undefined {
+    return new PersistedValues(this.#directory.store).safeInteger(metadataKeys.rebuildTime)
   }
 
   get #membership(): 'none' | 'outdated' | 'known' {

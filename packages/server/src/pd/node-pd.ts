@@ -18,6 +18,7 @@ import {
   type EmbeddedPlacementDriver,
   GroupDirectoryError,
   logPdConfig,
+  MemberRemovedError,
   openPlacementDriver,
   PdMemberLogger,
   PlacementDriverMember,
@@ -173,10 +174,13 @@ async function waitUntilJoined(member: PlacementDriverMember, signal: AbortSigna
   let check = () => {}
   const joined = new Promise<ClusterId>((resolve, reject) => {
     check = () => {
-      if (member.members.length > 0) resolve(member.clusterId!)
+      // A node that has moved waits until PD has accepted its address, which PD does not do for a copy of a running node.
+      const record = member.members.find(({ id }) => id === member.self.id) ?? member.self
+      if (member.members.length > 0 && record.clientUrls[0] === member.self.clientUrls[0]) resolve(member.clusterId!)
       else if (signal.aborted) reject(new RpcStatusError(rpcStatus.cancelled, 'aborted while joining the PD cluster'))
     }
-    void member.failed.then(reject)
+    const canGoOn = (error: Error) => error instanceof MemberRemovedError && member.members.length > 0
+    void member.failed.then((error) => (canGoOn(error) ? resolve(member.clusterId!) : reject(error)))
   })
   const unsubscribe = member.subscribe(check)
   signal.addEventListener('abort', check)

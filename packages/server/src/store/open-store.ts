@@ -14,10 +14,12 @@ import {
   withComponent,
 } from '@stratakv/core'
 import { healthService, PdErrorLog } from '@stratakv/grpc'
+import { checkStoreIsStopped } from '@stratakv/grpc/transport'
 import { openRecordCache } from '@stratakv/mvcc'
 import { createLockTable } from '@stratakv/pessimistic-lock'
 import {
   DiskSpaceGuard,
+  decodeStoreIdent,
   joinCluster,
   openWriteBackEngine,
   PdWorker,
@@ -27,6 +29,7 @@ import {
   type StoreDescription,
   StoreHeartbeater,
   StoreTransport,
+  storeIdentKey,
 } from '@stratakv/raftstore'
 import { SafePointGuard, Storage } from '@stratakv/storage'
 import { createLoopDelayMonitor } from '@stratakv/telemetry'
@@ -175,7 +178,7 @@ type JoinedStore = Awaited<ReturnType<typeof join>>
 
 /** Determines the store's API version, and registers the store with PD. */
 async function join(
-  { parts, context, modules }: NodeRuntime,
+  { parts, context, modules, rpc }: NodeRuntime,
   { engine, raftLog, placementDriver, records }: StoreDeps,
 ) {
   const config = context.config.current
@@ -195,6 +198,10 @@ async function join(
     startTimestamp: Math.floor(context.clock.unixMs() / 1000),
     deployPath: '',
   }
+  const isPdShared = config['pd.endpoints'].length + config['embedded-pd.join'].length > 0
+  const ident = isPdShared ? await engine.get('default', storeIdentKey) : undefined
+  if (ident !== undefined)
+    await checkStoreIsStopped({ rpc, placementDriver }, { ...decodeStoreIdent(storeIdentKey, ident), ...description })
   if (records && !migrated) await claimClusterApiVersion(engine, records, apiVersion.name)
   const { clusterId, storeId } = await joinCluster(engine, placementDriver, description, apiVersion.name, raftLog)
   // Check again: a migration that began between the first check and the store's registration does not wait for this

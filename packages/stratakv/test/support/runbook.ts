@@ -5,6 +5,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
+import type { NodeProcessOptions } from './node-process.ts'
 
 const guide = new URL('../../../../docs/guides/recovery.md', import.meta.url)
 
@@ -40,6 +41,13 @@ export class Runbook {
     expect(found, `the blocks that contain "${text}"`).toHaveLength(1)
     this.#unused.delete(found[0]!)
     return found[0]!
+  }
+
+  /** The options with which `NodeProcess` runs the block that contains `text`, which must start one node. */
+  node(text: string, variables: Readonly<Record<string, string>>): NodeProcessOptions {
+    const script = `stratakv() { exec "$NODE" "$CLI" "$@"; }; NODE=$0 CLI=$1\n${this.block(text)}`
+    const assignments = Object.entries(variables).map(([name, value]) => `${name}=${value}`)
+    return { command: this.#command, flags: [], launcher: ['env', ...assignments, 'bash', '-euc', script] }
   }
 
   /**

@@ -1,0 +1,26 @@
+import { type ClusterId, checkArgument, is, type PlacementDriver, type Rpc, type StoreId } from '@stratakv/core'
+import { DuplicateStoreError } from './errors.ts'
+import { performHandshake } from './store-connection.ts'
+
+/**
+ * Checks that a store that is about to register `address` does not run at the address that PD has for it. Call it
+ * before the store listens. A store that cannot be reached counts as stopped.
+ *
+ * @throws DuplicateStoreError, and errors of the PD client
+ */
+export async function checkStoreIsStopped(
+  deps: { readonly rpc: Rpc; readonly placementDriver: PlacementDriver },
+  store: { readonly clusterId: ClusterId; readonly storeId: StoreId; readonly address: string },
+): Promise<void> {
+  checkArgument('deps', deps, is.having({ rpc: is.rpc, placementDriver: is.placementDriver }))
+  checkArgument('store', store, is.having({ clusterId: is.uint64, storeId: is.unsigned, address: is.string }))
+  const { rpc, placementDriver } = deps
+  const { clusterId, storeId } = store
+  const registered = (await placementDriver.isBootstrapped()) ? await placementDriver.store(storeId) : undefined
+  if (registered === undefined || registered.address === store.address || registered.address.endsWith(':0')) return
+  const isRunning = await performHandshake(rpc, registered.address, { clusterId, from: 0, to: storeId }).then(
+    () => true,
+    () => false,
+  )
+  if (isRunning) throw new DuplicateStoreError(storeId, registered.address)
+}
