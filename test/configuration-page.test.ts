@@ -36,7 +36,8 @@ A key that is marked with a module exists only in a node with that [module](guid
 
 Write sizes as \`"8MiB"\` and durations as \`"10s"\`. An invalid value is a startup error that names the key, the value and the allowed
 values. An unknown key in the security section is also a startup error. For any other unknown key, the node logs a warning that suggests
-the closest known key. \`/config\` on the status port returns the effective values.
+the closest known key. Keys of TiKV and PD that have no effect here get one warning together, and \`--config-check\` lists them.
+\`/config\` on the status port returns the effective values.
 
 These keys can be changed online: ${onlineKeys.map((key) => `\`${key}\``).join(', ')}. The change is also written to the
 configuration file, if the node was started with one:

@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 
-export { applyJoinList } from './config/join-list.ts'
+export { applyJoinList, memberEndpoints } from './config/join-list.ts'
 export { memoryBudgets } from './config/memory-budgets.ts'
 export { clientTlsOptions } from './config/security.ts'
 export {

@@ -99,8 +99,12 @@ const kinds: Record<
         ['pd1:2379', '[::1]:2379'],
         ['pd1:2379', '[::1]:2379'],
       ],
+      [
+        ['http://pd1:2379', 'http://[::1]:2379/'],
+        ['pd1:2379', '[::1]:2379'],
+      ],
     ],
-    rejects: ['pd1:2379', [1], ['pd1'], ['http://pd1:2379']],
+    rejects: ['pd1:2379', [1], ['pd1'], ['https://pd1:2379'], ['tcp://pd1:2379'], ['http://pd1:2379/path']],
   },
   'a list of names': {
     key: 'security.cert-allowed-cn',

@@ -1,4 +1,4 @@
-import { noTelemetry, type PlacementDriver } from '@stratakv/core'
+import { MiB, noTelemetry, type PlacementDriver } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { openPlacementDriver } from '@stratakv/pd-server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
@@ -61,4 +61,16 @@ it('a store reports its address, start time and health to PD', async () => {
   expect(placementDriver.storeRecord(node.store.storeId)!.stats!.isBusy).toBe(true)
   await placementDriver.close()
   clock.assertIdle()
+})
+
+it('raftstore.capacity limits the space that a store reports and uses', async () => {
+  const [clock, random] = [simulatedClock(), seededRandom(1)]
+  const config = { 'raftstore.capacity': MiB(2), 'storage.reserve-space': MiB(1) }
+  const node = await openSimulated({ clock, random, config })
+  expect(node.store.diskSpace.capacityBytes).toBe(MiB(2))
+  await clock.settle(node.raw.put('key', new Uint8Array(MiB(1))), 60_000)
+  await clock.advance(1000)
+  expect(node.store.diskSpace.availableBytes).toBeLessThan(MiB(1))
+  await expect(clock.settle(node.raw.put('more', 'value'), 60_000)).rejects.toThrow('storage.reserve-space')
+  await clock.settle(node.close(), 60_000)
 })

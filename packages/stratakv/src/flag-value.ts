@@ -1,4 +1,5 @@
 import { StrataError } from '@stratakv/core'
+import { type Command, Option } from 'commander'
 
 /** A flag has an invalid value. */
 export class FlagValueError extends StrataError {
@@ -31,4 +32,31 @@ export function checkDataDirFlag({ dataDir, memory }: { dataDir?: string; memory
   process.stderr.write(
     `warning: storage.engine is "memory", so nothing is written to ${dataDir} and all data is lost on exit\n`,
   )
+}
+
+/** Parses `--labels zone=a,host=b`. The configuration validates the names and values. @throws FlagValueError */
+export function parseLabelsFlag(text: string): Record<string, string> {
+  const labels = text === '' ? [] : text.split(',').map((label) => label.split('='))
+  if (labels.some((parts) => parts.length !== 2) || new Set(labels.map(([name]) => name)).size < labels.length)
+    throw new FlagValueError('--labels', text, 'a list such as zone=a,host=b, with each name once')
+  return Object.fromEntries(labels)
+}
+
+/** Rejects `--metrics-addr`, the address of a Prometheus Pushgateway. @throws FlagValueError */
+export function checkMetricsAddrFlag({ metricsAddr }: { readonly metricsAddr?: string }): void {
+  if (metricsAddr)
+    throw new FlagValueError('--metrics-addr', metricsAddr, 'no such flag: metrics are not pushed, so scrape /metrics')
+}
+
+/** Adds hidden alternative spellings of flags that take a value, such as `{ pd: 'pd-endpoints' }`. */
+export function addFlagAliases(command: Command, flagByAlias: Readonly<Record<string, string>>): Command {
+  for (const [alias, flag] of Object.entries(flagByAlias)) {
+    const attribute = new Option(`--${flag}`).attributeName()
+    command.addOption(new Option(`--${alias} <value>`).hideHelp().conflicts(attribute))
+    command.hook('preAction', () => {
+      const value = command.getOptionValue(new Option(`--${alias}`).attributeName())
+      if (value !== undefined) command.setOptionValue(attribute, value)
+    })
+  }
+  return command
 }

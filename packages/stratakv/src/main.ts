@@ -15,6 +15,7 @@ import { playgroundCommand } from './playground-command.ts'
 import { raftEngineCommand } from './raft-engine-command.ts'
 import { recoverCommand } from './recover-command.ts'
 import { restoreCommand } from './restore-command.ts'
+import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 import { serverCommand } from './server-command.ts'
 import { shellCommand } from './shell-command.ts'
 import { topCommand } from './top-command.ts'
@@ -39,6 +40,12 @@ const program = new Command('stratakv')
   .addCommand(migrateCommand())
   .addCommand(raftEngineCommand())
   .addCommand(configCommand())
+  .hook('preAction', (_, command) => {
+    const flags = command.opts<SecurityFlags & { pd?: string }>()
+    const hasTlsFlags = command.options.some(({ long }) => long === '--ca-path')
+    if (hasTlsFlags && flags.pd?.includes('https://') && toSecurityOptions(flags) === undefined)
+      command.error('error: --pd has the scheme https, but TLS is off: set --ca-path')
+  })
   .showHelpAfterError('(run with --help for the options)')
 for (const command of keyCommands()) program.addCommand(command)
 await program.addCommand(shellCommand()).parseAsync()

@@ -9,7 +9,7 @@ import {
 } from '@stratakv/server'
 
 /** Configuration values, indexed by configuration key. A value of `undefined` is treated as unset. */
-export type ConfigValues = Readonly<Partial<Record<ConfigKeyName, string | readonly string[] | undefined>>>
+export type ConfigValues = Readonly<Partial<Record<ConfigKeyName, string | object | undefined>>>
 
 export interface ConfigSources {
   /** The modules of the node, which determine its configuration keys. */
@@ -19,6 +19,8 @@ export interface ConfigSources {
   /** The path of a TOML file; `-` is standard input. */
   readonly file: string | undefined
   readonly flags: ConfigValues
+  /** Rewrites the file's values before the flags override them. */
+  readonly translate?: (values: Map<string, unknown>) => void
 }
 
 /**
@@ -26,11 +28,12 @@ export interface ConfigSources {
  *
  * @throws ConfigFileError, ConfigValueError
  */
-export function nodeConfig({ modules, defaults = {}, file, flags }: ConfigSources): CheckedConfig {
+export function nodeConfig({ modules, defaults = {}, file, flags, translate }: ConfigSources): CheckedConfig {
   const schema = configSchema(modules)
   const values = new Map<string, unknown>(Object.entries(defaults))
   if (file !== undefined)
     for (const [key, value] of readToml(file, readConfigFile(file), schema)) values.set(key, value)
+  translate?.(values)
   for (const [key, value] of Object.entries(flags)) if (value !== undefined) values.set(key, value)
   return schema.check(values)
 }

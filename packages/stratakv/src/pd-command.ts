@@ -1,20 +1,15 @@
 import type { Dashboard } from '@stratakv/dashboard'
-import { type ConfigKeyName, PlacementDriverNode } from '@stratakv/server'
-import { Command } from 'commander'
-import { checkDataDirFlag } from './flag-value.ts'
+import { type Config, type ConfigKeyName, PlacementDriverNode } from '@stratakv/server'
+import { memberEndpoints } from '@stratakv/server/internal'
+import { Command, Option } from 'commander'
+import { checkDataDirFlag, checkMetricsAddrFlag } from './flag-value.ts'
 import { nodeConfig } from './node-flags.ts'
 import { loadPlugins, PluginError, pluginOption } from './node-modules.ts'
 import { pdMembersCommand } from './pd-members-command.ts'
+import { pdServerSettings, translatePdServerSettings } from './pd-server-settings.ts'
 import { pdStatusCommand } from './pd-status-command.ts'
-import {
-  isStopRequested,
-  openLog,
-  printBanner,
-  runAndExit,
-  startupSignal,
-  waitForStopSignal,
-  warnAboutUnknownKeys,
-} from './run-node.ts'
+import { isStopRequested, openLog, printBanner, runAndExit, startupSignal, waitForStopSignal } from './run-node.ts'
+import { printConfigCheck, warnAboutUnknownKeys } from './unused-keys.ts'
 
 interface PdFlags {
   readonly config?: string
@@ -23,22 +18,38 @@ interface PdFlags {
   readonly memory?: boolean
   readonly addr?: string
   readonly advertiseAddr?: string
-  readonly join?: string
   readonly logLevel?: string
+  readonly logFile?: string
+  readonly cacert?: string
+  readonly cert?: string
+  readonly key?: string
+  readonly configCheck?: boolean
+  readonly forceNewCluster?: boolean
+  readonly metricsAddr?: string
 }
 
-const configKeyByFlag: Record<Exclude<keyof PdFlags, 'config' | 'plugin' | 'memory' | 'join'>, ConfigKeyName> = {
+const configKeyByFlag: Record<
+  Exclude<keyof PdFlags, 'config' | 'plugin' | 'memory' | 'configCheck' | 'forceNewCluster' | 'metricsAddr'>,
+  ConfigKeyName
+> = {
   dataDir: 'storage.data-dir',
   addr: 'embedded-pd.addr',
   advertiseAddr: 'embedded-pd.advertise-addr',
   logLevel: 'log.level',
+  logFile: 'log.file.filename',
+  cacert: 'security.ca-path',
+  cert: 'security.cert-path',
+  key: 'security.key-path',
 }
+
+const pdServerFlagGroup = 'Flags of pd-server:'
 
 /** `stratakv pd` runs a standalone PD until SIGINT or SIGTERM. */
 export function pdCommand(): Command {
   return new Command('pd')
     .description('Run a standalone PD (placement driver). Start stores with `server --pd-endpoints`.')
     .option('-C, --config <file>', 'TOML configuration file (see the replication.* and schedule.* keys)')
+    .option('--config-check', 'validate the configuration, list the keys that have no effect, and exit')
     .option('-s, --data-dir <dir>', 'data directory; PD uses its pd/ subdirectory (default: ./stratakv-data)')
     .option('--memory', 'keep all data in memory')
     .option('-A, --addr <host:port>', 'listen address for clients and stores (default: 127.0.0.1:2379)')
@@ -48,13 +59,33 @@ export function pdCommand(): Command {
       'addresses of all PD members, including this one; pass the same list to every member',
     )
     .option('-L, --log-level <level>', 'debug, info, warn, error or fatal (default: info)')
+    .option('--log-file <file>', 'write the log to this file (default: standard error)')
     .addOption(pluginOption())
+    .optionsGroup(pdServerFlagGroup)
+    .option('--name <name>', 'unique name of this member (default: derived from its address)')
+    .addOption(new Option('--client-urls <url>', '--addr as a URL').conflicts('addr'))
+    .addOption(new Option('--advertise-client-urls <url>', '--advertise-addr as a URL').conflicts('advertiseAddr'))
+    .option('--peer-urls <url>', 'listen URL at which the other members discover this one')
+    .option('--advertise-peer-urls <url>', "this member's URL in --initial-cluster (default: --peer-urls)")
+    .option('--initial-cluster <name=url,...>', 'names and peer URLs of all members of a new cluster')
+    .option('--cacert <file>', 'CA certificate file for TLS')
+    .option('--cert <file>', 'certificate file for TLS')
+    .option('--key <file>', 'private key file of the certificate')
+    .addOption(new Option('--force-new-cluster').hideHelp())
+    .addOption(new Option('--metrics-addr <host:port>').hideHelp())
+    .hook('preSubcommand', (command, subcommand) => {
+      // Commander would accept these flags after a subcommand too, where `--cacert` would leave TLS off.
+      for (const option of command.options) {
+        if (option.helpGroupHeading === pdServerFlagGroup && option.attributeName() in command.opts())
+          subcommand.error(`error: unknown option '${option.long}'`)
+      }
+    })
     .action(runPd)
     .addCommand(pdMembersCommand())
     .addCommand(pdStatusCommand())
 }
 
-function runPd(flags: PdFlags): Promise<void> {
+function runPd(flags: PdFlags, command: Command): Promise<void> {
   return runAndExit(async () => {
     const flagValues = Object.entries(configKeyByFlag).map(([flag, key]) => [
       key,
@@ -64,12 +95,23 @@ function runPd(flags: PdFlags): Promise<void> {
     const { parts, ...composition } = await loadPlugins(flags.plugin)
     if (Object.keys(parts).length > 0)
       throw new PluginError(flags.plugin!.join(', '), 'a standalone PD takes schedulers and modules, but no parts')
+    checkMetricsAddrFlag(flags)
+    let checkUrls = (_: Config) => {}
     const { config, unknownKeys } = nodeConfig({
       modules: composition.modules,
       file: flags.config,
-      flags: { ...Object.fromEntries(flagValues), ...engine, 'embedded-pd.join': flags.join?.split(',') },
+      flags: { ...Object.fromEntries(flagValues), ...engine },
+      translate(values) {
+        for (const name of [...pdServerSettings, 'force-new-cluster']) {
+          const value = command.getOptionValue(new Option(`--${name}`).attributeName())
+          if (value !== undefined) values.set(name, value)
+        }
+        checkUrls = translatePdServerSettings(values)
+      },
     })
+    checkUrls(config)
     checkDataDirFlag(flags, config['storage.engine'])
+    if (flags.configCheck) return printConfigCheck(unknownKeys)
     const logger = openLog(config)
     warnAboutUnknownKeys(unknownKeys, logger)
     const stopSignal = waitForStopSignal()
@@ -91,7 +133,7 @@ function runPd(flags: PdFlags): Promise<void> {
 }
 
 function formatBanner(pd: PlacementDriverNode, { address, clusterId }: { address: string; clusterId: bigint }): string {
-  const members = pd.config['embedded-pd.join'].join(',')
+  const members = memberEndpoints(pd.config).join(',')
   const addresses =
     members === ''
       ? `placement driver   ${address}      stratakv server --pd-endpoints ${address}`

@@ -12,10 +12,11 @@ import {
 import { toFaultArguments } from './fault-flags.ts'
 import { standardModules } from './node-modules.ts'
 import { ProgressLine } from './progress-line.ts'
-import { openLog, printBanner, waitForStopSignal, warnAboutUnknownKeys } from './run-node.ts'
+import { openLog, printBanner, waitForStopSignal } from './run-node.ts'
 import { closeTimeoutMs } from './supervisor/run-machine.ts'
 import { storeName } from './supervisor/store-configs.ts'
 import { SupervisedStore } from './supervisor/supervised-store.ts'
+import { warnAboutUnknownKeys } from './unused-keys.ts'
 
 export interface RunClusterOptions {
   /**

@@ -8,12 +8,13 @@ import {
   DiskHangError,
   type Endpoints,
   StorageNode,
-  type UnknownKey,
 } from '@stratakv/server'
+import { memberEndpoints } from '@stratakv/server/internal'
 import type { Profiler } from '@stratakv/status-server'
 import { pinoLogger } from '@stratakv/telemetry'
 import type { Plugin } from './node-modules.ts'
 import type { StoreReady } from './supervisor/supervised-store.ts'
+import { warnAboutUnknownKeys } from './unused-keys.ts'
 
 export interface RunNodeOptions {
   readonly checkedConfig: CheckedConfig
@@ -122,12 +123,6 @@ async function waitForFatalError(node: StorageNode): Promise<string> {
   return `disk failure (${error.message})`
 }
 
-export function warnAboutUnknownKeys(unknownKeys: readonly UnknownKey[], logger: Logger): void {
-  for (const { key, nearest } of unknownKeys) {
-    logger.warn(`ignoring unknown configuration key ${key}${nearest ? `; did you mean ${nearest}?` : ''}`)
-  }
-}
-
 /** Creates the logger from the `log.*` configuration keys. @throws LogFileError */
 export function openLog(config: Config): Logger {
   const path = config['log.file.filename']
@@ -230,7 +225,7 @@ function formatBanner(
   const { pd, store, status } = endpoints
   const dashboard = node.module<Dashboard | undefined>('dashboard')?.url
   const isTlsEnabled = node.config['security.cert-path'] !== ''
-  const joinAddresses = node.config['embedded-pd.join']
+  const joinAddresses = memberEndpoints(node.config)
   // List every PD member, so that a client can connect while one of them is down.
   const pdAddresses = joinAddresses.length > 0 ? joinAddresses : [pd]
   const scheme = isTlsEnabled ? 'https' : 'http'

@@ -1,7 +1,7 @@
 import { type Config, type ConfigKeyName, configSchema, type Module } from '@stratakv/server'
 import { Command, Option } from 'commander'
 import { addFaultFlags, type FaultFlags, parseFaultFlags, toFaultArguments } from './fault-flags.ts'
-import { checkDataDirFlag } from './flag-value.ts'
+import { addFlagAliases, checkDataDirFlag, checkMetricsAddrFlag, parseLabelsFlag } from './flag-value.ts'
 import { nodeConfig } from './node-flags.ts'
 import { loadPlugins, PluginError, pluginOption } from './node-modules.ts'
 import { runAndExit, runNode } from './run-node.ts'
@@ -9,6 +9,7 @@ import { lastStoreCount } from './supervisor/machine-directory.ts'
 import { runMachine } from './supervisor/run-machine.ts'
 import { parseStoreCount } from './supervisor/store-configs.ts'
 import { exitWithSupervisor } from './supervisor/supervised-store.ts'
+import { printConfigCheck } from './unused-keys.ts'
 
 interface ServerFlags extends FaultFlags {
   readonly config?: string
@@ -22,6 +23,11 @@ interface ServerFlags extends FaultFlags {
   readonly pdEndpoints?: string
   readonly join?: string
   readonly statusAddr?: string
+  readonly advertiseStatusAddr?: string
+  readonly capacity?: string
+  readonly labels?: string
+  readonly configCheck?: boolean
+  readonly metricsAddr?: string
   readonly logLevel?: string
   readonly logFormat?: string
   readonly logFile?: string
@@ -40,6 +46,9 @@ const configKeyByFlag: Record<
     | 'memory'
     | 'pdEndpoints'
     | 'join'
+    | 'labels'
+    | 'configCheck'
+    | 'metricsAddr'
     | 'stores'
     | 'supervised'
     | 'onlineConfig'
@@ -52,6 +61,8 @@ const configKeyByFlag: Record<
   pdAddr: 'embedded-pd.addr',
   advertisePdAddr: 'embedded-pd.advertise-addr',
   statusAddr: 'server.status-addr',
+  advertiseStatusAddr: 'server.advertise-status-addr',
+  capacity: 'raftstore.capacity',
   logLevel: 'log.level',
   logFormat: 'log.format',
   logFile: 'log.file.filename',
@@ -65,6 +76,7 @@ export function serverCommand(): Command {
       '-C, --config <file>',
       "TiKV's TOML configuration file, - for standard input; `stratakv config` prints such a file",
     )
+    .option('--config-check', 'validate the configuration, list the keys that have no effect, and exit')
     .option('-s, --data-dir <dir>', 'data directory (default: ./stratakv-data)')
     .option('--memory', 'keep all data in memory; it is lost on exit')
     .option(
@@ -77,7 +89,7 @@ export function serverCommand(): Command {
     .option('--advertise-pd-addr <host:port>', 'PD address advertised to clients (default: --pd-addr)')
     .option(
       '--pd-endpoints <host:port,...>',
-      'join an existing cluster through these PD endpoints (`stratakv pd`, another node, or upstream PD)',
+      'join an existing cluster through these PD endpoints (`stratakv pd`, another node, or upstream PD); also --pd',
     )
     .option(
       '--join <host:port,...>',
@@ -87,10 +99,14 @@ export function serverCommand(): Command {
       '--status-addr <host:port>',
       'HTTP listen address for /status, /metrics and /config (default: 127.0.0.1:20180)',
     )
+    .option('--advertise-status-addr <host:port>', 'status address advertised to PD (default: --status-addr)')
+    .option('--capacity <size>', 'disk space that the store may use, such as 500GiB (default: the whole disk)')
+    .option('--labels <name=value,...>', 'topology labels of the store, such as zone=a,host=b1')
     .option('-L, --log-level <level>', 'debug, info, warn, error or fatal (default: info)')
     .option('--log-format <format>', 'text or json (default: text)')
     .option('-f, --log-file <file>', 'write the log to this file (default: standard error)')
     .addOption(pluginOption())
+    .addOption(new Option('--metrics-addr <host:port>').hideHelp())
     .addOption(new Option('--supervised').hideHelp())
     .addOption(new Option('--online-config <file>').hideHelp())
     .addHelpText(
@@ -98,6 +114,14 @@ export function serverCommand(): Command {
       '\nExamples:\n  stratakv server                      a node that keeps its data in ./stratakv-data\n  stratakv server --memory             a node for tests\n  stratakv server --stores auto        a node that uses every core\n  stratakv server --addr 0.0.0.0:20160 --advertise-addr db1:20160 --pd-addr 0.0.0.0:2379 --advertise-pd-addr db1:2379\n  stratakv server --data-dir two --addr 127.0.0.1:20161 --status-addr 127.0.0.1:20181 --pd-endpoints 127.0.0.1:2379\n',
     )
     .action(runServer)
+  // The other spellings that tikv-server accepts.
+  addFlagAliases(command, {
+    pd: 'pd-endpoints',
+    'pd-endpoint': 'pd-endpoints',
+    store: 'data-dir',
+    label: 'labels',
+    log: 'log-level',
+  })
   // Hidden flags: a supervisor passes them to the stores that it starts with this command.
   return addFaultFlags(command, true)
 }
@@ -110,21 +134,25 @@ function runServer(flags: ServerFlags): Promise<void> {
       flags[flag as keyof typeof configKeyByFlag],
     ])
     const engine = flags.memory ? { 'storage.engine': 'memory' } : {}
-    const pd = {
-      'pd.endpoints': flags.pdEndpoints?.split(','),
+    checkMetricsAddrFlag(flags)
+    const lists = {
+      'server.labels': flags.labels === undefined ? undefined : parseLabelsFlag(flags.labels),
+      // TiUP checks a file with `--config-check --pd ""`.
+      'pd.endpoints': flags.configCheck && flags.pdEndpoints === '' ? undefined : flags.pdEndpoints?.split(','),
       'embedded-pd.join': flags.join?.split(','),
     }
     const composition = await loadPlugins(flags.plugin)
     const checkedConfig = nodeConfig({
       modules: composition.modules,
       file: flags.config,
-      flags: { ...Object.fromEntries(flagValues), ...engine, ...pd },
+      flags: { ...Object.fromEntries(flagValues), ...engine, ...lists },
     })
     // Online configuration changes are written back to the configuration file, which is impossible if it was read from
     // standard input.
     const configFile = flags.config === '-' ? flags.onlineConfig : flags.config
     const { config } = checkedConfig
     checkDataDirFlag(flags, config['storage.engine'])
+    if (flags.configCheck) return printConfigCheck(checkedConfig.unknownKeys)
     const isMemory = config['storage.engine'] === 'memory'
     const [dataLocation, faults] = [isMemory ? 'in memory' : config['storage.data-dir'], parseFaultFlags(flags)]
     if (flags.supervised) {

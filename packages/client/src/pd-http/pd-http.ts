@@ -1,4 +1,4 @@
-import { checkArgument, is, StrataError } from '@stratakv/core'
+import { checkArgument, InvalidArgumentError, is, StrataError } from '@stratakv/core'
 import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
 import { type HttpClientResponse, type HttpRequestOptions, sendHttpRequest } from './http-request.ts'
 
@@ -56,6 +56,8 @@ export class PdHttpClient {
     checkArgument('options', options, validOptions)
     checkArgument('send', send, is.function)
     const { endpoints, security } = options
+    if (security === undefined && endpoints.some((endpoint) => endpoint.startsWith('https://')))
+      throw new InvalidArgumentError('options.endpoints', 'has the scheme https, but TLS is off; set options.security')
     this.#send = send
     this.#addresses = endpoints.map((endpoint) => endpoint.replace(/^https?:\/\//, '').replace(/\/+$/, ''))
     this.#security = security

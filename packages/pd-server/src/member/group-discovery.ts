@@ -22,19 +22,17 @@ export type DiscoveryStep =
  * regardless of its position in the list, but it also waits for all members to respond, because an unreachable member
  * may have a cluster of its own.
  *
- * @param joinList the sorted addresses of all members, including this one
  * @param responses the other members' responses by address; unreachable members are missing
  * @param ownClusterId the id of the cluster that this member has served standalone, if any
  * @param ownRebuiltAtMs when that cluster's PD was rebuilt, if ever
  */
 function nextDiscoveryStep(
   self: MemberInfo,
-  joinList: readonly string[],
+  { join: joinList, ownEntry: selfAddress }: GroupDiscoveryOptions,
   responses: ReadonlyMap<string, DescribeResponse>,
   ownClusterId: string | undefined,
   ownRebuiltAtMs: number | undefined,
 ): DiscoveryStep {
-  const selfAddress = addressOfMember(self)
   const all = [...responses.values(), { cluster: ownClusterId, rebuiltAtMs: ownRebuiltAtMs }]
   // The members from before a rebuild of PD do not count.
   const isSuperseded = ({ cluster, rebuiltAtMs = 0 }: DescribeResponse) =>
@@ -65,9 +63,13 @@ function nextDiscoveryStep(
       }
     }
   }
+  const members = [self, ...[...responses.values()].map((response) => response.self)]
+  const twice = members.find(({ name }, index) => members.findIndex((other) => other.name === name) < index)
+  if (twice !== undefined)
+    return { type: 'wait', reason: `the members to have different names; two are named ${twice.name}` }
   if (ownClusterId !== undefined) return { type: 'create', members: [self] }
   if (selfAddress !== joinList[0]) return { type: 'wait', reason: `${joinList[0]} to create the cluster` }
-  return { type: 'create', members: [self, ...[...responses.values()].map((response) => response.self)] }
+  return { type: 'create', members }
 }
 
 export interface GroupDiscoveryDeps {
@@ -97,6 +99,8 @@ export interface GroupDiscoveryDeps {
 export interface GroupDiscoveryOptions {
   /** The sorted addresses of all members, including this one. */
   readonly join: readonly string[]
+  /** This member's address in `join`. */
+  readonly ownEntry: string
   /** Interval between discovery attempts. */
   readonly intervalMs: number
   /** Timeout of each request. */
@@ -147,7 +151,7 @@ export class GroupDiscovery {
     const { join } = this.#options
     const responses = await queryMembers(this.#deps, join, this.#options)
     if (this.#isClosed || this.#deps.membership() !== 'none') return 'the cluster'
-    const step = nextDiscoveryStep(self, join, responses, this.#deps.clusterId(), this.#deps.rebuiltAtMs())
+    const step = nextDiscoveryStep(self, this.#options, responses, this.#deps.clusterId(), this.#deps.rebuiltAtMs())
     if (step.type === 'conflict') this.#deps.onConflict(step.reason)
     if (step.type === 'wait' || step.type === 'conflict') return step.reason
     if (step.type === 'join') return this.#join(step.address)
@@ -196,9 +200,9 @@ export class GroupDiscovery {
 async function queryMembers(
   { rpc, self }: { readonly rpc: Rpc; readonly self: MemberInfo },
   addresses: readonly string[],
-  { timeoutMs }: { readonly timeoutMs: number },
+  { timeoutMs, ownEntry }: GroupDiscoveryOptions,
 ): Promise<ReadonlyMap<string, DescribeResponse>> {
-  const others = [...new Set(addresses)].filter((address) => address !== addressOfMember(self))
+  const others = [...new Set(addresses)].filter((address) => address !== addressOfMember(self) && address !== ownEntry)
   const responses = await Promise.all(others.map((address) => describeMember(rpc, address, timeoutMs)))
   return new Map(others.flatMap((address, at) => (responses[at] === undefined ? [] : [[address, responses[at]]])))
 }

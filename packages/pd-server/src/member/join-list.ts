@@ -9,15 +9,21 @@ export function createMemberInfo(
   return { id, name: name ?? `pd-${addressOfMember({ clientUrls })}`, clientUrls: [...clientUrls] }
 }
 
-/** The sorted, deduplicated addresses of all members, including this one. @throws JoinListError */
-export function sortedJoinList({
-  clientUrls,
-  join,
-}: {
+interface JoinOptions {
   readonly clientUrls: readonly string[]
   readonly join?: readonly string[]
-}): readonly string[] {
-  const selfAddress = addressOfMember({ clientUrls })
+  readonly peerAddress?: string
+}
+
+/** The address that stands for this member in the join list: its peer address if listed, or else its client address. */
+export function ownJoinEntry({ clientUrls, join, peerAddress }: JoinOptions): string {
+  return join?.map(addressOf).find((address) => address === peerAddress) ?? addressOfMember({ clientUrls })
+}
+
+/** The sorted, deduplicated addresses of all members, including this one. @throws JoinListError */
+export function sortedJoinList(options: JoinOptions): readonly string[] {
+  const { join } = options
+  const selfAddress = ownJoinEntry(options)
   if (selfAddress === '') throw new JoinListError('this member has no client URL')
   const list = [...new Set((join ?? [selfAddress]).map(addressOf))].sort()
   if (!list.includes(selfAddress))

@@ -55,6 +55,10 @@ export class MembershipChanges {
     if (existing === undefined && members().length >= maxMemberCount) {
       throw new MemberChangeError(`there are already ${maxMemberCount} members; remove one first`)
     }
+    // A member at the same address is being replaced, and may pass on its name.
+    const isNamesake = (other: MemberInfo) =>
+      other.id !== info.id && other.name === info.name && addressOfMember(other) !== addressOfMember(info)
+    if (members().some(isNamesake)) throw new MemberChangeError(`another member is named ${info.name}; remove it first`)
     const record = putMember(info)
     if (existing !== undefined) await node.propose([record])
     else await node.proposeConfChange([{ type: 'add-learner-node', nodeId: info.id }], [record])

@@ -26,7 +26,7 @@ import {
 } from '../placement-driver.ts'
 import { GroupDiscovery } from './group-discovery.ts'
 import { groupKeys } from './group-records.ts'
-import { createMemberInfo, sortedJoinList } from './join-list.ts'
+import { createMemberInfo, ownJoinEntry, sortedJoinList } from './join-list.ts'
 import { LeaderTerm, rethrowUnexpected } from './leader-term.ts'
 import { LeaderTransfer } from './leader-transfer.ts'
 import { MemberAddresses } from './member-addresses.ts'
@@ -64,6 +64,7 @@ const isMemberOptions = is.object<PlacementDriverMemberOptions>({
   name: is.optional(isMemberName),
   clientUrls: isClientUrls,
   join: is.optional(is.arrayOf(is.nonEmptyString)),
+  peerAddress: is.optional(is.nonEmptyString),
   tickMs: is.optional(is.number(1, 60_000)),
 })
 
@@ -81,6 +82,11 @@ export interface PlacementDriverMemberOptions extends PlacementDriverOptions {
    * Default: only this member's address.
    */
   readonly join?: readonly string[]
+  /**
+   * A second address (`host:port`) at which the caller serves {@link PlacementDriverMember.methods}. `join` may list it
+   * instead of the client address, as PD's `initial-cluster` does.
+   */
+  readonly peerAddress?: string
   /** Raft tick interval. The election timeout is 40 to 80 ticks. Default: 25 ms. */
   readonly tickMs?: number
 }
@@ -198,7 +204,7 @@ export class PlacementDriverMember {
         onConflict: (reason) => this.#fail(new JoinListError(reason)),
         onChange: () => this.#notify(),
       },
-      { join, intervalMs: discoveryTicks * this.#tickMs, timeoutMs },
+      { join, ownEntry: ownJoinEntry(options), intervalMs: discoveryTicks * this.#tickMs, timeoutMs },
     )
   }
 

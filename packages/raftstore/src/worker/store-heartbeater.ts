@@ -32,6 +32,8 @@ export interface StoreHeartbeaterDeps {
   readonly diskSpace: (() => Promise<DiskSpace>) | undefined
   /** Returns the free space of the Raft log's disk, if the log may be on a different disk than the engine. */
   readonly logAvailableBytes?: (() => Promise<number>) | undefined
+  /** Returns the size of the Raft log, which counts toward `capacityBytes`. */
+  readonly logUsedBytes?: (() => number) | undefined
   /** If `undefined`, event loop delay is not measured. */
   readonly openLoopDelay: (() => LoopDelayMonitor) | undefined
   readonly logger: Logger
@@ -39,7 +41,7 @@ export interface StoreHeartbeaterDeps {
   readonly pdLog: { recordFailure(message: string, error: unknown): void; recordSuccess(): void }
 }
 
-/** The timing of a {@link StoreHeartbeater}. */
+/** The options of a {@link StoreHeartbeater}. */
 export interface StoreHeartbeaterOptions {
   /** Interval between store heartbeats. */
   readonly heartbeatIntervalMs: number
@@ -47,6 +49,8 @@ export interface StoreHeartbeaterOptions {
   readonly electionTimeoutMs: number
   /** The store's start time in Unix seconds. */
   readonly startTimestamp: number
+  /** `raftstore.capacity`: the store treats its disk as no larger than this. Default: 0, which is no limit. */
+  readonly capacityBytes?: number
 }
 
 const depsCheck = is.having<StoreHeartbeaterDeps>({
@@ -59,6 +63,7 @@ const depsCheck = is.having<StoreHeartbeaterDeps>({
   diskSpaceGuard: is.anyObject,
   diskSpace: is.optional(is.function),
   logAvailableBytes: is.optional(is.function),
+  logUsedBytes: is.optional(is.function),
   openLoopDelay: is.optional(is.function),
   logger: loggerCheck,
   pdLog: is.implementing('PdErrorLog', 'recordFailure', 'recordSuccess'),
@@ -67,6 +72,7 @@ const optionsCheck = is.object<StoreHeartbeaterOptions>({
   heartbeatIntervalMs: is.number(1),
   electionTimeoutMs: is.number(1),
   startTimestamp: is.unsigned,
+  capacityBytes: is.optional(is.unsigned),
 })
 
 /** Interval between disk space checks. */
@@ -159,7 +165,7 @@ export class StoreHeartbeater {
     const { diskSpace, diskSpaceGuard, logAvailableBytes, logger, store } = this.#deps
     if (diskSpace === undefined) return
     const wasLow = diskSpaceGuard.isLow
-    this.#space = await this.#track(diskSpace())
+    this.#space = await this.#track(this.#withinCapacity(diskSpace()))
     let { availableBytes } = this.#space
     if (logAvailableBytes !== undefined && !this.#isClosed)
       availableBytes = Math.min(availableBytes, await this.#track(logAvailableBytes()))
@@ -170,6 +176,16 @@ export class StoreHeartbeater {
     const fields = { availableBytes }
     if (wasLow) logger.info('disk space is back above storage.reserve-space: accepting new data again', fields)
     else logger.warn('disk space is below storage.reserve-space: rejecting new data', fields)
+  }
+
+  async #withinCapacity(measured: Promise<DiskSpace>): Promise<DiskSpace> {
+    const [disk, { capacityBytes }] = [await measured, this.#options]
+    if (!capacityBytes) return disk
+    const usedBytes = (await this.#usedBytes()) + (this.#deps.logUsedBytes?.() ?? 0)
+    return {
+      capacityBytes: Math.min(disk.capacityBytes, capacityBytes),
+      availableBytes: Math.min(disk.availableBytes, Math.max(0, capacityBytes - usedBytes)),
+    }
   }
 
   /**

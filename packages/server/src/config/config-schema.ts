@@ -49,12 +49,16 @@ export const moduleKeyPatterns: Readonly<Record<string, RegExp>> = {
 const securityKeyPattern = /(^|\.)(security(\.|$)|(ca|cacert|cert|key)-path$|cert-allowed-cn$)/i
 
 /**
- * Unimplemented TiKV and PD security settings, mapped to the values that disable them. Only those values are accepted.
+ * Unimplemented TiKV and PD security settings, mapped to the values that request no protection. Only those are accepted.
  */
-const securityOffValues: ReadonlyMap<string, readonly unknown[]> = new Map([
+const securityOffValues = new Map<string, readonly unknown[]>([
   ['security.cacert-path', ['']],
   ['security.redact-info-log', [false, 'off']],
   ['security.encryption.data-encryption-method', ['plaintext']],
+  ['security.encryption.data-key-rotation-period', ['7d', '168h']],
+  ['security.encryption.enable-file-dictionary-log', [true, false]],
+  ['security.encryption.master-key.type', ['plaintext']],
+  ['security.encryption.previous-master-key.type', ['plaintext']],
 ])
 
 /** Maximum edit distance between an unknown key and the suggested one. */
@@ -107,7 +111,7 @@ export class ConfigSchema {
     }
     if (errors.length > 1) throw new ConfigValuesError(errors)
     if (errors[0] !== undefined) throw errors[0]
-    return { config: this.#withDefaults(parsed), unknownKeys }
+    return { config: this.#withDefaults(parsed, values), unknownKeys }
   }
 
   /**
@@ -138,7 +142,7 @@ export class ConfigSchema {
       // The copy keeps the caller from mutating a list or table after its validation.
       values.set(key, parsed === value ? structuredClone(parsed) : parsed)
     }
-    return this.#withDefaults(values)
+    return this.#withDefaults(values, new Map(Object.entries(overrides)))
   }
 
   /**
@@ -171,11 +175,11 @@ export class ConfigSchema {
     }))
   }
 
-  #withDefaults(values: ReadonlyMap<string, unknown>): Config {
+  #withDefaults(values: ReadonlyMap<string, unknown>, given: ReadonlyMap<string, unknown>): Config {
     const defaults = [...this.keys].map(([key, definition]) => [key, definition.default])
     const config = Object.fromEntries([...defaults, ...values]) as Config
     const resolved = { ...config, ...dependentDefaults(config, (key) => values.has(key)) }
-    checkRelatedKeys(resolved)
+    checkRelatedKeys(resolved, given)
     return resolved
   }
 

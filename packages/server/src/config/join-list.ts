@@ -37,6 +37,8 @@ export class JoinAddressError extends StrataError {
  * @throws JoinAddressError, ConfigValueError
  */
 export async function applyJoinList(config: Config, machine = localMachineAddresses()): Promise<Config> {
+  // With a peer port, the list need not contain the client address, so all addresses are taken as configured.
+  if (config['embedded-pd.peer-addr'] !== '') return config
   const ownAddress = await findOwnAddress(config, machine)
   const { host, port } = parseAddress(ownAddress)!
   const withAdvertiseAddr = { ...config, 'embedded-pd.advertise-addr': ownAddress }
@@ -62,6 +64,12 @@ export async function applyJoinList(config: Config, machine = localMachineAddres
     'server.addr': withHost(listenHost, storePort),
     'server.advertise-addr': config['server.advertise-addr'] || (storePort === 0 ? '' : withHost(host, storePort)),
   }
+}
+
+/** The members at which clients reach a multi-member PD. Peer addresses in the join list do not serve clients. */
+export function memberEndpoints(config: Config): readonly string[] {
+  if (config['embedded-pd.peer-addr'] === '') return config['embedded-pd.join']
+  return [config['embedded-pd.advertise-addr'] || config['embedded-pd.addr']]
 }
 
 /**

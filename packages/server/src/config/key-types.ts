@@ -173,9 +173,10 @@ export function names(doc: string): ConfigKey<readonly string[]> {
   return list(nonEmptyString, doc, 'a list of names such as ["client", "tidb"]')
 }
 
-/** A list of addresses, each `host:port`. */
+/** A list of addresses, each `host:port`. An HTTP or HTTPS URL is reduced to its address. */
 export function addresses(doc: string): ConfigKey<readonly string[]> {
-  return list(addressSchema, doc, 'a list of addresses such as ["127.0.0.1:2379"]')
+  const withoutScheme = v.transform((url: string) => url.replace(/^https?:\/\/([^/]*)\/?$/, '$1'))
+  return list(v.pipe(v.string(), withoutScheme, addressSchema), doc, 'a list of addresses such as ["127.0.0.1:2379"]')
 }
 
 /** Store labels: a table of string values. */

@@ -1,3 +1,4 @@
+import * as v from 'valibot'
 import { apiVersionKeys, causalTsKeys } from './api-version-keys.ts'
 import { dashboardKeys } from './dashboard-keys.ts'
 import { flowKeys } from './flow-keys.ts'
@@ -15,6 +16,7 @@ import {
   online,
   optionalPath,
   path,
+  schema,
   size,
 } from './key-types.ts'
 import { pdKeys } from './pd-keys.ts'
@@ -249,6 +251,19 @@ export const configKeys = {
   'embedded-pd.join': addresses(
     'Embedded PD addresses of all nodes of the cluster, including this one. Use the same list on every node. The members form one PD cluster, which is available while a majority of the members is up. [] = the embedded PD has a single member.',
   ),
+  'embedded-pd.name': schema(v.pipe(v.string(), v.regex(/^[!-~]{0,255}$/)), {
+    default: '',
+    doc: 'Name of this PD member, unique in the cluster. "" = derived from its address.',
+    expected: 'a string of at most 255 ASCII characters without spaces',
+  }),
+  'embedded-pd.peer-addr': address(
+    '',
+    "Listen address at which other PD members discover this one, so that embedded-pd.join can list peer addresses as PD's initial-cluster does. All other traffic uses embedded-pd.addr.",
+    { whenEmpty: 'no peer port' },
+  ),
+  'embedded-pd.advertise-peer-addr': address('', "This member's peer address as it appears in embedded-pd.join.", {
+    whenEmpty: 'embedded-pd.peer-addr',
+  }),
   'embedded-pd.key-visualizer-interval': duration(
     '1m',
     '1s',

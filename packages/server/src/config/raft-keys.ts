@@ -137,6 +137,11 @@ export const raftKeys = {
     '1s',
     'Minimum time between two compactions of a whole column family that has many tombstones, usually the lock CF.',
   ),
+  'raftstore.capacity': size(
+    '0B',
+    { min: '0B' },
+    'Disk space that the store may use for its data and Raft log. PD balances regions by it, and storage.reserve-space applies to what is left of it. 0 = the whole disk.',
+  ),
   'raftstore.pd-heartbeat-tick-interval': duration('60s', '1s', 'Interval between region heartbeats to PD.'),
   'raftstore.pd-store-heartbeat-tick-interval': duration('10s', '1s', 'Interval between store heartbeats to PD.'),
 

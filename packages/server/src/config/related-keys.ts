@@ -15,8 +15,15 @@ export function dependentDefaults(config: Config, isSet: (key: ConfigKeyName) =>
   return config[apiVersionKey] === 2 && !isSet(enableTtlKey) ? { [enableTtlKey]: true } : {}
 }
 
-/** Checks keys whose values depend on each other. @throws ConfigValueError */
-export function checkRelatedKeys(config: Config): void {
+/** Checks keys whose values depend on each other. @param given the values before parsing @throws ConfigValueError */
+export function checkRelatedKeys(config: Config, given: ReadonlyMap<string, unknown> = new Map()): void {
+  const [wrongScheme, tls] = config['security.cert-path'] === '' ? ['https://', 'off'] : ['http://', 'on']
+  for (const key of ['pd.endpoints', 'embedded-pd.join']) {
+    const url = (given.get(key) as string[] | undefined)?.find((each) => each.startsWith(wrongScheme))
+    if (url) throw new ConfigValueError(key, url, `no ${wrongScheme} URL while TLS (security.cert-path) is ${tls}`)
+  }
+  if (config['embedded-pd.peer-addr'] !== '' && config['embedded-pd.join'].length === 0)
+    throw new ConfigValueError('embedded-pd.join', [], 'a list of members, because embedded-pd.peer-addr is set')
   if (config[softLimitKey] > config[hardLimitKey]) {
     throw new ConfigValueError(
       softLimitKey,

@@ -36,7 +36,7 @@ export async function openServerSecurity(config: Config, logger: Logger): Promis
 }
 
 /** A config key that holds a listen address. */
-export type ListenKey = 'server.addr' | 'embedded-pd.addr' | 'server.status-addr'
+export type ListenKey = 'server.addr' | 'embedded-pd.addr' | 'embedded-pd.peer-addr' | 'server.status-addr'
 
 /** Warns if the port at `key` lets other machines read and write data without authentication. */
 export function warnIfUnprotected(config: Config, key: ListenKey, logger: Logger): void {

@@ -31,7 +31,12 @@ export function createUnexpectedErrorLogger(logger: Logger): UnexpectedErrorHand
   }
 }
 
-const listenKeys = { store: 'server.addr', pd: 'embedded-pd.addr', status: 'server.status-addr' } as const
+const listenKeys = {
+  store: 'server.addr',
+  pd: 'embedded-pd.addr',
+  peer: 'embedded-pd.peer-addr',
+  status: 'server.status-addr',
+} as const
 
 /** Grace period for in-flight requests when a port closes. Idle connections and streams are closed immediately. */
 const closeGracePeriodMs = 500
@@ -51,7 +56,11 @@ export class Ports {
    * @returns `host:port`, with the bound port, which differs from the configured one if that is 0
    * @throws ListenAddressInUseError, ListenError, SecurityFilesError, ConfigValueError
    */
-  async listen(port: HttpPort | 'store', methods: readonly MethodBinding[], stack: DisposalStack): Promise<string> {
+  async listen(
+    port: keyof typeof listenKeys,
+    methods: readonly MethodBinding[],
+    stack: DisposalStack,
+  ): Promise<string> {
     const { context, modules, token, responseQuota } = this.#runtime
     const { clock, logger } = context
     const config = context.config.current
@@ -59,9 +68,9 @@ export class Ports {
     this.#security ??= openServerSecurity(config, logger)
     const security = await this.#security
     const onUnexpectedError = createUnexpectedErrorLogger(logger)
-    const authorizer =
-      port !== 'store' && new HttpAuthorizer({ token, clock, security }, portAccessPolicy(config, port))
-    const http = port !== 'store' &&
+    const isHttp = port === 'pd' || port === 'status'
+    const authorizer = isHttp && new HttpAuthorizer({ token, clock, security }, portAccessPolicy(config, port))
+    const http = isHttp &&
       authorizer && {
         http1: createHttpListener({
           router: () => modules.router(port),

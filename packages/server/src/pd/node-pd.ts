@@ -25,6 +25,7 @@ import {
   ReplicationReporter,
 } from '@stratakv/pd-server'
 import { memberHttp, memberServices, pdHttp, pdServices } from '@stratakv/pd-server/service'
+import { memberEndpoints } from '../config/join-list.ts'
 import { pdConfigOverrides } from '../config/raft-options.ts'
 import { clientTlsOptions, isTlsEnabled } from '../config/security.ts'
 import { withPdLogLevelHandler } from '../http/log-level-http.ts'
@@ -115,19 +116,26 @@ async function openMember(runtime: NodeRuntime, ports: Ports, directory: string)
   const { stack, rpc } = runtime
   const { deps, options, logger } = pdArguments(runtime, directory)
   const config = runtime.context.config.current
-  const join = config['embedded-pd.join']
+  const [join, endpoints] = [config['embedded-pd.join'], memberEndpoints(config)]
+  const peerAddress = config['embedded-pd.advertise-peer-addr'] || config['embedded-pd.peer-addr']
+  const memberOptions = { ...options, join, ...(peerAddress && { peerAddress }) }
   const logEngine = stack.use(await openMemberLog(runtime, `${directory}/raft`))
-  const member = stack.use(await PlacementDriverMember.open({ ...deps, rpc, logEngine }, { ...options, join }))
+  const member = stack.use(await PlacementDriverMember.open({ ...deps, rpc, logEngine }, memberOptions))
   stack.use(new PdMemberLogger({ member, clock: deps.clock, logger }))
   // The port authenticates requests before this member has joined, so it reads the token through a client of its own.
-  const connection = new PdConnection({ ...runtime.context, rpc }, { endpoints: join, clusterId: member.clusterId })
+  const connection = new PdConnection({ ...runtime.context, rpc }, { endpoints, clusterId: member.clusterId })
   runtime.pd.records = stack.use(connection.client).records
   runtime.pd.leader = () => member.current
   const forward = createLeaderForwarder({ name: member.self.name, ...clientTlsOptions(config) })
   addHttpApi(runtime, memberHttp(member, { rpc, forward }))
   const address = await listen(runtime, ports, memberServices(member, { ...deps, rpc }), stack)
+  if (config['embedded-pd.peer-addr'] !== '') await ports.listen('peer', member.methods, stack)
   // The store always reaches the PD leader through the PD client, even if the leader is in this process.
-  return { ...remotePd(runtime, join, (signal) => waitUntilJoined(member, signal)), member, serve: async () => address }
+  return {
+    ...remotePd(runtime, endpoints, (signal) => waitUntilJoined(member, signal)),
+    member,
+    serve: async () => address,
+  }
 }
 
 function pdArguments(runtime: NodeRuntime, directory: string) {
@@ -135,6 +143,7 @@ function pdArguments(runtime: NodeRuntime, directory: string) {
   const config = runtime.context.config.current
   const options = {
     directory,
+    ...(config['embedded-pd.name'] && { name: config['embedded-pd.name'] }),
     clientUrls: [clientUrl(runtime, config['embedded-pd.addr'])],
     placement: pdConfigOverrides(config),
     keyVisualizer: { columnMs: config['embedded-pd.key-visualizer-interval'] },

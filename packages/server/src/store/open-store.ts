@@ -308,6 +308,7 @@ async function openReplication(
     {
       ...{ clock, telemetry, logger, pdLog, placementDriver, engine, diskSpaceGuard, diskSpace },
       ...{ store: raftStore, kv: raftKv, openLoopDelay: eventLoop.monitorDelay?.bind(eventLoop) },
+      logUsedBytes: () => deps.raftLog.usedBytes(),
       logAvailableBytes: logPath
         ? async () => (await diskShare(fileSystem, logPath, config)).availableBytes
         : undefined,
@@ -316,6 +317,7 @@ async function openReplication(
       heartbeatIntervalMs: config['raftstore.pd-store-heartbeat-tick-interval'],
       electionTimeoutMs: config['raftstore.raft-base-tick-interval'] * config['raftstore.raft-election-timeout-ticks'],
       startTimestamp: description.startTimestamp,
+      capacityBytes: config['raftstore.capacity'],
     },
   )
   stack.use(heartbeater)

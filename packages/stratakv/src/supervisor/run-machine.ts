@@ -10,9 +10,10 @@ import {
   PlacementDriverNode,
   productVersion,
 } from '@stratakv/server'
-import { applyJoinList, clientTlsOptions, openDataDirectory } from '@stratakv/server/internal'
+import { applyJoinList, clientTlsOptions, memberEndpoints, openDataDirectory } from '@stratakv/server/internal'
 import type { Plugin } from '../node-modules.ts'
-import { openLog, printBanner, waitForStopSignal, warnAboutUnknownKeys } from '../run-node.ts'
+import { openLog, printBanner, waitForStopSignal } from '../run-node.ts'
+import { warnAboutUnknownKeys } from '../unused-keys.ts'
 import {
   deleteStore,
   listExtraStores,
@@ -189,7 +190,7 @@ class Supervisor {
       processMetrics: true,
     })
     const { address } = await this.#pd.serve()
-    if (config['embedded-pd.join'].length > 0) return config['embedded-pd.join']
+    if (config['embedded-pd.join'].length > 0) return memberEndpoints(config)
     return [config['embedded-pd.advertise-addr'] || address.replace(/^(0\.0\.0\.0|\[::\]):/, 'localhost:')]
   }
 

@@ -45,9 +45,11 @@ export function storeConfigs(config: Config, { host, storeNumbers }: Machine): C
   const shared: Config = {
     ...config,
     'embedded-pd.join': [],
+    'embedded-pd.peer-addr': '',
     'server.labels': { host, ...config['server.labels'] },
     'memory-usage-limit': share(limitBytes - supervisorBytes),
     'storage.block-cache.capacity': share(config['storage.block-cache.capacity']),
+    'raftstore.capacity': share(config['raftstore.capacity']),
     'storage.stores-per-disk': config['storage.stores-per-disk'] * count,
     'raft-engine.purge-threshold': Math.max(
       share(config['raft-engine.purge-threshold']),
