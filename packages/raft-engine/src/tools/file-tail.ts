@@ -13,6 +13,8 @@ const windowBytes = 1024 * 1024
 const searchBudgetFactor = 4
 /** Fixed cost that each unbuffered read charges to the search budget. */
 const readCostBytes = 4096
+/** Maximum size of a footer that is recognized without its batch header. The search takes quadratic time. */
+const maxLoneFooterBytes = 16 * 1024
 
 /**
  * What follows the last readable batch of a file.
@@ -29,21 +31,22 @@ export type FileTail =
 /** Examines the rest of a file, starting at the `offset` where the scan found no batch. */
 export async function examineTail(deps: LogToolContext, scan: LogFileScan, offset: number): Promise<FileTail> {
   const search = new BatchSearch(deps, scan, offset)
-  let isAllZeros = true
+  /** The offset after the last byte that is not zero. */
+  let dataEnd = offset
   for (let at = offset; at < scan.sizeBytes; at += windowBytes) {
     // Read one extra header length, because a header may straddle the end of the window.
     const window = await scan.read(at, windowBytes + batchHeaderBytes)
     const windowLength = Math.min(windowBytes, window.length)
     for (let position = 0; position < windowLength; position++) {
-      if (window[position] !== 0) isAllZeros = false
+      if (window[position] !== 0) dataEnd = at + position + 1
       if (!isPlausibleHeader(window, position)) continue
       const header = decodeBatchHeader(window, position)
       if ('errorKind' in header) continue
       if (await search.isCurrentBatchAt(header, at + position)) return { kind: 'batches', resumesAt: at + position }
     }
   }
-  if (isAllZeros) return { kind: 'zeros' }
-  return { kind: search.hasStaleBatch ? 'recycled' : 'unreadable' }
+  if (dataEnd === offset) return { kind: 'zeros' }
+  return { kind: search.hasStaleBatch || (await search.hasStaleFooter(offset, dataEnd)) ? 'recycled' : 'unreadable' }
 }
 
 class BatchSearch {
@@ -63,7 +66,7 @@ class BatchSearch {
 
   /** True if a current (not stale) batch of this file starts at `offset`. */
   async isCurrentBatchAt({ totalBytes, footerOffset, maxEntriesBytes }: BatchHeader, offset: number): Promise<boolean> {
-    const { sizeBytes, signature: fileSignature, header } = this.#scan
+    const { sizeBytes, signature: fileSignature } = this.#scan
     const footerBytes = totalBytes - footerOffset
     if (totalBytes > sizeBytes - offset) return false
     const isBuffered = this.#scan.isInWindow(offset + footerOffset, footerBytes)
@@ -71,15 +74,39 @@ class BatchSearch {
     if (costBytes > this.#budgetBytes) return false
     this.#budgetBytes -= costBytes
     const footer = await this.#scan.readUnbuffered(offset + footerOffset, footerBytes)
+    const signature = this.#signatureOf(footer, maxEntriesBytes)
+    if (signature === fileSignature) return true
+    this.hasStaleBatch ||= signature !== undefined
+    return false
+  }
+
+  /**
+   * True if the bytes `[start, dataEnd)` end with the footer of a stale batch. That is all that is left once new batches
+   * have overwritten the header of a recycled file's last batch.
+   */
+  async hasStaleFooter(start: number, dataEnd: number): Promise<boolean> {
+    const from = Math.max(start, dataEnd - maxLoneFooterBytes)
+    // The checksum may end with zeros.
+    const to = Math.min(this.#scan.sizeBytes, dataEnd + batchChecksumBytes - 1)
+    const bytes = await this.#scan.readUnbuffered(from, to - from)
+    for (let end = dataEnd - from; end <= bytes.length; end++) {
+      for (let at = end - batchChecksumBytes - 1; at >= 0; at--) {
+        const signature = this.#signatureOf(bytes.subarray(at, end), 2 ** 32 - 1)
+        if (signature !== undefined) return signature !== this.#scan.signature
+      }
+    }
+    return false
+  }
+
+  /** The signature of a valid footer, current or stale; `undefined` if the bytes are neither. */
+  #signatureOf(footer: Uint8Array, maxEntriesBytes: number): number | undefined {
+    const { signature: fileSignature, header } = this.#scan
     const end = footer.length - batchChecksumBytes
     const storedChecksum = new DataView(footer.buffer, footer.byteOffset).getUint32(end, true)
     const signature = (storedChecksum ^ this.#deps.checksum.crc32(footer.subarray(0, end))) >>> 0
     const isStale = header.version === 2 && signature > 0 && signature < fileSignature
-    if (signature !== fileSignature && !isStale) return false
-    if (this.#reader.readItems(footer, signature, maxEntriesBytes, noopVisitor) !== undefined) return false
-    if (signature === fileSignature) return true
-    this.hasStaleBatch = true
-    return false
+    if (signature !== fileSignature && !isStale) return undefined
+    return this.#reader.readItems(footer, signature, maxEntriesBytes, noopVisitor) === undefined ? signature : undefined
   }
 }
 

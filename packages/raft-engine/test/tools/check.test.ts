@@ -95,6 +95,15 @@ describe('checkLog', () => {
     expect(report.findings).toMatchObject([{ severity: 'info', code: 'tail', offset: batchOffsets(second).at(-1) }])
   })
 
+  it.each([
+    ['a stale batch as recycled data', 1, 'info'],
+    ['a current batch as damage', 2, 'warning'],
+  ])('treats the end of %s if its header is gone', async (_, signature, severity) => {
+    const tail = Uint8Array.from([...naiveBatch([entries(5, 1, 40)], signature).subarray(100), 0, 0, 0, 0, 0])
+    const report = await check(await diskWith(first, { ...second, tail }))
+    expect(report.findings).toMatchObject([{ severity, code: 'tail' }])
+  })
+
   it('warns about a torn last write', async () => {
     const whole = fileBytes(second)
     const disk = await diskWith(first)
