@@ -24,6 +24,7 @@ export {
   maxFileHeaderBytes,
 } from './format/file-header.ts'
 export { type LogFileName, type LogQueue, logFileName, parseFileName, reservedFileName } from './format/file-name.ts'
+export { checkLogFormat, RaftLogVersionError } from './format-check.ts'
 export type { RaftEngineListener } from './listener.ts'
 export { RaftEngineOptionError, type RaftEngineOptions, type RecoveryMode } from './options.ts'
 export { openRaftEngine, type RaftEngine, type RaftEngineDeps, type RaftEngineStats } from './raft-engine.ts'

@@ -25,6 +25,18 @@ async function spooled(fileSystem: FileSystem): Promise<SnapshotFileStore> {
   return snapshotFiles
 }
 
+it('rejects a snapshot in a newer format, and keeps nothing of it', async () => {
+  const disk = createMemoryDisk({ random: seededRandom(1) })
+  const snapshotFiles = await SnapshotFileStore.open(disk, '/snap', checksum)
+  async function* chunks() {
+    const chunk = Uint8Array.of(3, 0, 0, 0, 0, 0)
+    new DataView(chunk.buffer).setUint32(2, checksum.crc32c(chunk.subarray(0, 2)), true)
+    yield chunk
+  }
+  await expect(snapshotFiles.receive(name, region, chunks())).rejects.toThrow('from a newer version')
+  expect(await disk.list('/snap')).toEqual([])
+})
+
 describe('a completely received snapshot', () => {
   it('survives a power failure, together with its directory', async () => {
     for (let seed = 1; seed <= 50; seed++) {

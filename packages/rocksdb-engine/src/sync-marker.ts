@@ -104,18 +104,37 @@ export async function readSyncMarker(directory: string): Promise<number | undefi
   const bytes = await readFile(path)
   // The file has been created but not written yet, or a crash interrupted that.
   if (!names.includes('CURRENT') && bytes.every((byte) => byte === 0)) return undefined
-  if (bytes.length !== markerBytes || bytes.readUInt32BE(20) !== crc32(bytes.subarray(0, 20)))
+  if (!isIntact(bytes))
     throw new SyncedWritesLostError(
       path,
       'its checksum does not match, so it is unknown whether synced writes are missing',
     )
+  checkVersion(path, bytes)
+  return Number(bytes.readBigUInt64BE(12))
+}
+
+/**
+ * Checks that no newer engine has written the database in `directory`, without opening it. Other faults are left for
+ * `openRocksdbEngine` to report. @throws EngineCorruptionError
+ */
+export async function checkEngineFormat(directory: string): Promise<void> {
+  checkArgument('directory', directory, is.nonEmptyString)
+  const path = join(directory, syncMarkerName)
+  const bytes = await readFile(path).catch(() => undefined)
+  if (bytes !== undefined && isIntact(bytes)) checkVersion(path, bytes)
+}
+
+function isIntact(bytes: Buffer): boolean {
+  return bytes.length === markerBytes && bytes.readUInt32BE(20) === crc32(bytes.subarray(0, 20))
+}
+
+function checkVersion(path: string, bytes: Buffer): void {
   const version = bytes.readUInt32BE(8)
   if (version !== formatVersion)
     throw createCorruptionError(
       path,
       `it has format version ${version}, but this engine supports only ${formatVersion}`,
     )
-  return Number(bytes.readBigUInt64BE(12))
 }
 
 /**

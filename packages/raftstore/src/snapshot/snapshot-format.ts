@@ -8,6 +8,7 @@ import { type Checksum, type ColumnFamily, StrataError } from '@stratakv/core'
  *
  * Keys have no data prefix (`z`), and ascend within a column family. Column families are ordered as in
  * `snapshotColumnFamilies`. A checksum covers the preceding bytes of its chunk. The end chunk is always the last.
+ * A later format must begin with a chunk of a new kind, which makes this version reject the snapshot.
  */
 const dataKind = 1
 const endKind = 2
@@ -87,7 +88,9 @@ export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChun
   }
   const cf = snapshotColumnFamilies[bytes[1]!]
   if (bytes[0] !== dataKind || cf === undefined) {
-    throw new SnapshotCorruptionError(`unknown chunk kind ${bytes[0]} or column family ${bytes[1]}`)
+    throw new SnapshotCorruptionError(
+      `unknown chunk kind ${bytes[0]} or column family ${bytes[1]}, possibly from a newer version`,
+    )
   }
   const pairs: SnapshotPair[] = []
   let offset = 2

@@ -249,8 +249,8 @@ async function loadOrCreateMarker(
 }
 
 /**
- * Checks that all directories listed in the marker exist and that `pd/` belongs to the same cluster. This must run
- * before any engine or the embedded PD is opened, because they would recreate a missing directory.
+ * Checks that all directories listed in the marker exist, that none has a newer format, and that `pd/` belongs to the
+ * same cluster. This must run before any engine or the embedded PD is opened, because they write when they open.
  *
  * @throws DataDirectoryIncompleteError, DataDirectoryClusterMismatchError, or an error from reading PD's metadata file
  */
@@ -258,7 +258,7 @@ async function checkRequiredDirectories(
   fs: FileSystem,
   path: string,
   options: DataDirectoryOptions,
-  { parts, clusterId }: { readonly parts: readonly string[]; readonly clusterId: ClusterId },
+  { parts, clusterId, engine }: Marker & { readonly clusterId: ClusterId },
 ): Promise<void> {
   const isPdEmbedded = !options.usesExternalPd
   for (const name of parts) {
@@ -268,6 +268,9 @@ async function checkRequiredDirectories(
     if (isEmpty && name === placementDriverDirectory && options.isMultiMemberPd) continue
     // An engine would treat a missing or empty directory as new and start without data.
     if (isEmpty) throw new DataDirectoryIncompleteError(path, directory, clusterId)
+    if (name === raftEngineDirectory) await (await import('@stratakv/raft-engine')).checkLogFormat(fs, directory)
+    if (name === engineDirectory && engine === 'rocksdb')
+      await (await import('@stratakv/rocksdb-engine')).checkEngineFormat(directory)
   }
   // Even if the store has used an external PD so far: an empty pd/ would start another cluster.
   if (!isPdEmbedded || (options.hasCustomPd && !parts.includes(placementDriverDirectory))) return

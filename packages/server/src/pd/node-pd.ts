@@ -23,6 +23,7 @@ import {
   PdMemberLogger,
   PlacementDriverMember,
   ReplicationReporter,
+  readPlacementDriverRecords,
 } from '@stratakv/pd-server'
 import { memberHttp, memberServices, pdHttp, pdServices } from '@stratakv/pd-server/service'
 import { memberEndpoints } from '../config/join-list.ts'
@@ -119,6 +120,8 @@ async function openMember(runtime: NodeRuntime, ports: Ports, directory: string)
   const [join, endpoints] = [config['embedded-pd.join'], memberEndpoints(config)]
   const peerAddress = config['embedded-pd.advertise-peer-addr'] || config['embedded-pd.peer-addr']
   const memberOptions = { ...options, join, ...(peerAddress && { peerAddress }) }
+  // Rejects a newer format before the log is opened, which writes to it.
+  await readPlacementDriverRecords(deps.fs, directory)
   const logEngine = stack.use(await openMemberLog(runtime, `${directory}/raft`))
   const member = stack.use(await PlacementDriverMember.open({ ...deps, rpc, logEngine }, memberOptions))
   stack.use(new PdMemberLogger({ member, clock: deps.clock, logger }))

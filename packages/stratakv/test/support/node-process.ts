@@ -23,7 +23,7 @@ export interface NodeProcessOptions {
   /** Path of the CLI bundle. */
   readonly command: string
   /** Default: `server`. */
-  readonly subcommand?: 'server' | 'playground' | 'pd' | 'recover'
+  readonly subcommand?: string
   /** Arguments after the subcommand. */
   readonly flags: readonly string[]
   /** Command that runs node as its child, such as strace with its options. It must pass on the exit code. */
