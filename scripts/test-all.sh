@@ -16,7 +16,7 @@ check_clients() { node conformance/dist/main.js --fast; }
 check_docs() { node tools/run.mjs typedoc --options docs/typedoc.config.js && npm run --silent docs:check; }
 
 check_browser() {
-  node tools/run.mjs browser/check-dashboard.mjs data flow-control stores transactions && node tools/run.mjs browser/test.mjs
+  node tools/run.mjs browser/check-dashboard.mjs data flow-control memory stores transactions && node tools/run.mjs browser/test.mjs
 }
 
 # Runs after `tests`, so that a fresh clone is tested without the native backend too.

@@ -12,6 +12,7 @@ import { pausesBench } from './kv/pauses.ts'
 import { ycsbBench } from './kv/ycsb.ts'
 import { leaderBalanceBench } from './leader-balance/leader-balance.ts'
 import { leaderReturnBench } from './leader-return/leader-return.ts'
+import { memoryBench } from './memory/memory.ts'
 import { pessimisticLockBench } from './pessimistic-lock/pessimistic-lock.ts'
 import { profilingOverheadBench } from './profiling-overhead/profiling-overhead.ts'
 import { asyncIoBench } from './raft/async-io.ts'
@@ -48,4 +49,5 @@ export const benches: readonly Bench[] = [
   leaderBalanceBench,
   leaderReturnBench,
   profilingOverheadBench,
+  memoryBench,
 ]

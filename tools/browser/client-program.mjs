@@ -10,11 +10,12 @@ const loader = fileURLToPath(new URL('../../test/run-typescript.mjs', import.met
  *
  * @param {string} name such as `locked-keys.mjs`
  * @param {string} pd address of PD
+ * @param {...string} args further arguments of the program
  * @returns {Promise<{ output: any, end(): Promise<void> }>}
  */
-export async function startProgram(name, pd) {
+export async function startProgram(name, pd, ...args) {
   const path = fileURLToPath(new URL(name, import.meta.url))
-  const child = spawn(process.execPath, ['--conditions=stratakv-source', '--import', loader, path, pd], {
+  const child = spawn(process.execPath, ['--conditions=stratakv-source', '--import', loader, path, pd, ...args], {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   const ended = new Promise((resolve) => child.once('exit', resolve))

@@ -1,5 +1,6 @@
 import { assert, type Compressor, checkArgument, checkBytes, is } from '@stratakv/core'
 import { lz4Bytes } from './gen/lz4.ts'
+import { trackLinearMemory } from './linear-memories.ts'
 import { assertAcceleration, checkPlausibleLength, lz4CompressBound } from './lz4-block.ts'
 import { decompressOrThrow, instantiateLz4 } from './lz4-kernels.ts'
 import { createReferenceCompressor } from './reference/compressor.ts'
@@ -39,6 +40,7 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
   )
   const api = webAssembly()
   const memory = new api.Memory({ initial: 2 })
+  trackLinearMemory(memory)
   const lz4 = instantiateLz4(new api.Module(lz4Bytes()), memory)
   const source = lz4.arenaStart.value
   const reference = createReferenceCompressor()

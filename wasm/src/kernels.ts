@@ -2,6 +2,7 @@ import { assert, checkArgument, checkBytes, is } from '@stratakv/core'
 import { KernelMemoryError, MemcomparableError, type MemcomparableErrorKind } from './errors.ts'
 import { kernelBytes } from './gen/kernels.ts'
 import { lz4Bytes } from './gen/lz4.ts'
+import { trackLinearMemory } from './linear-memories.ts'
 import { assertAcceleration, checkPlausibleLength, lz4CompressBound } from './lz4-block.ts'
 import { decompressOrThrow, instantiateLz4, type Lz4Kernels } from './lz4-kernels.ts'
 import { encodedLength } from './memcomparable.ts'
@@ -140,6 +141,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
   const exports = new (webAssembly().Instance)(module).exports as KernelExports
   exports.initialize()
   const { memory, crc32, crc32c, crc64, encodeBytes, decodeBytes, compare } = exports
+  trackLinearMemory(memory)
   const arenaStart = exports.arenaStart.value
   const scratchStart = exports.scratchStart.value
   const scratchBytes = exports.scratchBytes.value

@@ -138,6 +138,7 @@ export {
   memoryLockEntryCheck,
   noMemoryLocks,
 } from './memory-locks.ts'
+export { type MemoryHolder, type MemoryReporter, MemoryTracker, type MemoryUsage } from './memory-tracker.ts'
 export type {
   BootstrapOutcome,
   DownPeer,

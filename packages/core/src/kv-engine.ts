@@ -3,6 +3,7 @@ import type { ColumnFamily } from './column-family.ts'
 import { StrataError } from './errors.ts'
 import type { FlowControlFactors } from './flow-control-factors.ts'
 import type { MaybePromise } from './maybe-promise.ts'
+import type { MemoryReporter } from './memory-tracker.ts'
 
 /** A put or delete of one key. */
 export type KeyChange =
@@ -113,7 +114,7 @@ export interface EngineSnapshot extends EngineReader {
  * unknown bytes on disk, the engine rejects all further writes with EnginePoisonedError but still serves reads. After
  * `close`, every call throws ClosedError.
  */
-export interface KvEngine extends EngineReader {
+export interface KvEngine extends EngineReader, MemoryReporter {
   readonly supports: KvEngineSupports
   /**
    * Applies a batch atomically. The engine owns the key and value buffers until the promise settles.

@@ -1,4 +1,5 @@
 import type { MemoryLockEntry, MemoryLocks } from './memory-locks.ts'
+import type { MemoryReporter } from './memory-tracker.ts'
 import type { Region, RegionId, Term } from './region.ts'
 import type { RegionObserver } from './region-observer.ts'
 
@@ -8,7 +9,7 @@ export interface RegionLock extends MemoryLockEntry {
 }
 
 /** The in-memory pessimistic locks of all regions that one store leads. */
-export interface MemoryLockTable {
+export interface MemoryLockTable extends MemoryReporter {
   /**
    * The caller must register this observer with the store, so that a region's locks are persisted before a leader
    * transfer or merge.

@@ -1,6 +1,7 @@
 import { is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 import type { MaybePromise } from './maybe-promise.ts'
+import type { MemoryReporter } from './memory-tracker.ts'
 import type { LogIndex, RegionId } from './region.ts'
 
 export interface RaftLogEngineSupports {
@@ -62,7 +63,7 @@ export type RaftLogValue = readonly [key: Uint8Array, value: Uint8Array]
  * Reads see every write that has resolved, and never a partial write. Returned bytes never change, and the caller must
  * not modify them. After `close`, every call throws ClosedError.
  */
-export interface RaftLogEngine {
+export interface RaftLogEngine extends MemoryReporter {
   readonly supports: RaftLogEngineSupports
   /**
    * Applies the changes in order and atomically, even across a crash. Writes take effect in call order. Calls that

@@ -1,4 +1,5 @@
 import { StrataError } from './errors.ts'
+import type { MemoryReporter } from './memory-tracker.ts'
 import type { RegionId, StoreId } from './region.ts'
 
 /**
@@ -72,7 +73,7 @@ export interface TransportCounts {
  * effort, because Raft retransmits: when a buffer is full, new messages are dropped and counted, and the sender never
  * blocks.
  */
-export interface Transport {
+export interface Transport extends MemoryReporter {
   /** The store that this transport belongs to. */
   readonly storeId: StoreId
   /** Must be called once. Before that, no message is sent or received. */

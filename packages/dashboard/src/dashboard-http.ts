@@ -9,6 +9,7 @@ const storePaths = new Set([
   'locks',
   'flow-control',
   'history',
+  'memory/history',
   'slow',
   'profiles',
   'profiles/data',

@@ -1,6 +1,6 @@
 import { createServer as createHttpServer, type RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
-import { ByteQuota, type Clock, checkArgument, is, type MethodBinding, MiB } from '@stratakv/core'
+import { ByteQuota, type Clock, checkArgument, is, type MemoryUsage, type MethodBinding, MiB } from '@stratakv/core'
 import { ActiveCalls } from './active-calls.ts'
 import { CallScheduler } from './call-scheduler.ts'
 import { createMethodRouter } from './method-routes.ts'
@@ -90,6 +90,8 @@ export interface RpcServer {
   readonly requestBytes: number
   /** Bytes of responses that clients have not read yet. */
   readonly unreadResponseBytes: number
+  /** `requestBytes` and `unreadResponseBytes` as memory owners, the latter by connection. */
+  memoryUsage(): MemoryUsage[]
   /**
    * Stops accepting connections and sends GOAWAY. Once no request is in flight, streams end with UNAVAILABLE and
    * connections close. Connections that are still open after `graceMs` are destroyed. Idempotent.
@@ -178,6 +180,10 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
     get unreadResponseBytes() {
       return unreadResponses.totalBytes
     },
+    memoryUsage: () => [
+      { owner: 'grpc-requests', space: 'js', bytes: requestMemory.usedBytes },
+      { owner: 'grpc-responses', space: 'js', bytes: unreadResponses.totalBytes, holders: unreadResponses.holders },
+    ],
     close(graceMs) {
       checkArgument('graceMs', graceMs, is.number(0))
       closing ??= close(graceMs)

@@ -1,4 +1,4 @@
-import { type ByteQuota, MiB } from '@stratakv/core'
+import { type ByteQuota, type MemoryHolder, MiB } from '@stratakv/core'
 
 export interface UnreadResponsesOptions {
   /**
@@ -44,6 +44,11 @@ export class UnreadResponses {
 
   get totalBytes(): number {
     return this.#unreadBytes
+  }
+
+  /** The connections that have unread responses. */
+  get holders(): MemoryHolder[] {
+    return [...this.#byConnection].map(([name, bytes]) => ({ name, bytes }))
   }
 
   /**

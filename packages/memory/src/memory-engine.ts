@@ -17,6 +17,7 @@ import {
   type KeyChange,
   type KvEngine,
   keyChangeCheck,
+  type MemoryUsage,
   unreachable,
 } from '@stratakv/core'
 import { bytesBefore, CopyOnWriteTree, findValue, type TreeNode } from './copy-on-write-tree.ts'
@@ -108,6 +109,12 @@ class MemoryEngine implements KvEngine {
           unreachable(change)
       }
     }
+  }
+
+  memoryUsage(): MemoryUsage[] {
+    checkOpen(this.#lifetime)
+    const bytes = columnFamilies.reduce((sum, cf) => sum + this.#trees[cf].root.bytes, 0)
+    return [{ owner: 'engine-data', space: 'js', bytes }]
   }
 
   async syncWal(): Promise<void> {

@@ -6,6 +6,7 @@ import {
   compareBytes,
   is,
   type LogIndex,
+  type MemoryUsage,
   type RaftLogChange,
   RaftLogCompactedError,
   type RaftLogEngine,
@@ -149,6 +150,10 @@ class MemoryRaftLog implements RaftLogEngine {
   async purge(): Promise<RegionId[]> {
     this.#checkOpen()
     return []
+  }
+
+  memoryUsage(): MemoryUsage[] {
+    return [{ owner: 'raftstore-memory_log', space: 'js', bytes: this.usedBytes() }]
   }
 
   usedBytes(): number {

@@ -6,6 +6,9 @@ import { hashKey } from '@stratakv/mvcc'
  */
 const lockOverheadBytes = 48
 
+/** The real overhead of a lock in the JavaScript heap, from `bench/lock-table.ts`. */
+const lockHeapBytes = 440
+
 /** The size of a lock, as TiKV counts it. */
 function bytesOf({ key, lock }: MemoryLockEntry): number {
   return key.length + lock.primary.length + lockOverheadBytes
@@ -103,6 +106,11 @@ export class LockMap {
 
   get bytes(): number {
     return this.#bytes
+  }
+
+  /** The heap size of the locks. Two locks rarely have the same hash, so the buckets are counted instead. */
+  get memoryBytes(): number {
+    return this.#bytes + this.#buckets.size * (lockHeapBytes - lockOverheadBytes)
   }
 
   get(key: Uint8Array): LockEntry | undefined {

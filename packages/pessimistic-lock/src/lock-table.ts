@@ -185,6 +185,8 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
     },
   }
 
+  const allLockMaps = () => [...[...leaderRegions.values()].map((region) => region.entries), ...unclaimed.values()]
+
   return {
     observer,
 
@@ -194,9 +196,14 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
     },
 
     removeRange(start: Uint8Array, end: Uint8Array): void {
-      for (const entries of [...[...leaderRegions.values()].map((region) => region.entries), ...unclaimed.values()]) {
+      for (const entries of allLockMaps()) {
         for (const entry of [...entries.all()]) if (keyInRange(entry.key, start, end)) entries.delete(entry)
       }
+    },
+
+    memoryUsage() {
+      const bytes = allLockMaps().reduce((sum, entries) => sum + entries.memoryBytes, 0)
+      return [{ owner: 'locks-pessimistic', space: 'js', bytes }]
     },
 
     locks: () =>

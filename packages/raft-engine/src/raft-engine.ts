@@ -10,6 +10,7 @@ import {
   is,
   type LogIndex,
   type MaybePromise,
+  type MemoryUsage,
   noTelemetry,
   type RaftLogChange,
   RaftLogCompactedError,
@@ -344,6 +345,15 @@ class RaftEngineImpl implements RaftEngine {
   usedBytes(): number {
     this.#checkOpen()
     return this.#components.append.usedBytes + this.#components.rewrite.usedBytes
+  }
+
+  memoryUsage(): MemoryUsage[] {
+    this.#checkOpen()
+    const { regions, cache } = this.#components
+    return [
+      { owner: 'raft_engine-index', space: 'js', bytes: regions.memoryBytes },
+      { owner: 'raft_engine-block_cache', space: 'js', bytes: cache.usedBytes },
+    ]
   }
 
   get stats(): RaftEngineStats {

@@ -62,7 +62,7 @@ export function openBlockedTimer(
 
 /**
  * The main function of a read pool thread. It responds to each array of {@link PrefetchRequest}s with their
- * {@link ReadCost}s, and ends at the message `close`.
+ * {@link ReadCost}s, and to `measure` with the size of its heap. It ends at the message `close`.
  *
  * The thread runs the source text of this function, which therefore must not refer to anything outside it. A separate
  * script file would be missing from the bundle of an application.
@@ -137,7 +137,8 @@ export function runReadPoolThread(load: NodeJS.Require, openTimer: typeof openBl
     return { elapsedMs, entryCount, bytes, lookupCount: 'keys' in request ? request.keys.length : 1 }
   }
 
-  parentPort!.on('message', (requests: readonly PrefetchRequest[] | 'close') => {
+  parentPort!.on('message', (requests: readonly PrefetchRequest[] | 'measure' | 'close') => {
+    if (requests === 'measure') return parentPort!.postMessage(load('node:v8').getHeapStatistics().total_physical_size)
     if (requests !== 'close') return parentPort!.postMessage(requests.map(prefetch))
     for (const handle of handles.values()) handle.close()
     timer.close()

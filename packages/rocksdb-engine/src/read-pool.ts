@@ -34,6 +34,8 @@ interface Thread {
   /** The tasks of the one message in flight. Empty while the thread is idle. */
   tasks: Task[]
   readonly exited: Promise<void>
+  /** The resident size of its JavaScript heap, as last reported. */
+  heapBytes: number
 }
 
 /**
@@ -106,6 +108,16 @@ export class ReadPool {
     })
   }
 
+  /** Returns the heap size that the threads reported after the previous call, and requests a new report. */
+  pollHeapBytes(): number {
+    let bytes = 0
+    for (const { worker, heapBytes } of this.#threads) {
+      worker.postMessage('measure')
+      bytes += heapBytes
+    }
+    return bytes
+  }
+
   /** Resolves when all threads have closed their handles of the database. */
   async close(): Promise<void> {
     this.#maxThreadCount = 0
@@ -152,7 +164,11 @@ export class ReadPool {
       name: 'read-pool',
       resourceLimits: { maxYoungGenerationSizeMb: 2 },
     })
-    worker.on('message', (costs: readonly ReadCost[]) => {
+    worker.on('message', (costs: readonly ReadCost[] | number) => {
+      if (typeof costs === 'number') {
+        thread.heapBytes = costs
+        return
+      }
       for (const [index, { request, resolve }] of thread.tasks.splice(0).entries()) {
         this.#record(request.cf, costs[index]!)
         resolve()
@@ -169,7 +185,7 @@ export class ReadPool {
         resolve()
       })
     })
-    const thread: Thread = { worker, tasks: [], exited }
+    const thread: Thread = { worker, tasks: [], exited, heapBytes: 0 }
     this.#threads.add(thread)
     return thread
   }

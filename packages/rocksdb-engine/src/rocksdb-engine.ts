@@ -22,6 +22,7 @@ import {
   type KvEngine,
   keyChangeCheck,
   type MaybePromise,
+  type MemoryUsage,
   type StrataError,
 } from '@stratakv/core'
 import { loadBinding } from './binding.ts'
@@ -36,7 +37,7 @@ import {
 } from './rocksdb-engine-options.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
 import { type IteratorSource, RocksdbIterator } from './rocksdb-iterator.ts'
-import { readBacklogs, readFileBytes, readStats, stallThresholds } from './rocksdb-stats.ts'
+import { readBacklogs, readFileBytes, readMemoryUsage, readStats, stallThresholds } from './rocksdb-stats.ts'
 import { type SharedSnapshot, SharedSnapshots } from './shared-snapshots.ts'
 import { readSyncMarker, SyncMarker } from './sync-marker.ts'
 import { WriteQueue } from './write-queue.ts'
@@ -106,6 +107,7 @@ class RocksdbEngine implements KvEngine {
   readonly #syncMarker: SyncMarker | undefined
   readonly #context: ReadContext
   readonly #queue: WriteQueue
+  readonly #pool: ReadPool
   #reportCorruption!: (error: EngineCorruptionError) => void
   #lastCompaction: Promise<unknown> = Promise.resolve()
   #closing: Promise<void> | undefined
@@ -120,6 +122,7 @@ class RocksdbEngine implements KvEngine {
     const snapshots = new SharedSnapshots(database)
     const threadData = { bindingPath: database.bindingPath, databasePath: database.path }
     const pool = new ReadPool(threadData, settings.readOnly ? 0 : settings.readPoolSize, settings.logger)
+    this.#pool = pool
     const context = {
       reader: new Reader({ database, snapshots, pool, toError }),
       snapshots,
@@ -228,6 +231,12 @@ class RocksdbEngine implements KvEngine {
   stats(): EngineStats {
     this.#checkOpen()
     return readStats(this.#database)
+  }
+
+  memoryUsage(): MemoryUsage[] {
+    this.#checkOpen()
+    const poolBytes = this.#pool.pollHeapBytes()
+    return [...readMemoryUsage(this.#database), { owner: 'engine-read_pool', space: 'native', bytes: poolBytes }]
   }
 
   close(): Promise<void> {

@@ -5,6 +5,7 @@ import {
   columnFamilies,
   type EngineStats,
   GiB,
+  type MemoryUsage,
   type WriteStallThresholds,
 } from '@stratakv/core'
 import type { Database } from './database.ts'
@@ -41,6 +42,15 @@ export function readStats(database: Database): EngineStats {
     columnFamilies: Object.fromEntries(stats),
     blockCacheBytes: database.property('default', 'block-cache-usage'),
   }
+}
+
+export function readMemoryUsage(database: Database): MemoryUsage[] {
+  const sum = (name: string) => columnFamilies.reduce((total, cf) => total + database.property(cf, name), 0)
+  return [
+    { owner: 'engine-block_cache', space: 'native', bytes: database.property('default', 'block-cache-usage') },
+    { owner: 'engine-memtables', space: 'native', bytes: sum('size-all-mem-tables') },
+    { owner: 'engine-table_readers', space: 'native', bytes: sum('estimate-table-readers-mem') },
+  ]
 }
 
 function readColumnFamilyStats(database: Database, cf: ColumnFamily): ColumnFamilyStats {

@@ -9,13 +9,15 @@ const expositionContentType = 'text/plain; version=0.0.4; charset=utf-8'
 /**
  * Serves `GET /metrics`: this process's metrics and, if it is the PD leader, the cluster metrics. The latter are
  * recomputed for each request, so a former leader does not export stale values.
+ *
+ * @param updateMetrics called before each response
  */
-export function metricsRoute({
-  clock,
-  telemetry,
-  pdLeader,
-}: Pick<ModuleContext, 'clock' | 'telemetry' | 'pdLeader'>): ModuleRoute {
+export function metricsRoute(
+  { clock, telemetry, pdLeader }: Pick<ModuleContext, 'clock' | 'telemetry' | 'pdLeader'>,
+  updateMetrics: () => void,
+): ModuleRoute {
   const render = async (): Promise<HttpResponse> => {
+    updateMetrics()
     const pd = pdLeader()
     const clusterTelemetry = prometheusTelemetry({ clock }, { processMetrics: false })
     if (pd?.bootstrapped) await updateClusterMetrics(pd, clusterTelemetry)

@@ -1,5 +1,5 @@
 /**
- * The JSON bodies of `GET /locks` and `GET /history`. This entry point also loads in a browser.
+ * The JSON bodies of `GET /locks`, `GET /history` and `GET /memory`. This entry point also loads in a browser.
  *
  * @packageDocumentation
  */
@@ -12,3 +12,4 @@ export {
   type LocksReport,
   type WaitReport,
 } from './locks-report.ts'
+export type { HolderPeriod, HolderReport, MemoryHistoryReport, MemoryReport } from './memory/memory-report.ts'

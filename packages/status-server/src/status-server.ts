@@ -20,6 +20,7 @@ import * as v from 'valibot'
 import { flowReport } from './flow-http.ts'
 import { startHistory } from './history/open-history.ts'
 import { locksRoute } from './locks-http.ts'
+import { MemoryMonitor } from './memory/memory-monitor.ts'
 import { metricsRoute } from './metrics-http.ts'
 import { pprofRoutes } from './profiling/pprof-http.ts'
 import type { Profiler } from './profiling/profiler-module.ts'
@@ -40,8 +41,8 @@ const statusKeys = {
 
 /**
  * The module `status-server` serves TiKV's HTTP API at `server.status-addr`: `/status`, `/metrics`, `/config`,
- * `/log-level`, `/region/ID` and `/debug/pprof/`. It adds `/locks`, `/flow-control`, `/slow`, `/history` and
- * `/profiles`. The PD port also serves `/metrics` and `/debug/pprof/`. Profiles require the `profiler` module.
+ * `/log-level`, `/region/ID` and `/debug/pprof/`. It adds `/locks`, `/flow-control`, `/slow`, `/history`, `/memory`
+ * and `/profiles`. The PD port also serves `/metrics` and `/debug/pprof/`. Profiles require the `profiler` module.
  */
 export function statusServer(): Module<void> {
   return defineModule({
@@ -50,10 +51,12 @@ export function statusServer(): Module<void> {
     setup(node) {
       const { clock, config } = node
       const profiling = { ...node, profiler: () => node.module<Profiler>('profiler') }
+      const memory = new MemoryMonitor(node)
       node.route(
         { method: 'GET', path: '/status', access: 'scrapers', handle: () => textResponse(200, '') },
         { method: 'PUT', path: '/log-level', handle: ({ body }) => changeLogLevel(node.logger, body) },
-        metricsRoute(node),
+        { method: 'GET', path: '/memory', handle: () => jsonResponse(200, memory.measure()) },
+        metricsRoute(node, () => memory.measure()),
         ...configRoutes(config),
         ...pprofRoutes(profiling),
         ...profilesRoutes(profiling.profiler),
@@ -67,7 +70,7 @@ export function statusServer(): Module<void> {
           regionRoute(store),
           { method: 'GET', path: '/flow-control', handle: () => jsonResponse(200, flowReport(store.flowController)) },
           { method: 'GET', path: '/slow', handle: () => jsonResponse(200, slowReport(store.slowCommands, stalls)) },
-          await startHistory(node, store),
+          ...(await startHistory(node, store, memory)),
         )
       })
     },

@@ -97,6 +97,7 @@ function opened({ apiVersion = v1(), isMultiplexed = false, memoryBytes = 1 << 2
     },
   }
   const problems: string[] = []
+  const feeds = new Set<EventFeed>()
   const feed = new EventFeed(
     {
       clock,
@@ -104,6 +105,7 @@ function opened({ apiVersion = v1(), isMultiplexed = false, memoryBytes = 1 << 2
       apiVersion: () => apiVersion,
       capture,
       memoryQuota,
+      feeds,
       onSubscriptionError: (_region, error) => problems.push(error.name),
       onResolvedTsRequested() {},
     },
@@ -113,7 +115,7 @@ function opened({ apiVersion = v1(), isMultiplexed = false, memoryBytes = 1 << 2
   const migrate = () => {
     apiVersion = v2()
   }
-  return { migrate, stream, clock, requests, subscriptions, memory: memoryQuota, feed, problems }
+  return { migrate, stream, clock, requests, subscriptions, memory: memoryQuota, feed, feeds, problems }
 }
 
 const row = (key: string, value = 'v'): ChangeRow => ({
@@ -129,6 +131,37 @@ const row = (key: string, value = 'v'): ChangeRow => ({
 })
 
 describe('a CDC stream', () => {
+  it('names a stalled subscriber and its keys, also after a full queue has ended its subscriptions', async () => {
+    const { stream, clock, subscriptions, memory, feed, feeds } = opened({ memoryBytes: 4000 })
+    await stream.send({ regionId: 1, startKey: encodeKey(bytes('m')), endKey: encodeKey(bytes('t')) })
+    await stream.send({ regionId: 2, startKey: encodeKey(bytes('b\n')), endKey: encodeKey(bytes('m')) })
+    expect(feed.memoryHolder).toBeUndefined()
+    stream.isReading = false
+    subscriptions[0]!.onScanEnd()
+    await flushPromises()
+    subscriptions[0]!.onWrite(1, [row('n', 'x'.repeat(1000))])
+    const holder = { name: 'script', description: 'keys from "b\\x0a" to "t"' }
+    expect(memory.usedBytes).toBeGreaterThan(1000)
+    expect(feed.memoryHolder).toEqual({ ...holder, bytes: memory.usedBytes, isStalled: false })
+    await clock.advance(5000)
+    subscriptions[0]!.onWrite(2, [row('n', 'x'.repeat(1000))])
+    expect(subscriptions[0]!.isEnded).toBe(true)
+    expect(feed.memoryHolder).toEqual({ ...holder, bytes: 0, isStalled: true })
+    stream.isReading = true
+    stream.drain()
+    expect(feed.memoryHolder).toBeUndefined()
+    expect([...feeds]).toEqual([feed])
+    stream.cancel()
+    expect(feeds.size).toBe(0)
+  })
+
+  it('names the keyspace of a subscriber', async () => {
+    const { stream, subscriptions, feed } = opened({ apiVersion: v2() })
+    await stream.send({ kvApi: cdcpb.ChangeDataRequest_KvAPI.RawKV, startKey: encodeKey(bytes('r\0\0\x07a')) })
+    subscriptions[0]!.onWrite(1, [row('r\0\0\x07b')])
+    expect(feed.memoryHolder?.description).toBe('RawKV keys from "a" in keyspace 7')
+  })
+
   it("multiplexes regions, and echoes the client's ids", async () => {
     const { stream, subscriptions } = opened()
     await stream.send({ regionId: 1, requestId: 3 })

@@ -1,4 +1,5 @@
 import type { StoreHistory } from '../data/store-histories.ts'
+import { urlWith } from '../shell/url-state.ts'
 import { formatBytes, formatCount, formatMs } from '../ui/number-format.ts'
 import { findPeakStore, seriesByStore } from './series.ts'
 import { TimeSeriesChart } from './time-series-chart.tsx'
@@ -6,6 +7,10 @@ import { TimeSeriesChart } from './time-series-chart.tsx'
 /** Charts of resource usage, with one series per store. */
 export function StoreCharts({ histories }: { readonly histories: readonly StoreHistory[] }) {
   const peakStoreFinder = (metric: string) => (timeMs: number) => findPeakStore(histories, metric, timeMs)
+  const memoryUrlAt = (at: number) => {
+    const node = findPeakStore(histories, 'memory_bytes', at) ?? histories[0]?.storeId
+    return urlWith({ page: 'memory', store: undefined, node, at })
+  }
   const commonProps = { emptyText: 'No data.' }
   return (
     <>
@@ -27,7 +32,7 @@ export function StoreCharts({ histories }: { readonly histories: readonly StoreH
         title="Memory"
         seriesSet={seriesByStore(histories, 'memory_bytes')}
         format={formatBytes}
-        getProfileStore={peakStoreFinder('memory_bytes')}
+        link={{ title: 'View breakdown', urlAt: memoryUrlAt }}
         {...commonProps}
       />
       <TimeSeriesChart

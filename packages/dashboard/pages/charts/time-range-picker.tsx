@@ -3,7 +3,7 @@ import { spans, type TimeRangeSelection } from './time-range.ts'
 
 /** Selects the time range of the charts. */
 export function TimeRangePicker({ time }: { readonly time: TimeRangeSelection }) {
-  const latestRange = { from: undefined, to: undefined }
+  const latestRange = { from: undefined, to: undefined, at: undefined }
   return (
     <form class="time-range-picker" onSubmit={(event) => event.preventDefault()}>
       <label>

@@ -16,6 +16,8 @@ interface TimeSeriesChartProps {
    * profile links.
    */
   readonly getProfileStore?: (timeMs: number) => number | undefined
+  /** Links each point in time to a page other than the profile. */
+  readonly link?: { readonly title: string; urlAt(timeMs: number): string }
   /** Shown when there are no series. */
   readonly emptyText: string
 }
@@ -25,16 +27,17 @@ const seriesColor = (index: number) => `var(--series-${index % 6})`
 
 /**
  * A line chart with a legend and a data table. Dragging selects a time range for all charts; clicking opens a store's
- * profile for that time.
+ * profile for that time, or the page of `link`.
  */
-export function TimeSeriesChart({ title, seriesSet, format, getProfileStore, emptyText }: TimeSeriesChartProps) {
+export function TimeSeriesChart({ title, seriesSet, format, getProfileStore, link, emptyText }: TimeSeriesChartProps) {
   const [cursor, setCursor] = useState<number | undefined>()
   const peak = useMemo(() => findPeak(seriesSet), [seriesSet])
   const data = useMemo(
     (): uPlot.AlignedData => [[...seriesSet.times], ...seriesSet.series.map(({ values }) => [...values])],
     [seriesSet],
   )
-  const profileUrlAt = (timeMs: number) => {
+  const urlAt = (timeMs: number) => {
+    if (link !== undefined) return link.urlAt(timeMs)
     const storeId = getProfileStore?.(timeMs)
     return storeId === undefined
       ? undefined
@@ -44,7 +47,7 @@ export function TimeSeriesChart({ title, seriesSet, format, getProfileStore, emp
     peak === undefined
       ? 'always 0'
       : `peak ${format(peak.value)} at ${formatClockTime(peak.timeMs)}, ${peak.seriesName}`
-  const peakProfileUrl = peak && profileUrlAt(peak.timeMs)
+  const peakUrl = peak && urlAt(peak.timeMs)
   return (
     <figure class="time-series">
       <figcaption>{title}</figcaption>
@@ -69,16 +72,16 @@ export function TimeSeriesChart({ title, seriesSet, format, getProfileStore, emp
             onCursorMove={setCursor}
             onSelectRange={(from, to) => updateUrl({ from, to })}
             onSelectTime={(timeMs) => {
-              const profileUrl = profileUrlAt(timeMs)
-              if (profileUrl !== undefined) navigate(profileUrl)
+              const url = urlAt(timeMs)
+              if (url !== undefined) navigate(url)
             }}
           />
           <p class="chart-foot muted">
             {peak === undefined ? 'Always 0' : `Peak: ${format(peak.value)}, ${formatClockTime(peak.timeMs)}`}
-            {peakProfileUrl && (
+            {peakUrl && (
               <>
                 {' · '}
-                <Link to={peakProfileUrl}>View profile</Link>
+                <Link to={peakUrl}>{link?.title ?? 'View profile'}</Link>
               </>
             )}
           </p>

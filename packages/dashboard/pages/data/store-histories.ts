@@ -2,10 +2,10 @@ import type { HistoryReport } from '@stratakv/status-server/reports'
 import { type Polled, readJson, usePolling } from './polled.ts'
 
 /** A store's metrics history, or the error from fetching it. */
-export interface StoreHistory {
+export interface StoreHistory<Report = HistoryReport> {
   readonly storeId: number
   /** `undefined` if the request failed. */
-  readonly report: HistoryReport | undefined
+  readonly report: Report | undefined
   readonly error: string | undefined
   /** When the request was sent and the response received, by the browser's clock. */
   readonly requestedAtMs: number
@@ -19,12 +19,14 @@ const intervalMs = 10_000
  * Polls the metrics history of stores. An unreachable store does not affect the others.
  *
  * @param lookbackMs how far back to read; ignored if `fixedRange` is given
+ * @param path the history's path on the status port
  */
-export function useStoreHistories(
+export function useStoreHistories<Report = HistoryReport>(
   storeIds: readonly number[],
   lookbackMs: number,
   fixedRange?: { readonly fromMs: number; readonly toMs: number },
-): Polled<readonly StoreHistory[]> {
+  path = 'history',
+): Polled<readonly StoreHistory<Report>[]> {
   const requestKey =
     storeIds.length === 0 ? undefined : `${storeIds} ${lookbackMs} ${fixedRange?.fromMs} ${fixedRange?.toMs}`
   return usePolling(
@@ -32,16 +34,16 @@ export function useStoreHistories(
     (signal) => {
       const toMs = fixedRange?.toMs ?? Date.now()
       const query = fixedRange === undefined ? `from=${toMs - lookbackMs}` : `from=${fixedRange.fromMs}&to=${toMs}`
-      return Promise.all(storeIds.map((storeId) => readHistory(storeId, query, signal)))
+      return Promise.all(storeIds.map((storeId) => readHistory<Report>(storeId, `${path}?${query}`, signal)))
     },
     intervalMs,
   )
 }
 
-async function readHistory(storeId: number, query: string, signal: AbortSignal): Promise<StoreHistory> {
+async function readHistory<Report>(storeId: number, path: string, signal: AbortSignal): Promise<StoreHistory<Report>> {
   const requestedAtMs = Date.now()
   try {
-    const report = await readJson<HistoryReport>(`stores/${storeId}/history?${query}`, signal)
+    const report = await readJson<Report>(`stores/${storeId}/${path}`, signal)
     return { storeId, report, error: undefined, requestedAtMs, respondedAtMs: Date.now() }
   } catch (error) {
     // The request was canceled.

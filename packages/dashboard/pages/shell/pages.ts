@@ -1,6 +1,7 @@
 import { flowControlPage } from '../flow-control/flow-control-page.tsx'
 import { keyVisualizerPage } from '../key-visualizer/key-visualizer-page.tsx'
 import { dataPage } from '../keys/data-page.tsx'
+import { memoryPage } from '../memory/memory-page.tsx'
 import { overviewPage } from '../overview/overview-page.tsx'
 import { profilesPage } from '../profiles/profiles-page.tsx'
 import { slowLogPage } from '../slow/slow-log-page.tsx'
@@ -15,6 +16,7 @@ export const pages: readonly Page[] = [
   keyVisualizerPage,
   slowLogPage,
   profilesPage,
+  memoryPage,
   transactionsPage,
   flowControlPage,
   dataPage,

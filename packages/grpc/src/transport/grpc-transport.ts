@@ -4,6 +4,7 @@ import {
   checkArgument,
   type Instant,
   is,
+  type MemoryUsage,
   type MethodBinding,
   MiB,
   type Random,
@@ -207,6 +208,14 @@ export class GrpcTransport implements Transport {
     } finally {
       this.#sendingCount--
     }
+  }
+
+  memoryUsage(): MemoryUsage[] {
+    const holders = [...this.#connections]
+      .map(([storeId, { queuedBytes }]) => ({ name: `store ${storeId}`, bytes: queuedBytes }))
+      .filter(({ bytes }) => bytes > 0)
+    const bytes = holders.reduce((sum, holder) => sum + holder.bytes, 0)
+    return [{ owner: 'grpc-raft_messages', space: 'js', bytes, holders }]
   }
 
   counts(): TransportCounts {

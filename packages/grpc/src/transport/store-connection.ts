@@ -73,6 +73,10 @@ export class StoreConnection {
     this.#options = options
   }
 
+  get queuedBytes(): number {
+    return this.#queuedBytes
+  }
+
   /** Queues a message. Returns false if it was dropped. */
   send(message: Uint8Array): boolean {
     const { maxQueueCount, maxQueueBytes } = this.#options

@@ -13,6 +13,7 @@ import {
   type KvEngine,
   keyInRange,
   type MaybePromise,
+  type MemoryUsage,
   MiB,
   type Telemetry,
   type Timestamp,
@@ -196,6 +197,16 @@ class CachedEngine implements RecordCache {
 
   approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number> {
     return this.#engine.approximateSizeBytes(cf, start, end)
+  }
+
+  memoryUsage(): MemoryUsage[] {
+    const parts = Object.values(this.records).map((table) => table.measureMemory())
+    const bytes = parts.reduce((sum, part) => sum + part.bytes, this.rawIndex?.memoryBytes ?? 0)
+    const untouchedBytes = parts.reduce((sum, part) => sum + part.untouchedBytes, 0)
+    return [
+      ...(this.#engine.memoryUsage?.() ?? []),
+      { owner: 'engine-record_cache', space: 'js', bytes, untouchedBytes },
+    ]
   }
 
   async close(): Promise<void> {

@@ -67,6 +67,11 @@ export class RecordRing {
     return position
   }
 
+  /** The size of the segments that have been allocated so far. */
+  get memoryBytes(): number {
+    return this.#segments.length * segmentBytes
+  }
+
   /** Drops all entries. */
   clear(): void {
     this.#start = this.#end

@@ -66,6 +66,19 @@ export class RecordTable {
     this.#startupMaxTs = Number(timestamp)
   }
 
+  /** The slots are allocated at once, but a page of them becomes resident only when it is first written. */
+  measureMemory(): { readonly bytes: number; readonly untouchedBytes: number } {
+    let bytes = this.#ring.memoryBytes
+    let untouchedBytes = 0
+    for (const array of [this.#slots, this.#maxPutTimestamps]) {
+      if (array === undefined) continue
+      const touchedBytes = Math.round(array.byteLength * touchedFraction(array))
+      bytes += touchedBytes
+      untouchedBytes += array.byteLength - touchedBytes
+    }
+    return { bytes, untouchedBytes }
+  }
+
   slotOf(key: Uint8Array): number {
     return hashKey(key, key.length - (looksVersioned(key) ? timestampBytes : this.#timestampBytes)) & this.#slotMask
   }
@@ -202,4 +215,20 @@ function roundedTimestamp(versionedKey: Uint8Array): number {
 /** The bitwise complement of the big-endian 32-bit integer at `offset`. */
 function readUint32Descending(bytes: Uint8Array, offset: number): number {
   return ~((bytes[offset]! << 24) | (bytes[offset + 1]! << 16) | (bytes[offset + 2]! << 8) | bytes[offset + 3]!) >>> 0
+}
+
+const valuesPerPage = 4096 / Float64Array.BYTES_PER_ELEMENT
+const maxSampledPageCount = 32
+
+/** Estimates the fraction of pages that are not all zero. Keys are hashed, so the first pages are a random sample. */
+function touchedFraction(array: Float64Array): number {
+  const pageCount = Math.min(Math.ceil(array.length / valuesPerPage), maxSampledPageCount)
+  let touchedCount = 0
+  for (let page = 0; page < pageCount; page++) {
+    const end = Math.min((page + 1) * valuesPerPage, array.length)
+    let index = page * valuesPerPage
+    while (index < end && array[index] === 0) index++
+    if (index < end) touchedCount++
+  }
+  return touchedCount / pageCount
 }

@@ -54,6 +54,10 @@ export class SortedKeyIndex {
     this.#maxBytes = maxBytes
   }
 
+  get memoryBytes(): number {
+    return this.#bytes
+  }
+
   /**
    * Returns the newest version of the first key in `[start, end)`, `none` if the range has no key, or `unknown` on a
    * cache miss. The bounds are keys without timestamps; an empty `end` is unbounded.

@@ -12,6 +12,9 @@ import {
 } from '@stratakv/raft'
 import type { LogPosition } from '../region-state.ts'
 
+/** The heap size of an entry without its payload: an object and a typed array. */
+const entryOverheadBytes = 160
+
 /** The terms of a log's entries, run-length encoded. */
 export class TermRuns {
   /** Runs by ascending start index. The first run also covers the last truncated entry. */
@@ -117,6 +120,12 @@ export class PeerStorage implements RaftStorage {
    */
   get cachedBytes(): number {
     return this.#cacheBytes
+  }
+
+  /** Memory of the cached entries, and of those that were fetched for a lagging follower. */
+  get memoryBytes(): number {
+    const payloadBytes = this.#fetched.reduce((sum, { data }) => sum + data.length, this.#cacheBytes)
+    return payloadBytes + (this.#cache.length + this.#fetched.length) * entryOverheadBytes
   }
 
   term(index: LogIndex): Term {

@@ -6,6 +6,7 @@ import {
   compareBytes,
   is,
   type KvEngine,
+  type MemoryUsage,
   type Peer,
   type Region,
   type RegionId,
@@ -275,6 +276,13 @@ export class RaftStore {
       if (isInitialized) views.push({ region, isLeader })
     }
     return views
+  }
+
+  /** The memory of the Raft entries that the replicas cache. */
+  memoryUsage(): MemoryUsage[] {
+    let bytes = 0
+    for (const { log } of this.replicas.values()) bytes += log.memoryBytes
+    return [{ owner: 'raftstore-entry_cache', space: 'js', bytes }]
   }
 
   view(regionId: RegionId): RegionView | undefined {

@@ -52,6 +52,8 @@ export class WriteTable {
 }
 
 const slabBytes = KiB(64)
+/** The heap size of a buffered key or version: an object and a typed array. */
+const objectBytes = 160
 
 /** The writes that are not in the engine yet, with the older versions that snapshots may need. */
 export class BufferedWrites {
@@ -73,6 +75,18 @@ export class BufferedWrites {
   /** Later batches may be added to the result, but a flush does not change it. */
   get tables(): Readonly<Record<ColumnFamily, WriteTable>> {
     return this.#tables
+  }
+
+  /** Walks the buffer, which has at most a few thousand changes. */
+  measureBytes(): number {
+    let bytes = 0
+    for (const cf of columnFamilies)
+      for (const { key, newest } of this.#tables[cf].keys) {
+        bytes += objectBytes + key.length
+        for (let write = newest; write !== undefined; write = write.older)
+          bytes += objectBytes + (write.value?.length ?? 0)
+      }
+    return bytes
   }
 
   /** Copies a batch. */

@@ -20,6 +20,7 @@ import {
   type KvEngine,
   keyChangeCheck,
   type MaybePromise,
+  type MemoryUsage,
   MiB,
   type Timer,
 } from '@stratakv/core'
@@ -113,6 +114,11 @@ class WriteBackEngine implements KvEngine {
 
   get isOpen(): boolean {
     return this.#closing === undefined
+  }
+
+  memoryUsage(): MemoryUsage[] {
+    const bytes = this.#buffer.measureBytes()
+    return [...(this.#engine.memoryUsage?.() ?? []), { owner: 'engine-write_back', space: 'js', bytes }]
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {

@@ -58,6 +58,7 @@ export function cdc(): Module<void> {
           },
         )
         node.defer(() => service.close())
+        node.defer(node.memory.track(() => service.memoryUsage()))
         node.service(service.methods)
       })
     },

@@ -9,6 +9,7 @@ import type {
   Logger,
   LogIndex,
   MaybePromise,
+  MemoryTracker,
   MethodBinding,
   Random,
   RegionId,
@@ -100,6 +101,8 @@ export interface NodeContext<Values extends Config = Config> {
   readonly logger: Logger
   /** Creates metrics, which the status server exports at `/metrics`. */
   readonly telemetry: PrometheusTelemetry
+  /** Collects memory usage by owner, for the status server's `/memory` and the dashboard. */
+  readonly memory: MemoryTracker
   /** The node's file system. It is in memory if `storage.engine = "memory"`. */
   readonly fileSystem: FileSystem
   /**

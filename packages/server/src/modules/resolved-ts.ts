@@ -60,6 +60,10 @@ export function resolvedTs(): Module<ResolvedTs> {
         })
         api.manager = manager
         node.defer(() => manager.close())
+        const measure = () => [
+          { owner: 'locks-resolved_ts', space: 'js', bytes: manager.timestamps.lockBytes } as const,
+        ]
+        node.defer(node.memory.track(measure))
         node.service(manager.methods)
       })
       node.onStart(() => api.manager!.start())

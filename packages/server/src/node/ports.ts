@@ -94,6 +94,7 @@ export class Ports {
       throw cause instanceof AddressInUseError ? new ListenAddressInUseError(config[key], key, { cause }) : cause
     })
     stack.defer(() => server.close(port === 'status' ? 0 : closeGracePeriodMs))
+    stack.defer(context.memory.track(() => server.memoryUsage()))
     warnIfUnprotected(config, key, logger)
     return `${config[key].slice(0, config[key].lastIndexOf(':'))}:${server.port}`
   }

@@ -8,6 +8,7 @@ import {
   is,
   type Logger,
   loggerCheck,
+  MemoryTracker,
   type Rpc,
   silentLogger,
   systemClock,
@@ -18,6 +19,7 @@ import { ClusterToken, constantTimeEqual, sessionCookie } from '@stratakv/grpc/i
 import { createMemoryClusterRecords, createMemoryDisk } from '@stratakv/memory'
 import { type EmbeddedPlacementDriver, type Scheduler, schedulersCheck } from '@stratakv/pd-server'
 import { prometheusTelemetry } from '@stratakv/telemetry'
+import { linearMemoryBytes } from '@stratakv/wasm'
 import { applyJoinList } from '../config/join-list.ts'
 import type { ConfigInput } from '../config/keys.ts'
 import { LiveConfig } from '../config/live-config.ts'
@@ -131,9 +133,12 @@ export async function withRuntime<T>(
     const clock = await createPart(parts, 'clock', base, systemClock)
     const random = await createPart(parts, 'random', base, systemRandom)
     const telemetry = await createTelemetry(parts, { ...base, clock }, options.processMetrics ?? false)
+    const memory = new MemoryTracker(logger)
+    memory.track(() => [{ owner: 'wasm', space: 'native', bytes: linearMemoryBytes() }])
+    const shared = { ...base, clock, random, telemetry, memory }
     const isMemory = values['storage.engine'] === 'memory'
     let logBackend = () => {}
-    const fileSystem = await createPart(parts, 'fileSystem', { ...base, clock, random, telemetry }, async () => {
+    const fileSystem = await createPart(parts, 'fileSystem', shared, async () => {
       if (isMemory) return createMemoryDisk({ random })
       const backend = stack.use(await openNodeFileSystem(values['storage.io-backend'], { logger }))
       logBackend = backend.logBackend
@@ -145,7 +150,7 @@ export async function withRuntime<T>(
         : 'it is not durable, so a restart would keep the data but lose the Raft log and snapshots'
       throw new CompositionError('part fileSystem', reason)
     }
-    const context = { ...base, clock, random, telemetry, fileSystem }
+    const context = { ...shared, fileSystem }
     const rpc = await createPart(parts, 'rpc', context, () =>
       stack.use(grpcRpc({ clock, random }, clientTlsOptions(values))),
     )

@@ -297,6 +297,8 @@ async function openReplication(
     createLockTable({ telemetry }, { maxWriteBytes }),
   )
   raftStore.observe(lockTable.observer)
+  for (const part of [engine, deps.raftLog, raftStore, transport, lockTable])
+    stack.defer(context.memory.track(() => part.memoryUsage?.() ?? []))
   const safeTs = modules.intercept<'safeTs', SafeTsLookup>('safeTs', () => 0n)
   const raftKv = new RaftKv(
     { store: raftStore, diskSpace: diskSpaceGuard, locks: lockTable, safeTs },

@@ -1,7 +1,7 @@
 import { deserialize, serialize } from 'node:v8'
 import { crc32 } from 'node:zlib'
 import { type FileSystem, parentDirectory } from '@stratakv/core'
-import type { HistoryContent } from './metric-history.ts'
+import type { SavedHistory } from './store-history.ts'
 
 /** The file format version. Files with another version are ignored. */
 const format = 1
@@ -12,7 +12,7 @@ const checksumBytes = 4
  * Reads a saved history. Returns `undefined` if the file is missing, corrupted or in another format.
  * @throws FileIoError
  */
-export async function readHistoryFile(fs: FileSystem, path: string): Promise<HistoryContent | undefined> {
+export async function readHistoryFile(fs: FileSystem, path: string): Promise<SavedHistory | undefined> {
   if ((await fs.stat(path)) === undefined) return undefined
   const file = await fs.open(path, 'read')
   try {
@@ -24,7 +24,7 @@ export async function readHistoryFile(fs: FileSystem, path: string): Promise<His
 }
 
 /** Atomically and durably replaces the saved history. @throws NoSpaceError, FileIoError */
-export async function writeHistoryFile(fs: FileSystem, path: string, content: HistoryContent): Promise<void> {
+export async function writeHistoryFile(fs: FileSystem, path: string, content: SavedHistory): Promise<void> {
   const bytes = encodeHistory(content)
   const temporary = `${path}.new`
   const file = await fs.open(temporary, 'create')
@@ -39,7 +39,7 @@ export async function writeHistoryFile(fs: FileSystem, path: string, content: Hi
   await fs.syncDirectory(parentDirectory(path))
 }
 
-function encodeHistory(content: HistoryContent): Uint8Array {
+function encodeHistory(content: SavedHistory): Uint8Array {
   const body = serialize({ format, ...content })
   const bytes = new Uint8Array(checksumBytes + body.length)
   new DataView(bytes.buffer).setUint32(0, crc32(body), true)
@@ -47,10 +47,10 @@ function encodeHistory(content: HistoryContent): Uint8Array {
   return bytes
 }
 
-function decodeHistory(bytes: Uint8Array): HistoryContent | undefined {
+function decodeHistory(bytes: Uint8Array): SavedHistory | undefined {
   const body = bytes.subarray(checksumBytes)
   const isChecksumValid = body.length > 0 && new DataView(bytes.buffer).getUint32(0, true) === crc32(body)
   if (!isChecksumValid) return undefined
-  const content = deserialize(body) as HistoryContent & { readonly format: number }
+  const content = deserialize(body) as SavedHistory & { readonly format: number }
   return content.format === format ? content : undefined
 }

@@ -1,6 +1,8 @@
 import type { Clock, FileSystem, Logger, Timer } from '@stratakv/core'
 import { readHistoryFile, writeHistoryFile } from './history-file.ts'
-import type { MetricHistory } from './metric-history.ts'
+import type { StoreHistory } from './store-history.ts'
+
+type PersistedHistory = Pick<StoreHistory, 'content' | 'restore'>
 
 export interface HistoryPersisterDeps {
   readonly fs: FileSystem
@@ -8,7 +10,7 @@ export interface HistoryPersisterDeps {
   readonly logger: Logger
 }
 
-/** Interval between saves, and thus the most history that a crash can lose. The file is about 400 KB on a busy node. */
+/** Interval between saves, and thus the most history that a crash can lose. The file is about 600 KB on a busy node. */
 const saveIntervalMs = 2 * 60_000
 
 /**
@@ -18,13 +20,13 @@ const saveIntervalMs = 2 * 60_000
 export class HistoryPersister {
   readonly #deps: HistoryPersisterDeps
   readonly #path: string
-  readonly #metrics: MetricHistory
+  readonly #metrics: PersistedHistory
   #timer: Timer | undefined
   #saving: Promise<void> = Promise.resolve()
   /** Only the first of consecutive failures is logged. */
   #hasFailed = false
 
-  private constructor(deps: HistoryPersisterDeps, path: string, metrics: MetricHistory) {
+  private constructor(deps: HistoryPersisterDeps, path: string, metrics: PersistedHistory) {
     this.#deps = deps
     this.#path = path
     this.#metrics = metrics
@@ -32,7 +34,7 @@ export class HistoryPersister {
   }
 
   /** Loads the file into `metrics`, then saves it periodically. */
-  static async open(deps: HistoryPersisterDeps, path: string, metrics: MetricHistory): Promise<HistoryPersister> {
+  static async open(deps: HistoryPersisterDeps, path: string, metrics: PersistedHistory): Promise<HistoryPersister> {
     try {
       const saved = await readHistoryFile(deps.fs, path)
       if (saved !== undefined) metrics.restore(saved)

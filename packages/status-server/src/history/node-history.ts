@@ -30,6 +30,8 @@ export interface NodeHistoryDeps {
   readonly store: () => StoreSample
   /** Receives the samples. */
   readonly metrics: MetricHistory
+  /** Called at each sample, with a Unix millisecond time within the interval that has ended. */
+  readonly onSample?: (unixMs: number) => void
 }
 
 /** Samples a node's main metrics into a history every 10 seconds. */
@@ -62,6 +64,7 @@ export class NodeHistory {
       const after = this.#sampleCounters()
       // A timer can fire slightly early in wall-clock time, so the interval is identified by its midpoint.
       this.#deps.metrics.add(end - shortIntervalMs / 2, this.#metricsSince(this.#previousSample, after))
+      this.#deps.onSample?.(end - shortIntervalMs / 2)
       this.#previousSample = after
       this.#schedule()
     })

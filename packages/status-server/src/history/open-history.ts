@@ -1,26 +1,30 @@
 import type { HttpRoute } from '@stratakv/core'
 import type { ModuleContext, Store } from '@stratakv/server'
 import { createLoopDelayMonitor } from '@stratakv/telemetry'
-import { historyRoute } from './history-http.ts'
+import type { MemoryMonitor } from '../memory/memory-monitor.ts'
+import { historyRoute, memoryHistoryRoute } from './history-http.ts'
 import { HistoryPersister } from './history-persister.ts'
-import { MetricHistory } from './metric-history.ts'
 import { NodeHistory, type ProcessUsage } from './node-history.ts'
+import { StoreHistory } from './store-history.ts'
 
 /**
- * Records a node's metric history until the node closes, and returns the route that serves it. If several nodes run in
+ * Records a node's metric history until the node closes, and returns the routes that serve it. If several nodes run in
  * one process, process-level metrics such as CPU and memory include all of them.
  */
 export async function startHistory(
   { clock, logger, telemetry, fileSystem: fs, dataDir, defer }: Omit<ModuleContext, 'config'>,
   store: Store,
-): Promise<HttpRoute> {
-  const metrics = new MetricHistory()
+  memory: MemoryMonitor,
+): Promise<HttpRoute[]> {
+  const recorded = new StoreHistory()
   if (dataDir !== undefined) {
-    const persister = await HistoryPersister.open({ fs, clock, logger }, `${dataDir}/history`, metrics)
+    const persister = await HistoryPersister.open({ fs, clock, logger }, `${dataDir}/history`, recorded)
     defer(() => persister.close())
   }
   const history = new NodeHistory({
-    ...{ metrics, clock, telemetry, processUsage },
+    ...{ clock, telemetry, processUsage },
+    metrics: recorded.metrics,
+    onSample: (unixMs) => recorded.addMemory(unixMs, memory.measure()),
     loopDelay: createLoopDelayMonitor(),
     store: () => ({
       regionCount: store.regions.length,
@@ -30,7 +34,7 @@ export async function startHistory(
     }),
   })
   defer(() => history.close())
-  return historyRoute(clock, history)
+  return [historyRoute(clock, history), memoryHistoryRoute(clock, recorded)]
 }
 
 const microsecondsPerSecond = 1e6

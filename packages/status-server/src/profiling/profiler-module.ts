@@ -1,4 +1,4 @@
-import { ClosedError, checkArgument, is, MiB, type StoreId } from '@stratakv/core'
+import { ClosedError, checkArgument, is, type MemoryUsage, MiB, type StoreId } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import type { AdjustableOptions, AdjustableProfiler, ContinuousProfiler } from '@stratakv/profiler'
 import { defineModule, type Module, type ModuleContext, StorageNode, type Store } from '@stratakv/server'
@@ -75,7 +75,7 @@ function startLazily(node: ProfilerContext): Profiler['get'] {
   let appliedOptions = JSON.stringify(options())
   const get = async () => {
     if (closing.aborted) throw new ClosedError('profiler')
-    starting ??= start(node, options(), () => store && formatActivity(store))
+    starting ??= start(node, options(), () => store && formatActivity(store, node.memory.measure()))
     return starting
   }
   const startIfEnabled = () => {
@@ -150,6 +150,9 @@ function profilerOptions(config: ProfilerContext['config']['current'], isInMemor
 }
 
 /** Formats the node's section of an `activity` profile, a text report of what the process is doing. */
-function formatActivity({ regions, lockManager }: Store): string {
-  return `store\n  regions ${regions.length}\n  transactions waiting for a lock ${lockManager.waiterManager.activeWaits.length}\n`
+function formatActivity({ regions, lockManager }: Store, usages: readonly MemoryUsage[]): string {
+  const owners = new Map<string, number>()
+  for (const { owner, bytes } of usages) owners.set(owner, (owners.get(owner) ?? 0) + bytes)
+  const memory = [...owners].map(([owner, bytes]) => `  ${owner} ${Math.round(bytes)}\n`).join('')
+  return `memory by owner, bytes\n${memory}\nstore\n  regions ${regions.length}\n  transactions waiting for a lock ${lockManager.waiterManager.activeWaits.length}\n`
 }

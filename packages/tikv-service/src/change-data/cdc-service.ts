@@ -9,6 +9,7 @@ import {
   is,
   type Logger,
   loggerCheck,
+  type MemoryUsage,
   type MethodBinding,
   type PlacementDriver,
   physicalMs,
@@ -21,6 +22,7 @@ import {
 import type { PdErrorLog } from '@stratakv/grpc'
 import type { RaftKv, RaftStore } from '@stratakv/raftstore'
 import { changeDataService } from './change-data-service.ts'
+import type { EventFeed } from './event-feed.ts'
 
 /** The components of a store that CDC uses. The caller owns all of them. */
 export interface CdcServiceDeps {
@@ -42,6 +44,8 @@ export interface CdcServiceDeps {
 /** The change data capture (CDC) service, `cdcpb.ChangeData`. */
 export interface CdcService {
   readonly methods: readonly MethodBinding[]
+  /** The memory of unsent events, by subscriber. */
+  memoryUsage(): MemoryUsage[]
   /** Stops advancing resolved timestamps. Idempotent. */
   close(): void
 }
@@ -130,6 +134,7 @@ export function openCdcService(deps: CdcServiceDeps, options: CdcServiceOptions)
     if (error instanceof RegionError) return
     logger.warn('CDC subscription terminated', { regionId, peer, error: String(error) })
   }
+  const feeds = new Set<EventFeed>()
   return {
     methods: changeDataService({
       clock,
@@ -137,9 +142,14 @@ export function openCdcService(deps: CdcServiceDeps, options: CdcServiceOptions)
       apiVersion,
       capture,
       memoryQuota,
+      feeds,
       onSubscriptionError,
       onResolvedTsRequested: () => advancer.expedite(),
     }),
+    memoryUsage() {
+      const holders = [...feeds].flatMap((feed) => feed.memoryHolder ?? [])
+      return [{ owner: 'cdc-queues', space: 'js', bytes: memoryQuota.usedBytes, holders }]
+    },
     close() {
       advancer.stop()
       stopListening()

@@ -13,7 +13,9 @@ import {
   type ClusterId,
   compareBytes,
   emptyBytes,
+  type Instant,
   type KeyRange,
+  type MemoryHolder,
   type RegionId,
   RegionNotFoundError,
   RpcStatusError,
@@ -30,6 +32,7 @@ import { ExtraOp } from '@stratakv/proto/kvrpcpb'
 import { DuplicateSubscriptionError, UnsupportedKvApiError, WrongClusterError } from './errors.ts'
 import { maxMessageBytes, toEventMessages } from './event-message.ts'
 import { type StreamFeatures, streamFeatures } from './stream-features.ts'
+import { describeSubscriber, mergeRanges } from './subscriber-description.ts'
 
 export interface EventFeedDeps {
   readonly clock: Clock
@@ -38,6 +41,8 @@ export interface EventFeedDeps {
   readonly capture: Pick<ChangeCapture, 'subscribe'>
   /** `cdc.sink-memory-quota`, shared by all streams of the store. */
   readonly memoryQuota: ByteQuota
+  /** The open streams of the store. Each adds and removes itself. */
+  readonly feeds: Set<EventFeed>
   /** Called for logging when a subscription ends with an error. */
   readonly onSubscriptionError: (regionId: RegionId, error: StrataError, peer: string) => void
   /**
@@ -51,6 +56,8 @@ export type ChangeDataStream = RpcStream<cdcpb.ChangeDataRequest, cdcpb.ChangeDa
 
 /** A stream is aborted if its client reads nothing for this long while events are pending. TiKV also uses 5 minutes. */
 const stallTimeoutMs = 5 * 60 * 1000
+/** A client is reported as stalled once its stream has been blocked for this long. */
+const stallReportMs = 5000
 /** Maximum number of subscriptions per stream. It exceeds the number of regions on any store. */
 const maxSubscriptions = 65_536
 /** Number of unsent events at which the stream stops reading requests. */
@@ -86,6 +93,9 @@ export class EventFeed {
   #stallTimer: Timer | undefined
   /** Flushes the buffered rows. */
   #batchTimer: Timer | undefined
+  #blockedAt: Instant | undefined
+  /** All that the client has subscribed to. It is remembered, because a full queue ends the subscriptions. */
+  #subscribed: { readonly kvApi: number; readonly range: KeyRange } | undefined
 
   constructor(deps: EventFeedDeps, stream: ChangeDataStream, isMultiplexed: boolean) {
     this.#deps = deps
@@ -97,6 +107,7 @@ export class EventFeed {
       maxStreamBytes: deps.memoryQuota.limitBytes * maxQuotaShare,
       onEvent: (when) => this.#scheduleFlush(when),
     })
+    deps.feeds.add(this)
     stream.onMessage((request) => this.#receive(request))
     stream.onHalfClose(() => {
       this.close()
@@ -106,10 +117,25 @@ export class EventFeed {
     stream.signal.addEventListener('abort', () => this.close(), { once: true })
   }
 
+  /** The memory of the unsent events. `undefined` if there are none, unless the client is stalled. */
+  get memoryHolder(): MemoryHolder | undefined {
+    const bytes = this.#queue.reservedBytes
+    const isStalled = this.#blockedAt !== undefined && this.#deps.clock.now() - this.#blockedAt >= stallReportMs
+    if (this.#subscribed === undefined || (bytes === 0 && !isStalled)) return undefined
+    const { kvApi, range } = this.#subscribed
+    const description = describeSubscriber({
+      range,
+      kvApi: kvApiNames[kvApi],
+      userAgent: this.#stream.metadata('user-agent'),
+    })
+    return { name: this.#stream.peer, bytes, isStalled, description }
+  }
+
   /** Ends all subscriptions, and sends nothing more. Idempotent. */
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
+    this.#deps.feeds.delete(this)
     this.#stallTimer?.cancel()
     this.#batchTimer?.cancel()
     // Close the queue first. Otherwise, ending each subscription would scan the queue to remove that subscription's
@@ -154,6 +180,7 @@ export class EventFeed {
       this.#queue,
     )
     this.#subscriptions.set(subscriptionKey(request), subscription)
+    this.#subscribed = { kvApi: request.kvApi, range: mergeRanges(subscription.request.range, this.#subscribed?.range) }
   }
 
   #validate(request: cdcpb.ChangeDataRequest): StrataError | undefined {
@@ -226,8 +253,9 @@ export class EventFeed {
         if (!this.#stream.write(message)) this.#isBlocked = true
       }
     }
-    if (this.#isBlocked && !this.#isClosed)
-      this.#stallTimer ??= this.#deps.clock.after(stallTimeoutMs, () => this.#abortStalled())
+    if (!this.#isBlocked || this.#isClosed) return
+    this.#blockedAt ??= this.#deps.clock.now()
+    this.#stallTimer ??= this.#deps.clock.after(stallTimeoutMs, () => this.#abortStalled())
   }
 
   #onSubscriptionEnded(subscriptionId: SubscriptionId, error: StrataError): void {
@@ -240,6 +268,7 @@ export class EventFeed {
 
   #onDrain(): void {
     this.#isBlocked = false
+    this.#blockedAt = undefined
     this.#stallTimer?.cancel()
     this.#stallTimer = undefined
     this.#stream.resume()
