@@ -111,6 +111,7 @@ export const hints: readonly (readonly [type: string, names: string, reason: str
     'Every range is empty, because Put is not served.',
   ],
   ['etcdserverpb.RangeRequest', 'serializable', 'Permits a weaker read than the one that the leader serves.'],
+  ['etcdserverpb.CompactionRequest', 'physical', 'A compaction is always complete before the response.'],
   [
     'etcdserverpb.MemberListRequest',
     'linearizable',

@@ -97,34 +97,6 @@ export const rejected: readonly Rejection[] = [
     { namespace },
     'namespace 1',
   ]),
-
-  ...each('revision min_mod_revision max_mod_revision min_create_revision max_create_revision', (name) => [
-    `etcdserverpb.RangeRequest.${name}`,
-    etcd('Range'),
-    { key, [name]: 1 },
-    'not supported',
-  ]),
-  ...each('VERSION CREATE MOD VALUE', (name) => [
-    `etcdserverpb.RangeRequest.SortTarget.${name}`,
-    etcd('Range'),
-    { key, sort_target: name },
-    'not supported',
-  ]),
-  ...each('lease ignore_value ignore_lease', (name) => [
-    `etcdserverpb.PutRequest.${name}`,
-    etcd('Put'),
-    { key, [name]: 1 },
-    'not supported',
-  ]),
-  ['etcdserverpb.Compare.range_end', etcd('Txn'), { compare: [{ key, version: 1, range_end: key }] }, 'not supported'],
-  ['etcdserverpb.Compare.lease', etcd('Txn'), { compare: [{ key, target: 'LEASE', lease: 1 }] }, 'not supported'],
-  [
-    'etcdserverpb.Compare.CompareTarget.LEASE',
-    etcd('Txn'),
-    { compare: [{ key, target: 'LEASE', version: 1 }] },
-    'not supported',
-  ],
-  ['etcdserverpb.RequestOp.request_txn', etcd('Txn'), { success: [{ request_txn: {} }] }, 'not supported'],
 ]
 
 /** Honored enum fields with a number that a future version might define. It must not be treated as the default. */
@@ -145,7 +117,9 @@ export const unknownEnumValues: readonly Rejection[] = [
     { tp: 99, entry: { txn: 1, wait_for_txn: 2 } },
     'type 99',
   ],
-  ['etcdserverpb.RangeRequest.sort_order', etcd('Range'), { key, sort_order: 99 }, 'sort_order 99'],
+  ['etcdserverpb.RangeRequest.sort_order', etcd('Range'), { key, sort_order: 99 }, 'invalid sort option'],
+  ['etcdserverpb.RangeRequest.sort_target', etcd('Range'), { key, sort_target: 99 }, 'invalid sort option'],
+  ['etcdserverpb.Compare.target', etcd('Txn'), { compare: [{ key, target: 99 }] }, 'target value 99'],
 ]
 
 /** Methods that reject every caller but a StrataKV store of the same cluster, whatever the fields. */

@@ -107,24 +107,48 @@ function isTaggedUnion(tag: string, shapes: Record<string, Record<string, Check>
 }
 
 export const isEtcdRange = is.having({ key: is.bytes, rangeEnd: is.bytes })
+export const isLeaseId = is.satisfying(
+  'a signed 64-bit bigint',
+  (value) => typeof value === 'bigint' && BigInt.asIntN(64, value) === value,
+)
+const optionalFlag = is.optional(is.boolean)
+const optionalRevision = is.optional(is.integer(Number.MIN_SAFE_INTEGER))
+export const isEtcdRangeOptions = isExactObject({
+  revision: optionalRevision,
+  sortBy: is.optional(is.oneOf('key', 'version', 'createRevision', 'modRevision', 'value')),
+  descending: optionalFlag,
+  minModRevision: optionalRevision,
+  maxModRevision: optionalRevision,
+  minCreateRevision: optionalRevision,
+  maxCreateRevision: optionalRevision,
+})
 const isEtcdOperations = is.arrayOf(
   isTaggedUnion('kind', {
-    range: { range: isEtcdRange, limit: isFiniteNumber },
-    put: { key: is.bytes, value: is.bytes },
+    range: { range: isEtcdRange, limit: isFiniteNumber, options: is.optional(isEtcdRangeOptions) },
+    put: {
+      key: is.bytes,
+      value: is.bytes,
+      lease: is.optional(isLeaseId),
+      ignoreValue: optionalFlag,
+      ignoreLease: optionalFlag,
+    },
     delete: { range: isEtcdRange },
+    transaction: { transaction: (value) => isEtcdTransaction(value) },
   }),
 )
 const numericTarget = { value: isFiniteNumber }
 
-export const isEtcdTransaction = isExactObject({
+export const isEtcdTransaction: Check = isExactObject({
   comparisons: is.arrayOf(
     isExactObject({
       key: is.bytes,
+      rangeEnd: is.optional(is.bytes),
       result: is.oneOf('equal', 'greater', 'less', 'not-equal'),
       target: isTaggedUnion('field', {
         version: numericTarget,
         createRevision: numericTarget,
         modRevision: numericTarget,
+        lease: { value: isLeaseId },
         value: { value: is.bytes },
       }),
     }),

@@ -3,6 +3,9 @@ import major from 'semver/functions/major.js'
 import minor from 'semver/functions/minor.js'
 import valid from 'semver/functions/valid.js'
 
+/** The PD release whose API is implemented. */
+export const defaultVersion = '6.1.0'
+
 /**
  * Normalizes a version to `major.minor.patch[-prerelease]`, or returns `undefined` if it is invalid. As in PD, a leading
  * `v` and leading zeros are allowed, and an empty string means 1.0.0.

@@ -229,7 +229,7 @@ export class PdLimitError extends StrataError {
   }
 }
 
-/** The request uses an unsupported etcd feature, or etcd itself would reject it. */
+/** An etcd request was rejected. If etcd has the same error, `reason` is its text. */
 export class InvalidEtcdRequestError extends StrataError {
   readonly code = 'PD_INVALID_ETCD_REQUEST'
   readonly reason: string

@@ -1,103 +1,78 @@
-import { checkArgument, compareBytes, fromHex, is, toHex } from '@stratakv/core'
-import { isEtcdRange, isEtcdTransaction, isFiniteNumber } from './argument-checks.ts'
-import { InvalidEtcdRequestError, PdLimitError } from './errors.ts'
-import type { Metadata, MetadataChange } from './metadata.ts'
+import { checkArgument, compareBytes, is, MiB, toHex } from '@stratakv/core'
+import { isEtcdRange, isEtcdRangeOptions, isEtcdTransaction, isFiniteNumber, isLeaseId } from './argument-checks.ts'
+import { InvalidEtcdRequestError } from './errors.ts'
+import { decodeEntry, type EtcdKeyValue, type EtcdRange, entryJson } from './etcd-entry.ts'
+import { type EtcdEvent, EtcdHistory, type PreparedChange } from './etcd-history.ts'
+import { type EtcdDeps, EtcdLeases } from './etcd-leases.ts'
 import {
-  encodeDecimal,
-  encodeJson,
-  isNonNegativeInteger,
-  metadataKeys,
-  type PersistedValues,
-} from './persisted-values.ts'
-import type { SerialQueue } from './serial-queue.ts'
-
-/** A key-value pair with etcd's revision fields. */
-export interface EtcdKeyValue {
-  readonly key: Uint8Array
-  readonly value: Uint8Array
-  /** The revision at which the key was created. */
-  readonly createRevision: number
-  /** The revision of the key's last change. */
-  readonly modRevision: number
-  /** Number of writes to the key since it was created, starting at 1. */
-  readonly version: number
-}
+  checkKey,
+  type EtcdRangeOptions,
+  type EtcdRangeResponse,
+  type EtcdState,
+  type EtcdTransaction,
+  type EtcdTransactionResult,
+  StagedTransaction,
+  validateTransaction,
+} from './etcd-transaction.ts'
+import { encodeJson, metadataKeys } from './persisted-values.ts'
 
 /**
- * The key range `[key, rangeEnd)`. An empty `rangeEnd` selects only `key`, and a single zero byte selects all keys from
- * `key` onward.
+ * Limits on all entries together. The first two ensure that the deletion of all keys fits in one metadata commit, so
+ * that every lease can expire.
  */
-export interface EtcdRange {
-  readonly key: Uint8Array
-  readonly rangeEnd: Uint8Array
-}
+const quotas: readonly { readonly limit: number; readonly sizeOf: (entry: EtcdKeyValue) => number }[] = [
+  { limit: 10_000, sizeOf: () => 1 },
+  { limit: MiB(1.5), sizeOf: ({ key }) => key.length },
+  { limit: MiB(64), sizeOf: ({ value }) => value.length },
+]
 
-export interface EtcdRangeResponse {
-  /** In key order, truncated to the limit. */
-  readonly entries: readonly EtcdKeyValue[]
-  /** Total number of matching entries, ignoring the limit. */
-  readonly count: number
-}
-
-export type EtcdOperation =
-  /** A `limit` of 0 means no limit. */
-  | { readonly kind: 'range'; readonly range: EtcdRange; readonly limit: number }
-  | { readonly kind: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
-  | { readonly kind: 'delete'; readonly range: EtcdRange }
-
-export type EtcdResponse =
-  | ({ readonly kind: 'range' } & EtcdRangeResponse)
-  /** `previous` is the entry before the put. */
-  | { readonly kind: 'put'; readonly previous: EtcdKeyValue | undefined }
-  | { readonly kind: 'delete'; readonly previous: readonly EtcdKeyValue[] }
-
-export interface EtcdComparison {
-  readonly key: Uint8Array
-  readonly result: 'equal' | 'greater' | 'less' | 'not-equal'
-  readonly target:
-    | { readonly field: 'version' | 'createRevision' | 'modRevision'; readonly value: number }
-    | { readonly field: 'value'; readonly value: Uint8Array }
-}
-
-export interface EtcdTransaction {
-  /** If all comparisons are true, `success` runs; otherwise `failure` runs. */
-  readonly comparisons: readonly EtcdComparison[]
-  readonly success: readonly EtcdOperation[]
-  readonly failure: readonly EtcdOperation[]
-}
-
-/** Maximum number of stored keys. TiDB needs only a few. */
-const maxEtcdKeys = 10_000
-/** Maximum request size, as in etcd (`--max-request-bytes`). */
-const maxEtcdRequestBytes = 1.5 * 1024 * 1024
-/** Maximum operations per transaction, as in etcd (`--max-txn-ops`). */
-const maxEtcdTransactionOperations = 128
+const isRevision = is.integer(Number.MIN_SAFE_INTEGER)
 
 /**
- * The subset of etcd's key-value store that TiKV clients access through PD's endpoint. It keeps only the current
- * revision, and has no leases or watches. A write is durable when its promise resolves, and each write increments the
- * revision.
+ * The etcd key-value store that programs access through PD's endpoint, with leases and a bounded history. A write is
+ * durable when its promise resolves, and each write increments the revision.
  */
 export class EtcdKv {
-  readonly #metadata: Metadata
-  readonly #queue: SerialQueue
+  readonly leases: EtcdLeases
+  readonly #deps: EtcdDeps
   readonly #entries = new Map<string, EtcdKeyValue>()
-  /** Cache of the sorted, hex-encoded keys. Invalidated by writes. */
+  readonly #history: EtcdHistory
+  readonly #state: EtcdState
+  readonly #listeners = new Set<() => void>()
+  /** Cache of the sorted, hex-encoded keys. Invalidated when a key is created or deleted. */
   #sortedKeys: string[] | undefined
-  #revision: number
+  /** The used part of each of `quotas`. */
+  #usage: readonly number[]
 
-  /** @param queue serializes these writes with other metadata changes */
-  constructor(metadata: Metadata, values: PersistedValues, queue: SerialQueue) {
-    this.#metadata = metadata
-    this.#queue = queue
-    this.#revision = values.safeInteger(metadataKeys.etcdRevision) ?? 1
-    for (const entry of values.decodeAll(metadataKeys.etcdPrefix, decodeEntry))
-      this.#entries.set(toHex(entry.key), entry)
+  /** @internal */
+  constructor(deps: EtcdDeps) {
+    this.#deps = deps
+    const entries = deps.values.decodeAll(metadataKeys.etcdPrefix, decodeEntry)
+    for (const entry of entries) this.#entries.set(toHex(entry.key), entry)
+    this.#usage = quotas.map(({ sizeOf }) => entries.reduce((sum, entry) => sum + sizeOf(entry), 0))
+    this.#history = new EtcdHistory(deps.values, this.#entries)
+    this.leases = new EtcdLeases(deps, async (id, revocation) => {
+      const transaction = new StagedTransaction(this.#state)
+      transaction.delete(this.attachedTo(id))
+      await this.#commit(transaction, revocation)
+      return this.revision
+    })
+    this.#state = {
+      entries: this.#entries,
+      history: this.#history,
+      sortedKeys: () => (this.#sortedKeys ??= [...this.#entries.keys()].sort()),
+      hasLease: (id) => this.leases.get(id) !== undefined,
+    }
   }
 
   /** Revision of the newest durable write; 1 before the first write, as in etcd. */
   get revision(): number {
-    return this.#revision
+    return this.#history.revision
+  }
+
+  /** The oldest revision whose events are available; -1 if nothing was compacted. */
+  get compactRevision(): number {
+    return this.#history.compactRevision
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -105,14 +80,46 @@ export class EtcdKv {
     return this.#entries.get(toHex(key))?.value
   }
 
-  /** @param limit maximum number of entries; 0 means no limit */
-  range(range: EtcdRange, limit: number): EtcdRangeResponse {
+  /**
+   * @param limit maximum number of entries; 0 means no limit
+   * @throws InvalidEtcdRequestError if the key is empty, or the revision is compacted or in the future
+   */
+  range(range: EtcdRange, limit: number, options: EtcdRangeOptions = {}): EtcdRangeResponse {
     checkArgument('range', range, isEtcdRange)
     checkArgument('limit', limit, isFiniteNumber)
-    return toRangeResponse(this.#entriesInRange(range, new Map()), limit)
+    checkArgument('options', options, isEtcdRangeOptions)
+    checkKey(range.key)
+    return new StagedTransaction(this.#state).range(range, limit, options)
   }
 
-  /** @throws PdLimitError, or an error from committing the metadata */
+  /** The entries that are attached to a lease, in key order. */
+  attachedTo(lease: bigint): EtcdKeyValue[] {
+    checkArgument('lease', lease, isLeaseId)
+    const attached = [...this.#entries.values()].filter((entry) => entry.lease === lease)
+    return attached.sort((left, right) => compareBytes(left.key, right.key))
+  }
+
+  /**
+   * The events of a revision, in the order of its operations. Empty for a future revision.
+   * @throws InvalidEtcdRequestError if the revision is compacted
+   */
+  eventsAt(revision: number): readonly EtcdEvent[] {
+    checkArgument('revision', revision, isRevision)
+    if (revision < this.compactRevision) throw new InvalidEtcdRequestError('mvcc: required revision has been compacted')
+    return this.#history.eventsAt(revision)
+  }
+
+  /**
+   * Calls `listener` when a new revision is durable. It must not throw.
+   * @returns an unsubscribe function
+   */
+  subscribe(listener: () => void): () => void {
+    checkArgument('listener', listener, is.function)
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  /** @throws PdLimitError, InvalidEtcdRequestError, or an error from committing the metadata */
   async put(key: Uint8Array, value: Uint8Array): Promise<EtcdKeyValue | undefined> {
     checkArgument('key', key, is.bytes)
     checkArgument('value', value, is.bytes)
@@ -133,160 +140,67 @@ export class EtcdKv {
    * Runs a transaction atomically and durably.
    * @throws PdLimitError, InvalidEtcdRequestError, or an error from committing the metadata
    */
-  async transact(
-    transaction: EtcdTransaction,
-  ): Promise<{ succeeded: boolean; responses: readonly EtcdResponse[]; revision: number }> {
+  async transact(transaction: EtcdTransaction): Promise<EtcdTransactionResult> {
     checkArgument('transaction', transaction, isEtcdTransaction)
-    return this.#queue.run(() => this.transactInQueue(transaction))
+    return this.#deps.queue.run(() => this.transactInQueue(transaction))
   }
 
   /** Like {@link EtcdKv.transact}, for callers that are already running as a task of the serial queue. @internal */
-  async transactInQueue(
-    transaction: EtcdTransaction,
-    extraChanges: readonly MetadataChange[] = [],
-  ): Promise<{ succeeded: boolean; responses: readonly EtcdResponse[]; revision: number }> {
-    checkSize(transaction)
-    const succeeded = transaction.comparisons.every((comparison) => this.#evaluate(comparison))
-    const revision = this.#revision + 1
-    const staged = new Map<string, EtcdKeyValue | undefined>()
-    const responses: EtcdResponse[] = []
-    for (const operation of succeeded ? transaction.success : transaction.failure) {
-      responses.push(this.#stage(operation, staged, revision))
-    }
-    if (staged.size === 0 && extraChanges.length === 0) return { succeeded, responses, revision: this.#revision }
-    let count = this.#entries.size
-    const changes: MetadataChange[] = [...extraChanges]
-    for (const [hex, entry] of staged) {
-      count += Number(entry !== undefined) - Number(this.#entries.has(hex))
-      changes.push({ key: metadataKeys.etcd(hex), value: entry === undefined ? undefined : encodeEntry(entry) })
-    }
-    if (count > maxEtcdKeys && count > this.#entries.size) throw new PdLimitError('etcd keys', maxEtcdKeys, count)
-    if (staged.size > 0) changes.push({ key: metadataKeys.etcdRevision, value: encodeDecimal(revision) })
-    await this.#metadata.commit(changes)
-    if (staged.size > 0) {
-      for (const [hex, entry] of staged) {
-        if (entry === undefined) this.#entries.delete(hex)
-        else this.#entries.set(hex, entry)
-      }
-      this.#sortedKeys = undefined
-      this.#revision = revision
-    }
-    return { succeeded, responses, revision: this.#revision }
+  async transactInQueue(transaction: EtcdTransaction): Promise<EtcdTransactionResult> {
+    validateTransaction(transaction)
+    const staged = new StagedTransaction(this.#state)
+    const result = staged.run(transaction)
+    await this.#commit(staged)
+    return result
   }
 
-  #stage(operation: EtcdOperation, staged: Map<string, EtcdKeyValue | undefined>, revision: number): EtcdResponse {
-    switch (operation.kind) {
-      case 'range':
-        return { kind: 'range', ...toRangeResponse(this.#entriesInRange(operation.range, staged), operation.limit) }
-      case 'put': {
-        if (operation.key.length === 0) throw new InvalidEtcdRequestError('key is not provided')
-        const hex = toHex(operation.key)
-        const previous = staged.has(hex) ? staged.get(hex) : this.#entries.get(hex)
-        staged.set(hex, {
-          key: operation.key,
-          value: operation.value,
-          createRevision: previous?.createRevision ?? revision,
-          modRevision: revision,
-          version: (previous?.version ?? 0) + 1,
-        })
-        return { kind: 'put', previous }
-      }
-      case 'delete': {
-        const previous = this.#entriesInRange(operation.range, staged)
-        for (const entry of previous) staged.set(toHex(entry.key), undefined)
-        return { kind: 'delete', previous }
-      }
+  /**
+   * Discards the history before `revision`. Resolves when that is durable.
+   * @throws InvalidEtcdRequestError if the revision is already compacted or in the future
+   */
+  async compact(revision: number): Promise<void> {
+    checkArgument('revision', revision, isRevision)
+    await this.#deps.queue.run(async () => {
+      if (revision > this.revision) throw new InvalidEtcdRequestError('mvcc: required revision is a future revision')
+      if (revision <= this.compactRevision)
+        throw new InvalidEtcdRequestError('mvcc: required revision has been compacted')
+      const compaction = this.#history.prepareCompaction(revision)
+      await this.#deps.metadata.commit(compaction.changes)
+      compaction.apply()
+    })
+  }
+
+  async #commit({ events, staged }: StagedTransaction, revocation?: PreparedChange): Promise<void> {
+    const steps = revocation === undefined ? [] : [revocation]
+    if (events.length > 0) steps.push(this.#prepareEntries(staged), this.#history.prepareAppend(events))
+    if (steps.length === 0) return
+    await this.#deps.metadata.commit(steps.flatMap(({ changes }) => changes))
+    for (const step of steps) step.apply()
+    for (const listener of this.#listeners) listener()
+  }
+
+  /** @throws InvalidEtcdRequestError if the changes would exceed a quota */
+  #prepareEntries(staged: ReadonlyMap<string, EtcdKeyValue | undefined>): PreparedChange {
+    const usage = quotas.map(({ limit, sizeOf }, index) => {
+      const size = (entry: EtcdKeyValue | undefined) => (entry === undefined ? 0 : sizeOf(entry))
+      let used = this.#usage[index]!
+      for (const [hex, entry] of staged) used += size(entry) - size(this.#entries.get(hex))
+      if (used > limit && used > this.#usage[index]!) throw new InvalidEtcdRequestError('mvcc: database space exceeded')
+      return used
+    })
+    return {
+      changes: [...staged].map(([hex, entry]) => ({
+        key: metadataKeys.etcd(hex),
+        value: entry && encodeJson(entryJson(entry)),
+      })),
+      apply: () => {
+        this.#usage = usage
+        for (const [hex, entry] of staged) {
+          if (entry === undefined || !this.#entries.has(hex)) this.#sortedKeys = undefined
+          if (entry === undefined) this.#entries.delete(hex)
+          else this.#entries.set(hex, entry)
+        }
+      },
     }
-  }
-
-  /** The entries in the range, in key order, as they will be when `staged` is applied. */
-  #entriesInRange({ key, rangeEnd }: EtcdRange, staged: ReadonlyMap<string, EtcdKeyValue | undefined>): EtcdKeyValue[] {
-    if (key.length === 0) throw new InvalidEtcdRequestError('key is not provided')
-    const getEntry = (hex: string) => (staged.has(hex) ? staged.get(hex) : this.#entries.get(hex))
-    if (rangeEnd.length === 0) {
-      const entry = getEntry(toHex(key))
-      return entry === undefined ? [] : [entry]
-    }
-    const unbounded = rangeEnd.length === 1 && rangeEnd[0] === 0
-    const start = toHex(key)
-    const end = toHex(rangeEnd)
-    this.#sortedKeys ??= [...this.#entries.keys()].sort()
-    const candidates =
-      staged.size === 0 ? this.#sortedKeys : [...new Set([...this.#sortedKeys, ...staged.keys()])].sort()
-    return candidates
-      .filter((hex) => hex >= start && (unbounded || hex < end))
-      .map(getEntry)
-      .filter((entry) => entry !== undefined)
-  }
-
-  #evaluate({ key, result, target }: EtcdComparison): boolean {
-    const entry = this.#entries.get(toHex(key))
-    let order: number
-    if (target.field === 'value') {
-      // As in etcd: a missing key has no value to compare with.
-      if (entry === undefined) return false
-      order = compareBytes(entry.value, target.value)
-    } else {
-      const actual = entry?.[target.field] ?? 0
-      order = actual - target.value
-    }
-    switch (result) {
-      case 'equal':
-        return order === 0
-      case 'not-equal':
-        return order !== 0
-      case 'greater':
-        return order > 0
-      case 'less':
-        return order < 0
-    }
-  }
-}
-
-function toRangeResponse(entriesInRange: readonly EtcdKeyValue[], limit: number): EtcdRangeResponse {
-  return { entries: limit > 0 ? entriesInRange.slice(0, limit) : entriesInRange, count: entriesInRange.length }
-}
-
-function checkSize({ comparisons, success, failure }: EtcdTransaction): void {
-  for (const operations of [comparisons, success, failure]) {
-    if (operations.length > maxEtcdTransactionOperations) {
-      throw new PdLimitError('operations in one transaction', maxEtcdTransactionOperations, operations.length)
-    }
-  }
-  let sizeBytes = 0
-  for (const operation of [...success, ...failure]) {
-    if (operation.kind === 'put') sizeBytes += operation.key.length + operation.value.length
-  }
-  if (sizeBytes > maxEtcdRequestBytes)
-    throw new PdLimitError('bytes in one etcd request', maxEtcdRequestBytes, sizeBytes)
-}
-
-interface EntryJson {
-  readonly value: string
-  readonly create: number
-  readonly mod: number
-  readonly version: number
-}
-
-function encodeEntry(entry: EtcdKeyValue): Uint8Array {
-  const json: EntryJson = {
-    value: toHex(entry.value),
-    create: entry.createRevision,
-    mod: entry.modRevision,
-    version: entry.version,
-  }
-  return encodeJson(json)
-}
-
-/** @throws TypeError, InvalidHexError */
-export function decodeEntry(json: EntryJson, hexKey: string): EtcdKeyValue {
-  if (![json.create, json.mod, json.version].every(isNonNegativeInteger))
-    throw new TypeError('its revisions and version must be non-negative integers')
-  return {
-    key: fromHex(hexKey),
-    value: fromHex(json.value),
-    createRevision: json.create,
-    modRevision: json.mod,
-    version: json.version,
   }
 }

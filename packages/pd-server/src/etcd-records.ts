@@ -1,6 +1,7 @@
 import { type ClusterRecords, checkArgument, is } from '@stratakv/core'
 import { isId } from './argument-checks.ts'
-import type { EtcdKv, EtcdOperation } from './etcd-kv.ts'
+import type { EtcdKv } from './etcd-kv.ts'
+import type { EtcdOperation } from './etcd-transaction.ts'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()

@@ -59,17 +59,20 @@ export {
   UnknownRegionError,
   UnknownSchedulerTypeError,
 } from './errors.ts'
+export type { EtcdKeyValue, EtcdRange } from './etcd-entry.ts'
+export type { EtcdEvent } from './etcd-history.ts'
+export type { EtcdKv } from './etcd-kv.ts'
+export type { EtcdLease, EtcdLeases } from './etcd-leases.ts'
+export { etcdRecords } from './etcd-records.ts'
 export type {
   EtcdComparison,
-  EtcdKeyValue,
-  EtcdKv,
   EtcdOperation,
-  EtcdRange,
+  EtcdRangeOptions,
   EtcdRangeResponse,
   EtcdResponse,
   EtcdTransaction,
-} from './etcd-kv.ts'
-export { etcdRecords } from './etcd-records.ts'
+  EtcdTransactionResult,
+} from './etcd-transaction.ts'
 export {
   type AdvanceTxnSafePointResult,
   type GcBarrier,

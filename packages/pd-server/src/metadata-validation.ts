@@ -1,6 +1,8 @@
 import { readGroup, readRegionLabelRule } from '@stratakv/pd-scheduler/internal'
 import { InvalidMetadataError, PdLimitError } from './errors.ts'
-import { decodeEntry } from './etcd-kv.ts'
+import { decodeEntry } from './etcd-entry.ts'
+import { decodeHistoryRecord } from './etcd-history.ts'
+import { decodeLease } from './etcd-leases.ts'
 import { decodeServiceSafePoint } from './gc-safe-points.ts'
 import { HeatmapBoundaries } from './key-visualizer/heatmap-boundaries.ts'
 import { HeatmapColumn } from './key-visualizer/heatmap-column.ts'
@@ -57,6 +59,9 @@ const decoders = Object.entries<Decoder>({
   [metadataKeys.schedulerPrefix]: opaque,
   [metadataKeys.etcdRevision]: safeInteger,
   [metadataKeys.etcdPrefix]: json(decodeEntry),
+  [metadataKeys.etcdCompactRevision]: safeInteger,
+  [metadataKeys.etcdHistoryPrefix]: json(decodeHistoryRecord),
+  [metadataKeys.etcdLeasePrefix]: json(decodeLease),
   [boundariesKey]: (value) => HeatmapBoundaries.decode(value),
   [columnPrefix]: (value) => new HeatmapColumn(value),
   [groupKeys.memberPrefix]: json(decodeMember),

@@ -45,6 +45,11 @@ export const metadataKeys = {
   etcdRevision: 'etcd_revision',
   etcd: (hexKey: string) => `etcd/${hexKey}`,
   etcdPrefix: 'etcd/',
+  etcdCompactRevision: 'etcd_compact_revision',
+  etcdHistory: (revision: number) => `etcd_history/${padId(revision)}`,
+  etcdHistoryPrefix: 'etcd_history/',
+  etcdLease: (id: bigint) => `etcd_lease/${id}`,
+  etcdLeasePrefix: 'etcd_lease/',
 } as const
 
 const encoder = new TextEncoder()

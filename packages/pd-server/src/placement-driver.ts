@@ -61,7 +61,7 @@ import {
 } from './argument-checks.ts'
 import { ClusterRegistry } from './cluster-registry.ts'
 import { ClusterResolvedTs } from './cluster-resolved-ts.ts'
-import { compareVersions, parseVersion } from './cluster-version.ts'
+import { compareVersions, defaultVersion, parseVersion } from './cluster-version.ts'
 import { InvalidCountError, InvalidTimestampError, InvalidVersionError, UnknownRegionError } from './errors.ts'
 import { EtcdKv } from './etcd-kv.ts'
 import { etcdRecords } from './etcd-records.ts'
@@ -108,6 +108,8 @@ export interface PlacementDriverOptions {
   readonly clientUrls: readonly string[]
   /** Name in the member list. Default `pd`. */
   readonly name?: string
+  /** The version that the HTTP API reports, without a leading `v`. It changes no behavior. Default: `6.1.0`. */
+  readonly version?: string
   /**
    * Log size that triggers a rewrite of the metadata file, provided that the log is also more than twice the size of
    * the snapshot. Default: 4 MiB.
@@ -140,6 +142,8 @@ export const defaultRewriteAfterBytes = 4 * 1024 * 1024
  */
 export class EmbeddedPlacementDriver implements PlacementDriver {
   readonly name: string
+  /** The advertised version, without a leading `v`. */
+  readonly version: string
   /** The id that {@link PlacementDriver.clusterId} resolves to. */
   readonly id: ClusterId
   /** Never 0. */
@@ -189,6 +193,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.#releaseStorage = releaseStorage
     this.#clientUrls = [...options.clientUrls]
     this.name = options.name ?? 'pd'
+    this.version = options.version ?? defaultVersion
     this.regions = this.#regions
     this.startedAtMs = clock.unixMs()
     const values = new PersistedValues(metadata)
@@ -207,7 +212,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       checkLeadership: () => metadata.checkLeadership(),
     })
     this.#regionSaver = new RegionSaver(metadata, clock)
-    this.etcd = new EtcdKv(metadata, values, this.#queue)
+    this.etcd = new EtcdKv({ clock, random: deps.random, metadata, values, queue: this.#queue })
     this.records = etcdRecords(this.etcd)
     this.gc = new GcSafePoints({
       metadata,
@@ -268,6 +273,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       help: 'Region heartbeats by leader store and outcome.',
       labels: ['store', 'type', 'status'],
     })
+    this.etcd.leases.start()
   }
 
   /** Counts the fully replicated regions. Scans every region. */
@@ -701,6 +707,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   async #close(): Promise<void> {
     this.coordinator.close()
+    this.etcd.leases.close()
     await this.#tso.close()
     await this.#queue.idle()
     try {

@@ -102,6 +102,8 @@ it('rejects arguments of the wrong type and writes nothing', async () => {
       },
     ],
   })
+  await expectRejections(pd.etcd, { attachedTo: [1n], eventsAt: [1], compact: [1], subscribe: [() => {}] })
+  await expectRejections(pd.etcd.leases, { get: [1n], grant: [5], renew: [1n], revoke: [1n] })
   await expectRejections(api.etcdRecords(pd.etcd), { read: ['a'], replace: ['a', 0, 'b'] })
   await expectRejections(pd.gc, {
     setExternal: [true],

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { InvalidEtcdRequestError, PdLimitError } from '../src/errors.ts'
-import type { EtcdRangeResponse } from '../src/etcd-kv.ts'
+import type { EtcdRangeResponse } from '../src/etcd-transaction.ts'
 import { key, sampleDriver } from './sample-driver.ts'
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)

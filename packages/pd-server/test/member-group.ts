@@ -266,9 +266,8 @@ class GroupRpc implements Rpc {
     return method.response.decode(method.response.encode(response))
   }
 
-  stream(): never {
-    throw new Error('members use no streams')
-  }
+  /** Only forwarded etcd calls use streams. They have no latency and ignore partitions. */
+  readonly stream: Rpc['stream'] = (address, method, options) => this.#inner.stream(address, method, options)
 
   close(): Promise<void> {
     return this.#inner.close()

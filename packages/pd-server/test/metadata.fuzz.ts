@@ -3,7 +3,7 @@ import { assert, concatBytes, type Region, type SeededRandom, type StoreMeta } f
 import type { FuzzTarget } from '@stratakv/testkit'
 import { crc32 } from '../src/crc32.ts'
 import { MetadataCorruptionError, MetadataValueError, MetadataVersionError } from '../src/errors.ts'
-import { decodeEntry, type EtcdKeyValue } from '../src/etcd-kv.ts'
+import { decodeEntry, type EtcdKeyValue } from '../src/etcd-entry.ts'
 import { decodeServiceSafePoint, type ServiceSafePointRecord } from '../src/gc-safe-points.ts'
 import {
   encodeHeader,

@@ -560,15 +560,16 @@ describe('etcd calls', () => {
     await pd.close()
   })
 
-  it('reject unsupported features by name', async () => {
+  it('fail with the status and text of etcd', async () => {
     const { pd, call } = await sample()
     expect(await statusOf(call(etcdKvMethods.put, PutRequest.create({ key: key('a'), lease: 5n })))).toEqual([
-      rpcStatus.invalidArgument,
-      'etcdserver: not supported: leases',
+      rpcStatus.notFound,
+      'etcdserver: requested lease not found',
     ])
-    expect((await statusOf(call(etcdKvMethods.range, RangeRequest.create({ key: key('a'), revision: 1 }))))[0]).toBe(
-      rpcStatus.invalidArgument,
-    )
+    expect(await statusOf(call(etcdKvMethods.range, RangeRequest.create({ key: key('a'), revision: 2 })))).toEqual([
+      rpcStatus.outOfRange,
+      'etcdserver: mvcc: required revision is a future revision',
+    ])
     await pd.close()
   })
 

@@ -323,7 +323,10 @@ describe('member services', () => {
     expect((await send(etcdKvMethods.range, RangeRequest.create({ key }))).kvs).toMatchObject([{ key, value }])
     // A member forwards only requests that come directly from a client.
     const passedOn = send(etcdKvMethods.range, RangeRequest.create({ key }), { 'pd-redirector': 'pd-9' })
-    await expect(passedOn).rejects.toMatchObject({ status: rpcStatus.unavailable, message: 'not leader' })
+    await expect(passedOn).rejects.toMatchObject({
+      status: rpcStatus.unavailable,
+      message: 'not leader: the request was not executed',
+    })
     await group.stop()
   })
 

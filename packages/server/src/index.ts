@@ -28,7 +28,14 @@ export { JoinAddressError } from './config/join-list.ts'
 export type { ConfigKey, ConfigKeys, ConfigValues, SchemaKeyOptions } from './config/key-types.ts'
 // biome-ignore lint/performance/noReExportAll: a namespace keeps generic names such as `path` and `size` apart
 export * as keyTypes from './config/key-types.ts'
-export { type Config, type ConfigInput, type ConfigKeyName, configKeys, type IoBackend } from './config/keys.ts'
+export {
+  type Config,
+  type ConfigInput,
+  type ConfigKeyName,
+  configKeys,
+  type IoBackend,
+  tikvVersion,
+} from './config/keys.ts'
 export { ConfigChangeError, ConfigNotSavedError, type LiveConfig } from './config/live-config.ts'
 export { formatDuration, formatSize, parseDuration, parseSize } from './config/quantities.ts'
 export { raftStoreOptions } from './config/raft-options.ts'
@@ -72,5 +79,4 @@ export { MissingJoinConfigError } from './pd/node-pd.ts'
 export { PlacementDriverNode, type PlacementDriverNodeOptions } from './pd/placement-driver-node.ts'
 export { ClusterApiVersionError } from './store/cluster-api-version.ts'
 export { KeyspacesDisabledError } from './store/embedded-client.ts'
-export { tikvVersion } from './store/open-store.ts'
 export type { EmbeddedClientApi, KeyFormat, Store } from './store/store.ts'

@@ -15,6 +15,11 @@ const kinds: Record<
     accepts: [['/var/lib/x', '/var/lib/x']],
     rejects: ['', 5, true, ['a']],
   },
+  'a version': {
+    key: 'server.advertise-version',
+    accepts: ['6.1.0', '6.2.0-alpha', '7.0.1', '10.5.12-rc.1'].map((version) => [version, version]),
+    rejects: ['', '6.2', 'v6.2.0', '6.02.0', '6.0.9', '5.4.0', '6.2.0 ', 6.2],
+  },
   'a path that may be empty': {
     key: 'log.file.filename',
     accepts: [

@@ -9,10 +9,13 @@ export class PdNotLeaderError extends StrataError {
   readonly code = 'PD_NOT_LEADER'
   /** The leader, if known. */
   readonly leader: MemberInfo | undefined
-  constructor(leader: MemberInfo | undefined, options?: ErrorOptions) {
+  /** True if the change was dropped before it reached the Raft log, so it will never take effect. */
+  readonly isDropped: boolean
+  constructor(leader: MemberInfo | undefined, options?: ErrorOptions & { readonly isDropped?: boolean }) {
     // Clients match on "not leader".
     super(`not leader${leader === undefined ? '' : `: the leader is ${leader.name}`}`, options)
     this.leader = leader
+    this.isDropped = options?.isDropped ?? false
   }
 }
 

@@ -286,7 +286,7 @@ export class MemberNode {
       } catch (error) {
         if (!(error instanceof RaftProposalDroppedError)) throw error
         const isSteppingDown = this.#node.status.transferee !== 0 || !this.#node.progress.has(this.#options.id)
-        if (isSteppingDown) throw new PdNotLeaderError(undefined, { cause: error })
+        if (isSteppingDown) throw new PdNotLeaderError(undefined, { cause: error, isDropped: true })
         throw new PdBusyError('bytes of metadata changes', maxUncommittedBytes)
       }
       this.#proposals.add(this.#node.lastIndex, { term: this.#node.term, type, resolve, reject })

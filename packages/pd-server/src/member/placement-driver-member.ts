@@ -16,6 +16,7 @@ import {
 } from '@stratakv/core'
 import { resolvePdConfig } from '@stratakv/pd-scheduler/internal'
 import { isId } from '../argument-checks.ts'
+import { defaultVersion } from '../cluster-version.ts'
 import { placementDriverDepsShape, placementDriverOptionsShape } from '../open-arguments.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'
 import {
@@ -123,6 +124,8 @@ const purgeTicks = 400
  */
 export class PlacementDriverMember {
   readonly self: MemberInfo
+  /** The advertised version, without a leading `v`. */
+  readonly version: string
   /**
    * Resolves with the cause when this member has stopped permanently: its disk failed, it was removed from the group,
    * it is a copy of a running member, or the join list includes a member of another cluster.
@@ -162,6 +165,7 @@ export class PlacementDriverMember {
     this.#joinList = join
     this.#tickMs = options.tickMs ?? defaultTickMs
     this.self = createMemberInfo(directory.id, options)
+    this.version = options.version ?? defaultVersion
     this.failed = new Promise((resolve) => {
       this.#resolveFailed = resolve
     })

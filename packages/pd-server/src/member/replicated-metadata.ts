@@ -37,7 +37,7 @@ export class ReplicatedMetadata implements Metadata {
 
   async commit(changes: readonly MetadataChange[]): Promise<void> {
     const { node, leader } = this.#deps
-    if (node.activeLeaderTerm !== this.#term) throw new PdNotLeaderError(leader())
+    if (node.activeLeaderTerm !== this.#term) throw new PdNotLeaderError(leader(), { isDropped: true })
     await node.propose(changes)
   }
 

@@ -1,126 +1,103 @@
-import {
-  assert,
-  type MaybePromise,
-  type MethodBinding,
-  type MethodDefinition,
-  RpcStatusError,
-  rpcStatus,
-  unary,
-} from '@stratakv/core'
+import { assert, type MethodBinding } from '@stratakv/core'
 import { etcdClusterMethods, etcdKvMethods } from '@stratakv/proto'
 import {
   type Compare,
   Compare_CompareResult,
   Compare_CompareTarget,
-  DeleteRangeResponse,
+  type DeleteRangeRequest,
+  type DeleteRangeResponse,
   Member,
   type PutRequest,
-  PutResponse,
+  type PutResponse,
   type RangeRequest,
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
-  RangeResponse,
+  type RangeResponse,
   type RequestOp,
   type ResponseHeader,
   type ResponseOp,
+  type TxnRequest,
+  type TxnResponse,
 } from '@stratakv/proto/etcdserverpb'
-import { KeyValue } from '@stratakv/proto/mvccpb'
-import { InvalidEtcdRequestError, PdLimitError } from '../errors.ts'
-import type { EtcdComparison, EtcdKeyValue, EtcdOperation, EtcdRangeResponse, EtcdResponse } from '../etcd-kv.ts'
+import { InvalidEtcdRequestError } from '../errors.ts'
+import type {
+  EtcdComparison,
+  EtcdOperation,
+  EtcdRangeOptions,
+  EtcdRangeResponse,
+  EtcdResponse,
+  EtcdTransaction,
+  EtcdTransactionResult,
+} from '../etcd-transaction.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
-import { toStatusError } from './pd-call.ts'
+import { bindEtcd, etcdHeader, keyValueMessage } from './etcd-call.ts'
 
-/**
- * The subset of the etcd API that TiKV clients use at PD's address: MemberList at startup, and the KV RPCs. Other
- * features (leases, watches, old revisions) are rejected with an error that names the feature.
- */
+/** etcd's KV service, and MemberList, which clients call at startup. */
 export function etcdBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
+  const write = async (operation: EtcdOperation) =>
+    (await pd.etcd.transact({ comparisons: [], success: [operation], failure: [] })).responses[0]!
   return [
     bindEtcd(etcdClusterMethods.memberList, () => ({
-      header: header(pd, pd.etcd.revision),
+      header: etcdHeader(pd),
       members: [Member.create({ id: pd.memberId, name: pd.name, clientURLs: [...pd.clientUrls] })],
     })),
-    bindEtcd(etcdKvMethods.range, (request) => {
-      const { range, limit } = rangeOperation(request)
-      return rangeMessage(pd.etcd.range(range, limit), request, header(pd, pd.etcd.revision))
-    }),
-    bindEtcd(etcdKvMethods.put, async (request) => {
-      const outcome = await pd.etcd.transact({ comparisons: [], success: [putOperation(request)], failure: [] })
-      return putMessage(outcome.responses[0]!, request.prevKv, header(pd, outcome.revision))
-    }),
-    bindEtcd(etcdKvMethods.deleteRange, async (request) => {
-      const operation: EtcdOperation = { kind: 'delete', range: { key: request.key, rangeEnd: request.rangeEnd } }
-      const outcome = await pd.etcd.transact({ comparisons: [], success: [operation], failure: [] })
-      return deleteMessage(outcome.responses[0]!, request.prevKv, header(pd, outcome.revision))
-    }),
-    bindEtcd(etcdKvMethods.txn, async (request) => {
-      const outcome = await pd.etcd.transact({
-        comparisons: request.compare.map(toComparison),
-        success: request.success.map(toOperation),
-        failure: request.failure.map(toOperation),
-      })
-      const requested = outcome.succeeded ? request.success : request.failure
-      return {
-        header: header(pd, outcome.revision),
-        succeeded: outcome.succeeded,
-        responses: outcome.responses.map((response, index) =>
-          responseOp(response, requested[index]!, header(pd, outcome.revision)),
-        ),
-      }
+    bindEtcd(etcdKvMethods.range, (request) =>
+      rangeMessage(pd.etcd.range(request, request.limit, rangeOptions(request)), request, etcdHeader(pd)),
+    ),
+    bindEtcd(etcdKvMethods.put, async (request) => putMessage(pd, await write(putOperation(request)), request)),
+    bindEtcd(etcdKvMethods.deleteRange, async (range) =>
+      deleteMessage(pd, await write({ kind: 'delete', range }), range),
+    ),
+    bindEtcd(etcdKvMethods.txn, async (request) =>
+      txnMessage(pd, await pd.etcd.transact(toTransaction(request)), request),
+    ),
+    bindEtcd(etcdKvMethods.compact, async ({ revision }) => {
+      await pd.etcd.compact(revision)
+      return { header: etcdHeader(pd) }
     }),
   ]
 }
 
-function bindEtcd<Req, Res>(
-  method: MethodDefinition<Req, Res>,
-  handle: (request: Req) => MaybePromise<Res>,
-): MethodBinding {
-  return unary(method, async (request) => {
-    try {
-      return await handle(request)
-    } catch (error) {
-      if (error instanceof InvalidEtcdRequestError || error instanceof PdLimitError) {
-        throw new RpcStatusError(rpcStatus.invalidArgument, error.message, { cause: error })
-      }
-      throw toStatusError(error)
-    }
-  })
+const sortFields: Record<number, EtcdRangeOptions['sortBy']> = {
+  [RangeRequest_SortTarget.KEY]: 'key',
+  [RangeRequest_SortTarget.VERSION]: 'version',
+  [RangeRequest_SortTarget.CREATE]: 'createRevision',
+  [RangeRequest_SortTarget.MOD]: 'modRevision',
+  [RangeRequest_SortTarget.VALUE]: 'value',
 }
 
-/** Builds an etcd response header. The Raft term is always reported as 1. */
-function header(pd: EmbeddedPlacementDriver, revision: number): ResponseHeader {
-  return { clusterId: pd.id, memberId: pd.memberId, revision, raftTerm: 1 }
+function rangeOptions(request: RangeRequest): EtcdRangeOptions {
+  const { revision, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision, sortOrder } = request
+  const sortBy = sortFields[request.sortTarget]
+  if (sortBy === undefined || !Object.values(RangeRequest_SortOrder).includes(sortOrder))
+    throw new InvalidEtcdRequestError('invalid sort option')
+  // A sort target without a sort order sorts in ascending order.
+  const descending = sortOrder === RangeRequest_SortOrder.DESCEND
+  return { revision, sortBy, descending, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }
 }
 
-function rangeOperation(request: RangeRequest): Extract<EtcdOperation, { kind: 'range' }> {
-  rejectIf(request.revision > 0, 'reading an old revision')
-  rejectIf(request.minModRevision !== 0 || request.maxModRevision !== 0, 'filtering by mod revision')
-  rejectIf(request.minCreateRevision !== 0 || request.maxCreateRevision !== 0, 'filtering by create revision')
-  rejectIf(!Object.values(RangeRequest_SortOrder).includes(request.sortOrder), `sort_order ${request.sortOrder}`)
-  // Check `sort_target` even if no sort order is given, because etcd then still sorts by that field, in ascending
-  // order.
-  rejectIf(request.sortTarget !== RangeRequest_SortTarget.KEY, 'sorting by a field other than the key')
-  // For descending order, the limit is applied after the result is reversed.
-  const limit = request.sortOrder === RangeRequest_SortOrder.DESCEND ? 0 : request.limit
-  return { kind: 'range', range: { key: request.key, rangeEnd: request.rangeEnd }, limit }
+function putOperation({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): EtcdOperation {
+  return { kind: 'put', key, value, lease, ignoreValue, ignoreLease }
 }
 
-function putOperation(request: PutRequest): EtcdOperation {
-  rejectIf(request.lease !== 0n, 'leases')
-  rejectIf(request.ignoreValue || request.ignoreLease, 'ignore_value and ignore_lease')
-  return { kind: 'put', key: request.key, value: request.value }
+function toTransaction({ compare, success, failure }: TxnRequest): EtcdTransaction {
+  return {
+    comparisons: compare.map(toComparison),
+    success: success.map(toOperation),
+    failure: failure.map(toOperation),
+  }
 }
 
 function toOperation({ request }: RequestOp): EtcdOperation {
   switch (request?.case) {
     case 'requestRange':
-      return rangeOperation(request.value)
+      return { kind: 'range', range: request.value, limit: request.value.limit, options: rangeOptions(request.value) }
     case 'requestPut':
       return putOperation(request.value)
     case 'requestDeleteRange':
-      return { kind: 'delete', range: { key: request.value.key, rangeEnd: request.value.rangeEnd } }
+      return { kind: 'delete', range: request.value }
     case 'requestTxn':
-      throw new InvalidEtcdRequestError('nested transactions are not supported')
+      return { kind: 'transaction', transaction: toTransaction(request.value) }
     case undefined:
       throw new InvalidEtcdRequestError('a transaction operation has no request')
   }
@@ -133,97 +110,76 @@ const comparisonResults: Record<number, EtcdComparison['result']> = {
   [Compare_CompareResult.NOT_EQUAL]: 'not-equal',
 }
 
-const comparisonTargets: Record<number, NonNullable<Compare['targetUnion']>['case']> = {
-  [Compare_CompareTarget.VERSION]: 'version',
-  [Compare_CompareTarget.CREATE]: 'createRevision',
-  [Compare_CompareTarget.MOD]: 'modRevision',
-  [Compare_CompareTarget.VALUE]: 'value',
-  [Compare_CompareTarget.LEASE]: 'lease',
+/** Each target, with the operand of a comparison that omits it. */
+const comparisonTargets: Record<number, EtcdComparison['target']> = {
+  [Compare_CompareTarget.VERSION]: { field: 'version', value: 0 },
+  [Compare_CompareTarget.CREATE]: { field: 'createRevision', value: 0 },
+  [Compare_CompareTarget.MOD]: { field: 'modRevision', value: 0 },
+  [Compare_CompareTarget.VALUE]: { field: 'value', value: new Uint8Array(0) },
+  [Compare_CompareTarget.LEASE]: { field: 'lease', value: 0n },
 }
 
-function toComparison(compare: Compare): EtcdComparison {
-  rejectIf(compare.rangeEnd.length > 0, 'comparing a range')
+function toComparison({ key, rangeEnd, targetUnion: operand, ...compare }: Compare): EtcdComparison {
   const result = comparisonResults[compare.result]
   if (result === undefined) throw new InvalidEtcdRequestError(`unknown Compare.result value ${compare.result}`)
-  const target = compare.targetUnion
-  rejectIf(
-    target !== undefined && target.case !== comparisonTargets[compare.target],
-    `a comparison whose target (${compare.target}) does not match its operand (${target?.case})`,
-  )
-  switch (target?.case) {
-    case 'version':
-    case 'createRevision':
-    case 'modRevision':
-      return { key: compare.key, result, target: { field: target.case, value: target.value } }
-    case 'value':
-      return { key: compare.key, result, target: { field: 'value', value: target.value } }
-    case 'lease':
-      throw new InvalidEtcdRequestError('leases are not supported')
-    case undefined:
-      throw new InvalidEtcdRequestError('a comparison has no target')
+  const target = comparisonTargets[compare.target]
+  if (target === undefined) throw new InvalidEtcdRequestError(`unknown Compare.target value ${compare.target}`)
+  if (operand === undefined) return { key, rangeEnd, result, target }
+  if (operand.case !== target.field)
+    throw new InvalidEtcdRequestError(`a comparison of ${target.field} has the operand ${operand.case}`)
+  return { key, rangeEnd, result, target: { field: operand.case, value: operand.value } as EtcdComparison['target'] }
+}
+
+function txnMessage(pd: EmbeddedPlacementDriver, result: EtcdTransactionResult, request: TxnRequest): TxnResponse {
+  const requested = result.succeeded ? request.success : request.failure
+  return {
+    header: etcdHeader(pd, result.revision),
+    succeeded: result.succeeded,
+    responses: result.responses.map((response, index) => ({ response: responseOp(pd, response, requested[index]!) })),
   }
 }
 
-function responseOp(response: EtcdResponse, { request }: RequestOp, responseHeader: ResponseHeader): ResponseOp {
+function responseOp(
+  pd: EmbeddedPlacementDriver,
+  response: EtcdResponse,
+  { request }: RequestOp,
+): ResponseOp['response'] {
   switch (request?.case) {
     case 'requestRange':
       assert(response.kind === 'range', 'a range request has a range response')
-      return { response: { case: 'responseRange', value: rangeMessage(response, request.value, responseHeader) } }
+      return { case: 'responseRange', value: rangeMessage(response, request.value, etcdHeader(pd, response.revision)) }
     case 'requestPut':
-      return { response: { case: 'responsePut', value: putMessage(response, request.value.prevKv, responseHeader) } }
-    default: {
-      const withPrevious = request?.case === 'requestDeleteRange' && request.value.prevKv
-      return { response: { case: 'responseDeleteRange', value: deleteMessage(response, withPrevious, responseHeader) } }
-    }
+      return { case: 'responsePut', value: putMessage(pd, response, request.value) }
+    case 'requestDeleteRange':
+      return { case: 'responseDeleteRange', value: deleteMessage(pd, response, request.value) }
+    default:
+      assert(response.kind === 'transaction', 'a transaction has a transaction response')
+      return { case: 'responseTxn', value: txnMessage(pd, response, request!.value) }
   }
 }
 
-function rangeMessage(
-  response: EtcdRangeResponse,
-  request: RangeRequest,
-  responseHeader: ResponseHeader,
-): RangeResponse {
-  let { entries } = response
-  const { count } = response
-  if (request.sortOrder === RangeRequest_SortOrder.DESCEND) entries = [...entries].reverse()
-  if (request.limit > 0) entries = entries.slice(0, request.limit)
-  const kvs = request.countOnly ? [] : entries.map((entry) => keyValueMessage(entry, request.keysOnly))
-  return RangeResponse.create({
-    header: responseHeader,
-    kvs,
-    count,
-    more: !request.countOnly && entries.length < count,
-  })
+function rangeMessage(response: EtcdRangeResponse, request: RangeRequest, header: ResponseHeader): RangeResponse {
+  const { entries, count, more } = response
+  if (request.countOnly) return { header, kvs: [], count, more: false }
+  const kvs = entries.map((entry) => keyValueMessage(request.keysOnly ? { ...entry, value: new Uint8Array(0) } : entry))
+  return { header, kvs, count, more }
 }
 
-function putMessage(response: EtcdResponse, withPrevious: boolean, responseHeader: ResponseHeader): PutResponse {
-  const previous = response.kind === 'put' && withPrevious ? response.previous : undefined
-  return PutResponse.create({ header: responseHeader, prevKv: previous && keyValueMessage(previous, false) })
+function putMessage(pd: EmbeddedPlacementDriver, response: EtcdResponse, { prevKv }: PutRequest): PutResponse {
+  assert(response.kind === 'put', 'a put has a put response')
+  const previous = prevKv ? response.previous : undefined
+  return { header: etcdHeader(pd, response.revision), prevKv: previous && keyValueMessage(previous) }
 }
 
 function deleteMessage(
+  pd: EmbeddedPlacementDriver,
   response: EtcdResponse,
-  withPrevious: boolean,
-  responseHeader: ResponseHeader,
+  { prevKv }: DeleteRangeRequest,
 ): DeleteRangeResponse {
-  const previous = response.kind === 'delete' ? response.previous : []
-  return DeleteRangeResponse.create({
-    header: responseHeader,
-    deleted: previous.length,
-    prevKvs: withPrevious ? previous.map((entry) => keyValueMessage(entry, false)) : [],
-  })
-}
-
-function keyValueMessage(entry: EtcdKeyValue, keyOnly: boolean): KeyValue {
-  return KeyValue.create({
-    key: entry.key,
-    createRevision: entry.createRevision,
-    modRevision: entry.modRevision,
-    version: entry.version,
-    ...(keyOnly ? {} : { value: entry.value }),
-  })
-}
-
-function rejectIf(isUsed: boolean, feature: string): void {
-  if (isUsed) throw new InvalidEtcdRequestError(`not supported: ${feature}`)
+  assert(response.kind === 'delete', 'a deletion has a delete response')
+  return {
+    header: etcdHeader(pd, response.revision),
+    deleted: response.previous.length,
+    prevKvs: prevKv ? response.previous.map(keyValueMessage) : [],
+  }
 }

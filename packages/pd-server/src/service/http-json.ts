@@ -7,16 +7,13 @@ import type { Json } from './json-format.ts'
 
 /** JSON representations of PD's HTTP API. pd-ctl and dashboards depend on these field names. */
 
-/** The PD release whose API is implemented. Tools use it for feature detection. */
-export const protocolVersion = 'v6.1.0'
-
 export function memberJson(pd: EmbeddedPlacementDriver): Json {
   return {
     name: pd.name,
     member_id: pd.memberId,
     peer_urls: [],
     client_urls: [...pd.clientUrls],
-    binary_version: protocolVersion,
+    binary_version: `v${pd.version}`,
   }
 }
 

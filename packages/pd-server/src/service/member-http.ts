@@ -16,7 +16,6 @@ import { memberMethods } from '../member/member-methods.ts'
 import type { PlacementDriverMember } from '../member/placement-driver-member.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { pdRoutes } from './http.ts'
-import { protocolVersion } from './http-json.ts'
 import { idParameter } from './http-parameters.ts'
 import {
   HttpError,
@@ -95,7 +94,11 @@ function memberRoutes(member: PlacementDriverMember, { rpc }: MemberHttpDeps): R
     health,
     ping,
     { method: 'GET', path: '/members', handle: () => membersJson(member) },
-    { method: 'GET', path: '/leader', handle: () => (member.leader === undefined ? null : memberJson(member.leader)) },
+    {
+      method: 'GET',
+      path: '/leader',
+      handle: () => (member.leader === undefined ? null : memberJson(member.leader, member.version)),
+    },
     {
       method: 'POST',
       path: '/leader/resign',
@@ -139,23 +142,23 @@ async function applyChange(change: Promise<void>, successMessage: string): Promi
 }
 
 function membersJson(member: PlacementDriverMember): Json {
-  const leader = member.leader && memberJson(member.leader)
+  const leader = member.leader && memberJson(member.leader, member.version)
   return {
     header: { cluster_id: member.clusterId ?? 0n },
-    members: member.members.map(memberJson),
+    members: member.members.map((each) => memberJson(each, member.version)),
     leader,
     etcd_leader: leader,
   }
 }
 
-function memberJson({ id, name, clientUrls }: GroupMember): Json {
+function memberJson({ id, name, clientUrls }: GroupMember, version: string): Json {
   // Members communicate over their client URLs, so those are also reported as the peer URLs.
   return {
     name,
     member_id: id,
     peer_urls: [...clientUrls],
     client_urls: [...clientUrls],
-    binary_version: protocolVersion,
+    binary_version: `v${version}`,
   }
 }
 

@@ -1,5 +1,5 @@
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
-import { memberJson, protocolVersion } from './http-json.ts'
+import { memberJson } from './http-json.ts'
 import { HttpError, type Route } from './http-routes.ts'
 
 /**
@@ -32,14 +32,14 @@ export function memberRoutes(pd: EmbeddedPlacementDriver): Route[] {
     {
       method: 'GET',
       path: '/version',
-      handle: () => ({ version: protocolVersion, build_time: '', hash: '', branch: 'stratakv' }),
+      handle: () => ({ version: `v${pd.version}`, build_time: '', hash: '', branch: 'stratakv' }),
     },
     {
       method: 'GET',
       path: '/status',
       handle: () => ({
         build_ts: '',
-        version: protocolVersion,
+        version: `v${pd.version}`,
         git_hash: '',
         start_timestamp: Math.floor(pd.startedAtMs / 1000),
       }),

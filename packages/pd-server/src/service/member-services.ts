@@ -3,6 +3,7 @@ import {
   is,
   type MethodBinding,
   type Rpc,
+  type RpcCall,
   RpcStatusError,
   type RpcStream,
   rpcStatus,
@@ -17,18 +18,21 @@ import { isPdMember } from '../argument-checks.ts'
 import type { MemberInfo } from '../member/member-info.ts'
 import type { PlacementDriverMember } from '../member/placement-driver-member.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
-import { forwardToLeader, isForwarded } from './etcd-forwarding.ts'
+import { EtcdForwarder, isForwarded } from './etcd-forwarding.ts'
 import { type PdServicesDeps, pdBindings, pdServices } from './services.ts'
 
 export interface MemberServicesDeps extends PdServicesDeps {
-  /** Transport to the other members. */
+  /**
+   * Transport for forwarding etcd calls to the leader. It should not share its connections with the member's Raft
+   * messages, which slow watchers could otherwise delay.
+   */
   readonly rpc: Rpc
 }
 
 /**
  * All RPCs served at one member's address: those of {@link pdServices}, plus the internal member-to-member RPCs.
  *
- * Every member reports who the leader is. Everything else is served only by the leader. Followers forward etcd KV
+ * Every member reports who the leader is. Everything else is served only by the leader. Followers forward etcd
  * requests to the leader and reject the rest with UNAVAILABLE and the message `not leader`, which makes clients
  * rediscover the leader. Open streams fail in the same way when the leader steps down.
  */
@@ -56,6 +60,7 @@ function notLeaderError(): RpcStatusError {
 class LeaderDispatcher {
   readonly #member: PlacementDriverMember
   readonly #deps: MemberServicesDeps
+  readonly #forwarder: EtcdForwarder
   readonly #streams = new Set<LeaderStream>()
   #driver: EmbeddedPlacementDriver | undefined
   #bindings = new Map<string, MethodBinding>()
@@ -63,6 +68,7 @@ class LeaderDispatcher {
   constructor(member: PlacementDriverMember, deps: MemberServicesDeps) {
     this.#member = member
     this.#deps = deps
+    this.#forwarder = new EtcdForwarder(member, deps)
     member.subscribe(() => {
       const { current } = member
       for (const stream of this.#streams) if (stream.driver !== current) stream.failNotLeader()
@@ -71,16 +77,16 @@ class LeaderDispatcher {
 
   bind({ style, method }: MethodBinding): MethodBinding {
     if (style === 'unary') {
-      return unary(method, (request, call) => {
-        if (this.#member.current === undefined && isForwarded(method)) {
-          return forwardToLeader(this.#member, this.#deps.rpc, method, request, call)
-        }
-        const { binding } = this.#findBinding(method.path)
-        return (binding as MethodBinding & { style: 'unary' }).handle(request, call)
-      })
+      const runLocally = (request: unknown, call: RpcCall) =>
+        (this.#findBinding(method.path).binding as MethodBinding & { style: 'unary' }).handle(request, call)
+      if (!isForwarded(method)) return unary(method, runLocally)
+      return unary(method, (request, call) =>
+        this.#forwarder.unary(method, request, call, () => runLocally(request, call)),
+      )
     }
     return streaming(method, (stream) => {
       try {
+        if (this.#member.current === undefined && isForwarded(method)) return this.#forwarder.stream(method, stream)
         const { binding, driver } = this.#findBinding(method.path)
         const leaderStream = new LeaderStream(stream, driver, () => this.#streams.delete(leaderStream))
         this.#streams.add(leaderStream)

@@ -2,7 +2,9 @@ import { type Clock, checkArgument, is, type MethodBinding, type Telemetry } fro
 import { isEmbeddedPlacementDriver } from '../argument-checks.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { clusterBindings } from './cluster-methods.ts'
+import { etcdLeaseBindings } from './etcd-lease-methods.ts'
 import { etcdBindings } from './etcd-methods.ts'
+import { etcdWatchBinding } from './etcd-watch.ts'
 import { gcBindings } from './gc-methods.ts'
 import { regionHeartbeatBinding, reportBucketsBinding } from './heartbeat-streams.ts'
 import { keyspaceBindings } from './keyspace-methods.ts'
@@ -41,5 +43,7 @@ export function pdBindings(pd: EmbeddedPlacementDriver, deps: PdServicesDeps): M
     ...keyspaceBindings(pd),
     ...metaStorageBindings(pd),
     ...etcdBindings(pd),
+    ...etcdLeaseBindings(pd),
+    etcdWatchBinding(pd, deps.clock),
   ]
 }

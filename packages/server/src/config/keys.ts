@@ -24,6 +24,12 @@ import { raftKeys } from './raft-keys.ts'
 import { rocksdbKeys } from './rocksdb-keys.ts'
 import { splitKeys } from './split-keys.ts'
 
+/** The TiKV release that StrataKV implements, and the default of `server.advertise-version`. */
+export const tikvVersion = '6.1.0'
+
+/** A semantic version without build metadata, from 6.1 on. */
+const versionPattern = /^(6\.[1-9]\d?|([7-9]|[1-9]\d)\.[1-9]?\d)\.[1-9]?\d(-[a-z]{1,16}(\.[1-9]?\d)?)?$/
+
 /** Values of `storage.io-backend`. */
 export type IoBackend = 'auto' | 'node' | 'native' | 'native-direct' | 'native-uring'
 
@@ -83,6 +89,11 @@ export const configKeys = {
       whenEmpty: 'server.status-addr',
     },
   ),
+  'server.advertise-version': schema<string>(v.pipe(v.string(), v.regex(versionPattern)), {
+    default: tikvVersion,
+    doc: 'The version that the store and the embedded PD report, for tools that check it. It adds no features. Set the same value on all nodes. TiKV does not have this key.',
+    expected: 'a version from 6.1 on, such as "6.2.0" or "6.5.0-alpha"',
+  }),
   'server.labels': labels(
     'Topology labels of the store, for example { zone = "a", host = "b1" }. With replication.location-labels, PD spreads the replicas of a region across locations. Removing a label here does not remove it from PD: use pd-ctl for that.',
   ),

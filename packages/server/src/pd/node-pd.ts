@@ -13,6 +13,7 @@ import {
   withComponent,
 } from '@stratakv/core'
 import { awaitPlacementDriver, healthService, PdConnection } from '@stratakv/grpc'
+import { grpcRpc } from '@stratakv/grpc/channel'
 import { createMemoryRaftLog } from '@stratakv/memory'
 import {
   type EmbeddedPlacementDriver,
@@ -131,7 +132,9 @@ async function openMember(runtime: NodeRuntime, ports: Ports, directory: string)
   runtime.pd.leader = () => member.current
   const forward = createLeaderForwarder({ name: member.self.name, ...clientTlsOptions(config) })
   addHttpApi(runtime, memberHttp(member, { rpc, forward }))
-  const address = await listen(runtime, ports, memberServices(member, { ...deps, rpc }), stack)
+  // Forwarded etcd calls get their own connections, so that many or slow watchers cannot delay Raft messages.
+  const etcdRpc = runtime.parts.rpc === undefined ? stack.use(grpcRpc(deps, clientTlsOptions(config))) : rpc
+  const address = await listen(runtime, ports, memberServices(member, { ...deps, rpc: etcdRpc }), stack)
   if (config['embedded-pd.peer-addr'] !== '') await ports.listen('peer', member.methods, stack)
   // The store always reaches the PD leader through the PD client, even if the leader is in this process.
   return {
@@ -148,6 +151,7 @@ function pdArguments(runtime: NodeRuntime, directory: string) {
     directory,
     ...(config['embedded-pd.name'] && { name: config['embedded-pd.name'] }),
     clientUrls: [clientUrl(runtime, config['embedded-pd.addr'])],
+    version: config['server.advertise-version'],
     placement: pdConfigOverrides(config),
     keyVisualizer: { columnMs: config['embedded-pd.key-visualizer-interval'] },
     schedulers: runtime.options.schedulers ?? [],

@@ -51,9 +51,6 @@ import { checkMigration, claimClusterApiVersion, publishClusterApiVersion } from
 import { EmbeddedClient } from './embedded-client.ts'
 import type { KeyFormat, Store } from './store.ts'
 
-/** The TiKV version reported to clients, which use it for feature detection. */
-export const tikvVersion = '6.1.0'
-
 /** Maximum size of one write that persists in-memory locks before a leader transfer or merge. */
 const maxHandoverWriteBytes = KiB(512)
 
@@ -191,7 +188,7 @@ async function join(
     address: config['server.advertise-addr'] || config['server.addr'],
     peerAddress: '',
     statusAddress: config['server.advertise-status-addr'] || config['server.status-addr'],
-    version: tikvVersion,
+    version: config['server.advertise-version'],
     gitHash: '',
     state: 'up',
     labels: Object.entries(config['server.labels']).map(([key, value]) => ({ key, value })),
