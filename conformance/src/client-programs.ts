@@ -14,9 +14,15 @@ export type ProgramName =
   | 'raftEngine02'
   /** The same program, built with the latest raft-engine crate. */
   | 'raftEngine04'
+  /** The etcd server, unmodified. */
+  | 'etcd'
+  /** etcd's command-line client, unmodified. */
+  | 'etcdctl'
+  /** Our test program, built with etcd's Go client and its `concurrency` package. */
+  | 'etcdConcurrency'
 
 /** A toolchain that a suite needs. */
-export type Language = 'go' | 'rust' | 'java' | 'raft-engine'
+export type Language = 'go' | 'rust' | 'java' | 'raft-engine' | 'etcd'
 
 /** An executable, and the arguments that precede the test program's own arguments. */
 export interface ClientProgram {

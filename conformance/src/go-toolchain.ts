@@ -46,3 +46,21 @@ export const goToolchain: Toolchain = {
     }
   },
 }
+
+/** Builds etcd's programs, which only the etcd suites need. */
+export const etcdToolchain: Toolchain = {
+  language: 'etcd',
+  installHint: 'install Go 1.26 to run etcd, etcdctl and the Go client of etcd',
+  find: findGo,
+  async build(conformanceDir) {
+    const build = async (packagePath: string, name: string): Promise<ClientProgram> => ({
+      command: await buildGo(join(conformanceDir, 'etcd'), packagePath, join(conformanceDir, '.bin', name)),
+      args: [],
+    })
+    return {
+      etcd: await build('go.etcd.io/etcd/server/v3', 'etcd'),
+      etcdctl: await build('go.etcd.io/etcd/etcdctl/v3', 'etcdctl'),
+      etcdConcurrency: await build('.', 'etcd-concurrency'),
+    }
+  },
+}

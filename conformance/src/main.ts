@@ -5,7 +5,9 @@ import { apiVersionSuites } from './api-version-suites.ts'
 import { ProgramFailedError } from './child-program.ts'
 import { type BuiltPrograms, ClientPrograms, type Language, type Toolchain } from './client-programs.ts'
 import { clientSuites, type Suite } from './client-suites.ts'
-import { goToolchain } from './go-toolchain.ts'
+import { etcdClientSuite } from './etcd/clients.ts'
+import { etcdDifferentialSuite } from './etcd/differential.ts'
+import { etcdToolchain, goToolchain } from './go-toolchain.ts'
 import { javaToolchain } from './java-toolchain.ts'
 import { killSuites } from './kill-loop.ts'
 import { leaderKillSuites } from './leader-kills.ts'
@@ -34,10 +36,12 @@ const suites: readonly Suite[] = [
   ...plannedRestartSuites,
   ...onlineMigrationSuites,
   ...raftEngineSuites,
+  etcdClientSuite,
+  etcdDifferentialSuite,
 ]
 
 const conformanceDir = fileURLToPath(new URL('..', import.meta.url))
-const toolchains: readonly Toolchain[] = [goToolchain, rustToolchain, javaToolchain, raftEngineToolchain]
+const toolchains: readonly Toolchain[] = [goToolchain, rustToolchain, javaToolchain, raftEngineToolchain, etcdToolchain]
 
 /**
  * Number of suites that run concurrently with `--fast`. Concurrency helps because clients mostly wait for timeouts,
@@ -49,7 +53,7 @@ const usage = `npm run test:clients -- [--fast | --long] [--only NAME]... [--see
   --fast   the mode that test:all uses: skips slow suites, such as the SIGKILL tests of the Rust and Java clients
            (which run by default), runs two suites at a time, and does not check latencies
   --long   100,000 records, a transactional run of more than 150 s, ten kills and ten rounds of restarts
-  --seed   random seed of the raft-engine suite; a failure prints it
+  --seed   random seed of the raft-engine and etcd-differential suites; a failure prints it
   --records  number of keys in online-migration-commit and online-migration-rollback, by default 10,000, or 1,000,000 with --long
   --only   ${suites.map((suite) => suite.name).join(', ')}`
 
