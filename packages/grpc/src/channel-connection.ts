@@ -1,5 +1,6 @@
+import { lookup } from 'node:dns/promises'
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
-import { connect as connectTcp, type Socket } from 'node:net'
+import { connect as connectTcp, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import {
   type Clock,
@@ -23,6 +24,8 @@ export interface ConnectionDeps {
   readonly clock: Clock
   readonly random: Random
   readonly security: ChannelSecurity | undefined
+  /** Resolves a host name again while it is connected. Default: the system's resolver. */
+  readonly resolve?: (host: string) => Promise<readonly { readonly address: string }[]>
 }
 
 export interface ConnectionOptions {
@@ -52,6 +55,7 @@ export class ChannelConnection {
   #failureCount = 0
   #lastFailure: unknown
   #keepalive: Timer | undefined
+  #isResolving = false
   #isClosed = false
 
   constructor(deps: ConnectionDeps, options: ConnectionOptions, address: string) {
@@ -186,6 +190,23 @@ export class ChannelConnection {
   }
 
   /**
+   * Destroys the connection if its host name now stands for other IP addresses. Containers return under the same name
+   * with a new address, and DNS caches lag behind. The old address may then belong to another node, which responds to
+   * pings, so nothing else would ever close a connection to that wrong node.
+   */
+  async #closeIfMoved(session: ClientHttp2Session, { remoteAddress }: Socket): Promise<void> {
+    const { host } = splitAddress(this.#address)
+    if (isIP(host) !== 0 || this.#isResolving) return
+    const { resolve = (name: string) => lookup(name, { all: true }) } = this.#deps
+    this.#isResolving = true
+    // A DNS outage must not close connections that work.
+    const found = await resolve(host).catch(() => [])
+    this.#isResolving = false
+    if (found.length > 0 && found.every(({ address }) => address !== remoteAddress))
+      session.destroy(new RpcStatusError(rpcStatus.unavailable, `${host} no longer resolves to ${remoteAddress}`))
+  }
+
+  /**
    * Pings an idle connection and destroys it if the ping times out, because a server that crashed or is partitioned
    * away does not close its connections.
    */
@@ -197,6 +218,7 @@ export class ChannelConnection {
       // On a busy event loop, this check can run after the session is destroyed but before its `close` event. Calling
       // `ping` would then throw.
       if (session.destroyed) return
+      void this.#closeIfMoved(session, socket)
       if (socket.bytesRead !== bytesRead) {
         bytesRead = socket.bytesRead
         this.#keepalive = clock.after(keepaliveIntervalMs, check)
