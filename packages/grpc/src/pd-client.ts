@@ -33,6 +33,7 @@ import {
   type StoreId,
   type StoreMeta,
   type StoreStats,
+  type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
 import {
@@ -76,6 +77,8 @@ export interface PdClientDeps {
   readonly rpc: Rpc
   readonly clock: Clock
   readonly random: Random
+  /** Receives the latency of TSO requests. Default: no metrics. */
+  readonly telemetry?: Telemetry | undefined
   /**
    * Called whenever a call is about to fail because its retry budget is exhausted. If it returns true, the call is
    * retried instead.
@@ -122,6 +125,7 @@ const validDeps = is.having<PdClientDeps>({
   rpc: is.rpc,
   clock: is.clock,
   random: is.random,
+  telemetry: is.optional(is.telemetry),
   keepRetrying: is.optional(is.function),
   onClusterMismatch: is.optional(is.function),
 })

@@ -7,6 +7,7 @@ import {
   loggerCheck,
   type Random,
   type Rpc,
+  type Telemetry,
   withComponent,
 } from '@stratakv/core'
 import { PdClient, type PdClientOptions, PdUnavailableError, validEndpoints } from './pd-client.ts'
@@ -20,6 +21,7 @@ export interface AwaitPlacementDriverDeps {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
+  readonly telemetry?: Telemetry
 }
 
 /**
@@ -76,6 +78,7 @@ export class PdConnection {
         rpc,
         clock,
         random,
+        telemetry: deps.telemetry,
         keepRetrying: (error) => {
           const startup = this.#startup
           if (startup === undefined || startup.isCancelled()) return false

@@ -2,6 +2,7 @@ import {
   type Clock,
   ClosedError,
   composeTimestamp,
+  type Histogram,
   type Instant,
   logicalCount,
   type Random,
@@ -9,6 +10,7 @@ import {
   type RpcCallStream,
   RpcStatusError,
   rpcStatus,
+  type Telemetry,
   type Timer,
   type Timestamp,
 } from '@stratakv/core'
@@ -57,6 +59,7 @@ export interface TsoClientDeps {
   readonly clock: Clock
   readonly random: Random
   readonly members: PdMembers
+  readonly telemetry?: Telemetry | undefined
   readonly keepRetrying?: (error: PdUnavailableError) => boolean
 }
 
@@ -75,6 +78,7 @@ export interface TsoClientOptions {
 export class TsoClient {
   readonly #deps: TsoClientDeps
   readonly #options: TsoClientOptions
+  readonly #durations: Histogram | undefined
   readonly #unsubscribe: () => void
   #waiting: Waiter[] = []
   #inFlight: Batch[] = []
@@ -91,6 +95,11 @@ export class TsoClient {
   constructor(deps: TsoClientDeps, options: TsoClientOptions) {
     this.#deps = deps
     this.#options = options
+    this.#durations = deps.telemetry?.histogram({
+      name: 'pd_client_request_handle_requests_duration_seconds',
+      help: 'Round-trip time of a request to PD for a batch of timestamps',
+      labels: ['type'],
+    })
     this.#unsubscribe = deps.members.onLeaderChange((leader) => {
       // A partitioned or paused leader may keep its stream open for a long time.
       if (this.#stream !== undefined && this.#stream.leader !== leader)
@@ -213,6 +222,7 @@ export class TsoClient {
       this.#onFailure(new PdProtocolError(header?.error?.message ?? 'TSO response does not match its request'))
       return
     }
+    this.#durations?.observe((this.#deps.clock.now() - batch.sentAt) / 1000, 'tso')
     const last = composeTimestamp(timestamp.physical, timestamp.logical)
     let cursor = last - BigInt(count)
     if (cursor < this.#lastTimestamp) {

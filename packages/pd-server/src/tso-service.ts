@@ -44,6 +44,8 @@ export class TsoService {
   readonly #windowEndGauge: Gauge
   readonly #gapGauge: Gauge
   readonly #waiters: Waiter[] = []
+  /** The wall clock at the last allocation, to detect that it has stepped backward. */
+  #lastUnixMs = 0
   #serving = false
   #saving: Promise<void> | undefined
   #closed = false
@@ -53,6 +55,8 @@ export class TsoService {
     this.#deps = deps
     const { telemetry } = deps
     this.#events = telemetry.counter({ name: 'pd_tso_events', help: 'Timestamp allocator events.', labels: ['type'] })
+    // PD's alert looks for a change, so the series must exist before the first event.
+    this.#events.add(0, 'system_time_slow')
     this.#windowEndGauge = telemetry.gauge({
       name: 'pd_cluster_tso',
       help: 'End of the last persisted TSO window, in Unix ms.',
@@ -120,7 +124,10 @@ export class TsoService {
   #allocateNow(count: number): TsoResult {
     const { clock, checkLeadership } = this.#deps
     checkLeadership()
-    return this.#allocator.allocate(clock.unixMs(), clock.now(), count)
+    const unixMs = clock.unixMs()
+    if (unixMs < this.#lastUnixMs) this.#events.add(1, 'system_time_slow')
+    this.#lastUnixMs = unixMs
+    return this.#allocator.allocate(unixMs, clock.now(), count)
   }
 
   async #serveWaiters(): Promise<void> {

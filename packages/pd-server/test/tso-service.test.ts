@@ -19,6 +19,22 @@ function service() {
 }
 
 describe('timestamp service', () => {
+  it('counts each backward step of the wall clock as system_time_slow', async () => {
+    const clock = simulatedClock({ unixMs: 10_000 })
+    let [unixMs, stepCount] = [10_000, 0]
+    const add = (amount: number, type: string) => {
+      if (type === 'system_time_slow') stepCount += amount
+    }
+    const tso = new TsoService(new TsoAllocator(defaultTsoOptions, 0, unixMs, 0), {
+      clock: { now: () => clock.now(), after: (ms, run) => clock.after(ms, run), unixMs: () => unixMs },
+      telemetry: { ...noTelemetry(), counter: () => ({ add }) },
+      saveWindow: async () => {},
+      checkLeadership: () => {},
+    })
+    for (unixMs of [10_000, 10_001, 9000, 9000, 9001]) await tso.allocate(1)
+    expect(stepCount).toBe(1)
+  })
+
   it('responds immediately while the window lasts, and renews it in the background', async () => {
     const { tso, clock, saves } = service()
     const first = tso.allocate(1)

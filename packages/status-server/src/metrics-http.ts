@@ -13,13 +13,16 @@ const expositionContentType = 'text/plain; version=0.0.4; charset=utf-8'
  * @param updateMetrics called before each response
  */
 export function metricsRoute(
-  { clock, telemetry, pdLeader }: Pick<ModuleContext, 'clock' | 'telemetry' | 'pdLeader'>,
+  { clock, config, telemetry, pdLeader }: Pick<ModuleContext, 'clock' | 'config' | 'telemetry' | 'pdLeader'>,
   updateMetrics: () => void,
 ): ModuleRoute {
   const render = async (): Promise<HttpResponse> => {
     updateMetrics()
     const pd = pdLeader()
     const clusterTelemetry = prometheusTelemetry({ clock }, { processMetrics: false })
+    // PD's alerts on the cluster metrics apply only where this is 1.
+    const isLeader = { name: 'etcd_server_is_leader', help: '1 if the PD member in this process is the leader' }
+    if (config.current['pd.endpoints'].length === 0) clusterTelemetry.gauge(isLeader).set(Number(pd !== undefined))
     if (pd?.bootstrapped) await updateClusterMetrics(pd, clusterTelemetry)
     const texts = [await telemetry.exposition(), await clusterTelemetry.exposition()]
     return {

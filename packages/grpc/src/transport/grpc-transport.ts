@@ -1,12 +1,14 @@
 import { setMaxListeners } from 'node:events'
 import {
   type Clock,
+  type Counter,
   checkArgument,
   type Instant,
   is,
   type MemoryUsage,
   type MethodBinding,
   MiB,
+  noTelemetry,
   type Random,
   type RegionId,
   type Rpc,
@@ -18,6 +20,7 @@ import {
   type SnapshotOutcome,
   type StoreId,
   streaming,
+  type Telemetry,
   type Transport,
   type TransportCounts,
   type TransportReceiver,
@@ -37,6 +40,8 @@ export interface GrpcTransportDeps {
   readonly rpc: Rpc
   readonly clock: Clock
   readonly random: Random
+  /** Default: no metrics. */
+  readonly telemetry?: Telemetry
   /** Resolves a store's `host:port` through PD. Called for each new connection. Rejects if the address is unknown. */
   readonly resolve: (storeId: StoreId) => Promise<string>
   /**
@@ -84,6 +89,7 @@ const validDeps = is.having<GrpcTransportDeps>({
   rpc: is.rpc,
   clock: is.clock,
   random: is.random,
+  telemetry: is.optional(is.telemetry),
   resolve: is.function,
   onError: is.optional(is.function),
   onShutdown: is.optional(is.function),
@@ -131,6 +137,8 @@ export class GrpcTransport implements Transport {
   readonly #unreported = new Set<StoreId>()
   readonly #incomingCalls = new Set<{ fail(): void }>()
   readonly #closeController = new AbortController()
+  readonly #failures: Counter
+  readonly #overflows: Counter
   #receiver: TransportReceiver | undefined
   #sendingCount = 0
   #receivingCount = 0
@@ -142,6 +150,19 @@ export class GrpcTransport implements Transport {
     checkArgument('options', options, validOptions)
     this.storeId = options.storeId
     this.#deps = deps
+    const { telemetry = noTelemetry() } = deps
+    this.#failures = telemetry.counter({
+      name: 'tikv_server_report_failure_msg_total',
+      help: 'Raft messages that were dropped because their store was unreachable',
+      labels: ['type', 'store_id'],
+    })
+    this.#overflows = telemetry.counter({
+      name: 'tikv_channel_full_total',
+      help: 'Raft messages that were dropped because the queue for their store was full',
+      labels: ['type'],
+    })
+    // Prometheus sees an increase only in a series that existed before.
+    this.#overflows.add(0, 'raft_client')
     this.#clusterId = options.clusterId
     this.#connectionOptions = {
       maxQueueCount: options.maxQueueCount ?? 8192,
@@ -246,8 +267,10 @@ export class GrpcTransport implements Transport {
         onSent: (count) => {
           this.#sentCount += count
         },
-        onDropped: (count) => {
+        onDropped: (count, reason) => {
           this.#droppedCount += count
+          if (reason === 'unreachable') this.#failures.add(count, reason, `${to}`)
+          if (reason === 'full') this.#overflows.add(count, 'raft_client')
         },
         onDown: (error, openMs, isFirstFailure) => {
           // Report each restart of a store, even in quick succession, but rate-limit reports for a store that closes

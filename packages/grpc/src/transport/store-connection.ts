@@ -20,7 +20,7 @@ export interface StoreConnectionDeps {
   /** Current address of a store, `host:port`. Rejects when it is unknown. */
   readonly resolve: (storeId: StoreId) => Promise<string>
   readonly onSent: (count: number) => void
-  readonly onDropped: (count: number) => void
+  readonly onDropped: (count: number, reason: 'full' | 'unreachable' | 'closed') => void
   /**
    * Called when the connection fails. `openMs` is how long the stream was open, or 0 if it never opened. Messages are
    * dropped until the backoff ends. `isFirstFailure` marks the first failure since the connection was last healthy.
@@ -83,7 +83,7 @@ export class StoreConnection {
     const isFull = this.#queue.length >= maxQueueCount || this.#queuedBytes + message.length > maxQueueBytes
     // An empty queue accepts a message of any length.
     if (this.#state === 'backoff' || this.#state === 'closed' || (isFull && this.#queue.length > 0)) {
-      this.#deps.onDropped(1)
+      this.#deps.onDropped(1, this.#dropReason)
       return false
     }
     this.#queue.push(message)
@@ -204,8 +204,12 @@ export class StoreConnection {
     }
   }
 
+  get #dropReason() {
+    return this.#state === 'closed' ? 'closed' : this.#state === 'backoff' ? 'unreachable' : 'full'
+  }
+
   #dropAll(): void {
-    if (this.#queue.length > 0) this.#deps.onDropped(this.#queue.length)
+    if (this.#queue.length > 0) this.#deps.onDropped(this.#queue.length, this.#dropReason)
     this.#queue = []
     this.#queuedBytes = 0
   }

@@ -30,6 +30,8 @@ import type { MetadataEntries } from './snapshot-transfer.ts'
 export interface MemberNodeDeps {
   readonly clock: Clock
   readonly random: Random
+  /** Called with the duration of each synced write to the Raft log. */
+  readonly onLogSynced?: (durationMs: number) => void
   /** The state machine. Its file stores the applied index atomically with the applied data. */
   readonly store: MetadataStore
   readonly log: MemberRaftLog
@@ -331,9 +333,15 @@ export class MemberNode {
     }
     const pending: PendingReady = { ready, isDurable: false }
     this.#unpersisted.push(pending)
-    const written = this.#deps.log.write(ready)
+    const { clock, log, onLogSynced } = this.#deps
+    const startedAt = clock.now()
+    const written = log.write(ready)
+    const onWritten = () => {
+      onLogSynced?.(clock.now() - startedAt)
+      this.#onPersisted(pending)
+    }
     if (written === undefined) this.#onPersisted(pending)
-    else this.#writes.add(written.then(() => this.#onPersisted(pending)))
+    else this.#writes.add(written.then(onWritten))
     for (const entry of committedEntries) this.#writes.add(this.#apply(entry))
   }
 

@@ -9,6 +9,8 @@ export interface MemberRaftClientDeps {
   /** Returns the header for a request to a member. If it returns `undefined`, the messages are dropped. */
   readonly createHeader: (id: MemberId) => MemberRequestHeader | undefined
   readonly getMemberInfo: (id: MemberId) => MemberInfo | undefined
+  /** Starts timing a request to a member, and returns the function to call when it has responded. */
+  readonly timeRequest: (id: MemberId) => () => void
   /** Called when messages to a member may have been lost. */
   readonly onUnreachable: (id: MemberId) => void
   /** Called when another member reports that this one was removed, or is a copy. */
@@ -88,10 +90,12 @@ export class MemberRaftClient {
     address: string,
     request: MemberRequestHeader & { readonly messages: readonly Uint8Array[] },
   ) {
-    const { rpc, onUnreachable, onRejected } = this.#deps
+    const { rpc, timeRequest, onUnreachable, onRejected } = this.#deps
+    const onResponse = timeRequest(id)
     try {
       const call = rpc.unary(address, memberMethods.step, request, { timeoutMs: this.#options.timeoutMs })
       const response: MemberResponse = isPromise(call) ? await call : call
+      onResponse()
       if ((response.isRemoved || response.activeAt !== undefined) && !this.#isClosed) onRejected(response)
     } catch {
       // Any process may be listening at that address, so even a malformed response is treated as an unreachable member

@@ -1,4 +1,13 @@
-import { type MaybePromise, type MethodBinding, type Rpc, RpcStatusError, rpcStatus, unary } from '@stratakv/core'
+import {
+  type Clock,
+  type MaybePromise,
+  type MethodBinding,
+  type Rpc,
+  RpcStatusError,
+  rpcStatus,
+  type Telemetry,
+  unary,
+} from '@stratakv/core'
 import type { Message, Snapshot } from '@stratakv/raft'
 import { decodeMessage, RaftCodecError } from '@stratakv/raft/wire'
 import type { MetadataStore } from '../metadata-store.ts'
@@ -14,6 +23,8 @@ import { IncomingSnapshots, type MetadataEntries, sendSnapshot } from './snapsho
 
 export interface MemberTransportDeps {
   readonly rpc: Rpc
+  readonly clock: Clock
+  readonly telemetry: Telemetry
   readonly self: MemberInfo
   readonly store: MetadataStore
   readonly node: () => MemberNode
@@ -42,11 +53,20 @@ export class MemberTransport {
   constructor(deps: MemberTransportDeps, options: MemberTransportOptions) {
     this.#deps = deps
     this.#options = options
+    const roundTrips = deps.telemetry.histogram({
+      name: 'etcd_network_peer_round_trip_time_seconds',
+      help: 'Round-trip time of Raft messages to another PD member, by its id in hexadecimal',
+      labels: ['To'],
+    })
     this.#raftClient = new MemberRaftClient(
       {
         rpc: deps.rpc,
         createHeader: (id) => this.#createHeader(id),
         getMemberInfo: (id) => deps.addresses.get(id),
+        timeRequest(id) {
+          const sentAt = deps.clock.now()
+          return () => roundTrips.observe((deps.clock.now() - sentAt) / 1000, id.toString(16))
+        },
         onUnreachable: (id) => deps.node().reportUnreachable(id),
         onRejected: deps.onRejected,
       },

@@ -183,6 +183,8 @@ export class PlacementDriverMember {
     )
     this.#transport = new MemberTransport(
       {
+        clock: deps.clock,
+        telemetry: deps.telemetry,
         rpc: deps.rpc,
         self: this.self,
         store: directory.store,
@@ -396,6 +398,10 @@ export class PlacementDriverMember {
     const { store } = this.#directory
     const applyState = readApplyState(store)
     const log = await MemberRaftLog.open(logEngine, applyState, () => this.#transport.takeSnapshot())
+    const syncs = this.#deps.telemetry.histogram({
+      name: 'etcd_disk_wal_fsync_duration_seconds',
+      help: "Duration of a synced write to the PD member's Raft log",
+    })
     this.#node = new MemberNode(
       {
         clock,
@@ -405,6 +411,7 @@ export class PlacementDriverMember {
         applyState,
         send: (message) => this.#transport.send(message),
         flush: () => this.#transport.flush(),
+        onLogSynced: (durationMs) => syncs.observe(durationMs / 1000),
         onChange: () => this.#scheduleRefresh(),
         onFailed: (error) => this.#fail(error),
       },

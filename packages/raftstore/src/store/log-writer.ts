@@ -1,4 +1,5 @@
 import type { RaftLogChange, RaftLogEngine, RegionId } from '@stratakv/core'
+import type { RaftStoreMetrics } from './raft-store-metrics.ts'
 
 export interface LogWriterOptions {
   /**
@@ -7,6 +8,7 @@ export interface LogWriterOptions {
    * finishes. The event loop is not blocked.
    */
   readonly poolSize: number
+  readonly metrics?: RaftStoreMetrics
 }
 
 export interface LogWriterEvents {
@@ -45,6 +47,7 @@ interface Batch {
 export class LogWriter {
   readonly #engine: RaftLogEngine
   readonly #poolSize: number
+  readonly #metrics: RaftStoreMetrics | undefined
   readonly #events: LogWriterEvents
   #next: Batch = emptyBatch()
   /** Oldest first. */
@@ -52,9 +55,10 @@ export class LogWriter {
   #waiters: (() => void)[] = []
   #hasFailed = false
 
-  constructor(engine: RaftLogEngine, { poolSize }: LogWriterOptions, events: LogWriterEvents) {
+  constructor(engine: RaftLogEngine, { poolSize, metrics }: LogWriterOptions, events: LogWriterEvents) {
     this.#engine = engine
     this.#poolSize = poolSize
+    this.#metrics = metrics
     this.#events = events
   }
 
@@ -119,12 +123,14 @@ export class LogWriter {
   async #write(batch: Batch): Promise<void> {
     try {
       const { changes, splitPoints } = batch
+      const startedAt = this.#metrics?.now() ?? 0
       if (splitPoints.length === 0) await this.#engine.write(changes, { sync: true })
       else {
         // Write the sub-batches sequentially, so that none is written after an earlier one has failed.
         for (const [at, from] of [0, ...splitPoints].entries())
           await this.#engine.write(changes.slice(from, splitPoints[at]), { sync: true })
       }
+      this.#metrics?.recordAppend(startedAt)
       batch.isWritten = true
       this.#notifyDurable()
     } catch (error) {

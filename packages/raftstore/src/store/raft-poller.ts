@@ -6,6 +6,7 @@ import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import type { ApplyLoop } from './apply-loop.ts'
 import type { Inbox } from './inbox.ts'
 import type { LogWriter } from './log-writer.ts'
+import type { RaftStoreMetrics } from './raft-store-metrics.ts'
 import type { ReplicaLifecycle } from './replica-lifecycle.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
@@ -17,6 +18,7 @@ export interface RaftPollerDeps {
   readonly writer: LogWriter
   readonly applyLoop: ApplyLoop
   readonly transport: PeerTransport
+  readonly metrics: RaftStoreMetrics
   /** Runs a function soon, but not synchronously. */
   readonly schedule: (run: () => void) => void
   readonly isStopped: () => boolean
@@ -87,17 +89,23 @@ export class RaftPoller {
   }
 
   #poll(): void {
-    const { replicas, inbox, transport, writer, takeTicks, onRoundEnd } = this.#deps
+    const { replicas, inbox, transport, writer, metrics, takeTicks, onRoundEnd } = this.#deps
     inbox.deliver()
     const isDue = this.#isTickDue ? takeTicks() : undefined
     this.#isTickDue = false
-    if (isDue !== undefined) for (const replica of replicas.values()) if (isDue(replica.regionId)) replica.tick()
+    if (isDue !== undefined) {
+      const startedAt = metrics.now()
+      for (const replica of replicas.values()) if (isDue(replica.regionId)) replica.tick()
+      metrics.recordPoll('tick', startedAt)
+    }
     const dirty = [...this.#dirty]
     this.#dirty.clear()
+    const startedAt = dirty.length > 0 ? metrics.now() : undefined
     for (const replica of dirty) {
       const ready = replicas.isInTransition(replica.regionId) ? undefined : replica.collect()
       if (ready !== undefined) this.#handleReady(replica, ready)
     }
+    if (startedAt !== undefined) metrics.recordPoll('ready', startedAt)
     for (const message of this.#outbox.splice(0)) transport.send(message)
     writer.flush()
     onRoundEnd()

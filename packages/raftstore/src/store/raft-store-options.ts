@@ -11,6 +11,7 @@ import {
   type Region,
   type RegionId,
   type StoreId,
+  type Telemetry,
 } from '@stratakv/core'
 import { type PeerTransport, peerTransportCheck } from '../peer-message.ts'
 import type { LogGcOptions } from '../replica/log-gc.ts'
@@ -27,6 +28,8 @@ export interface RaftStoreDeps {
   readonly checksum: Checksum
   /** The file system that holds `snapshotDirectory`. */
   readonly fileSystem: FileSystem
+  /** Default: no metrics. */
+  readonly telemetry?: Telemetry
   /**
    * Returns true if writes may be acknowledged before they reach the engine. Default: always true. If the engine write
    * fails after an early acknowledgement, the region cannot be read on this store until a restart. On a nearly full
@@ -129,6 +132,7 @@ export const raftStoreDepsCheck = is.object<RaftStoreDeps>({
   random: is.random,
   checksum: is.checksum,
   fileSystem: is.fileSystem,
+  telemetry: is.optional(is.telemetry),
   canAckEarly: is.optional(is.function),
   onSnapshotCorrupted: is.optional(is.function),
   onEngineError: is.optional(is.function),

@@ -44,6 +44,7 @@ import { LogPurger } from './log-purger.ts'
 import { LogWriter } from './log-writer.ts'
 import { MergeDriver } from './merge-driver.ts'
 import { RaftPoller } from './raft-poller.ts'
+import { createRaftStoreMetrics } from './raft-store-metrics.ts'
 import {
   type RaftStoreDeps,
   type RaftStoreOptions,
@@ -134,9 +135,10 @@ export class RaftStore {
       { ...deps, replicas: this.replicas, onFailed },
       { intervalMs: options.consistencyCheckIntervalMs },
     )
+    const metrics = createRaftStoreMetrics(deps.clock, deps.telemetry)
     const writer = new LogWriter(
       deps.logEngine,
-      { poolSize: options.storeIoPoolSize },
+      { poolSize: options.storeIoPoolSize, metrics },
       { onWritten: () => this.#poller.schedule(), onFailed },
     )
     this.#writer = writer
@@ -201,6 +203,7 @@ export class RaftStore {
       replicas: this.replicas,
       lifecycle: this.#lifecycle,
       snapshots: this.#snapshots,
+      metrics,
       isStopped: () => this.#isStopped,
     }
     this.#inbox = new Inbox(commonDeps)

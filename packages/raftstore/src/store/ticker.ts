@@ -1,6 +1,7 @@
 import type { Clock, Instant, RegionId, Timer } from '@stratakv/core'
 import type { MergeDriver } from './merge-driver.ts'
 import type { RaftPoller } from './raft-poller.ts'
+import type { RaftStoreMetrics } from './raft-store-metrics.ts'
 import type { RaftStoreOptions } from './raft-store-options.ts'
 import type { ReplicaTable } from './replica-table.ts'
 import { TickSlots } from './tick-slots.ts'
@@ -10,6 +11,7 @@ export interface TickerDeps {
   readonly replicas: ReplicaTable
   readonly poller: RaftPoller
   readonly merges: MergeDriver
+  readonly metrics: RaftStoreMetrics
   readonly isStopped: () => boolean
 }
 
@@ -63,11 +65,19 @@ export class Ticker {
   }
 
   #runPeriodicChecks(now: Instant): void {
-    const { replicas, merges } = this.#deps
+    const { replicas, merges, metrics } = this.#deps
     const { logGc, merge } = this.#options
     if (now >= this.#logGcDue) {
       this.#logGcDue = now + logGc.intervalMs
-      for (const replica of replicas.values()) if (!replica.isHibernating) replica.gcLog(logGc)
+      for (const replica of replicas.values()) {
+        if (replica.isHibernating) continue
+        if (replica.isLeader) {
+          const lastIndex = replica.log.lastIndex()
+          const lags = replica.peerTracker.otherPeersProgress.map(({ match }) => lastIndex - match)
+          metrics.logLag.observe(Math.max(0, ...lags))
+        }
+        replica.gcLog(logGc)
+      }
     }
     if (now >= this.#mergeCheckDue) {
       this.#mergeCheckDue = now + merge.checkIntervalMs

@@ -3,6 +3,7 @@ import {
   checkArgument,
   compareBytes,
   equalBytes,
+  type Histogram,
   is,
   KeyNotInRegionError,
   keyInRange,
@@ -21,6 +22,7 @@ import {
   ServerIsBusyError,
   StoreStoppedError,
   sleep,
+  type Telemetry,
   type Timer,
 } from '@stratakv/core'
 import { changePeers, PeerChangeError } from '../apply/change-peers.ts'
@@ -31,6 +33,7 @@ import { formsQuorum, isSoleVoter } from '../region-voters.ts'
 import type { Replica } from '../replica/replica.ts'
 import { isTransferReady } from '../store/leader-eviction.ts'
 import { type RaftStore, raftStoreCheck } from '../store/raft-store.ts'
+import { createRegionSizeHistogram } from '../store/raft-store-metrics.ts'
 import { type LoadSplit, type LoadSplitOptions, LoadSplitter, loadCheckIntervalMs } from './load-splitter.ts'
 import { type MeasuredSize, RegionStats } from './region-stats.ts'
 import {
@@ -47,6 +50,8 @@ export interface PdWorkerDeps {
   readonly store: RaftStore
   readonly placementDriver: PlacementDriver
   readonly clock: Clock
+  /** Default: no metrics. */
+  readonly telemetry?: Telemetry
   /**
    * Called when a heartbeat, an operator step or a split fails. The operation is retried by the next heartbeat,
    * operator step or split check.
@@ -96,6 +101,7 @@ const pdWorkerDepsCheck = is.object<PdWorkerDeps>({
   store: raftStoreCheck,
   placementDriver: is.implementing('PlacementDriver', 'openRegionHeartbeats'),
   clock: is.clock,
+  telemetry: is.optional(is.telemetry),
   onError: is.optional(is.function),
   loadSplit: is.optional(is.object({ random: is.random, options: is.function })),
 })
@@ -117,6 +123,7 @@ export class PdWorker {
   readonly #options: PdWorkerOptions
   readonly #heartbeats: RegionHeartbeats
   readonly #unregisterObserver: () => void
+  readonly #regionSizes: Histogram
   readonly #stats = new RegionStats()
   /** Regions with a heartbeat due in the next microtask. */
   readonly #pendingHeartbeats = new Set<RegionId>()
@@ -135,6 +142,7 @@ export class PdWorker {
     checkArgument('options', options, pdWorkerOptionsCheck)
     this.#deps = deps
     this.#options = options
+    this.#regionSizes = createRegionSizeHistogram(deps.telemetry)
     const { store, placementDriver } = deps
     this.#heartbeats = placementDriver.openRegionHeartbeats(
       store.storeId,
@@ -238,11 +246,13 @@ export class PdWorker {
     replica.peerTracker.watchUnhealthy([...pendingPeers, ...downPeers.map(({ peer }) => peer)], () =>
       this.#scheduleImmediateHeartbeat(region),
     )
+    const stats = this.#stats.take(replica, Math.floor(this.#deps.clock.unixMs() / 1000))
+    if (stats.approximateSizeBytes > 0) this.#regionSizes.observe(stats.approximateSizeBytes)
     return {
       region,
       leader: replica.meta,
       term: replica.term,
-      ...this.#stats.take(replica, Math.floor(this.#deps.clock.unixMs() / 1000)),
+      ...stats,
       downPeers,
       pendingPeers,
     }

@@ -42,6 +42,10 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
   const blockCache = gauge('tikv_engine_block_cache_size_bytes', 'Memory in use by the block cache', 'db', 'cf')
   const tombstones = gauge('stratakv_engine_tombstones', 'Deletes that compaction has not removed yet', 'cf')
   const stalls = gauge('stratakv_engine_write_stalls', 'Write stalls since the engine was opened', 'cf')
+  // TiKV has quantiles of the stall duration under this name. RocksDB's binding reports only the number of stalls,
+  // which serves TiKV's alert as well, because it fires on any increase.
+  const allStalls = gauge('tikv_engine_write_stall', 'Write stalls since the engine was opened', 'db', 'type')
+  const tasks = gauge('tikv_worker_pending_task_total', 'Raft snapshots being transferred and being applied', 'name')
   // TiKV's dashboards read write throughput from RocksDB's WAL byte count, so writes are labeled `wal_file_bytes`.
   const flow = telemetry.counter({
     name: 'tikv_engine_flow_bytes',
@@ -64,6 +68,9 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
       space.set(stats.usedBytes, 'used')
       regions.set(stats.regionCount, 'region')
       regions.set(leaderCount, 'leader')
+      const { sendingSnapshotCount = 0, receivingSnapshotCount = 0, applyingSnapshotCount = 0 } = stats
+      tasks.set(sendingSnapshotCount + receivingSnapshotCount, 'snap-handler')
+      tasks.set(applyingSnapshotCount, 'region-worker')
       if (stats.slowScore !== undefined) slowScore.set(stats.slowScore)
       if (stats.loopDelayMs !== undefined) loopDelay.set(stats.loopDelayMs / 1000)
     },
@@ -77,6 +84,8 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
       const stats = engine.stats?.()
       if (stats === undefined) return
       blockCache.set(stats.blockCacheBytes, database, 'all')
+      const stallCount = Object.values(stats.columnFamilies).reduce((sum, tree) => sum + tree.writeStallCount, 0)
+      allStalls.set(stallCount, database, 'write_stall_count')
       for (const [cf, tree] of Object.entries(stats.columnFamilies)) {
         for (const [level, count] of tree.fileCounts.entries()) files.set(count, database, cf, String(level))
         // Each tombstone also cancels one earlier entry.

@@ -1,4 +1,4 @@
-import type { Clock, Logger, PlacementDriver, Random, Rpc } from '@stratakv/core'
+import type { Clock, Logger, PlacementDriver, Random, Rpc, Telemetry } from '@stratakv/core'
 import { GrpcTransport } from '@stratakv/grpc/transport'
 import type { Config } from '../config/keys.ts'
 
@@ -6,6 +6,7 @@ export interface StoreTransportDeps {
   readonly rpc: Rpc
   readonly clock: Clock
   readonly random: Random
+  readonly telemetry: Telemetry
   readonly logger: Logger
   /** Resolves the addresses of other stores. */
   readonly placementDriver: PlacementDriver

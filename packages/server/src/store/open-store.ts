@@ -107,7 +107,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   // the `beforeStart` hooks, or earlier if a hook splits a region.
   const ensurePdWorker = () => {
     pdWorker ??= new PdWorker(
-      { store: raftStore, placementDriver, clock: context.clock, onError, loadSplit },
+      { store: raftStore, placementDriver, clock: context.clock, telemetry: context.telemetry, onError, loadSplit },
       joined.workerOptions,
     )
     return pdWorker
@@ -255,7 +255,7 @@ async function openReplication(
   const transportContext = { ...context, ...identity, placementDriver, rpc }
   const transport = await createPart(parts, 'transport', transportContext, () => {
     const logger = withComponent(context.logger, 'transport')
-    const created = createStoreTransport({ rpc, clock, random, logger, placementDriver }, identity, config)
+    const created = createStoreTransport({ ...transportContext, logger }, identity, config)
     defaultMethods = created.methods
     return created
   })
@@ -266,7 +266,7 @@ async function openReplication(
   })
   raftStore = await RaftStore.open(
     {
-      ...{ engine, clock, random, fileSystem, logEngine: deps.raftLog, checksum: deps.checksum },
+      ...{ engine, clock, random, telemetry, fileSystem, logEngine: deps.raftLog, checksum: deps.checksum },
       transport: storeTransport,
       schedule: (poll) => eventLoop.schedule(poll),
       // Do not acknowledge a write before it is applied if the disk is nearly full: the engine might run out of space

@@ -1,0 +1,46 @@
+import { type Clock, type Histogram, type Instant, MiB, noTelemetry, type Telemetry } from '@stratakv/core'
+
+/** Metrics of the poll loop, with the names in TiKV's components/raftstore/src/store/metrics.rs. */
+export interface RaftStoreMetrics {
+  /** The clock of `recordAppend` and `recordPoll`. */
+  now(): Instant
+  /** Records a synced write to the Raft log that has just finished. */
+  recordAppend(startedAt: Instant): void
+  /** Records a phase of a poll round that has just finished. */
+  recordPoll(phase: 'tick' | 'ready', startedAt: Instant): void
+  /** Entries by which a region's slowest peer is behind its leader. */
+  readonly logLag: Histogram
+}
+
+const doubling = (first: number, count: number) => Array.from({ length: count }, (_, index) => first * 2 ** index)
+
+export function createRaftStoreMetrics(clock: Clock, telemetry: Telemetry = noTelemetry()): RaftStoreMetrics {
+  const append = telemetry.histogram({
+    name: 'tikv_raftstore_append_log_duration_seconds',
+    help: 'Duration of a synced write to the Raft log',
+    buckets: doubling(0.000_01, 26),
+  })
+  const poll = telemetry.histogram({
+    name: 'tikv_raftstore_raft_process_duration_secs',
+    help: 'Time that a poll round spends on ticks and on Ready states',
+    labels: ['type'],
+  })
+  return {
+    now: () => clock.now(),
+    recordAppend: (startedAt) => append.observe((clock.now() - startedAt) / 1000),
+    recordPoll: (phase, startedAt) => poll.observe((clock.now() - startedAt) / 1000, phase),
+    logLag: telemetry.histogram({
+      name: 'tikv_raftstore_log_lag',
+      help: 'Entries by which the slowest peer of a region is behind the leader',
+      buckets: [...doubling(2, 10), 5120, 10_240],
+    }),
+  }
+}
+
+export function createRegionSizeHistogram(telemetry: Telemetry = noTelemetry()): Histogram {
+  return telemetry.histogram({
+    name: 'tikv_raftstore_region_size',
+    help: 'Approximate size in bytes that region heartbeats report',
+    buckets: doubling(MiB(1), 20),
+  })
+}
