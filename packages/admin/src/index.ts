@@ -44,5 +44,6 @@ export {
   migrateEngine,
 } from './migrate-engine.ts'
 export { RecoveryError } from './recovery/errors.ts'
+export { type ExportOptions, type ExportPlan, exportStore } from './recovery/export-store.ts'
 export { type PdRebuildOptions, type PdRebuildPlan, rebuildPd, writeSurvey } from './recovery/rebuild-pd.ts'
 export type { StoppedStoreOptions } from './recovery/stopped-store.ts'

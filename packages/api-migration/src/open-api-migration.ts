@@ -80,6 +80,9 @@ export function openApiMigration(store: Store, { clock, records, logger }: OpenA
     store: migration,
     onState({ phase, step, note }) {
       logger.info(phaseLogMessages[phase], { step, ...(note && { note }) })
+      if (phase !== 'committed' && phase !== 'finished') return
+      // Otherwise only PD would know of the migration until the next start, and PD can be lost.
+      store.recordApiVersion('V2').catch((error) => logger.warn('failed to record the API version', { error }))
     },
     onError(error) {
       // Retries repeat the same error, so it is logged once.

@@ -1,4 +1,5 @@
 import type { KeyValue } from '@stratakv/client'
+import { decodeStoreApiVersion, storeIdentKey } from '@stratakv/raftstore'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { checkKeys } from '../src/control/key-check.ts'
 import { type MigratingNode, startMigratingNode, tidbKey } from './migrating-node.ts'
@@ -56,6 +57,9 @@ describe('a cluster with API V1', () => {
     expect(text(await settle(v2.get('key 7')))).toBe('new')
     expect(await settle(v2.get('key 8'))).toBeUndefined()
     expect((await settle(pairs(v2.scan({})))).length).toBe(49)
+    // The store must know its version even if PD is lost before the next restart.
+    const ident = await fixture.node.store.engine.get('default', storeIdentKey)
+    expect(decodeStoreApiVersion(storeIdentKey, ident!)).toBe('V2')
     await settle(v2.put('key 9', 'newer'))
     expect(text(await settle(v2.get('key 9')))).toBe('newer')
     await expect(settle(v1.get('key 1'))).rejects.toThrow('Api version in request does not match')

@@ -17,6 +17,7 @@ import { keyspaceLabelRule } from './keyspace-boundaries.ts'
 import { InvalidKeyspaceError } from './keyspace-errors.ts'
 import { decodeKeyspace, type Keyspace } from './keyspace-record.ts'
 import { checkKeyspaceName } from './keyspaces.ts'
+import { decodeMember, groupKeys } from './member/group-records.ts'
 import { readApplyState } from './member/member-directory.ts'
 import { readUnappliedChanges } from './member/member-raft-log.ts'
 import { entrySource, readMetadataFile } from './metadata-inspection.ts'
@@ -42,6 +43,8 @@ export interface SurvivingMetadata {
   readonly highestId: number
   /** The end of the TSO window, in Unix ms. */
   readonly highestTimestampMs: number
+  /** The client URLs of all members of its group; empty for a standalone PD. */
+  readonly memberUrls: readonly string[]
   readonly entries: ReadonlyMap<string, Uint8Array>
 }
 
@@ -76,6 +79,7 @@ export async function readSurvivingMetadata(
     position: [values.safeInteger(metadataKeys.rebuildTime) ?? 0, term, index],
     highestId: values.safeInteger(metadataKeys.idWindowEnd) ?? 0,
     highestTimestampMs: values.safeInteger(metadataKeys.tsoWindowEnd) ?? 0,
+    memberUrls: values.decodeAll(groupKeys.memberPrefix, decodeMember).flatMap(({ clientUrls }) => clientUrls),
     entries,
   }
 }

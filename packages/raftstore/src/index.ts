@@ -42,7 +42,7 @@ export {
   storeIdentKey,
 } from './keys.ts'
 export { findLostLogs, type LostLog, type OfflineStore, resetLostLog } from './lost-log.ts'
-export { type LogReplay, replayLogs } from './offline-replay.ts'
+export { dataSnapshot, type LogReplay, replayLogs } from './offline-replay.ts'
 export type { ExtraMessageKind, PeerMessage, PeerTransport } from './peer-message.ts'
 export { type KvFlow, RaftKv, type RaftKvDeps, type RaftKvOptions } from './raft-kv.ts'
 export { loadRegions } from './region-records.ts'

@@ -1,4 +1,13 @@
-import { checkArgument, is, type KeyChange, type KvEngine, type Region, type RegionId } from '@stratakv/core'
+import {
+  checkArgument,
+  type EngineSnapshot,
+  emptyBytes,
+  is,
+  type KeyChange,
+  type KvEngine,
+  type Region,
+  type RegionId,
+} from '@stratakv/core'
 import type { Entry } from '@stratakv/raft'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { type AppliedEntry, type ApplyContext, applyEntry, commandOf } from './apply/apply-entry.ts'
@@ -7,6 +16,7 @@ import type { CommandBody } from './command/region-command.ts'
 import { RaftLogLostError } from './errors.ts'
 import type { OfflineStore } from './lost-log.ts'
 import { loadRegionRecords } from './region-records.ts'
+import { RegionSnapshot } from './region-snapshot.ts'
 import type { RegionState } from './region-state.ts'
 import { loadReplica } from './replica/load-replica.ts'
 import type { RegionRecord } from './state-records.ts'
@@ -111,6 +121,13 @@ export async function replayLogs(store: OfflineStore): Promise<LogReplay> {
   }
   for (const [id, replica] of replicas) if (nextEntry(replica) !== undefined) incompleteRegions.push(id)
   return { ...counts, incompleteRegions, highestId }
+}
+
+/** A snapshot of all data in a stopped store's engine, with keys as clients' commands see them. The caller releases it. */
+export function dataSnapshot(engine: KvEngine): EngineSnapshot {
+  checkArgument('engine', engine, is.kvEngine)
+  const everything = { id: 0, startKey: emptyBytes, endKey: emptyBytes, epoch: { version: 0, confVer: 0 }, peers: [] }
+  return new RegionSnapshot(engine.snapshot(), everything, 0)
 }
 
 function nextEntry({ state, entries, firstIndex }: Replaying): Entry | undefined {

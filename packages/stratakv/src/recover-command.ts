@@ -1,4 +1,5 @@
 import { Command } from 'commander'
+import { exportCommand } from './recover/export-command.ts'
 import { pdRebuildCommand } from './recover/pd-rebuild-command.ts'
 
 /** `stratakv recover` groups the commands of the runbooks in docs/guides/recovery.md. */
@@ -7,4 +8,5 @@ export function recoverCommand(): Command {
     .description('Recover from a disaster. Every subcommand has --dry-run, and asks before it changes anything.')
     .addHelpText('after', '\nThe runbooks are in docs/guides/recovery.md.\n')
     .addCommand(pdRebuildCommand())
+    .addCommand(exportCommand())
 }

@@ -50,7 +50,11 @@ describe('the runbook "PD is lost"', { tags: 'long' }, () => {
     await withPd(pd, (it) => it.records.replace('flush', 0, ''))
     const inUse = runbook.run('--write-survey', { DATA_DIR: `${root}/1`, SURVEY: `${root}/1.survey` })
     await expect(inUse).rejects.toThrow('is in use')
-    await Promise.all(nodes.map((node) => node.stop('SIGKILL')))
+    await nodes[0]!.stop('SIGTERM')
+    await withPd(pd, (it) => it.timestamps(1))
+    const needless = runbook.run('--yes', { DATA_DIR: `${root}/0`, SURVEYS: `${root}/0` })
+    await expect(needless).rejects.toThrow('is still serving')
+    await Promise.all(nodes.slice(1).map((node) => node.stop('SIGKILL')))
     for (const at of [0, 2]) await rm(`${root}/${at}/pd`, { recursive: true })
 
     for (const at of [1, 2])

@@ -66,6 +66,8 @@ const idMargin = 100_000_000
  */
 const timestampMarginMs = 30_000
 
+const probeTimeoutMs = 2000
+
 const optionsCheck = is.options<PdRebuildOptions>({
   ...stoppedStoreOptionChecks,
   from: is.arrayOf(is.nonEmptyString),
@@ -135,6 +137,7 @@ export async function rebuildPd(directory: string, options: PdRebuildOptions): P
       }
     }
     const { plan, rebuilt } = planRebuild(deps, surveys, options)
+    await checkPdIsDown(surveys, plan.clusterId)
     const hasFiles = (await fs.stat(`${pdPath}/metadata.log`)) !== undefined
     const backupSuffix = hasFiles ? `.before-recovery-${physicalMs(plan.timestampFloor)}` : undefined
     if (!(await options.confirm({ ...plan, directory: pdPath, backupSuffix }))) return false
@@ -153,6 +156,18 @@ export async function rebuildPd(directory: string, options: PdRebuildOptions): P
   } finally {
     for (const lock of locks) await lock[Symbol.asyncDispose]()
   }
+}
+
+/** Catches a rebuild that is not needed, as far as possible: it has no credentials for a PD with TLS. */
+async function checkPdIsDown(surveys: readonly Survey[], clusterId: ClusterId): Promise<void> {
+  const check = async (url: string) => {
+    const response = fetch(new URL('/pd/api/v1/cluster', url), { signal: AbortSignal.timeout(probeTimeoutMs) })
+    // JSON.parse would round the 64-bit id.
+    const text = await response.then((it) => it.text()).catch(() => '')
+    if (/"id":\s*(\d+)/.exec(text)?.[1] !== `${clusterId}`) return
+    throw new RecoveryError(`PD of cluster ${clusterId} is still serving at ${url}, so it needs no rebuild`)
+  }
+  await Promise.all([...new Set(surveys.flatMap(({ pd }) => pd?.memberUrls ?? []))].map(check))
 }
 
 async function moveAside(fs: FileSystem, path: string, suffix: string): Promise<void> {

@@ -12,7 +12,7 @@ import {
   type StoreIdentity,
   storeIdentKey,
 } from '@stratakv/raftstore'
-import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
+import { openRocksdbEngine, resetSyncMarker, SyncedWritesLostError } from '@stratakv/rocksdb-engine'
 import {
   createMarker,
   engineDirectory,
@@ -77,14 +77,22 @@ export async function withStoppedStore<T>(
   const enginePath = `${directory}/${engineDirectory}`
   if (await isEmptyOrMissing(deps.fs, enginePath)) return undefined
   return withTempDirectory(options, async (tempPath) => {
-    const engine = await (marker.engine === 'level' ? openLevelCopy : openRocksdbCopy)(enginePath, `${tempPath}/kv`)
+    const warnings: string[] = []
+    const copyPath = `${tempPath}/kv`
+    const engine = await (marker.engine === 'level' ? openLevelCopy : openRocksdbCopy)(enginePath, copyPath).catch(
+      async (error) => {
+        if (!(error instanceof SyncedWritesLostError)) throw error
+        warnings.push(`${enginePath} has lost synced writes. Only those that are still in the Raft log were seen.`)
+        await resetSyncMarker(copyPath)
+        return openRocksdbEngine({ path: copyPath })
+      },
+    )
     try {
       const ident = await engine.get('default', storeIdentKey)
       if (ident === undefined) return undefined
       const committedRegions = await loadRegions(engine)
       const kind = marker.parts.includes(raftDbDirectory) ? raftDbDirectory : raftEngineDirectory
       const logPath = (kind === raftEngineDirectory && options.raftEngineDirectory) || `${directory}/${kind}`
-      const warnings: string[] = []
       let replay: LogReplay | undefined
       if (await isEmptyOrMissing(deps.fs, logPath)) {
         warnings.push(`The Raft log ${logPath} is missing, so the last writes were not seen. Is raft-engine.dir set?`)

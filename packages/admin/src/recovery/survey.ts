@@ -51,7 +51,7 @@ export interface Survey {
 }
 
 /** The subdirectories that hold the stores of a `--stores` machine, and `''` for the directory itself. */
-async function storeSuffixes(fs: FileSystem, directory: string): Promise<string[]> {
+export async function storeSuffixes(fs: FileSystem, directory: string): Promise<string[]> {
   const entries = (await fs.stat(directory)) === undefined ? [] : await fs.list(directory)
   return ['', ...entries.filter(({ name }) => /^store-\d+$/.test(name)).map(({ name }) => `/${name}`)]
 }

@@ -29,6 +29,7 @@ import {
   type StoreDescription,
   StoreHeartbeater,
   StoreTransport,
+  setStoreApiVersion,
   storeIdentKey,
 } from '@stratakv/raftstore'
 import { SafePointGuard, Storage } from '@stratakv/storage'
@@ -146,6 +147,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
     observe: (observer) => raftStore.observe(observer),
     split: (region, keys) => ensurePdWorker().split(region, keys),
     gcSafePoint: () => safePointGuard.gcSafePoint(),
+    recordApiVersion: (name) => setStoreApiVersion(replication.engine, name),
   }
   await modules.run('beforeStart', store)
   const methods = [...clientMethods(runtime, store, { isInProcess: false }), ...replication.methods]

@@ -71,6 +71,8 @@ export interface Store {
   split(region: Region, keys: readonly Uint8Array[]): Promise<readonly Region[]>
   /** Reads the GC safe point from PD. The store rejects reads below it from then on. */
   gcSafePoint(): Promise<bigint>
+  /** Durably records that a migration has converted the data. The store then refuses to start with another version. */
+  recordApiVersion(name: ApiVersionName): Promise<void>
 
   /** The low-level storage API beneath `client`. It does not retry, and the caller specifies the region. */
   readonly storage: Storage
