@@ -33,6 +33,7 @@ export {
 export type { BackupApiVersion, BackupMode, DataFileEntry, Manifest } from './backup/manifest.ts'
 export type { PairChecksum } from './backup/pair-checksum.ts'
 export { fileBytesLimits } from './backup/take-backup.ts'
+export { inspectCluster } from './doctor/cluster-check.ts'
 export type { DirectoryInfo, DoctorProgress, DoctorReport } from './doctor/directory-inspection.ts'
 export { DataDirectoryNotFoundError, type DoctorOptions, inspectDataDirectory } from './doctor/doctor.ts'
 export type { Finding, FindingCode, RepairKind, Severity } from './doctor/finding.ts'
@@ -45,5 +46,11 @@ export {
 } from './migrate-engine.ts'
 export { RecoveryError } from './recovery/errors.ts'
 export { type ExportOptions, type ExportPlan, exportStore } from './recovery/export-store.ts'
+export {
+  type FailedStoresPlan,
+  RecoveryFailedError,
+  type RemoveFailedStoresOptions,
+  removeFailedStores,
+} from './recovery/failed-stores.ts'
 export { type PdRebuildOptions, type PdRebuildPlan, rebuildPd, writeSurvey } from './recovery/rebuild-pd.ts'
 export type { StoppedStoreOptions } from './recovery/stopped-store.ts'

@@ -182,6 +182,7 @@ export type { RegionRange } from './region.ts'
 export {
   type ClusterId,
   formatEpoch,
+  formsQuorum,
   type LogIndex,
   type Peer,
   type PeerId,
@@ -205,6 +206,7 @@ export {
   PeerMismatchError,
   RaftEntryTooLargeError,
   ReadIndexNotReadyError,
+  RecoveryInProgressError,
   RegionError,
   RegionNotFoundError,
   ServerIsBusyError,
@@ -266,6 +268,13 @@ export {
   type TransportReceiver,
   unreachableIntervalMs,
 } from './transport.ts'
+export {
+  type PeerReport,
+  type RecoveryPlan,
+  recoveryPlanCheck,
+  type StoreReport,
+  storeReportCheck,
+} from './unsafe-recovery.ts'
 export {
   maxVarintBytes,
   putVarint,

@@ -2,6 +2,7 @@ import { is } from './arguments.ts'
 import type { ClusterId, Peer, PeerId, Region, RegionId, StoreId, Term } from './region.ts'
 import type { RegionOperator } from './region-operator.ts'
 import type { Timestamp } from './timestamp.ts'
+import type { RecoveryPlan, StoreReport } from './unsafe-recovery.ts'
 
 export interface StoreLabel {
   readonly key: string
@@ -82,6 +83,10 @@ export interface StoreStats {
   readonly commitLatencyMs?: number
   /** P99 event loop delay since the last heartbeat, in ms. Omitted if not measured. */
   readonly loopDelayMs?: number
+  /** The lag of the store's oldest resolved timestamp, in ms. Omitted unless the store considers it stalled. */
+  readonly resolvedTsStalledMs?: number
+  /** How far the GC safe point is behind its target, in ms. Omitted unless this store runs GC and considers it blocked. */
+  readonly gcBlockedMs?: number
   /** Numbers of Raft snapshots currently being sent, received and applied. Default: 0. */
   readonly sendingSnapshotCount?: number
   readonly receivingSnapshotCount?: number
@@ -191,7 +196,11 @@ export interface PlacementDriver {
   /** Resolves to `undefined` for an unknown store. */
   store(id: StoreId): Promise<StoreMeta | undefined>
   stores(options: { readonly includeTombstones: boolean }): Promise<readonly StoreMeta[]>
-  storeHeartbeat(stats: StoreStats): Promise<void>
+  /**
+   * Sends a store heartbeat. During unsafe recovery it resolves to a plan, and the store passes the resulting `report`
+   * with a later heartbeat.
+   */
+  storeHeartbeat(stats: StoreStats, report?: StoreReport): Promise<RecoveryPlan | undefined>
   /**
    * Reports the minimum resolved timestamp of a store's replicas: no further commit can occur at or below that
    * timestamp. A `timestamp` of 0 means that the resolved timestamp of some replica is unknown. PD derives the

@@ -146,6 +146,17 @@ export class MergingModeError extends RegionError {
   }
 }
 
+/** The region serves no reads and no writes until unsafe recovery has restored its quorum. */
+export class RecoveryInProgressError extends RegionError {
+  readonly code = 'REGION_RECOVERY_IN_PROGRESS'
+  readonly regionId: RegionId
+
+  constructor(regionId: RegionId) {
+    super(`region ${regionId} is in the recovery progress`)
+    this.regionId = regionId
+  }
+}
+
 /** The write was not applied: its term is stale, or a different entry was committed at its log index. */
 export class StaleCommandError extends RegionError {
   readonly code = 'REGION_STALE_COMMAND'

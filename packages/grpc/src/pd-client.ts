@@ -19,6 +19,7 @@ import {
   type MethodDefinition,
   type PlacementDriver,
   type Random,
+  type RecoveryPlan,
   type Region,
   type RegionHeartbeat,
   type RegionHeartbeats,
@@ -32,6 +33,7 @@ import {
   type SplitIds,
   type StoreId,
   type StoreMeta,
+  type StoreReport,
   type StoreStats,
   type Telemetry,
   type Timestamp,
@@ -40,9 +42,11 @@ import {
   keyspaceMethods,
   pdMethods,
   peerFromMessage,
+  recoveryPlanFromMessage,
   regionFromMessage,
   regionToMessage,
   storeFromMessage,
+  storeReportToMessage,
   storeStatsToMessage,
   storeToMessage,
 } from '@stratakv/proto'
@@ -313,13 +317,14 @@ export class PdClient implements PlacementDriver {
     return (await this.#call(pdMethods.getAllStores, request, callOptions)).stores.map(storeFromMessage)
   }
 
-  async storeHeartbeat(stats: StoreStats): Promise<void> {
+  async storeHeartbeat(stats: StoreStats, report?: StoreReport): Promise<RecoveryPlan | undefined> {
     checkArgument('stats', stats, is.having({ storeId: unsigned }))
-    await this.#call(pdMethods.storeHeartbeat, {
+    const { recoveryPlan } = await this.#call(pdMethods.storeHeartbeat, {
       stats: storeStatsToMessage(stats),
-      storeReport: undefined,
+      storeReport: report === undefined ? undefined : storeReportToMessage(report),
       drAutosyncStatus: undefined,
     })
+    return recoveryPlan && recoveryPlanFromMessage(recoveryPlan)
   }
 
   async reportResolvedTs(storeId: StoreId, timestamp: Timestamp): Promise<void> {

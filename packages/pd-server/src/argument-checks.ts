@@ -88,6 +88,8 @@ export const isStoreStats = is.having<StoreStats>({
   intervalEnd: isFiniteNumber,
   hotReads: is.optional(is.arrayOf(is.having({ regionId: isId }))),
   slowScore: optionalNumber,
+  resolvedTsStalledMs: is.optional(isFiniteNumber),
+  gcBlockedMs: is.optional(isFiniteNumber),
   commitLatencyMs: optionalNumber,
   loopDelayMs: optionalNumber,
   sendingSnapshotCount: optionalNumber,

@@ -22,7 +22,14 @@ import {
   metadataKeys,
   type PersistedValues,
 } from './persisted-values.ts'
-import { canHoldVoters, mergeLabels, type StoreRecord, type StoreSettings, StoresInfo } from './stores.ts'
+import {
+  canHoldVoters,
+  defaultStoreSettings,
+  mergeLabels,
+  type StoreRecord,
+  type StoreSettings,
+  StoresInfo,
+} from './stores.ts'
 
 export interface ClusterRegistryDeps {
   readonly metadata: Metadata
@@ -208,10 +215,32 @@ export class ClusterRegistry {
     for (const meta of this.emptyOfflineStores()) await this.#saveStore({ ...meta, state: 'tombstone' })
   }
 
-  /** Deletes the records of tombstone stores. */
+  /** Makes stores tombstones although they still have peers. The stores need not be registered. */
+  async buryFailedStores(ids: readonly StoreId[]): Promise<void> {
+    const unregistered = { address: '', peerAddress: '', statusAddress: '', version: '', gitHash: '', deployPath: '' }
+    const metas = ids.map((id): StoreMeta => {
+      const meta = this.stores.get(id)?.meta ?? { ...unregistered, id, labels: [], startTimestamp: 0 }
+      return { ...meta, state: 'tombstone' }
+    })
+    const settings = { ...defaultStoreSettings, isDestroyed: true, isFailed: true }
+    await this.#deps.metadata.commit(
+      metas.flatMap((meta) => [
+        { key: metadataKeys.store(meta.id), value: encodeStore(meta) },
+        { key: metadataKeys.storeSettings(meta.id), value: encodeJson(settings) },
+      ]),
+    )
+    for (const meta of metas) {
+      this.stores.put(meta)
+      this.stores.configure(meta.id, settings)
+    }
+  }
+
+  /** Deletes the records of tombstone stores, except those that unsafe recovery removed. */
   async removeTombstones(): Promise<void> {
     this.checkBootstrapped()
-    const tombstones = this.stores.all({ includeTombstones: true }).filter(({ meta }) => meta.state === 'tombstone')
+    const tombstones = this.stores
+      .all({ includeTombstones: true })
+      .filter(({ meta, isFailed }) => meta.state === 'tombstone' && !isFailed)
     if (tombstones.length === 0) return
     await this.#deps.metadata.commit(
       tombstones.flatMap(({ meta }) => [

@@ -290,3 +290,8 @@ export class SchedulerExistsError extends StrataError {
     this.scheduler = scheduler
   }
 }
+
+/** Unsafe recovery cannot start or continue, or is running and blocks the request. */
+export class UnsafeRecoveryError extends StrataError {
+  readonly code = 'PD_UNSAFE_RECOVERY'
+}

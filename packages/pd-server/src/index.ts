@@ -58,6 +58,7 @@ export {
   StoreTombstoneError,
   UnknownRegionError,
   UnknownSchedulerTypeError,
+  UnsafeRecoveryError,
 } from './errors.ts'
 export type { EtcdKeyValue, EtcdRange } from './etcd-entry.ts'
 export type { EtcdEvent } from './etcd-history.ts'
@@ -139,3 +140,8 @@ export type { RuleManager } from './schedule/rule-manager.ts'
 export type { SchedulerDiagnosticStatus, SchedulerStatus } from './schedule/scheduler-controller.ts'
 export type { SchedulerSet } from './schedule/scheduler-set.ts'
 export type { StoreHeartbeatStats, StoreRecord, StoreSettings } from './stores.ts'
+export type {
+  RecoveryOutput,
+  UnsafeRecoveryController,
+  UnsafeRecoveryOptions,
+} from './unsafe-recovery/recovery-controller.ts'

@@ -12,6 +12,7 @@ import {
   type PlacementDriver,
   physicalMs,
   type Random,
+  type RecoveryPlan,
   type Region,
   type RegionHeartbeat,
   type RegionHeartbeats,
@@ -23,7 +24,9 @@ import {
   type StoreId,
   type StoreLabel,
   type StoreMeta,
+  type StoreReport,
   type StoreStats,
+  storeReportCheck,
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
@@ -62,7 +65,13 @@ import {
 import { ClusterRegistry } from './cluster-registry.ts'
 import { ClusterResolvedTs } from './cluster-resolved-ts.ts'
 import { compareVersions, defaultVersion, parseVersion } from './cluster-version.ts'
-import { InvalidCountError, InvalidTimestampError, InvalidVersionError, UnknownRegionError } from './errors.ts'
+import {
+  InvalidCountError,
+  InvalidTimestampError,
+  InvalidVersionError,
+  UnknownRegionError,
+  UnsafeRecoveryError,
+} from './errors.ts'
 import { EtcdKv } from './etcd-kv.ts'
 import { etcdRecords } from './etcd-records.ts'
 import { GcSafePoints, neverExpires } from './gc-safe-points.ts'
@@ -83,9 +92,10 @@ import { RegionLabeler } from './schedule/region-labeler.ts'
 import { type ReplicationProgress, replicationProgress } from './schedule/replication.ts'
 import { RuleManager } from './schedule/rule-manager.ts'
 import { SerialQueue } from './serial-queue.ts'
-import { type StoreHeartbeatStats, type StoreRecord, storeLimit, storeStateName } from './stores.ts'
+import { isStoreReachable, type StoreHeartbeatStats, type StoreRecord, storeLimit, storeStateName } from './stores.ts'
 import { defaultTsoOptions, TsoAllocator } from './tso.ts'
 import { TsoService } from './tso-service.ts'
+import { UnsafeRecoveryController } from './unsafe-recovery/recovery-controller.ts'
 
 const isStoreFilter = isExactObject({ includeTombstones: is.boolean })
 
@@ -166,6 +176,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   readonly keyspaces: Keyspaces
   /** Traffic history by key range. */
   readonly keyVisualizer: KeyVisualizer
+  readonly unsafeRecovery: UnsafeRecoveryController
   readonly #releaseStorage: () => Promise<void>
   readonly #tso: TsoService
   readonly #ids: IdAllocator
@@ -238,6 +249,19 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       onChange: (startKey) => this.coordinator.patrol.seek(startKey),
     })
     this.regionLabels = new RegionLabeler({ clock, metadata, values, queue: this.#queue })
+    this.unsafeRecovery = new UnsafeRecoveryController({
+      clock,
+      regions: this.#regions,
+      stores: () =>
+        this.storeRecords({ includeTombstones: true }).map(({ meta: { id, state } }) => ({
+          id,
+          state: state === 'tombstone' ? state : this.isStoreReachable(id) ? 'reachable' : 'unreachable',
+        })),
+      buryStores: (ids) => this.#runSerialized(() => this.#cluster.buryFailedStores(ids)),
+      allocateIds: (count) => this.#ids.allocate(count),
+      replaceRegions: (regions) => this.#replaceRegions(regions),
+      cancelOperators: () => this.coordinator.cancelAll('unsafe recovery has started'),
+    })
     this.coordinator = new Coordinator(
       {
         ...deps,
@@ -255,6 +279,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
         values,
         queue: this.#queue,
         supportsJointConsensus: () => compareVersions(this.clusterVersion, minJointConsensusVersion) >= 0,
+        isHalted: () => this.unsafeRecovery.isRunning,
       },
       this.settings,
     )
@@ -470,8 +495,30 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return storeStateName(record, this.clock.unixMs(), this.startedAtMs, this.placement.maxStoreDownTimeMs)
   }
 
-  storeHeartbeat(stats: StoreStats): Promise<void> {
-    return this.reportStore(stats)
+  /**
+   * True if the store seems to be running. Unlike the state `Disconnected`, this notices within seconds that a process
+   * has exited.
+   */
+  isStoreReachable(id: StoreId): boolean {
+    const record = this.storeRecord(id)
+    if (record === undefined) return false
+    return isStoreReachable(record, this.clock.unixMs(), this.startedAtMs, this.coordinator.streams.hasStream(id))
+  }
+
+  async storeHeartbeat(stats: StoreStats, report?: StoreReport): Promise<RecoveryPlan | undefined> {
+    checkArgument('report', report, is.optional(storeReportCheck))
+    await this.reportStore(stats)
+    return this.unsafeRecovery.onHeartbeat(stats.storeId, report)
+  }
+
+  async #replaceRegions(regions: readonly Region[]): Promise<void> {
+    for (const region of regions) {
+      const overlapping = this.#regions.scan(region.startKey, region.endKey, 0).map((state) => state.region.id)
+      for (const id of [region.id, ...overlapping]) if (this.#regions.remove(id)) this.#regionSaver.remove(id)
+      this.#regions.restore(region)
+      this.#regionSaver.save(region)
+    }
+    await this.#regionSaver.flush()
   }
 
   /** Handles a store heartbeat. @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
@@ -600,6 +647,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     checkArgument('count', count, is.numeric)
     this.#checkOpen()
     this.checkBootstrapped()
+    if (this.unsafeRecovery.isRunning) throw new UnsafeRecoveryError('unsafe recovery is running')
     if (!Number.isInteger(count) || count < 1 || count > maxSplitCount) {
       throw new InvalidCountError('split', count, maxSplitCount)
     }

@@ -18,6 +18,8 @@ export interface StoreSettings {
    * address.
    */
   readonly isDestroyed: boolean
+  /** True if unsafe recovery removed the store. Its tombstone is never deleted, because its data has diverged. */
+  readonly isFailed?: boolean
 }
 
 export const defaultStoreSettings: StoreSettings = { weights: defaultStoreWeights, limits: {}, isDestroyed: false }
@@ -153,6 +155,20 @@ export function storeStateName(
   if (record.meta.state === 'offline') return 'Offline'
   const sinceHeartbeatMs = unixMs - Math.max(record.lastHeartbeatMs, startedAtMs)
   return sinceHeartbeatMs > downMs ? 'Down' : sinceHeartbeatMs > disconnectedAfterMs ? 'Disconnected' : 'Up'
+}
+
+/** How long a store may take to reopen its heartbeat stream, for example after a PD leader change. */
+const reconnectMs = 3000
+
+/** @param hasStream whether the store has an open region heartbeat stream, which closes as soon as its process exits */
+export function isStoreReachable(
+  record: StoreRecord,
+  unixMs: number,
+  startedAtMs: number,
+  hasStream: boolean,
+): boolean {
+  const silentMs = unixMs - Math.max(record.lastHeartbeatMs, startedAtMs)
+  return record.meta.state !== 'tombstone' && silentMs <= (hasStream ? disconnectedAfterMs : reconnectMs)
 }
 
 /** Default store limit for TiFlash stores, in replicas per minute: twice the default of other stores. */

@@ -34,6 +34,12 @@ export {
 export { encodeWith } from './message-codec.ts'
 export type { MessageDefinition } from './message-definition.ts'
 export { operatorFromMessage, operatorToMessage } from './operator-message.ts'
+export {
+  recoveryPlanFromMessage,
+  recoveryPlanToMessage,
+  storeReportFromMessage,
+  storeReportToMessage,
+} from './recovery-message.ts'
 export { peerFromMessage, peerToMessage, regionFromMessage, regionToMessage } from './region-message.ts'
 export { storeFromMessage, storeToMessage } from './store-message.ts'
 export { storeStatsFromMessage, storeStatsToMessage } from './store-stats-message.ts'

@@ -1,20 +1,21 @@
 import { checkArgument, is, type RegionReadStats, type StoreStats } from '@stratakv/core'
-import { PeerStat, QueryStats, type RecordPair, StoreStats as StoreStatsMessage } from './gen/pdpb.ts'
+import { PeerStat, QueryStats, StoreStats as StoreStatsMessage } from './gen/pdpb.ts'
 
 /**
  * StrataKV-specific latencies, sent as entries of `op_latencies`. The values must be integers, so the unit is
  * microseconds. Upstream PD stores but ignores unknown keys. "Propose wait" here is the latency from proposal to
  * commit, not TiKV's wait before a proposal.
  */
-const commitLatencyKey = 'stratakv-propose-wait-us'
-const loopDelayKey = 'stratakv-loop-delay-us'
+const latencyKeys = [
+  ['commitLatencyMs', 'stratakv-propose-wait-us'],
+  ['loopDelayMs', 'stratakv-loop-delay-us'],
+  ['resolvedTsStalledMs', 'stratakv-resolved-ts-stalled-us'],
+  ['gcBlockedMs', 'stratakv-gc-blocked-us'],
+] as const
 
 export function storeStatsToMessage(stats: StoreStats): StoreStatsMessage {
   checkArgument('stats', stats, is.anyObject)
-  const latencies: readonly [string, number | undefined][] = [
-    [commitLatencyKey, stats.commitLatencyMs],
-    [loopDelayKey, stats.loopDelayMs],
-  ]
+  const latencies = latencyKeys.map(([field, key]) => [key, stats[field]] as const)
   return StoreStatsMessage.create({
     storeId: stats.storeId,
     capacity: stats.capacityBytes,
@@ -47,8 +48,9 @@ export function storeStatsToMessage(stats: StoreStats): StoreStatsMessage {
 
 export function storeStatsFromMessage(message: StoreStatsMessage): StoreStats {
   checkArgument('message', message, is.anyObject)
-  const commitLatencyMs = latencyMs(message.opLatencies, commitLatencyKey)
-  const loopDelayMs = latencyMs(message.opLatencies, loopDelayKey)
+  const latencies = latencyKeys.flatMap(([field, key]) =>
+    message.opLatencies.filter((pair) => pair.key === key).map(({ value }) => [field, value / 1000]),
+  )
   return {
     storeId: message.storeId,
     capacityBytes: message.capacity,
@@ -69,16 +71,10 @@ export function storeStatsFromMessage(message: StoreStatsMessage): StoreStats {
     startTimestamp: message.startTime,
     slowScore: message.slowScore,
     ...(message.peerStats.length === 0 ? {} : { hotReads: message.peerStats.map(toRegionReadStats) }),
-    ...(commitLatencyMs === undefined ? {} : { commitLatencyMs }),
-    ...(loopDelayMs === undefined ? {} : { loopDelayMs }),
+    ...Object.fromEntries(latencies),
   }
 }
 
 function toRegionReadStats({ regionId, readBytes, readKeys, queryStats }: PeerStat): RegionReadStats {
   return { regionId, bytesRead: readBytes, keysRead: readKeys, ...(queryStats && { queries: queryStats }) }
-}
-
-function latencyMs(latencies: readonly RecordPair[], targetKey: string): number | undefined {
-  const found = latencies.find(({ key }) => key === targetKey)
-  return found && found.value / 1000
 }

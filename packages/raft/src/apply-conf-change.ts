@@ -34,8 +34,7 @@ export function switchToConfig(core: RaftCore, members: Members): ConfState {
   core.info(() => `${core.name} switched to configuration ${formatMembership(membership)}`)
   const state = confStateOf(membership)
   if (core.role !== 'leader') return state
-  const selfProgress = core.progress(core.id)
-  if (selfProgress === undefined || selfProgress.isLearner) {
+  if (core.progress(core.id) === undefined || !isVoter(core.voters, core.id)) {
     // By default a removed leader keeps leading, without counting toward the quorum, until another leader is elected.
     // This gives the other nodes time to learn of the change from it.
     if (core.options.stepDownOnRemoval) core.becomeFollower(core.term, 0)

@@ -107,7 +107,8 @@ function validateConfChange(core: RaftCore, proposal: Proposal, index: number): 
   return { type: 'normal', data: new Uint8Array(0), context: new Uint8Array(0) }
 }
 
-function rejectionReason({ pendingConfIndex, log, voters }: RaftCore, change: ConfChange): string | undefined {
+function rejectionReason({ pendingConfIndex, log, members }: RaftCore, change: ConfChange): string | undefined {
+  const { voters } = members.membership
   if (pendingConfIndex > log.applied) {
     return `possible unapplied conf change at index ${pendingConfIndex} (applied to ${log.applied})`
   }

@@ -11,7 +11,7 @@ import { emptyMembership, type Members, sortedIds } from './membership/membershi
 import { type HardState, type Message, type MessageType, newMessage, type Snapshot } from './message.ts'
 import { Inflights } from './progress/inflights.ts'
 import { Progress } from './progress/progress.ts'
-import { type JointVoters, jointCommittedIndex, jointVoteResult } from './quorum/joint.ts'
+import { isVoter, type JointVoters, jointCommittedIndex, jointVoteResult } from './quorum/joint.ts'
 import type { VoteResult } from './quorum/majority.ts'
 import type { SanitizedRaftOptions } from './raft-options.ts'
 import { ReadIndexQueue } from './read-index-queue.ts'
@@ -49,6 +49,8 @@ export class RaftCore {
   /** Initialized from `RaftOptions.needsSnapshot`, and cleared when a snapshot is accepted. */
   needsSnapshot: boolean
   members: Members
+  /** Set by `RawNode.forceLeader`: only this node. It replaces the membership's voters in all quorum decisions. */
+  forcedVoters: JointVoters | undefined
   /** Ids of all members, ascending. */
   memberIds: readonly NodeId[] = []
   /** On a leader: the node that leadership is being transferred to, or 0. */
@@ -92,8 +94,9 @@ export class RaftCore {
     this.members = { membership: emptyMembership, progress: new Map() }
   }
 
+  /** The nodes that form quorums. */
   get voters(): JointVoters {
-    return this.members.membership.voters
+    return this.forcedVoters ?? this.members.membership.voters
   }
 
   get hardState(): HardState {
@@ -119,7 +122,7 @@ export class RaftCore {
     const selfProgress = this.progress(this.id)
     return (
       selfProgress !== undefined &&
-      !selfProgress.isLearner &&
+      isVoter(this.voters, this.id) &&
       !this.needsSnapshot &&
       this.log.unstable.snapshot === undefined
     )
@@ -242,9 +245,7 @@ export class RaftCore {
   /** True when a majority of the voters has been active since the last quorum check. */
   get isQuorumActive(): boolean {
     const active = new Map<NodeId, boolean>()
-    for (const [id, progress] of this.members.progress) {
-      if (!progress.isLearner) active.set(id, progress.isRecentlyActive)
-    }
+    for (const [id, progress] of this.members.progress) active.set(id, progress.isRecentlyActive)
     return jointVoteResult(this.voters, active) === 'won'
   }
 

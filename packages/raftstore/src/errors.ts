@@ -164,3 +164,21 @@ export class RegionObserverError extends StrataError {
     super(`a region observer threw: ${String(cause)}`, { cause })
   }
 }
+
+/** A plan for unsafe recovery is invalid or could not be completed. The completed part of it stays in effect. */
+export class RecoveryPlanError extends StrataError {
+  readonly code = 'RAFTSTORE_RECOVERY_PLAN'
+  constructor(reason: string) {
+    super(`cannot execute the unsafe recovery plan: ${reason}`)
+  }
+}
+
+/** PD has removed this store for good, but the store still leads regions, whose data may have diverged. */
+export class StoreRemovedError extends StrataError {
+  readonly code = 'RAFTSTORE_STORE_REMOVED'
+  readonly storeId: StoreId
+  constructor(storeId: StoreId) {
+    super(`store ${storeId} is tombstone: it was removed from the cluster. Start it with an empty data directory`)
+    this.storeId = storeId
+  }
+}

@@ -24,11 +24,13 @@ export {
   InvalidWriteError,
   RaftLogLostError,
   RaftLogMismatchError,
+  RecoveryPlanError,
   RegionObserverError,
   SenderMismatchError,
   SnapshotRejectedError,
   StateRecordError,
   StoreNotEmptyError,
+  StoreRemovedError,
 } from './errors.ts'
 export {
   applyStateKey,
@@ -47,7 +49,6 @@ export type { ExtraMessageKind, PeerMessage, PeerTransport } from './peer-messag
 export { type KvFlow, RaftKv, type RaftKvDeps, type RaftKvOptions } from './raft-kv.ts'
 export { loadRegions } from './region-records.ts'
 export type { ApplyState, LogPosition, MergeState } from './region-state.ts'
-export { formsQuorum } from './region-voters.ts'
 export type { LogGcOptions } from './replica/log-gc.ts'
 export type { MergeLimits } from './replica/merge-readiness.ts'
 export type { HibernationOptions, ReplicaOptions } from './replica/replica-options.ts'

@@ -20,6 +20,7 @@ import {
   type QueryKind,
   RaftEntryTooLargeError,
   ReadIndexNotReadyError,
+  RecoveryInProgressError,
   type RegionId,
   RegionNotFoundError,
   type ReplicaRead,
@@ -271,6 +272,7 @@ export class RaftKv implements Kv {
       throw new PeerMismatchError(requestedPeer.id, replica.meta.id)
     // The request's term may be one behind the replica's; see `KvContext.term`.
     if (term !== undefined && term !== 0 && replica.term > term + 1) throw new StaleCommandError()
+    if (replica.isForceLeader) throw new RecoveryInProgressError(regionId)
     // A merging region also rejects reads, because another store may already have committed the merge and written
     // newer values for these keys through the target region.
     if (replica.merging !== undefined) throw new MergingModeError(regionId)

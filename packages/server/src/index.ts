@@ -65,6 +65,7 @@ export {
   type NodeContext,
   type PortUrls,
   type SafeTsLookup,
+  type StoreStatsSource,
 } from './modules/module.ts'
 export { type ResolvedTs, resolvedTs } from './modules/resolved-ts.ts'
 export type { Endpoints } from './node/assemble-node.ts'

@@ -25,6 +25,7 @@ import { metricsRoute } from './metrics-http.ts'
 import { pprofRoutes } from './profiling/pprof-http.ts'
 import type { Profiler } from './profiling/profiler-module.ts'
 import { profilesRoutes } from './profiling/profiles-http.ts'
+import { readyRoute } from './ready-http.ts'
 import { regionRoute } from './region-http.ts'
 import { LoopStallMonitor } from './slow/loop-stall-monitor.ts'
 import { slowReport } from './slow/slow-http.ts'
@@ -41,7 +42,7 @@ const statusKeys = {
 
 /**
  * The module `status-server` serves TiKV's HTTP API at `server.status-addr`: `/status`, `/metrics`, `/config`,
- * `/log-level`, `/region/ID` and `/debug/pprof/`. It adds `/locks`, `/flow-control`, `/slow`, `/history`, `/memory`
+ * `/log-level`, `/region/ID` and `/debug/pprof/`. It adds `/ready`, `/locks`, `/flow-control`, `/slow`, `/history`, `/memory`
  * and `/profiles`. The PD port also serves `/metrics` and `/debug/pprof/`. Profiles require the `profiler` module.
  */
 export function statusServer(): Module<void> {
@@ -68,6 +69,7 @@ export function statusServer(): Module<void> {
         node.route(
           locksRoute(clock, store),
           regionRoute(store),
+          readyRoute(node, store),
           { method: 'GET', path: '/flow-control', handle: () => jsonResponse(200, flowReport(store.flowController)) },
           { method: 'GET', path: '/slow', handle: () => jsonResponse(200, slowReport(store.slowCommands, stalls)) },
           ...(await startHistory(node, store, memory)),

@@ -7,6 +7,7 @@ import {
   composeTimestamp,
   externalGcMarkerKey,
   type Histogram,
+  type Instant,
   is,
   type Logger,
   loggerCheck,
@@ -88,6 +89,10 @@ export class GcCoordinator {
   readonly #abort = new AbortController()
   /** The GC safe point that this coordinator last read or set. */
   #lastSafePoint: Timestamp | undefined
+  /** By how much the last run stayed behind its target, in ms. */
+  #heldBackMs = 0
+  /** When the first of the consecutive failed runs ended. */
+  #failingSince: Instant | undefined
   #timer: Timer | undefined
 
   constructor(deps: GcCoordinatorDeps, options: GcCoordinatorOptions) {
@@ -123,6 +128,17 @@ export class GcCoordinator {
     })
   }
 
+  /**
+   * How far a transaction, a service safe point or failed runs hold the safe point behind `gc.life-time`, in ms. 0 unless
+   * this store is the GC leader, and while an application manages the safe point.
+   */
+  get lagMs(): number {
+    const { clock, isGcLeader } = this.#deps
+    const failingMs = this.#failingSince === undefined ? 0 : clock.now() - this.#failingSince
+    const lagMs = this.#heldBackMs + failingMs
+    return lagMs > 0 && isGcLeader() ? lagMs : 0
+  }
+
   /** Schedules the first run after one minute or `gc.run-interval`, whichever is shorter. */
   start(): void {
     this.#scheduleRun(Math.min(recheckIntervalMs, this.#options.runIntervalMs))
@@ -151,6 +167,7 @@ export class GcCoordinator {
     const { resolvedCount, oldestAliveStartTs } = await this.#resolveLocks(target)
     const isBlockedByTxn = oldestAliveStartTs !== undefined && oldestAliveStartTs <= target
     const candidate = isBlockedByTxn ? oldestAliveStartTs - 1n : target
+    if (candidate <= current) this.#heldBackMs = physicalMs(target) - physicalMs(current)
     if (candidate <= current)
       return { type: 'blocked', safePoint: current, blockedBy: `transaction ${oldestAliveStartTs}` }
     // Check again: an application may have taken over GC while the locks were being resolved, and the next steps
@@ -164,6 +181,7 @@ export class GcCoordinator {
       Number.POSITIVE_INFINITY,
     )
     const safePoint = minServiceSafePoint.safePoint < candidate ? minServiceSafePoint.safePoint : candidate
+    this.#heldBackMs = physicalMs(target) - physicalMs(safePoint)
     if (safePoint <= current)
       return { type: 'blocked', safePoint: current, blockedBy: `service ${minServiceSafePoint.serviceId}` }
     await placementDriver.advanceTxnSafePoint(safePoint)
@@ -194,16 +212,21 @@ export class GcCoordinator {
       // Another store is advancing the safe point. Forget the last value, so that this store does not mistake that
       // progress for external GC if it later becomes the GC leader.
       this.#lastSafePoint = undefined
+      this.#heldBackMs = 0
+      this.#failingSince = undefined
       return Math.min(recheckIntervalMs, runIntervalMs)
     }
     try {
       const outcome = await this.run()
+      this.#failingSince = undefined
+      if (outcome.type === 'external') this.#heldBackMs = 0
       this.#runCounter.add(1, outcome.type)
       this.#logOutcome(outcome)
       return runIntervalMs
     } catch (error) {
       if (this.#abort.signal.aborted) return runIntervalMs
       const nextMs = Math.min(recheckIntervalMs, runIntervalMs)
+      this.#failingSince ??= this.#deps.clock.now()
       this.#runCounter.add(1, 'failed')
       logger.warn('failed to advance the GC safe point', { error: String(error), retryInMs: nextMs })
       return nextMs

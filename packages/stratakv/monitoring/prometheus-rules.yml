@@ -46,7 +46,17 @@ groups:
           summary: "PD has no leader: transactions cannot start"
           action: >-
             Restart PD. With several members, a majority must be running: check `stratakv pd members`. If clients work, Prometheus
-            cannot reach PD's metrics port.
+            cannot reach PD's metrics port. If the members will not return, follow docs/guides/recovery.md#pd-is-lost.
+
+      - alert: StrataKVQuorumLost
+        expr: stratakv_cluster_problem{type="quorum-lost"} > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "Regions have lost their quorum and are unavailable"
+          action: >-
+            `stratakv pd status` lists the unreachable stores. Restart them. If they will not return, follow
+            docs/guides/recovery.md#a-majority-of-stores-is-lost.
 
       - alert: StrataKVStoreDown
         expr: pd_cluster_status{type=~"store_(disconnected|down)_count"} > 0
@@ -138,6 +148,24 @@ groups:
           summary: "A transaction on {{ $labels.instance }} has held its locks for over 10 minutes"
           action: >-
             Stale reads and change feeds lag until it ends. `stratakv locks` shows the lock holders. Make the application commit sooner.
+
+      - alert: StrataKVResolvedTsStalled
+        expr: stratakv_cluster_problem{type="resolved-ts-stalled"} > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The resolved timestamp is stalled: stale reads, change feeds and followed backups lag"
+          action: >-
+            `stratakv pd status` names the stores. Follow docs/guides/recovery.md#the-resolved-timestamp-is-stalled.
+
+      - alert: StrataKVGcBlocked
+        expr: stratakv_cluster_problem{type="gc-blocked"} > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "GC is blocked, so old versions accumulate"
+          action: >-
+            `stratakv pd status` shows what blocks it. Follow docs/guides/recovery.md#gc-is-blocked.
 
       - alert: StrataKVManyLockWaits
         expr: tikv_lock_manager_wait_table_status{type="txns"} > 100

@@ -1,12 +1,15 @@
-import { type DoctorReport, type Finding, inspectDataDirectory } from '@stratakv/admin'
-import { StrataError, systemClock } from '@stratakv/core'
+import { type DoctorReport, type Finding, inspectCluster, inspectDataDirectory } from '@stratakv/admin'
+import { InvalidArgumentError, StrataError, systemClock } from '@stratakv/core'
 import { configSchema } from '@stratakv/server'
 import { Command } from 'commander'
+import { parseEndpoints } from './backup-flags.ts'
 import { ProgressLine } from './progress-line.ts'
+import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 import { listExtraStores } from './supervisor/machine-directory.ts'
 import { storeDirectory } from './supervisor/store-configs.ts'
 
-interface DoctorFlags {
+interface DoctorFlags extends SecurityFlags {
+  readonly pd?: string
   readonly dataDir?: string
   readonly repair?: boolean
   readonly json?: boolean
@@ -19,8 +22,14 @@ const doctorExitCodes = { healthy: 0, findings: 1, failed: 2 } as const
 /** `stratakv doctor` examines the data directory of a node that is not running. */
 export function doctorCommand(): Command {
   return new Command('doctor')
-    .description('Check the data directory of a stopped node, and optionally repair it.')
+    .description(
+      'Check the data directory of a stopped node, and optionally repair it. With --pd, check a running cluster.',
+    )
     .option('-s, --data-dir <dir>', 'the data directory (default: ./stratakv-data)')
+    .option('--pd <host:port,...>', 'check this cluster; a data directory is then checked only with --data-dir')
+    .option('--ca-path <file>', 'CA certificate file for TLS, with --pd')
+    .option('--cert-path <file>', 'client certificate file for mutual TLS, with --pd')
+    .option('--key-path <file>', 'private key file of the client certificate, with --pd')
     .option('--repair', 'back up the affected files, repair them, and check the directory again')
     .option('--json', 'print the result as one JSON object')
     .option('--scratch <dir>', 'directory for temporary copies of the logs (default: the system temporary directory)')
@@ -35,7 +44,20 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
   const directory = flags.dataDir ?? configSchema().complete()['storage.data-dir']
   const progressLine = new ProgressLine(process.stderr, systemClock())
   try {
-    const report = await inspectDataDirectory(directory, {
+    const security = toSecurityOptions(flags)
+    const pd = flags.pd === undefined ? undefined : { endpoints: parseEndpoints(flags.pd), security }
+    if (pd === undefined && security !== undefined) throw new InvalidArgumentError('the TLS flags', 'need --pd')
+    if (pd !== undefined && flags.dataDir === undefined) {
+      if (flags.repair || flags.scratch) throw new InvalidArgumentError('--repair and --scratch', 'need --data-dir')
+      const findings = await inspectCluster(pd)
+      const lines = flags.json
+        ? [JSON.stringify({ findings })]
+        : [...findings.flatMap(formatFinding), formatSummary(findings)]
+      process.stdout.write(`${lines.join('\n')}\n`)
+      process.exitCode = exitCodeOf(findings)
+      return
+    }
+    const inspected = await inspectDataDirectory(directory, {
       repair: flags.repair,
       tempDirectory: flags.scratch,
       onProgress: ({ phase, done, total }) =>
@@ -46,11 +68,12 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
         ),
     })
     progressLine.end()
+    const clusterFindings = pd === undefined ? uncheckedCluster(inspected) : await inspectCluster(pd, inspected.facts)
+    const report = { ...inspected, findings: [...inspected.findings, ...clusterFindings] }
     process.stdout.write(flags.json ? `${formatDoctorJson(report)}\n` : formatDoctorReport(report))
     for (const number of await listExtraStores(directory))
       process.stderr.write(`note: another store was not checked; use --data-dir ${storeDirectory(directory, number)}\n`)
-    const isHealthy = report.findings.every(({ severity }) => severity === 'info')
-    process.exitCode = isHealthy ? doctorExitCodes.healthy : doctorExitCodes.findings
+    process.exitCode = exitCodeOf(report.findings)
   } catch (error) {
     progressLine.end()
     if (flags.json) {
@@ -61,6 +84,18 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
     process.stderr.write(`error: ${text}\n`)
     process.exitCode = doctorExitCodes.failed
   }
+}
+
+function exitCodeOf(findings: readonly Finding[]): number {
+  return findings.every(({ severity }) => severity === 'info') ? doctorExitCodes.healthy : doctorExitCodes.findings
+}
+
+/** Intact files do not make a node healthy if it depends on other nodes. */
+function uncheckedCluster({ facts }: DoctorReport): Finding[] {
+  if (!facts.needsOtherNodes) return []
+  const detail = "this node needs PD and other stores, which may have been lost even if this node's files are intact"
+  const advice = 'check them with --pd. If they are lost, see docs/guides/recovery.md'
+  return [{ severity: 'info', code: 'NOT_CHECKED', location: 'the cluster', detail, advice }]
 }
 
 /** Formats the report as JSON. 64-bit IDs become decimal strings. */

@@ -1,5 +1,5 @@
-import { fetchClusterStatus, PdHttpClient } from '@stratakv/client/pd-http'
-import { sleep, systemClock } from '@stratakv/core'
+import { fetchClusterStatus, PdHttpClient, pdLostRunbook } from '@stratakv/client/pd-http'
+import { StrataError, sleep, systemClock } from '@stratakv/core'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
 import { withErrorReporting } from './run-node.ts'
@@ -34,7 +34,11 @@ function showStatus(flags: StatusFlags): Promise<void> {
     const clock = systemClock()
     const pd = new PdHttpClient({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) })
     const render = async () => {
-      const status = await fetchClusterStatus(pd, Math.floor(clock.unixMs() / 1000))
+      const status = await fetchClusterStatus(pd, Math.floor(clock.unixMs() / 1000)).catch((error: unknown) => {
+        if (error instanceof StrataError)
+          error.message += `\nIf PD's data or most of its members are lost, see ${pdLostRunbook}`
+        throw error
+      })
       return flags.json ? `${JSON.stringify(status)}\n` : formatStatus(status)
     }
     if (!flags.watch) {

@@ -5,17 +5,33 @@ import { formatTable } from './table-format.ts'
  * Formats the cluster status as text for the terminal, ending in a newline. The layout stays stable as the values
  * change.
  */
-export function formatStatus({ placement_driver, stores, regions, schedulers, operators }: ClusterStatus): string {
+export function formatStatus(status: ClusterStatus): string {
+  const { placement_driver, stores, regions, schedulers, operators, problems = [] } = status
+  const possibleCount = regions.possible_replica_count
   const { leader, member_count } = placement_driver
   const unhealthyCounts = [
-    [regions.missing_peer_count, 'with missing peers'],
+    [
+      regions.missing_peer_count,
+      possibleCount === undefined
+        ? 'with missing peers'
+        : `with fewer replicas than max-replicas (only ${possibleCount} can be placed)`,
+    ],
     [regions.pending_peer_count, 'with pending peers'],
     [regions.down_peer_count, 'with down peers'],
   ]
     .filter(([count]) => count !== 0)
     .map(([count, label]) => `${count} ${label}`)
+  if (problems.some(({ type }) => type === 'quorum-lost')) unhealthyCounts.unshift('some without a quorum')
+  // Without heartbeats from their leaders, PD learns only after minutes that regions have down peers.
+  else if (unhealthyCounts.length === 0 && stores.some(isUnreachableWithPeers))
+    unhealthyCounts.push('some with unreachable peers')
   // An operator's `reason` is PD's `desc`. `>` right-aligns a column.
   const lines = [
+    ...problems.flatMap(({ severity, message, runbook }) => [
+      `${severity.toUpperCase()}: ${message}`,
+      `  See ${runbook}`,
+      '',
+    ]),
     `PD                 leader ${leader}, ${member_count} ${member_count === 1 ? 'member' : 'members'}`,
     '',
     ...formatTable(
@@ -30,6 +46,10 @@ export function formatStatus({ placement_driver, stores, regions, schedulers, op
     `running operators  ${operators.map(({ reason, count }) => `${count} ${reason}`).join(', ') || 'none'}`,
   ]
   return `${lines.join('\n')}\n`
+}
+
+function isUnreachableWithPeers({ state, notes, region_count }: StoreStatus): boolean {
+  return region_count > 0 && (state === 'Disconnected' || state === 'Down' || notes.includes('unreachable'))
 }
 
 function storeCells(store: StoreStatus): string[] {

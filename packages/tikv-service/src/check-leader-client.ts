@@ -1,8 +1,8 @@
 import type { LeaderView, ReadState, ResolvedRegion } from '@stratakv/change-feed'
 import type { PlacementDriver, Region, RegionId, Rpc, StoreId, Term } from '@stratakv/core'
+import { formsQuorum } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import { CheckLeaderRequest, LeaderInfo } from '@stratakv/proto/kvrpcpb'
-import { formsQuorum } from '@stratakv/raftstore'
 
 export interface CheckLeaderClientDeps {
   readonly storeId: StoreId

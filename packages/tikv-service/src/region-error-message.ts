@@ -8,6 +8,7 @@ import {
   PeerMismatchError,
   RaftEntryTooLargeError,
   ReadIndexNotReadyError,
+  RecoveryInProgressError,
   type RegionError,
   RegionNotFoundError,
   ServerIsBusyError,
@@ -68,6 +69,9 @@ export function regionErrorToMessage(error: RegionError): errorpb.Error {
   }
   if (error instanceof MergingModeError) {
     return errorpb.Error.create({ message, proposalInMergingMode: { regionId: error.regionId } })
+  }
+  if (error instanceof RecoveryInProgressError) {
+    return errorpb.Error.create({ message, recoveryInProgress: { regionId: error.regionId } })
   }
   if (error instanceof ReadIndexNotReadyError) {
     const { reason, regionId } = error

@@ -85,6 +85,8 @@ export class ResolvedTsManager {
   readonly #metrics: Readonly<Record<'lowest' | 'lag' | 'unknown' | 'lockBytes', Gauge>>
   #lockResolver: AbandonedLockResolver | undefined
   #timer: Timer | undefined
+  /** Unix ms. Set while some region that this store leads has no resolved timestamp after each round. */
+  #unknownSinceMs: number | undefined
   #isClosed = false
 
   constructor(deps: ResolvedTsManagerDeps) {
@@ -137,6 +139,15 @@ export class ResolvedTsManager {
     return minResolvedTs
   }
 
+  /** The age of {@link ResolvedTsManager.minResolvedTs}, or for how long some region has had none, in ms. */
+  get lagMs(): number {
+    const { minResolvedTs } = this
+    const nowMs = this.#deps.clock.unixMs()
+    return (
+      nowMs - Math.min(nowMs, this.#unknownSinceMs ?? nowMs, minResolvedTs === 0n ? nowMs : physicalMs(minResolvedTs))
+    )
+  }
+
   /** Starts tracking the regions. Does nothing when `resolved-ts.enable` is false. */
   start(): void {
     if (!this.#deps.isEnabled) return
@@ -182,7 +193,9 @@ export class ResolvedTsManager {
     const lowestTs = this.minResolvedTs
     minResolvedTs.set(Number(lowestTs))
     lag.set(lowestTs === 0n ? 0 : Math.max(0, this.#deps.clock.unixMs() - physicalMs(lowestTs)))
-    unknown.set(this.timestamps.leaderCount - resolvedRegionCount)
+    const unknownCount = this.timestamps.leaderCount - resolvedRegionCount
+    unknown.set(unknownCount)
+    this.#unknownSinceMs = unknownCount === 0 ? undefined : (this.#unknownSinceMs ?? this.#deps.clock.unixMs())
     lockBytes.set(this.timestamps.lockBytes)
   }
 }

@@ -83,6 +83,10 @@ const regionErrors: Record<string, [error: core.RegionError, fields: Record<stri
       proposalInMergingMode: { regionId: 7 },
     },
   ],
+  RecoveryInProgressError: [
+    new core.RecoveryInProgressError(7),
+    { message: 'region 7 is in the recovery progress', recoveryInProgress: { regionId: 7 } },
+  ],
   ReadIndexNotReadyError: [
     new core.ReadIndexNotReadyError(7, 'the leader does not respond'),
     {

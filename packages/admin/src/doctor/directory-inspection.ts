@@ -71,6 +71,8 @@ export interface DirectoryInfo {
   readonly clusterIds: Readonly<Record<'marker' | 'pd' | 'kv', ClusterId | undefined>>
   readonly storeId: number | undefined
   readonly regionCount: number | undefined
+  /** True if the data is available only together with other nodes, about which the files say nothing. */
+  readonly needsOtherNodes: boolean
   readonly records: RecordCounts | undefined
 }
 
@@ -125,6 +127,10 @@ export class DirectoryInspection {
         clusterIds,
         storeId: store?.identity?.storeId,
         regionCount: store?.regions.length,
+        needsOtherNodes:
+          !isPdExpected ||
+          (pd?.stores.length ?? 0) > 1 ||
+          (store?.regions.some(({ peers }) => peers.length > 1) ?? false),
         records,
       },
     }

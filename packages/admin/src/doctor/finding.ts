@@ -48,6 +48,11 @@ export type FindingCode =
   | 'VALUE_MISSING'
   | 'VALUE_ORPHANED'
   | 'LOCK_WITHOUT_PRIMARY'
+  | 'PD_UNAVAILABLE'
+  | 'STORE_REMOVED'
+  | 'QUORUM_LOST'
+  | 'RESOLVED_TS_STALLED'
+  | 'GC_BLOCKED'
 
 /** Maximum number of findings that are listed per code. Further findings with that code are only counted. */
 const maxListedPerCode = 20

@@ -5,6 +5,33 @@ export interface ClusterStatus {
   readonly regions: RegionCounts
   readonly schedulers: readonly SchedulerStatus[]
   readonly operators: readonly OperatorCount[]
+  /** Most severe first. Omitted if this PD does not report problems, as upstream PD does not. */
+  readonly problems?: readonly ClusterProblem[]
+}
+
+/** A condition that the cluster cannot resolve by itself. */
+export interface ClusterProblem {
+  /** `quorum-lost`, `resolved-ts-stalled` or `gc-blocked`. Later versions may add types. */
+  readonly type: string
+  /** `critical` if requests fail now. */
+  readonly severity: 'critical' | 'warning'
+  readonly message: string
+  /** The section of the documentation that says what to do, as a path in StrataKV's repository. */
+  readonly runbook: string
+  /** The stores that hold the affected regions, or that have reported the problem. */
+  readonly store_ids: readonly number[]
+}
+
+/** The response of `GET /pd/api/v1/cluster/problems`, a StrataKV extension. */
+export interface ClusterProblems {
+  /** In decimal. */
+  readonly cluster_id: string
+  readonly problems: readonly ClusterProblem[]
+  /** Stores that have stopped sending heartbeats. Their state may still be `Up` for 20 seconds. */
+  readonly unreachable_store_ids: readonly number[]
+  /** Number of machines, or other isolated locations, that can hold a replica. */
+  readonly location_count: number
+  readonly max_replicas: number
 }
 
 export interface StoreStatus {
@@ -12,7 +39,7 @@ export interface StoreStatus {
   readonly address: string
   /** As PD names it: `Up`, `Disconnected`, `Down` or `Offline`. */
   readonly state: string
-  /** Additional state flags: `drained` (leaders are evicted for a restart), `busy`, `slow`. */
+  /** Additional state flags: `unreachable` (although the state does not say so), `drained` (for a restart), `busy`, `slow`. */
   readonly notes: readonly string[]
   readonly leader_count: number
   readonly region_count: number
@@ -34,6 +61,8 @@ export interface RegionCounts {
   readonly missing_peer_count: number
   readonly pending_peer_count: number
   readonly down_peer_count: number
+  /** Set if the cluster has too few machines for `max-replicas`: the number of replicas that a region can have. */
+  readonly possible_replica_count?: number
 }
 
 export interface SchedulerStatus {

@@ -1,5 +1,5 @@
 import { checkArgument, is } from '@stratakv/core'
-import type { ClusterStatus, SchedulerStatus, StoreStatus } from './cluster-status-report.ts'
+import type { ClusterProblems, ClusterStatus, SchedulerStatus, StoreStatus } from './cluster-status-report.ts'
 import { type PdHttpClient, PdHttpStatusError, validPdHttp } from './pd-http.ts'
 import type { PdRegions, PdStore, PdStores } from './pd-responses.ts'
 import { getStoreDrain } from './store-drain-client.ts'
@@ -9,6 +9,26 @@ const minSlowScore = 80
 /** Operators that finished within this window are used to estimate a scheduler's remaining time. */
 const rateWindowSeconds = 30
 
+/** The runbook for a PD that does not come back. */
+export const pdLostRunbook = 'docs/guides/recovery.md#pd-is-lost'
+
+/**
+ * Queries PD for lost quorums, a stalled resolved timestamp and blocked GC. Resolves to `undefined` if this PD does not
+ * report them. @throws PdHttpUnreachableError, PdHttpStatusError
+ */
+export async function fetchClusterProblems(
+  pd: PdHttpClient,
+  signal?: AbortSignal,
+): Promise<ClusterProblems | undefined> {
+  checkArgument('pd', pd, validPdHttp)
+  try {
+    return await pd.get<ClusterProblems>('/cluster/problems', signal)
+  } catch (error) {
+    if (error instanceof PdHttpStatusError && error.status === 404) return undefined
+    throw error
+  }
+}
+
 /**
  * Queries PD for the cluster status. Fields that an older PD version does not provide are omitted.
  * @param unixSeconds the current time
@@ -17,18 +37,23 @@ export async function fetchClusterStatus(pd: PdHttpClient, unixSeconds: number):
   checkArgument('pd', pd, validPdHttp)
   checkArgument('unixSeconds', unixSeconds, is.number(0))
   const regionCount = async (check: string) => (await pd.get<PdRegions>(`/regions/check/${check}`)).count
-  const [members, stores, stats, missing, pending, down, schedulerNames, running, finished] = await Promise.all([
-    pd.get<MembersResponse>('/members'),
-    pd.get<PdStores>('/stores'),
-    pd.get<{ readonly count: number }>('/stats/region'),
-    regionCount('miss-peer'),
-    regionCount('pending-peer'),
-    regionCount('down-peer'),
-    pd.get<readonly string[] | null>('/schedulers'),
-    pd.get<readonly string[] | null>('/operators'),
-    // PD returns an error if no operator has finished.
-    undefinedIfRejected(pd.get<readonly string[] | null>(`/operators/records?from=${unixSeconds - rateWindowSeconds}`)),
-  ])
+  const [health, members, stores, stats, missing, pending, down, schedulerNames, running, finished] = await Promise.all(
+    [
+      fetchClusterProblems(pd),
+      pd.get<MembersResponse>('/members'),
+      pd.get<PdStores>('/stores'),
+      pd.get<{ readonly count: number }>('/stats/region'),
+      regionCount('miss-peer'),
+      regionCount('pending-peer'),
+      regionCount('down-peer'),
+      pd.get<readonly string[] | null>('/schedulers'),
+      pd.get<readonly string[] | null>('/operators'),
+      // PD returns an error if no operator has finished.
+      undefinedIfRejected(
+        pd.get<readonly string[] | null>(`/operators/records?from=${unixSeconds - rateWindowSeconds}`),
+      ),
+    ],
+  )
   const operatorCounts = countByDesc(running ?? [])
   const schedulers = (schedulerNames ?? []).map(async (name): Promise<SchedulerStatus> => {
     // PD has had this endpoint since 6.3, and only for some schedulers.
@@ -47,15 +72,19 @@ export async function fetchClusterStatus(pd: PdHttpClient, unixSeconds: number):
   })
   return {
     placement_driver: { leader: members.leader?.name ?? 'none', member_count: members.members.length },
-    stores: (stores.stores ?? []).map(storeStatus).sort((left, right) => left.id - right.id),
+    stores: (stores.stores ?? [])
+      .map((store) => storeStatus(store, health?.unreachable_store_ids ?? []))
+      .sort((left, right) => left.id - right.id),
     regions: {
       count: stats.count,
       missing_peer_count: missing,
       pending_peer_count: pending,
       down_peer_count: down,
+      ...(health && health.location_count < health.max_replicas && { possible_replica_count: health.location_count }),
     },
     schedulers: (await Promise.all(schedulers)).sort((left, right) => (left.name < right.name ? -1 : 1)),
     operators: [...operatorCounts].map(([reason, count]) => ({ reason, count })),
+    ...(health && { problems: health.problems }),
   }
 }
 
@@ -80,10 +109,11 @@ async function undefinedIfRejected<T>(response: Promise<T>): Promise<T | undefin
   }
 }
 
-function storeStatus(response: PdStore): StoreStatus {
+function storeStatus(response: PdStore, unreachableIds: readonly number[]): StoreStatus {
   const { store, status } = response
   const drain = getStoreDrain(response)
   const notes = [
+    ...(unreachableIds.includes(store.id) && ['Up', 'Offline'].includes(store.state_name) ? ['unreachable'] : []),
     ...(drain === undefined ? [] : ['drained']),
     ...(status.is_busy ? ['busy'] : []),
     ...((status.slow_score ?? 0) >= minSlowScore ? ['slow'] : []),

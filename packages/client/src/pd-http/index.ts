@@ -4,8 +4,10 @@
  * @packageDocumentation
  */
 
-export { fetchClusterStatus } from './cluster-status.ts'
+export { fetchClusterProblems, fetchClusterStatus, pdLostRunbook } from './cluster-status.ts'
 export type {
+  ClusterProblem,
+  ClusterProblems,
   ClusterStatus,
   OperatorCount,
   RegionCounts,

@@ -52,7 +52,7 @@ export function checkClusterHealth(
   profiles: readonly StoreResponse<ProfileList>[] = [],
 ): HealthFinding[] {
   const findings = [
-    ...(cluster === undefined ? [] : [...checkStores(cluster), ...checkRegions(cluster)]),
+    ...(cluster === undefined ? [] : [...checkProblems(cluster), ...checkStores(cluster), ...checkRegions(cluster)]),
     ...histories.flatMap(({ storeId, report }) => (report === undefined ? [] : checkStoreMetrics(storeId, report))),
     ...(cluster === undefined ? [] : checkStatusPorts(cluster, histories)),
     ...checkClockSkew(histories),
@@ -65,6 +65,15 @@ export function checkClusterHealth(
 
 const isUnreachable = (state: string) => state === 'Disconnected' || state === 'Down'
 const storeLink = (id: number) => ({ to: `?page=stores&store=${id}`, title: `Store ${id}` })
+
+function checkProblems({ problems = [] }: ClusterStatus): HealthFinding[] {
+  return problems.map(({ severity, message, runbook }) => ({
+    severity: severity === 'critical' ? 'danger' : 'warning',
+    message,
+    help: 'Follow the runbook:',
+    reference: runbook,
+  }))
+}
 
 function checkStores({ stores }: ClusterStatus): HealthFinding[] {
   if (stores.length === 0) {
@@ -81,7 +90,7 @@ function checkStores({ stores }: ClusterStatus): HealthFinding[] {
   return stores.flatMap((store): HealthFinding[] => {
     const { id, address, state, notes, leader_count } = store
     const link = storeLink(id)
-    if (isUnreachable(state)) {
+    if (isUnreachable(state) || notes.includes('unreachable')) {
       const impact =
         leader_count === 0
           ? 'Its leaders have moved to other stores.'
@@ -127,12 +136,12 @@ function checkRegions({ regions, stores }: ClusterStatus): HealthFinding[] {
   const { missing_peer_count: missing, down_peer_count: down } = regions
   const findings: HealthFinding[] = []
   const link = { to: '?page=stores', title: 'Running operators' }
-  if (missing > 0 && stores.length === 1) {
+  if (missing > 0 && (regions.possible_replica_count ?? stores.length) === 1) {
     const help = 'This is fine for testing. Start two more stores to give each region three replicas.'
     const reference = 'stratakv server --pd-endpoints HOST:PORT'
     findings.push({
       severity: 'note',
-      message: 'There is only one store, so its data is not replicated.',
+      message: `There is only one ${stores.length === 1 ? 'store' : 'machine'}, so its data is not replicated.`,
       help,
       reference,
     })
@@ -204,7 +213,9 @@ function throttledDurationMs({ metrics, interval_ms }: HistoryReport): number {
 
 function checkStatusPorts({ stores }: ClusterStatus, histories: readonly StoreHistory[]): HealthFinding[] {
   return histories.flatMap(({ storeId, error }): HealthFinding[] => {
-    const isUp = stores.some(({ id, state }) => id === storeId && state === 'Up')
+    const isUp = stores.some(
+      ({ id, state, notes }) => id === storeId && state === 'Up' && !notes.includes('unreachable'),
+    )
     if (error === undefined || !isUp) return []
     const message = `Cannot fetch metrics from store ${storeId}: ${error}.`
     const help = 'Clients may still reach it. Check that the other stores can reach its status port.'

@@ -34,8 +34,20 @@ function Overview() {
   return (
     <>
       <Panel title="Cluster health" data={cluster}>
-        {(status) => <Health status={status} histories={recent.value ?? []} profiles={profiles.value ?? []} />}
+        {(status) => (
+          <Health
+            status={status}
+            histories={recent.value ?? []}
+            profiles={profiles.value ?? []}
+            isStale={cluster.error !== undefined}
+          />
+        )}
       </Panel>
+      {cluster.error !== undefined && (
+        <ul class="advice">
+          <FindingItem {...pdUnavailable} />
+        </ul>
+      )}
       <Panel title="Metrics" data={chartHistories}>
         {(histories) => (
           <>
@@ -49,19 +61,28 @@ function Overview() {
   )
 }
 
+const pdUnavailable: HealthFinding = {
+  severity: 'danger',
+  message: 'This node or PD does not respond.',
+  help: "If PD's data or most of its members are lost, follow the runbook:",
+  reference: 'docs/guides/recovery.md#pd-is-lost',
+}
+
 interface HealthProps {
+  /** True if the last request for `status` has failed. */
+  readonly isStale: boolean
   readonly status: ClusterStatus
   readonly histories: readonly StoreHistory[]
   readonly profiles: readonly StoreResponse<ProfileList>[]
 }
 
-function Health({ status, histories, profiles }: HealthProps) {
+function Health({ status, histories, profiles, isStale }: HealthProps) {
   const findings = checkClusterHealth(status, histories, profiles)
   const { stores, regions, operators } = status
   const operatorCount = operators.reduce((sum, { count }) => sum + count, 0)
   return (
     <>
-      {findings.length === 0 ? (
+      {findings.length === 0 && !isStale ? (
         <p class="healthy">No issues found.</p>
       ) : (
         <ul class="advice">

@@ -76,6 +76,8 @@ export interface CoordinatorDeps {
   readonly values: PersistedValues
   readonly queue: SerialQueue
   supportsJointConsensus(): boolean
+  /** True during unsafe recovery. No operator starts meanwhile. */
+  isHalted(): boolean
 }
 
 /** Interval between rounds (PD's push interval). Each resends unfinished operator steps and patrols regions. */
@@ -321,6 +323,14 @@ export class Coordinator {
     return true
   }
 
+  cancelAll(reason: string): void {
+    checkArgument('reason', reason, is.string)
+    for (const { regionId } of this.operators.runningRecords()) {
+      const operator = this.operators.running(regionId)
+      if (operator !== undefined) this.operators.cancel(operator, reason, this.#deps.clock.now())
+    }
+  }
+
   close(): void {
     this.#isClosed = true
     this.streams.closeAll()
@@ -368,7 +378,7 @@ export class Coordinator {
   }
 
   #canSchedule(): boolean {
-    if (this.streams.count === 0) return false
+    if (this.streams.count === 0 || this.#deps.isHalted()) return false
     this.#isPrepared ||= this.#checkPrepared()
     return this.#isPrepared
   }
@@ -463,7 +473,8 @@ export class Coordinator {
   }
 
   #start(plans: readonly OperatorPlan[], firstId: PeerId): boolean {
-    const { clock } = this.#deps
+    const { clock, isHalted } = this.#deps
+    if (isHalted()) return false
     const now = clock.now()
     const useJointConsensus = this.#settings.current.enableJointConsensus && this.#deps.supportsJointConsensus()
     let nextId = firstId

@@ -2,8 +2,10 @@ import { compareBytes, type MethodBinding, RpcStatusError, rpcStatus, type Split
 import { StaleRegionError, StoreNotFoundError } from '@stratakv/pd-scheduler'
 import {
   pdMethods,
+  recoveryPlanToMessage,
   regionFromMessage,
   storeFromMessage,
+  storeReportFromMessage,
   storeStatsFromMessage,
   storeStatsToMessage,
 } from '@stratakv/proto'
@@ -76,11 +78,12 @@ export function clusterBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     bindCall(pd, pdMethods.getAllStores, GetAllStoresResponse, 'bootstrapped', ({ excludeTombstoneStores }) => ({
       stores: pd.storeRecords({ includeTombstones: !excludeTombstoneStores }).map(storeMessage),
     })),
-    bindCall(pd, pdMethods.storeHeartbeat, StoreHeartbeatResponse, 'bootstrapped', async ({ stats }) => {
-      await pd.reportStore(
+    bindCall(pd, pdMethods.storeHeartbeat, StoreHeartbeatResponse, 'bootstrapped', async ({ stats, storeReport }) => {
+      const plan = await pd.storeHeartbeat(
         storeStatsFromMessage(requireField(stats, 'invalid store heartbeat command, but stats are missing')),
+        storeReport && storeReportFromMessage(storeReport),
       )
-      return { replicationStatus, clusterVersion: pd.clusterVersion }
+      return { replicationStatus, clusterVersion: pd.clusterVersion, recoveryPlan: plan && recoveryPlanToMessage(plan) }
     }),
     bindCall(pd, pdMethods.askSplit, AskSplitResponse, 'bootstrapped', async ({ region }) => {
       const [ids] = await askSplit(pd, region, 1)

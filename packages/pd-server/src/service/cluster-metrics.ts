@@ -2,6 +2,7 @@ import { checkArgument, emptyBytes, is, sleep, type Telemetry } from '@stratakv/
 import type { StoreStateName } from '@stratakv/pd-scheduler'
 import { regionScore } from '@stratakv/pd-scheduler/internal'
 import { isEmbeddedPlacementDriver } from '../argument-checks.ts'
+import { findClusterProblems, problemTypes } from '../cluster-problems.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { StoreRecord } from '../stores.ts'
 import { hotRegions, hotRegionsOnStore } from './hot-spot-routes.ts'
@@ -41,6 +42,9 @@ export async function updateClusterMetrics(pd: EmbeddedPlacementDriver, telemetr
     'type',
   )
   const hotSpots = gauge('pd_hotspot_status', 'Number of hot regions on each store', 'address', 'store', 'type')
+  const problems = gauge('stratakv_cluster_problem', '1 while the cluster has this problem, otherwise 0', 'type')
+  const found = findClusterProblems(pd)
+  for (const type of problemTypes) problems.set(Number(found.some((problem) => problem.type === type)), type)
   const records = pd.storeRecords({ includeTombstones: true })
   for (const [type, value] of Object.entries(clusterStatus(pd, records))) cluster.set(value, type)
   for (const [type, value] of Object.entries(await regionsStatus(pd))) regions.set(value, type)

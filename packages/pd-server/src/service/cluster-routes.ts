@@ -1,4 +1,5 @@
-import { isVoter } from '@stratakv/pd-scheduler/internal'
+import { countLocations, isVoter } from '@stratakv/pd-scheduler/internal'
+import { findClusterProblems } from '../cluster-problems.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { formatRfc3339, regionStatsJson } from './http-json.ts'
 import { keyParameter, withHttpErrors } from './http-parameters.ts'
@@ -11,6 +12,7 @@ const emptyKey = new Uint8Array(0)
 export function clusterStatusRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     { method: 'GET', path: '/cluster/status', handle: () => clusterStatusJson(pd) },
+    { method: 'GET', path: '/cluster/problems', handle: () => problemsJson(pd) },
     {
       method: 'GET',
       path: '/gc/safepoint',
@@ -82,5 +84,17 @@ function clusterStatusJson(pd: EmbeddedPlacementDriver): Json {
     is_initialized:
       pd.regions.count > 1 || (voterCount >= pd.placement.maxReplicas && soleRegion?.pendingPeers.length === 0),
     replication_status: '',
+  }
+}
+
+/** A StrataKV extension, from which `pd status`, `doctor`, the dashboard and `/ready` report the cluster's health. */
+function problemsJson(pd: EmbeddedPlacementDriver): Json {
+  const stores = pd.storeRecords({ includeTombstones: false }).map(({ meta }) => meta)
+  return {
+    cluster_id: String(pd.id),
+    problems: findClusterProblems(pd).map(({ storeIds, ...problem }) => ({ ...problem, store_ids: storeIds })),
+    unreachable_store_ids: stores.map(({ id }) => id).filter((id) => !pd.isStoreReachable(id)),
+    location_count: countLocations(stores, pd.placement),
+    max_replicas: pd.placement.maxReplicas,
   }
 }

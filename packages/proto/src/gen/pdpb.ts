@@ -8082,14 +8082,14 @@ function writeStoreHeartbeatRequest(writer: WireWriter, message: StoreHeartbeatR
 
 export interface StoreReport {
   peerReports: PeerReport[]
-  step: number
+  step: bigint
 }
 
 export const StoreReport: MessageDefinition<StoreReport> = {
   typeName: 'pdpb.StoreReport',
   create: (init) => ({
     peerReports: init?.peerReports ?? [],
-    step: init?.step ?? 0,
+    step: init?.step ?? 0n,
   }),
   encode: (message) => encodeWith(writeStoreReport, message),
   decode: (bytes, budget) => decodeWith('pdpb.StoreReport', readStoreReport, bytes, budget),
@@ -8100,7 +8100,7 @@ export const StoreReport: MessageDefinition<StoreReport> = {
 const StoreReportFields: readonly number[] = [1, 2]
 
 function readStoreReport(reader: WireReader, end: number, into?: StoreReport): StoreReport {
-  const message: StoreReport = into ?? { peerReports: [], step: 0 }
+  const message: StoreReport = into ?? { peerReports: [], step: 0n }
   while (reader.pos < end) {
     const tag = reader.tag()
     switch (tag) {
@@ -8108,7 +8108,7 @@ function readStoreReport(reader: WireReader, end: number, into?: StoreReport): S
         message.peerReports.push(readPeerReport(reader, reader.end()))
         break
       case 16:
-        message.step = reader.uint64Number()
+        message.step = reader.uint64()
         break
       default:
         reader.skip(tag, StoreReportFields)
@@ -8119,8 +8119,8 @@ function readStoreReport(reader: WireReader, end: number, into?: StoreReport): S
 }
 
 function writeStoreReport(writer: WireWriter, message: StoreReport): void {
-  if (message.step !== 0) {
-    writer.uint64Number(message.step)
+  if (message.step !== 0n) {
+    writer.uint64(message.step)
     writer.tag1(16)
   }
   for (let at = message.peerReports.length - 1; at >= 0; at--) {
@@ -8331,7 +8331,7 @@ export interface RecoveryPlan {
   tombstones: number[]
   demotes: DemoteFailedVoters[]
   forceLeader: ForceLeader | undefined
-  step: number
+  step: bigint
 }
 
 export const RecoveryPlan: MessageDefinition<RecoveryPlan> = {
@@ -8342,7 +8342,7 @@ export const RecoveryPlan: MessageDefinition<RecoveryPlan> = {
     tombstones: init?.tombstones ?? [],
     demotes: init?.demotes ?? [],
     forceLeader: init?.forceLeader,
-    step: init?.step ?? 0,
+    step: init?.step ?? 0n,
   }),
   encode: (message) => encodeWith(writeRecoveryPlan, message),
   decode: (bytes, budget) => decodeWith('pdpb.RecoveryPlan', readRecoveryPlan, bytes, budget),
@@ -8353,7 +8353,7 @@ export const RecoveryPlan: MessageDefinition<RecoveryPlan> = {
 const RecoveryPlanFields: readonly number[] = [1, 2, 3, 4, 5, 6]
 
 function readRecoveryPlan(reader: WireReader, end: number, into?: RecoveryPlan): RecoveryPlan {
-  const message: RecoveryPlan = into ?? { creates: [], updates: [], tombstones: [], demotes: [], forceLeader: undefined, step: 0 }
+  const message: RecoveryPlan = into ?? { creates: [], updates: [], tombstones: [], demotes: [], forceLeader: undefined, step: 0n }
   while (reader.pos < end) {
     const tag = reader.tag()
     switch (tag) {
@@ -8380,7 +8380,7 @@ function readRecoveryPlan(reader: WireReader, end: number, into?: RecoveryPlan):
         message.forceLeader = readForceLeader(reader, reader.end(), message.forceLeader)
         break
       case 48:
-        message.step = reader.uint64Number()
+        message.step = reader.uint64()
         break
       default:
         reader.skip(tag, RecoveryPlanFields)
@@ -8391,8 +8391,8 @@ function readRecoveryPlan(reader: WireReader, end: number, into?: RecoveryPlan):
 }
 
 function writeRecoveryPlan(writer: WireWriter, message: RecoveryPlan): void {
-  if (message.step !== 0) {
-    writer.uint64Number(message.step)
+  if (message.step !== 0n) {
+    writer.uint64(message.step)
     writer.tag1(48)
   }
   if (message.forceLeader !== undefined) {

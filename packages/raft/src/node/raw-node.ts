@@ -1,6 +1,7 @@
-import { checkArgument, checkBytes, is, type LogIndex, type Term } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, is, type LogIndex, type Term } from '@stratakv/core'
 import { type ConfChange, confChangeCheck } from '../conf-change.ts'
 import type { ConfState, NodeId } from '../conf-state.ts'
+import { requestVotes } from '../election.ts'
 import type { Entry } from '../entry.ts'
 import { RaftLocalMessageError, RaftPeerNotFoundError } from '../errors.ts'
 import type { Membership } from '../membership/membership.ts'
@@ -186,6 +187,32 @@ export abstract class RawNode {
   stepDown(): void {
     const { core } = this.raft
     if (core.role === 'leader') core.becomeFollower(core.term, 0)
+  }
+
+  /**
+   * **Unsafe.** Makes this node a quorum by itself and starts an election, for a group that has lost its majority for
+   * good. It wins, even as a learner, and commits its whole log. Entries that it lacks are lost, so no reachable member
+   * may have a more up-to-date log. Remove the lost members, then call {@link RawNode.exitForceLeader}. A restart also
+   * ends this mode.
+   * @param discardFrom the first of the uncommitted entries to drop instead of committing them; default: none
+   */
+  forceLeader(discardFrom?: LogIndex): void {
+    const { core } = this.raft
+    const { log } = core
+    checkArgument('discardFrom', discardFrom, is.optional(is.integer(log.committed + 1, log.lastIndex)))
+    assert(core.progress(core.id) !== undefined && !core.needsSnapshot, 'a forced leader must be a member with data')
+    core.forcedVoters = { incoming: new Set([core.id]), outgoing: new Set() }
+    core.becomeFollower(core.term, 0)
+    requestVotes(core, 'election')
+    if (discardFrom === undefined) return
+    log.append([{ type: 'normal', term: core.term, index: discardFrom, data: noBytes, context: noBytes }])
+  }
+
+  /** Returns to the quorums of the membership. A forced leader steps down if it is not a voter. */
+  exitForceLeader(): void {
+    const { core } = this.raft
+    core.forcedVoters = undefined
+    if (!core.isPromotable && core.role !== 'follower') core.becomeFollower(core.term, 0)
   }
 
   forgetLeader(): void {

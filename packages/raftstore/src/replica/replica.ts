@@ -6,6 +6,7 @@ import {
   NotLeaderError,
   type Peer,
   type PeerId,
+  RecoveryInProgressError,
   type Region,
   type RegionEpoch,
   type RegionError,
@@ -99,6 +100,7 @@ export class Replica {
   readonly #logGc = new RaftLogGc(this)
   readonly #voteGuard: RestartVoteGuard
   #needsSnapshot: boolean
+  #isForceLeader = false
   /**
    * A `timeout-now` message that Raft ignored because a conf change was not yet applied. It is stepped again once
    * `index` is applied, because the leader rejects writes until the transfer ends.
@@ -254,7 +256,7 @@ export class Replica {
   /** True if the replica must not hibernate: a request is waiting for it, or it is doing something that needs ticks. */
   get hasWork(): boolean {
     if (this.#stopped !== undefined || !this.isIdle || !this.hasData || !this.reads.isEmpty) return true
-    if (this.merging !== undefined || this.knownMergedInto !== undefined) return true
+    if (this.merging !== undefined || this.knownMergedInto !== undefined || this.#isForceLeader) return true
     return this.isLeader && (this.#proposer.count > 0 || !this.hasAppliedCurrentTerm || this.#handover.isActive)
   }
 
@@ -290,6 +292,26 @@ export class Replica {
     this.#deps.notifyReady()
   }
 
+  /** True between `forceLeader` and `exitForceLeader`. The replica serves no clients meanwhile. */
+  get isForceLeader(): boolean {
+    return this.#isForceLeader
+  }
+
+  /** For unsafe recovery: see `RawNode.forceLeader`. */
+  forceLeader(discardFrom: LogIndex | undefined): void {
+    this.#isForceLeader = true
+    this.hibernation.onActivity()
+    this.node.forceLeader(discardFrom)
+    this.#deps.notifyReady()
+  }
+
+  exitForceLeader(): void {
+    if (!this.#isForceLeader) return
+    this.#isForceLeader = false
+    this.node.exitForceLeader()
+    this.#deps.notifyReady()
+  }
+
   /**
    * Proposes a command. Resolves when it is applied on this store. A non-admin write may resolve earlier, once it is
    * committed and staged in the write batch; reads then wait until it is in the engine.
@@ -319,6 +341,8 @@ export class Replica {
     // learn its outcome.
     if (!this.isLeader) return new NotLeaderError(this.regionId, this.leader)
     if (this.merging !== undefined && body.type !== 'rollback-merge') return new MergingModeError(this.regionId)
+    if (this.#isForceLeader && body.type !== 'change-peers' && body.type !== 'rollback-merge')
+      return new RecoveryInProgressError(this.regionId)
     return undefined
   }
 

@@ -8,18 +8,21 @@ import {
   type KvEngine,
   type MemoryUsage,
   type Peer,
+  type RecoveryPlan,
   type Region,
   type RegionId,
   type RegionObserver,
   type RegionReadStats,
   type ReplicaReadGuard,
+  recoveryPlanCheck,
   regionCheck,
   regionObserverCheck,
   type StoreId,
+  type StoreReport,
   StoreStoppedError,
 } from '@stratakv/core'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
-import { RegionObserverError, SnapshotRejectedError } from '../errors.ts'
+import { RegionObserverError, SnapshotRejectedError, StoreRemovedError } from '../errors.ts'
 import { dataEndKey, dataKey } from '../keys.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import { loadRegionRecords } from '../region-records.ts'
@@ -59,6 +62,7 @@ import { ReplicaTable } from './replica-table.ts'
 import { findSnapshotOverlaps } from './snapshot-overlaps.ts'
 import { type DeletedKeys, estimateDeletion, SpaceReclaimer } from './space-reclaimer.ts'
 import { Ticker } from './ticker.ts'
+import { UnsafeRecovery } from './unsafe-recovery.ts'
 
 export const raftStoreCheck = is.implementing('RaftStore', 'views', 'view')
 const guardCheck = is.implementing('ReplicaReadGuard', 'check', 'toError')
@@ -103,6 +107,7 @@ export class RaftStore {
   readonly #inbox: Inbox
   readonly #poller: RaftPoller
   readonly #ticker: Ticker
+  readonly #recovery: UnsafeRecovery
   readonly #context: StoreContext
   #failure: Error | undefined
   #isClosed = false
@@ -206,6 +211,8 @@ export class RaftStore {
       metrics,
       isStopped: () => this.#isStopped,
     }
+    const addReplica = (loaded: LoadedReplica, meta: Peer) => this.#addReplica(loaded, meta, false)
+    this.#recovery = new UnsafeRecovery({ ...deps, ...commonDeps, addReplica })
     this.#inbox = new Inbox(commonDeps)
     this.#poller = new RaftPoller({
       ...commonDeps,
@@ -265,6 +272,7 @@ export class RaftStore {
     // A region that is still `applying` at this point has a missing or corrupt snapshot file.
     const records = await loadRegionRecords(deps.engine)
     const store = new RaftStore(deps, options, snapshotFiles)
+    await store.#recovery.load()
     await store.#lifecycle.load(records)
     store.#ticker.scheduleNext()
     store.#purger.start()
@@ -386,7 +394,7 @@ export class RaftStore {
   /** Queues a message from another store for the next poll round. */
   receive(message: PeerMessage): void {
     checkArgument('message', message, is.anyObject)
-    if (this.#isStopped) return
+    if (this.#isStopped || this.#recovery.failedStores.has(message.from.storeId)) return
     this.#inbox.add(message)
     this.#poller.schedule()
   }
@@ -402,6 +410,8 @@ export class RaftStore {
     const { regionId, to } = message
     const replica = this.replicas.get(regionId)
     if (this.#isStopped) throw new SnapshotRejectedError(regionId, 'the store is stopped')
+    if (this.#recovery.failedStores.has(message.from.storeId))
+      throw new SnapshotRejectedError(regionId, 'its sender was removed by unsafe recovery')
     if (to.storeId !== this.storeId) throw new SnapshotRejectedError(regionId, `it is addressed to store ${to.storeId}`)
     if (replica?.meta.id !== to.id) {
       throw new SnapshotRejectedError(regionId, `peer ${to.id} does not exist on this store`)
@@ -440,6 +450,22 @@ export class RaftStore {
   removeIfStale(region: Region): void {
     checkArgument('region', region, regionCheck)
     if (!this.#isStopped) this.#lifecycle.destroyIfStale(region)
+  }
+
+  /**
+   * Executes one step of PD's unsafe recovery, and resolves to the state of all replicas after it. Calls must not
+   * overlap. **This can discard acknowledged writes.**
+   * @throws RecoveryPlanError, and errors of the engines
+   */
+  async recover(plan: RecoveryPlan): Promise<StoreReport> {
+    checkArgument('plan', plan, recoveryPlanCheck)
+    if (this.#isStopped) throw new StoreStoppedError(this.storeId)
+    return this.#recovery.execute(plan)
+  }
+
+  /** Stops the store with a `StoreRemovedError`. Call it if PD reports the store as a tombstone. */
+  failAsRemoved(): void {
+    if (!this.#isClosed) this.#fail(new StoreRemovedError(this.storeId))
   }
 
   /** The error that stopped the store; `undefined` while it is running. */

@@ -3,6 +3,7 @@ import {
   checkArgument,
   compareBytes,
   equalBytes,
+  formsQuorum,
   type Histogram,
   is,
   KeyNotInRegionError,
@@ -29,7 +30,7 @@ import { changePeers, PeerChangeError } from '../apply/change-peers.ts'
 import { MergeError } from '../apply/merge-region.ts'
 import { SplitError, splitRegion } from '../apply/split-region.ts'
 import type { PeerConfChange } from '../command/region-command.ts'
-import { formsQuorum, isSoleVoter } from '../region-voters.ts'
+import { isSoleVoter } from '../region-voters.ts'
 import type { Replica } from '../replica/replica.ts'
 import { isTransferReady } from '../store/leader-eviction.ts'
 import { type RaftStore, raftStoreCheck } from '../store/raft-store.ts'
@@ -273,8 +274,8 @@ export class PdWorker {
   #onOperator({ regionId, epoch, targetPeer, step }: RegionOperator): void {
     const replica = this.#deps.store.replicas.get(regionId)
     if (this.#isClosed || replica === undefined || !replica.isLeader || replica.meta.id !== targetPeer.id) return
-    const { region } = replica
-    if (epoch.version !== region.epoch.version || epoch.confVer !== region.epoch.confVer) return
+    const { region, isForceLeader } = replica
+    if (isForceLeader || epoch.version !== region.epoch.version || epoch.confVer !== region.epoch.confVer) return
     this.#executeStep(replica, step).catch((error: Error) => this.#reportError(error, regionId))
   }
 

@@ -8,6 +8,8 @@ import {
   type LoopDelayMonitor,
   loggerCheck,
   type PlacementDriver,
+  type RecoveryPlan,
+  type StoreReport,
   type StoreStats,
   type Telemetry,
   type Timer,
@@ -37,6 +39,10 @@ export interface StoreHeartbeaterDeps {
   /** If `undefined`, event loop delay is not measured. */
   readonly openLoopDelay: (() => LoopDelayMonitor) | undefined
   readonly logger: Logger
+  /** Returns additional fields for each heartbeat. */
+  readonly extraStats?: (() => Partial<StoreStats>) | undefined
+  /** Sends a heartbeat for every region that the store leads. Called after each step of an unsafe recovery. */
+  readonly reportRegions?: (() => Promise<void>) | undefined
   /** Receives the outcome of each heartbeat. */
   readonly pdLog: { recordFailure(message: string, error: unknown): void; recordSuccess(): void }
 }
@@ -66,6 +72,8 @@ const depsCheck = is.having<StoreHeartbeaterDeps>({
   logUsedBytes: is.optional(is.function),
   openLoopDelay: is.optional(is.function),
   logger: loggerCheck,
+  extraStats: is.optional(is.function),
+  reportRegions: is.optional(is.function),
   pdLog: is.implementing('PdErrorLog', 'recordFailure', 'recordSuccess'),
 })
 const optionsCheck = is.object<StoreHeartbeaterOptions>({
@@ -77,6 +85,9 @@ const optionsCheck = is.object<StoreHeartbeaterOptions>({
 
 /** Interval between disk space checks. */
 const diskCheckIntervalMs = 1000
+/** Unsafe recovery advances one step per heartbeat, so heartbeats are this frequent until PD has sent no plan for a while. */
+const recoveryHeartbeatIntervalMs = 500
+const recoveryIdleMs = 30_000
 
 /**
  * Sends store heartbeats to PD and reports free disk space to the `DiskSpaceGuard`, which rejects writes on a nearly
@@ -93,6 +104,9 @@ export class StoreHeartbeater {
   #space: DiskSpace = { capacityBytes: 0, availableBytes: 0 }
   #reportedFlow: KvFlow = { bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0, queries: {} }
   #intervalStart: number
+  /** The last recovery plan. Its `report` is set once it has been executed. */
+  #recovery: { report?: StoreReport } | undefined
+  #lastPlanAt = Number.NEGATIVE_INFINITY
   #isReclaiming = false
   #isShuttingDown = false
   #isClosed = false
@@ -116,8 +130,22 @@ export class StoreHeartbeater {
     this.#health = new StoreHealth({ ...this.#deps, loopDelay: this.#deps.openLoopDelay?.() }, this.#options)
     await this.#checkDisk()
     await this.#sendHeartbeat()
-    this.#runPeriodically('disk space check', diskCheckIntervalMs, () => this.#checkDisk())
-    this.#runPeriodically('store heartbeat', this.#options.heartbeatIntervalMs, () => this.#sendHeartbeat())
+    this.#runPeriodically(
+      'disk space check',
+      () => diskCheckIntervalMs,
+      () => this.#checkDisk(),
+    )
+    this.#runPeriodically(
+      'store heartbeat',
+      () => this.#heartbeatIntervalMs,
+      () => this.#sendHeartbeat(),
+    )
+  }
+
+  get #heartbeatIntervalMs(): number {
+    const { heartbeatIntervalMs } = this.#options
+    const isRecovering = this.#deps.clock.now() - this.#lastPlanAt < recoveryIdleMs
+    return isRecovering ? Math.min(heartbeatIntervalMs, recoveryHeartbeatIntervalMs) : heartbeatIntervalMs
   }
 
   /**
@@ -140,9 +168,9 @@ export class StoreHeartbeater {
     await Promise.allSettled(this.#running)
   }
 
-  #runPeriodically(taskName: string, intervalMs: number, work: () => Promise<void>): void {
+  #runPeriodically(taskName: string, intervalMs: () => number, work: () => Promise<void>): void {
     if (this.#isClosed) return
-    const timer = this.#deps.clock.after(intervalMs, () => {
+    const timer = this.#deps.clock.after(intervalMs(), () => {
       this.#timers.delete(timer)
       // Failures are only logged, because PD tolerates an occasional missed heartbeat.
       void work()
@@ -213,6 +241,7 @@ export class StoreHeartbeater {
     const health = this.#health?.takeStats()
     const views = store.views()
     const stats: StoreStats = {
+      ...this.#deps.extraStats?.(),
       storeId: store.storeId,
       capacityBytes: this.#space.capacityBytes,
       // A store that rejects new data reports no free space, so that PD moves its leaders elsewhere.
@@ -237,10 +266,51 @@ export class StoreHeartbeater {
     this.#metrics.recordStats(stats, views.filter(({ isLeader }) => isLeader).length)
     this.#metrics.recordFlow(flow)
     this.#metrics.recordEngine(this.#deps.engine)
-    await placementDriver.storeHeartbeat(stats)
+    const report = this.#recovery?.report
+    const plan = await placementDriver.storeHeartbeat(stats, report).catch((error: unknown) => {
+      void this.#stopIfRemoved()
+      throw error
+    })
     pdLog.recordSuccess()
     this.#reportedFlow = flow
     this.#intervalStart = intervalEnd
+    if (report !== undefined && this.#recovery?.report === report) this.#recovery = undefined
+    if (plan !== undefined) this.#onPlan(plan)
+  }
+
+  /** Executes the plan in the background, unless another one is in progress or has not been reported. PD resends it. */
+  #onPlan(plan: RecoveryPlan): void {
+    const { clock, store, logger, reportRegions } = this.#deps
+    this.#lastPlanAt = clock.now()
+    if (this.#recovery !== undefined || this.#isClosed) return
+    const recovery: { report?: StoreReport } = {}
+    this.#recovery = recovery
+    const { forceLeader, demotes, tombstones, creates } = plan
+    const counts = {
+      forceLeaders: forceLeader?.regionIds.length ?? 0,
+      ...{ demotes: demotes.length, tombstones: tombstones.length, creates: creates.length },
+    }
+    if (Object.values(counts).some((count) => count > 0)) logger.warn('executing an unsafe recovery plan', counts)
+    const execute = async () => {
+      const report = await store.recover(plan)
+      if (forceLeader === undefined) await reportRegions?.()
+      recovery.report = report
+    }
+    execute().catch((error: unknown) => {
+      this.#recovery = undefined
+      if (!this.#isClosed) logger.error('unsafe recovery step failed', { error: String(error) })
+    })
+  }
+
+  /**
+   * A store that unsafe recovery has removed may have been only partitioned. It must stop serving the clients that still
+   * route to it. A store that was removed normally leads no region, and keeps running.
+   */
+  async #stopIfRemoved(): Promise<void> {
+    const { store, placementDriver } = this.#deps
+    if (this.#isClosed || !store.views().some(({ isLeader }) => isLeader)) return
+    const meta = await placementDriver.store(store.storeId).catch(() => undefined)
+    if (meta?.state === 'tombstone' && !this.#isClosed) store.failAsRemoved()
   }
 
   async #usedBytes(): Promise<number> {

@@ -16,6 +16,11 @@ const gcKeys = {
     '1s',
     'Interval at which the GC safe point is advanced. Corresponds to tidb_gc_run_interval in TiDB.',
   ),
+  'gc.blocked-threshold': duration(
+    '1h',
+    '1s',
+    'The health checks report GC as blocked if a transaction, a service safe point or failures hold the safe point this far behind `gc.life-time`.',
+  ),
   'storage.ttl-check-poll-interval': online(
     duration(
       '12h',
@@ -34,11 +39,18 @@ export function gc(): Module<void> {
     name: 'gc',
     config: gcKeys,
     setup(node) {
+      let coordinator: GcCoordinator | undefined
+      node.intercept({
+        storeStats: (next) => () => {
+          const lagMs = coordinator?.lagMs ?? 0
+          return { ...next(), ...(lagMs > node.config.current['gc.blocked-threshold'] && { gcBlockedMs: lagMs }) }
+        },
+      })
       node.onStart((store) => {
         startWorker(node, store)
         // With versioned raw keys (API V2), the GC worker deletes expired values.
         if (store.apiVersion.hasTtl && store.apiVersion.rawVersions === undefined) startTtlChecker(node, store)
-        if (node.config.current['gc.enable']) startCoordinator(node, store)
+        if (node.config.current['gc.enable']) coordinator = startCoordinator(node, store)
       })
     },
   })
@@ -77,7 +89,7 @@ function startTtlChecker({ clock, telemetry, logger, config, defer }: GcContext,
   checker.start()
 }
 
-function startCoordinator({ clock, telemetry, logger, config, defer }: GcContext, store: Store): void {
+function startCoordinator({ clock, telemetry, logger, config, defer }: GcContext, store: Store): GcCoordinator {
   // The client is created on first use, so that an idle node does not export client metrics.
   let client: TikvClient | undefined
   defer(() => client?.close())
@@ -95,6 +107,7 @@ function startCoordinator({ clock, telemetry, logger, config, defer }: GcContext
   )
   defer(() => coordinator.close())
   coordinator.start()
+  return coordinator
 }
 
 function logGcEvent({ logger, pdLog }: { readonly logger: Logger; readonly pdLog: PdErrorLog }, event: GcEvent): void {

@@ -51,6 +51,7 @@ const interceptorsCheck = is.options<Interceptors>({
   keyFormat: is.function,
   safeTs: is.function,
   destroyRange: is.function,
+  storeStats: is.function,
 })
 
 /** Validates a list of modules and their dependencies. @throws InvalidArgumentError, CompositionError */

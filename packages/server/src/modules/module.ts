@@ -14,6 +14,7 @@ import type {
   Random,
   RegionId,
   StoreId,
+  StoreStats,
   Timestamp,
 } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core'
@@ -86,7 +87,12 @@ export interface Interceptors {
   readonly safeTs?: (next: SafeTsLookup) => SafeTsLookup
   /** Wraps UnsafeDestroyRange. That command bypasses Raft, so region observers are not notified of it. */
   readonly destroyRange?: (next: DestroyRange) => DestroyRange
+  /** Wraps the source of the optional fields of store heartbeats. The store's own values take precedence. */
+  readonly storeStats?: (next: StoreStatsSource) => StoreStatsSource
 }
+
+/** Returns fields for the next store heartbeat. Must not throw. */
+export type StoreStatsSource = () => Partial<StoreStats>
 
 /** Returns the safe timestamp of a replica that has applied its log up to `appliedIndex`. */
 export type SafeTsLookup = (regionId: RegionId, appliedIndex: LogIndex) => Timestamp

@@ -14,6 +14,11 @@ const resolvedTsKeys = {
     '10ms',
     'Interval at which leaders advance the resolved timestamp and send it to their followers. A stale read is rejected if its timestamp is less than about one interval old. TiKV defaults to 20s.',
   ),
+  'resolved-ts.stall-threshold': duration(
+    '5m',
+    '1s',
+    'The health checks report the resolved timestamp as stalled if it lags this much more than `resolved-ts.advance-ts-interval`. Not a TiKV key.',
+  ),
   'raftstore.report-min-resolved-ts-interval': duration(
     '0s',
     '0s',
@@ -37,6 +42,11 @@ export function resolvedTs(): Module<ResolvedTs> {
       const api: { manager: ResolvedTsManager | undefined } = { manager: undefined }
       node.intercept({
         safeTs: () => (regionId, appliedIndex) => api.manager?.safeTimestamps.getSafeTs(regionId, appliedIndex) ?? 0n,
+        storeStats: (next) => () => {
+          const lagMs = api.manager?.lagMs ?? 0
+          const isStalled = lagMs > config['resolved-ts.advance-ts-interval'] + config['resolved-ts.stall-threshold']
+          return { ...next(), ...(isStalled && { resolvedTsStalledMs: lagMs }) }
+        },
         destroyRange: (next) => async (cf, start, end) => {
           await next(cf, start, end)
           if (cf === 'lock') api.manager?.timestamps.onLocksDestroyed(start, end)

@@ -28,6 +28,7 @@ import {
   RegionObserverError,
   type StoreDescription,
   StoreHeartbeater,
+  StoreRemovedError,
   StoreTransport,
   setStoreApiVersion,
   storeIdentKey,
@@ -39,7 +40,7 @@ import type { Config } from '../config/keys.ts'
 import { pdWorkerOptions, raftStoreOptions } from '../config/raft-options.ts'
 import { loadSplitOptions } from '../config/split-keys.ts'
 import type { DataDirectory } from '../data-directory/data-directory.ts'
-import type { DestroyRange, SafeTsLookup } from '../modules/module.ts'
+import type { DestroyRange, SafeTsLookup, StoreStatsSource } from '../modules/module.ts'
 import { createUnexpectedErrorLogger } from '../node/ports.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
 import { diskShare } from '../parts/disk-share.ts'
@@ -85,7 +86,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   const { context, modules, stack, rpc } = runtime
   const { placementDriver, records, checksum } = deps
   const joined = await join(runtime, deps)
-  const replication = await openReplication(runtime, deps, joined)
+  const replication = await openReplication(runtime, deps, joined, async () => pdWorker?.reportAll())
   const { raftStore, raftKv, heartbeater, pdLog, recordCache } = replication
   // The PD worker starts later, but keeps reporting until the ports have closed.
   let pdWorker: PdWorker | undefined
@@ -217,6 +218,7 @@ async function openReplication(
   runtime: NodeRuntime,
   deps: StoreDeps,
   { identity, description, apiVersion }: JoinedStore,
+  reportRegions: () => Promise<void>,
 ) {
   const { parts, context, modules, stack, budgets, rpc } = runtime
   const { clock, random, telemetry, fileSystem } = context
@@ -288,7 +290,8 @@ async function openReplication(
   const failed = raftStore.failed.then((error) => {
     const cause =
       error instanceof RegionObserverError ? 'a region observer that threw' : 'usually a failed, corrupt or full disk'
-    logger.error(`the store has stopped: fix the cause, ${cause}, and restart it`, { error: String(error) })
+    const advice = error instanceof StoreRemovedError ? '' : `: fix the cause, ${cause}, and restart it`
+    logger.error(`the store has stopped${advice}`, { error: String(error) })
     return error
   })
   const maxWriteBytes = Math.min(maxHandoverWriteBytes, config['raftstore.raft-entry-max-size'] / 2)
@@ -307,9 +310,10 @@ async function openReplication(
   const logPath = directory && config['raft-engine.enable'] && config['raft-engine.dir']
   const heartbeater = new StoreHeartbeater(
     {
-      ...{ clock, telemetry, logger, pdLog, placementDriver, engine, diskSpaceGuard, diskSpace },
+      ...{ clock, telemetry, logger, pdLog, placementDriver, engine, diskSpaceGuard, diskSpace, reportRegions },
       ...{ store: raftStore, kv: raftKv, openLoopDelay: eventLoop.monitorDelay?.bind(eventLoop) },
       logUsedBytes: () => deps.raftLog.usedBytes(),
+      extraStats: modules.intercept<'storeStats', StoreStatsSource>('storeStats', () => ({})),
       logAvailableBytes: logPath
         ? async () => (await diskShare(fileSystem, logPath, config)).availableBytes
         : undefined,

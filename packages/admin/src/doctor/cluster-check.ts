@@ -1,0 +1,63 @@
+import {
+  fetchClusterProblems,
+  PdHttpClient,
+  type PdHttpOptions,
+  PdHttpStatusError,
+  type PdStore,
+  pdLostRunbook,
+} from '@stratakv/client/pd-http'
+import { checkArgument, is, StrataError } from '@stratakv/core'
+import type { DirectoryInfo } from './directory-inspection.ts'
+import type { Finding, FindingCode } from './finding.ts'
+
+const codes: Readonly<Record<string, FindingCode>> = {
+  'quorum-lost': 'QUORUM_LOST',
+  'resolved-ts-stalled': 'RESOLVED_TS_STALLED',
+  'gc-blocked': 'GC_BLOCKED',
+}
+
+/**
+ * Asks a running cluster for its problems. An unavailable PD is a finding, not an error.
+ * @param facts from {@link inspectDataDirectory}, to also check that the directory's store can rejoin this cluster
+ * @throws InvalidArgumentError
+ */
+export async function inspectCluster(options: PdHttpOptions, facts?: DirectoryInfo): Promise<Finding[]> {
+  const pd = new PdHttpClient(options)
+  checkArgument('facts', facts, is.optional(is.having({ clusterIds: is.anyObject })))
+  const location = `PD at ${options.endpoints.join(', ')}`
+  const error = (code: FindingCode, detail: string, advice: string): Finding[] => [
+    { severity: 'error', code, location, detail, advice },
+  ]
+  const pdAdvice = `check the addresses and start PD. If its data or most of its members are lost, see ${pdLostRunbook}`
+  try {
+    const report = await fetchClusterProblems(pd)
+    if (report === undefined) {
+      const [detail, advice] = ['this PD does not report problems', 'use its own monitoring']
+      return [{ severity: 'info', code: 'NOT_CHECKED', location, detail, advice }]
+    }
+    const clusterId = facts?.clusterIds.kv ?? facts?.clusterIds.marker
+    if (clusterId !== undefined && String(clusterId) !== report.cluster_id)
+      return error('CLUSTER_MISMATCH', `it belongs to cluster ${report.cluster_id}, not ${clusterId}`, pdAdvice)
+    const findings = report.problems.map(
+      ({ type, severity, message, runbook }): Finding => ({
+        severity: severity === 'critical' ? 'error' : 'warning',
+        ...{ code: codes[type] ?? 'NOT_CHECKED', location: 'cluster', detail: message, advice: `see ${runbook}` },
+      }),
+    )
+    if (facts?.storeId === undefined || !(await isTombstone(pd, facts.storeId))) return findings
+    const advice = 'start the node with an empty data directory. `stratakv recover export` can still read this one'
+    return [...error('STORE_REMOVED', `store ${facts.storeId} was removed from the cluster`, advice), ...findings]
+  } catch (cause) {
+    if (!(cause instanceof StrataError)) throw cause
+    return error('PD_UNAVAILABLE', cause.message, pdAdvice)
+  }
+}
+
+async function isTombstone(pd: PdHttpClient, storeId: number): Promise<boolean> {
+  try {
+    return (await pd.get<PdStore>(`/store/${storeId}`)).store.state_name === 'Tombstone'
+  } catch (error) {
+    if (error instanceof PdHttpStatusError && error.status === 404) return false
+    throw error
+  }
+}

@@ -1,0 +1,68 @@
+import { emptyBytes, formsQuorum, type StoreId } from '@stratakv/core'
+import { formatGoDuration } from '@stratakv/pd-scheduler/internal'
+import type { EmbeddedPlacementDriver } from './placement-driver.ts'
+
+export const problemTypes = ['quorum-lost', 'resolved-ts-stalled', 'gc-blocked'] as const
+
+/** A condition that the cluster cannot resolve by itself. */
+interface ClusterProblem {
+  readonly type: (typeof problemTypes)[number]
+  /** `critical` if requests fail now. */
+  readonly severity: 'critical' | 'warning'
+  readonly message: string
+  /** The section of the documentation that says what to do. */
+  readonly runbook: string
+  /** The stores that hold the affected regions, or that have reported the problem. */
+  readonly storeIds: readonly StoreId[]
+}
+
+const runbook = (anchor: string) => `docs/guides/recovery.md#${anchor}`
+
+/** Finds the problems of the cluster, most severe first. Scans all regions if a store with replicas is unreachable. */
+export function findClusterProblems(pd: EmbeddedPlacementDriver): ClusterProblem[] {
+  return [...lostQuorum(pd), ...stalledResolvedTs(pd), ...blockedGc(pd)]
+}
+
+function lostQuorum(pd: EmbeddedPlacementDriver): ClusterProblem[] {
+  const ids = pd.storeRecords({ includeTombstones: true }).map(({ meta }) => meta.id)
+  const reachable = new Set(ids.filter((id) => pd.isStoreReachable(id)))
+  if (ids.every((id) => reachable.has(id) || pd.regions.storeLoad(id).regionCount === 0)) return []
+  const regions = pd.regions.scan(emptyBytes, emptyBytes, 0).map(({ region }) => region)
+  // A region without a quorum sends no heartbeats, so its last one still lists all its peers as healthy.
+  const lost = regions.filter((region) => !formsQuorum(region, ({ storeId }) => reachable.has(storeId)))
+  if (lost.length === 0) return []
+  const storeIds = [...new Set(lost.flatMap(({ peers }) => peers.map(({ storeId }) => storeId)))].sort((a, b) => a - b)
+  const unreachable = storeIds.filter((id) => !reachable.has(id)).join(', ')
+  const message = `${lost.length} of ${regions.length} regions have lost their quorum and are unavailable. Unreachable stores: ${unreachable}.`
+  const link = runbook('a-majority-of-stores-is-lost')
+  return [{ type: 'quorum-lost', severity: 'critical', message, runbook: link, storeIds }]
+}
+
+/** The reachable stores whose last heartbeat has this field, and its highest value as text. */
+function reportsOf(pd: EmbeddedPlacementDriver, field: 'resolvedTsStalledMs' | 'gcBlockedMs') {
+  const records = pd
+    .storeRecords({ includeTombstones: false })
+    .filter(({ meta, stats }) => stats?.[field] !== undefined && pd.isStoreReachable(meta.id))
+  const seconds = Math.round(Math.max(0, ...records.map(({ stats }) => stats![field]!)) / 1000)
+  return { storeIds: records.map(({ meta }) => meta.id), duration: formatGoDuration(seconds * 1000) }
+}
+
+function stalledResolvedTs(pd: EmbeddedPlacementDriver): ClusterProblem[] {
+  const { storeIds, duration } = reportsOf(pd, 'resolvedTsStalledMs')
+  if (storeIds.length === 0) return []
+  const message = `The resolved timestamp is ${duration} behind, which delays stale reads, change feeds and followed backups. Stores: ${storeIds.join(', ')}.`
+  const link = runbook('the-resolved-timestamp-is-stalled')
+  return [{ type: 'resolved-ts-stalled', severity: 'warning', message, runbook: link, storeIds }]
+}
+
+function blockedGc(pd: EmbeddedPlacementDriver): ClusterProblem[] {
+  const { storeIds, duration } = reportsOf(pd, 'gcBlockedMs')
+  if (storeIds.length === 0) return []
+  const [lowest] = pd.gc.serviceSafePoints().toSorted((left, right) => Number(left.safePoint - right.safePoint))
+  const cause =
+    lowest === undefined || lowest.serviceId === 'gc_worker'
+      ? `a long transaction or a failure, which the log of store ${storeIds[0]} names`
+      : `the service safe point of "${lowest.serviceId}"`
+  const message = `GC is ${duration} behind gc.life-time, so old versions accumulate. It is blocked by ${cause}.`
+  return [{ type: 'gc-blocked', severity: 'warning', message, runbook: runbook('gc-is-blocked'), storeIds }]
+}
