@@ -18,6 +18,7 @@ import { profilingOverheadBench } from './profiling-overhead/profiling-overhead.
 import { asyncIoBench } from './raft/async-io.ts'
 import { raftBench } from './raft/raft.ts'
 import { raftEngineBench } from './raft-engine/raft-engine.ts'
+import { recoveryBench } from './recovery/recovery.ts'
 import { requestCostBench } from './request-cost/request-cost.ts'
 import { scaleBench } from './scale/scale.ts'
 import { startBench } from './start/start.ts'
@@ -48,6 +49,7 @@ export const benches: readonly Bench[] = [
   tsoBench,
   leaderBalanceBench,
   leaderReturnBench,
+  recoveryBench,
   profilingOverheadBench,
   memoryBench,
 ]

@@ -5,6 +5,7 @@ import { Session } from 'node:inspector/promises'
 import { sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { GCProfiler, getHeapStatistics } from 'node:v8'
+import { type Clock, systemClock } from '@stratakv/core'
 import { StorageNode } from '@stratakv/server'
 
 /** The counters accumulated since the `begin` message. */
@@ -64,21 +65,66 @@ async function end(): Promise<Counts> {
   return { callCount: files.reduce((sum, [, count]) => sum + count, 0), files, promiseCount, allocatedBytes }
 }
 
+/** While it is defined, timers run on this time, in ms, which the parent advances with its requests. */
+let requestTime: number | undefined
+const pacedTimers = new Map<() => void, number>()
+/** A paced timer fires this late at most, in case a request is waiting for it. */
+const maxTimerDelayMs = 2000
+
+/**
+ * Timers decide how many writes share an apply batch and a write-back batch. In real time, a request would cost more on a
+ * slower machine.
+ */
+function pacedClock(): Clock {
+  const system = systemClock()
+  return {
+    now: () => system.now(),
+    unixMs: () => system.unixMs(),
+    after(delayMs, callback) {
+      if (requestTime === undefined || delayMs === 0) return system.after(delayMs, callback)
+      const cancel = () => {
+        pacedTimers.delete(fire)
+        fallback.cancel()
+      }
+      const fire = () => {
+        cancel()
+        callback()
+      }
+      const fallback = system.after(delayMs + maxTimerDelayMs, fire)
+      pacedTimers.set(fire, requestTime + delayMs)
+      return { cancel }
+    },
+  }
+}
+
 const anyPort = '127.0.0.1:0'
 const node = await StorageNode.open({
   dataDir: process.argv[2]!,
+  parts: { clock: pacedClock },
   config: { 'server.addr': anyPort, 'embedded-pd.addr': anyPort },
 })
 const { pd } = await node.serve()
 
-process.on('message', async (message: 'begin' | 'end' | 'stop') => {
+// This listener is separate because it must not create a promise.
+process.on('message', (message: unknown) => {
+  if (typeof message !== 'number') return
+  requestTime = message
+  for (const [fire, dueAt] of pacedTimers) if (dueAt <= message) fire()
+})
+process.on('message', (message: unknown) => typeof message === 'string' && void onCommand(message))
+
+async function onCommand(message: string): Promise<void> {
   if (message === 'begin') {
     await begin()
     process.send!({})
-  } else if (message === 'end') process.send!(await end())
-  else {
+  } else if (message === 'end') {
+    const counts = await end()
+    requestTime = undefined
+    for (const fire of pacedTimers.keys()) fire()
+    process.send!(counts)
+  } else {
     await node.close()
     process.disconnect()
   }
-})
+}
 process.send!({ pd })

@@ -12,10 +12,12 @@ import type { Counts } from './counted-node.ts'
 const valueBytes = 1024
 const keyCount = 100
 const callerCounts = [1, 32]
+/** For a single caller, each request counts as 1 ms for the node's timers. The node learns of that time in steps. */
+const requestsPerTick = 5
 
 /**
- * Limits per request, which CI enforces. They apply to a single caller, whose requests are never batched, so that they
- * do not depend on timing. Lower them when a change makes a request cheaper.
+ * Limits per request, which CI enforces. They apply to a single caller, whose requests also drive the node's timers, so
+ * that they do not depend on the machine's speed. Lower them when a change makes a request cheaper.
  */
 const budgets: Readonly<Record<string, Readonly<Record<'calls' | 'promises' | 'bytes', number>>>> = {
   'raw-get': { calls: 480, promises: 1, bytes: 15_000 },
@@ -53,7 +55,11 @@ async function run({ report, quick }: BenchContext): Promise<void> {
           await drive(request, callerCount, requestCount)
           node.send('begin')
           await nextMessage(node)
-          await drive(request, callerCount, requestCount)
+          const paced: Request = (index) => {
+            if (index % requestsPerTick === 0) node.send(index)
+            return request(index)
+          }
+          await drive(callerCount === 1 ? paced : request, callerCount, requestCount)
           node.send('end')
           const counts = await nextMessage<Counts>(node)
           // Ticks and heartbeats also call a few functions, so count a file only if most requests execute it.
