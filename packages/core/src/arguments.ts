@@ -145,6 +145,8 @@ function withFastPath(shape: Record<string, Check>, allowsUnknown: boolean, chec
 }
 
 function compileShape(shape: Record<string, Check>, allowsUnknown: boolean, fallback: Check): Check {
+  // A browser reports even a caught attempt to generate code as a violation of the page's content security policy.
+  if (!('process' in globalThis)) return fallback
   const names = Object.keys(shape).map((name) => JSON.stringify(name))
   const rejectUnknown = `
     if (Object.getPrototypeOf(value) !== Object.prototype) return fallback(value)
