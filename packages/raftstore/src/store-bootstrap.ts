@@ -57,7 +57,7 @@ const regionsCheck = is.arrayOf(regionCheck)
  *
  * `apiVersion` is the API version that the store uses from now on, and is recorded in the store ident. If `logEngine`
  * is given, a change of API version is also checked against the unapplied writes in the Raft log (see
- * `checkApiVersionSwitch`).
+ * `checkApiVersionSwitch`). `beforeRegister` runs after step 1, while PD still has the store's previous metadata.
  *
  * @throws ClusterIdMismatchError, StoreNotEmptyError, ApiVersionSwitchError, StateRecordError
  */
@@ -67,13 +67,16 @@ export async function joinCluster(
   description: StoreDescription,
   apiVersion: ApiVersionName = 'V1',
   logEngine?: RaftLogEngine,
+  beforeRegister?: (store: { readonly storeId: StoreId; readonly isEmpty: boolean }) => Promise<void>,
 ): Promise<StoreIdentity> {
   checkArgument('engine', engine, is.kvEngine)
   checkArgument('placementDriver', placementDriver, is.placementDriver)
   checkArgument('description', description, storeDescriptionCheck)
   checkArgument('apiVersion', apiVersion, apiVersionNameCheck)
   if (logEngine !== undefined) checkArgument('logEngine', logEngine, is.raftLogEngine)
+  checkArgument('beforeRegister', beforeRegister, is.optional(is.function))
   const identity = await loadOrCreateIdent(engine, placementDriver, apiVersion, logEngine)
+  await beforeRegister?.({ storeId: identity.storeId, isEmpty: !(await hasData(engine)) })
   const store: StoreMeta = { ...description, id: identity.storeId }
   await bootstrapCluster(engine, placementDriver, store)
   await placementDriver.putStore(store)

@@ -83,6 +83,15 @@ export {
   type ResolvedLocks,
 } from './gc-coordinator.ts'
 export type { MaxTs, MaxTsDeps } from './max-ts.ts'
+export {
+  type RangeDeletion,
+  RangeDeletionLog,
+  type RangeDeletionLogDeps,
+  RangeDeletionRecordError,
+  readRangeDeletions,
+  type StartingStore,
+  type StoreRangeDeletions,
+} from './range-deletion-log.ts'
 export { RawStore, type RawStoreDeps, type RawStoreOptions } from './raw.ts'
 export type {
   RawBatchDeleteRequest,

@@ -13,6 +13,7 @@ import type { CommandCounter } from './command-counter.ts'
 import type { CommandScheduler } from './command-scheduler.ts'
 import { InvalidRequestRangeError, UnboundedDestroyRangeError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
+import type { RangeDeletionLog } from './range-deletion-log.ts'
 import { checkBoundInRegion } from './region-snapshot.ts'
 import type { DeleteRangeRequest, UnsafeDestroyRangeRequest } from './request.ts'
 
@@ -21,6 +22,7 @@ export interface RangeDeletesDeps {
   readonly clock: Clock
   readonly scheduler: CommandScheduler
   readonly commandCounter: CommandCounter
+  readonly rangeDeletionLog?: Pick<RangeDeletionLog, 'record'> | undefined
   destroyRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void>
 }
 
@@ -52,7 +54,10 @@ export class RangeDeletes {
         return { changes: notifyOnly ? [] : deletions, response: undefined }
       },
     }
-    await scheduler.execute(command, executeOptions(context, clock))
+    const options = executeOptions(context, clock)
+    const execute = async () => void (await scheduler.execute(command, options))
+    const deletesNothing = notifyOnly || (endKey.length > 0 && compareBytes(startKey, endKey) >= 0)
+    await (deletesNothing ? execute() : this.#record(startKey, endKey, execute))
   }
 
   async unsafeDestroyRange({ startKey, endKey }: UnsafeDestroyRangeRequest): Promise<void> {
@@ -64,7 +69,13 @@ export class RangeDeletes {
     if (order > 0) throw new InvalidRequestRangeError(start, end, emptyBytes, emptyBytes)
     if (order === 0) return
     // Delete locks first, as in TiKV, so that a crash between the deletions cannot leave a lock whose data is gone.
-    for (const cf of ['lock', 'default', 'write'] as const) await this.#deps.destroyRange(cf, start, end)
+    await this.#record(startKey, endKey, async () => {
+      for (const cf of ['lock', 'default', 'write'] as const) await this.#deps.destroyRange(cf, start, end)
+    })
+  }
+
+  #record(start: Uint8Array, end: Uint8Array, deleteRange: () => Promise<void>): Promise<void> {
+    return this.#deps.rangeDeletionLog?.record({ start, end }, deleteRange) ?? deleteRange()
   }
 }
 

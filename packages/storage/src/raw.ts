@@ -24,6 +24,7 @@ import { scanCursor, withCursor } from './cursor-scan.ts'
 import { InvalidRequestRangeError, RawKeyTooLargeError, TtlCountMismatchError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
 import { createRawReader } from './newest-versions.ts'
+import type { RangeDeletionLog } from './range-deletion-log.ts'
 import { atomicStoreCommand, compareAndSwapCommand } from './raw-commands.ts'
 import {
   type RawBatchDeleteRequest,
@@ -76,6 +77,8 @@ export interface RawStoreDeps {
   readonly readPool: ReadPool
   readonly checksum: Checksum
   readonly commandCounter: CommandCounter
+  /** Records the range deletions of versioned raw keys. */
+  readonly rangeDeletionLog?: Pick<RangeDeletionLog, 'record'> | undefined
 }
 
 export interface RawStoreOptions extends ResponseLimits {
@@ -94,6 +97,7 @@ const rawStoreDepsCheck = is.having<RawStoreDeps>({
   readPool: readPoolCheck,
   checksum: is.checksum,
   commandCounter: is.function,
+  rangeDeletionLog: is.optional(is.implementing('RangeDeletionLog', 'record')),
 })
 const rawStoreOptionsCheck = is.having<RawStoreOptions>({
   maxKeyBytes: is.nonNegative,
@@ -285,12 +289,11 @@ export class RawStore {
       if (order === 0) return
     }
     const contextWithEpoch = { ...context.kv, epoch: context.kv.epoch ?? region.epoch }
-    await scheduler.write(
-      'raw_delete_range',
-      contextWithEpoch,
-      [{ type: 'delete-range', cf, start: encodedStart, end: encodedEnd }],
-      { ...options, firstKey: start },
-    )
+    const changes = [{ type: 'delete-range', cf, start: encodedStart, end: encodedEnd }] as const
+    const write = () => scheduler.write('raw_delete_range', contextWithEpoch, changes, { ...options, firstKey: start })
+    // Raw keys without versions have neither snapshots nor a change feed that the deletion could invalidate.
+    const log = apiVersion.rawVersions && this.#deps.rangeDeletionLog
+    await (log?.record({ start, end }, write) ?? write())
   }
 
   /**

@@ -45,6 +45,7 @@ import { executeOptions } from './execution-limits.ts'
 import { MaxTsSync } from './max-ts-sync.ts'
 import { withSnapshotMetrics } from './raft-metrics.ts'
 import { RangeDeletes } from './range-deletes.ts'
+import type { RangeDeletionLog } from './range-deletion-log.ts'
 import { RawStore } from './raw.ts'
 import { RawVersionWriter } from './raw-version-writer.ts'
 import { RawWriteTracker } from './raw-write-tracker.ts'
@@ -91,6 +92,8 @@ export interface StorageDeps {
    * clients have read them. Default: a 256 MiB quota that is not shared with other components.
    */
   readonly responseQuota?: ByteQuota
+  /** Records range deletions for backups. If omitted, the store cannot be backed up incrementally. */
+  readonly rangeDeletionLog?: Pick<RangeDeletionLog, 'record'> | undefined
   /** The lock waiter manager. If omitted, requests do not wait and fail immediately on a locked key. */
   readonly waiterManager?: WaiterManager
   /**
@@ -166,6 +169,7 @@ const storageDepsCheck = is.object<StorageDeps>({
   telemetry: is.telemetry,
   placementDriver: is.implementing('PlacementDriver', 'timestamps'),
   destroyRange: is.function,
+  rangeDeletionLog: is.optional(is.implementing('RangeDeletionLog', 'record')),
   responseQuota: is.optional(is.implementing('ByteQuota', 'tryAcquire', 'acquire')),
   waiterManager: is.optional(is.implementing('WaiterManager', 'wait', 'release')),
   checkSafePoint: is.optional(is.function),

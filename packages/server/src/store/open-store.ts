@@ -33,7 +33,7 @@ import {
   setStoreApiVersion,
   storeIdentKey,
 } from '@stratakv/raftstore'
-import { SafePointGuard, Storage } from '@stratakv/storage'
+import { RangeDeletionLog, SafePointGuard, Storage } from '@stratakv/storage'
 import { createLoopDelayMonitor } from '@stratakv/telemetry'
 import { openLockManager, SlowCommandLog, type TikvServiceDeps, tikvService } from '@stratakv/tikv-service'
 import type { Config } from '../config/keys.ts'
@@ -203,12 +203,18 @@ async function join(
   if (ident !== undefined)
     await checkStoreIsStopped({ rpc, placementDriver }, { ...decodeStoreIdent(storeIdentKey, ident), ...description })
   if (records && !migrated) await claimClusterApiVersion(engine, records, apiVersion.name)
-  const { clusterId, storeId } = await joinCluster(engine, placementDriver, description, apiVersion.name, raftLog)
+  let rangeDeletionLog = undefined as RangeDeletionLog | undefined
+  const identity = await joinCluster(engine, placementDriver, description, apiVersion.name, raftLog, async (store) => {
+    const { startTimestamp } = description
+    if (records)
+      rangeDeletionLog = await RangeDeletionLog.open({ records, placementDriver }, { ...store, startTimestamp })
+  })
+  const { clusterId, storeId } = identity
   // Check again: a migration that began between the first check and the store's registration does not wait for this
   // store.
   if (!migrationDeps.canMigrate) await checkMigration(migrationDeps, apiVersion)
   if (records) await publishClusterApiVersion(records, apiVersion.name)
-  return { identity: { clusterId, storeId }, description, apiVersion, workerOptions }
+  return { identity: { clusterId, storeId }, description, apiVersion, workerOptions, rangeDeletionLog }
 }
 
 type Replication = Awaited<ReturnType<typeof openReplication>>
@@ -349,7 +355,7 @@ function limitShutdownTime({ context, closing, stack }: NodeRuntime, raftStore: 
 async function openCommands(
   runtime: NodeRuntime,
   deps: StoreDeps,
-  { identity, apiVersion }: JoinedStore,
+  { identity, apiVersion, rangeDeletionLog }: JoinedStore,
   raft: Replication,
 ) {
   const { parts, context, modules, stack, responseQuota, rpc } = runtime
@@ -382,7 +388,7 @@ async function openCommands(
   const keyFormat = modules.intercept('keyFormat', fixedKeyFormat(apiVersion))
   storage = new Storage(
     {
-      ...{ kv, clock, telemetry, placementDriver, admission, checksum, responseQuota, waiterManager },
+      ...{ kv, clock, telemetry, placementDriver, admission, checksum, responseQuota, waiterManager, rangeDeletionLog },
       apiVersion: keyFormat.requests,
       slowWrites: slowCommands,
       checkSafePoint: (timestamp) => safePointGuard.check(timestamp),

@@ -1,0 +1,243 @@
+import {
+  type ClusterRecords,
+  checkArgument,
+  compareBytes,
+  composeTimestamp,
+  fromHex,
+  is,
+  type KeyRange,
+  type PlacementDriver,
+  RegionError,
+  ServerIsBusyError,
+  type StoreId,
+  StrataError,
+  type Timestamp,
+  toHex,
+} from '@stratakv/core'
+import { InvalidRequestRangeError } from './errors.ts'
+
+/*
+ * A range deletion removes versions without writing any, so neither a snapshot nor the change feed shows that it
+ * happened. Each store therefore keeps a write-ahead log of its range deletions in PD, where backups look for them.
+ * `packages/admin/FORMAT.md` describes the record.
+ */
+const recordPrefix = '/stratakv/range-deletions/'
+const recordFormat = 1
+/** Maximum number of deletions in a record. Beyond it, neighbors are merged into a range that covers both. */
+const maxDeletionCount = 64
+/** Longer keys are truncated, in the direction that widens the range. */
+const maxKeyBytes = 128
+/** A deletion whose outcome is never recorded, because its store crashes, is assumed to end within two minutes. */
+const maxDuration = composeTimestamp(120_000, 0)
+
+/** Keys in this range of user keys, which include their keyspace prefix, may have been deleted. */
+export interface RangeDeletion extends KeyRange {
+  /** The deletion took effect before this timestamp. It is in the future while the outcome is unknown. */
+  readonly beforeTs: Timestamp
+}
+
+/** The range deletions of one store. */
+export interface StoreRangeDeletions {
+  /** Start of the last process that recorded its deletions, in Unix seconds, as in `StoreMeta.startTimestamp`. */
+  readonly startTimestamp: number
+  /** Deletions before this timestamp may be missing. */
+  readonly sinceTs: Timestamp
+  readonly deletions: readonly RangeDeletion[]
+}
+
+/** A store's record of range deletions is corrupt, or was written by a newer version. */
+export class RangeDeletionRecordError extends StrataError {
+  readonly code = 'STORAGE_RANGE_DELETION_RECORD'
+  constructor(name: string, options?: ErrorOptions) {
+    super(`cannot parse the record ${name} in PD: it is corrupt, or from a newer version`, options)
+  }
+}
+
+export interface RangeDeletionLogDeps {
+  readonly records: ClusterRecords
+  readonly placementDriver: Pick<PlacementDriver, 'timestamps' | 'gcSafePoint' | 'isBootstrapped' | 'store'>
+}
+
+/** A store that is about to register with PD. */
+export interface StartingStore {
+  readonly storeId: StoreId
+  /** The `StoreMeta.startTimestamp` that it will register. */
+  readonly startTimestamp: number
+  /** True if it has no regions and no data. */
+  readonly isEmpty: boolean
+}
+
+const recordsCheck = is.implementing('ClusterRecords', 'read', 'replace')
+const depsCheck = is.having<RangeDeletionLogDeps>({ records: recordsCheck, placementDriver: is.placementDriver })
+const storeCheck = is.object<StartingStore>({ storeId: is.unsigned, startTimestamp: is.unsigned, isEmpty: is.boolean })
+
+/** Reads the range deletions of all stores that record them. @throws RangeDeletionRecordError, or an error of PD */
+export async function readRangeDeletions(records: ClusterRecords): Promise<Map<StoreId, StoreRangeDeletions>> {
+  checkArgument('records', records, recordsCheck)
+  const found = await records.read(recordPrefix)
+  return new Map(found.map(({ name, text }) => [Number(name.slice(recordPrefix.length)), decodeRecord(name, text)]))
+}
+
+/** Records the range deletions of one store in PD. */
+export class RangeDeletionLog {
+  readonly #deps: RangeDeletionLogDeps
+  readonly #name: string
+  readonly #running = new Set<RangeDeletion>()
+  #record: StoreRangeDeletions
+  #lastSave: Promise<unknown> = Promise.resolve()
+  /** The save that has not started yet. It includes all changes so far, so callers share it. */
+  #nextSave: Promise<void> | undefined
+
+  private constructor(deps: RangeDeletionLogDeps, name: string, record: StoreRangeDeletions) {
+    this.#deps = deps
+    this.#name = name
+    this.#record = record
+  }
+
+  /**
+   * Call this before the store registers. PD then still has the start time of the store's previous process, which shows
+   * whether that was a version without this log.
+   * @throws an error of PD
+   */
+  static async open(deps: RangeDeletionLogDeps, store: StartingStore): Promise<RangeDeletionLog> {
+    checkArgument('deps', deps, depsCheck)
+    checkArgument('store', store, storeCheck)
+    const { records, placementDriver } = deps
+    const name = `${recordPrefix}${store.storeId}`
+    const text = (await records.read(name)).find((record) => record.name === name)?.text
+    let previous: StoreRangeDeletions | undefined
+    try {
+      if (text !== undefined) previous = decodeRecord(name, text)
+    } catch {
+      // The record starts over. Its new `sinceTs` tells backups that earlier deletions are unknown.
+    }
+    const meta = (await placementDriver.isBootstrapped()) ? await placementDriver.store(store.storeId) : undefined
+    const isComplete =
+      previous === undefined
+        ? meta === undefined && store.isEmpty
+        : previous.startTimestamp >= (meta?.startTimestamp ?? 0)
+    const log = new RangeDeletionLog(deps, name, {
+      startTimestamp: Math.max(store.startTimestamp, previous?.startTimestamp ?? 0),
+      sinceTs: isComplete ? (previous?.sinceTs ?? 0n) : await placementDriver.timestamps(1),
+      deletions: previous?.deletions ?? [],
+    })
+    await log.#save()
+    return log
+  }
+
+  /**
+   * Durably records that `range` is being deleted, runs `deleteRange`, and records when it ended.
+   * @param range user keys; an empty end is unbounded
+   * @throws ServerIsBusyError if PD is unavailable, in which case nothing is deleted; or the error of `deleteRange`
+   */
+  async record(range: KeyRange, deleteRange: () => Promise<void>): Promise<void> {
+    const deletion = await this.#begin(range)
+    try {
+      await deleteRange()
+    } catch (error) {
+      const isRejected = error instanceof RegionError || error instanceof InvalidRequestRangeError
+      await this.#end(deletion, isRejected ? undefined : deletion.beforeTs)
+      throw error
+    }
+    await this.#end(deletion, await this.#deps.placementDriver.timestamps(1).catch(() => deletion.beforeTs))
+  }
+
+  async #begin(range: KeyRange): Promise<RangeDeletion> {
+    let deletion: RangeDeletion | undefined
+    try {
+      deletion = { ...truncate(range), beforeTs: (await this.#deps.placementDriver.timestamps(1)) + maxDuration }
+      this.#running.add(deletion)
+      await this.#save()
+      return deletion
+    } catch (cause) {
+      if (deletion !== undefined) this.#running.delete(deletion)
+      throw new ServerIsBusyError(`failed to record the range deletion in PD: ${String(cause)}`)
+    }
+  }
+
+  /** @param beforeTs `undefined` if nothing was deleted */
+  async #end(deletion: RangeDeletion, beforeTs: Timestamp | undefined): Promise<void> {
+    const isFull = this.#record.deletions.length >= maxDeletionCount
+    // No backup can start from below the GC safe point, so older deletions no longer matter.
+    const safePoint = isFull ? await this.#deps.placementDriver.gcSafePoint().catch(() => 0n) : 0n
+    const deletions = this.#record.deletions.filter((each) => each.beforeTs > safePoint)
+    if (beforeTs !== undefined) deletions.push({ ...deletion, beforeTs })
+    this.#record = { ...this.#record, deletions: mergeNeighbors(deletions) }
+    this.#running.delete(deletion)
+    // If this fails, PD keeps the entry of `#begin` until the next save.
+    await this.#save().catch(() => {})
+  }
+
+  #save(): Promise<void> {
+    this.#nextSave ??= this.#lastSave.then(async () => {
+      this.#nextSave = undefined
+      const { records } = this.#deps
+      const deletions = mergeNeighbors([...this.#record.deletions, ...this.#running])
+      const text = encodeRecord({ ...this.#record, deletions })
+      for (;;) {
+        const current = (await records.read(this.#name)).find(({ name }) => name === this.#name)
+        if (current?.text === text || (await records.replace(this.#name, current?.revision ?? 0, text))) return
+      }
+    })
+    this.#lastSave = this.#nextSave.catch(() => {})
+    return this.#nextSave
+  }
+}
+
+function truncate({ start, end }: KeyRange): KeyRange {
+  const truncatedStart = Uint8Array.from(start.subarray(0, maxKeyBytes))
+  if (end.length <= maxKeyBytes) return { start: truncatedStart, end: Uint8Array.from(end) }
+  const last = end.subarray(0, maxKeyBytes).findLastIndex((byte) => byte < 0xff)
+  const truncatedEnd = Uint8Array.from(end.subarray(0, last + 1))
+  if (last >= 0) truncatedEnd[last]!++
+  return { start: truncatedStart, end: truncatedEnd }
+}
+
+/** Merges the deletions whose start keys share the longest prefix, so that different keyspaces stay apart if possible. */
+function mergeNeighbors(deletions: readonly RangeDeletion[]): readonly RangeDeletion[] {
+  const sorted = deletions.toSorted((left, right) => compareBytes(left.start, right.start))
+  while (sorted.length > maxDeletionCount) {
+    const shared = sorted.slice(1).map(({ start }, index) => sharedPrefixBytes(sorted[index]!.start, start))
+    const index = shared.indexOf(Math.max(...shared))
+    const [left, right] = [sorted[index]!, sorted[index + 1]!]
+    const endsLater = left.end.length === 0 || (right.end.length > 0 && compareBytes(left.end, right.end) > 0)
+    sorted.splice(index, 2, {
+      start: left.start,
+      end: endsLater ? left.end : right.end,
+      beforeTs: (left.beforeTs > right.beforeTs ? left : right).beforeTs,
+    })
+  }
+  return sorted
+}
+
+function sharedPrefixBytes(left: Uint8Array, right: Uint8Array): number {
+  const index = left.findIndex((byte, at) => byte !== right[at])
+  return index < 0 ? left.length : index
+}
+
+function encodeRecord({ startTimestamp, sinceTs, deletions }: StoreRangeDeletions): string {
+  return JSON.stringify({
+    format: recordFormat,
+    startTimestamp,
+    sinceTs: `${sinceTs}`,
+    deletions: deletions.map(({ start, end, beforeTs }) => [toHex(start), toHex(end), `${beforeTs}`]),
+  })
+}
+
+function decodeRecord(name: string, text: string): StoreRangeDeletions {
+  try {
+    const { format, startTimestamp, sinceTs, deletions } = JSON.parse(text)
+    if (format !== recordFormat || !Number.isSafeInteger(startTimestamp)) throw new TypeError('unknown format')
+    return {
+      startTimestamp,
+      sinceTs: BigInt(sinceTs),
+      deletions: deletions.map(([start, end, beforeTs]: [string, string, string]) => ({
+        start: fromHex(start),
+        end: fromHex(end),
+        beforeTs: BigInt(beforeTs),
+      })),
+    }
+  } catch (cause) {
+    throw new RangeDeletionRecordError(name, { cause })
+  }
+}
