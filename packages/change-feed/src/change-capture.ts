@@ -157,7 +157,7 @@ export class ChangeCapture {
   #onWrite(subscriptions: ReadonlySet<Subscription>, { index, changes }: AppliedWrite): void {
     // Rows are built once per kind (raw or transactional) and shared by all subscribers of that kind.
     const rowsByKind = new Map<'raw' | 'transactional', readonly ChangeRow[]>()
-    let hasCommittedRows = false
+    let isResolvedTsDue = false
     for (const subscription of [...subscriptions]) {
       const kind = subscription.request.mode === 'raw' ? 'raw' : 'transactional'
       try {
@@ -166,13 +166,13 @@ export class ChangeCapture {
           rows = kind === 'raw' ? rawRows(changes, this.#deps.apiVersion()) : transactionRows(changes)
           rowsByKind.set(kind, rows)
         }
-        if (subscription.onWrite(index, rows)) hasCommittedRows = true
+        if (subscription.onWrite(index, rows) && subscription.request.lowLatency !== false) isResolvedTsDue = true
       } catch (error) {
         // The write contains a corrupt record. End the subscription, because an observer must not throw.
         subscription.end(error as StrataError)
       }
     }
-    if (hasCommittedRows) this.#deps.requestResolvedTs()
+    if (isResolvedTsDue) this.#deps.requestResolvedTs()
   }
 
   #onRegionChange(change: RegionChange): void {

@@ -27,6 +27,8 @@ export interface SubscriptionRequest extends SubscriptionId {
   /** The key range to capture within the region, as unencoded user keys. An empty end is unbounded. */
   readonly range: KeyRange
   readonly includeOldValues: boolean
+  /** If false, writes do not request an early resolved timestamp for this subscriber. Default: true. */
+  readonly lowLatency?: boolean
 }
 
 interface BufferedRows {
@@ -53,6 +55,7 @@ export const subscriptionRequestCheck = is.object<SubscriptionRequest>({
   mode: is.oneOf('raw', 'txn', 'tidb', 'transactional'),
   range: keyRangeCheck,
   includeOldValues: is.boolean,
+  lowLatency: is.optional(is.boolean),
   regionId: is.unsigned,
   requestId: is.anyNumber,
 })

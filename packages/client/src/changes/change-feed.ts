@@ -49,6 +49,7 @@ export interface ChangeFeedOptions {
   readonly maxSpillBytes: number
   readonly checkpointIntervalMs: number
   readonly retention: ChangeRetention | undefined
+  readonly lowLatency: boolean
 }
 
 /** Soft limit on the number of changes per batch. The transaction that reaches the limit is still included in full. */
@@ -328,6 +329,7 @@ export class ChangeFeed implements SubscriptionOwner {
     const stream: EventStream = new EventStream({
       rpc: this.#deps.rpc,
       address,
+      lowLatency: this.#options.lowLatency,
       onMessageDispatched: () => this.onProgress(stream),
       onEnd: () => {
         this.#streams.delete(streamKey)
@@ -365,7 +367,7 @@ export class ChangeFeed implements SubscriptionOwner {
     const { blockedTs } = this.merger
     if (blockedTs === undefined || blockedTs === this.#resolvedTsRequestedFor) return
     this.#resolvedTsRequestedFor = blockedTs
-    if (this.#streams.size < 2) return
+    if (this.#streams.size < 2 || !this.#options.lowLatency) return
     const lagging = new Set<EventStream>()
     for (const { stream, spans } of this.#subscriptions.values()) {
       if (stream !== undefined && stream !== sender && spans.some(({ resolvedTs }) => resolvedTs < blockedTs))

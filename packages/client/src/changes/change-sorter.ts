@@ -69,6 +69,8 @@ export class ChangeSorter {
       if (taken.length >= maxCount && last!.timestamp !== change.timestamp) break
       this.#bytes -= sizeOf(change)
       if (last === undefined || compareChanges(last, change) !== 0) taken.push(change)
+      // A raw batch may write a key twice with one timestamp, and the store keeps the second value.
+      else taken[taken.length - 1] = change
     }
     this.#setChanges(changes.slice(index))
     return taken

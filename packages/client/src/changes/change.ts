@@ -77,6 +77,11 @@ export interface ChangeOptions {
    * batch is yielded as soon as all regions are subscribed. Default: 1000.
    */
   readonly checkpointIntervalMs?: number | undefined
+  /**
+   * With false, changes arrive up to `cdc.min-ts-interval` (1 s) late instead of within milliseconds, and in larger
+   * batches, which costs the stores less CPU time. TiKV always behaves that way. Default: true.
+   */
+  readonly lowLatency?: boolean | undefined
 }
 
 /** A range of keys and the other options of `TikvClient.changes`. */
@@ -97,6 +102,7 @@ export const validChangesOptions = is.options<ChangesOptions>({
   maxBufferBytes: is.integer(0),
   maxSpillBytes: is.integer(0),
   checkpointIntervalMs: is.number(0),
+  lowLatency: is.boolean,
 })
 
 export const defaultChangeBufferBytes = 64 * 1024 * 1024

@@ -104,6 +104,7 @@ export class ChangesClient {
         maxSpillBytes: options.maxSpillBytes ?? defaultMaxSpillBytes,
         checkpointIntervalMs: options.checkpointIntervalMs ?? defaultCheckpointIntervalMs,
         retention: options.retention,
+        lowLatency: options.lowLatency ?? true,
       },
     )
     this.#feeds.add(feed)

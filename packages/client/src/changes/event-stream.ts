@@ -18,6 +18,7 @@ export interface Subscription {
 export interface EventStreamDeps {
   readonly rpc: Rpc
   readonly address: string
+  readonly lowLatency: boolean
   /** Called after each message from the store, once its rows and timestamps have been dispatched. */
   readonly onMessageDispatched: () => void
   /** Called once when the stream ends, before the subscriptions are notified of the disconnect. */
@@ -36,7 +37,8 @@ export class EventStream {
   /** @throws ClosedError */
   constructor(deps: EventStreamDeps) {
     this.#deps = deps
-    this.#call = deps.rpc.stream(deps.address, changeDataMethods.eventFeed)
+    const options = deps.lowLatency ? {} : { metadata: { 'stratakv-low-latency': 'false' } }
+    this.#call = deps.rpc.stream(deps.address, changeDataMethods.eventFeed, options)
     this.#call.onMessage((message) => this.#receive(message))
     this.#call.onEnd((error) => this.#end(error))
   }

@@ -70,6 +70,8 @@ const maxQuotaShare = 1 / 2
  * sending it flushes the rows.
  */
 const batchDelayMs = 5
+/** The batching delay of a stream with the header `stratakv-low-latency: false`, such as that of a backup. */
+const longBatchDelayMs = 200
 
 const kvApiNames: Readonly<Record<number, string>> = { [KvApi.RawKV]: 'RawKV', [KvApi.TxnKV]: 'TxnKV' }
 
@@ -82,6 +84,7 @@ export class EventFeed {
   readonly #stream: ChangeDataStream
   readonly #isMultiplexed: boolean
   readonly #wasOpenedBeforeApiV2: boolean
+  readonly #lowLatency: boolean
   readonly #queue: ChangeQueue
   /** Keyed by {@link subscriptionKey}. An ended subscription stays until its last event is sent. */
   readonly #subscriptions = new Map<string, Subscription>()
@@ -102,6 +105,7 @@ export class EventFeed {
     this.#stream = stream
     this.#isMultiplexed = isMultiplexed
     this.#wasOpenedBeforeApiV2 = deps.apiVersion().name !== 'V2'
+    this.#lowLatency = stream.metadata('stratakv-low-latency') !== 'false'
     this.#queue = new ChangeQueue({
       sharedQuota: deps.memoryQuota,
       maxStreamBytes: deps.memoryQuota.limitBytes * maxQuotaShare,
@@ -176,6 +180,7 @@ export class EventFeed {
         mode: this.#deps.apiVersion().name === 'V2' ? toKeyMode(request.kvApi) : 'transactional',
         range: requestedRange(request),
         includeOldValues: request.extraOp === ExtraOp.ReadOldValue,
+        lowLatency: this.#lowLatency,
       },
       this.#queue,
     )
@@ -227,7 +232,9 @@ export class EventFeed {
   #scheduleFlush(when: 'soon' | 'now'): void {
     if (this.#isFlushScheduled) return
     if (when === 'soon') {
-      this.#batchTimer ??= this.#deps.clock.after(batchDelayMs, () => this.#flush())
+      this.#batchTimer ??= this.#deps.clock.after(this.#lowLatency ? batchDelayMs : longBatchDelayMs, () =>
+        this.#flush(),
+      )
       return
     }
     this.#isFlushScheduled = true
