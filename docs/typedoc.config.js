@@ -22,6 +22,7 @@ const guideOrder = [
   'pd',
   'three-machines',
   'operations',
+  'backup',
   'cores',
   'scale',
   'api-v2-migration',

@@ -1,4 +1,5 @@
 import { apiV2Bench } from './api-v2/api-v2.ts'
+import { backupBench } from './backup/backup.ts'
 import type { Bench } from './bench.ts'
 import { changesBench } from './changes/changes.ts'
 import { clientBench } from './client/client.ts'
@@ -38,6 +39,7 @@ export const benches: readonly Bench[] = [
   startBench,
   clientBench,
   changesBench,
+  backupBench,
   requestCostBench,
   fileIoBench,
   raftEngineBench,

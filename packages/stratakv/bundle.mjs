@@ -12,8 +12,8 @@ const output = join(packageDirectory, 'dist', 'main.js')
 /** A cache file that lists the input files of the bundle. */
 const inputsFile = join(root, 'node_modules', '.cache', 'stratakv-bundle.json')
 
-/** Packages that stay outside the bundle, because they have native code. */
-const external = ['classic-level', '@datadog/pprof']
+/** Packages that stay outside the bundle, because they have native code or would slow down every start. */
+const external = ['@aws-sdk/client-s3', 'classic-level', '@datadog/pprof']
 
 /** Defines `require`, which ES modules lack. CommonJS dependencies use it to load Node's built-in modules. */
 const banner = `import { createRequire as bundleCreateRequire } from 'node:module'

@@ -9,6 +9,7 @@ export {
   type BackupOptions,
   type BackupSummary,
   backUpCluster,
+  describeBackup,
   type RestoreOptions,
   restoreCluster,
   type VerifyOptions,
@@ -17,14 +18,20 @@ export {
 export type { BackupPhase, BackupProgress } from './backup/backup-progress.ts'
 export type { ClusterAccess, KeyspaceOptions, RemoteCluster } from './backup/cluster-connection.ts'
 export {
+  BackupChainError,
   BackupCorruptedError,
   BackupDirectoryError,
   BackupNotFoundError,
   BackupResumeError,
   BackupTooNewError,
+  ChangesNotCapturedError,
+  type ChangesNotCapturedReason,
   FutureTimestampError,
+  RangeDeletedError,
   RestoreApiVersionError,
   RestoreMismatchError,
+  RestoreTimeError,
+  S3RequestError,
   ScanOrderError,
   SnapshotBelowSafePointError,
   TargetNotEmptyError,

@@ -1,5 +1,5 @@
 import type { BackupProgress } from '@stratakv/admin'
-import { composeTimestamp, fromHex, type KeyRange, StrataError, type Timestamp } from '@stratakv/core'
+import { composeTimestamp, fromHex, type KeyRange, physicalMs, StrataError, type Timestamp } from '@stratakv/core'
 import { parseDuration, parseSize } from '@stratakv/server'
 import { FlagValueError } from './flag-value.ts'
 
@@ -30,13 +30,24 @@ function parseHexFlag(flag: string, text = ''): Uint8Array {
 }
 
 /** Parses a TSO timestamp or a time such as `2026-11-25T22:28:14Z`. @throws FlagValueError */
-export function parseTimestampFlag(text: string): Timestamp {
+export function parseTimestampFlag(text: string, flag = '--at'): Timestamp {
   if (/^\d{10,20}$/.test(text)) return BigInt(text)
-  const unixMs = Date.parse(text)
-  if (Number.isNaN(unixMs)) {
-    throw new FlagValueError('--at', text, 'a TSO timestamp or a time such as 2026-11-25T22:28:14Z')
+  // `Date.parse` would also take a short number for a year or a month.
+  const unixMs = /^\d*$/.test(text) ? Number.NaN : Date.parse(text)
+  if (!(unixMs >= 0)) {
+    throw new FlagValueError(flag, text, 'a TSO timestamp or a time such as 2026-11-25T22:28:14Z')
   }
   return composeTimestamp(unixMs, 0)
+}
+
+/** Parses the location of a backup, or else a TSO timestamp or a date with a time. @throws FlagValueError */
+export function parseSinceFlag(text: string): string | Timestamp {
+  return /^(\d{17,20}$|\d{4}-\d\d-\d\d[T ]\d\d:\d\d[^/]*$)/.test(text) ? parseTimestampFlag(text, '--since') : text
+}
+
+/** Formats a timestamp with its time in UTC. */
+export function formatTimestamp(ts: Timestamp): string {
+  return `${ts} (${new Date(physicalMs(ts)).toISOString()})`
 }
 
 /** @throws FlagValueError */
@@ -68,10 +79,11 @@ export function parseCountFlag(flag: string, text: string, max: number): number 
 }
 
 /** Formats progress as `restoring: 1234 pairs, 5.6 MiB of 9.1 MiB (61%)`. */
-export function formatProgress({ phase, count, bytes, totalBytes }: BackupProgress): string {
+export function formatProgress({ phase, count, bytes, totalBytes, checkpoint }: BackupProgress): string {
+  if (checkpoint !== undefined) return `${phase}: ${count} changes, checkpoint ${formatTimestamp(checkpoint)}`
   const percent = totalBytes === undefined || totalBytes === 0 ? '' : ` (${Math.floor((100 * bytes) / totalBytes)}%)`
   const total = totalBytes === undefined ? '' : ` of ${formatMebibytes(totalBytes)}${percent}`
-  return `${phase}: ${count} pairs, ${formatMebibytes(bytes)}${total}`
+  return `${phase}: ${count} ${phase === 'replaying' ? 'changes' : 'pairs'}, ${formatMebibytes(bytes)}${total}`
 }
 
 function formatMebibytes(bytes: number): string {

@@ -2,11 +2,19 @@ import { type KeyspaceOptions, restoreCluster } from '@stratakv/admin'
 import { GiB, KiB } from '@stratakv/core'
 import { Command } from 'commander'
 import { createProgressPrinter, formatBackupSummary } from './backup-command.ts'
-import { defaultPdAddress, parseCountFlag, parseEndpoints, parseSizeFlag, runInterruptibly } from './backup-flags.ts'
+import {
+  defaultPdAddress,
+  parseCountFlag,
+  parseEndpoints,
+  parseSizeFlag,
+  parseTimestampFlag,
+  runInterruptibly,
+} from './backup-flags.ts'
 import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 
 interface RestoreFlags extends SecurityFlags, KeyspaceOptions {
   readonly pd: string
+  readonly to?: string
   readonly overwrite?: boolean
   readonly compare: boolean
   readonly rateLimit?: string
@@ -24,7 +32,11 @@ export function restoreCommand(): Command {
     .description(
       'Verify a backup and restore it into a running StrataKV or TiKV cluster, or resume an interrupted restore.',
     )
-    .argument('<dir>', 'directory of a complete backup')
+    .argument('<dir...>', 'directory or s3://BUCKET/PREFIX of a complete backup, or of each backup of a chain')
+    .option(
+      '--to <timestamp>',
+      'point in time: a TSO timestamp or a time such as 2026-11-25T22:28:14Z (default: the latest)',
+    )
     .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
     .option('--ca-path <file>', 'CA certificate file for TLS')
     .option('--cert-path <file>', 'client certificate file for mutual TLS')
@@ -40,17 +52,18 @@ export function restoreCommand(): Command {
     .action(runRestore)
 }
 
-function runRestore(directory: string, flags: RestoreFlags): Promise<void> {
+function runRestore(directories: string[], flags: RestoreFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
     const { rateLimit, concurrency, keyspace, ttl, overwrite, compare } = flags
     const cluster = { endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) }
-    const summary = await restoreCluster(cluster, directory, {
+    const summary = await restoreCluster(cluster, directories, {
       ...{ keyspace, ttl, overwrite, compare, signal },
+      to: flags.to === undefined ? undefined : parseTimestampFlag(flags.to, '--to'),
       journalDirectory: flags.journal,
       maxBytesPerSecond: rateLimit === undefined ? undefined : parseSizeFlag('--rate-limit', rateLimit, rateLimitRange),
       concurrency: concurrency === undefined ? undefined : parseCountFlag('--concurrency', concurrency, maxConcurrency),
       onProgress: createProgressPrinter(),
     })
-    process.stdout.write(formatBackupSummary('restored', directory, summary, flags.json))
+    process.stdout.write(formatBackupSummary('restored', directories.at(-1)!, summary, flags.json))
   })
 }

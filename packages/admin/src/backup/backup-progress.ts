@@ -1,7 +1,10 @@
-import type { Clock, Instant } from '@stratakv/core'
+import type { Clock, Instant, Timestamp } from '@stratakv/core'
 
-/** A restore verifies, restores and compares. A resumed backup first verifies the files that it has written. */
-export type BackupPhase = 'backing up' | 'verifying' | 'restoring' | 'comparing'
+/**
+ * A restore verifies, restores, compares, and then replays the changes since the full backup. A resumed backup first
+ * verifies the files that it has written. An incremental backup captures changes.
+ */
+export type BackupPhase = 'backing up' | 'verifying' | 'restoring' | 'comparing' | 'capturing changes' | 'replaying'
 
 /** The progress of one phase of a backup, verification or restore. */
 export interface BackupProgress {
@@ -13,6 +16,8 @@ export interface BackupProgress {
   /** Total size of all keys and values, if known in advance. */
   readonly totalBytes: number | undefined
   readonly isDone: boolean
+  /** While changes are captured: the timestamp up to which they are durable. */
+  readonly checkpoint?: Timestamp
 }
 
 export type ProgressListener = (progress: BackupProgress) => void

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { FileSystem } from '@stratakv/core'
+import { type BackupStorage, writeWholeFile } from './backup-storage.ts'
 import { BackupCorruptedError } from './errors.ts'
 
 /** Maximum size of a JSON file that is read. It is enough for the manifest of a 10 TiB backup. */
@@ -31,7 +31,10 @@ export function decodeChecksummedJson(path: string, bytes: Uint8Array): Record<s
 }
 
 /** Reads a checksummed JSON file. Returns `undefined` if it does not exist. @throws BackupCorruptedError */
-export async function readChecksummedJson(fs: FileSystem, path: string): Promise<Record<string, unknown> | undefined> {
+export async function readChecksummedJson(
+  fs: BackupStorage,
+  path: string,
+): Promise<Record<string, unknown> | undefined> {
   if ((await fs.stat(path)) === undefined) return undefined
   const file = await fs.open(path, 'read')
   try {
@@ -45,23 +48,13 @@ export async function readChecksummedJson(fs: FileSystem, path: string): Promise
 }
 
 /** Atomically and durably writes or replaces a checksummed JSON file. */
-export async function writeChecksummedJson(
-  fs: FileSystem,
+export function writeChecksummedJson(
+  fs: BackupStorage,
   directory: string,
   name: string,
   fields: object,
 ): Promise<void> {
-  const tempPath = `${directory}/${name}.new`
-  const file = await fs.open(tempPath, 'create')
-  try {
-    await file.truncate(0)
-    await file.append([new TextEncoder().encode(encodeChecksummedJson(fields))])
-    await file.sync('all')
-  } finally {
-    await file.close()
-  }
-  await fs.rename(tempPath, `${directory}/${name}`)
-  await fs.syncDirectory(directory)
+  return writeWholeFile(fs, `${directory}/${name}`, new TextEncoder().encode(encodeChecksummedJson(fields)))
 }
 
 function sha256(bytes: Uint8Array): string {

@@ -1,6 +1,6 @@
 import { type RawPair, type TikvClient, UndeterminedCommitError, UndeterminedError } from '@stratakv/client'
 import { type ClusterId, type KeyRange, KiB, MiB, type PlacementDriver, type Timestamp } from '@stratakv/core'
-import type { Cluster, ScanRequest } from './cluster.ts'
+import type { LoggedChange, RestoreCluster, ScanRequest } from './cluster.ts'
 import type { BackupMode } from './manifest.ts'
 import type { Pair } from './pair-checksum.ts'
 import { unixSeconds, withExpiry } from './raw-expiry.ts'
@@ -17,6 +17,14 @@ export interface ClientClusterDeps {
   readonly hasTtl?: (() => Promise<boolean>) | undefined
 }
 
+/** A pair, or a deletion if `value` is `undefined`. */
+type Mutation = Omit<Pair, 'value'> & { readonly value: Uint8Array | undefined }
+
+interface ExpiryOptions {
+  /** Whether a value that has expired deletes its key. Otherwise it is skipped. */
+  readonly deletesExpired: boolean
+}
+
 /** Number of pairs per scan request. */
 const scanPageSize = 1024
 /** Size limit of a scan batch, which bounds memory use when values are large. */
@@ -27,10 +35,10 @@ export const maxRawBatchBytes: number = KiB(512)
 const maxUndeterminedAttempts = 5
 
 /**
- * A {@link Cluster} backed by a client of any TiKV-compatible cluster, over gRPC or in process. The caller closes the
+ * A {@link RestoreCluster} backed by a client of any TiKV-compatible cluster, over gRPC or in process. The caller closes the
  * client and the PD connection.
  */
-export class ClientCluster implements Cluster {
+export class ClientCluster implements RestoreCluster {
   readonly clusterId: ClusterId
   readonly #client: TikvClient
   readonly #placementDriver: PlacementDriver
@@ -88,12 +96,28 @@ export class ClientCluster implements Cluster {
     if (batch.length > 0) yield batch
   }
 
-  async write(mode: BackupMode, pairs: readonly Pair[]): Promise<void> {
+  write(mode: BackupMode, pairs: readonly Pair[]): Promise<void> {
+    return this.#mutate(mode, pairs, { deletesExpired: false })
+  }
+
+  apply(mode: BackupMode, changes: readonly LoggedChange[]): Promise<void> {
+    const mutations = changes.map(({ key, value, expiresAtUnixSeconds: expiresAt }) => ({ key, value, expiresAt }))
+    return this.#mutate(mode, mutations, { deletesExpired: true })
+  }
+
+  async get(mode: BackupMode, keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]> {
+    return mode === 'raw' ? this.#client.raw.batchGet(keys) : (await this.#client.snapshot()).batchGet(keys)
+  }
+
+  async #mutate(mode: BackupMode, mutations: readonly Mutation[], options: ExpiryOptions): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       try {
-        if (mode === 'raw') return await this.#client.raw.batchPut(await this.#toUnexpiredRawPairs(pairs))
+        if (mode === 'raw') return await this.#mutateRaw(mutations, options)
         return await this.#client.txn((txn) => {
-          for (const { key, value } of pairs) txn.put(key, value)
+          for (const { key, value } of mutations) {
+            if (value === undefined) txn.delete(key)
+            else txn.put(key, value)
+          }
         })
       } catch (error) {
         const isUndetermined = error instanceof UndeterminedCommitError || error instanceof UndeterminedError
@@ -102,13 +126,19 @@ export class ClientCluster implements Cluster {
     }
   }
 
-  /** Returns the pairs that have not expired, each with its remaining TTL. */
-  async #toUnexpiredRawPairs(pairs: readonly Pair[]): Promise<readonly RawPair[]> {
-    const nowSeconds = pairs.some(({ expiresAt = 0 }) => expiresAt > 0) ? unixSeconds(await this.timestamp()) : 0
-    return pairs.flatMap(({ key, value, expiresAt = 0 }) => {
-      if (expiresAt === 0) return [{ key, value }]
-      return expiresAt > nowSeconds ? [{ key, value, ttlSeconds: expiresAt - nowSeconds }] : []
-    })
+  /** Writes each value with its remaining TTL. */
+  async #mutateRaw(mutations: readonly Mutation[], { deletesExpired }: ExpiryOptions): Promise<void> {
+    const nowSeconds = mutations.some(({ expiresAt = 0 }) => expiresAt > 0) ? unixSeconds(await this.timestamp()) : 0
+    const puts: RawPair[] = []
+    const deletes: Uint8Array[] = []
+    for (const { key, value, expiresAt = 0 } of mutations) {
+      if (value === undefined) deletes.push(key)
+      else if (expiresAt === 0) puts.push({ key, value })
+      else if (expiresAt > nowSeconds) puts.push({ key, value, ttlSeconds: expiresAt - nowSeconds })
+      else if (deletesExpired) deletes.push(key)
+    }
+    if (puts.length > 0) await this.#client.raw.batchPut(puts)
+    if (deletes.length > 0) await this.#client.raw.batchDelete(deletes)
   }
 
   async #scanPairs(mode: BackupMode, range: KeyRange, ts: Timestamp): Promise<AsyncIterable<Pair>> {

@@ -4,6 +4,8 @@ import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import type { Store } from '@stratakv/server'
 import { ClientCluster, maxRawBatchBytes } from './client-cluster.ts'
+import { ClientHistory } from './client-history.ts'
+import type { ClusterHistory } from './cluster.ts'
 import { readTtlSetting } from './ttl-setting.ts'
 
 /** A StrataKV or TiKV cluster that is reached over the network. */
@@ -41,16 +43,26 @@ export const clusterAccessCheck: Check = is.anyOf(remoteCheck, nodeCheck)
 
 export interface ClusterConnection extends AsyncDisposable {
   readonly cluster: ClientCluster
+  readonly history: ClusterHistory
+}
+
+interface ConnectionDeps {
+  readonly clock: Clock
+  readonly random: Random
+  /** While it returns true, calls wait for an unavailable PD instead of failing. It does not apply to connecting. */
+  readonly waitsForPd?: () => boolean
 }
 
 /** @throws PdUnavailableError if no endpoint responds, KeyspaceNotFoundError, KeyspaceNotEnabledError */
 export async function connectCluster(
-  deps: { readonly clock: Clock; readonly random: Random },
+  { clock, random, waitsForPd = () => false }: ConnectionDeps,
   access: ClusterAccess,
   { keyspace: name, ttl }: KeyspaceOptions = {},
 ): Promise<ClusterConnection> {
+  let isConnected = false
+  const deps = { clock, random, keepRetrying: () => isConnected && waitsForPd() }
   const connector = 'store' in access ? localConnector(access.store) : remoteConnector(deps, access)
-  const { placementDriver } = connector
+  const { placementDriver, records } = connector
   let client: TikvClient | undefined
   const close = async () => {
     await client?.close()
@@ -65,14 +77,22 @@ export async function connectCluster(
     })
     const hasTtl = async () => ttl ?? (name !== undefined || (await connector.hasTtl()))
     const cluster = await ClientCluster.open({ client, placementDriver, keyspace: name, hasTtl })
-    return { cluster, [Symbol.asyncDispose]: close }
+    const history = new ClientHistory({
+      client,
+      placementDriver,
+      records,
+      keyspaceId: keyspace?.id,
+      withExpiry: ttl !== false,
+    })
+    isConnected = true
+    return { cluster, history, [Symbol.asyncDispose]: close }
   } catch (error) {
     await close()
     throw error
   }
 }
 
-interface ClusterConnector extends Pick<Store, 'placementDriver' | 'createClient'> {
+interface ClusterConnector extends Pick<Store, 'placementDriver' | 'records' | 'createClient'> {
   hasTtl(): Promise<boolean>
   close(): Promise<void>
 }
@@ -80,6 +100,7 @@ interface ClusterConnector extends Pick<Store, 'placementDriver' | 'createClient
 function localConnector(store: Store): ClusterConnector {
   return {
     placementDriver: store.placementDriver,
+    records: store.records,
     createClient: (options) => store.createClient(options),
     hasTtl: async () => store.keyFormat.committed.hasTtl,
     close: async () => {},
@@ -87,13 +108,14 @@ function localConnector(store: Store): ClusterConnector {
 }
 
 function remoteConnector(
-  deps: { clock: Clock; random: Random },
+  { keepRetrying, ...deps }: { clock: Clock; random: Random; keepRetrying: () => boolean },
   { endpoints, security }: RemoteCluster,
 ): ClusterConnector {
   const rpc = grpcRpc(deps, security === undefined ? {} : { security })
-  const placementDriver = new PdClient({ ...deps, rpc }, { endpoints, failFast: true })
+  const placementDriver = new PdClient({ ...deps, rpc, keepRetrying }, { endpoints, failFast: true })
   return {
     placementDriver,
+    records: placementDriver.records,
     createClient: (options) => createClient({ ...deps, rpc, placementDriver, telemetry: noTelemetry() }, options),
     hasTtl: () => readTtlSetting(placementDriver),
     async close() {

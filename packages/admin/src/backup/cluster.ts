@@ -1,3 +1,4 @@
+import type { Change } from '@stratakv/client'
 import type { ClusterId, KeyRange, Timestamp } from '@stratakv/core'
 import type { BackupMode } from './manifest.ts'
 import type { Pair } from './pair-checksum.ts'
@@ -34,4 +35,37 @@ export interface Cluster {
   scan(request: ScanRequest): AsyncIterable<readonly Pair[]>
   /** Durably writes all pairs that have not expired. Must be idempotent. */
   write(mode: BackupMode, pairs: readonly Pair[]): Promise<void>
+}
+
+/** A put or, if `value` is `undefined`, a deletion. */
+export type LoggedChange = Pick<Change, 'key' | 'value' | 'timestamp' | 'expiresAtUnixSeconds'>
+
+/** A cluster that changes can be replayed into. */
+export interface RestoreCluster extends Cluster {
+  /** Durably applies changes of distinct keys. A put that has expired deletes its key. Must be idempotent. */
+  apply(mode: BackupMode, changes: readonly LoggedChange[]): Promise<void>
+  /** Returns the current values in the order of `keys`. */
+  get(mode: BackupMode, keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]>
+}
+
+/** The keys of a backup. */
+export type HistoryScope = Pick<ScanRequest, 'mode' | 'range'>
+
+/** The next changes in timestamp order. With them, all changes up to `checkpoint` have been delivered. */
+export interface HistoryBatch {
+  readonly changes: readonly LoggedChange[]
+  readonly checkpoint: Timestamp
+}
+
+/** What has happened to the keys of a running cluster. */
+export interface ClusterHistory {
+  /**
+   * The changes after `from`. It ends only with an error, such as after `signal` is aborted.
+   * @throws SnapshotBelowSafePointError, ChangesNotCapturedError
+   */
+  changes(scope: HistoryScope, from: Timestamp, signal: AbortSignal): AsyncIterable<HistoryBatch>
+  /** @throws RangeDeletedError if a range deletion is known to have altered the snapshot at `ts` */
+  checkSnapshot(scope: HistoryScope, ts: Timestamp): Promise<void>
+  /** @throws RangeDeletedError, ChangesNotCapturedError unless `changes` shows all that happened after `since` */
+  checkChanges(scope: HistoryScope, since: Timestamp): Promise<void>
 }

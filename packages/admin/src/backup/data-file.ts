@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
-import { type Checksum, compareBytes, emptyBytes, type File, type FileSystem, KiB } from '@stratakv/core'
+import { type Checksum, compareBytes, emptyBytes, FileNotFoundError, KiB } from '@stratakv/core'
+import type { BackupFile, BackupStorage } from './backup-storage.ts'
 import {
   blockHeaderBytes,
   checkFileHeader,
@@ -19,14 +20,14 @@ import { equalChecksums, type Pair, PairChecksummer } from './pair-checksum.ts'
 const targetBlockBytes = KiB(256)
 
 export interface DataFileDeps {
-  readonly fs: FileSystem
+  readonly fs: BackupStorage
   readonly checksum: Checksum
 }
 
 /** Writes one data file. Calls must not overlap. */
 export class DataFileWriter {
   readonly #deps: DataFileDeps
-  readonly #file: File
+  readonly #file: BackupFile
   readonly #name: string
   readonly #compress: boolean
   readonly #hash = createHash('sha256')
@@ -38,7 +39,7 @@ export class DataFileWriter {
   #firstKey: Uint8Array | undefined
   #lastKey: Uint8Array | undefined
 
-  private constructor(deps: DataFileDeps, file: File, name: string, compress: boolean) {
+  private constructor(deps: DataFileDeps, file: BackupFile, name: string, compress: boolean) {
     this.#deps = deps
     this.#file = file
     this.#name = name
@@ -133,8 +134,9 @@ export async function* readDataFile(
 ): AsyncGenerator<readonly Pair[], void, void> {
   const path = `${directory}/${entry.name}`
   if (!isDataFileName(entry.name)) throw new BackupCorruptedError(path, 0, 'invalid data file name')
-  if ((await fs.stat(path)) === undefined) throw new BackupCorruptedError(path, 0, 'file is missing')
-  const file = await fs.open(path, 'read')
+  const file = await fs.open(path, 'read').catch((error: unknown) => {
+    throw error instanceof FileNotFoundError ? new BackupCorruptedError(path, 0, 'file is missing') : error
+  })
   try {
     const sizeBytes = await file.sizeBytes()
     if (sizeBytes !== entry.sizeBytes) {

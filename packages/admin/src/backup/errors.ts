@@ -1,4 +1,4 @@
-import { StrataError, type Timestamp, toHex } from '@stratakv/core'
+import { type KeyRange, physicalMs, type StoreId, StrataError, type Timestamp, toHex } from '@stratakv/core'
 
 /** A backup file is corrupted or missing. */
 export class BackupCorruptedError extends StrataError {
@@ -74,7 +74,7 @@ export class SnapshotBelowSafePointError extends StrataError {
   readonly safePoint: Timestamp
   constructor(ts: Timestamp, safePoint: Timestamp) {
     super(
-      `backup timestamp ${ts} is older than the GC safe point ${safePoint}: take a new backup in an empty directory`,
+      `backup timestamp ${ts} is older than the GC safe point ${safePoint}: take a new full backup in an empty directory`,
     )
     this.ts = ts
     this.safePoint = safePoint
@@ -154,4 +154,79 @@ export class RestoreMismatchError extends StrataError {
     this.key = key
     this.kind = kind
   }
+}
+
+/** Backups do not form a chain: one is missing, or they are of different data. Nothing was written. */
+export class BackupChainError extends StrataError {
+  readonly code = 'BACKUP_CHAIN'
+  /** The backup that does not continue the others. */
+  readonly directory: string
+  constructor(directory: string, detail: string, options?: ErrorOptions) {
+    super(`the backup chain is broken at ${directory}: ${detail}`, options)
+    this.directory = directory
+  }
+}
+
+/** A range deletion may have removed data of the backup. The checkpoints that were already durable remain valid. */
+export class RangeDeletedError extends StrataError {
+  readonly code = 'BACKUP_RANGE_DELETED'
+  readonly storeId: StoreId
+  /** Covers the deleted keys, with their keyspace prefix. */
+  readonly range: KeyRange
+  /** The timestamp that the backup cannot get past. */
+  readonly ts: Timestamp
+  constructor(storeId: StoreId, { start, end }: KeyRange, ts: Timestamp) {
+    super(
+      `store ${storeId} deleted keys in [${toHex(start)}, ${toHex(end)}) with DeleteRange or UnsafeDestroyRange after ${formatTimestamp(ts)}, which a backup cannot capture: take a new full backup in an empty directory`,
+    )
+    this.storeId = storeId
+    this.range = { start, end }
+    this.ts = ts
+  }
+}
+
+/** Why the change feed may not show all changes. */
+export type ChangesNotCapturedReason = 'raw-v1' | 'no-change-feed' | 'unrecorded-store' | 'api-migration'
+
+/** The change feed may not show all changes of the keys. The checkpoints that were already durable remain valid. */
+export class ChangesNotCapturedError extends StrataError {
+  readonly code = 'BACKUP_CHANGES_NOT_CAPTURED'
+  readonly reason: ChangesNotCapturedReason
+  constructor(reason: ChangesNotCapturedReason, detail: string, options?: ErrorOptions) {
+    super(`cannot back up changes: ${detail}`, options)
+    this.reason = reason
+  }
+}
+
+/** The requested time is outside of those that can be restored. Nothing was written. */
+export class RestoreTimeError extends StrataError {
+  readonly code = 'RESTORE_TIME'
+  readonly ts: Timestamp
+  /** Both bounds are inclusive, and 0 if the backup has no timestamp. */
+  readonly earliest: Timestamp
+  readonly latest: Timestamp
+  constructor(ts: Timestamp, earliest: Timestamp, latest: Timestamp, subject = 'the backup covers') {
+    const covered = `${subject} ${formatTimestamp(earliest)} to ${formatTimestamp(latest)}`
+    super(`cannot restore to ${formatTimestamp(ts)}: ${latest === 0n ? 'the backup has no timestamp' : covered}`)
+    this.ts = ts
+    this.earliest = earliest
+    this.latest = latest
+  }
+}
+
+/** A request to S3 failed, after retries if they could help. */
+export class S3RequestError extends StrataError {
+  readonly code = 'BACKUP_S3'
+  readonly path: string
+  /** The HTTP status, if the server responded. */
+  readonly status: number | undefined
+  constructor(path: string, operation: string, status: number | undefined, cause: unknown) {
+    super(`cannot ${operation} ${path}: ${String(cause)}${status === undefined ? '' : ` (HTTP ${status})`}`, { cause })
+    this.path = path
+    this.status = status
+  }
+}
+
+function formatTimestamp(ts: Timestamp): string {
+  return `${ts} (${new Date(physicalMs(ts)).toISOString()})`
 }

@@ -1,6 +1,7 @@
-import { type ClusterId, type FileSystem, fromHex, type KeyRange, type Timestamp, toHex } from '@stratakv/core'
+import { type ClusterId, fromHex, type KeyRange, type Timestamp, toHex } from '@stratakv/core'
+import type { BackupStorage } from './backup-storage.ts'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
-import { BackupCorruptedError, BackupNotFoundError, BackupTooNewError } from './errors.ts'
+import { BackupCorruptedError, BackupTooNewError } from './errors.ts'
 import { combineChecksums, type PairChecksum } from './pair-checksum.ts'
 
 /*
@@ -14,15 +15,12 @@ export const progressFileName = 'progress.json'
 export const lockFileName = 'LOCK'
 const product = 'stratakv-backup'
 /**
- * Latest manifest format version. Format 1 has no `apiVersion` field. API V1 backups are still written in format 1, so
- * that older releases can read them.
+ * Latest manifest format version. Format 1 has no `apiVersion` field, and format 2 has no `since`. A backup is written
+ * in the lowest format that can describe it, so that older releases can read it.
  */
-const manifestFormat = 2
+const manifestFormat = 3
 
-/**
- * `txn`: a snapshot of transactional keys at one timestamp. `raw`: raw keys, each with its value at the time it was
- * read.
- */
+/** The kind of keys in a backup: transactional or raw. */
 export type BackupMode = 'txn' | 'raw'
 
 /**
@@ -51,8 +49,12 @@ export interface Manifest {
   /** Keyspace name for `v2`, otherwise empty. Keys are stored without the keyspace prefix. */
   readonly keyspace: string
   readonly clusterId: ClusterId
-  /** Timestamp of a transactional backup; 0 for a raw one. */
+  /** Timestamp of the snapshot. 0 if there is none, and each raw key has the value that it had when it was read. */
   readonly ts: Timestamp
+  /** Set if the backup includes the changes after this timestamp, up to `ts`. */
+  readonly since?: Timestamp
+  /** False if the backup has a `ts`, but may differ from the snapshot at that timestamp. */
+  readonly consistent?: false
   readonly range: KeyRange
   /** Version of the software that took the backup. */
   readonly createdBy: string
@@ -62,7 +64,7 @@ export interface Manifest {
   readonly files: readonly DataFileEntry[]
 }
 
-/** Returns the format version of the manifest and the data files. */
+/** Returns the format version of the data files, and of a manifest without `since`. */
 export function formatVersionFor(apiVersion: BackupApiVersion): number {
   return apiVersion === 'v1' ? 1 : 2
 }
@@ -79,15 +81,44 @@ export function totalChecksum(manifest: Manifest): PairChecksum {
   return combineChecksums(manifest.files.map(({ sum }) => sum))
 }
 
-export function writeManifest(fs: FileSystem, directory: string, name: string, manifest: Manifest): Promise<void> {
-  return writeChecksummedJson(fs, directory, name, {
+/** Whether the backup is the state at `ts`, so that later changes can be applied to it. */
+export function isSnapshot({ ts, consistent }: Manifest): boolean {
+  return ts > 0n && consistent !== false
+}
+
+/** The first difference in the data that two backups cover. */
+export function findSourceDifference(
+  expected: Manifest,
+  found: Manifest,
+): { readonly property: string; readonly expected: string; readonly found: string } | undefined {
+  const properties: Record<string, (manifest: Manifest) => string> = {
+    cluster: ({ clusterId }) => `${clusterId}`,
+    mode: ({ mode }) => mode,
+    'API version': ({ apiVersion }) => apiVersion,
+    keyspace: ({ keyspace }) => keyspace,
+    range: ({ range }) => `[${toHex(range.start)}, ${toHex(range.end)})`,
+  }
+  return Object.entries(properties)
+    .map(([property, format]) => ({ property, expected: format(expected), found: format(found) }))
+    .find((each) => each.expected !== each.found)
+}
+
+export function writeManifest(fs: BackupStorage, directory: string, name: string, manifest: Manifest): Promise<void> {
+  return writeChecksummedJson(fs, directory, name, encodeManifest(manifest))
+}
+
+export function encodeManifest(manifest: Manifest): object {
+  const format = manifest.since === undefined ? formatVersionFor(manifest.apiVersion) : 3
+  return {
     product,
-    format: formatVersionFor(manifest.apiVersion),
+    format,
     id: manifest.id,
     mode: manifest.mode,
-    ...(manifest.apiVersion === 'v1' ? {} : { apiVersion: manifest.apiVersion, keyspace: manifest.keyspace }),
+    ...(format === 1 ? {} : { apiVersion: manifest.apiVersion, keyspace: manifest.keyspace }),
     clusterId: manifest.clusterId.toString(),
     ts: manifest.ts.toString(),
+    since: manifest.since?.toString(),
+    consistent: manifest.consistent,
     start: toHex(manifest.range.start),
     end: toHex(manifest.range.end),
     createdBy: manifest.createdBy,
@@ -101,21 +132,14 @@ export function writeManifest(fs: FileSystem, directory: string, name: string, m
       lastKey: toHex(lastKey),
       sum: checksumToJson(sum),
     })),
-  })
+  }
 }
 
 /** Reads a manifest. Returns `undefined` if the file does not exist. @throws BackupCorruptedError, BackupTooNewError */
-export async function readManifest(fs: FileSystem, directory: string, name: string): Promise<Manifest | undefined> {
+export async function readManifest(fs: BackupStorage, directory: string, name: string): Promise<Manifest | undefined> {
   const path = `${directory}/${name}`
   const fields = await readChecksummedJson(fs, path)
   return fields === undefined ? undefined : decodeManifest(path, fields)
-}
-
-/** Reads the manifest of a complete backup. @throws BackupNotFoundError, BackupCorruptedError, BackupTooNewError */
-export async function readCompleteManifest(fs: FileSystem, directory: string): Promise<Manifest> {
-  const manifest = await readManifest(fs, directory, manifestFileName)
-  if (manifest !== undefined) return manifest
-  throw new BackupNotFoundError(directory, (await fs.stat(`${directory}/${progressFileName}`)) !== undefined)
 }
 
 /**
@@ -139,6 +163,8 @@ export function decodeManifest(path: string, fields: Record<string, unknown>): M
     keyspace: format === 1 ? '' : reader.string('keyspace'),
     clusterId: reader.bigint('clusterId'),
     ts: reader.bigint('ts'),
+    ...(format < 3 ? {} : { since: reader.bigint('since') }),
+    ...(fields.consistent === false ? { consistent: false } : {}),
     range: { start: reader.hex('start'), end: reader.hex('end') },
     createdBy: reader.string('createdBy'),
     startedAtMs: reader.unsignedInteger('startedAtMs'),

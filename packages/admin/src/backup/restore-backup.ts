@@ -3,35 +3,40 @@ import {
   type Clock,
   compareBytes,
   emptyBytes,
-  type FileSystem,
   type KeyRange,
   MiB,
   physicalMs,
   sleep,
-  toHex,
+  type Timestamp,
 } from '@stratakv/core'
+import { readChain } from './backup-chain.ts'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
-import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
-import type { Cluster } from './cluster.ts'
-import { RestoreMismatchError, TargetNotEmptyError } from './errors.ts'
-import { FieldReader, lockFileName, type Manifest, totalChecksum } from './manifest.ts'
+import { type BackupStorage, createDurableDirectory } from './backup-storage.ts'
+import { readChanges } from './change-log.ts'
+import { toWindows } from './change-window.ts'
+import type { LoggedChange, RestoreCluster } from './cluster.ts'
+import { RestoreMismatchError, RestoreTimeError, TargetNotEmptyError } from './errors.ts'
+import { lockFileName, type Manifest, totalChecksum } from './manifest.ts'
 import type { Pair } from './pair-checksum.ts'
 import { RateLimiter } from './rate-limiter.ts'
+import { RestoreJournal } from './restore-journal.ts'
 import { checkRestoreTarget } from './restore-target.ts'
-import { readPairs, verifyBackupFiles } from './verify-backup.ts'
+import { readPairs, type VerifiedChain, verifyChain } from './verify-backup.ts'
 
 export interface RestoreDeps {
-  readonly fs: FileSystem
+  readonly fs: BackupStorage
   readonly clock: Clock
   readonly checksum: Checksum
-  readonly cluster: Cluster
+  readonly cluster: RestoreCluster
   readonly onProgress?: ProgressListener | undefined
 }
 
 export interface RestoreTaskOptions {
-  /** Directory of the backup. */
-  readonly directory: string
-  /** Directory for the journal, which records restore progress. Must differ from `directory` if that is read-only. */
+  /** Directories of a backup and of the incremental backups that continue it. */
+  readonly directories: readonly string[]
+  /** The point in time to restore. Default: the latest. */
+  readonly to?: Timestamp | undefined
+  /** Directory for the journal, which records restore progress. It must be writable. */
   readonly journalDirectory: string
   /** Allows restoring into a non-empty range. Keys in the backup are overwritten; other keys are kept. */
   readonly overwrite: boolean
@@ -64,20 +69,20 @@ export const defaultRestoreOptions = {
  * Restores a backup into any cluster, not necessarily the one that was backed up. The whole backup is verified before
  * the first write. After an interruption, call this again with the same options to resume from the last checkpoint.
  *
- * @throws BackupNotFoundError, BackupCorruptedError, BackupTooNewError, RestoreApiVersionError, TargetNotEmptyError,
- * RestoreMismatchError, FileLockedError, and any error from the cluster
+ * @throws BackupNotFoundError, BackupCorruptedError, BackupTooNewError, BackupChainError, RestoreTimeError,
+ * RestoreApiVersionError, TargetNotEmptyError, RestoreMismatchError, FileLockedError, and any error from the cluster
  */
-export async function restoreBackup(deps: RestoreDeps, options: RestoreTaskOptions): Promise<Manifest> {
-  const manifest = await verifyBackupFiles(deps, options.directory, options.signal)
-  await checkRestoreTarget(manifest, deps.cluster)
-  await deps.fs.createDirectory(options.journalDirectory)
+export async function restoreBackup(deps: RestoreDeps, options: RestoreTaskOptions): Promise<VerifiedChain> {
+  const chain = await verifyChain(deps, await readChain(deps.fs, options.directories, options.to), options.signal)
+  await checkRestoreTarget(chain.full, deps.cluster)
+  await createDurableDirectory(deps.fs, options.journalDirectory)
   const lock = await deps.fs.lock(`${options.journalDirectory}/${lockFileName}`)
   try {
-    await new RestoreTask(deps, options, manifest).run()
+    await new RestoreTask(deps, options, chain).run()
   } finally {
     await lock.release()
   }
-  return manifest
+  return chain
 }
 
 /**
@@ -89,31 +94,45 @@ const maxClockSkewSeconds = 60
 class RestoreTask {
   readonly #deps: RestoreDeps
   readonly #options: RestoreTaskOptions
+  readonly #chain: VerifiedChain
   readonly #manifest: Manifest
   readonly #rateLimiter: RateLimiter
   readonly #journal: RestoreJournal
   readonly #inFlight = new Set<Promise<void>>()
   #failure: { readonly error: unknown } | undefined
 
-  constructor(deps: RestoreDeps, options: RestoreTaskOptions, manifest: Manifest) {
+  constructor(deps: RestoreDeps, options: RestoreTaskOptions, chain: VerifiedChain) {
     this.#deps = deps
     this.#options = options
-    this.#manifest = manifest
+    this.#chain = chain
+    this.#manifest = chain.full
     this.#rateLimiter = new RateLimiter(options.maxBytesPerSecond)
-    this.#journal = new RestoreJournal(deps.fs, options.journalDirectory, manifest, deps.cluster)
+    this.#journal = new RestoreJournal(deps.fs, options.journalDirectory, chain.full, deps.cluster)
   }
 
   async run(): Promise<void> {
-    const checkpointKey = await this.#journal.read()
-    if (checkpointKey === undefined) {
+    const { full, spans, ts } = this.#chain
+    const checkpoint = await this.#journal.read()
+    if (checkpoint === undefined) {
       if (!this.#options.overwrite) await this.#checkEmpty()
       // The journal is created before the first write. A resumed restore finds the journal and skips the check above,
       // because the range may already hold data from the interrupted run.
-      await this.#journal.write(emptyBytes)
+      await this.#journal.write({ written: emptyBytes })
     }
-    await this.#writeAll(checkpointKey ?? emptyBytes)
+    const { written = emptyBytes, replay } = checkpoint ?? {}
+    if (replay !== undefined && ts < replay.to)
+      throw new RestoreTimeError(
+        ts,
+        replay.to,
+        this.#chain.lastTs,
+        'the interrupted restore into this cluster can only end at',
+      )
     try {
-      if (this.#options.compare) await this.#compare()
+      if (replay === undefined) {
+        await this.#writeAll(written)
+        if (this.#options.compare) await this.#compare()
+      }
+      if (spans.length > 0) await this.#replay(replay?.done ?? full.since ?? full.ts)
     } catch (error) {
       // The cluster lacks data that the journal records as written, so the next restore must start over.
       if (error instanceof RestoreMismatchError) await this.#journal.remove()
@@ -130,7 +149,9 @@ class RestoreTask {
 
   /** Writes all pairs of the backup after the key `from`. Earlier pairs have already been restored. */
   async #writeAll(from: Uint8Array): Promise<void> {
-    const { directory } = this.#options
+    const { directory } = this.#chain
+    const submit = (pairs: readonly Pair[], bytes: number) =>
+      this.#submit(bytes, () => this.#deps.cluster.write(this.#manifest.mode, pairs))
     const meter = new ProgressMeter(this.#deps, 'restoring', totalChecksum(this.#manifest).bytes)
     let batch: Pair[] = []
     let batchBytes = 0
@@ -142,7 +163,7 @@ class RestoreTask {
         batch.push(pair)
         batchBytes += pair.key.length + pair.value.length
         if (batchBytes < this.#options.maxBatchBytes && batch.length < this.#options.maxBatchCount) continue
-        await this.#submit(batch, batchBytes)
+        await submit(batch, batchBytes)
         meter.add(batch.length, batchBytes)
         bytesSinceCheckpoint += batchBytes
         const lastKey = pair.key
@@ -151,28 +172,84 @@ class RestoreTask {
         if (bytesSinceCheckpoint < this.#options.checkpointIntervalBytes) continue
         // Writes are concurrent, so a key can only be checkpointed once all writes up to it have completed.
         await this.#drain()
-        await this.#journal.write(lastKey)
+        await this.#journal.write({ written: lastKey })
         bytesSinceCheckpoint = 0
       }
     }
     if (batch.length > 0) {
-      await this.#submit(batch, batchBytes)
+      await submit(batch, batchBytes)
       meter.add(batch.length, batchBytes)
     }
     await this.#drain()
     const lastKey = this.#manifest.files.at(-1)?.lastKey
-    if (lastKey !== undefined) await this.#journal.write(lastKey)
+    if (lastKey !== undefined) await this.#journal.write({ written: lastKey })
     meter.finish()
   }
 
+  /** Applies the changes after `from`, one window at a time. Applying a window again has no further effect. */
+  async #replay(from: Timestamp): Promise<void> {
+    const { spans, ts: to, changeBytes } = this.#chain
+    const meter = new ProgressMeter(this.#deps, 'replaying', changeBytes)
+    await this.#journal.write({ written: emptyBytes, replay: { done: from, to } })
+    const deps = this.#deps
+    async function* changes() {
+      for (const span of spans)
+        if (span.to > from) yield* readChanges(deps, span.after > from ? span : { ...span, after: from })
+    }
+    for await (const window of toWindows(changes(), this.#options.checkpointIntervalBytes)) {
+      for (const { batch, bytes } of this.#toBatches(window.changes)) {
+        this.#options.signal?.throwIfAborted()
+        await this.#submit(bytes, () => this.#applyAndCompare(batch))
+      }
+      await this.#drain()
+      await this.#journal.write({ written: emptyBytes, replay: { done: window.ts, to } })
+      meter.add(window.count, window.bytes)
+    }
+    meter.finish()
+  }
+
+  *#toBatches(changes: readonly LoggedChange[]): Generator<{ batch: readonly LoggedChange[]; bytes: number }> {
+    const { maxBatchBytes, maxBatchCount } = this.#options
+    for (let start = 0, end = 0; start < changes.length; start = end) {
+      let bytes = 0
+      for (; end < changes.length && bytes < maxBatchBytes && end - start < maxBatchCount; end++)
+        bytes += changes[end]!.key.length + (changes[end]!.value?.length ?? 0)
+      yield { batch: changes.slice(start, end), bytes }
+    }
+  }
+
+  /** @throws RestoreMismatchError */
+  async #applyAndCompare(changes: readonly LoggedChange[]): Promise<void> {
+    const { cluster } = this.#deps
+    const { mode } = this.#manifest
+    await cluster.apply(mode, changes)
+    if (!this.#options.compare) return
+    const values = await cluster.get(
+      mode,
+      changes.map(({ key }) => key),
+    )
+    let nowSeconds: number | undefined
+    for (const [index, { key, value, expiresAtUnixSeconds: expiresAt }] of changes.entries()) {
+      const actual = values[index]
+      if (actual !== undefined) {
+        if (value === undefined) throw new RestoreMismatchError(key, 'extra')
+        if (compareBytes(actual, value) !== 0) throw new RestoreMismatchError(key, 'different')
+      } else if (value !== undefined) {
+        nowSeconds ??= physicalMs(await cluster.timestamp()) / 1000
+        if (expiresAt === 0 || expiresAt > nowSeconds + maxClockSkewSeconds)
+          throw new RestoreMismatchError(key, 'missing')
+      }
+    }
+  }
+
   /** Starts a write once the rate limit and the concurrency limit allow it. */
-  async #submit(batch: readonly Pair[], bytes: number): Promise<void> {
-    const { clock, cluster } = this.#deps
+  async #submit(bytes: number, send: () => Promise<void>): Promise<void> {
+    const { clock } = this.#deps
     const waitMs = this.#rateLimiter.consume(bytes, clock.now())
     if (waitMs > 0) await sleep(clock, waitMs)
     while (this.#inFlight.size >= this.#options.concurrency) await Promise.race(this.#inFlight)
     this.#throwIfFailed()
-    const write = cluster.write(this.#manifest.mode, batch).then(
+    const write = send().then(
       () => void this.#inFlight.delete(write),
       (error: unknown) => {
         this.#inFlight.delete(write)
@@ -197,7 +274,7 @@ class RestoreTask {
     const actual = flattenBatches(this.#scanTarget())
     try {
       let current = await actual.next()
-      for await (const pairs of readPairs(this.#deps, this.#options.directory, this.#manifest)) {
+      for await (const pairs of readPairs(this.#deps, this.#chain.directory, this.#manifest)) {
         this.#options.signal?.throwIfAborted()
         for (const expected of pairs) {
           while (!current.done && compareBytes(current.value.key, expected.key) < 0) {
@@ -239,47 +316,4 @@ class RestoreTask {
 
 async function* flattenBatches(batches: AsyncIterable<readonly Pair[]>): AsyncGenerator<Pair, void, void> {
   for await (const batch of batches) yield* batch
-}
-
-/** A file that records the progress of restoring one backup into one cluster or keyspace. */
-class RestoreJournal {
-  readonly #fs: FileSystem
-  readonly #directory: string
-  readonly #name: string
-  readonly #path: string
-  readonly #backupId: string
-
-  constructor(fs: FileSystem, directory: string, manifest: Manifest, { clusterId, keyspace }: Cluster) {
-    this.#fs = fs
-    this.#directory = directory
-    const target = keyspace === undefined ? `${clusterId}` : `${clusterId}-${keyspace}`
-    this.#name = `restore-${target}-${manifest.id.slice(0, 8)}.json`
-    this.#path = `${directory}/${this.#name}`
-    this.#backupId = manifest.id
-  }
-
-  /** Returns the last checkpointed key, or `undefined` if no restore was started. @throws BackupCorruptedError */
-  async read(): Promise<Uint8Array | undefined> {
-    const fields = await readChecksummedJson(this.#fs, this.#path)
-    if (fields === undefined) return undefined
-    const reader = new FieldReader(this.#path, fields)
-    if (reader.string('backup') !== this.#backupId) throw reader.invalidField('backup')
-    return reader.hex('written')
-  }
-
-  /**
-   * Records that all pairs up to and including `checkpointKey` have been restored. The record is durable when the
-   * promise resolves.
-   */
-  write(checkpointKey: Uint8Array): Promise<void> {
-    return writeChecksummedJson(this.#fs, this.#directory, this.#name, {
-      backup: this.#backupId,
-      written: toHex(checkpointKey),
-    })
-  }
-
-  async remove(): Promise<void> {
-    await this.#fs.remove(this.#path)
-    await this.#fs.syncDirectory(this.#directory)
-  }
 }

@@ -2,28 +2,24 @@ import {
   type Checksum,
   type Clock,
   compareBytes,
-  type FileSystem,
   GiB,
-  type Instant,
   type KeyRange,
   MiB,
   type Random,
   type Timestamp,
-  toHex,
 } from '@stratakv/core'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
-import type { Cluster } from './cluster.ts'
+import { BackupSafePoint } from './backup-safe-point.ts'
+import { type BackupStorage, createDurableDirectory } from './backup-storage.ts'
+import { captureChanges } from './capture-changes.ts'
+import { type ChangeLog, ChangeLogWriter, readChangeLog } from './change-log.ts'
+import type { Cluster, ClusterHistory } from './cluster.ts'
 import { DataFileWriter, readDataFile } from './data-file.ts'
-import {
-  BackupCorruptedError,
-  BackupDirectoryError,
-  BackupResumeError,
-  FutureTimestampError,
-  SnapshotBelowSafePointError,
-} from './errors.ts'
+import { BackupCorruptedError, BackupDirectoryError, BackupResumeError, FutureTimestampError } from './errors.ts'
 import {
   type BackupMode,
   type DataFileEntry,
+  findSourceDifference,
   formatVersionFor,
   isDataFileName,
   lockFileName,
@@ -36,11 +32,13 @@ import {
 import type { Pair } from './pair-checksum.ts'
 
 export interface BackupDeps {
-  readonly fs: FileSystem
+  readonly fs: BackupStorage
   readonly clock: Clock
   readonly random: Random
   readonly checksum: Checksum
   readonly cluster: Cluster
+  /** Omitted if the source cannot change. Without it, a raw backup has no timestamp. */
+  readonly history?: ClusterHistory
   readonly onProgress?: ProgressListener | undefined
 }
 
@@ -61,6 +59,10 @@ export interface BackupTaskOptions {
    * time.
    */
   readonly gcTtlSeconds: number
+  /** Keeps the service safe point for this long after the backup is complete. Only for a backup with a timestamp. */
+  readonly retainSeconds?: number | undefined
+  /** If false, the backup uses neither the change feed nor the records of range deletions. */
+  readonly consistent?: boolean | undefined
   readonly signal?: AbortSignal
 }
 
@@ -68,7 +70,8 @@ export const defaultBackupOptions = {
   compress: true,
   maxFileBytes: MiB(128),
   gcTtlSeconds: 3600,
-} as const satisfies Partial<BackupTaskOptions>
+  flushIntervalMs: 4000,
+} as const
 
 /**
  * Allowed range of `maxFileBytes`. With larger files, a resumed backup repeats more work; with smaller ones, there are
@@ -84,17 +87,17 @@ export const fileBytesLimits = { min: MiB(1), max: GiB(4) } as const
  * After a crash at any point, the directory therefore records the progress and lists only durable files.
  *
  * @throws BackupDirectoryError, BackupResumeError, FutureTimestampError, SnapshotBelowSafePointError, ScanOrderError,
- * BackupCorruptedError, FileLockedError, and any error from the cluster
+ * RangeDeletedError, ChangesNotCapturedError, BackupCorruptedError, FileLockedError, and any error from the cluster
  */
 export async function takeBackup(deps: BackupDeps, options: BackupTaskOptions): Promise<Manifest> {
   const { fs } = deps
   const { directory } = options
-  await fs.createDirectory(directory)
+  await createDurableDirectory(fs, directory)
   const lock = await fs.lock(`${directory}/${lockFileName}`)
   try {
     const interrupted = await findInterruptedBackup(deps, options)
-    const task = new BackupTask(deps, options, interrupted ?? (await createManifest(deps, options)))
-    return await task.run(interrupted !== undefined)
+    const manifest = interrupted ?? (await createFullManifest(deps, options))
+    return await new BackupTask(deps, options, manifest).run(interrupted !== undefined)
   } finally {
     await lock.release()
   }
@@ -105,8 +108,8 @@ export async function takeBackup(deps: BackupDeps, options: BackupTaskOptions): 
  * the directory is empty.
  */
 async function findInterruptedBackup(deps: BackupDeps, options: BackupTaskOptions): Promise<Manifest | undefined> {
-  const { fs, cluster } = deps
-  const { directory, mode, range, at } = options
+  const { fs } = deps
+  const { directory, at } = options
   const names = (await fs.list(directory)).map(({ name }) => name)
   if (names.includes(manifestFileName))
     throw new BackupDirectoryError(directory, 'it already contains a complete backup')
@@ -117,16 +120,16 @@ async function findInterruptedBackup(deps: BackupDeps, options: BackupTaskOption
     if (unexpectedName !== undefined) throw new BackupDirectoryError(directory, `it contains ${unexpectedName}`)
     return undefined
   }
-  const requireSame = (option: string, original: string, requested: string) => {
-    if (original !== requested) throw new BackupResumeError(directory, option, original, requested)
-  }
-  requireSame('cluster', interrupted.clusterId.toString(), cluster.clusterId.toString())
-  requireSame('mode', interrupted.mode, mode)
-  const { apiVersion, keyspace } = await describeSource(cluster, mode)
-  requireSame('API version', interrupted.apiVersion, apiVersion)
-  requireSame('keyspace', interrupted.keyspace, keyspace)
-  requireSame('range', formatRange(interrupted.range), formatRange(range))
-  if (at !== undefined) requireSame('timestamp', interrupted.ts.toString(), at.toString())
+  const requested = await createManifest(deps, options)
+  const difference = findSourceDifference(interrupted, requested)
+  if (difference !== undefined)
+    throw new BackupResumeError(directory, difference.property, difference.expected, difference.found)
+  if (at !== undefined && at !== interrupted.ts)
+    throw new BackupResumeError(directory, 'timestamp', `${interrupted.ts}`, `${at}`)
+  if (options.consistent === false && interrupted.since !== undefined)
+    throw new BackupResumeError(directory, 'consistency', 'on', 'off')
+  if (isRawSnapshot(deps, options) && interrupted.since === undefined)
+    throw new BackupResumeError(directory, 'consistency', 'off', 'on')
   return { ...interrupted, files: await findIntactFiles(deps, directory, interrupted.files) }
 }
 
@@ -154,11 +157,29 @@ async function findIntactFiles(
   return intact
 }
 
-/** Creates the manifest of a new backup, without files. @throws FutureTimestampError */
-async function createManifest({ cluster, clock, random }: BackupDeps, options: BackupTaskOptions): Promise<Manifest> {
+function isRawSnapshot({ cluster, history }: BackupDeps, { mode, consistent }: BackupTaskOptions): boolean {
+  return mode === 'raw' && cluster.keyspace !== undefined && history !== undefined && consistent !== false
+}
+
+async function createFullManifest(deps: BackupDeps, options: BackupTaskOptions): Promise<Manifest> {
+  const manifest = await createManifest(deps, options)
+  if (isRawSnapshot(deps, options)) return { ...manifest, since: manifest.ts }
+  return options.mode === 'raw' ? { ...manifest, ts: 0n } : manifest
+}
+
+/** A log of the changes after `since` to the data of `manifest`. */
+export function emptyLog(manifest: Manifest, since: Timestamp, parent: string): ChangeLog {
+  return { ...manifest, since, ts: since, until: undefined, parent, files: [], fullPageCount: 0, changeCount: 0 }
+}
+
+/** Describes a new backup at `options.at` or now, without files. @throws FutureTimestampError */
+export async function createManifest(
+  { cluster, clock, random }: BackupDeps,
+  options: BackupTaskOptions,
+): Promise<Manifest> {
   const { mode, range, at, version } = options
-  const now = mode === 'raw' ? 0n : await cluster.timestamp()
-  const ts = mode === 'raw' ? 0n : (at ?? now)
+  const now = await cluster.timestamp()
+  const ts = at ?? now
   if (ts > now) throw new FutureTimestampError(ts, now)
   return {
     id: Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join(''),
@@ -180,10 +201,6 @@ async function describeSource(cluster: Cluster, mode: BackupMode): Promise<Pick<
   return { apiVersion: canExpire ? 'v1ttl' : 'v1', keyspace: '' }
 }
 
-function formatRange({ start, end }: KeyRange): string {
-  return `[${toHex(start)}, ${toHex(end)})`
-}
-
 /** The smallest key greater than `key`. */
 function nextKey(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1)
@@ -195,33 +212,50 @@ class BackupTask {
   readonly #deps: BackupDeps
   readonly #options: BackupTaskOptions
   readonly #meter: ProgressMeter
+  readonly #safePoint: BackupSafePoint
   #manifest: Manifest
-  #safePointUpdatedAt: Instant | undefined
 
   constructor(deps: BackupDeps, options: BackupTaskOptions, manifest: Manifest) {
     this.#deps = deps
     this.#options = options
     this.#manifest = manifest
+    this.#safePoint = new BackupSafePoint(deps, manifest.id, options.gcTtlSeconds)
     this.#meter = new ProgressMeter(deps, 'backing up')
     for (const { sum } of manifest.files) this.#meter.add(sum.count, sum.bytes)
   }
 
+  /**
+   * Raw keys cannot be read as of a timestamp. A raw snapshot is therefore a scan of the current values, plus the log of
+   * all changes from before the scan until after it. Replaying the log corrects every key that changed meanwhile.
+   */
   async run(isResumed: boolean): Promise<Manifest> {
-    const { fs } = this.#deps
-    const { directory } = this.#options
-    await this.#updateServiceSafePoint()
+    const { fs, cluster, history } = this.#deps
+    const { directory, consistent, retainSeconds } = this.#options
+    const { since } = this.#manifest
+    const log =
+      since === undefined ? undefined : ((await readChangeLog(fs, directory)) ?? emptyLog(this.#manifest, since, '.'))
+    if (log !== undefined) this.#manifest = { ...this.#manifest, ts: log.ts }
+    await this.#holdSafePoint()
     // A resumed backup also rewrites the progress file here: the progress file must stop listing corrupted data files
     // before those data files are written again.
     await writeManifest(fs, directory, progressFileName, this.#manifest)
     if (isResumed) await this.#removeUnlistedFiles()
+    await using writer = log && (await ChangeLogWriter.open(this.#deps, this.#options, log))
+    // Stores prefetch the timestamps of raw writes. Only when the feed has passed `since` have all earlier writes landed.
+    if (writer !== undefined) await this.#captureChanges(writer, writer.log.since + 1n)
     await this.#writeDataFiles()
-    // Check again that the GC safe point did not pass the timestamp during the scan.
-    await this.#updateServiceSafePoint()
+    if (writer !== undefined) await this.#captureChanges(writer, await cluster.timestamp())
+    const { ts } = this.#manifest
+    // Check that neither GC nor a range deletion has altered the snapshot during the scan.
+    await this.#holdSafePoint()
+    if (ts > 0n && consistent !== false) await history?.checkSnapshot(this.#manifest, since ?? ts)
+    if (ts > 0n && consistent === false) this.#manifest = { ...this.#manifest, consistent }
+    if (retainSeconds !== undefined) await this.#safePoint.hold(ts, retainSeconds)
     await writeManifest(fs, directory, manifestFileName, this.#manifest)
     await fs.remove(`${directory}/${progressFileName}`)
     await fs.syncDirectory(directory)
     this.#meter.finish()
-    await this.#removeServiceSafePoint()
+    if (ts > 0n && retainSeconds === undefined) await this.#safePoint.release(ts)
     return this.#manifest
   }
 
@@ -246,7 +280,7 @@ class BackupTask {
     try {
       for await (const pairs of cluster.scan({ mode, range: { start, end: range.end }, ts })) {
         signal?.throwIfAborted()
-        await this.#renewServiceSafePointIfDue()
+        if (ts > 0n) await this.#safePoint.renewIfDue(ts)
         for (const pair of pairs) {
           writer ??= await DataFileWriter.create(this.#deps, this.#options.directory, this.#manifest.files.length + 1, {
             ...this.#options,
@@ -276,43 +310,19 @@ class BackupTask {
     await writeManifest(fs, directory, progressFileName, this.#manifest)
   }
 
-  /**
-   * Renews the service safe point once a third of its TTL has elapsed, so that a delayed renewal does not let it
-   * expire.
-   */
-  async #renewServiceSafePointIfDue(): Promise<void> {
-    const renewIntervalMs = (this.#options.gcTtlSeconds * 1000) / 3
-    if (this.#safePointUpdatedAt !== undefined && this.#deps.clock.now() - this.#safePointUpdatedAt < renewIntervalMs)
-      return
-    await this.#updateServiceSafePoint()
+  /** Appends the changes up to `until` to the log of a raw snapshot. */
+  async #captureChanges(writer: ChangeLogWriter, until: Timestamp): Promise<void> {
+    const history = this.#deps.history!
+    const check = () => history.checkSnapshot(this.#manifest, this.#manifest.since!)
+    const deps = { clock: this.#deps.clock, history, writer, safePoint: this.#safePoint, check }
+    await captureChanges(deps, { ...this.#options, flushIntervalMs: defaultBackupOptions.flushIntervalMs, until })
+    this.#options.signal?.throwIfAborted()
+    this.#manifest = { ...this.#manifest, ts: writer.log.ts }
   }
 
-  /**
-   * Sets the service safe point to the backup timestamp. @throws SnapshotBelowSafePointError if the GC safe point has
-   * already passed that timestamp
-   */
-  async #updateServiceSafePoint(): Promise<void> {
-    const { clock, cluster } = this.#deps
-    const { mode, ts } = this.#manifest
-    // MVCC GC only removes old versions of transactional keys, so a raw backup needs no service safe point.
-    if (mode === 'raw') return
-    const now = clock.now()
-    const minSafePoint = await cluster.updateServiceSafePoint(this.#serviceId, ts, this.#options.gcTtlSeconds)
-    if (minSafePoint > ts) throw new SnapshotBelowSafePointError(ts, minSafePoint)
-    this.#safePointUpdatedAt = now
-  }
-
-  async #removeServiceSafePoint(): Promise<void> {
-    if (this.#manifest.mode === 'raw') return
-    try {
-      await this.#deps.cluster.updateServiceSafePoint(this.#serviceId, this.#manifest.ts, 0)
-    } catch {
-      // The backup is complete, and the service safe point expires on its own.
-    }
-  }
-
-  get #serviceId(): string {
-    return `stratakv-backup-${this.#manifest.id}`
+  /** Keeps what the backup has yet to read from GC. Raw keys that are not read as a snapshot need no old versions. */
+  async #holdSafePoint(): Promise<void> {
+    if (this.#manifest.ts > 0n) await this.#safePoint.hold(this.#manifest.ts)
   }
 }
 

@@ -1,37 +1,57 @@
-import type { Checksum, Clock, FileSystem } from '@stratakv/core'
+import type { Checksum, Clock } from '@stratakv/core'
 import { compareBytes } from '@stratakv/core'
+import type { BackupChain } from './backup-chain.ts'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
+import type { BackupStorage } from './backup-storage.ts'
+import { readChanges } from './change-log.ts'
 import { readDataFile } from './data-file.ts'
 import { BackupCorruptedError } from './errors.ts'
-import { type Manifest, manifestFileName, readCompleteManifest, totalChecksum } from './manifest.ts'
+import { type Manifest, manifestFileName, totalChecksum } from './manifest.ts'
 import type { Pair } from './pair-checksum.ts'
 
 export interface VerifyDeps {
-  readonly fs: FileSystem
+  readonly fs: BackupStorage
   readonly clock: Clock
   readonly checksum: Checksum
   readonly onProgress?: ProgressListener | undefined
 }
 
+/** A chain whose files are all intact. */
+export interface VerifiedChain extends BackupChain {
+  /** Number of changes in `spans`, and the size of their keys and values. */
+  readonly changeCount: number
+  readonly changeBytes: number
+}
+
 /**
- * Reads and verifies every byte of a complete backup. Does not need a cluster.
+ * Reads and verifies every byte that a restore of the chain needs. Does not need a cluster.
  *
- * @throws BackupNotFoundError, BackupTooNewError; BackupCorruptedError naming the first corrupted file
+ * @throws BackupTooNewError; BackupCorruptedError naming the first corrupted file
  */
-export async function verifyBackupFiles(deps: VerifyDeps, directory: string, signal?: AbortSignal): Promise<Manifest> {
-  const manifest = await readCompleteManifest(deps.fs, directory)
-  const meter = new ProgressMeter(deps, 'verifying', totalChecksum(manifest).bytes)
-  for await (const pairs of readPairs(deps, directory, manifest)) {
+export async function verifyChain(deps: VerifyDeps, chain: BackupChain, signal?: AbortSignal): Promise<VerifiedChain> {
+  const { directory, full, spans } = chain
+  const meter = new ProgressMeter(deps, 'verifying', spans.length === 0 ? totalChecksum(full).bytes : undefined)
+  for await (const pairs of readPairs(deps, directory, full)) {
     signal?.throwIfAborted()
     for (const { key, value } of pairs) meter.add(1, key.length + value.length)
   }
+  let [changeCount, changeBytes] = [0, 0]
+  for (const span of spans) {
+    for await (const changes of readChanges(deps, span)) {
+      signal?.throwIfAborted()
+      const bytes = changes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0)
+      meter.add(changes.length, bytes)
+      changeCount += changes.length
+      changeBytes += bytes
+    }
+  }
   meter.finish()
-  return manifest
+  return { ...chain, changeCount, changeBytes }
 }
 
 /**
  * Reads all pairs of a backup in key order. Each block is verified before its pairs are returned, but some corruption
- * is only detected at the end of a file. Call {@link verifyBackupFiles} first if pairs from a corrupted backup must
+ * is only detected at the end of a file. Call {@link verifyChain} first if pairs from a corrupted backup must
  * never be used.
  *
  * @param from files that end before this key are skipped

@@ -13,6 +13,7 @@ import { dataSnapshot, loadRegions } from '@stratakv/raftstore'
 import { productVersion } from '@stratakv/server'
 import { normalizeDirectoryPath } from '@stratakv/server/internal'
 import type { BackupSummary, VerifyOptions } from '../backup/backup-api.ts'
+import { openStorage } from '../backup/backup-location.ts'
 import { type BackupMode, totalChecksum } from '../backup/manifest.ts'
 import { defaultBackupOptions, fileBytesLimits, takeBackup } from '../backup/take-backup.ts'
 import { systemDeps } from '../system-deps.ts'
@@ -100,6 +101,8 @@ export async function exportStore(
   checkArgument('options.confirm', options.confirm, is.function)
   const { mode = 'txn', keyspaceId, onProgress, signal, maxFileBytes = defaultBackupOptions.maxFileBytes } = options
   const deps = systemDeps()
+  using storage = openStorage(deps)
+  const targetPath = storage.pathOf('target', target)
   const path = normalizeDirectoryPath(directory)
   await using _ = await lockMachine(deps.fs, path)
   const otherStores = (await storeSuffixes(deps.fs, path)).slice(1)
@@ -126,9 +129,16 @@ export async function exportStore(
       if (!isConfirmed) return { summary: undefined }
       const nowUnixSeconds = Math.floor(deps.clock.unixMs() / 1000)
       const cluster = storeSource(store, { reader, ranges, keyspaceId, locks, nowUnixSeconds })
-      const task = { directory: target, mode, range: allKeys, version: productVersion, maxFileBytes }
+      const task = {
+        directory: targetPath,
+        consistent: false,
+        mode,
+        range: allKeys,
+        version: productVersion,
+        maxFileBytes,
+      }
       const manifest = await takeBackup(
-        { ...deps, cluster, onProgress },
+        { ...deps, fs: storage.fs, cluster, onProgress },
         { ...defaultBackupOptions, ...task, ...(signal && { signal }) },
       )
       return { summary: { ...manifest, ...totalChecksum(manifest) } }

@@ -29,7 +29,7 @@ async function backupOf(source: MemoryCluster, mode: BackupMode = 'raw') {
   const restore = (target: MemoryCluster) =>
     restoreBackup(backupDeps(disk, target), {
       ...defaultRestoreOptions,
-      directory: '/backup',
+      directories: ['/backup'],
       journalDirectory: '/backup',
       maxBatchCount: 1,
       checkpointIntervalBytes: 1,

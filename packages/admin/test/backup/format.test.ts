@@ -129,7 +129,7 @@ describe('the manifest', () => {
   }
 
   it('of a newer version is rejected with the version number', () => {
-    expect(() => decodeManifest('/b/backup.json', fieldsOf({ format: 3 }))).toThrow(BackupTooNewError)
+    expect(() => decodeManifest('/b/backup.json', fieldsOf({ format: 4 }))).toThrow(BackupTooNewError)
   })
 
   it('with a valid checksum but an invalid field is rejected with the field name', () => {

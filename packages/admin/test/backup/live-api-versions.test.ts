@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ApiVersionMismatchError } from '@stratakv/client'
 import { systemClock, systemRandom } from '@stratakv/core'
-import { type Config, StorageNode } from '@stratakv/server'
+import { type Config, defaultModules, StorageNode } from '@stratakv/server'
 import { statusServer } from '@stratakv/status-server'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { connectCluster } from '../../src/backup/cluster-connection.ts'
@@ -27,7 +27,7 @@ interface Served extends AsyncDisposable {
 async function serve(config: Partial<Config>): Promise<Served> {
   const anyPort = '127.0.0.1:0'
   const node = await StorageNode.open({
-    modules: [statusServer()],
+    modules: [...defaultModules(), statusServer()],
     config: {
       'storage.engine': 'memory',
       'server.addr': anyPort,

@@ -9,12 +9,13 @@ import { PdClient } from '@stratakv/grpc/pd-client'
 import { StorageNode } from '@stratakv/server'
 import { seededRandom } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { readChain } from '../../src/backup/backup-chain.ts'
 import { ClientCluster } from '../../src/backup/client-cluster.ts'
 import { totalChecksum } from '../../src/backup/manifest.ts'
 import type { Pair } from '../../src/backup/pair-checksum.ts'
 import { defaultRestoreOptions, restoreBackup } from '../../src/backup/restore-backup.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
-import { readPairs, verifyBackupFiles } from '../../src/backup/verify-backup.ts'
+import { readPairs, verifyChain } from '../../src/backup/verify-backup.ts'
 import { checksum, fullRange, linesOf } from '../support/backup-disk.ts'
 
 const [clock, random, fs] = [systemClock(), systemRandom(), createNodeFileSystem()]
@@ -67,7 +68,7 @@ const backupOptions = () => ({
   maxFileBytes: 40_000,
   gcTtlSeconds: 600,
 })
-const restoreOptions = () => ({ ...defaultRestoreOptions, directory, journalDirectory: directory })
+const restoreOptions = () => ({ ...defaultRestoreOptions, directories: [directory], journalDirectory: directory })
 
 async function all(pairs: AsyncIterable<Pair>): Promise<Pair[]> {
   const found: Pair[] = []
@@ -78,7 +79,8 @@ async function all(pairs: AsyncIterable<Pair>): Promise<Pair[]> {
 async function backedUp(): Promise<string> {
   const deps = { fs, clock, checksum }
   const pairs: Pair[] = []
-  for await (const batch of readPairs(deps, directory, await verifyBackupFiles(deps, directory))) pairs.push(...batch)
+  const { full } = await verifyChain(deps, await readChain(fs, [directory]))
+  for await (const batch of readPairs(deps, directory, full)) pairs.push(...batch)
   return linesOf(pairs)
 }
 

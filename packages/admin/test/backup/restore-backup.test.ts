@@ -19,7 +19,7 @@ import { ClusterGoneError, MemoryCluster, writeAtRandom } from '../support/memor
 
 const options = {
   ...defaultRestoreOptions,
-  directory: '/backup',
+  directories: ['/backup'],
   journalDirectory: '/backup',
   maxBatchCount: 10,
   checkpointIntervalBytes: 3000,

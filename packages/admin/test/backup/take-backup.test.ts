@@ -2,6 +2,7 @@ import { toHex } from '@stratakv/core'
 import type { MemoryDisk } from '@stratakv/memory'
 import { forSeeds, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { readLink } from '../../src/backup/backup-chain.ts'
 import {
   BackupDirectoryError,
   BackupNotFoundError,
@@ -9,7 +10,7 @@ import {
   ScanOrderError,
   SnapshotBelowSafePointError,
 } from '../../src/backup/errors.ts'
-import { readCompleteManifest, totalChecksum } from '../../src/backup/manifest.ts'
+import { totalChecksum } from '../../src/backup/manifest.ts'
 import { PairChecksummer } from '../../src/backup/pair-checksum.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
 import {
@@ -210,7 +211,7 @@ describe('the service safe point', () => {
       cluster.safePoint = cluster.now()
     }
     await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(SnapshotBelowSafePointError)
-    await expect(readCompleteManifest(disk, '/backup')).rejects.toThrow(/contains an interrupted backup/)
+    await expect(readLink(disk, '/backup')).rejects.toThrow(/contains an interrupted backup/)
   })
 
   it('remains when the backup fails, so that it can be resumed', async () => {
@@ -236,7 +237,7 @@ describe('a backup directory', () => {
     const rejection = takeBackup(backupDeps(disk, cluster), { ...smallBackup, directory: '/home' })
     await expect(rejection).rejects.toThrow(BackupDirectoryError)
     await expect(rejection).rejects.toThrow(/letter\.txt/)
-    await expect(readCompleteManifest(disk, '/home')).rejects.toThrow(BackupNotFoundError)
+    await expect(readLink(disk, '/home')).rejects.toThrow(BackupNotFoundError)
   })
 
   it('allows only one backup at a time', async () => {

@@ -2,15 +2,16 @@ import { emptyBytes, type FileSystem, systemRandom, toHex } from '@stratakv/core
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { createChecksum, createKernels } from '@stratakv/wasm'
+import { readChain } from '../../src/backup/backup-chain.ts'
 import type { Cluster } from '../../src/backup/cluster.ts'
 import type { Pair } from '../../src/backup/pair-checksum.ts'
-import { readPairs, verifyBackupFiles } from '../../src/backup/verify-backup.ts'
+import { readPairs, verifyChain } from '../../src/backup/verify-backup.ts'
 
 export const checksum = createChecksum({ kernels: createKernels() })
 export const fullRange = { start: emptyBytes, end: emptyBytes }
 
 /** Dependencies for backup and restore. */
-export function backupDeps(fs: FileSystem, cluster: Cluster, seed = 1) {
+export function backupDeps<Source extends Cluster>(fs: FileSystem, cluster: Source, seed = 1) {
   return { fs, cluster, checksum, clock: simulatedClock(), random: seededRandom(seed) }
 }
 
@@ -37,7 +38,7 @@ export function linesOf(pairs: readonly Pair[]): string {
 /** Verifies a backup and returns all its pairs. */
 export async function pairsInBackup(fs: FileSystem, directory = '/backup'): Promise<Pair[]> {
   const deps = { fs, checksum, clock: simulatedClock() }
-  const manifest = await verifyBackupFiles(deps, directory)
+  const { full: manifest } = await verifyChain(deps, await readChain(fs, [directory]))
   const pairs: Pair[] = []
   for await (const batch of readPairs(deps, directory, manifest)) pairs.push(...batch)
   return pairs

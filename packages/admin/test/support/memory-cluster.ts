@@ -1,5 +1,5 @@
 import { compareBytes, type Random, type Timestamp, toHex } from '@stratakv/core'
-import type { Cluster, ScanRequest } from '../../src/backup/cluster.ts'
+import type { LoggedChange, RestoreCluster, ScanRequest } from '../../src/backup/cluster.ts'
 import type { BackupMode } from '../../src/backup/manifest.ts'
 import type { Pair } from '../../src/backup/pair-checksum.ts'
 
@@ -14,7 +14,7 @@ interface Version {
 export class ClusterGoneError extends Error {}
 
 /** An in-memory cluster: a map from keys to their versions. It is the model that tests compare backups with. */
-export class MemoryCluster implements Cluster {
+export class MemoryCluster implements RestoreCluster {
   readonly clusterId: bigint
   keyspace: string | undefined
   canExpire = false
@@ -89,6 +89,17 @@ export class MemoryCluster implements Cluster {
     this.#step()
     this.writeCount++
     for (const { key, value, expiresAt } of pairs) this.put(Uint8Array.from(key), Uint8Array.from(value), expiresAt)
+  }
+
+  async apply(_mode: BackupMode, changes: readonly LoggedChange[]): Promise<void> {
+    this.#step()
+    this.writeCount++
+    for (const { key, value, expiresAtUnixSeconds } of changes)
+      this.put(Uint8Array.from(key), value && Uint8Array.from(value), expiresAtUnixSeconds)
+  }
+
+  async get(_mode: BackupMode, keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+    return keys.map((key) => this.#versions.get(toHex(key))?.versions[0]?.value)
   }
 
   #step(): void {

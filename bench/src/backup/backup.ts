@@ -1,0 +1,180 @@
+import { createCipheriv } from 'node:crypto'
+import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describeBackup } from '@stratakv/admin'
+import { connect } from '@stratakv/client/grpc'
+import { GiB, KiB, MiB, physicalMs, randomBelow, seededRandom, sleep, systemClock } from '@stratakv/core'
+import type { Bench, BenchContext } from '../bench.ts'
+import { callerCount, quantile, runWriter, type Trial, valueBytes } from '../changes/trials.ts'
+import type { WriteKind } from '../changes/watched-store.ts'
+import { runCommand, startServer } from '../kv/process.ts'
+import { commandPath, type SingleProcessServer, startStrata } from '../kv/servers.ts'
+import { rotateForRound } from '../rounds.ts'
+
+const rowBytes = KiB(4)
+const rowsPerTransaction = 128
+const changedShare = 0.01
+const clock = systemClock()
+
+export const backupBench: Bench = {
+  name: 'backup',
+  summary: 'lag and cost of a followed backup, and the size of an incremental one',
+  hasSelectableCases: true,
+  async run(context) {
+    const { quick, report, isSelected, seed } = context
+    const [dataBytes, roundCount, durationMs] = quick ? [MiB(8), 1, 1000] : [GiB(1), 4, 8000]
+    report.begin({ dataBytes, rowBytes, changedShare, roundCount, durationMs, callerCount, valueBytes })
+    for (const kind of ['raw', 'txn'] as const) {
+      if (!isSelected(`follow/${kind}`)) continue
+      await withServer((server, directory) =>
+        measureFollower(context, server, kind, roundCount, { seed, durationMs, directory }),
+      )
+    }
+    if (isSelected('incremental'))
+      await withServer((server, directory) => measureIncremental(context, server, directory, dataBytes))
+    report.note(
+      'The follower shares the cores of the store and the writers. Goals: lag at most 10 s, throughput at least 0.9, size at most 0.03.',
+    )
+  },
+}
+
+async function withServer(measure: (server: SingleProcessServer, directory: string) => Promise<void>): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-bench-backup-'))
+  try {
+    const configPath = join(directory, 'config.toml')
+    await writeFile(configPath, '[storage]\napi-version = 2\n')
+    const server = await startStrata(directory, { configPath })
+    await measure(server, directory).finally(() => server.stop('SIGKILL'))
+  } finally {
+    await rm(directory, { recursive: true })
+  }
+}
+
+function backupArguments({ address }: SingleProcessServer, directory: string, ...flags: string[]): string[] {
+  return [commandPath, 'backup', directory, '--pd', address, '--keyspace', 'DEFAULT', ...flags]
+}
+
+/** Runs unthrottled single-row writes, in alternating rounds with and without a follower that has its default settings. */
+async function measureFollower(
+  { report }: BenchContext,
+  server: SingleProcessServer,
+  kind: WriteKind,
+  roundCount: number,
+  trial: Trial,
+): Promise<void> {
+  const write = async (durationMs = trial.durationMs) =>
+    (await runWriter(server, { ...trial, durationMs }, { rowsPerWrite: 1, rate: 0, kind })).writesPerSecond
+  const lagsMs: number[] = []
+  const writeWithFollower = async (directory: string) => {
+    const since = new Date(clock.unixMs()).toISOString()
+    await mkdir(directory)
+    const follower = await startServer({
+      command: process.execPath,
+      args: backupArguments(server, directory, '--follow', '--since', since, ...(kind === 'raw' ? ['--raw'] : [])),
+      cwd: directory,
+      readyText: 'capturing changes',
+    })
+    try {
+      let endedAtMs = Number.POSITIVE_INFINITY
+      const written = write().finally(() => {
+        endedAtMs = clock.unixMs()
+      })
+      // Sampling continues until the last write is durable in the backup.
+      for (let checkpointMs = 0; checkpointMs < endedAtMs; await sleep(clock, 200)) {
+        checkpointMs = physicalMs((await describeBackup(directory)).ts)
+        lagsMs.push(clock.unixMs() - checkpointMs)
+        if (lagsMs.at(-1)! > 60_000) throw new Error('the follower has stopped advancing')
+      }
+      return await written
+    } finally {
+      await follower.stop()
+    }
+  }
+  await write(trial.durationMs / 2)
+  const rates = { followed: [] as number[], alone: [] as number[] }
+  for (let round = 0; round < roundCount; round++) {
+    for (const variant of rotateForRound(['alone', 'followed'] as const, round))
+      rates[variant].push(
+        await (variant === 'alone' ? write() : writeWithFollower(join(trial.directory, `log-${round}`))),
+      )
+  }
+  const mean = (values: readonly number[]) => values.reduce((sum, each) => sum + each) / values.length
+  const throughput = { case: `follow/${kind}/throughput`, unit: 'writes/s', better: 'higher' } as const
+  for (const [impl, values] of Object.entries(rates))
+    report.measure({
+      ...throughput,
+      impl,
+      value: mean(values),
+      extraColumns: { rounds: values.map(Math.round).join(' ') },
+    })
+  report.ratio({ ...throughput, ratio: mean(rates.followed) / mean(rates.alone), against: 'alone' })
+  for (const [name, fraction] of [
+    ['p50', 0.5],
+    ['max', 1],
+  ] as const)
+    report.measure({
+      case: `follow/${kind}/lag-${name}`,
+      impl: 'followed',
+      value: quantile(lagsMs, fraction) / 1000,
+      unit: 's',
+      better: 'lower',
+    })
+}
+
+/** Loads incompressible rows, takes a full backup, overwrites a random 1% of the rows, and takes an incremental backup. */
+async function measureIncremental(
+  { report, seed }: BenchContext,
+  server: SingleProcessServer,
+  directory: string,
+  dataBytes: number,
+): Promise<void> {
+  await using client = await connect({ pd: [server.address], keyspace: 'DEFAULT' })
+  const noise = createCipheriv('aes-128-ctr', Buffer.alloc(16, `${seed}`), Buffer.alloc(16))
+  const zeros = Buffer.alloc(rowBytes)
+  const writeRows = async (rows: readonly number[]) => {
+    let next = 0
+    const writer = async () => {
+      while (next < rows.length) {
+        const batch = rows.slice(next, next + rowsPerTransaction)
+        next += batch.length
+        await client.txn((txn) => {
+          for (const row of batch) txn.put(`row/${String(row).padStart(10, '0')}`, noise.update(zeros))
+        })
+      }
+    }
+    await Promise.all([writer(), writer(), writer(), writer()])
+  }
+  const backUp = async (impl: string, ...flags: string[]) => {
+    const [path, startedAt] = [join(directory, impl), clock.now()]
+    const summary = JSON.parse(
+      await runCommand(process.execPath, backupArguments(server, path, '--json', ...flags), directory),
+    )
+    const seconds = (clock.now() - startedAt) / 1000
+    const files = await Promise.all((await readdir(path, { recursive: true })).map((name) => stat(join(path, name))))
+    const sizeBytes = files.reduce((sum, file) => sum + (file.isFile() ? file.size : 0), 0)
+    return { impl, seconds, sizeBytes, rowCount: summary.count + (summary.changeCount ?? 0) }
+  }
+  const rowCount = dataBytes / rowBytes
+  await writeRows(Array.from({ length: rowCount }, (_, row) => row))
+  const full = await backUp('full', '--retain', '1h')
+  const random = seededRandom(seed)
+  const changed = new Set<number>()
+  while (changed.size < rowCount * changedShare) changed.add(randomBelow(random, rowCount))
+  await writeRows([...changed])
+  const incremental = await backUp('incremental', '--since', join(directory, 'full'))
+  if (full.rowCount !== rowCount || incremental.rowCount !== changed.size)
+    throw new Error(
+      `the backups have ${full.rowCount} and ${incremental.rowCount} rows, not ${rowCount} and ${changed.size}`,
+    )
+  for (const { impl, sizeBytes } of [incremental, full])
+    report.measure({ case: 'incremental/size', impl, value: sizeBytes / MiB(1), unit: 'MiB', better: 'lower' })
+  report.ratio({
+    case: 'incremental/size',
+    ratio: incremental.sizeBytes / full.sizeBytes,
+    against: 'full',
+    better: 'lower',
+  })
+  for (const { impl, seconds } of [incremental, full])
+    report.measure({ case: 'incremental/time', impl, value: seconds, unit: 's', better: 'lower' })
+}

@@ -1,0 +1,144 @@
+import { type FileSystem, toHex } from '@stratakv/core'
+import type { MemoryDisk } from '@stratakv/memory'
+import { seededRandom } from '@stratakv/testkit'
+import { describe, expect, it } from 'vitest'
+import { ChangeLogWriter, readChangeLog } from '../../src/backup/change-log.ts'
+import { BackupCorruptedError, RestoreMismatchError, RestoreTimeError } from '../../src/backup/errors.ts'
+import { defaultRestoreOptions, restoreBackup } from '../../src/backup/restore-backup.ts'
+import { emptyLog, takeBackup } from '../../src/backup/take-backup.ts'
+import {
+  backupDeps,
+  bytesOfFile,
+  checksum,
+  linesOf,
+  newDisk,
+  replaceFile,
+  smallBackup,
+} from '../support/backup-disk.ts'
+import { ClusterGoneError, MemoryCluster, writeAtRandom } from '../support/memory-cluster.ts'
+
+const location = { directory: '/backup', compress: false }
+
+/** A full backup, and a source that has changed `changeCount` times since. */
+async function createHistory(changeCount: number) {
+  const [source, disk, random] = [new MemoryCluster(), newDisk(), seededRandom(1)]
+  writeAtRandom(source, random, 10)
+  const full = await takeBackup(backupDeps(disk, source), smallBackup)
+  const changes = Array.from({ length: changeCount }, (_, index) => {
+    const key = Uint8Array.of(1 + (random.uint32() % 9), 0)
+    const value = index % 4 === 0 ? undefined : new Uint8Array(index % 3).fill(index)
+    source.put(key, value)
+    return { key, value, timestamp: source.now() - 1n, expiresAtUnixSeconds: 0 }
+  })
+  /** Appends what the log lacks, one file per change. */
+  const append = async (fs: FileSystem) => {
+    const log = (await readChangeLog(fs, '/backup')) ?? emptyLog(full, full.ts, '.')
+    await using writer = await ChangeLogWriter.open({ fs, checksum }, location, log)
+    for (const change of changes.filter(({ timestamp }) => timestamp > log.ts)) {
+      await writer.add([change])
+      await writer.commit(change.timestamp)
+    }
+  }
+  return { source, disk, full, changes, append }
+}
+
+function restore(fs: FileSystem, target: MemoryCluster, options: object = {}) {
+  const task = { ...defaultRestoreOptions, directories: ['/backup'], journalDirectory: '/journal', ...options }
+  return restoreBackup(backupDeps(fs, target), task)
+}
+const contentOf = (cluster: MemoryCluster, ts = cluster.now()) => linesOf(cluster.pairsAt(ts))
+
+describe('a log of changes', () => {
+  it('restores to timestamps on both sides of a page boundary', async () => {
+    const { source, disk, full, changes, append } = await createHistory(105)
+    await append(disk)
+    for (const to of [full.ts, ...[0, 98, 99, 100, 104].map((index) => changes[index]!.timestamp)]) {
+      const target = new MemoryCluster(8n)
+      await restore(disk, target, { to })
+      expect(contentOf(target)).toBe(contentOf(source, to))
+    }
+    for (const to of [full.ts - 1n, source.now()])
+      await expect(restore(disk, new MemoryCluster(8n), { to })).rejects.toThrow(RestoreTimeError)
+  })
+
+  it('is restorable after a power loss at any sync, and can be continued', { tags: 'long' }, async () => {
+    const { source, disk, changes, append } = await createHistory(102)
+    const random = seededRandom(2)
+    const cuts: MemoryDisk[] = []
+    disk.onSync(() => void cuts.push(disk.cloneAfterPowerFailure(random)))
+    await append(disk)
+    // The first syncs create the log, and the last ones turn the page.
+    for (const cut of [...cuts.slice(0, 10), ...cuts.slice(-18)]) {
+      const [before, after] = [new MemoryCluster(8n), new MemoryCluster(9n)]
+      const { ts } = await restore(cut, before)
+      expect(contentOf(before)).toBe(contentOf(source, ts))
+      await append(cut)
+      expect((await restore(cut, after)).ts).toBe(changes.at(-1)!.timestamp)
+      expect(contentOf(after)).toBe(contentOf(source))
+    }
+  })
+
+  it('has each missing or damaged file reported before anything is written', async () => {
+    const { disk, append } = await createHistory(102)
+    await append(disk)
+    const target = new MemoryCluster(8n)
+    const logFiles = ['000001/index.json', '000001/data-000001.skb', '000001/data-000100.skb', '000002/data-000002.skb']
+    for (const name of ['backup.json', 'data-000001.skb', 'log.json', ...logFiles.map((each) => `log-${each}`)]) {
+      const path = `/backup/${name}`
+      const original = await bytesOfFile(disk, path)
+      const expectReported = async () => {
+        const error = await restore(disk, target).catch((error: unknown) => error)
+        expect(error).toBeInstanceOf(BackupCorruptedError)
+        expect(error).toMatchObject({ path })
+      }
+      await disk.remove(path)
+      await expectReported()
+      await replaceFile(disk, path, original.with(45, original[45]! ^ 1))
+      await expectReported()
+      await replaceFile(disk, path, original)
+    }
+    expect(target.writeCount).toBe(0)
+  })
+
+  it('is replayed correctly by a restore that keeps being interrupted, but never backward', async () => {
+    const { source, disk, changes, append } = await createHistory(40)
+    await append(disk)
+    const target = new MemoryCluster(8n)
+    const options = { checkpointIntervalBytes: 1500, maxBatchCount: 2, concurrency: 1 }
+    let runCount = 0
+    for (let isDone = false; !isDone; runCount++) {
+      target.breaksAfter = 9
+      isDone = await restore(disk, target, options).then(
+        () => true,
+        (error: unknown) => (error instanceof ClusterGoneError ? false : Promise.reject(error)),
+      )
+      if (runCount === 1)
+        await expect(restore(disk, target, { to: changes[0]!.timestamp })).rejects.toThrow(RestoreTimeError)
+    }
+    expect(runCount).toBeGreaterThan(2)
+    expect(contentOf(target)).toBe(contentOf(source))
+  })
+
+  it('is compared with the cluster after it is replayed', async () => {
+    const { disk, append } = await createHistory(10)
+    await append(disk)
+    const target = new MemoryCluster(8n)
+    target.apply = async () => {}
+    await expect(restore(disk, target)).rejects.toThrow(RestoreMismatchError)
+  })
+
+  it('has the file that FORMAT.md shows', async () => {
+    const { disk, full } = await createHistory(0)
+    await using writer = await ChangeLogWriter.open({ fs: disk, checksum }, location, emptyLog(full, 1n, '.'))
+    const [key, value] = [Buffer.from('city'), Buffer.from('Ulm')]
+    await writer.add([
+      { timestamp: 2n, key, value, expiresAtUnixSeconds: 0 },
+      { timestamp: 3n, key, value: undefined, expiresAtUnixSeconds: 0 },
+    ])
+    await writer.commit(3n)
+    const pairs = (await bytesOfFile(disk, '/backup/log-000001/data-000001.skb')).subarray(24 + 18, -18)
+    expect(toHex(pairs)).toBe(
+      '0C04' + '0000000000000002' + '63697479' + '01556C6D' + '0C01' + '0000000000000003' + '63697479' + '00',
+    )
+  })
+})

@@ -1,0 +1,266 @@
+import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { keyspaceKey, migrationStateName } from '@stratakv/api-v2'
+import { FileLockedError, physicalMs } from '@stratakv/core'
+import { StorageNode } from '@stratakv/server'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { ClientCluster } from '../../src/backup/client-cluster.ts'
+import {
+  BackupChainError,
+  BackupDirectoryError,
+  BackupNotFoundError,
+  type BackupOptions,
+  backUpCluster,
+  describeBackup,
+  RangeDeletedError,
+  RestoreTimeError,
+  restoreCluster,
+  SnapshotBelowSafePointError,
+  verifyBackup,
+} from '../../src/index.ts'
+import { contentOf, follow, now, openNode, restored } from '../support/live-backup.ts'
+
+let root: string
+let source: StorageNode
+beforeEach(async () => {
+  root = await mkdtemp(join(tmpdir(), 'stratakv-incremental-'))
+  source = await openNode()
+})
+afterEach(async () => {
+  await source.close()
+  await rm(root, { recursive: true })
+})
+
+const at = (name: string) => join(root, name)
+const backUp = (name: string, options: BackupOptions = {}) =>
+  backUpCluster(source, at(name), { keyspace: 'DEFAULT', ...options })
+const put = (key: string, value: string) => source.txn((txn) => txn.put(key, value))
+const txnKey = (text: string, keyspaceId = 0) => keyspaceKey('txn', keyspaceId, Buffer.from(text))
+/** Advances GC as far as the service safe points allow. */
+async function collectGarbage(): Promise<bigint> {
+  const { placementDriver } = source.store
+  const { safePoint } = await placementDriver.updateServiceSafePoint(
+    'gc_worker',
+    await now(source),
+    Number.POSITIVE_INFINITY,
+  )
+  return placementDriver.updateGcSafePoint(safePoint)
+}
+
+/** Takes the backups `full`, `first` and `second`, and returns a timestamp between two writes of `first`. */
+async function takeChain(): Promise<bigint> {
+  await put('kept', '1')
+  await put('deleted', '1')
+  await backUp('full')
+  await put('kept', '2')
+  const between = await now(source)
+  await source.txn((txn) => txn.delete('deleted'))
+  await backUpCluster(source, at('first'), { since: at('full') })
+  await put('empty', '')
+  expect(await backUpCluster(source, at('second'), { since: at('first') })).toMatchObject({ count: 0, changeCount: 1 })
+  return between
+}
+
+describe('an incremental backup', () => {
+  it('restores with its parents, to its end or to any earlier time, even after all have moved', async () => {
+    const between = await takeChain()
+    await mkdir(at('moved'))
+    for (const name of ['full', 'first', 'second']) await rename(at(name), at(`moved/${name}`))
+    expect(await restored(at('moved/second'))).toEqual({ kept: '2', empty: '' })
+    expect(await restored(at('moved/first'))).toEqual({ kept: '2' })
+    expect(await restored(at('moved/second'), { to: between })).toEqual({ kept: '2', deleted: '1' })
+    await expect(restored(at('moved/second'), { to: new Date(0) })).rejects.toThrow(RestoreTimeError)
+    await expect(backUp('moved/second', { since: at('moved/first') })).rejects.toThrow(BackupDirectoryError)
+  })
+
+  it('is rejected if the chain has a gap', async () => {
+    await takeChain()
+    await rename(at('first'), at('elsewhere'))
+    await expect(verifyBackup(at('second'))).rejects.toThrow(BackupChainError)
+    await expect(restored([at('full'), at('second')])).rejects.toThrow(/the changes from \d+ to \d+ are missing/)
+    expect(await verifyBackup([at('second'), at('full'), at('elsewhere')])).toMatchObject({ count: 2, changeCount: 3 })
+  })
+
+  it('can start at a timestamp, and is rejected after the backup of another cluster', async () => {
+    const { ts } = await backUp('full')
+    await put('key', 'value')
+    await backUp('changes', { since: ts })
+    await expect(restored(at('changes'))).rejects.toThrow(BackupChainError)
+    expect(await restored([at('full'), at('changes')])).toEqual({ key: 'value' })
+    await using other = await openNode()
+    await expect(backUpCluster(other, at('other'), { since: at('full') })).rejects.toThrow(/would have cluster/)
+    await backUpCluster(other, at('other'), { since: ts, keyspace: 'DEFAULT' })
+    await expect(verifyBackup([at('full'), at('other')])).rejects.toThrow(/it has cluster/)
+  })
+
+  it('is not restorable until it is complete, and resumes', async () => {
+    await backUp('full')
+    await put('key', 'value')
+    await expect(backUp('changes', { since: at('full'), signal: AbortSignal.abort() })).rejects.toThrow('aborted')
+    await expect(verifyBackup(at('changes'))).rejects.toThrow(BackupNotFoundError)
+    await put('later', 'value')
+    await backUp('changes', { since: at('full') })
+    expect(await restored(at('changes'))).toEqual({ key: 'value' })
+  })
+
+  it('fails after GC has passed its parent, unless the parent retains the changes', async () => {
+    await backUp('forgotten')
+    const { ts } = await backUp('retained', { retainSeconds: 600 })
+    expect(await collectGarbage()).toBe(ts)
+    await expect(backUp('first', { since: at('forgotten') })).rejects.toThrow(SnapshotBelowSafePointError)
+    await backUp('second', { since: at('retained') })
+  })
+})
+
+describe('a followed backup', () => {
+  it('holds back GC, resumes, and can be restored while it runs', async () => {
+    await put('key', '1')
+    const first = follow(source, at('log'))
+    const start = await first.catchUp()
+    await expect(follow(source, at('log')).done).rejects.toThrow(FileLockedError)
+    const { ts } = await first.stop()
+    await put('key', '2')
+    expect(await collectGarbage()).toBe(ts)
+    const second = follow(source, at('log'))
+    const end = await second.catchUp()
+    expect((await describeBackup(at('log'))).ts).toBeGreaterThanOrEqual(end)
+    expect(await restored(at('log'), { to: start })).toEqual({ key: '1' })
+    await expect.poll(async () => physicalMs((await describeBackup(at('log'))).ts)).toBeGreaterThan(physicalMs(end))
+    expect(await restored(at('log'), { to: new Date(physicalMs(end) + 1) })).toEqual({ key: '2' })
+    await second.stop()
+    expect(await collectGarbage()).toBeGreaterThanOrEqual(end)
+  })
+
+  it('carries over raw deletions and TTLs', async () => {
+    await source.raw.batchPut(['deleted', 'expired'].map((key) => ({ key, value: 'old' })))
+    const follower = follow(source, at('log'), { mode: 'raw' })
+    const start = await follower.catchUp()
+    await source.raw.delete('deleted')
+    await source.raw.put('expired', 'new', { ttlSeconds: 1 })
+    await source.raw.put('session', 'new', { ttlSeconds: 600 })
+    await source.raw.batchPut(['first', 'second'].map((value) => ({ key: 'twice', value })))
+    await follower.catchUp()
+    await follower.stop()
+    await expect.poll(() => source.raw.get('expired')).toBeUndefined()
+    await using target = await openNode()
+    await restoreCluster(target, at('log'), { keyspace: 'DEFAULT' })
+    expect(await contentOf(target, 'raw')).toEqual({ session: 'new', twice: 'second' })
+    expect(await target.raw.getKeyTtl('session')).toBeCloseTo(560, -2)
+    expect(await restored(at('log'), { to: start })).toEqual({ deleted: 'old', expired: 'old' })
+  })
+})
+
+it('a raw API V2 backup is a snapshot although keys change during its scan', async () => {
+  const keys = Array.from({ length: 1100 }, (_, index) => `key ${String(index).padStart(4, '0')}`)
+  await source.raw.batchPut(keys.map((key) => ({ key, value: 'old' })))
+  const { scan } = ClientCluster.prototype
+  // The first page has been read when both its first key and the last key of all change.
+  ClientCluster.prototype.scan = async function* (request) {
+    ClientCluster.prototype.scan = scan
+    for await (const pairs of scan.call(this, request)) {
+      await source.raw.batchPut([keys[0]!, keys.at(-1)!].map((key) => ({ key, value: 'new' })))
+      await source.raw.delete(keys[1]!)
+      yield pairs
+    }
+  }
+  const { ts } = await backUp('raw', { mode: 'raw' })
+  const expected = await contentOf(source, 'raw')
+  await source.raw.put('later', 'value')
+  expect(await restored(at('raw'))).toEqual(expected)
+  await expect(restored(at('raw'), { to: ts - 1n })).rejects.toThrow(RestoreTimeError)
+  await backUpCluster(source, at('changes'), { since: at('raw') })
+  expect(await restored(at('changes'))).toEqual({ ...expected, later: 'value' })
+  await rm(at('raw/log.json'))
+  await expect(verifyBackup(at('raw'))).rejects.toThrow(/log\.json is corrupted: file is missing/)
+})
+
+describe('an operation that the change feed cannot see', () => {
+  const range = { startKey: txnKey('a'), endKey: txnKey('b') }
+  const deletions = {
+    RawDeleteRange: ['raw', () => source.raw.deleteRange({ start: 'a', end: 'b' })],
+    KvDeleteRange: [
+      'txn',
+      async () => {
+        const { id: regionId } = (await source.store.placementDriver.regionByKey(range.startKey))!.region
+        await source.store.storage.deleteRange({
+          context: { kv: { regionId }, apiVersion: 2 },
+          ...range,
+          notifyOnly: false,
+        })
+      },
+    ],
+    UnsafeDestroyRange: ['txn', () => source.store.storage.unsafeDestroyRange(range)],
+  } as const
+  for (const [name, [mode, deleteRange]] of Object.entries(deletions)) {
+    it(`${name} ends a chain, whether or not it is being followed`, async () => {
+      await (mode === 'raw' ? source.raw.put('a1', 'value') : put('a1', 'value'))
+      await backUp('full', { mode })
+      await backUp('outside', { mode, range: { start: Buffer.from('b') } })
+      const follower = follow(source, at('log'), { mode })
+      await follower.catchUp()
+      await deleteRange()
+      await expect(follower.done).rejects.toThrow(RangeDeletedError)
+      expect(await restored(at('log'))).toEqual({ a1: 'value' })
+      await expect(follow(source, at('log'), { mode }).done).rejects.toThrow(RangeDeletedError)
+      await expect(backUp('changes', { since: at('full') })).rejects.toThrow(RangeDeletedError)
+      await backUp('outside-changes', { since: at('outside') })
+      await backUp('new', { mode })
+      await backUp('new-changes', { since: at('new') })
+    })
+  }
+
+  it('fails a full backup whose snapshot it has altered, unless it is in another keyspace', async () => {
+    const ts = await now(source)
+    await source.store.storage.unsafeDestroyRange({ startKey: txnKey('a', 1), endKey: txnKey('b', 1) })
+    await backUp('intact', { at: ts })
+    await source.store.storage.unsafeDestroyRange(range)
+    await expect(backUp('altered', { at: ts })).rejects.toThrow(RangeDeletedError)
+    await backUp('altered', { at: ts, consistent: false })
+    await expect(backUp('changes', { since: at('altered') })).rejects.toThrow(/is not a snapshot/)
+  })
+
+  it('is assumed if a store runs a version that does not record range deletions', async () => {
+    await backUp('full')
+    const { placementDriver, storeId } = source.store
+    const store = (await placementDriver.store(storeId))!
+    await placementDriver.putStore({ ...store, startTimestamp: store.startTimestamp + 1 })
+    await expect(backUp('changes', { since: at('full') })).rejects.toMatchObject({ reason: 'unrecorded-store' })
+  })
+
+  it('includes raw writes in API V1, and the migration to API V2', async () => {
+    await using v1 = await openNode({ 'storage.api-version': 1 })
+    await backUpCluster(v1, at('raw'), { mode: 'raw' })
+    await expect(backUpCluster(v1, at('changes'), { since: at('raw') })).rejects.toMatchObject({ reason: 'raw-v1' })
+    await backUpCluster(v1, at('txn'))
+    await backUpCluster(v1, at('first'), { since: at('txn') })
+    await v1.store.records!.replace(migrationStateName, 0, JSON.stringify({ phase: 'committed', step: 4, move: 1 }))
+    await expect(backUpCluster(v1, at('second'), { since: at('first') })).rejects.toMatchObject({
+      reason: 'api-migration',
+    })
+  })
+
+  it('includes every write to a store without a change feed', async () => {
+    await using bare = await StorageNode.open({
+      modules: [],
+      config: { 'storage.engine': 'memory', 'storage.api-version': 2 },
+    })
+    const options = { keyspace: 'DEFAULT', mode: 'raw' } as const
+    await expect(backUpCluster(bare, at('snapshot'), options)).rejects.toMatchObject({ reason: 'no-change-feed' })
+    expect((await backUpCluster(bare, at('scan'), { ...options, consistent: false })).ts).toBe(0n)
+    await expect(backUpCluster(bare, at('changes'), { since: at('scan') })).rejects.toThrow(/is not a snapshot/)
+  })
+})
+
+it.each([
+  ['options.flushIntervalMs', () => backUp('b', { flushIntervalMs: 100 })],
+  ['options.at', () => backUp('b', { follow: true, since: 1n, at: 2n })],
+  ['options.consistent', () => backUp('b', { follow: true, consistent: false })],
+  ['options.since', () => backUp('b', { since: new Date(Number.NaN) })],
+  ['options.since', () => backUp('b', { since: 'gs://bucket' })],
+  ['directory', () => verifyBackup('s3://bucket/prefix?secret-access-key=x')],
+  ['directory', () => verifyBackup(['s3://bucket/a?region=x', 's3://bucket/b?region=y'])],
+  ['directory', () => verifyBackup([])],
+])('rejects an invalid %s', async (argument, call) => {
+  await expect(call()).rejects.toMatchObject({ code: 'CORE_INVALID_ARGUMENT', argument })
+})

@@ -1,0 +1,77 @@
+import type { Timestamp } from '@stratakv/core'
+import { type Config, StorageNode } from '@stratakv/server'
+import { expect } from 'vitest'
+import { type BackupOptions, backUpCluster, type RestoreOptions, restoreCluster } from '../../src/index.ts'
+
+const decoder = new TextDecoder()
+
+/** An API V2 node whose change feed is fast. */
+export function openNode(config: Partial<Config> = {}): Promise<StorageNode> {
+  return StorageNode.open({
+    config: {
+      'storage.engine': 'memory',
+      'storage.api-version': 2,
+      'cdc.min-ts-interval': 10,
+      ...config,
+    } as Partial<Config>,
+  })
+}
+
+export async function contentOf(
+  node: StorageNode,
+  mode: 'raw' | 'txn',
+  at?: Timestamp,
+): Promise<Record<string, string>> {
+  const pairs = mode === 'raw' ? node.raw.scan({}) : (await node.snapshot(at === undefined ? {} : { at })).scan({})
+  const content: Record<string, string> = {}
+  for await (const { key, value } of pairs) content[decoder.decode(key)] = decoder.decode(value)
+  return content
+}
+
+/** Restores into a new node, and returns its keys and values. */
+export async function restored(
+  directory: string | string[],
+  options: RestoreOptions = {},
+): Promise<Record<string, string>> {
+  await using target = await openNode()
+  const { mode } = await restoreCluster(target, directory, { keyspace: 'DEFAULT', ...options })
+  return await contentOf(target, mode)
+}
+
+export async function now(node: StorageNode): Promise<Timestamp> {
+  return node.store.placementDriver.timestamps(1)
+}
+
+/** Follows a node until `stop`. */
+export function follow(node: StorageNode, directory: string, options: BackupOptions = {}) {
+  const controller = new AbortController()
+  let checkpoint = 0n
+  let failure: unknown
+  const done = backUpCluster(node, directory, {
+    ...{ keyspace: 'DEFAULT', follow: true, flushIntervalMs: 10, signal: controller.signal, ...options },
+    onProgress: (progress) => {
+      checkpoint = progress.checkpoint ?? checkpoint
+    },
+  })
+  done.catch((error: unknown) => {
+    failure = error
+  })
+  return {
+    done,
+    /** Resolves to a timestamp after all earlier writes and before all later ones, once it is backed up. */
+    async catchUp(): Promise<Timestamp> {
+      const reach = (ts: Timestamp) =>
+        expect.poll(() => failure !== undefined || checkpoint >= ts, { interval: 5 }).toBe(true)
+      // The first checkpoint follows the full backup.
+      await reach(1n)
+      const ts = await now(node)
+      await reach(ts)
+      if (failure !== undefined) throw failure
+      return ts
+    },
+    stop() {
+      controller.abort()
+      return done
+    },
+  }
+}
