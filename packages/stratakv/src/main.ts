@@ -15,12 +15,15 @@ import { playgroundCommand } from './playground-command.ts'
 import { raftEngineCommand } from './raft-engine-command.ts'
 import { recoverCommand } from './recover-command.ts'
 import { restoreCommand } from './restore-command.ts'
+import { exitOnUnhandledStopSignal } from './run-node.ts'
 import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 import { serverCommand } from './server-command.ts'
 import { shellCommand } from './shell-command.ts'
 import { topCommand } from './top-command.ts'
 
 const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as { version: string }
+
+if (process.pid === 1) exitOnUnhandledStopSignal()
 
 const program = new Command('stratakv')
   .description("TiKV 6.1's storage node in TypeScript: compatible with unmodified TiKV clients.")

@@ -194,6 +194,15 @@ export function isStopRequested(signal: AbortSignal): boolean {
 const signalExitCodes = { SIGINT: 130, SIGTERM: 143 } as const
 
 /**
+ * The kernel does not terminate PID 1 of a container by a signal that has no handler. This restores the usual behavior
+ * for as long as the command has no handler of its own.
+ */
+export function exitOnUnhandledStopSignal(): void {
+  for (const [signal, code] of Object.entries(signalExitCodes))
+    process.on(signal, () => process.listenerCount(signal) === 1 && process.exit(code))
+}
+
+/**
  * Resolves with the reason to stop: SIGINT or SIGTERM. A second signal terminates the
  * process immediately, which does not risk data loss.
  */

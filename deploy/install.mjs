@@ -1,0 +1,33 @@
+// node deploy/install.mjs DIRECTORY: builds the stratakv command from this clone, and copies it to a new directory
+// together with the packages that it loads at run time. Run `npm ci` first. The command is DIRECTORY/bin/stratakv.
+import { cp, mkdir, readFile, symlink } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { bundleCli } from '../packages/stratakv/bundle.mjs'
+import { installedClosure } from '../tools/packages/installed-closure.mjs'
+
+const [target, ...rest] = process.argv.slice(2)
+if (target === undefined || rest.length > 0) {
+  console.error('usage: node deploy/install.mjs DIRECTORY')
+  process.exit(2)
+}
+const root = join(import.meta.dirname, '..')
+const source = join(root, 'packages', 'stratakv')
+const readJson = async (...path) => JSON.parse(await readFile(join(...path), 'utf8'))
+
+await bundleCli()
+await mkdir(dirname(target), { recursive: true })
+// This fails if the directory exists, because overwriting a native library crashes a node that has loaded it.
+await mkdir(target)
+
+const { files, dependencies, optionalDependencies } = await readJson(source, 'package.json')
+for (const name of [...files, 'package.json', 'LICENSE'])
+  await cp(join(source, name), join(target, name), { recursive: true })
+
+// The packages come from the clone, so they have the versions of the lock file.
+const { packages } = await readJson(root, 'node_modules', '.package-lock.json')
+const names = Object.keys({ ...dependencies, ...optionalDependencies }).filter((name) => !name.startsWith('@stratakv/'))
+for (const path of installedClosure(packages, names))
+  await cp(join(root, path), join(target, path), { recursive: true, verbatimSymlinks: true })
+
+await mkdir(join(target, 'bin'))
+await symlink('../dist/main.js', join(target, 'bin', 'stratakv'))
