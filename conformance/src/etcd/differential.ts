@@ -13,7 +13,7 @@ import { poll } from '../poll.ts'
 import { maxStartMs, maxStopMs } from '../process-startup.ts'
 import { PdGroup } from './pd-group.ts'
 import { RandomRequests } from './random-requests.ts'
-import { WatchRecorder } from './watch-recorder.ts'
+import { WatchRecorder, withStreamRetries } from './watch-recorder.ts'
 
 const name = 'etcd-differential'
 const clock = systemClock()
@@ -69,7 +69,10 @@ class Comparison {
     this.#etcdAddress = etcdAddress
     this.#group = group
     this.#requests = requests
-    this.#watches = { etcd: new WatchRecorder(rpc), pd: new WatchRecorder(rpc) }
+    this.#watches = {
+      etcd: new WatchRecorder(rpc, etcdAddress),
+      pd: new WatchRecorder(rpc, requests.pick(group.addresses)),
+    }
   }
 
   get summary(): string {
@@ -78,8 +81,7 @@ class Comparison {
 
   async run(roundCount: number): Promise<void> {
     const [requests, group] = [this.#requests, this.#group]
-    await this.#watches.etcd.connect(this.#etcdAddress)
-    await this.#watches.pd.connect(requests.pick(group.addresses))
+    await this.#syncWatches()
     for (let round = 1; round <= roundCount; round++) {
       for (let count = 0; count < requestsPerRound; count++) await this.#randomRequest()
       await this.#syncWatches()
@@ -90,9 +92,10 @@ class Comparison {
         const leader = await group.leader()
         await group.transferLeader(requests.pick(group.addresses.filter((address) => address !== leader)))
       }
+      this.#watches.pd.moveTo(requests.pick(group.addresses))
       // PD's watchers are disconnected now, and must get these events from the history.
       for (let count = 0; count < 10; count++) await this.#call(kv.txn, requests.txn())
-      await this.#watches.pd.connect(requests.pick(group.addresses))
+      await this.#syncWatches()
     }
     await this.#expireLease()
   }
@@ -110,7 +113,11 @@ class Comparison {
       [2, () => this.#call(lease.leaseRevoke, { id })],
       [2, () => this.#call(lease.leaseTimeToLive, { id, keys: !requests.oneIn(4) })],
       [1, () => this.#call(lease.leaseLeases, {})],
-      [2, () => this.#compare('LeaseKeepAlive', { id }, (address) => this.#keepAlive(address, id))],
+      [
+        2,
+        () =>
+          this.#compare('LeaseKeepAlive', { id }, (address) => withStreamRetries(() => this.#keepAlive(address, id))),
+      ],
       [4, () => this.#createWatcher()],
       [2, () => this.#cancelWatcher(requests.watchId())],
       [1, () => this.#invalidRequest()],
