@@ -67,15 +67,13 @@ it('restores to random timestamps equal the source, despite splits, merges and k
   const tellers = Array.from({ length: 4 }, async () => {
     // A transfer may fail, or end with an unknown outcome, when a store is killed.
     while (isRunning)
-      transferCount += Number(
-        await transfer().then(
-          () => true,
-          () => false,
-        ),
+      await transfer().then(
+        () => transferCount++,
+        () => {},
       )
   })
   const awaitTransfers = async () => {
-    const target = transferCount + 50
+    const target = transferCount + 150
     await expect.poll(() => transferCount).toBeGreaterThan(target)
   }
 

@@ -142,6 +142,16 @@ export class RangeDeletionLog {
     await this.#end(deletion, await this.#deps.placementDriver.timestamps(1).catch(() => deletion.beforeTs))
   }
 
+  /**
+   * Durably records that data may be lost in unknown ranges, as in an unsafe recovery. No chain of backups gets past this.
+   * @throws an error of PD
+   */
+  async markIncomplete(): Promise<void> {
+    const sinceTs = await this.#deps.placementDriver.timestamps(1)
+    this.#record = { ...this.#record, sinceTs }
+    await this.#save()
+  }
+
   async #begin(range: KeyRange): Promise<RangeDeletion> {
     let deletion: RangeDeletion | undefined
     try {

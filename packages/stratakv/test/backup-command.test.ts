@@ -6,7 +6,7 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from '../../server/test/support/rpc-client.ts'
 import { bytes, findRoute } from '../../server/test/support/test-node.ts'
-import { parseTimestampFlag } from '../src/backup-flags.ts'
+import { parseSinceFlag, parseTimestampFlag } from '../src/backup-flags.ts'
 import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
@@ -117,4 +117,11 @@ describe('--at', () => {
     expect(parseTimestampFlag('462345678901234567')).toBe(462345678901234567n)
     expect(parseTimestampFlag('2026-11-25T22:28:14Z')).toBe(BigInt(Date.UTC(2026, 10, 25, 22, 28, 14)) << 18n)
   })
+})
+
+it('--since accepts a backup, a TSO timestamp or a time', () => {
+  for (const location of ['/backups/monday', '2026-11-25', '20261125222814', './2026-11-25T22:28', 's3://bucket/2026'])
+    expect(parseSinceFlag(location)).toBe(location)
+  for (const time of ['462345678901234567', '2026-11-25T22:28:14Z'])
+    expect(parseSinceFlag(time)).toBe(parseTimestampFlag(time))
 })

@@ -79,6 +79,8 @@ describe(`the runbook "${heading}"`, { tags: 'long' }, () => {
       output: expect.stringContaining('is up and connected'),
     })
 
+    expect(await cli(command, 'backup', `${root}/full`, '--pd', PD)).toMatchObject({ code: 0 })
+
     await Promise.all(lost.map((node) => node.stop('SIGKILL')))
     const link = 'docs/guides/recovery.md#a-majority-of-stores-is-lost'
     await expect.poll(() => get(survivor, '/ready')).toMatch(new RegExp(`^503 not ready\n.*4 of 4 regions.*${link}`))
@@ -97,6 +99,10 @@ describe(`the runbook "${heading}"`, { tags: 'long' }, () => {
     await expectAllKeys([PD])
     expect(await get(survivor, '/ready')).toBe('200 ready\n')
     expect(await runbook.run('--yes', { PD, LOST })).toContain('0 of 4 regions')
+    expect(await cli(command, 'backup', `${root}/changes`, '--since', `${root}/full`, '--pd', PD)).toMatchObject({
+      code: 1,
+      output: expect.stringContaining('an unsafe recovery'),
+    })
 
     const returned = await NodeProcess.run({ command, flags: flagsOf('b') })
     expect(returned).toMatchObject({ code: 1, stderr: expect.stringContaining('is tombstone') })

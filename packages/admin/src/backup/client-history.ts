@@ -58,7 +58,7 @@ export class ClientHistory implements ClusterHistory {
       if (record !== undefined && record.startTimestamp >= startTimestamp && record.sinceTs <= since) continue
       throw new ChangesNotCapturedError(
         'unrecorded-store',
-        `store ${id} has not recorded its range deletions since ${since}: it ran an older version, or PD was rebuilt. Upgrade all stores, then take a new full backup`,
+        `store ${id} cannot account for all data since ${since}: it ran an older version, or there was an unsafe recovery or a rebuild of PD. Take a new full backup once all stores are upgraded`,
       )
     }
     if (keyspaceId !== undefined || rangeModeOf(scope.range) === 'tidb') return

@@ -43,6 +43,8 @@ export interface StoreHeartbeaterDeps {
   readonly extraStats?: (() => Partial<StoreStats>) | undefined
   /** Sends a heartbeat for every region that the store leads. Called after each step of an unsafe recovery. */
   readonly reportRegions?: (() => Promise<void>) | undefined
+  /** Called before each step of an unsafe recovery that may lose data. If it rejects, the step is not executed. */
+  readonly beforeDataLoss?: (() => Promise<void> | undefined) | undefined
   /** Receives the outcome of each heartbeat. */
   readonly pdLog: { recordFailure(message: string, error: unknown): void; recordSuccess(): void }
 }
@@ -74,6 +76,7 @@ const depsCheck = is.having<StoreHeartbeaterDeps>({
   logger: loggerCheck,
   extraStats: is.optional(is.function),
   reportRegions: is.optional(is.function),
+  beforeDataLoss: is.optional(is.function),
   pdLog: is.implementing('PdErrorLog', 'recordFailure', 'recordSuccess'),
 })
 const optionsCheck = is.object<StoreHeartbeaterOptions>({
@@ -280,7 +283,7 @@ export class StoreHeartbeater {
 
   /** Executes the plan in the background, unless another one is in progress or has not been reported. PD resends it. */
   #onPlan(plan: RecoveryPlan): void {
-    const { clock, store, logger, reportRegions } = this.#deps
+    const { clock, store, logger, reportRegions, beforeDataLoss } = this.#deps
     this.#lastPlanAt = clock.now()
     if (this.#recovery !== undefined || this.#isClosed) return
     const recovery: { report?: StoreReport } = {}
@@ -290,8 +293,10 @@ export class StoreHeartbeater {
       forceLeaders: forceLeader?.regionIds.length ?? 0,
       ...{ demotes: demotes.length, tombstones: tombstones.length, creates: creates.length },
     }
-    if (Object.values(counts).some((count) => count > 0)) logger.warn('executing an unsafe recovery plan', counts)
+    const mayLoseData = Object.values(counts).some((count) => count > 0)
+    if (mayLoseData) logger.warn('executing an unsafe recovery plan', counts)
     const execute = async () => {
+      if (mayLoseData) await beforeDataLoss?.()
       const report = await store.recover(plan)
       if (forceLeader === undefined) await reportRegions?.()
       recovery.report = report

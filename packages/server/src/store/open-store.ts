@@ -223,7 +223,7 @@ type Replication = Awaited<ReturnType<typeof openReplication>>
 async function openReplication(
   runtime: NodeRuntime,
   deps: StoreDeps,
-  { identity, description, apiVersion }: JoinedStore,
+  { identity, description, apiVersion, rangeDeletionLog }: JoinedStore,
   reportRegions: () => Promise<void>,
 ) {
   const { parts, context, modules, stack, budgets, rpc } = runtime
@@ -318,6 +318,7 @@ async function openReplication(
     {
       ...{ clock, telemetry, logger, pdLog, placementDriver, engine, diskSpaceGuard, diskSpace, reportRegions },
       ...{ store: raftStore, kv: raftKv, openLoopDelay: eventLoop.monitorDelay?.bind(eventLoop) },
+      beforeDataLoss: () => rangeDeletionLog?.markIncomplete(),
       logUsedBytes: () => deps.raftLog.usedBytes(),
       extraStats: modules.intercept<'storeStats', StoreStatsSource>('storeStats', () => ({})),
       logAvailableBytes: logPath
