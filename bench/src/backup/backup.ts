@@ -23,7 +23,7 @@ export const backupBench: Bench = {
   hasSelectableCases: true,
   async run(context) {
     const { quick, report, isSelected, seed } = context
-    const [dataBytes, roundCount, durationMs] = quick ? [MiB(8), 1, 1000] : [GiB(1), 4, 8000]
+    const [dataBytes, roundCount, durationMs] = quick ? [MiB(8), 1, 1000] : [GiB(1), 4, 6000]
     report.begin({ dataBytes, rowBytes, changedShare, roundCount, durationMs, callerCount, valueBytes })
     for (const kind of ['raw', 'txn'] as const) {
       if (!isSelected(`follow/${kind}`)) continue
@@ -76,6 +76,8 @@ async function measureFollower(
       readyText: 'capturing changes',
     })
     try {
+      // A follower runs for days, so the time in which its code is being compiled is not measured.
+      await write(trial.durationMs / 2)
       let endedAtMs = Number.POSITIVE_INFINITY
       const written = write().finally(() => {
         endedAtMs = clock.unixMs()
