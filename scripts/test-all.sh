@@ -46,7 +46,7 @@ for name in "$@"; do
   declare -F "check_$name" >/dev/null || { echo "unknown step $name; the steps are: ${steps[*]}" >&2; exit 2; }
 done
 
-require_tools go cargo mvn cc strace ip chromium
+require_tools go cargo mvn cc strace ip chromium micromamba
 tree_before=$(tree_state)
 node tools/run.mjs
 npm run --silent build
