@@ -287,6 +287,9 @@ describe
       })
       for (const ordinal of [0, 1]) await probes(ordinal)
       publish(2)
+      // Its connections to the wrong pods are still open. It can win an election only after it has replaced them.
+      const member = `${podName(2)}.${service.metadata.name}.prod.svc:2379`
+      await eventually(() => cli(pods[1]!, 'pd', 'members', 'transfer', member))
       // From here on, every quorum needs the third pod.
       await stopCleanly(pods[0]!)
       await eventually(() => cli(pods[2]!, 'put', 'last', 'value'))

@@ -211,7 +211,7 @@ async function waitUntilJoined(member: PlacementDriverMember, signal: AbortSigna
 
 /** Transfers PD leadership if `member` is the leader, so that the others need not hold an election when it closes. */
 export async function transferPdLeadership(member: PlacementDriverMember | undefined, logger: Logger): Promise<void> {
-  if (member?.current === undefined) return
+  if (member?.current === undefined || member.members.length === 1) return
   try {
     await member.resign()
   } catch (error) {
