@@ -67,9 +67,11 @@ async function end(): Promise<Counts> {
 
 /** While it is defined, timers run on this time, in ms, which the parent advances with its requests. */
 let requestTime: number | undefined
+/** The timers that were started in request time, with their due times. */
 const pacedTimers = new Map<() => void, number>()
-/** A paced timer fires this late at most, in case a request is waiting for it. */
-const maxTimerDelayMs = 2000
+/** The timers whose real time is up. They fire when counting ends, or after `maxHoldMs` in case a request needs them. */
+const heldTimers = new Set<() => void>()
+const maxHoldMs = 10_000
 
 /**
  * Timers decide how many writes share an apply batch and a write-back batch. In real time, a request would cost more on a
@@ -81,17 +83,22 @@ function pacedClock(): Clock {
     now: () => system.now(),
     unixMs: () => system.unixMs(),
     after(delayMs, callback) {
-      if (requestTime === undefined || delayMs === 0) return system.after(delayMs, callback)
+      if (delayMs === 0) return system.after(0, callback)
       const cancel = () => {
         pacedTimers.delete(fire)
-        fallback.cancel()
+        heldTimers.delete(fire)
+        timer.cancel()
       }
       const fire = () => {
         cancel()
         callback()
       }
-      const fallback = system.after(delayMs + maxTimerDelayMs, fire)
-      pacedTimers.set(fire, requestTime + delayMs)
+      let timer = system.after(delayMs, () => {
+        if (requestTime === undefined) return fire()
+        heldTimers.add(fire)
+        timer = system.after(maxHoldMs, fire)
+      })
+      if (requestTime !== undefined) pacedTimers.set(fire, requestTime + delayMs)
       return { cancel }
     },
   }
@@ -120,7 +127,8 @@ async function onCommand(message: string): Promise<void> {
   } else if (message === 'end') {
     const counts = await end()
     requestTime = undefined
-    for (const fire of pacedTimers.keys()) fire()
+    pacedTimers.clear()
+    for (const fire of heldTimers) fire()
     process.send!(counts)
   } else {
     await node.close()
