@@ -23,7 +23,10 @@ export function failedStoresCommand(): Command {
     .option('--key-path <file>', 'private key file of the client certificate')
   return withConfirmationFlags(command).action((ids: string[], flags: FailedStoresFlags) =>
     withErrorReporting(async () => {
-      const storeIds = ids.join(',').split(',').map((id) => parseIntegerFlag('store ID', id, 1, Number.MAX_SAFE_INTEGER))
+      const storeIds = ids
+        .join(',')
+        .split(',')
+        .map((id) => parseIntegerFlag('store ID', id, 1, Number.MAX_SAFE_INTEGER))
       const isDone = await removeFailedStores(storeIds, {
         endpoints: parseEndpoints(flags.pd),
         security: toSecurityOptions(flags),
