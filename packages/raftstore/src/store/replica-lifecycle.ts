@@ -108,7 +108,7 @@ export class ReplicaLifecycle {
     }
     // No replica may run before all are loaded, because applying a merge or a split reads other replicas.
     for (const replica of removed) this.destroy(replica)
-    for (const replica of replicas.values()) if (isSoleVoter(replica.region, replica.meta)) replica.campaign()
+    for (const replica of replicas.values()) this.#campaignIfSoleVoter(replica)
   }
 
   /**
@@ -165,6 +165,13 @@ export class ReplicaLifecycle {
     // Only the replicas on the parent leader's store campaign immediately. Those on other stores wait for an election
     // timeout, because until then the parent region's leader may still read these keys under its lease.
     if (shouldCampaign) for (const replica of replicas) replica?.campaign()
+    // A split that is replayed at startup may be applied before the parent has been elected.
+    for (const { id } of created) this.#campaignIfSoleVoter(this.#deps.replicas.get(id))
+  }
+
+  /** No other replica can be the leader of such a region, so there is no reason to wait for an election timeout. */
+  #campaignIfSoleVoter(replica: Replica | undefined): void {
+    if (replica?.node.role === 'follower' && isSoleVoter(replica.region, replica.meta)) replica.campaign()
   }
 
   /** Adds the replica of a region created by a split. Returns the replica only if it may campaign immediately. */

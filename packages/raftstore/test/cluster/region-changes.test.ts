@@ -125,6 +125,29 @@ describe('a region whose peers change', () => {
 })
 
 describe('a region that is split', () => {
+  it('gets leaders at once if its only store replays the split after a crash', async () => {
+    // The disk latencies decide whether the split is applied before the parent is elected.
+    for (let seed = 1; seed <= 10; seed++) {
+      const cluster = await SimulatedCluster.start(seededRandom(seed), { storeCount: 1, diskLatencyMs: 10 })
+      await cluster.clock.advance(electionMs)
+      const { replica, store: before } = cluster.leaderOf(1)!
+      before.engines.kvDisk.latencyMs = 1e9
+      const requests = [{ splitKey: text('m'), regionId: 2, peerIds: [301] }]
+      for (const body of [
+        { type: 'split', requests, rightDerive: true },
+        { type: 'write', changes: [put('x', '1')] },
+      ] as const) {
+        replica.propose({ epoch: replica.region.epoch, body }).catch(() => {})
+        await cluster.clock.advance(50)
+      }
+      await cluster.crashStore(1)
+      const { store } = await cluster.startStore(1)
+      await cluster.clock.advance(2 * baseTickMs)
+      expect(store.views().map(({ isLeader }) => isLeader)).toEqual([true, true])
+      await cluster.close()
+    }
+  })
+
   it("becomes two regions on every replica, both led by the original leader's store", async () => {
     const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3 })
     await cluster.clock.advance(2 * electionMs)
