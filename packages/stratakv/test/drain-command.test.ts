@@ -82,6 +82,16 @@ describe('a drain', () => {
     expect((await drainer.findStore('1')).store.labels ?? []).toEqual([])
   })
 
+  it('does not complete while another store of the same regions is drained', async () => {
+    await threeStores()
+    await heartbeat(2)
+    const [first, second] = [await drainer.findStore('1'), await drainer.findStore('2')]
+    await drainer.begin(first, 60)
+    await drainer.awaitStoppable(first, 0)
+    await drainer.begin(second, 60)
+    await expect(drainer.awaitStoppable(second, 0)).rejects.toThrow('would lose quorum')
+  })
+
   it('lists the known stores when the store is not found', async () => {
     await expect(drainer.findStore('store9:20160')).rejects.toThrow(
       'store store9:20160 not found. Known stores: 1 (store1:20160)',

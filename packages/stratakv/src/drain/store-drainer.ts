@@ -103,8 +103,9 @@ export class StoreDrainer {
       if (store.start_timestamp !== start_timestamp)
         throw new DrainWaitError(`store ${id} restarted in the meantime, which ended the drain`)
       if (status.leader_count) return `${pluralize(status.leader_count, 'leader')} left`
+      // Another drained store may be stopped at any moment, so it does not count toward a quorum.
       const upStores = (await this.#listStores())
-        .filter(({ store }) => store.state_name === 'Up')
+        .filter((each) => each.store.state_name === 'Up' && getStoreDrain(each) === undefined)
         .map(({ store }) => store.id)
       const atRisk = regionsAtRisk(await this.#listRegionsOnStore(id), id, new Set(upStores))
       return atRisk.length === 0
