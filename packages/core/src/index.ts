@@ -156,7 +156,13 @@ export type {
   StoreMeta,
   StoreStats,
 } from './placement-driver.ts'
-export { builtInGcCaller, externalGcMarkerKey, storeLabelCheck, storeMetaCheck } from './placement-driver.ts'
+export {
+  builtInGcCaller,
+  externalGcMarkerKey,
+  rangeDeletionsPrefix,
+  storeLabelCheck,
+  storeMetaCheck,
+} from './placement-driver.ts'
 export {
   RaftLogBatchTooLargeError,
   type RaftLogChange,

@@ -156,6 +156,8 @@ export const builtInGcCaller = 'stratakv-gc'
  * safe point.
  */
 export const externalGcMarkerKey = '/stratakv/gc/external'
+/** Prefix of the cluster records in which the stores log their range deletions. The store's ID follows it. */
+export const rangeDeletionsPrefix = '/stratakv/range-deletions/'
 
 /** A request by a service, e.g. a backup, to retain all versions needed by reads at `safePoint` or later. */
 export interface ServiceSafePoint {

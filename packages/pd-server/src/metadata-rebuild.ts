@@ -7,7 +7,9 @@ import {
   type RaftLogEngine,
   type Random,
   type Region,
+  rangeDeletionsPrefix,
   type StoreId,
+  toHex,
 } from '@stratakv/core'
 import { regionLabelRuleJson } from '@stratakv/pd-scheduler/internal'
 import { isFileSystem } from './argument-checks.ts'
@@ -129,7 +131,9 @@ export function rebuildMetadata(rebuild: MetadataRebuild, random: Random): Rebui
   checkArgument('rebuild', rebuild, rebuildCheck)
   checkArgument('random', random, is.random)
   const { clusterId, idFloor, timestampFloorMs } = rebuild
-  const state = new Map([...rebuild.entries].filter(([key]) => !key.startsWith('group/')))
+  // A survivor may lack the last range deletions. Without these records, backups know that their history is incomplete.
+  const dropped = ['group/', metadataKeys.etcd(toHex(new TextEncoder().encode(rangeDeletionsPrefix)))]
+  const state = new Map([...rebuild.entries].filter(([key]) => !dropped.some((prefix) => key.startsWith(prefix))))
   const values = new PersistedValues(entrySource('the surviving PD metadata', state))
   state.set(metadataKeys.clusterId, encodeDecimal(clusterId))
   state.set(metadataKeys.memberId, encodeDecimal(createMemberId(random)))

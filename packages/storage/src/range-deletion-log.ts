@@ -8,6 +8,7 @@ import {
   type KeyRange,
   type PlacementDriver,
   RegionError,
+  rangeDeletionsPrefix,
   ServerIsBusyError,
   type StoreId,
   StrataError,
@@ -21,7 +22,6 @@ import { InvalidRequestRangeError } from './errors.ts'
  * happened. Each store therefore keeps a write-ahead log of its range deletions in PD, where backups look for them.
  * `packages/admin/FORMAT.md` describes the record.
  */
-const recordPrefix = '/stratakv/range-deletions/'
 const recordFormat = 1
 /** Maximum number of deletions in a record. Beyond it, neighbors are merged into a range that covers both. */
 const maxDeletionCount = 64
@@ -74,8 +74,10 @@ const storeCheck = is.object<StartingStore>({ storeId: is.unsigned, startTimesta
 /** Reads the range deletions of all stores that record them. @throws RangeDeletionRecordError, or an error of PD */
 export async function readRangeDeletions(records: ClusterRecords): Promise<Map<StoreId, StoreRangeDeletions>> {
   checkArgument('records', records, recordsCheck)
-  const found = await records.read(recordPrefix)
-  return new Map(found.map(({ name, text }) => [Number(name.slice(recordPrefix.length)), decodeRecord(name, text)]))
+  const found = await records.read(rangeDeletionsPrefix)
+  return new Map(
+    found.map(({ name, text }) => [Number(name.slice(rangeDeletionsPrefix.length)), decodeRecord(name, text)]),
+  )
 }
 
 /** Records the range deletions of one store in PD. */
@@ -103,7 +105,7 @@ export class RangeDeletionLog {
     checkArgument('deps', deps, depsCheck)
     checkArgument('store', store, storeCheck)
     const { records, placementDriver } = deps
-    const name = `${recordPrefix}${store.storeId}`
+    const name = `${rangeDeletionsPrefix}${store.storeId}`
     const text = (await records.read(name)).find((record) => record.name === name)?.text
     let previous: StoreRangeDeletions | undefined
     try {

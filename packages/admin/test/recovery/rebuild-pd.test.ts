@@ -3,7 +3,7 @@ import { cp, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { composeTimestamp, physicalMs } from '@stratakv/core'
 import { DataDirectoryInUseError, type StorageNode } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
-import { type PdRebuildOptions, type PdRebuildPlan, rebuildPd, writeSurvey } from '../../src/index.ts'
+import { backUpCluster, type PdRebuildOptions, type PdRebuildPlan, rebuildPd, writeSurvey } from '../../src/index.ts'
 import { pdOf, StoppedNode, splitAt } from '../support/stopped-node.ts'
 
 const hourMs = 3_600_000
@@ -89,6 +89,9 @@ describe('a rebuild of PD', () => {
       expect(record!.text).toBe('kept')
       expect(await pdOf(node).records.replace('setting', record!.revision, 'changed')).toBe(true)
       expect(pdOf(node).etcd.revision).toBeGreaterThan(oldRevision + 1_000_000)
+      await expect(backUpCluster(node, `${stopped.root}/changes`, { since: last.timestamp })).rejects.toMatchObject({
+        reason: 'unrecorded-store',
+      })
     })
   })
 
