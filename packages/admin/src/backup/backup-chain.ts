@@ -1,7 +1,7 @@
 import { FileNotFoundError, type Timestamp } from '@stratakv/core'
 import { resolveReference } from './backup-location.ts'
 import type { BackupStorage } from './backup-storage.ts'
-import { type ChangeLog, type LogSpan, logFileName, pageName, readChangeLog } from './change-log.ts'
+import { type ChangeLog, fullPageFileNames, type LogSpan, logFileName, pageName, readChangeLog } from './change-log.ts'
 import { BackupChainError, BackupCorruptedError, BackupNotFoundError, RestoreTimeError } from './errors.ts'
 import {
   findSourceDifference,
@@ -50,6 +50,26 @@ export async function readLink(fs: BackupStorage, directory: string): Promise<Ch
   return { directory, full, log, latest: log }
 }
 
+/**
+ * Checks that no data file of the directory is missing, without reading them. A log must not be continued otherwise,
+ * because its later checkpoints could not be restored. @throws BackupCorruptedError
+ */
+export async function checkFilesExist(fs: BackupStorage, directory: string, log: ChangeLog): Promise<void> {
+  const check = async (path: string, expected: readonly string[]) => {
+    if (expected.length === 0) return
+    const entries = await fs
+      .list(path)
+      .catch((error) => (error instanceof FileNotFoundError ? [] : Promise.reject(error)))
+    const names = new Set(entries.map(({ name }) => name))
+    const missing = expected.find((name) => !names.has(name))
+    if (missing !== undefined) throw new BackupCorruptedError(`${path}/${missing}`, 0, 'file is missing')
+  }
+  const namesOf = (manifest: Manifest | undefined) => manifest?.files.map(({ name }) => name) ?? []
+  await check(directory, namesOf(await readManifest(fs, directory, manifestFileName)))
+  for (let page = 1; page <= log.fullPageCount; page++) await check(`${directory}/${pageName(page)}`, fullPageFileNames)
+  await check(`${directory}/${pageName(log.fullPageCount + 1)}`, namesOf(log))
+}
+
 async function hasPages(fs: BackupStorage, directory: string): Promise<boolean> {
   try {
     return (await fs.list(directory)).some(({ name }) => name === pageName(1))
@@ -90,6 +110,8 @@ export async function readChain(
     const { property, expected, found } = difference
     throw new BackupChainError(link.directory, `it has ${property} ${found}, but ${directory} has ${expected}`)
   }
+  if (full.ts > links.at(-1)!.latest.ts)
+    throw new BackupChainError(links.at(-1)!.directory, `its parent ${directory} is newer, so it has been replaced`)
   if (ts < full.ts || ts > lastTs) throw new RestoreTimeError(ts, full.ts, lastTs)
   const spans: LogSpan[] = []
   let reached = full.since ?? full.ts

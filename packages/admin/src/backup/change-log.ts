@@ -18,6 +18,10 @@ export const logLockFileName = 'LOCK.log'
 const indexFileName = 'index.json'
 /** Number of files per page. It bounds the size of the head, which is rewritten every few seconds. */
 const filesPerPage = 100
+export const fullPageFileNames = [
+  indexFileName,
+  ...Array.from({ length: filesPerPage }, (_, at) => dataFileName(at + 1)),
+]
 const timestampBytes = 8
 const deleteTag = 0
 const putTag = 1

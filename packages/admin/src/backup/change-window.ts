@@ -11,7 +11,7 @@ export interface ChangeWindow {
 }
 
 /** Memory of a change beyond its key and value: three objects and a map entry. */
-const changeOverheadBytes = 300
+export const changeOverheadBytes = 300
 
 /**
  * Groups changes into windows of about `maxBytes` of memory. A key occurs once in a window, so its writes may run

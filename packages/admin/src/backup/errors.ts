@@ -46,7 +46,7 @@ export class BackupNotFoundError extends StrataError {
   constructor(directory: string, isInterrupted: boolean) {
     super(
       isInterrupted
-        ? `${directory} contains an interrupted backup: run the same \`stratakv backup\` command again to finish it`
+        ? `${directory} contains an interrupted backup: run the same \`stratakv backup\` command again to finish it. If that keeps failing, delete it`
         : `no backup found in ${directory}`,
     )
     this.directory = directory

@@ -1,5 +1,5 @@
 import type { Timestamp } from '@stratakv/core'
-import { type ChainLink, readLink } from './backup-chain.ts'
+import { type ChainLink, checkFilesExist, readLink } from './backup-chain.ts'
 import { referenceTo } from './backup-location.ts'
 import { BackupSafePoint } from './backup-safe-point.ts'
 import { createDurableDirectory } from './backup-storage.ts'
@@ -54,6 +54,7 @@ export async function takeIncrementalBackup(
   const lock = await fs.lock(`${directory}/${logLockFileName}`)
   try {
     const log = await prepareLog(deps, options)
+    await checkFilesExist(fs, directory, log)
     const safePoint = new BackupSafePoint(deps, log.id, options.gcTtlSeconds)
     const check = async (ts: Timestamp) => {
       try {

@@ -8,12 +8,13 @@ import {
   physicalMs,
   sleep,
   type Timestamp,
+  toHex,
 } from '@stratakv/core'
 import { readChain } from './backup-chain.ts'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { type BackupStorage, createDurableDirectory } from './backup-storage.ts'
 import { readChanges } from './change-log.ts'
-import { toWindows } from './change-window.ts'
+import { changeOverheadBytes, toWindows } from './change-window.ts'
 import type { LoggedChange, RestoreCluster } from './cluster.ts'
 import { RestoreMismatchError, RestoreTimeError, TargetNotEmptyError } from './errors.ts'
 import { lockFileName, type Manifest, totalChecksum } from './manifest.ts'
@@ -90,6 +91,7 @@ export async function restoreBackup(deps: RestoreDeps, options: RestoreTaskOptio
  * clock may already have expired on its store.
  */
 const maxClockSkewSeconds = 60
+const maxComparePassBytes = MiB(512)
 
 class RestoreTask {
   readonly #deps: RestoreDeps
@@ -112,9 +114,11 @@ class RestoreTask {
 
   async run(): Promise<void> {
     const { full, spans, ts } = this.#chain
-    const checkpoint = await this.#journal.read()
+    const firstKey = await this.#firstTargetKey()
+    // An operator abandons an interrupted restore by emptying the target.
+    const checkpoint = firstKey && (await this.#journal.read())
     if (checkpoint === undefined) {
-      if (!this.#options.overwrite) await this.#checkEmpty()
+      if (!this.#options.overwrite && firstKey !== undefined) throw new TargetNotEmptyError(firstKey)
       // The journal is created before the first write. A resumed restore finds the journal and skips the check above,
       // because the range may already hold data from the interrupted run.
       await this.#journal.write({ written: emptyBytes })
@@ -125,7 +129,7 @@ class RestoreTask {
         ts,
         replay.to,
         this.#chain.lastTs,
-        'the interrupted restore into this cluster can only end at',
+        'unless you empty the target first, the interrupted restore into it must end in the range',
       )
     try {
       if (replay === undefined) {
@@ -133,6 +137,7 @@ class RestoreTask {
         if (this.#options.compare) await this.#compare()
       }
       if (spans.length > 0) await this.#replay(replay?.done ?? full.since ?? full.ts)
+      if (replay !== undefined && this.#options.compare) await this.#compareFinalState()
     } catch (error) {
       // The cluster lacks data that the journal records as written, so the next restore must start over.
       if (error instanceof RestoreMismatchError) await this.#journal.remove()
@@ -141,10 +146,9 @@ class RestoreTask {
     await this.#journal.remove()
   }
 
-  async #checkEmpty(): Promise<void> {
-    for await (const [pair] of this.#scanTarget()) {
-      if (pair !== undefined) throw new TargetNotEmptyError(pair.key)
-    }
+  async #firstTargetKey(): Promise<Uint8Array | undefined> {
+    for await (const [pair] of this.#scanTarget()) if (pair !== undefined) return pair.key
+    return undefined
   }
 
   /** Writes all pairs of the backup after the key `from`. Earlier pairs have already been restored. */
@@ -218,12 +222,53 @@ class RestoreTask {
     }
   }
 
-  /** @throws RestoreMismatchError */
   async #applyAndCompare(changes: readonly LoggedChange[]): Promise<void> {
+    await this.#deps.cluster.apply(this.#manifest.mode, changes)
+    if (this.#options.compare) await this.#compareChanges(changes)
+  }
+
+  /**
+   * Compares every key of the chain with its last change, or else with the full backup. A resumed replay needs this,
+   * because the target may have been modified since the earlier run compared its part. To bound the memory, the keys are
+   * divided by hash among several passes.
+   */
+  async #compareFinalState(): Promise<void> {
+    const { directory, spans, changeBytes, changeCount } = this.#chain
+    const passCount = Math.max(1, Math.ceil((changeBytes + changeCount * changeOverheadBytes) / maxComparePassBytes))
+    const compare = async (changes: readonly LoggedChange[]) => {
+      this.#options.signal?.throwIfAborted()
+      for (const { batch } of this.#toBatches(changes)) await this.#compareChanges(batch)
+    }
+    for (let pass = 0; pass < passCount; pass++) {
+      const isInPass = ({ key }: { key: Uint8Array }) =>
+        passCount === 1 || this.#deps.checksum.crc32(key) % passCount === pass
+      const latest = new Map<string, LoggedChange>()
+      for (const span of spans) {
+        for await (const changes of readChanges(this.#deps, span)) {
+          // Copies, because a view would keep its whole block in memory.
+          for (const { key, value, ...rest } of changes.filter(isInPass))
+            latest.set(toHex(key), { ...rest, key: Uint8Array.from(key), value: value && Uint8Array.from(value) })
+        }
+      }
+      await compare([...latest.values()])
+      for await (const pairs of readPairs(this.#deps, directory, this.#manifest)) {
+        const unchanged = pairs.filter((pair) => isInPass(pair) && !latest.has(toHex(pair.key)))
+        await compare(
+          unchanged.map(({ key, value, expiresAt = 0 }) => ({
+            key,
+            value,
+            timestamp: 0n,
+            expiresAtUnixSeconds: expiresAt,
+          })),
+        )
+      }
+    }
+  }
+
+  /** @throws RestoreMismatchError */
+  async #compareChanges(changes: readonly LoggedChange[]): Promise<void> {
     const { cluster } = this.#deps
     const { mode } = this.#manifest
-    await cluster.apply(mode, changes)
-    if (!this.#options.compare) return
     const values = await cluster.get(
       mode,
       changes.map(({ key }) => key),

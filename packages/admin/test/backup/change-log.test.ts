@@ -112,11 +112,36 @@ describe('a log of changes', () => {
         () => true,
         (error: unknown) => (error instanceof ClusterGoneError ? false : Promise.reject(error)),
       )
+      target.breaksAfter = Number.POSITIVE_INFINITY
       if (runCount === 1)
         await expect(restore(disk, target, { to: changes[0]!.timestamp })).rejects.toThrow(RestoreTimeError)
     }
     expect(runCount).toBeGreaterThan(2)
     expect(contentOf(target)).toBe(contentOf(source))
+  })
+
+  it('does not trust the journal if the target has changed since the interruption', async () => {
+    const { source, disk, full, changes, append } = await createHistory(40)
+    await append(disk)
+    const interrupted = async (clusterId: bigint) => {
+      const target = new MemoryCluster(clusterId)
+      target.breaksAfter = 9
+      const options = { checkpointIntervalBytes: 1500, maxBatchCount: 2, concurrency: 1 }
+      await expect(restore(disk, target, options)).rejects.toThrow(ClusterGoneError)
+      target.breaksAfter = Number.POSITIVE_INFINITY
+      return target
+    }
+    const emptied = await interrupted(8n)
+    for (const { key } of emptied.pairsAt(emptied.now())) emptied.put(key, undefined)
+    await restore(disk, emptied, { to: changes[0]!.timestamp })
+    expect(contentOf(emptied)).toBe(contentOf(source, changes[0]!.timestamp))
+
+    const damaged = await interrupted(9n)
+    const unchanged = source
+      .pairsAt(full.ts)
+      .find(({ key }) => !changes.some((each) => toHex(each.key) === toHex(key)))!
+    damaged.put(unchanged.key, undefined)
+    await expect(restore(disk, damaged)).rejects.toThrow(RestoreMismatchError)
   })
 
   it('is compared with the cluster after it is replayed', async () => {

@@ -74,6 +74,13 @@ describe('an incremental backup', () => {
     await expect(backUp('moved/second', { since: at('moved/first') })).rejects.toThrow(BackupDirectoryError)
   })
 
+  it('is rejected if its parent has been replaced by a newer backup', async () => {
+    await takeChain()
+    await rm(at('full'), { recursive: true })
+    await backUp('full')
+    await expect(restored(at('first'))).rejects.toThrow('has been replaced')
+  })
+
   it('is rejected if the chain has a gap', async () => {
     await takeChain()
     await rename(at('first'), at('elsewhere'))
@@ -130,6 +137,16 @@ describe('a followed backup', () => {
     expect(await restored(at('log'), { to: new Date(physicalMs(end) + 1) })).toEqual({ key: '2' })
     await second.stop()
     expect(await collectGarbage()).toBeGreaterThanOrEqual(end)
+  })
+
+  it('is not continued if one of its files is missing', async () => {
+    const follower = follow(source, at('live'))
+    await follower.catchUp()
+    await put('key', 'value')
+    await follower.catchUp()
+    await follower.stop()
+    await rm(at('live/log-000001/data-000001.skb'))
+    await expect(follow(source, at('live')).done).rejects.toThrow('file is missing')
   })
 
   it('carries over raw deletions and TTLs', async () => {
