@@ -34,7 +34,9 @@ export function parseTimestampFlag(text: string, flag = '--at'): Timestamp {
   if (/^\d{10,20}$/.test(text)) return BigInt(text)
   // `Date.parse` would also take a short number for a year or a month.
   const unixMs = /^\d*$/.test(text) ? Number.NaN : Date.parse(text)
-  if (!(unixMs >= 0)) {
+  // It would also read February 30 as March 2.
+  const date = /^\d{4}-\d\d-\d\d/.exec(text)?.[0]
+  if (!(unixMs >= 0) || (date !== undefined && !new Date(date).toISOString().startsWith(date))) {
     throw new FlagValueError(flag, text, 'a TSO timestamp or a time such as 2026-11-25T22:28:14Z')
   }
   return composeTimestamp(unixMs, 0)

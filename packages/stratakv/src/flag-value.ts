@@ -48,11 +48,18 @@ export function checkMetricsAddrFlag({ metricsAddr }: { readonly metricsAddr?: s
     throw new FlagValueError('--metrics-addr', metricsAddr, 'no such flag: metrics are not pushed, so scrape /metrics')
 }
 
+/** The argument parser of a flag that takes a comma-separated list, and may be repeated. */
+export function appendToList(value: string, previous: string | undefined): string {
+  return previous ? `${previous},${value}` : value
+}
+
 /** Adds hidden alternative spellings of flags that take a value, such as `{ pd: 'pd-endpoints' }`. */
 export function addFlagAliases(command: Command, flagByAlias: Readonly<Record<string, string>>): Command {
   for (const [alias, flag] of Object.entries(flagByAlias)) {
     const attribute = new Option(`--${flag}`).attributeName()
-    command.addOption(new Option(`--${alias} <value>`).hideHelp().conflicts(attribute))
+    const option = new Option(`--${alias} <value>`).hideHelp().conflicts(attribute)
+    const { parseArg } = command.options.find(({ long }) => long === `--${flag}`)!
+    command.addOption(parseArg === undefined ? option : option.argParser(parseArg))
     command.hook('preAction', () => {
       const value = command.getOptionValue(new Option(`--${alias}`).attributeName())
       if (value !== undefined) command.setOptionValue(attribute, value)

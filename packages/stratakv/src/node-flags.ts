@@ -35,8 +35,17 @@ export function nodeConfig({ modules, defaults = {}, file, flags, translate }: C
     for (const [key, value] of readToml(file, readConfigFile(file), schema)) values.set(key, value)
   translate?.(values)
   for (const [key, value] of Object.entries(flags)) if (value !== undefined) values.set(key, value)
+  const level = tikvLogLevels.get(values.get('log.level'))
+  if (level !== undefined) values.set('log.level', level)
   return schema.check(values)
 }
+
+/** The names that only TiKV has for log levels. */
+const tikvLogLevels = new Map<unknown, string>([
+  ['trace', 'debug'],
+  ['warning', 'warn'],
+  ['critical', 'fatal'],
+])
 
 const stdinFd = 0
 

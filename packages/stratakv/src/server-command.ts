@@ -1,7 +1,7 @@
 import { type Config, type ConfigKeyName, configSchema, type Module } from '@stratakv/server'
 import { Command, Option } from 'commander'
 import { addFaultFlags, type FaultFlags, parseFaultFlags, toFaultArguments } from './fault-flags.ts'
-import { addFlagAliases, checkDataDirFlag, checkMetricsAddrFlag, parseLabelsFlag } from './flag-value.ts'
+import { addFlagAliases, appendToList, checkDataDirFlag, checkMetricsAddrFlag, parseLabelsFlag } from './flag-value.ts'
 import { nodeConfig } from './node-flags.ts'
 import { loadPlugins, PluginError, pluginOption } from './node-modules.ts'
 import { runAndExit, runNode } from './run-node.ts'
@@ -90,6 +90,7 @@ export function serverCommand(): Command {
     .option(
       '--pd-endpoints <host:port,...>',
       'join an existing cluster through these PD endpoints (`stratakv pd`, another node, or upstream PD); also --pd',
+      appendToList,
     )
     .option(
       '--join <host:port,...>',
@@ -101,7 +102,7 @@ export function serverCommand(): Command {
     )
     .option('--advertise-status-addr <host:port>', 'status address advertised to PD (default: --status-addr)')
     .option('--capacity <size>', 'disk space that the store may use, such as 500GiB (default: the whole disk)')
-    .option('--labels <name=value,...>', 'topology labels of the store, such as zone=a,host=b1')
+    .option('--labels <name=value,...>', 'topology labels of the store, such as zone=a,host=b1', appendToList)
     .option('-L, --log-level <level>', 'debug, info, warn, error or fatal (default: info)')
     .option('--log-format <format>', 'text or json (default: text)')
     .option('-f, --log-file <file>', 'write the log to this file (default: standard error)')

@@ -116,6 +116,7 @@ describe('--at', () => {
   it('accepts a TSO timestamp or a time', () => {
     expect(parseTimestampFlag('462345678901234567')).toBe(462345678901234567n)
     expect(parseTimestampFlag('2026-11-25T22:28:14Z')).toBe(BigInt(Date.UTC(2026, 10, 25, 22, 28, 14)) << 18n)
+    expect(() => parseTimestampFlag('2026-02-30T00:00:00Z')).toThrow('a TSO timestamp or a time')
   })
 })
 

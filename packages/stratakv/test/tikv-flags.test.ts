@@ -172,6 +172,7 @@ describe('the command', { tags: ['long'] }, () => {
     await writeFile(file, 'raftdb.max-open-files = 1\n')
     const stdout = 'no effect in StrataKV: raftdb.max-open-files\nconfig check successful\n'
     expect(run('server', '--config-check', `--config=${file}`, '--pd', '')).toMatchObject({ status: 0, stdout })
+    expect(run('server', '--config-check', '--log-level', 'warning')).toMatchObject({ status: 0 })
     await writeFile(file, 'replication.max-replica = 1\n')
     expect(run('pd', '--config-check', `--config=${file}`)).toMatchObject({
       status: 1,
@@ -181,6 +182,7 @@ describe('the command', { tags: ['long'] }, () => {
 
   it.each([
     ['server --memory --pd https://pd:2379', 'TLS (security.cert-path) is off'],
+    ['server --memory --label zone=a --label zone=b', 'with each name once'],
     ['server --memory --pd=', 'pd.endpoints'],
     ['server --pd a:1 --pd-endpoints b:1', 'cannot be used with'],
     ['server --memory --metrics-addr gateway:9091', 'scrape /metrics'],
