@@ -25,7 +25,7 @@ import { tableRows } from '../markdown-table.ts'
  */
 const policy: readonly (readonly [request: RegExp, access: HttpAccess])[] = [
   [/^(GET|HEAD) (\/pd\/api\/v1)?\/debug\/pprof\/cmdline$/, 'admin'],
-  [/^(GET|HEAD) \/(status|metrics|config)$/, 'scrapers'],
+  [/^(GET|HEAD) \/(status|ready|metrics|config)$/, 'scrapers'],
   [/^(GET|HEAD) \/debug\/pprof(\/|$)/, 'scrapers'],
   [/^(GET|HEAD) \/continuous_profiling\//, 'scrapers'],
   [/^POST \/dashboard\/sign-in$/, 'anyone'],

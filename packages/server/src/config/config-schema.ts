@@ -34,7 +34,7 @@ const legacyKeys: ReadonlySet<string> = new Set(['pessimistic-txn.enabled'])
 
 /** Key patterns of the built-in modules, so that an error can name the missing module that a key belongs to. */
 export const moduleKeyPatterns: Readonly<Record<string, RegExp>> = {
-  gc: /^(gc\.(enable|run-interval)|storage\.ttl-check-poll-interval)$/,
+  gc: /^(gc\.(enable|run-interval|blocked-threshold)|storage\.ttl-check-poll-interval)$/,
   cdc: /^cdc\./,
   'resolved-ts': /^(resolved-ts\.|raftstore\.report-min-resolved-ts-interval$)/,
   'status-server': /^dashboard\.loop-stall-threshold$/,

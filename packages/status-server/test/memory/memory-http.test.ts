@@ -30,7 +30,7 @@ it('reports what the components hold, and not their capacities', async () => {
   const before = await measure(served)
   expect(Object.values(before.owners).reduce((sum, bytes) => sum + bytes)).toBe(before.resident_bytes)
   expect(before.owners).toMatchObject({ 'cdc-queues': 0, 'locks-pessimistic': 0, 'grpc-raft_messages': 0 })
-  expect(before.owners['engine-block_cache']).toBeLessThan(MiB(1))
+  // The block cache cannot be checked like this: it belongs to the process, and holds the blocks of earlier tests.
   expect(before.owners['engine-record_cache']).toBeLessThan(MiB(1))
 
   const keys = Array.from({ length: 500 }, (_, index) => `key ${index}`)
