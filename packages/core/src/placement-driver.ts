@@ -83,6 +83,8 @@ export interface StoreStats {
   readonly commitLatencyMs?: number
   /** P99 event loop delay since the last heartbeat, in ms. Omitted if not measured. */
   readonly loopDelayMs?: number
+  /** The longest planned time until the next heartbeat, in ms. Default: 10 s. */
+  readonly heartbeatIntervalMs?: number
   /** The lag of the store's oldest resolved timestamp, in ms. Omitted unless the store considers it stalled. */
   readonly resolvedTsStalledMs?: number
   /** How far the GC safe point is behind its target, in ms. Omitted unless this store runs GC and considers it blocked. */

@@ -88,6 +88,7 @@ export const isStoreStats = is.having<StoreStats>({
   intervalEnd: isFiniteNumber,
   hotReads: is.optional(is.arrayOf(is.having({ regionId: isId }))),
   slowScore: optionalNumber,
+  heartbeatIntervalMs: is.optional(isFiniteNumber),
   resolvedTsStalledMs: is.optional(isFiniteNumber),
   gcBlockedMs: is.optional(isFiniteNumber),
   commitLatencyMs: optionalNumber,

@@ -495,14 +495,11 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return storeStateName(record, this.clock.unixMs(), this.startedAtMs, this.placement.maxStoreDownTimeMs)
   }
 
-  /**
-   * True if the store seems to be running. Unlike the state `Disconnected`, this notices within seconds that a process
-   * has exited.
-   */
+  /** True if the store's heartbeats are on time. Unlike the state `Disconnected`, this depends on their interval. */
   isStoreReachable(id: StoreId): boolean {
     const record = this.storeRecord(id)
     if (record === undefined) return false
-    return isStoreReachable(record, this.clock.unixMs(), this.startedAtMs, this.coordinator.streams.hasStream(id))
+    return isStoreReachable(record, this.clock.unixMs(), this.startedAtMs)
   }
 
   async storeHeartbeat(stats: StoreStats, report?: StoreReport): Promise<RecoveryPlan | undefined> {

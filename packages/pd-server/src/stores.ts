@@ -157,18 +157,17 @@ export function storeStateName(
   return sinceHeartbeatMs > downMs ? 'Down' : sinceHeartbeatMs > disconnectedAfterMs ? 'Disconnected' : 'Up'
 }
 
-/** How long a store may take to reopen its heartbeat stream, for example after a PD leader change. */
-const reconnectMs = 3000
+/** The least delay of a heartbeat that is tolerated, however short the interval is. */
+const minHeartbeatSlackMs = 3000
 
-/** @param hasStream whether the store has an open region heartbeat stream, which closes as soon as its process exits */
-export function isStoreReachable(
-  record: StoreRecord,
-  unixMs: number,
-  startedAtMs: number,
-  hasStream: boolean,
-): boolean {
+/**
+ * True until a store has missed about two heartbeats. Whether it has a region heartbeat stream says nothing, because
+ * PD sees a stream only once the store has reported a region that it leads.
+ */
+export function isStoreReachable(record: StoreRecord, unixMs: number, startedAtMs: number): boolean {
+  const intervalMs = record.stats?.heartbeatIntervalMs ?? disconnectedAfterMs / 2
   const silentMs = unixMs - Math.max(record.lastHeartbeatMs, startedAtMs)
-  return record.meta.state !== 'tombstone' && silentMs <= (hasStream ? disconnectedAfterMs : reconnectMs)
+  return record.meta.state !== 'tombstone' && silentMs <= intervalMs + Math.max(intervalMs, minHeartbeatSlackMs)
 }
 
 /** Default store limit for TiFlash stores, in replicas per minute: twice the default of other stores. */

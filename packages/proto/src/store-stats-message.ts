@@ -9,6 +9,7 @@ import { PeerStat, QueryStats, StoreStats as StoreStatsMessage } from './gen/pdp
 const latencyKeys = [
   ['commitLatencyMs', 'stratakv-propose-wait-us'],
   ['loopDelayMs', 'stratakv-loop-delay-us'],
+  ['heartbeatIntervalMs', 'stratakv-heartbeat-interval-us'],
   ['resolvedTsStalledMs', 'stratakv-resolved-ts-stalled-us'],
   ['gcBlockedMs', 'stratakv-gc-blocked-us'],
 ] as const

@@ -27,7 +27,7 @@ export interface ClusterProblems {
   /** In decimal. */
   readonly cluster_id: string
   readonly problems: readonly ClusterProblem[]
-  /** Stores that have stopped sending heartbeats. Their state may still be `Up` for 20 seconds. */
+  /** Stores that have missed about two heartbeats. With a short heartbeat interval, their state may still be `Up`. */
   readonly unreachable_store_ids: readonly number[]
   /** Number of machines, or other isolated locations, that can hold a replica. */
   readonly location_count: number

@@ -262,6 +262,7 @@ export class StoreHeartbeater {
       receivingSnapshotCount: receiving,
       applyingSnapshotCount: applying,
       startTimestamp: this.#options.startTimestamp,
+      heartbeatIntervalMs: this.#options.heartbeatIntervalMs,
       hotReads: store.takeHotReads(),
       ...health,
       isBusy: this.#isShuttingDown || (health?.isBusy ?? false),

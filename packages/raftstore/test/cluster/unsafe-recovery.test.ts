@@ -24,6 +24,9 @@ const metaOf = (id: StoreId): StoreMeta => ({
   ...{ peerAddress: '', statusAddress: '', gitHash: '', deployPath: '' },
 })
 
+/** PD regards a store as running for this long if it has never had a heartbeat from it. */
+const noticeMs = 21_000
+
 /** A PD for a cluster that has run without one so far. Only the stores passed to `connect` talk to it. */
 class Recovery {
   readonly #cluster: SimulatedCluster
@@ -109,7 +112,7 @@ class Recovery {
   async lose(...failed: StoreId[]): Promise<void> {
     for (const id of failed) await this.#cluster.crashStore(id)
     await this.connect(...this.#cluster.stores.map(({ id }) => id))
-    await this.#cluster.clock.advance(4000)
+    await this.#cluster.clock.advance(noticeMs)
   }
 
   start(failed: StoreId[], isDryRun = false): void {
@@ -239,7 +242,7 @@ describe('unsafe recovery', () => {
     await recovery.disconnect(1)
     scenario.cluster.network.isLost = ({ from, to }) => from.storeId <= 2 !== to.storeId <= 2
     await recovery.connect(3, 4)
-    await scenario.run(4000)
+    await scenario.run(noticeMs)
     expect(await recovery.run([1, 2])).toContain(finished)
     // The failed side gets a higher term and conf_ver than the survivor.
     for (const id of [102, 101, 102, 101]) {
@@ -376,7 +379,7 @@ describe('unsafe recovery', () => {
         }
         await recovery.connect(id)
         await recovery.restartPd()
-        await clock.advance(4000)
+        await clock.advance(noticeMs)
       }
       expect(await recovery.run(failed)).toContain(finished)
       for (const id of newStores) {
