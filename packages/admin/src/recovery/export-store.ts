@@ -163,10 +163,11 @@ async function chooseScope({ apiVersion }: StoppedStore, reader: EngineReader, m
   for (const each of ['txn', 'raw'] as const)
     for (const id of await keyspacesWithData(reader, each)) data.push({ mode: each, keyspaceId: id })
   const otherData = data.filter((it) => it.mode !== mode || it.keyspaceId !== keyspaceId)
-  if (keyspaceId !== undefined) return { scope: [storedKeyspaceRange(mode, keyspaceId)], otherData }
+  if (keyspaceId !== undefined && data.some((it) => it.keyspaceId === keyspaceId))
+    return { scope: [storedKeyspaceRange(mode, keyspaceId)], otherData }
   if (otherData.length < data.length) return { scope: tidbRanges, otherData }
   const found = data.flatMap((it) => (it.keyspaceId === undefined ? [] : [`${it.keyspaceId} (${it.mode})`]))
   throw new RecoveryError(
-    `the store uses API V2: pass --keyspace-id. Keyspaces with data: ${found.join(', ') || 'none'}`,
+    `${keyspaceId === undefined ? 'the store uses API V2: pass --keyspace-id' : `keyspace ${keyspaceId} has no data`}. Keyspaces with data: ${found.join(', ') || 'none'}`,
   )
 }

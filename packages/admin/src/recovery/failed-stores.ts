@@ -76,6 +76,9 @@ export async function removeFailedStores(
       for (; shownCount < output.length - 1; idlePolls = 0) onStage(output[shownCount++]!)
       if (isPending(last)) continue
       if (last.info.startsWith(successText)) return last
+      // A real run replaces a dry run.
+      if (last.info.startsWith('Unsafe recovery finished'))
+        throw new RecoveryFailedError('another request has recovered from the loss of these stores meanwhile')
       throw new RecoveryFailedError([last.info, ...(last.details ?? [])].join('. '))
     }
   }

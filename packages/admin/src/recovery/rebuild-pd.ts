@@ -1,4 +1,5 @@
 import { copyFile } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
 import { maxKeyspaceId } from '@stratakv/api-v2'
 import {
   type ApiVersionName,
@@ -12,7 +13,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { rebuildMetadata, type SurvivingMetadata } from '@stratakv/pd-server'
-import { normalizeDirectoryPath, placementDriverDirectory } from '@stratakv/server/internal'
+import { markerFileName, normalizeDirectoryPath, placementDriverDirectory } from '@stratakv/server/internal'
 import type { LostLogDeps } from '../doctor/lost-log-check.ts'
 import { systemDeps } from '../system-deps.ts'
 import { RecoveryError } from './errors.ts'
@@ -124,6 +125,11 @@ export async function rebuildPd(directory: string, options: PdRebuildOptions): P
   const { fs } = deps
   const path = normalizeDirectoryPath(directory)
   const pdPath = `${path}/${placementDriverDirectory}`
+  for (let parent = resolve(path); parent !== dirname(parent); ) {
+    parent = dirname(parent)
+    if ((await fs.stat(`${parent}/${markerFileName}`)) !== undefined)
+      throw new RecoveryError(`${path} is inside the data directory ${parent}: pass that directory instead`)
+  }
   const hasPdDirectory = (await fs.stat(pdPath)) !== undefined
   const locks = [await lockMachine(fs, path)]
   try {

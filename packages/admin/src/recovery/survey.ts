@@ -3,9 +3,10 @@ import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { deserialize, serialize } from 'node:v8'
 import { crc32 } from 'node:zlib'
-import { keyModeOf, splitKeyspaceKey } from '@stratakv/api-v2'
+import { keyModeOf, keyspaceRange, splitKeyspaceKey } from '@stratakv/api-v2'
 import {
   type ApiVersionName,
+  compareBytes,
   type FileLock,
   FileLockedError,
   type FileSystem,
@@ -13,7 +14,7 @@ import {
   type Region,
   type Timestamp,
 } from '@stratakv/core'
-import { decodeKey, decodeLock, decodeWrite, keyOf, MvccCorruptionError, tsOf } from '@stratakv/mvcc'
+import { decodeKey, decodeLock, decodeWrite, encodeKey, keyOf, MvccCorruptionError, tsOf } from '@stratakv/mvcc'
 import { readSurvivingMetadata, type SurvivingMetadata } from '@stratakv/pd-server'
 import { dataMaxKey, dataMinKey, originKey, type StoreIdentity } from '@stratakv/raftstore'
 import { DataDirectoryInUseError } from '@stratakv/server'
@@ -35,7 +36,7 @@ interface StoreSurvey extends StoreIdentity {
   readonly highestId: number
   /** The physical part of the highest timestamp in the store's data, in Unix ms. */
   readonly highestTimestampMs: number
-  /** The keyspaces that have data. */
+  /** The keyspaces that have data or a region of their own. */
   readonly keyspaceIds: readonly number[]
 }
 
@@ -125,7 +126,7 @@ const firstSpecialTimestamp = 2n ** 63n - 1n
 
 async function surveyStore(store: StoppedStore): Promise<StoreSurvey> {
   const { engine, clusterId, storeId, apiVersion, committedRegions: regions } = store
-  const keyspaceIds = new Set<number>()
+  const keyspaceIds = new Set(apiVersion === 'V2' ? regions.flatMap(keyspaceOfRegion) : [])
   let highest = 0n
   // Before API V2, the default column family has no timestamp that a lock or write record does not have too.
   for (const cf of apiVersion === 'V2' ? (['lock', 'write', 'default'] as const) : (['lock', 'write'] as const)) {
@@ -157,6 +158,15 @@ async function surveyStore(store: StoppedStore): Promise<StoreSurvey> {
   return { clusterId, storeId, apiVersion, regions, highestId, highestTimestampMs, keyspaceIds: [...keyspaceIds] }
 }
 
+/** PD splits regions at the boundaries of every keyspace, so an empty keyspace leaves a region that lies within it. */
+function keyspaceOfRegion({ startKey, endKey }: Region): number[] {
+  // The prefix is the same in the memcomparable encoding.
+  const keyspace = splitKeyspaceKey(startKey)
+  if (keyspace === undefined || endKey.length === 0) return []
+  const { end } = keyspaceRange(keyModeOf(startKey) === 'raw' ? 'raw' : 'txn', keyspace.keyspaceId)
+  return compareBytes(endKey, encodeKey(end)) <= 0 ? [keyspace.keyspaceId] : []
+}
+
 function timestampsOf(cf: 'lock' | 'write', key: Uint8Array, value: Uint8Array): Timestamp[] {
   if (cf === 'write') return [decodeWrite(value).startTs, tsOf(key)]
   const { startTs, forUpdateTs, minCommitTs, rollbackTs } = decodeLock(value)
@@ -168,7 +178,10 @@ const formatVersion = 1
 const headerBytes = 16
 
 /** Only the owner can read the file, because PD's metadata includes the dashboard token. */
-export function writeSurveyFile(path: string, survey: Survey): Promise<void> {
+export async function writeSurveyFile(path: string, survey: Survey): Promise<void> {
+  const existing = await readFile(path).catch(() => undefined)
+  if (existing?.length && existing.toString('latin1', 0, 8) !== magic)
+    throw new RecoveryError(`${path} exists and is not a survey: choose another file`)
   const content = serialize(survey)
   const header = Buffer.alloc(headerBytes, magic)
   header.writeUInt32LE(formatVersion, 8)

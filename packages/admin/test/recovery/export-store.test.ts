@@ -128,6 +128,7 @@ describe('an export of a stopped store', () => {
     })
     await expect(exportAndRestore(stopped)).rejects.toThrow('1 (txn), 0 (raw), 1 (raw)')
     expect((await exportAndRestore(stopped, { keyspaceId: 1 }, config)).pairs).toEqual({ txn: long })
+    await expect(exportAndRestore(stopped, { keyspaceId: 9 }, config)).rejects.toThrow('keyspace 9 has no data')
     const { plan, pairs, ttl } = await exportAndRestore(stopped, { mode: 'raw', keyspaceId: 1 }, config)
     expect(pairs).toEqual({ session: 'new' })
     expect(ttl).toBeGreaterThan(0)

@@ -136,6 +136,17 @@ describe('a rebuild of PD', () => {
     })
   })
 
+  it('does not reuse the id of an empty keyspace', { tags: 'long' }, async () => {
+    const stopped = await StoppedNode.create({ 'storage.api-version': 2 })
+    await stopped.run(async (node) => {
+      await pdOf(node).keyspaces.create({ name: 'empty' })
+      const hasBoundary = (id: number) => node.store.regions.some(({ startKey }) => startKey[3] === id)
+      await expect.poll(() => hasBoundary(1) && hasBoundary(2)).toBe(true)
+    })
+    await losePd(stopped)
+    expect((await rebuild(stopped.dataDir)).addedKeyspaces).toEqual([{ id: 1, name: 'recovered-1' }])
+  })
+
   it('changes nothing unless it can finish, and can follow an interrupted run', { tags: 'long' }, async () => {
     const [stopped, other] = [await StoppedNode.create(), await StoppedNode.create()]
     const { dataDir, root } = stopped
@@ -147,6 +158,8 @@ describe('a rebuild of PD', () => {
     await expect(rebuild(dataDir, { from: [other.dataDir] })).rejects.toThrow('different clusters')
     await expect(rebuild(dataDir, { from: [`${dataDir}/kv`] })).rejects.toThrow('neither a store nor')
     await expect(rebuild(`${root}/new`)).rejects.toThrow('--from')
+    await expect(rebuild(`${dataDir}/kv`, { from: [dataDir] })).rejects.toThrow('is inside the data directory')
+    await expect(writeSurvey(dataDir, `${other.dataDir}/STRATAKV`)).rejects.toThrow('is not a survey')
     await writeSurvey(dataDir, `${root}/survey`)
     await writeFile(`${root}/survey`, (await readFile(`${root}/survey`)).subarray(0, -1))
     await expect(rebuild(dataDir, { from: [`${root}/survey`] })).rejects.toThrow('corrupted')
