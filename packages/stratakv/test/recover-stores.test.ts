@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process'
+import { rm } from 'node:fs/promises'
 import { connect } from '@stratakv/client/grpc'
 import { fetchClusterStatus, PdHttpClient } from '@stratakv/client/pd-http'
 import { BatchRollbackRequest, Mutation, PrewriteRequest } from '@stratakv/proto/kvrpcpb'
@@ -116,13 +117,13 @@ describe(`the runbook "${heading}"`, { tags: 'long' }, () => {
   it('follows the runbook "PD is lost" when two of three joined nodes are lost', async () => {
     const command = await bundleCli()
     const root = await testDirectory()
-    const addresses = await freeAddresses(3)
-    const common = [...quickConfigFlags(root), '--addr', '127.0.0.1:0', '--status-addr', '127.0.0.1:0']
-    const start = (at: number, join: string[]) =>
-      startNode({
-        command,
-        flags: [...common, '-s', `${root}/${at}`, '--pd-addr', addresses[at]!, '--join', `${join}`],
-      })
+    const all = await freeAddresses(6)
+    const addresses = all.slice(0, 3)
+    const common = [...quickConfigFlags(root), '--status-addr', '127.0.0.1:0']
+    const start = (at: number, join: string[]) => {
+      const own = ['-s', `${root}/${at}`, '--pd-addr', all[at]!, '--addr', all[3 + at]!]
+      return startNode({ command, flags: [...common, ...own, '--join', `${join}`] })
+    }
     const [first, ...lost] = await Promise.all([start(0, addresses), start(1, addresses), start(2, addresses)])
     await load(addresses, [first, ...lost])
     const LOST = await storeIdsOf(addresses, lost)
@@ -136,9 +137,16 @@ describe(`the runbook "${heading}"`, { tags: 'long' }, () => {
 
     await first.stop('SIGKILL')
     expect(await cli(command, 'recover', 'pd', '--data-dir', `${root}/0`, '--yes')).toMatchObject({ code: 0 })
-    const survivor = await start(0, [PD])
+    // The empty replacements have the addresses of the lost stores, so only their PD members can start for now.
+    for (const at of [1, 2]) await rm(`${root}/${at}`, { recursive: true })
+    const replacements = Promise.all([start(1, addresses), start(2, addresses)])
+    const survivor = await start(0, addresses)
+    const pd = new PdHttpClient({ endpoints: [PD] })
+    await expect.poll(async () => (await pd.get<{ members: unknown[] }>('/members')).members.length).toBe(3)
     await expect.poll(() => get(survivor, '/ready')).toContain('4 of 4 regions have lost their quorum')
     await new Runbook(command, heading, { isPartial: true }).run('--yes', { PD, LOST })
+    await replacements
+    await waitForReplicas([PD], 3)
     await expectAllKeys([PD])
     const [nextId, nextTimestamp] = await issue([PD])
     expect([nextId > id, nextTimestamp > timestamp]).toEqual([true, true])

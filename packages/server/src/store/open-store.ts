@@ -10,6 +10,7 @@ import {
   type MemoryLockTable,
   type MethodBinding,
   type PlacementDriver,
+  sleep,
   unlimitedAdmission,
   withComponent,
 } from '@stratakv/core'
@@ -40,7 +41,7 @@ import type { Config } from '../config/keys.ts'
 import { pdWorkerOptions, raftStoreOptions } from '../config/raft-options.ts'
 import { loadSplitOptions } from '../config/split-keys.ts'
 import type { DataDirectory } from '../data-directory/data-directory.ts'
-import type { DestroyRange, SafeTsLookup, StoreStatsSource } from '../modules/module.ts'
+import type { DestroyRange, NodeContext, SafeTsLookup, StoreStatsSource } from '../modules/module.ts'
 import { createUnexpectedErrorLogger } from '../node/ports.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
 import { diskShare } from '../parts/disk-share.ts'
@@ -178,7 +179,7 @@ type JoinedStore = Awaited<ReturnType<typeof join>>
 
 /** Determines the store's API version, and registers the store with PD. */
 async function join(
-  { parts, context, modules, rpc }: NodeRuntime,
+  { parts, context, modules, rpc, startupSignal }: NodeRuntime,
   { engine, raftLog, placementDriver, records }: StoreDeps,
 ) {
   const config = context.config.current
@@ -204,17 +205,36 @@ async function join(
     await checkStoreIsStopped({ rpc, placementDriver }, { ...decodeStoreIdent(storeIdentKey, ident), ...description })
   if (records && !migrated) await claimClusterApiVersion(engine, records, apiVersion.name)
   let rangeDeletionLog = undefined as RangeDeletionLog | undefined
-  const identity = await joinCluster(engine, placementDriver, description, apiVersion.name, raftLog, async (store) => {
-    const { startTimestamp } = description
-    if (records)
-      rangeDeletionLog = await RangeDeletionLog.open({ records, placementDriver }, { ...store, startTimestamp })
-  })
-  const { clusterId, storeId } = identity
+  const register = () =>
+    joinCluster(engine, placementDriver, description, apiVersion.name, raftLog, async (store) => {
+      const { startTimestamp } = description
+      if (records)
+        rangeDeletionLog = await RangeDeletionLog.open({ records, placementDriver }, { ...store, startTimestamp })
+    })
+  const { clusterId, storeId } = await (isPdShared ? waitForAddress(register, context, startupSignal) : register())
   // Check again: a migration that began between the first check and the store's registration does not wait for this
   // store.
   if (!migrationDeps.canMigrate) await checkMigration(migrationDeps, apiVersion)
   if (records) await publishClusterApiVersion(records, apiVersion.name)
   return { identity: { clusterId, storeId }, description, apiVersion, workerOptions, rangeDeletionLog }
+}
+
+/**
+ * Retries while another store has this store's address. The node must not exit meanwhile: its PD member may be needed
+ * for the quorum with which the operator removes the other store.
+ */
+async function waitForAddress<T>(register: () => Promise<T>, { clock, logger }: NodeContext, signal: AbortSignal) {
+  for (let attempt = 0; ; attempt++) {
+    try {
+      return await register()
+    } catch (error) {
+      // PD's protocol has no error type for this.
+      if (!String(error).includes('duplicated store address')) throw error
+      if (attempt % 30 === 0) logger.error('waiting until the store address is free', { error: String(error) })
+    }
+    await sleep(clock, 1000)
+    signal.throwIfAborted()
+  }
 }
 
 type Replication = Awaited<ReturnType<typeof openReplication>>
