@@ -40,7 +40,7 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
   )
   const api = webAssembly()
   const memory = new api.Memory({ initial: 2 })
-  trackLinearMemory(memory)
+  const onGrown = trackLinearMemory(memory)
   const lz4 = instantiateLz4(new api.Module(lz4Bytes()), memory)
   const source = lz4.arenaStart.value
   const reference = createReferenceCompressor()
@@ -55,6 +55,7 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
     // The memory is at least doubled, so that it does not grow at every call when inputs grow slowly.
     const memoryBytes = Math.min(Math.max(neededBytes, 2 * view.length), maxMemoryBytes)
     memory.grow(Math.ceil((memoryBytes - view.length) / pageBytes))
+    onGrown()
     view = new Uint8Array(memory.buffer)
     return true
   }

@@ -141,7 +141,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
   const exports = new (webAssembly().Instance)(module).exports as KernelExports
   exports.initialize()
   const { memory, crc32, crc32c, crc64, encodeBytes, decodeBytes, compare } = exports
-  trackLinearMemory(memory)
+  const onGrown = trackLinearMemory(memory)
   const arenaStart = exports.arenaStart.value
   const scratchStart = exports.scratchStart.value
   const scratchBytes = exports.scratchBytes.value
@@ -184,6 +184,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
       const memoryBytes = view().length + Math.ceil(missingBytes / pageBytes) * pageBytes
       if (!(memoryBytes <= maxMemoryBytes)) throw new KernelMemoryError(memoryBytes, maxMemoryBytes)
       memory.grow((memoryBytes - view().length) / pageBytes)
+      onGrown()
     },
     // `crc32` and `crc32c` duplicate the code for short inputs on purpose: in a shared function, V8 would not inline
     // the kernel call.

@@ -1,20 +1,28 @@
 import type { WasmMemory } from './web-assembly.ts'
 
-/** An instance is freed by garbage collection and not by a call, so only a weak reference can tell that it is gone. */
-const memories = new Set<WeakRef<WasmMemory>>()
-let finalizer: FinalizationRegistry<WeakRef<WasmMemory>> | undefined
+let totalBytes = 0
+let finalizer: FinalizationRegistry<{ bytes: number }> | undefined
 
-/** Counts `memory` in {@link linearMemoryBytes} until it is garbage-collected. */
-export function trackLinearMemory(memory: WasmMemory): void {
-  const reference = new WeakRef(memory)
-  memories.add(reference)
-  finalizer ??= new FinalizationRegistry((collected) => memories.delete(collected))
-  finalizer.register(memory, reference)
+/**
+ * Counts `memory` in {@link linearMemoryBytes} until it is garbage-collected, and returns a function to call after it has
+ * grown. A `WeakRef` would keep it alive until the event loop turns, so a loop that creates instances would run out of
+ * address space.
+ */
+export function trackLinearMemory(memory: WasmMemory): () => void {
+  const counted = { bytes: 0 }
+  finalizer ??= new FinalizationRegistry(({ bytes }) => {
+    totalBytes -= bytes
+  })
+  finalizer.register(memory, counted)
+  const update = () => {
+    totalBytes += memory.buffer.byteLength - counted.bytes
+    counted.bytes = memory.buffer.byteLength
+  }
+  update()
+  return update
 }
 
 /** The size of the linear memories of all kernels and compressors of this thread that have not been freed yet. */
 export function linearMemoryBytes(): number {
-  let bytes = 0
-  for (const reference of memories) bytes += reference.deref()?.buffer.byteLength ?? 0
-  return bytes
+  return totalBytes
 }
