@@ -19,7 +19,7 @@ const valueBytes = 1000
 const callerCount = 16
 const rowsPerLoadTxn = 100
 const config = 'memory-usage-limit = "1GiB"\n[storage.block-cache]\ncapacity = "128MiB"\n'
-/** The owners that are derived from the figures of the kernel, V8 and the allocator, and not reported by a component. */
+/** The owners that are derived from the statistics of the kernel, V8 and the allocator, and not reported by a component. */
 const runtimeOwners = ['process-mapped_files', 'js-other', 'js-free', 'allocator-free']
 
 async function run({ report, quick, seed }: BenchContext): Promise<void> {

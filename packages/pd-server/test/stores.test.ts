@@ -38,8 +38,8 @@ describe('store registry', () => {
     stores.recordHeartbeat(stats(1), 1000)
     expect(() => stores.validatePut(moved, undefined, 2000)).toThrow(DuplicateStoreAddressError)
     const later = 2000 + disconnectedAfterMs
-    const stranger = storeMeta(9, { address: 'store1:20160' })
-    expect(() => stores.validatePut(stranger, undefined, later)).toThrow(DuplicateStoreAddressError)
+    const duplicate = storeMeta(9, { address: 'store1:20160' })
+    expect(() => stores.validatePut(duplicate, undefined, later)).toThrow(DuplicateStoreAddressError)
     stores.put(stores.validatePut(moved, undefined, later))
     stores.recordHeartbeat(stats(2), later)
     for (const address of ['store1:20160', 'store2:20160'])

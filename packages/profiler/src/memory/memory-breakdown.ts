@@ -57,7 +57,7 @@ export function memoryBreakdown(process: ProcessMemory, usages: readonly MemoryU
     remainingBytes -= rounded
   }
   for (const { owner, space, bytes } of usages) add(owner, space === 'js' ? bytes * jsScale : bytes)
-  // V8 and the allocator also count pages that are not resident, so their figures are limited to what is left.
+  // V8 and the allocator also count pages that are not resident, so their totals are limited to what is left.
   if (mappedFileBytes !== undefined) add('process-mapped_files', Math.min(mappedFileBytes, remainingBytes))
   add('js-other', Math.min(jsBytes - sum(js, 'bytes'), remainingBytes))
   add('js-free', Math.min(heapResidentBytes - heapUsedBytes, remainingBytes))
