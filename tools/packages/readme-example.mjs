@@ -1,0 +1,26 @@
+// The install line and the first example of a package's README: what a new user copies into an empty project.
+import { readFileSync } from 'node:fs'
+
+/**
+ * @typedef {object} ReadmeExample
+ * @property {string[]} install the arguments of `npm install`: package names, possibly with a version
+ * @property {string} code the first example
+ * @property {'js' | 'sh'} language `js`: save the code as an `.mjs` file and run it with Node. `sh`: run it with `sh -e`
+ */
+
+/**
+ * Reads a README. Its first code block must be a `sh` block with a single `npm install` line. The next block is the first example.
+ *
+ * @param {string} path
+ * @returns {ReadmeExample}
+ * @throws if the README does not start like that
+ */
+export function readmeExample(path) {
+  const [first, second] = readFileSync(path, 'utf8').matchAll(/^```(.*)\n([\s\S]*?)^```$/gm)
+  const install = first?.[1] === 'sh' ? /^npm install((?: [^\s#-]\S*)+)(?: +#.*)?\n$/.exec(first[2]) : null
+  if (install === null)
+    throw new Error(`${path}: the first code block must be a sh block with one line, "npm install PACKAGE..."`)
+  const language = { js: 'js', ts: 'js', sh: 'sh' }[second?.[1]]
+  if (language === undefined) throw new Error(`${path}: a js, ts or sh example must follow the install line`)
+  return { install: install[1].trim().split(' '), code: second[2], language }
+}
