@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { connect } from '@stratakv/client/grpc'
 import type { Bench, BenchContext } from '../bench.ts'
@@ -14,6 +15,11 @@ const keyCount = 100
 const callerCounts = [1, 32]
 /** For a single caller, each request counts as 1 ms for the node's timers. The node learns of that time in steps. */
 const requestsPerTick = 5
+/**
+ * For a second after a read has waited for the engine, a node applies each write separately (see `ApplyScheduler`). A read
+ * of the setup may cause that, and a fast machine would start counting before that second has passed.
+ */
+const idleBeforeCountingMs = 1200
 
 /**
  * Limits per request, which CI enforces. They apply to a single caller, whose requests also drive the node's timers, so
@@ -53,6 +59,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
         for (const callerCount of callerCounts) {
           // The first round warms up connections, caches and the JIT.
           await drive(request, callerCount, requestCount)
+          if (callerCount === 1) await sleep(idleBeforeCountingMs)
           node.send('begin')
           await nextMessage(node)
           const paced: Request = (index) => {
@@ -73,7 +80,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
           for (const [unit, value] of measured) {
             report.measure({ case: `${name}/${callerCount}/${unit}`, impl: 'stratakv', value, unit, better: 'lower' })
             const budget = callerCount === 1 && unit !== 'files' ? budgets[name]![unit] : Number.POSITIVE_INFINITY
-            if (value > budget) exceeded.push(`${name} takes ${Math.round(value)} ${unit}, but its budget is ${budget}`)
+            if (value > budget) exceeded.push(`${name} takes ${value.toFixed(1)} ${unit}, but its budget is ${budget}`)
           }
           if (process.env.STRATA_BENCH_PROFILE === undefined) continue
           report.note(`Function calls per request in ${name}/${callerCount}, by source file:`)
