@@ -13,6 +13,7 @@ import { killSuites } from './kill-loop.ts'
 import { leaderKillSuites } from './leader-kills.ts'
 import { machineKillSuites } from './machine-kills.ts'
 import { onlineMigrationSuites } from './online-migration.ts'
+import { opendalSuite } from './opendal-suite.ts'
 import { pessimisticClusterSuites } from './pessimistic-cluster-suites.ts'
 import { plannedRestartSuites } from './planned-restarts.ts'
 import { raftEngineSuites } from './raft-engine/suite.ts'
@@ -26,6 +27,7 @@ import { ycsbSuites } from './ycsb.ts'
 const suites: readonly Suite[] = [
   ...clientSuites,
   ...apiVersionSuites,
+  opendalSuite,
   ...pessimisticClusterSuites,
   ...staleReadSuites,
   ...ycsbSuites,

@@ -4,6 +4,7 @@ mod bank;
 mod check;
 mod dead_clients;
 mod journal;
+mod opendal_objects;
 mod pessimistic;
 mod raw_api;
 mod raw_keys;
@@ -21,6 +22,7 @@ const USAGE: &str =
     "usage: strata-rust-suite COMMAND --pd HOST:PORT [--keyspace NAME] [--mode raw|txn] [--journal FILE]
   raw            every method of the raw API
   txn            optimistic transactions, what dead clients leave behind, a bank
+  opendal        objects through the TiKV service of Apache OpenDAL
   journal-write  write until SIGTERM, and keep a journal of what was acknowledged";
 
 /// Client configuration with a message size limit that fits the largest test values, and a timeout that suits a busy
@@ -72,6 +74,7 @@ async fn main() -> ExitCode {
     match arguments.command.as_str() {
         "raw" => raw_api::run(&arguments.pd, arguments.keyspace.as_deref()).await,
         "txn" => txn_api::run(&arguments.pd, arguments.keyspace.as_deref()).await,
+        "opendal" => opendal_objects::run(&arguments.pd).await,
         "journal-write" => match journal::write(&arguments.pd, &arguments.mode, &arguments.journal).await {
             Ok(()) => ExitCode::SUCCESS,
             Err(reason) => {
