@@ -160,6 +160,7 @@ export {
   builtInGcCaller,
   externalGcMarkerKey,
   rangeDeletionsPrefix,
+  removedStoresPrefix,
   storeLabelCheck,
   storeMetaCheck,
 } from './placement-driver.ts'

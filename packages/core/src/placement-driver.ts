@@ -160,6 +160,8 @@ export const builtInGcCaller = 'stratakv-gc'
 export const externalGcMarkerKey = '/stratakv/gc/external'
 /** Prefix of the cluster records in which the stores log their range deletions. The store's ID follows it. */
 export const rangeDeletionsPrefix = '/stratakv/range-deletions/'
+/** Prefix of the cluster records in which PD notes when it removed a store. The store's ID follows it. */
+export const removedStoresPrefix = '/stratakv/removed-stores/'
 
 /** A request by a service, e.g. a backup, to retain all versions needed by reads at `safePoint` or later. */
 export interface ServiceSafePoint {

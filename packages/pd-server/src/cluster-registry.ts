@@ -1,4 +1,13 @@
-import type { BootstrapOutcome, Clock, Region, StoreId, StoreLabel, StoreMeta } from '@stratakv/core'
+import {
+  type BootstrapOutcome,
+  type Clock,
+  type Region,
+  removedStoresPrefix,
+  type StoreId,
+  type StoreLabel,
+  type StoreMeta,
+  type Timestamp,
+} from '@stratakv/core'
 import { labelValue, type PdConfig, StoreNotFoundError } from '@stratakv/pd-scheduler'
 import { countLocations, isLabelKey, isLabelValue, type RegionsInfo } from '@stratakv/pd-scheduler/internal'
 import { checkBootstrap } from './cluster.ts'
@@ -10,6 +19,7 @@ import {
   StoreDestroyedError,
   StoreTombstoneError,
 } from './errors.ts'
+import type { EtcdKv } from './etcd-kv.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
 import {
   decodeStore,
@@ -35,6 +45,8 @@ export interface ClusterRegistryDeps {
   readonly metadata: Metadata
   readonly values: PersistedValues
   readonly clock: Clock
+  readonly etcd: EtcdKv
+  readonly timestamp: () => Promise<Timestamp>
   /** The region cache. Bootstrap adds the first region to it, and store removal reads peer counts from it. */
   readonly regions: RegionsInfo
   /** Returns the current PD config. */
@@ -211,8 +223,18 @@ export class ClusterRegistry {
       .filter((meta) => meta.state === 'offline' && this.#deps.regions.storeLoad(meta.id).regionCount === 0)
   }
 
+  /** Tombstones without a removal record. A crash, a full etcd or an older version of PD leaves them. */
+  unrecordedTombstones(): StoreMeta[] {
+    return this.stores
+      .all({ includeTombstones: true })
+      .map(({ meta }) => meta)
+      .filter(({ id, state }) => state === 'tombstone' && this.#deps.etcd.get(removalKey(id)) === undefined)
+  }
+
   async tombstoneEmptyStores(): Promise<void> {
     for (const meta of this.emptyOfflineStores()) await this.#saveStore({ ...meta, state: 'tombstone' })
+    // The next store heartbeat tries again.
+    await this.#recordRemovals().catch(() => {})
   }
 
   /** Makes stores tombstones although they still have peers. The stores need not be registered. */
@@ -242,6 +264,7 @@ export class ClusterRegistry {
       .all({ includeTombstones: true })
       .filter(({ meta, isFailed }) => meta.state === 'tombstone' && !isFailed)
     if (tombstones.length === 0) return
+    await this.#recordRemovals()
     await this.#deps.metadata.commit(
       tombstones.flatMap(({ meta }) => [
         { key: metadataKeys.store(meta.id), value: undefined },
@@ -264,10 +287,26 @@ export class ClusterRegistry {
     throw new InvalidStoreError(id, `key matching the label was not found in the PD, store label key: ${unknown.key}`)
   }
 
+  /**
+   * Writes the record that outlives a tombstone. From it, a backup learns until when the store may have deleted ranges,
+   * and whether it logged them. `packages/admin/FORMAT.md` describes it.
+   */
+  async #recordRemovals(): Promise<void> {
+    for (const { id, startTimestamp } of this.unrecordedTombstones()) {
+      const value = encodeJson({ startTimestamp, removedTs: `${await this.#deps.timestamp()}` })
+      const success = [{ kind: 'put', key: removalKey(id), value }] as const
+      await this.#deps.etcd.transactInQueue({ comparisons: [], success, failure: [] })
+    }
+  }
+
   async #saveStore(meta: StoreMeta): Promise<void> {
     await this.#deps.metadata.commit([{ key: metadataKeys.store(meta.id), value: encodeStore(meta) }])
     this.stores.put(meta)
   }
+}
+
+function removalKey(id: StoreId): Uint8Array {
+  return encodeText(`${removedStoresPrefix}${id}`)
 }
 
 function getStoreSettings({ weights, limits, isDestroyed }: StoreRecord): StoreSettings {

@@ -236,6 +236,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       metadata,
       values,
       clock,
+      etcd: this.etcd,
+      timestamp: () => this.#tso.allocate(1),
       regions: this.#regions,
       pdConfig: () => this.placement,
     })
@@ -526,7 +528,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.#cluster.liveStore(report.storeId)
     this.#cluster.stores.recordHeartbeat(report, this.clock.unixMs())
     // Check all offline stores on any store's heartbeat, because a dead store sends no heartbeats itself.
-    if (this.#cluster.emptyOfflineStores().length > 0)
+    if (this.#cluster.emptyOfflineStores().length + this.#cluster.unrecordedTombstones().length > 0)
       await this.#runSerialized(() => this.#cluster.tombstoneEmptyStores())
   }
 

@@ -62,6 +62,8 @@ export interface ExecuteOptions {
   readonly isHighPriority?: boolean
   /** Passed to `WriteAdmission.admit`. Default: `''`. */
   readonly requestSource?: string | undefined
+  /** Called when a write ends after its caller has received a response, with its error if it failed. Must not throw. */
+  readonly onLateOutcome?: ((error?: unknown) => void) | undefined
 }
 
 /** Options for writing precomputed changes without a command. */

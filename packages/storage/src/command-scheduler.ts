@@ -515,6 +515,7 @@ export class CommandScheduler {
       this.#endRemoval(task, 'finish')
       this.#countStage(task.job, 'write_finish')
       this.#writtenBytes += chargedBytes
+      if (task.hasResponded) task.options.onLateOutcome?.()
       this.#completeRound(task, result)
     }
     const onError = (thrown: unknown) => {
@@ -528,6 +529,7 @@ export class CommandScheduler {
       this.#endRemoval(task, error instanceof RegionError ? 'undo' : 'finish')
       // After a store failure, the write may be committed but invisible to reads, so its memory locks must stay.
       if (error instanceof WriteOutcomeUnknownError && error.reason === 'failure') this.#keepGuards(task)
+      if (task.hasResponded) task.options.onLateOutcome?.(error)
       this.#fail(task, error)
     }
     let written: MaybePromise<void>

@@ -88,7 +88,9 @@ export {
   RangeDeletionLog,
   type RangeDeletionLogDeps,
   RangeDeletionRecordError,
+  type RemovedStore,
   readRangeDeletions,
+  readRemovedStores,
   type StartingStore,
   type StoreRangeDeletions,
 } from './range-deletion-log.ts'

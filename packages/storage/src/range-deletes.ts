@@ -55,7 +55,8 @@ export class RangeDeletes {
       },
     }
     const options = executeOptions(context, clock)
-    const execute = async () => void (await scheduler.execute(command, options))
+    const execute = async (onLateOutcome?: () => void) =>
+      void (await scheduler.execute(command, { ...options, onLateOutcome }))
     const deletesNothing = notifyOnly || (endKey.length > 0 && compareBytes(startKey, endKey) >= 0)
     await (deletesNothing ? execute() : this.#record(startKey, endKey, execute))
   }
@@ -74,7 +75,11 @@ export class RangeDeletes {
     })
   }
 
-  #record(start: Uint8Array, end: Uint8Array, deleteRange: () => Promise<void>): Promise<void> {
+  #record(
+    start: Uint8Array,
+    end: Uint8Array,
+    deleteRange: (onLateOutcome?: () => void) => Promise<void>,
+  ): Promise<void> {
     return this.#deps.rangeDeletionLog?.record({ start, end }, deleteRange) ?? deleteRange()
   }
 }

@@ -1,19 +1,23 @@
 import {
+  type Clock,
   type ClusterRecords,
   checkArgument,
   compareBytes,
-  composeTimestamp,
   fromHex,
   is,
   type KeyRange,
+  maxTimestamp,
   type PlacementDriver,
   RegionError,
   rangeDeletionsPrefix,
+  removedStoresPrefix,
   ServerIsBusyError,
   type StoreId,
   StrataError,
+  type Timer,
   type Timestamp,
   toHex,
+  WriteOutcomeUnknownError,
 } from '@stratakv/core'
 import { InvalidRequestRangeError } from './errors.ts'
 
@@ -27,12 +31,12 @@ const recordFormat = 1
 const maxDeletionCount = 64
 /** Longer keys are truncated, in the direction that widens the range. */
 const maxKeyBytes = 128
-/** A deletion whose outcome is never recorded, because its store crashes, is assumed to end within two minutes. */
-const maxDuration = composeTimestamp(120_000, 0)
+/** Time between the attempts to record the end of a deletion while PD is unavailable. */
+const retryIntervalMs = 1000
 
 /** Keys in this range of user keys, which include their keyspace prefix, may have been deleted. */
 export interface RangeDeletion extends KeyRange {
-  /** The deletion took effect before this timestamp. It is in the future while the outcome is unknown. */
+  /** The deletion took effect before this timestamp. It is `maxTimestamp` while the deletion may still take effect. */
   readonly beforeTs: Timestamp
 }
 
@@ -45,6 +49,14 @@ export interface StoreRangeDeletions {
   readonly deletions: readonly RangeDeletion[]
 }
 
+/** What PD keeps of a store that it has removed. */
+export interface RemovedStore {
+  /** The last `StoreMeta.startTimestamp` that the store registered. */
+  readonly startTimestamp: number
+  /** The store had no replicas at this timestamp, so all its deletions took effect before it. */
+  readonly removedTs: Timestamp
+}
+
 /** A store's record of range deletions is corrupt, or was written by a newer version. */
 export class RangeDeletionRecordError extends StrataError {
   readonly code = 'STORAGE_RANGE_DELETION_RECORD'
@@ -54,6 +66,7 @@ export class RangeDeletionRecordError extends StrataError {
 }
 
 export interface RangeDeletionLogDeps {
+  readonly clock: Clock
   readonly records: ClusterRecords
   readonly placementDriver: Pick<PlacementDriver, 'timestamps' | 'gcSafePoint' | 'isBootstrapped' | 'store'>
 }
@@ -68,7 +81,11 @@ export interface StartingStore {
 }
 
 const recordsCheck = is.implementing('ClusterRecords', 'read', 'replace')
-const depsCheck = is.having<RangeDeletionLogDeps>({ records: recordsCheck, placementDriver: is.placementDriver })
+const depsCheck = is.having<RangeDeletionLogDeps>({
+  clock: is.clock,
+  records: recordsCheck,
+  placementDriver: is.placementDriver,
+})
 const storeCheck = is.object<StartingStore>({ storeId: is.unsigned, startTimestamp: is.unsigned, isEmpty: is.boolean })
 
 /** Reads the range deletions of all stores that record them. @throws RangeDeletionRecordError, or an error of PD */
@@ -80,11 +97,25 @@ export async function readRangeDeletions(records: ClusterRecords): Promise<Map<S
   )
 }
 
+/** Reads the stores that PD has removed, also if their tombstones are gone. @throws RangeDeletionRecordError, or an error of PD */
+export async function readRemovedStores(records: ClusterRecords): Promise<Map<StoreId, RemovedStore>> {
+  checkArgument('records', records, recordsCheck)
+  const found = await records.read(removedStoresPrefix)
+  return new Map(
+    found.map(({ name, text }) => [Number(name.slice(removedStoresPrefix.length)), decodeRemoval(name, text)]),
+  )
+}
+
 /** Records the range deletions of one store in PD. */
 export class RangeDeletionLog {
   readonly #deps: RangeDeletionLogDeps
   readonly #name: string
+  /** The deletions without an end time. */
   readonly #running = new Set<RangeDeletion>()
+  /** Those of `#running` that have ended, and wait for a timestamp. */
+  readonly #ended = new Set<RangeDeletion>()
+  #retry: Timer | undefined
+  #isClosed = false
   #record: StoreRangeDeletions
   #lastSave: Promise<unknown> = Promise.resolve()
   /** The save that has not started yet. It includes all changes so far, so callers share it. */
@@ -99,6 +130,10 @@ export class RangeDeletionLog {
   /**
    * Call this before the store registers. PD then still has the start time of the store's previous process, which shows
    * whether that was a version without this log.
+   *
+   * This ends the deletions that the previous process left open. Their Raft entries may be uncommitted, but their
+   * position in the log is fixed and the term of their leader is over. Before another leader serves a read, it commits
+   * or overwrites them. So no read from now on can precede them.
    * @throws an error of PD
    */
   static async open(deps: RangeDeletionLogDeps, store: StartingStore): Promise<RangeDeletionLog> {
@@ -118,30 +153,52 @@ export class RangeDeletionLog {
       previous === undefined
         ? meta === undefined && store.isEmpty
         : previous.startTimestamp >= (meta?.startTimestamp ?? 0)
+    const deletions = previous?.deletions ?? []
+    const now = isComplete && deletions.length === 0 ? 0n : await placementDriver.timestamps(1)
     const log = new RangeDeletionLog(deps, name, {
       startTimestamp: Math.max(store.startTimestamp, previous?.startTimestamp ?? 0),
-      sinceTs: isComplete ? (previous?.sinceTs ?? 0n) : await placementDriver.timestamps(1),
-      deletions: previous?.deletions ?? [],
+      sinceTs: isComplete ? (previous?.sinceTs ?? 0n) : now,
+      deletions: deletions.map((each) => (each.beforeTs > now ? { ...each, beforeTs: now } : each)),
     })
     await log.#save()
     return log
   }
 
   /**
-   * Durably records that `range` is being deleted, runs `deleteRange`, and records when it ended.
+   * Durably records that `range` is being deleted, runs `deleteRange`, and records when it ended. The deletion stays open
+   * for as long as it may take effect: after a missed deadline until the write ends, and after a failure of the store
+   * until the store restarts or is removed.
    * @param range user keys; an empty end is unbounded
+   * @param deleteRange must pass its argument on as `ExecuteOptions.onLateOutcome`
    * @throws ServerIsBusyError if PD is unavailable, in which case nothing is deleted; or the error of `deleteRange`
    */
-  async record(range: KeyRange, deleteRange: () => Promise<void>): Promise<void> {
-    const deletion = await this.#begin(range)
+  async record(
+    range: KeyRange,
+    deleteRange: (onLateOutcome: (error?: unknown) => void) => Promise<void>,
+  ): Promise<void> {
+    const deletion = { ...truncate(range), beforeTs: maxTimestamp }
+    this.#running.add(deletion)
     try {
-      await deleteRange()
+      await this.#save()
+    } catch (cause) {
+      this.#running.delete(deletion)
+      // PD may have stored it nevertheless.
+      this.#scheduleRetry()
+      throw new ServerIsBusyError(`failed to record the range deletion in PD: ${String(cause)}`)
+    }
+    try {
+      await deleteRange((error) => void this.#end(deletion, error))
     } catch (error) {
-      const isRejected = error instanceof RegionError || error instanceof InvalidRequestRangeError
-      await this.#end(deletion, isRejected ? undefined : deletion.beforeTs)
+      await this.#end(deletion, error)
       throw error
     }
-    await this.#end(deletion, await this.#deps.placementDriver.timestamps(1).catch(() => deletion.beforeTs))
+    await this.#end(deletion, undefined)
+  }
+
+  /** Stops retrying. The next `open` ends the deletions that are still open in PD. */
+  close(): void {
+    this.#isClosed = true
+    this.#retry?.cancel()
   }
 
   /**
@@ -154,30 +211,41 @@ export class RangeDeletionLog {
     await this.#save()
   }
 
-  async #begin(range: KeyRange): Promise<RangeDeletion> {
-    let deletion: RangeDeletion | undefined
+  async #end(deletion: RangeDeletion, error: unknown): Promise<void> {
+    if (error instanceof WriteOutcomeUnknownError && error.reason !== 'replica-gone') return
+    if (error instanceof RegionError || error instanceof InvalidRequestRangeError) this.#running.delete(deletion)
+    else this.#ended.add(deletion)
+    await this.#saveEnded()
+  }
+
+  /** Never rejects. After a failure, the deletions stay open in PD until a retry succeeds. */
+  async #saveEnded(): Promise<void> {
+    const { placementDriver } = this.#deps
     try {
-      deletion = { ...truncate(range), beforeTs: (await this.#deps.placementDriver.timestamps(1)) + maxDuration }
-      this.#running.add(deletion)
+      const ended = [...this.#ended]
+      const beforeTs = await placementDriver.timestamps(1)
+      // No backup can start from below the GC safe point, so older deletions no longer matter.
+      const safePoint = this.#record.deletions.length >= maxDeletionCount ? await placementDriver.gcSafePoint() : 0n
+      // The store's next process may own the record by now.
+      if (this.#isClosed) return
+      const deletions = this.#record.deletions.filter((each) => each.beforeTs > safePoint)
+      for (const deletion of ended) {
+        if (this.#ended.delete(deletion)) deletions.push({ ...deletion, beforeTs })
+        this.#running.delete(deletion)
+      }
+      this.#record = { ...this.#record, deletions: mergeNeighbors(deletions) }
       await this.#save()
-      return deletion
-    } catch (cause) {
-      if (deletion !== undefined) this.#running.delete(deletion)
-      throw new ServerIsBusyError(`failed to record the range deletion in PD: ${String(cause)}`)
+    } catch {
+      this.#scheduleRetry()
     }
   }
 
-  /** @param beforeTs `undefined` if nothing was deleted */
-  async #end(deletion: RangeDeletion, beforeTs: Timestamp | undefined): Promise<void> {
-    const isFull = this.#record.deletions.length >= maxDeletionCount
-    // No backup can start from below the GC safe point, so older deletions no longer matter.
-    const safePoint = isFull ? await this.#deps.placementDriver.gcSafePoint().catch(() => 0n) : 0n
-    const deletions = this.#record.deletions.filter((each) => each.beforeTs > safePoint)
-    if (beforeTs !== undefined) deletions.push({ ...deletion, beforeTs })
-    this.#record = { ...this.#record, deletions: mergeNeighbors(deletions) }
-    this.#running.delete(deletion)
-    // If this fails, PD keeps the entry of `#begin` until the next save.
-    await this.#save().catch(() => {})
+  #scheduleRetry(): void {
+    if (this.#isClosed) return
+    this.#retry ??= this.#deps.clock.after(retryIntervalMs, () => {
+      this.#retry = undefined
+      void this.#saveEnded()
+    })
   }
 
   #save(): Promise<void> {
@@ -249,6 +317,16 @@ function decodeRecord(name: string, text: string): StoreRangeDeletions {
         beforeTs: BigInt(beforeTs),
       })),
     }
+  } catch (cause) {
+    throw new RangeDeletionRecordError(name, { cause })
+  }
+}
+
+function decodeRemoval(name: string, text: string): RemovedStore {
+  try {
+    const { startTimestamp, removedTs } = JSON.parse(text)
+    if (!Number.isFinite(startTimestamp)) throw new TypeError('unknown format')
+    return { startTimestamp, removedTs: BigInt(removedTs) }
   } catch (cause) {
     throw new RangeDeletionRecordError(name, { cause })
   }

@@ -290,7 +290,8 @@ export class RawStore {
     }
     const contextWithEpoch = { ...context.kv, epoch: context.kv.epoch ?? region.epoch }
     const changes = [{ type: 'delete-range', cf, start: encodedStart, end: encodedEnd }] as const
-    const write = () => scheduler.write('raw_delete_range', contextWithEpoch, changes, { ...options, firstKey: start })
+    const write = (onLateOutcome?: () => void) =>
+      scheduler.write('raw_delete_range', contextWithEpoch, changes, { ...options, firstKey: start, onLateOutcome })
     // Raw keys without versions have neither snapshots nor a change feed that the deletion could invalidate.
     const log = apiVersion.rawVersions && this.#deps.rangeDeletionLog
     await (log?.record({ start, end }, write) ?? write())

@@ -1,12 +1,26 @@
-import { compareBytes, composeTimestamp, NotLeaderError, ServerIsBusyError, type StoreMeta } from '@stratakv/core'
+import {
+  compareBytes,
+  composeTimestamp,
+  maxTimestamp,
+  NotLeaderError,
+  ServerIsBusyError,
+  type StoreMeta,
+  WriteOutcomeUnknownError,
+} from '@stratakv/core'
 import { createMemoryClusterRecords } from '@stratakv/memory'
+import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { RangeDeletionLog, readRangeDeletions } from '../src/index.ts'
 
 const range = { start: Uint8Array.of(1), end: Uint8Array.of(2) }
 
 function createPd() {
-  const records = createMemoryClusterRecords()
+  const clock = simulatedClock()
+  const stored = createMemoryClusterRecords()
+  const records = {
+    read: (prefix: string) => (pd.isDown ? Promise.reject(new Error('down')) : stored.read(prefix)),
+    replace: stored.replace.bind(stored),
+  }
   const pd = { ts: composeTimestamp(1000, 0), isDown: false, meta: undefined as StoreMeta | undefined }
   const placementDriver = {
     timestamps: async () => (pd.isDown ? Promise.reject(new Error('down')) : ++pd.ts),
@@ -19,25 +33,61 @@ function createPd() {
     pd.meta = { startTimestamp } as StoreMeta
   }
   return Object.assign(pd, {
+    clock,
     register,
     async start(startTimestamp: number, isEmpty = false) {
-      const log = await RangeDeletionLog.open({ records, placementDriver }, { storeId: 7, startTimestamp, isEmpty })
+      const log = await RangeDeletionLog.open(
+        { clock, records, placementDriver },
+        { storeId: 7, startTimestamp, isEmpty },
+      )
       register(startTimestamp)
       return log
     },
-    read: async () => (await readRangeDeletions(records)).get(7)!,
+    read: async () => (await readRangeDeletions(stored)).get(7)!,
   })
 }
 
 describe('the range deletion log', () => {
-  it('records a deletion before it runs, and keeps it if the store crashes meanwhile', async () => {
+  it('records a deletion before it runs, and keeps it open until a store that crashed meanwhile has restarted', async () => {
     const pd = createPd()
     const log = await pd.start(1, true)
     await new Promise<void>((onRunning) => void log.record(range, () => new Promise(() => onRunning())))
+    expect((await pd.read()).deletions).toEqual([{ ...range, beforeTs: maxTimestamp }])
+    pd.ts += composeTimestamp(3_600_000, 0)
     await pd.start(2)
-    const { deletions, sinceTs } = await pd.read()
-    expect([deletions, sinceTs]).toMatchObject([[range], 0n])
-    expect(deletions[0]!.beforeTs).toBeGreaterThan(pd.ts + composeTimestamp(60_000, 0))
+    expect(await pd.read()).toMatchObject({ deletions: [{ ...range, beforeTs: pd.ts }], sinceTs: 0n })
+  })
+
+  it.each([
+    ['commits', undefined, 'ended'],
+    ['is decided by other replicas', new WriteOutcomeUnknownError(1, 'replica-gone'), 'ended'],
+    ['is cut off by a failure of the store', new WriteOutcomeUnknownError(1, 'failure'), 'open'],
+  ])('keeps a deletion open after its deadline, until it %s', async (_, outcome, state) => {
+    const pd = createPd()
+    const log = await pd.start(1, true)
+    let settle = (_?: unknown) => {}
+    const late = log.record(range, (onLateOutcome) => {
+      settle = onLateOutcome
+      return Promise.reject(new WriteOutcomeUnknownError(1, 'deadline'))
+    })
+    await expect(late).rejects.toThrow(WriteOutcomeUnknownError)
+    expect((await pd.read()).deletions).toEqual([{ ...range, beforeTs: maxTimestamp }])
+    settle(outcome)
+    await pd.clock.advance(1)
+    expect((await pd.read()).deletions).toEqual([{ ...range, beforeTs: state === 'open' ? maxTimestamp : pd.ts }])
+  })
+
+  it('ends a deletion when PD is available again', async () => {
+    const pd = createPd()
+    const log = await pd.start(1, true)
+    await log.record(range, async () => {
+      pd.isDown = true
+    })
+    await pd.clock.advance(5000)
+    expect((await pd.read()).deletions).toEqual([{ ...range, beforeTs: maxTimestamp }])
+    pd.isDown = false
+    await pd.clock.advance(1000)
+    expect((await pd.read()).deletions).toEqual([{ ...range, beforeTs: pd.ts }])
   })
 
   it('records when a deletion has ended, and forgets one that was rejected', async () => {

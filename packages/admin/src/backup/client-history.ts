@@ -5,10 +5,11 @@ import {
   compareBytes,
   concatBytes,
   type KeyRange,
+  maxTimestamp,
   type PlacementDriver,
   type Timestamp,
 } from '@stratakv/core'
-import { readRangeDeletions } from '@stratakv/storage'
+import { readRangeDeletions, readRemovedStores } from '@stratakv/storage'
 import type { ClusterHistory, HistoryBatch, HistoryScope, LoggedChange } from './cluster.ts'
 import { ChangesNotCapturedError, RangeDeletedError, SnapshotBelowSafePointError } from './errors.ts'
 
@@ -22,6 +23,8 @@ export interface ClientHistoryDeps {
   /** If false, changes have no expiry times. */
   readonly withExpiry: boolean
 }
+
+const noRecords: ClusterRecords = { read: async () => [], replace: async () => false }
 
 /** A {@link ClusterHistory} made of the change feed and of the stores' records in PD. */
 export class ClientHistory implements ClusterHistory {
@@ -50,15 +53,19 @@ export class ClientHistory implements ClusterHistory {
 
   async checkChanges(scope: HistoryScope, since: Timestamp): Promise<void> {
     const { placementDriver, keyspaceId } = this.#deps
-    // A store writes its record before it registers, so the stores are read first.
-    const stores = await placementDriver.stores({ includeTombstones: false })
-    const recorded = await this.#readDeletions(scope, since)
-    for (const { id, startTimestamp } of stores) {
-      const record = recorded?.get(id)
+    // A store writes its record before it registers, and PD records a removal before it deletes the tombstone. So the
+    // stores are read first.
+    const stores = await placementDriver.stores({ includeTombstones: true })
+    const { recorded, removed } = await this.#readDeletions(scope, since)
+    for (const id of new Set([...stores.map((store) => store.id), ...removed.keys(), ...recorded.keys()])) {
+      const removal = removed.get(id)
+      if (removal !== undefined && removal.removedTs <= since) continue
+      const startTimestamp = (removal ?? stores.find((store) => store.id === id))?.startTimestamp ?? 0
+      const record = recorded.get(id)
       if (record !== undefined && record.startTimestamp >= startTimestamp && record.sinceTs <= since) continue
       throw new ChangesNotCapturedError(
         'unrecorded-store',
-        `store ${id} cannot account for all data since ${since}: it ran an older version, or there was an unsafe recovery or a rebuild of PD. Take a new full backup once all stores are upgraded`,
+        `store ${id} cannot account for all data since ${since}: it ran an older version, or there was an unsafe recovery or a rebuild of PD. Take a new full backup once all stores are upgraded or removed`,
       )
     }
     if (keyspaceId !== undefined || rangeModeOf(scope.range) === 'tidb') return
@@ -73,13 +80,17 @@ export class ClientHistory implements ClusterHistory {
 
   /** @throws RangeDeletedError */
   async #readDeletions(scope: HistoryScope, ts: Timestamp) {
-    const recorded = this.#deps.records && (await readRangeDeletions(this.#deps.records))
+    const records = this.#deps.records ?? noRecords
+    const [recorded, removed] = await Promise.all([readRangeDeletions(records), readRemovedStores(records)])
     const range = this.#withKeyspacePrefix(scope)
-    for (const [storeId, { deletions }] of recorded ?? []) {
+    for (const [storeId, { deletions }] of recorded) {
+      const removal = removed.get(storeId)
+      if (removal !== undefined && removal.removedTs <= ts) continue
       const deletion = deletions.find((each) => each.beforeTs > ts && overlap(each, range))
-      if (deletion !== undefined) throw new RangeDeletedError(storeId, deletion, ts)
+      if (deletion === undefined) continue
+      throw new RangeDeletedError(storeId, deletion, ts, removal === undefined && deletion.beforeTs === maxTimestamp)
     }
-    return recorded
+    return { recorded, removed }
   }
 
   #withKeyspacePrefix({ mode, range }: HistoryScope): KeyRange {

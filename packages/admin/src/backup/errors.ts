@@ -175,13 +175,17 @@ export class RangeDeletedError extends StrataError {
   readonly range: KeyRange
   /** The timestamp that the backup cannot get past. */
   readonly ts: Timestamp
-  constructor(storeId: StoreId, { start, end }: KeyRange, ts: Timestamp) {
+  /** True if the deletion may still take effect, so that a new full backup would fail too. */
+  readonly isOpen: boolean
+  constructor(storeId: StoreId, { start, end }: KeyRange, ts: Timestamp, isOpen = false) {
+    const when = isOpen ? ' once the deletion has ended. If the store has failed, restart or remove it first' : ''
     super(
-      `store ${storeId} deleted keys in [${toHex(start)}, ${toHex(end)}) with DeleteRange or UnsafeDestroyRange after ${formatTimestamp(ts)}, which a backup cannot capture: take a new full backup in an empty directory`,
+      `store ${storeId} deleted keys in [${toHex(start)}, ${toHex(end)}) with DeleteRange or UnsafeDestroyRange after ${formatTimestamp(ts)}, which a backup cannot capture: take a new full backup in an empty directory${when}`,
     )
     this.storeId = storeId
     this.range = { start, end }
     this.ts = ts
+    this.isOpen = isOpen
   }
 }
 

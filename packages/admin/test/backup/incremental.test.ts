@@ -2,8 +2,11 @@ import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { keyspaceKey, migrationStateName } from '@stratakv/api-v2'
-import { FileLockedError, physicalMs } from '@stratakv/core'
+import { FileLockedError, maxTimestamp, physicalMs, systemClock, WriteOutcomeUnknownError } from '@stratakv/core'
+import { encodeKey } from '@stratakv/mvcc'
+import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import { StorageNode } from '@stratakv/server'
+import { RangeDeletionLog, readRangeDeletions } from '@stratakv/storage'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ClientCluster } from '../../src/backup/client-cluster.ts'
 import {
@@ -244,6 +247,78 @@ describe('an operation that the change feed cannot see', () => {
     await placementDriver.putStore({ ...store, startTimestamp: store.startTimestamp + 1 })
     await expect(backUp('changes', { since: at('full') })).rejects.toMatchObject({ reason: 'unrecorded-store' })
   })
+
+  const embeddedPd = () => source.placementDriver as EmbeddedPlacementDriver
+  /** Registers a store that never receives a replica, and returns a function that removes it. */
+  async function addStore(id: number) {
+    const pd = embeddedPd()
+    await pd.putStore({ ...(await pd.store(source.store.storeId))!, id, address: `s${id}:1`, peerAddress: '' })
+    return () => pd.removeStore(id, { force: true })
+  }
+  async function openLog(storeId: number) {
+    const { placementDriver, records, startTimestamp } = source.store
+    const deps = { clock: systemClock(), placementDriver, records: records! }
+    return RangeDeletionLog.open(deps, { storeId, startTimestamp, isEmpty: true })
+  }
+
+  it('is assumed if such a store has come and gone since the parent, even without a tombstone', async () => {
+    await backUp('full')
+    await openLog(900)
+    await (await addStore(900))()
+    await backUp('first', { since: at('full') })
+    await (await addStore(901))()
+    await expect(backUp('second', { since: at('first') })).rejects.toMatchObject({ reason: 'unrecorded-store' })
+    await backUp('new')
+    await embeddedPd().removeTombstones()
+    await expect(backUp('third', { since: at('first') })).rejects.toMatchObject({ reason: 'unrecorded-store' })
+    await backUp('new-changes', { since: at('new') })
+  })
+
+  it('is possible from the crash of a store during a deletion until the store is removed', async () => {
+    const log = await openLog(900)
+    const remove = await addStore(900)
+    const crash = new WriteOutcomeUnknownError(1, 'failure')
+    await expect(log.record({ start: range.startKey, end: range.endKey }, () => Promise.reject(crash))).rejects.toBe(
+      crash,
+    )
+    const ts = await now(source)
+    await expect(backUp('blocked')).rejects.toMatchObject({ code: 'BACKUP_RANGE_DELETED', isOpen: true })
+    await remove()
+    await expect(backUp('early', { at: ts })).rejects.toMatchObject({ code: 'BACKUP_RANGE_DELETED', isOpen: false })
+    await backUp('full')
+    await backUp('changes', { since: at('full') })
+  })
+
+  it.each(['raw', 'txn'] as const)(
+    'is possible for as long as a %s deletion that missed its deadline is in flight',
+    async (mode) => {
+      const { storage, raftKv, placementDriver } = source.store
+      const key = (text: string) => keyspaceKey(mode, 0, Buffer.from(text))
+      const { id: regionId } = (await placementDriver.regionByKey(encodeKey(key('a'))))!.region
+      const { write } = raftKv
+      let commit = () => {}
+      raftKv.write = async (...args) => {
+        raftKv.write = write
+        await new Promise<void>((resolve) => {
+          commit = resolve
+        })
+        return raftKv.write(...args)
+      }
+      const context = { kv: { regionId }, apiVersion: 2, maxExecutionDurationMs: 500 } as const
+      const request = { context, startKey: key('a'), endKey: key('b') }
+      const deletion =
+        mode === 'raw' ? storage.raw.deleteRange(request) : storage.deleteRange({ ...request, notifyOnly: false })
+      await expect(deletion).rejects.toMatchObject({ reason: 'deadline' })
+      const readEnd = async () =>
+        (await readRangeDeletions(source.store.records!)).get(source.store.storeId)!.deletions[0]!.beforeTs
+      expect(await readEnd()).toBe(maxTimestamp)
+      const ts = await now(source)
+      commit()
+      await expect.poll(readEnd).toBeLessThan(maxTimestamp)
+      await expect(backUp('changes', { since: ts, mode })).rejects.toThrow(RangeDeletedError)
+      await backUp('full', { mode })
+    },
+  )
 
   it('includes raw writes in API V1, and the migration to API V2', async () => {
     await using v1 = await openNode({ 'storage.api-version': 1 })

@@ -179,7 +179,7 @@ type JoinedStore = Awaited<ReturnType<typeof join>>
 
 /** Determines the store's API version, and registers the store with PD. */
 async function join(
-  { parts, context, modules, rpc, startupSignal }: NodeRuntime,
+  { parts, context, modules, rpc, stack, startupSignal }: NodeRuntime,
   { engine, raftLog, placementDriver, records }: StoreDeps,
 ) {
   const config = context.config.current
@@ -207,10 +207,10 @@ async function join(
   let rangeDeletionLog = undefined as RangeDeletionLog | undefined
   const register = () =>
     joinCluster(engine, placementDriver, description, apiVersion.name, raftLog, async (store) => {
-      const { startTimestamp } = description
-      if (records)
-        rangeDeletionLog = await RangeDeletionLog.open({ records, placementDriver }, { ...store, startTimestamp })
+      const starting = { ...store, startTimestamp: description.startTimestamp }
+      if (records) rangeDeletionLog = await RangeDeletionLog.open({ ...context, records, placementDriver }, starting)
     })
+  stack.defer(() => rangeDeletionLog?.close())
   const { clusterId, storeId } = await (isPdShared ? waitForAddress(register, context, startupSignal) : register())
   // Check again: a migration that began between the first check and the store's registration does not wait for this
   // store.
