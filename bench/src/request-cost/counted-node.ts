@@ -1,8 +1,10 @@
 // A child process that runs a node and counts the function calls and promises of its requests. `request-cost.ts`
 // starts it and controls it over IPC.
 import { createHook } from 'node:async_hooks'
+import { existsSync, readFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'
-import { sep } from 'node:path'
+import { SourceMap } from 'node:module'
+import { dirname, join, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { GCProfiler, getHeapStatistics } from 'node:v8'
 import { type Clock, systemClock } from '@stratakv/core'
@@ -54,15 +56,34 @@ async function end(): Promise<Counts> {
   promiseHook.disable()
   const { result } = await session.post('Profiler.takePreciseCoverage')
   await session.post('Profiler.stopPreciseCoverage')
-  const files: [string, number][] = []
+  const files = new Map<string, number>()
   for (const { url, functions } of result) {
     if (!url.startsWith('file:')) continue
     const path = fileURLToPath(url)
     if (!path.startsWith(repository) || path.includes(nodeModulesSegment) || path === thisFile) continue
-    const callCount = functions.reduce((sum, { ranges }) => sum + (ranges[0]?.count ?? 0), 0)
-    if (callCount > 0) files.push([path.slice(repository.length), callCount])
+    for (const { ranges } of functions) {
+      if (!ranges[0]?.count) continue
+      const source = sourceOf(path, ranges[0].startOffset).slice(repository.length)
+      files.set(source, (files.get(source) ?? 0) + ranges[0].count)
+    }
   }
-  return { callCount: files.reduce((sum, [, count]) => sum + count, 0), files, promiseCount, allocatedBytes }
+  const callCount = [...files.values()].reduce((sum, count) => sum + count, 0)
+  return { callCount, files: [...files], promiseCount, allocatedBytes }
+}
+
+const builtFiles = new Map<string, { readonly map: SourceMap; readonly lineStarts: readonly number[] }>()
+
+/** The source file of the code at `offset` in a built file. */
+function sourceOf(path: string, offset: number): string {
+  if (!builtFiles.has(path)) {
+    if (!existsSync(`${path}.map`)) return path
+    const lineStarts = [...readFileSync(path, 'utf8').matchAll(/^/gm)].map(({ index }) => index)
+    builtFiles.set(path, { map: new SourceMap(JSON.parse(readFileSync(`${path}.map`, 'utf8'))), lineStarts })
+  }
+  const { map, lineStarts } = builtFiles.get(path)!
+  const line = lineStarts.findLastIndex((start) => start <= offset)
+  const entry = map.findEntry(line, offset - lineStarts[line]!)
+  return 'originalSource' in entry ? join(dirname(path), entry.originalSource) : path
 }
 
 /** While it is defined, timers run on this time, in ms, which the parent advances with its requests. */
