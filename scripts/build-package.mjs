@@ -27,8 +27,10 @@ await Promise.all([
   build({
     input,
     platform: 'node',
-    // Rolldown inlines its helpers, such as the one for `using`.
-    external: (specifier) => !/^(\.|@oxc-project\/runtime)/.test(specifier) && !isAbsolute(specifier),
+    // Rolldown inlines its helpers, such as the one for `using`. A CommonJS file stays one, so that an application's
+    // bundler can follow its `require` calls.
+    external: (specifier) =>
+      specifier.endsWith('.cjs') || !(/^(\.|@oxc-project\/runtime)/.test(specifier) || isAbsolute(specifier)),
     tsconfig: 'tsconfig.build.json',
     transform: { target: 'node20.19' },
     output: {
