@@ -60,7 +60,10 @@ const rules: readonly Rule[] = [
       'stratakv',
       'telemetry',
       'tikv-service',
-    ].map((name) => `packages/${name}/`),
+    ]
+      .map((name) => `packages/${name}/`)
+      // Only the entry point `@stratakv/flow-control/level` imports it.
+      .concat('packages/flow-control/src/signals/level-signals.ts'),
   },
 ]
 

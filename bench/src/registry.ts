@@ -6,6 +6,7 @@ import { clientBench } from './client/client.ts'
 import { fileIoBench } from './file-io/file-io.ts'
 import { firstMinuteBench } from './first-minute/first-minute.ts'
 import { flowControlBench } from './flow-control/flow-control.ts'
+import { flowControlStandaloneBench } from './flow-control/standalone.ts'
 import { idleRegionsBench } from './idle-regions/idle-regions.ts'
 import { coresBench } from './kv/cores.ts'
 import { kvBench } from './kv/kv.ts'
@@ -46,6 +47,7 @@ export const benches: readonly Bench[] = [
   raftBench,
   asyncIoBench,
   flowControlBench,
+  flowControlStandaloneBench,
   pessimisticLockBench,
   idleRegionsBench,
   tsoBench,

@@ -1,5 +1,4 @@
 import { is } from './arguments.ts'
-import type { ColumnFamily } from './column-family.ts'
 
 /**
  * The pending flush and compaction work of one LSM tree. A large backlog causes write stalls. Once the engine has
@@ -7,8 +6,11 @@ import type { ColumnFamily } from './column-family.ts'
  * level-0 compaction starts only once several files have accumulated.
  */
 export interface CompactionBacklog {
-  /** The column families whose data is in this tree. Each column family is in exactly one tree. */
-  readonly columnFamilies: readonly ColumnFamily[]
+  /**
+   * The column families whose data is in this tree; at least one. Each column family is in exactly one tree. A `KvEngine`
+   * reports those of `ColumnFamily`, and an application's own database may have any.
+   */
+  readonly columnFamilies: readonly string[]
   /** Immutable memtables waiting to be flushed. 0 if the engine does not report them. */
   readonly immutableMemtables: number
   /** SST files at level 0. Reads have to check each of them, and compaction has to merge them into level 1. */
@@ -55,7 +57,7 @@ export interface FlowControlFactors {
 
 /** Run-time check for arguments of type {@link CompactionBacklog}. */
 export const compactionBacklogCheck = is.having<CompactionBacklog>({
-  columnFamilies: is.arrayOf(is.columnFamily),
+  columnFamilies: is.arrayOf(is.string),
   immutableMemtables: is.anyNumber,
   level0Files: is.anyNumber,
   pendingCompactionBytes: is.anyNumber,

@@ -4,9 +4,14 @@
  *
  * @packageDocumentation
  */
-export { AdaptivePolicy, type AdaptiveThresholds } from './adaptive/adaptive-policy.ts'
+export { AdaptivePolicy, type AdaptivePolicyOptions, type AdaptiveThresholds } from './adaptive/adaptive-policy.ts'
 export { adaptiveThresholds } from './adaptive/adaptive-thresholds.ts'
-export { FlowController, type FlowControllerDeps, type RecordedFlowAction } from './controller/flow-controller.ts'
+export {
+  FlowController,
+  type FlowControllerDeps,
+  type FlowControllerOptions,
+  type RecordedFlowAction,
+} from './controller/flow-controller.ts'
 export { ThrottleLogger } from './controller/throttle-logger.ts'
 export {
   type FlowAction,
@@ -26,3 +31,4 @@ export {
   thresholdsBelowWriteStall,
 } from './thresholds.ts'
 export { type TikvPolicy, tikvPolicy } from './tikv/tikv-policy.ts'
+export { WriteThrottle, WriteThrottledError, type WriteThrottleOptions } from './write-throttle.ts'

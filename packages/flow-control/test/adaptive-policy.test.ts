@@ -5,6 +5,7 @@ import { AdaptivePolicy, adaptiveThresholds, noLimits } from '../src/index.ts'
 import { meanBytes, runLoad, variation } from './support/load-run.ts'
 
 const thresholds = { throttleStartFiles: 6, maxLevel0Files: 10 }
+const replicated = { isReplicated: true }
 const unlimited = Number.POSITIVE_INFINITY
 
 /** A tree whose levels are as full as they get. */
@@ -31,7 +32,10 @@ describe('adaptive policy', () => {
     )
     const load = { seconds: 900, offeredBytes: () => 2 * sustained }
     const off = runLoad(grownTree(disk), { ...load, policy: undefined }).seconds.slice(120)
-    const adaptive = runLoad(grownTree(disk), { ...load, policy: new AdaptivePolicy(thresholds) }).seconds.slice(120)
+    const adaptive = runLoad(grownTree(disk), {
+      ...load,
+      policy: new AdaptivePolicy(thresholds, replicated),
+    }).seconds.slice(120)
 
     expect(off.some(({ writtenBytes }) => writtenBytes === 0)).toBe(true)
     expect(adaptive.some(({ wasStopped }) => wasStopped)).toBe(false)
@@ -43,7 +47,7 @@ describe('adaptive policy', () => {
   it('does not throttle clients below the sustainable rate', () => {
     const run = runLoad(grownTree(disks[1]!), {
       seconds: 900,
-      policy: new AdaptivePolicy(thresholds),
+      policy: new AdaptivePolicy(thresholds, replicated),
       offeredBytes: () => MiB(0.5),
     })
     expect(run.actions).toEqual([])
@@ -52,7 +56,7 @@ describe('adaptive policy', () => {
   it('shares the disk with what the store applies as a follower', () => {
     const run = runLoad(grownTree(disks[0]!), {
       seconds: 900,
-      policy: new AdaptivePolicy(thresholds),
+      policy: new AdaptivePolicy(thresholds, replicated),
       offeredBytes: () => MiB(10),
       followedShare: 2,
     })
@@ -66,7 +70,7 @@ describe('adaptive policy', () => {
       const stillSeconds = random.uint32() % 30
       const run = runLoad(tree, {
         seconds: 900,
-        policy: new AdaptivePolicy(thresholds),
+        policy: new AdaptivePolicy(thresholds, replicated),
         offeredBytes: () => MiB(3),
         onSecond(second) {
           if (second === 200) tree.bytesPerSecond = MiB(slowMiB)
@@ -88,14 +92,18 @@ describe('adaptive policy', () => {
       for (let bytes = 0; bytes < MiB(1) && tree.write(4096); bytes += 4096);
       tree.advance(100)
     }
-    const run = runLoad(tree, { seconds: 600, policy: new AdaptivePolicy(thresholds), offeredBytes: () => MiB(3) })
+    const run = runLoad(tree, {
+      seconds: 600,
+      policy: new AdaptivePolicy(thresholds, replicated),
+      offeredBytes: () => MiB(3),
+    })
     expect(run.actions[0]).toMatchObject({ action: 'begin', second: 0 })
     expect(run.seconds.slice(300).some(({ wasStopped }) => wasStopped)).toBe(false)
     expect(run.seconds.slice(300).every(({ writtenBytes }) => writtenBytes > 0)).toBe(true)
   })
 
   it('takes no action on a store that has only followers', () => {
-    const policy = new AdaptivePolicy(thresholds)
+    const policy = new AdaptivePolicy(thresholds, replicated)
     const backlogs = [{ columnFamilies, immutableMemtables: 0, level0Files: 11, pendingCompactionBytes: MiB(500) }]
     for (let now = 0; now < 60_000; now += 100) {
       const seen = { now, backlogs, isDeletingRange: false, chargedBytes: 0, wasLimitReached: false }
@@ -106,7 +114,7 @@ describe('adaptive policy', () => {
   })
 
   it('does not slow clients down for the removal of a large table', () => {
-    const policy = new AdaptivePolicy(thresholds)
+    const policy = new AdaptivePolicy(thresholds, replicated)
     const observe = (second: number, pendingCompactionBytes: number, isDeletingRange: boolean) => {
       const backlog = { columnFamilies, immutableMemtables: 0, level0Files: second % 4, pendingCompactionBytes }
       const seen = {
@@ -127,7 +135,7 @@ describe('adaptive policy', () => {
 
   it('follows thresholds that change while it slows clients down', () => {
     const tree = grownTree(disks[1]!)
-    const policy = new AdaptivePolicy(thresholds)
+    const policy = new AdaptivePolicy(thresholds, replicated)
     const peakOf = (from: number, to: number) =>
       Math.max(...run.seconds.slice(from, to).map((each) => each.level0Files))
     const run = runLoad(tree, {
@@ -146,7 +154,7 @@ describe('adaptive policy', () => {
     const tree = grownTree(disks[1]!)
     const run = runLoad(tree, {
       seconds: 300,
-      policy: new AdaptivePolicy(thresholds),
+      policy: new AdaptivePolicy(thresholds, replicated),
       offeredBytes: (second) => (second < 60 ? MiB(4) : 0),
     })
     expect(run.actions[0]).toMatchObject({ action: 'begin', cf: 'default' })
@@ -175,7 +183,7 @@ describe('adaptive policy on RocksDB', () => {
   it.each([1.5, 2, 4])(
     'keeps the flushes busy without a stall when clients offer %d times their throughput',
     (factor) => {
-      const policy = new AdaptivePolicy(adaptiveThresholds(20, stalls))
+      const policy = new AdaptivePolicy(adaptiveThresholds(20, stalls), replicated)
       const [memtableBytes, diskBytesPerStep] = [MiB(4), MiB(0.1)]
       const state = { active: 0, waiting: 0, flushing: 0, flushedBytes: 0, totalBytes: 0, maxWaiting: 0 }
       let limit = unlimited
@@ -245,7 +253,10 @@ describe('adaptive policy on RocksDB', () => {
 
   it.each([1, 2, 3])('leaves headroom for a follower that compacts %d flushes before its leader', (lead) => {
     const slow = 11
-    const policy = new AdaptivePolicy(adaptiveThresholds(20, { ...stalls, immutableMemtables: { slow, stop: 12 } }))
+    const policy = new AdaptivePolicy(
+      adaptiveThresholds(20, { ...stalls, immutableMemtables: { slow, stop: 12 } }),
+      replicated,
+    )
     const [leader, follower] = [new SlowStore(0), new SlowStore(lead)]
     for (let step = 1, limit = unlimited; step <= 6000; step++) {
       const chargedBytes = Math.min(MiB(0.2), limit / 10)

@@ -133,7 +133,7 @@ describe('flow controller', () => {
 
   it('keeps the last thousand actions with their causes', async () => {
     const tree = new SimulatedLsmTree({ memtableBytes: MiB(4), bytesPerSecond: MiB(10) })
-    const policy = new AdaptivePolicy({ throttleStartFiles: 6, maxLevel0Files: 10 })
+    const policy = new AdaptivePolicy({ throttleStartFiles: 6, maxLevel0Files: 10 }, { isReplicated: true })
     const actions: string[] = []
     const deps = {
       signals: tree,

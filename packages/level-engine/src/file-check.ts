@@ -25,8 +25,8 @@ const codecSnappy = 1
  */
 const maxBlockBytes = 1024 * 1024 * 1024
 
-export const logBlockBytes = 32 * 1024
-export const logHeaderBytes = 7
+const logBlockBytes = 32 * 1024
+const logHeaderBytes = 7
 const maxRecordType = 4
 
 interface BlockHandle {

@@ -213,7 +213,6 @@ class LevelEngine implements KvEngine, IteratorOwner {
     await this.#queue.drain()
     this.#dropVersion()
     await this.#walSyncer.close()
-    await this.flowControlFactors.close()
     await this.db.close()
   }
 }

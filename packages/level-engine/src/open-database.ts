@@ -42,7 +42,7 @@ export async function openDatabase(options: LevelEngineOptions): Promise<OpenedD
   }
   try {
     await checkFormat(db, path)
-    return { db, walSyncer: await WalSyncer.watch(path), flowControlFactors: await LevelFlowControlFactors.watch(path) }
+    return { db, flowControlFactors: new LevelFlowControlFactors(db), walSyncer: await WalSyncer.watch(path) }
   } catch (thrown) {
     await db.close()
     throw fromLevelError(path, 'open', thrown)

@@ -4,6 +4,7 @@ import {
   type ColumnFamily,
   checkArgument,
   checkBytes,
+  columnFamilies,
   compareBytes,
   EngineCorruptionError,
   type EngineIterator,
@@ -25,6 +26,7 @@ import {
   type MemoryUsage,
   type StrataError,
 } from '@stratakv/core'
+import { rocksdbSignals } from '@stratakv/flow-control/rocksdb'
 import { loadBinding } from './binding.ts'
 import { closeUnflushedDatabase, Database, type ScanRequest, type ScanResult } from './database.ts'
 import { ReadPool } from './read-pool.ts'
@@ -37,7 +39,7 @@ import {
 } from './rocksdb-engine-options.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
 import { type IteratorSource, RocksdbIterator } from './rocksdb-iterator.ts'
-import { readBacklogs, readFileBytes, readMemoryUsage, readStats, stallThresholds } from './rocksdb-stats.ts'
+import { readFileBytes, readMemoryUsage, readStats } from './rocksdb-stats.ts'
 import { type SharedSnapshot, SharedSnapshots } from './shared-snapshots.ts'
 import { readSyncMarker, SyncMarker } from './sync-marker.ts'
 import { WriteQueue } from './write-queue.ts'
@@ -136,8 +138,14 @@ class RocksdbEngine implements KvEngine {
     const queue = new WriteQueue({ database, snapshots, syncMarker, iterate, toError }, commitNumber)
     this.#queue = queue
     this.flowControlFactors = {
-      stallThresholds: stallThresholds(settings.maxMemtableCount),
-      backlogs: () => (this.#closing === undefined ? readBacklogs(database) : []),
+      ...rocksdbSignals(
+        columnFamilies.map((name) => ({
+          name,
+          store: { maxWriteBufferNumber: settings.maxMemtableCount },
+          isOpen: () => this.#closing === undefined,
+          getDBProperty: (property) => database.handles[name].getDBProperty(property),
+        })),
+      ),
       get rangeDeletionCount() {
         return queue.rangeDeletionCount
       },

@@ -1,40 +1,13 @@
 import {
   type ColumnFamily,
   type ColumnFamilyStats,
-  type CompactionBacklog,
   columnFamilies,
   type EngineStats,
-  GiB,
   type MemoryUsage,
-  type WriteStallThresholds,
 } from '@stratakv/core'
 import type { Database } from './database.ts'
 
 const levelCount = 7
-
-export function stallThresholds(maxMemtableCount: number): WriteStallThresholds {
-  return {
-    // RocksDB slows writes down at one memtable below the limit and stops them at the limit. With a limit of 3 or
-    // less, it has no slowdown stage.
-    immutableMemtables: {
-      slow: maxMemtableCount > 3 ? maxMemtableCount - 1 : maxMemtableCount,
-      stop: maxMemtableCount,
-    },
-    // The other thresholds are RocksDB's defaults. The binding cannot change them.
-    level0Files: { slow: 20, stop: 36 },
-    pendingCompactionBytes: { slow: GiB(64), stop: GiB(256) },
-    isSlowdownSevere: true,
-  }
-}
-
-export function readBacklogs(database: Database): CompactionBacklog[] {
-  return columnFamilies.map((cf) => ({
-    columnFamilies: [cf],
-    immutableMemtables: database.property(cf, 'num-immutable-mem-table'),
-    level0Files: database.property(cf, 'num-files-at-level0'),
-    pendingCompactionBytes: database.property(cf, 'estimate-pending-compaction-bytes'),
-  }))
-}
 
 export function readStats(database: Database): EngineStats {
   const stats = columnFamilies.map((cf) => [cf, readColumnFamilyStats(database, cf)])

@@ -9,11 +9,12 @@ import {
 import { ClientDemand } from './client-demand.ts'
 import { CompactionEstimator } from './compaction-estimator.ts'
 import { FlushEstimator } from './flush-estimator.ts'
+import { minSlowdownRatio, replicatedTuning, standaloneTuning, type Tuning, tricklingRatio } from './tuning.ts'
 
 export interface AdaptiveThresholds {
   /** Throttling starts at this compaction backlog, measured in L0 files. Pending work at deeper levels is included. */
   readonly throttleStartFiles: number
-  /** Target peak L0 file count. Must be below the engine's write-stop trigger. */
+  /** Target peak L0 file count. L0 may exceed it by up to two files, so keep it that far below the engine's write-stop trigger. */
   readonly maxLevel0Files: number
   /**
    * The number of immutable memtables to stay below: at most the number at which the engine stalls. Omit it if the
@@ -24,16 +25,17 @@ export interface AdaptiveThresholds {
   readonly stallPendingBytes?: number
 }
 
+export interface AdaptivePolicyOptions {
+  /**
+   * True for a store in a cluster, where some writes bypass flow control and followers must keep up. The policy then keeps
+   * more of L0 in reserve and changes the limit more slowly, which costs throughput. Default: false.
+   */
+  readonly isReplicated?: boolean
+}
+
 const unlimited = Number.POSITIVE_INFINITY
 /** Minimum write rate limit, as in TiKV. */
 const minBytesPerSecond = 16 * 1024
-/**
- * Width of the slowdown ramp, in L0 files. The rate limit starts to drop when L0 is half a file below `maxLevel0Files`.
- * When L0 has grown by about this many more files, just before the engine would stop writes, the limit has dropped to
- * `minSlowdownRatio` of its normal value.
- */
-const slowdownFiles = 2
-const minSlowdownRatio = 0.08
 /**
  * The limit equals the flush throughput when the memtables are this far from `stallMemtables`, and falls to
  * `minSlowdownRatio` of it at `minMemtableHeadroom`. In between, a flush is always running, and the next memtable is ready when it ends.
@@ -44,11 +46,8 @@ const minMemtableHeadroom = 0.5
 const pendingSlowdownRatio = 0.5
 /** Fraction of `throttleStartFiles` below which the backlog counts as small. */
 const smallBacklogRatio = 0.75
-/**
- * Fraction by which the rate limit grows per second while the backlog stays small. A small backlog means that
- * compaction has spare capacity.
- */
-const growthPerSecond = 0.03
+/** Keeps the limit finite, and is enough to rise from `minBytesPerSecond` to the speed of any disk. */
+const maxGrowthFactor = 1e6
 /** Minimum factor by which the limit must change for the change to be reported as a `FlowAction`. */
 const minReportedChange = 1.25
 
@@ -65,6 +64,7 @@ const adaptiveThresholdsCheck = is.object<AdaptiveThresholds>({
   stallMemtables: is.optional(is.number(1)),
   stallPendingBytes: is.optional(is.number(1)),
 })
+const optionsCheck = is.options<AdaptivePolicyOptions>({ isReplicated: is.boolean })
 
 /**
  * Limits client writes to the measured compaction throughput. A feedback correction adjusts the limit so that the L0
@@ -78,6 +78,7 @@ export class AdaptivePolicy implements FlowPolicy {
   readonly name = 'adaptive'
   /** May be replaced at any time. */
   thresholds: AdaptiveThresholds
+  readonly #tuning: Tuning
   readonly #demand = new ClientDemand()
   readonly #trees: LsmTree[] = []
   #limit = unlimited
@@ -88,8 +89,10 @@ export class AdaptivePolicy implements FlowPolicy {
   #growthFactor = 1
   #reportedLimit = unlimited
 
-  constructor(thresholds: AdaptiveThresholds) {
+  constructor(thresholds: AdaptiveThresholds, options: AdaptivePolicyOptions = {}) {
     checkArgument('thresholds', thresholds, adaptiveThresholdsCheck)
+    checkArgument('options', options, optionsCheck)
+    this.#tuning = options.isReplicated ? replicatedTuning : standaloneTuning
     this.thresholds = thresholds
   }
 
@@ -110,7 +113,7 @@ export class AdaptivePolicy implements FlowPolicy {
     else {
       if (previousLimit === unlimited) this.#unthrottledBytesPerSecond = this.#demand.bytesPerSecond
       this.#growthFactor = this.#isBacklogBelow(smallBacklogRatio)
-        ? this.#growthFactor * (1 + (growthPerSecond * elapsedMs) / 1000)
+        ? Math.min(maxGrowthFactor, this.#growthFactor * (1 + (this.#tuning.growthPerSecond * elapsedMs) / 1000))
         : 1
       this.#limit = Math.min(
         ...this.#trees.flatMap((tree) => [this.#compactionLimitFor(tree), this.#flushLimitFor(tree)]),
@@ -122,7 +125,7 @@ export class AdaptivePolicy implements FlowPolicy {
   #treeFor(index: number, { columnFamilies }: CompactionBacklog): LsmTree {
     this.#trees[index] ??= {
       cf: columnFamilies[0]!,
-      estimator: new CompactionEstimator(this.thresholds.throttleStartFiles * smallBacklogRatio),
+      estimator: new CompactionEstimator(this.thresholds.throttleStartFiles * smallBacklogRatio, this.#tuning),
       flushes: new FlushEstimator(),
       pendingBytes: 0,
     }
@@ -164,22 +167,19 @@ export class AdaptivePolicy implements FlowPolicy {
     // A column family that is hardly written has no throughput to measure, and must not hold back the others.
     const isThrottledByOthers = this.#trees.length > 1 && this.#isTreeBelow(tree, smallBacklogRatio)
     if (isThrottledByOthers && estimator.compactedBytesPerSecond === undefined) return unlimited
-    const { throttleStartFiles, maxLevel0Files, stallPendingBytes = unlimited } = this.thresholds
+    const { throttleStartFiles, stallPendingBytes = unlimited } = this.thresholds
     const { compactedBytesPerSecond, fractionalLevel0Files, lastPeakFiles } = estimator
+    const targetFiles = this.thresholds.maxLevel0Files + this.#tuning.extraFiles
+    const freeFiles = targetFiles + 1.5 - fractionalLevel0Files
     if (compactedBytesPerSecond === undefined) {
-      // Until compaction throughput has been measured, scale the unthrottled write rate by the remaining L0 headroom,
-      // so that clients slow down as L0 fills up.
-      const headroom = (maxLevel0Files + 1 - fractionalLevel0Files) / (maxLevel0Files + 1 - throttleStartFiles)
-      return Math.max(
-        minBytesPerSecond,
-        this.#unthrottledBytesPerSecond * Math.min(1, Math.max(minSlowdownRatio, headroom)),
-      )
+      // Until compaction throughput has been measured, scale the unthrottled write rate by the square of the remaining
+      // L0 headroom. The headroom then shrinks as 1 / time, so it lasts whether compaction takes a second or a minute.
+      const headroom = Math.min(1, Math.max(0, freeFiles) / Math.max(1, targetFiles + 1.5 - throttleStartFiles))
+      return Math.max(minBytesPerSecond, this.#unthrottledBytesPerSecond * Math.max(tricklingRatio, headroom ** 2))
     }
-    const correction = 1 + (maxLevel0Files - lastPeakFiles) / maxLevel0Files
-    const level0Headroom = (maxLevel0Files + 1.5 - fractionalLevel0Files) / slowdownFiles
     const pendingHeadroom = (1 - pendingBytes / stallPendingBytes) / (1 - pendingSlowdownRatio)
-    const slowdown = Math.max(minSlowdownRatio, Math.min(1, level0Headroom, pendingHeadroom))
-    return Math.max(minBytesPerSecond, compactedBytesPerSecond * correction * slowdown * this.#growthFactor)
+    const factor = this.#tuning.rateFactor({ targetFiles, lastPeakFiles, freeFiles, pendingHeadroom })
+    return Math.max(minBytesPerSecond, compactedBytesPerSecond * factor * this.#growthFactor)
   }
 
   #actions(previousLimit: number): FlowAction[] {

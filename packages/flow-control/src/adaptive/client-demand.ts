@@ -1,8 +1,12 @@
 import type { Instant } from '@stratakv/core'
 import type { FlowObservation } from '../flow-policy.ts'
 
-/** Approximate window of the exponential moving average. */
-const windowMs = 10_000
+/**
+ * Approximate windows of the exponential moving average. It rises quickly, because clients can fill L0 of an idle engine
+ * in a fraction of a second, and the first rate limit is derived from it.
+ */
+const risingWindowMs = 200
+const fallingWindowMs = 10_000
 const idleMs = 10_000
 
 /** Tracks the client write rate and whether demand exceeds the limit. */
@@ -18,9 +22,9 @@ export class ClientDemand {
     if (wasLimitReached) this.#limitReachedAt = now
     const elapsedMs = now - (this.#lastObservedAt ?? now)
     this.#lastObservedAt = now
-    if (elapsedMs > 0)
-      this.bytesPerSecond +=
-        ((chargedBytes * 1000) / elapsedMs - this.bytesPerSecond) * Math.min(1, elapsedMs / windowMs)
+    if (elapsedMs <= 0) return
+    const change = (chargedBytes * 1000) / elapsedMs - this.bytesPerSecond
+    this.bytesPerSecond += change * Math.min(1, elapsedMs / (change > 0 ? risingWindowMs : fallingWindowMs))
   }
 
   /** True if no client has written for `idleMs`, for example because the store has only followers. */

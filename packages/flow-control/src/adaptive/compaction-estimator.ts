@@ -1,5 +1,6 @@
 import type { CompactionBacklog, Instant } from '@stratakv/core'
 import type { FlowObservation } from '../flow-policy.ts'
+import type { Tuning } from './tuning.ts'
 
 /** Cumulative counters at the time an L0 compaction finished. */
 interface Sample {
@@ -10,15 +11,10 @@ interface Sample {
 
 /**
  * Bounds of the estimation window. The window spans a whole number of L0 compactions. It covers at least two of them
- * (three samples) and at least `minWindowMs`, but older samples are dropped once the rest span `maxWindowMs`.
+ * (three samples) and at least `Tuning.minWindowMs`, but older samples are dropped once the rest span `maxWindowMs`.
  */
 const minSampleCount = 3
-const minWindowMs = 30_000
 const maxWindowMs = 300_000
-/** Minimum busy time that the samples must span before a throughput is reported. */
-const minBusyMs = 5_000
-/** Compaction throughput is assumed to be at least this fraction of the client write rate. */
-const minCompactedRatio = 0.7
 /**
  * The estimate is capped at this multiple of the throughput between the oldest sample and now. That throughput keeps
  * falling while a compaction takes longer than earlier ones, so the cap eventually lowers the estimate.
@@ -38,6 +34,7 @@ export class CompactionEstimator {
   /** Peak L0 file count before the last L0 compaction. */
   lastPeakFiles = 0
   readonly #busyThresholdFiles: number
+  readonly #tuning: Tuning
   /** Peak L0 file count since the last L0 compaction. */
   #peakFiles = 0
   /** Bytes that clients write per new L0 file; 0 until measured. */
@@ -72,7 +69,8 @@ export class CompactionEstimator {
    * @param busyThresholdFiles the backlog at which compaction is assumed to be saturated. With a smaller backlog,
    * compaction may be idle at times, so the measured throughput would understate its capacity
    */
-  constructor(busyThresholdFiles: number) {
+  constructor(busyThresholdFiles: number, tuning: Tuning) {
+    this.#tuning = tuning
     this.#busyThresholdFiles = busyThresholdFiles
   }
 
@@ -127,8 +125,10 @@ export class CompactionEstimator {
    */
   get compactedBytesPerSecond(): number | undefined {
     const [first, last] = [this.#samples[0]!, this.#samples.at(-1)!]
+    const { minBusyMs, minCompactedRatio } = this.#tuning
     if (last.busyMs - first.busyMs < minBusyMs) return undefined
-    return Math.min(throughputBetween(first, last), overdueFactor * throughputBetween(first, this.#currentSample))
+    const until = (end: Sample) => throughputBetween(first, end, minCompactedRatio)
+    return Math.min(until(last), overdueFactor * until(this.#currentSample))
   }
 
   /**
@@ -168,13 +168,13 @@ export class CompactionEstimator {
     this.#samples.push(last)
     const canDropOldest = () => {
       const windowMs = last.busyMs - this.#samples[1]!.busyMs
-      return windowMs >= maxWindowMs || (windowMs >= minWindowMs && this.#samples.length > minSampleCount)
+      return windowMs >= maxWindowMs || (windowMs >= this.#tuning.minWindowMs && this.#samples.length > minSampleCount)
     }
     while (this.#samples.length > 2 && canDropOldest()) this.#samples.shift()
   }
 }
 
-function throughputBetween(from: Sample, to: Sample): number {
+function throughputBetween(from: Sample, to: Sample, minCompactedRatio: number): number {
   const chargedBytes = to.chargedBytes - from.chargedBytes
   const compactedBytes = to.compactedBytes - from.compactedBytes
   // The engine did accept all of `chargedBytes`, so assume that compaction kept up with at least `minCompactedRatio`

@@ -49,11 +49,14 @@ export interface FlowControllerDeps {
   readonly onAction?: (action: RecordedFlowAction) => void
 }
 
-/**
- * Maximum time that a write may wait for the rate limiter. A write that would wait longer is rejected, which releases
- * its latches.
- */
-const maxWaitMs = 1_000
+export interface FlowControllerOptions {
+  /**
+   * Maximum time that a write may wait for the rate limiter. A write that would wait longer is rejected, which releases
+   * its latches. In a node, it must be at most 10,000. Default: 1,000.
+   */
+  readonly maxWaitMs?: number
+}
+
 const minRetryAfterMs = 100
 const maxRecordedActions = 1_000
 const metricsIntervalMs = 1_000
@@ -65,15 +68,17 @@ const flowControllerDepsCheck = is.having<FlowControllerDeps>({
   telemetry: is.optional(is.telemetry),
   onAction: is.optional(is.function),
 })
+const optionsCheck = is.options<FlowControllerOptions>({ maxWaitMs: is.nonNegative })
 
 /**
  * Monitors the engine's compaction backlog and throttles clients according to a {@link FlowPolicy}.
  *
- * Writes wait in arrival order for up to a second. Commands that would wait longer are rejected before they acquire
+ * Writes wait in arrival order for up to a second by default. Commands that would wait longer are rejected before they acquire
  * latches. Rejecting sooner would only add latency, because TiKV's clients back off for one to two seconds.
  */
 export class FlowController implements WriteAdmission {
   readonly #deps: FlowControllerDeps
+  readonly #maxWaitMs: number
   readonly #limiter: WriteRateLimiter
   readonly #metrics: ReturnType<typeof createFlowMetrics>
   readonly #actions: RecordedFlowAction[] = []
@@ -88,11 +93,13 @@ export class FlowController implements WriteAdmission {
   #timer: Timer | undefined
 
   /** @param policy the initial policy; `undefined` disables flow control */
-  constructor(deps: FlowControllerDeps, policy: FlowPolicy | undefined) {
+  constructor(deps: FlowControllerDeps, policy: FlowPolicy | undefined, options: FlowControllerOptions = {}) {
     checkArgument('deps', deps, flowControllerDepsCheck)
+    checkArgument('options', options, optionsCheck)
     if (policy !== undefined) checkArgument('policy', policy, flowPolicyCheck)
     this.#deps = deps
-    this.#limiter = new WriteRateLimiter(deps, { maxWaitMs })
+    this.#maxWaitMs = options.maxWaitMs ?? 1_000
+    this.#limiter = new WriteRateLimiter(deps, { maxWaitMs: this.#maxWaitMs })
     this.#metrics = createFlowMetrics(deps.telemetry ?? noTelemetry())
     this.#policy = policy
     this.#reportedAt = deps.clock.now()
@@ -145,7 +152,7 @@ export class FlowController implements WriteAdmission {
     checkArgument('request', request, admissionRequestCheck)
     if (request.isHighPriority || this.#limits === noLimits) return 'admitted'
     const { waitMs } = this.#limiter
-    if (waitMs <= maxWaitMs && !this.#shouldDiscard()) return 'admitted'
+    if (waitMs <= this.#maxWaitMs && !this.#shouldDiscard()) return 'admitted'
     this.#wasLimitReached = true
     return rejectionFor(Math.max(minRetryAfterMs, waitMs))
   }

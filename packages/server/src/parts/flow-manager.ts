@@ -74,7 +74,7 @@ function createPolicy(values: Config, stallThresholds: WriteStallThresholds, log
         stallThresholds,
         values['storage.flow-control.memtables-threshold'],
       )
-    const policy = new AdaptivePolicy(thresholdsFor(values))
+    const policy = new AdaptivePolicy(thresholdsFor(values), { isReplicated: true })
     logger.debug('flow control enabled', { policy: name, ...policy.thresholds })
     return {
       name,

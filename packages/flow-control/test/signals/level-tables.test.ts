@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { KiB } from '@stratakv/core'
 import { ClassicLevel } from 'classic-level'
 import { expect, it } from 'vitest'
-import { LevelTables } from '../src/level-tables.ts'
+import { LevelTables } from '../../src/signals/level-tables.ts'
 
 it('finds the SST files of each level in the MANIFEST, however the input is chunked', async () => {
   const path = await mkdtemp(join(tmpdir(), 'level-tables-'))

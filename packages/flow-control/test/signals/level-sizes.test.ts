@@ -1,6 +1,6 @@
 import { MiB } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { estimatePendingBytes } from '../src/level-sizes.ts'
+import { estimatePendingBytes } from '../../src/signals/level-sizes.ts'
 
 /** Levels with these sizes in MiB. Level 0 has tables of 8 MiB, so it is compacted from 32 MiB on. */
 const levels = (...sizes: number[]) =>

@@ -1,6 +1,9 @@
 import { concatBytes } from '@stratakv/core'
-import { BlockCursor, logBlockBytes, logHeaderBytes } from './file-check.ts'
 import { type LevelSize, levelCount } from './level-sizes.ts'
+
+/** The MANIFEST has the format of a WAL; see LevelDB's doc/log_format.md. */
+const logBlockBytes = 32 * 1024
+const logHeaderBytes = 7
 
 /** Record fragment types. An unfragmented record has the type `full`. */
 const recordType = { full: 1, last: 4 } as const
@@ -48,14 +51,14 @@ export class LevelTables {
       fragments.push(bytes.subarray(at + logHeaderBytes, next))
       at = next
       if (type !== recordType.full && type !== recordType.last) continue
-      this.#applyRecord(new BlockCursor(concatBytes(...fragments), offset + end))
+      this.#applyRecord(new RecordCursor(concatBytes(...fragments)))
       fragments = []
       end = at
     }
     return offset + end
   }
 
-  #applyRecord(record: BlockCursor): void {
+  #applyRecord(record: RecordCursor): void {
     while (!record.isAtEnd) {
       const tag = record.varint()
       switch (tag) {
@@ -93,5 +96,31 @@ export class LevelTables {
     this.#bytes[level]! += bytes - (tables.get(fileNumber) ?? 0)
     if (bytes === 0) tables.delete(fileNumber)
     else tables.set(fileNumber, bytes)
+  }
+}
+
+class RecordCursor {
+  readonly #bytes: Uint8Array
+  #at = 0
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes
+  }
+
+  get isAtEnd(): boolean {
+    return this.#at >= this.#bytes.length
+  }
+
+  varint(): number {
+    for (let value = 0, scale = 1; !this.isAtEnd; scale *= 128) {
+      const byte = this.#bytes[this.#at++]!
+      value += (byte & 127) * scale
+      if (byte < 128) return value
+    }
+    throw new Error('truncated MANIFEST record')
+  }
+
+  skip(byteCount: number): void {
+    this.#at += byteCount
   }
 }

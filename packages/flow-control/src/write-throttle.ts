@@ -1,0 +1,87 @@
+import {
+  type Clock,
+  checkArgument,
+  type FlowControlFactors,
+  is,
+  StrataError,
+  systemClock,
+  systemRandom,
+  type Telemetry,
+} from '@stratakv/core'
+import { AdaptivePolicy } from './adaptive/adaptive-policy.ts'
+import { adaptiveThresholds } from './adaptive/adaptive-thresholds.ts'
+import { FlowController, type RecordedFlowAction } from './controller/flow-controller.ts'
+import { defaultFlowThresholds } from './thresholds.ts'
+
+export interface WriteThrottleOptions {
+  /** A write that would wait longer than this is rejected, which bounds the queue. Default: 10,000. */
+  readonly maxWaitMs?: number
+  /** Called when throttling starts or ends, and when the rate limit changes by a quarter or more. Must not throw. */
+  readonly onAction?: (action: RecordedFlowAction) => void
+  /** Receives TiKV's flow control metrics. Default: none. */
+  readonly telemetry?: Telemetry
+  /** Default: the system clock. */
+  readonly clock?: Clock
+}
+
+/** A write was rejected because it would have waited for longer than `maxWaitMs`. */
+export class WriteThrottledError extends StrataError {
+  readonly code = 'FLOW_CONTROL_THROTTLED'
+  /** How long to wait before retrying. */
+  readonly retryAfterMs: number
+  constructor(retryAfterMs: number) {
+    super(`write rejected because compaction is behind; retry after ${retryAfterMs} ms`)
+    this.retryAfterMs = retryAfterMs
+  }
+}
+
+const signalsCheck = is.implementing('FlowControlFactors', 'backlogs')
+const optionsCheck = is.options<WriteThrottleOptions>({
+  maxWaitMs: is.nonNegative,
+  onAction: is.function,
+  telemetry: is.telemetry,
+  clock: is.clock,
+})
+
+/**
+ * Flow control for an application's own database: a {@link FlowController} with the {@link AdaptivePolicy} and its default
+ * thresholds. Call {@link WriteThrottle.wait} before each write.
+ */
+export class WriteThrottle {
+  readonly #controller: FlowController
+
+  /** @param signals from `levelSignals`, `rocksdbSignals`, or your own implementation */
+  constructor(signals: FlowControlFactors, options: WriteThrottleOptions = {}) {
+    checkArgument('signals', signals, signalsCheck)
+    checkArgument('options', options, optionsCheck)
+    const { maxWaitMs = 10_000, clock = systemClock(), ...observers } = options
+    const policy = new AdaptivePolicy(
+      adaptiveThresholds(defaultFlowThresholds.l0FilesThreshold, signals.stallThresholds),
+    )
+    this.#controller = new FlowController({ ...observers, signals, clock, random: systemRandom() }, policy, {
+      maxWaitMs,
+    })
+  }
+
+  /** The current write rate limit; `Infinity` while compaction keeps up. */
+  get bytesPerSecond(): number {
+    return this.#controller.limits.bytesPerSecond
+  }
+
+  /**
+   * Resolves when a write may start: at once while compaction keeps up, and otherwise in arrival order.
+   *
+   * @param writeBytes the size of the write's keys and values. An estimate is enough if it is proportional to the size.
+   * @throws WriteThrottledError
+   */
+  async wait(writeBytes: number): Promise<void> {
+    checkArgument('writeBytes', writeBytes, is.nonNegative)
+    const result = await this.#controller.charge(writeBytes, Number.POSITIVE_INFINITY, 'normal')
+    if (typeof result === 'object') throw new WriteThrottledError(result.retryAfterMs)
+  }
+
+  /** Lets all waiting and later writes proceed, and stops the timer that keeps the process alive. Idempotent. */
+  close(): void {
+    this.#controller.close()
+  }
+}
