@@ -31,6 +31,7 @@ let statusUrl: string
 
 beforeAll(async () => {
   node = await StorageNode.open({
+    defaultApiVersion: 1,
     modules: [...defaultModules(), statusServer(), dashboard()],
     config: {
       'storage.engine': 'memory',

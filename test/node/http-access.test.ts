@@ -70,6 +70,7 @@ let endpoints: Endpoints
 beforeAll(async () => {
   const modules = [faultInjection(), ...defaultModules(), apiMigration(), statusServer(), profiler(), dashboard()]
   node = await StorageNode.open({
+    defaultApiVersion: 1,
     config: {
       ...anyPorts,
       'server.status-addr': '127.0.0.1:0',

@@ -87,6 +87,7 @@ describe('a node', () => {
   beforeAll(async () => {
     const anyPort = '127.0.0.1:0'
     node = await StorageNode.open({
+      defaultApiVersion: 1,
       config: {
         'storage.engine': 'memory',
         'server.addr': anyPort,

@@ -51,7 +51,7 @@ async function open(): Promise<Client> {
   if (values.address !== undefined) {
     return connect({ pd: [values.address], telemetry: batchTelemetry() })
   }
-  return StorageNode.open({ dataDir: values['data-dir']! })
+  return StorageNode.open({ dataDir: values['data-dir']!, config: { 'storage.api-version': 1 } })
 }
 
 /**

@@ -129,7 +129,7 @@ const anyPort = '127.0.0.1:0'
 const node = await StorageNode.open({
   dataDir: process.argv[2]!,
   parts: { clock: pacedClock },
-  config: { 'server.addr': anyPort, 'embedded-pd.addr': anyPort },
+  config: { 'storage.api-version': 1, 'server.addr': anyPort, 'embedded-pd.addr': anyPort },
 })
 const { pd } = await node.serve()
 

@@ -42,6 +42,7 @@ async function expectAudited(pd: string, status: string): Promise<void> {
 
 it('has its own config key, route and metric', async () => {
   await using node = await StorageNode.open({
+    defaultApiVersion: 1,
     modules: [...defaultModules(), statusServer(), auditLog()],
     config: {
       ...{ 'server.addr': anyPort, 'server.status-addr': anyPort, 'embedded-pd.addr': anyPort },

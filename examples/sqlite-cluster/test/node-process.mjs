@@ -22,6 +22,7 @@ function withCrash(engine) {
 
 const node = await StorageNode.open({
   ...options,
+  defaultApiVersion: 1,
   config: {
     ...options.config,
     // These shorten elections, and truncate the Raft log early so that a node that was down needs a snapshot.

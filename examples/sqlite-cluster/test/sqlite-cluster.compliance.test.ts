@@ -16,7 +16,10 @@ rawClientCases(
     async create() {
       const dataDir = await mkdtemp(join(tmpdir(), 'sqlite-node-'))
       const anyPort = '127.0.0.1:0'
-      const node = await StorageNode.open(sqliteNode({ dataDir, storeAddress: anyPort, pdAddress: anyPort, join: [] }))
+      const node = await StorageNode.open({
+        ...sqliteNode({ dataDir, storeAddress: anyPort, pdAddress: anyPort, join: [] }),
+        defaultApiVersion: 1,
+      })
       const client = await connect({ pd: [(await node.serve()).pd] })
       return {
         client,

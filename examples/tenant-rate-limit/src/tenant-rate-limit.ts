@@ -9,8 +9,10 @@ const burstMs = 1000
  * @param limits bytes per second per store, by the tenant's key prefix. The first matching prefix counts.
  */
 export function tenantRateLimit(limits: Readonly<Record<string, number>>): PartFactory<WriteAdmission> {
-  return async ({ createDefault, clock }) => {
+  return async ({ createDefault, clock, config }) => {
     const next = await createDefault()
+    // In API V2, a key starts with a mode byte and a three-byte keyspace ID.
+    const offset = config.current['storage.api-version'] === 2 ? 4 : 0
     const tenants = Object.entries(limits).map(([prefix, bytesPerSecond]) => {
       if (!(bytesPerSecond > 0)) throw new RangeError(`the limit of ${prefix} must be positive`)
       // `paidUntil` is the time at which the tenant's rate will have covered all its writes so far.
@@ -19,7 +21,8 @@ export function tenantRateLimit(limits: Readonly<Record<string, number>>): PartF
     return {
       admit(request) {
         const { firstKey, writeBytes } = request
-        const tenant = firstKey && tenants.find(({ prefix }) => prefix.every((byte, at) => firstKey[at] === byte))
+        const tenant =
+          firstKey && tenants.find(({ prefix }) => prefix.every((byte, at) => firstKey[offset + at] === byte))
         if (tenant === undefined) return next.admit(request)
         const debtMs = Math.max(0, tenant.paidUntil - clock.now())
         if (debtMs > burstMs) return { retryAfterMs: Math.ceil(debtMs - burstMs) }

@@ -15,8 +15,9 @@ it('rejects the writes of a tenant above its limit, and leaves other tenants to 
   await using node = await StorageNode.open({ dataDir, parts: { flowControl } })
   const admit = vi.spyOn(node.store.flowController!, 'admit')
   // Unlike `node.raw`, the storage API does not retry.
-  const context = { kv: { regionId: node.store.regions[0]!.id } }
-  const put = (key: string) => node.storage.raw.put({ context, key: bytes(key), value: new Uint8Array(10_000) })
+  const context = { kv: { regionId: node.store.regions[0]!.id }, apiVersion: 2 }
+  const put = (key: string) =>
+    node.storage.raw.put({ context, key: bytes(`r\0\0\0${key}`), value: new Uint8Array(10_000) })
 
   await put('free/1')
   await expect(put('free/2')).rejects.toThrow(ServerIsBusyError)
@@ -32,7 +33,11 @@ it('rejects the writes of a tenant above its limit, and leaves other tenants to 
 it('admits a tenant again at the time that it has announced, and does not count rejected writes', async () => {
   let now = 5000
   const admit = vi.fn<WriteAdmission['admit']>(() => 'admitted')
-  const context = { clock: { now: () => now }, createDefault: async () => ({ ...unlimitedAdmission(), admit }) }
+  const context = {
+    config: { current: { 'storage.api-version': 1 } },
+    clock: { now: () => now },
+    createDefault: async () => ({ ...unlimitedAdmission(), admit }),
+  }
   const limit = await tenantRateLimit({ 'a/': 1000 })(context as never)
   const write: AdmissionRequest = { firstKey: bytes('a/1'), writeBytes: 3000, requestSource: '', isHighPriority: true }
 

@@ -8,6 +8,7 @@ const faults = faultInjection({ seed: 7 })
 const node = await StorageNode.open({
   config: { 'storage.engine': 'memory', 'server.addr': at, 'embedded-pd.addr': at },
   modules: [faults],
+  defaultApiVersion: 1, // what TiKV clients expect by default
 })
 const { pd } = await node.serve()
 const client = await connect({ pd: [pd] })

@@ -35,7 +35,11 @@ beforeAll(async () => {
 
 async function createHealthy(path: string, name: 'rocksdb' | 'level'): Promise<void> {
   {
-    await using node = await StorageNode.open({ dataDir: path, config: { 'storage.engine': name } })
+    await using node = await StorageNode.open({
+      defaultApiVersion: 1,
+      dataDir: path,
+      config: { 'storage.engine': name },
+    })
     const pairs = Array.from({ length: 3000 }, (_, index) => ({
       key: bytes(`raw ${String(index).padStart(6, '0')}`),
       value: bytes(`value ${index} `.repeat(20)),

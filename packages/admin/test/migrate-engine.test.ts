@@ -16,7 +16,11 @@ const rows = new Map(Array.from({ length: 400 }, (_, index) => [`row/${1000 + in
 beforeAll(async () => {
   parent = await mkdtemp(join(tmpdir(), 'stratakv-migrate-'))
   dataDir = join(parent, 'data')
-  await using node = await StorageNode.open({ dataDir: join(parent, 'level'), config: { 'storage.engine': 'level' } })
+  await using node = await StorageNode.open({
+    defaultApiVersion: 1,
+    dataDir: join(parent, 'level'),
+    config: { 'storage.engine': 'level' },
+  })
   await node.txn((txn) => {
     for (const [key, value] of rows) txn.put(key, value)
   })

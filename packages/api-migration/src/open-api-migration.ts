@@ -47,8 +47,8 @@ const phaseLogMessages: Readonly<Record<MigrationState['phase'], string>> = {
   preparing: 'preparing the migration to API V2',
   copying: 'migration to API V2: copying raw keys, serving both API V1 and V2 clients',
   stopping: 'migration to API V2: blocking raw requests until the commit',
-  committed: 'migration to API V2 committed: set storage.api-version = 2 in the config file of this store',
-  finished: 'migration to API V2 finished: storage.api-version must be 2 in the config file of this store',
+  committed: 'migration to API V2 committed: if the config of this store sets storage.api-version, change it to 2',
+  finished: 'migration to API V2 finished: if the config of this store sets storage.api-version, it must be 2',
   returning: 'rolling back the migration to API V2',
 }
 

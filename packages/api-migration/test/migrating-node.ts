@@ -58,6 +58,7 @@ export async function startMigratingNode(seed: number, config: ConfigInput = {})
   })
   const node = await settle(
     StorageNode.open({
+      defaultApiVersion: 1,
       config: { 'storage.engine': 'memory', ...config },
       modules: [observer, apiMigration(), ...defaultModules()],
       parts: {

@@ -46,6 +46,7 @@ async function openCluster() {
       if (node !== undefined) await settle(node.close())
       await clock.advance(1000)
       const opening = StorageNode.open({
+        defaultApiVersion: 1,
         config: { 'storage.engine': 'memory', 'server.advertise-addr': address },
         modules: [...(hasModule ? [apiMigration()] : []), ...defaultModules()],
         parts: {

@@ -40,19 +40,22 @@ export class ApiVersionSwitchError extends StrataError {
   /** A stored key that is valid only under the API version `from`. */
   readonly key: Uint8Array
   constructor(from: ApiVersionName, to: ApiVersionName, key: Uint8Array) {
-    super(`${switchErrorMessage(from, to)} "${toHex(key)}"`)
+    super(
+      `${switchErrorMessage(from, to)} "${toHex(key)}". Nothing was changed. To keep API ${from}, remove ` +
+        `storage.api-version and storage.enable-ttl from the config. To move the data, see docs/guides/api-v2-migration.md`,
+    )
     this.from = from
     this.to = to
     this.key = key
   }
 }
 
-/** TiKV's error texts, which its tools match on. */
+/** The messages begin like TiKV's, which its tools match on. */
 function switchErrorMessage(from: ApiVersionName, to: ApiVersionName): string {
   if (from === 'V1' && to === 'V1ttl')
     return "can't enable ttl on a non-ttl instance (storage.enable-ttl): found data key"
   if (from === 'V1ttl' && to === 'V1') return "can't disable ttl on a ttl instance (storage.enable-ttl): found data key"
-  return `unable to switch \`storage.api_version\` from ${from} to ${to} because found data key that is not written by TiDB:`
+  return `unable to switch \`storage.api_version\` from ${from} to ${to} because found data key`
 }
 
 /** A state record on disk cannot be decoded. */

@@ -15,7 +15,7 @@ import {
   storeLabelCheck,
 } from '@stratakv/core'
 import { ClusterIdMismatchError, StoreNotEmptyError } from './errors.ts'
-import { applyStateKey, dataMaxKey, dataMinKey, prepareBootstrapKey, regionStateKey, storeIdentKey } from './keys.ts'
+import { applyStateKey, prepareBootstrapKey, regionStateKey, storeIdentKey } from './keys.ts'
 import {
   decodePreparedRegion,
   decodeStoreApiVersion,
@@ -26,7 +26,7 @@ import {
   encodeStoreIdent,
   type StoreIdentity,
 } from './state-records.ts'
-import { checkApiVersionSwitch } from './store-api-version.ts'
+import { checkApiVersionSwitch, firstStoredKey } from './store-api-version.ts'
 
 /** The store metadata registered with PD, without the id, which PD allocates. */
 export type StoreDescription = Omit<StoreMeta, 'id'>
@@ -127,19 +127,13 @@ function writeIdent(engine: KvEngine, identity: StoreIdentity, apiVersion: ApiVe
 
 /** True if a data CF contains any data key, or the `raft` CF contains any key. */
 async function hasData(engine: KvEngine): Promise<boolean> {
-  for (const cf of ['default', 'lock', 'write'] as const) {
-    if (await hasAnyKey(engine, cf, dataMinKey, dataMaxKey)) return true
-  }
-  return hasAnyKey(engine, 'raft', emptyBytes, emptyBytes)
-}
-
-async function hasAnyKey(
-  engine: KvEngine,
-  cf: 'default' | 'lock' | 'write' | 'raft',
-  lowerBound: Uint8Array,
-  upperBound: Uint8Array,
-): Promise<boolean> {
-  const cursor = engine.iterate(cf, { lowerBound, upperBound, keysOnly: true, expectedCount: 1 })
+  if ((await firstStoredKey(engine)) !== undefined) return true
+  const cursor = engine.iterate('raft', {
+    lowerBound: emptyBytes,
+    upperBound: emptyBytes,
+    keysOnly: true,
+    expectedCount: 1,
+  })
   try {
     return await cursor.seekToFirst()
   } finally {

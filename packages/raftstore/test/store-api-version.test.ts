@@ -48,15 +48,11 @@ describe('switching the API version', () => {
     expect(await switches()).toHaveLength(6)
   })
 
-  it('is allowed between V1 and V2 when all data belongs to TiDB', async () => {
-    expect(await switches('m', 'mDB', 't', 't\xff')).toEqual(['V1 to V2', 'V2 to V1'])
-  })
-
-  it("is rejected with the first incompatible key, using TiKV's error text", async () => {
-    for (const key of ['a', 'l\xff', 'n', 'r', 'u', 'x', '\xff']) expect(await switches('mDB', 't1', key)).toEqual([])
+  it("is rejected for any key, even one that starts like TiDB's", async () => {
+    for (const key of ['a', 'm', 'member/1', 'r', 'todo/1', 'x', '\xff']) expect(await switches(key)).toEqual([])
     const engine = await engineWith('r\0\0\0k')
     await expect(checkApiVersionSwitch(engine, 'V2', 'V1')).rejects.toThrow(
-      'unable to switch `storage.api_version` from V2 to V1 because found data key that is not written by TiDB: "720000006B"',
+      /^unable to switch `storage.api_version` from V2 to V1 because found data key "720000006B".*api-v2-migration.md$/,
     )
     await expect(checkApiVersionSwitch(engine, 'V1', 'V1ttl')).rejects.toThrow("can't enable ttl on a non-ttl instance")
     await expect(checkApiVersionSwitch(engine, 'V1ttl', 'V1')).rejects.toThrow("can't disable ttl on a ttl instance")
@@ -74,6 +70,8 @@ describe('switching the API version', () => {
     await kv.write({ regionId: 1 }, [{ type: 'put', cf: 'default', key: bytes('raw'), value: emptyBytes }])
     await checkApiVersionSwitch(engine, 'V1', 'V2')
     await expect(checkApiVersionSwitch(engine, 'V1', 'V2', logEngine)).rejects.toThrow('"726177"')
+    // This engine lacks the region itself, as if it had lost the split that created it.
+    await expect(checkApiVersionSwitch(createMemoryEngine(), 'V1', 'V2', logEngine)).rejects.toThrow('"726177"')
   })
 
   it('is recorded in the store ident', () => {

@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { keyspaceKey } from '@stratakv/api-v2'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { Config } from '@stratakv/server'
@@ -76,38 +73,4 @@ it('V1 with TTL rejects transactions', async () => {
   expect((await store.call(tikvMethods.rawPut, put)).error).toBe('')
   const get = kvrpcpb.GetRequest.create({ context, key: bytes('a'), version: 9n })
   expect((await store.call(tikvMethods.kvGet, get)).error?.abort).toMatch(/^Error\(ApiVersionNotMatched/)
-})
-
-it('a store with data of one API version does not start with another, and reports a blocking key', async () => {
-  const dataDir = await mkdtemp(join(tmpdir(), 'stratakv-api-version-'))
-  try {
-    const first = await serveTestNode(v2, { dataDir })
-    await first.node.raw.put('a', '1')
-    await first[Symbol.asyncDispose]()
-    await expect(serveTestNode({}, { dataDir })).rejects.toThrow(
-      /unable to switch `storage.api_version` from V2 to V1 because found data key that is not written by TiDB: "72/,
-    )
-    served = await serveTestNode(v2, { dataDir })
-    expect(await served.node.raw.get('a')).toEqual(bytes('1'))
-  } finally {
-    await served?.[Symbol.asyncDispose]()
-    served = undefined
-    await rm(dataDir, { recursive: true, force: true })
-  }
-})
-
-it('a node that holds only TiDB data can restart with API V2, even though API V2 enables TTL', async () => {
-  const dataDir = await mkdtemp(join(tmpdir(), 'stratakv-api-version-'))
-  try {
-    {
-      await using first = await serveTestNode({}, { dataDir })
-      await first.node.txn((txn) => txn.put('t1', 'row'))
-    }
-    await using second = await serveTestNode(v2, { dataDir })
-    const version = await second.node.placementDriver.timestamps(1)
-    const get = kvrpcpb.GetRequest.create({ context: second.route.context, key: bytes('t1'), version })
-    expect((await second.store.call(tikvMethods.kvGet, get)).value).toEqual(bytes('row'))
-  } finally {
-    await rm(dataDir, { recursive: true, force: true })
-  }
 })

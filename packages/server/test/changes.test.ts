@@ -13,7 +13,10 @@ afterEach(async () => {
 
 async function openNode(config: Partial<Config> = {}): Promise<StorageNode> {
   const memory = { 'server.addr': at, 'embedded-pd.addr': at, 'server.status-addr': '' }
-  const node = await StorageNode.open({ config: { 'storage.engine': 'memory', ...memory, ...config } })
+  const node = await StorageNode.open({
+    defaultApiVersion: 1,
+    config: { 'storage.engine': 'memory', ...memory, ...config },
+  })
   opened.push(node)
   return node
 }

@@ -32,6 +32,7 @@ async function inProcess(options: StorageNodeOptions): Promise<RawClientFixture>
   const errors: unknown[] = []
   const logger: Logger = { ...silentLogger(), error: (...entry) => void errors.push(entry) }
   const node = await StorageNode.open({
+    defaultApiVersion: 1,
     ...options,
     logger,
     config: { ...anyPorts, ...options.config },

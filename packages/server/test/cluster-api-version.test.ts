@@ -18,7 +18,7 @@ it("a new store must use the cluster's API version", async () => {
   await expect(rejected).rejects.toThrow('the cluster uses API version V2, but this store is configured for V1')
 })
 
-it('existing stores can be reconfigured one at a time, and new stores must match', async () => {
+it('new stores must match the version that an existing store has published', async () => {
   const records = createMemoryClusterRecords()
   await claimClusterApiVersion(newStore(), records, 'V1')
   const member = createMemoryEngine()

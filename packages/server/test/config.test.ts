@@ -58,7 +58,7 @@ const kinds: Record<
   },
   'a numeric enum': {
     key: 'storage.api-version',
-    accepts: [[1, 1]],
+    accepts: [['auto', 'auto']],
     rejects: [3, '1', 0],
   },
   'an integer': {
@@ -349,7 +349,10 @@ describe('the formatted config', () => {
   it('is nested and formatted as in the file, and round-trips', () => {
     const { config } = check('storage.reserve-space', '1536KiB')
     const shown = schema.toTables(config)
-    expect(shown).toMatchObject({ storage: { 'api-version': 1, 'reserve-space': '1536KiB' }, log: { level: 'info' } })
+    expect(shown).toMatchObject({
+      storage: { 'api-version': 'auto', 'reserve-space': '1536KiB' },
+      log: { level: 'info' },
+    })
     const flat = new Map<string, unknown>()
     const flatten = (table: object, prefix: string) => {
       for (const [name, value] of Object.entries(table)) {

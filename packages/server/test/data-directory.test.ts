@@ -179,7 +179,7 @@ describe('a node on a real directory', () => {
   }
 
   async function nodeWith(directory: string, value: string): Promise<void> {
-    await using node = await StorageNode.open({ dataDir: directory })
+    await using node = await StorageNode.open({ dataDir: directory, defaultApiVersion: 1 })
     await put(node, value)
   }
 
@@ -209,7 +209,7 @@ describe('a node on a real directory', () => {
   })
 
   it('locks out a second node in the same process', async () => {
-    await using first = await StorageNode.open({ dataDir })
+    await using first = await StorageNode.open({ dataDir, defaultApiVersion: 1 })
     await put(first, 'safe')
     expect(await failure(StorageNode.open({ dataDir }))).toBeInstanceOf(DataDirectoryInUseError)
     expect(await get(first)).toBe('safe')

@@ -78,7 +78,7 @@ describe('a full disk', () => {
       const dataDir = await mkdtemp(join(tmpdir(), 'stratakv-full-'))
       run('mount', '-t', 'tmpfs', '-o', 'size=130m', 'none', dataDir)
       try {
-        await using node = await StorageNode.open({ dataDir })
+        await using node = await StorageNode.open({ dataDir, defaultApiVersion: 1 })
         // The client keeps retrying while the disk is full.
         const put = (index: number) =>
           node.raw.put(`key ${index}`, noise(index, MiB(1)), { signal: AbortSignal.timeout(5000) }).then(

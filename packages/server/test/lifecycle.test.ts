@@ -126,7 +126,7 @@ describe('closing', () => {
   })
 
   it('under load loses no acknowledged write, unary or batched', async () => {
-    const node = await StorageNode.open({ dataDir, config: anyPorts })
+    const node = await StorageNode.open({ dataDir, config: anyPorts, defaultApiVersion: 1 })
     const { store: storeAddress, pd: pdAddress } = await node.serve()
     using store = new RpcClient(storeAddress)
     using pd = new RpcClient(pdAddress)

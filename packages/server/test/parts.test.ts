@@ -145,6 +145,7 @@ describe.each(['replaced', 'wrapped'])('a %s part is used, and the node still re
         dataDir: `${directory.path}/${store}`,
         config: { ...anyPorts, ...fastReplication, ...config },
         parts: { [name]: factory },
+        defaultApiVersion: 1,
       })
       // The known-answer test at open does not count as a use.
       if (name === 'checksum' || name === 'compressor')
@@ -483,7 +484,11 @@ it('a node with a custom engine and transport restarts after it stopped while it
   const network = new InProcessNetwork({ clock })
   const transport: Parts['transport'] = ({ storeId }) => network.connect(storeId)
   const config = { ...anyPorts, ...fastReplication, 'server.graceful-shutdown-timeout': 500 }
-  await using first = await StorageNode.open({ config: { ...config, ...inMemory }, parts: { transport } })
+  await using first = await StorageNode.open({
+    config: { ...config, ...inMemory },
+    parts: { transport },
+    defaultApiVersion: 1,
+  })
   await first.raw.put('key', 'value')
   const joining = { ...config, 'pd.endpoints': [(await first.serve()).pd] }
   const open = (engine: typeof customEngine) =>

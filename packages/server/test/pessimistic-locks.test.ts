@@ -48,7 +48,12 @@ beforeEach(async () => {
   }
   const errors: unknown[] = []
   const logger = { ...silentLogger(), error: (...logged: unknown[]) => errors.push(logged) }
-  const node = await StorageNode.open({ parts, logger, config: { ...anyPorts, 'storage.engine': 'memory' } })
+  const node = await StorageNode.open({
+    defaultApiVersion: 1,
+    parts,
+    logger,
+    config: { ...anyPorts, 'storage.engine': 'memory' },
+  })
   await node.serve()
   const region = node.store.regions[0]!
   const peer = peerToMessage(region.peers[0]!)

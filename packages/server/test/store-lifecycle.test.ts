@@ -47,6 +47,7 @@ afterEach(async () => {
 
 async function open(parts: Parts = {}, options: { logger?: Logger } = {}): Promise<StorageNode> {
   node = await StorageNode.open({
+    defaultApiVersion: 1,
     ...options,
     config: { 'storage.engine': 'memory' },
     parts: { ...simulatedParts(clock, seededRandom(1)), placementDriver: () => placementDriver, ...parts },

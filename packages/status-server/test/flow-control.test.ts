@@ -22,7 +22,7 @@ beforeEach(async () => {
   const logger: Logger = { debug: log, info: log, warn: log, error: log }
   const engine = Object.assign(createMemoryEngine(), { flowControlFactors: signals })
   const parts = { ...simulatedParts(clock, random), engine: () => engine }
-  node = await StorageNode.open({ parts, logger, config: { 'storage.engine': 'memory' } })
+  node = await StorageNode.open({ parts, logger, defaultApiVersion: 1, config: { 'storage.engine': 'memory' } })
 })
 afterEach(() => clock.settle(node.close(), 60_000))
 

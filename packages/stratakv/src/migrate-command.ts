@@ -152,7 +152,7 @@ function startMigration(flags: ApiV2Flags): Promise<void> {
 function commitMigration(flags: MigrateFlags): Promise<void> {
   return withCluster(flags, async ({ migration, signal, print }) => {
     await migration.commit(signal)
-    print('the cluster now uses API V2. Set storage.api-version = 2 in the configuration file of each store')
+    print('the cluster now uses API V2. If the configuration of a store sets storage.api-version, change it to 2')
     await migration.awaitFinished(signal)
     print('the old data has been removed')
   })

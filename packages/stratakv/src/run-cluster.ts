@@ -123,7 +123,7 @@ async function startInProcess(
     ...(faults ? [faultInjection(faults)] : []),
     ...standardModules(firstNode && { sharedWith: firstNode }),
   ]
-  const node = await StorageNode.open({ ...options, modules })
+  const node = await StorageNode.open({ ...options, modules, defaultApiVersion: 1 })
   try {
     const { store, status: statusAddress } = await node.serve()
     return { address: store, statusAddress, processId: undefined, node, close: () => node.close() }

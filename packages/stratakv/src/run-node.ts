@@ -59,6 +59,8 @@ export async function runNode({
       logger,
       signal,
       processMetrics: true,
+      // Unmodified TiKV clients expect API V1.
+      defaultApiVersion: 1,
       ...(configFile === undefined ? {} : { configFile }),
     })
   } catch (error) {

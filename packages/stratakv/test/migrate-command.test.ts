@@ -24,6 +24,7 @@ it('stratakv migrate api-v2 names a store that lacks the module, and changes not
   const command = await bundleCli()
   await using first = await NodeProcess.start({ command, flags: [...anyPorts, '--memory'] })
   await using node = await StorageNode.open({
+    defaultApiVersion: 1,
     config: { 'storage.engine': 'memory', 'server.addr': '127.0.0.1:0', 'pd.endpoints': [first.pd] },
   })
   const { store } = await node.serve()

@@ -130,7 +130,10 @@ describe('a configuration', { tags: 'long' }, () => {
         'invalid value 5 for configuration key log.level: expected "debug" or "info" or "warn" or "error" or "fatal"',
       ],
       ['storage.max-key-size = "1GiB"', 'configuration key storage.max-key-size: expected a size'],
-      ['storage.api-version = 3', 'invalid value 3 for configuration key storage.api-version: expected 1 or 2'],
+      [
+        'storage.api-version = 3',
+        'invalid value 3 for configuration key storage.api-version: expected 1 or 2 or "auto"',
+      ],
     ] as const
     for (const [toml, text] of cases) expect(await rejection(...(await withFile(toml)))).toContain(text)
   })

@@ -111,6 +111,7 @@ export class StoreMachine {
     try {
       const node = await StorageNode.open({
         dataDir: '/data',
+        defaultApiVersion: 1,
         config: { ...config, 'server.addr': this.address, 'pd.endpoints': pdEndpoints },
         // The default module `drain-watcher` is left out, because it calls PD over real HTTP.
         modules: [apiMigration(), resolvedTs(), cdc(), gc()],

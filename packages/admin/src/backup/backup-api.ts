@@ -14,7 +14,13 @@ import { systemDeps } from '../system-deps.ts'
 import { readChain, readLink } from './backup-chain.ts'
 import { type OpenStorage, openStorage } from './backup-location.ts'
 import type { BackupProgress } from './backup-progress.ts'
-import { type ClusterAccess, clusterAccessCheck, connectCluster, type KeyspaceOptions } from './cluster-connection.ts'
+import {
+  type ClusterAccess,
+  clusterAccessCheck,
+  connectCluster,
+  defaultKeyspace,
+  type KeyspaceOptions,
+} from './cluster-connection.ts'
 import { takeIncrementalBackup } from './incremental-backup.ts'
 import { type BackupMode, type Manifest, totalChecksum } from './manifest.ts'
 import type { PairChecksum } from './pair-checksum.ts'
@@ -164,7 +170,8 @@ export async function backUpCluster(
       ? await readLink(storage.fs, storage.pathOf('options.since', options.since))
       : toTimestamp(options.since)
   const parent = typeof since === 'object' ? since.latest : undefined
-  const { mode = parent?.mode ?? 'txn', keyspace = parent?.keyspace || undefined } = options
+  const { mode = parent?.mode ?? 'txn', keyspace = parent ? parent.keyspace || undefined : defaultKeyspace(cluster) } =
+    options
   const { start = emptyBytes, end = emptyBytes } = options.range ?? parent?.range ?? {}
   if (end.length > 0 && compareBytes(start, end) >= 0)
     throw new InvalidArgumentError('options.range', 'must have a start key less than its end key')
@@ -223,7 +230,8 @@ export async function restoreCluster(
   const { journalDirectory: journal, onProgress } = options
   const journalDirectory =
     journal === undefined ? directories.at(-1)! : storage.pathOf('options.journalDirectory', journal)
-  await using connection = await connectCluster(system, cluster, options)
+  const { keyspace = defaultKeyspace(cluster) } = options
+  await using connection = await connectCluster(system, cluster, { ...options, keyspace })
   const settings = withDefaults(defaultRestoreOptions, options as object)
   const task = { ...settings, directories, journalDirectory, to: toTimestamp(options.to) }
   return summarizeChain(

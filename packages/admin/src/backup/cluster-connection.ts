@@ -24,7 +24,10 @@ export type ClusterAccess = RemoteCluster | { readonly store: Store }
 
 /** Options that describe how the cluster stores its data. */
 export interface KeyspaceOptions {
-  /** Name of an API V2 keyspace, such as `DEFAULT`. If omitted, API V1 requests are sent. */
+  /**
+   * Name of an API V2 keyspace. Default: `DEFAULT` for a `StorageNode` with API V2. Otherwise, API V1 requests are sent
+   * if it is omitted.
+   */
   readonly keyspace?: string | undefined
   /**
    * Whether raw values can expire in this cluster. A backup with `false` is faster, but its values never expire once
@@ -40,6 +43,11 @@ const remoteCheck = is.object<RemoteCluster>({
   security: is.optional(is.record),
 })
 export const clusterAccessCheck: Check = is.anyOf(remoteCheck, nodeCheck)
+
+/** The keyspace of a node's own `raw` and `txn`; `undefined` for API V1 and for a remote cluster. */
+export function defaultKeyspace(access: ClusterAccess): string | undefined {
+  return 'store' in access && access.store.keyFormat.clients === 'V2' ? 'DEFAULT' : undefined
+}
 
 export interface ClusterConnection extends AsyncDisposable {
   readonly cluster: ClientCluster

@@ -17,7 +17,8 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true }))
 
-const open = (config: ConfigInput = {}) => StorageNode.open({ config: { 'storage.engine': 'memory', ...config } })
+const open = (config: ConfigInput = {}) =>
+  StorageNode.open({ defaultApiVersion: 1, config: { 'storage.engine': 'memory', ...config } })
 
 it('backs up and restores nodes that have no ports, and takes the TTL setting from the node', async () => {
   await using source = await open({ 'storage.enable-ttl': true })

@@ -14,6 +14,7 @@ it('connects to a cluster with mutual TLS', async () => {
   }
   const own = await files('node')
   await using node = await StorageNode.open({
+    defaultApiVersion: 1,
     config: {
       'storage.engine': 'memory',
       'server.addr': '127.0.0.1:0',

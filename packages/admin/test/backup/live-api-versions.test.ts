@@ -27,6 +27,7 @@ interface Served extends AsyncDisposable {
 async function serve(config: Partial<Config>): Promise<Served> {
   const anyPort = '127.0.0.1:0'
   const node = await StorageNode.open({
+    defaultApiVersion: 1,
     modules: [...defaultModules(), statusServer()],
     config: {
       'storage.engine': 'memory',

@@ -29,6 +29,7 @@ interface Served extends AsyncDisposable {
 
 async function serve(): Promise<Served> {
   const node = await StorageNode.open({
+    defaultApiVersion: 1,
     config: {
       'storage.engine': 'memory',
       'server.addr': '127.0.0.1:0',

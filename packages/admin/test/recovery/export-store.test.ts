@@ -22,7 +22,7 @@ async function exportAndRestore(stopped: StoppedNode, options: Partial<ExportOpt
     return true
   }
   await exportStore(stopped.dataDir, target, { confirm, ...options })
-  await using node = await StorageNode.open({ config: { 'storage.engine': 'memory', ...config } })
+  await using node = await StorageNode.open({ defaultApiVersion: 1, config: { 'storage.engine': 'memory', ...config } })
   await restoreCluster(node, target, options.keyspaceId === undefined ? {} : { keyspace: 'DEFAULT' })
   const pairs: Record<string, string> = {}
   const collect = async (scan: AsyncIterable<{ key: Uint8Array; value: Uint8Array }>) => {

@@ -43,7 +43,12 @@ export class StoppedNode {
   }
 
   async run<T>(use: (node: StorageNode) => Promise<T>, parts: Parts = {}): Promise<T> {
-    await using node = await StorageNode.open({ dataDir: this.dataDir, config: this.#config, parts })
+    await using node = await StorageNode.open({
+      dataDir: this.dataDir,
+      config: this.#config,
+      parts,
+      defaultApiVersion: 1,
+    })
     return await use(node)
   }
 

@@ -1,16 +1,18 @@
-import { duration, flag, integer, oneOf } from './key-types.ts'
+import * as v from 'valibot'
+import { duration, integer, oneOf, schema } from './key-types.ts'
 
-/** Config keys for the storage format of raw data. */
+/** Config keys for the storage format of raw data. A running store reports the values that `auto` stands for. */
 export const apiVersionKeys = {
-  'storage.api-version': oneOf<1 | 2>(
-    1,
-    [1, 2],
-    'The storage format of keys and values. 2 = API V2: raw, transactional and TiDB data have separate key prefixes, and raw data is versioned. It cannot be changed on a store that has data, unless all of it is TiDB data.',
+  'storage.api-version': oneOf<1 | 2 | 'auto'>(
+    'auto',
+    [1, 2, 'auto'],
+    'The storage format of keys and values. 2 = API V2: raw, transactional and TiDB data have separate key prefixes, and raw data is versioned. "auto" = the version of the existing data directory or cluster; a new cluster gets 2 from StorageNode.open, and 1, as in TiKV, from the stratakv command. It can be changed only on an empty cluster of one store.',
   ),
-  'storage.enable-ttl': flag(
-    false,
-    'Enables TTL for raw data. With storage.api-version = 1, this disables transactions. With storage.api-version = 2, it is always true. It cannot be changed on a store that has data.',
-  ),
+  'storage.enable-ttl': schema<boolean | 'auto'>(v.union([v.boolean(), v.literal('auto')]), {
+    default: 'auto',
+    doc: 'Enables TTL for raw data. With API V1, this disables transactions. API V2 always has TTL, so false selects API V1. "auto" = false with storage.api-version = 1, and otherwise the setting of the API version in use. It can be changed only on an empty cluster of one store.',
+    expected: 'true or false or "auto"',
+  }),
 } as const
 
 /** Config keys for the timestamps of API V2 raw writes. */

@@ -178,7 +178,7 @@ export class ConfigSchema {
   #withDefaults(values: ReadonlyMap<string, unknown>, given: ReadonlyMap<string, unknown>): Config {
     const defaults = [...this.keys].map(([key, definition]) => [key, definition.default])
     const config = Object.fromEntries([...defaults, ...values]) as Config
-    const resolved = { ...config, ...dependentDefaults(config, (key) => values.has(key)) }
+    const resolved = { ...config, ...dependentDefaults(config) }
     checkRelatedKeys(resolved, given)
     return resolved
   }

@@ -21,6 +21,8 @@ export class LiveConfig<Values extends Config = Config> {
   /** The keys of this node. */
   readonly schema: ConfigSchema
   #current: Values
+  /** The values at startup, before `resolve`. */
+  readonly #initial: ConfigInput
   readonly #file: string | undefined
   readonly #logger: Logger
   /** Saves are serialized, so that concurrent changes do not overwrite each other in the file. */
@@ -34,6 +36,7 @@ export class LiveConfig<Values extends Config = Config> {
   constructor(schema: ConfigSchema, config: Values, file?: string, logger: Logger = silentLogger()) {
     this.schema = schema
     this.#current = config
+    this.#initial = config
     this.#file = file
     this.#logger = logger
   }
@@ -41,6 +44,14 @@ export class LiveConfig<Values extends Config = Config> {
   /** The current values. A change replaces this object, so do not cache it if you read a key that can change online. */
   get current(): Values {
     return this.#current
+  }
+
+  /**
+   * Replaces values such as `auto` with those that the node has chosen at startup.
+   * @internal
+   */
+  resolve(values: Partial<Config>): void {
+    this.#current = { ...this.#current, ...values }
   }
 
   /** Calls `listener` after each change, for components that cache values. Its errors are logged. */
@@ -62,7 +73,8 @@ export class LiveConfig<Values extends Config = Config> {
     const updated = { ...this.#current, ...Object.fromEntries(online) }
     checkRelatedKeys(updated)
     this.#replace(updated)
-    return [...this.schema.keys.keys()].filter((key) => !isDeepStrictEqual(loaded[key], updated[key]))
+    const differs = (key: string, values: ConfigInput) => !isDeepStrictEqual(loaded[key], values[key])
+    return [...this.schema.keys.keys()].filter((key) => differs(key, updated) && differs(key, this.#initial))
   }
 
   #replace(config: Values): void {

@@ -1,5 +1,5 @@
 import { ConfigValueError } from './errors.ts'
-import type { Config, ConfigKeyName } from './keys.ts'
+import type { Config } from './keys.ts'
 import { formatSize } from './quantities.ts'
 
 const softLimitKey = 'storage.flow-control.soft-pending-compaction-bytes-limit'
@@ -11,8 +11,9 @@ const minBatchSizeKey = 'causal-ts.renew-batch-min-size'
 const maxBatchSizeKey = 'causal-ts.renew-batch-max-size'
 
 /** Returns the defaults that depend on other keys, for keys that were not set explicitly. */
-export function dependentDefaults(config: Config, isSet: (key: ConfigKeyName) => boolean): Partial<Config> {
-  return config[apiVersionKey] === 2 && !isSet(enableTtlKey) ? { [enableTtlKey]: true } : {}
+export function dependentDefaults(config: Config): Partial<Config> {
+  const version = config[apiVersionKey]
+  return version !== 'auto' && config[enableTtlKey] === 'auto' ? { [enableTtlKey]: version === 2 } : {}
 }
 
 /** Checks keys whose values depend on each other. @param given the values before parsing @throws ConfigValueError */

@@ -80,7 +80,7 @@ interface PdAccess {
 
 /** What every node has, with or without a store: config, basic parts, modules and the disposal stack. */
 export interface NodeRuntime {
-  readonly options: NodeOptions
+  readonly options: NodeOptions & { readonly defaultApiVersion?: 1 | 2 }
   readonly context: NodeContext
   readonly parts: Parts
   readonly modules: ModuleHost

@@ -33,6 +33,12 @@ export interface StorageNodeOptions extends NodeOptions {
    * lost at restart.
    */
   readonly configFile?: string
+  /**
+   * The API version of a new cluster, if `storage.api-version` is not set. An existing data directory or cluster keeps
+   * its version. Default: 2, which separates raw from transactional data, and has TTL and keyspaces. Pass 1 to `serve`
+   * TiKV clients with their default settings.
+   */
+  readonly defaultApiVersion?: 1 | 2
   /** Replaces or wraps parts of the node. All other parts keep their defaults. */
   readonly parts?: Parts
 }
@@ -41,6 +47,7 @@ const optionsCheck = is.options<StorageNodeOptions>({
   ...nodeOptionChecks,
   dataDir: is.satisfying('a path', (value) => typeof value === 'string' && value !== '' && !value.includes('\0')),
   configFile: is.nonEmptyString,
+  defaultApiVersion: is.oneOf(1, 2),
   parts: partsCheck,
 })
 const optionsObjectCheck = is.satisfying(
@@ -82,8 +89,8 @@ export class StorageNode implements AsyncDisposable {
    * @throws InvalidArgumentError, ConfigValueError, CompositionError, JoinAddressError, MissingJoinConfigError,
    * IoBackendUnavailableError, DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError,
    * MarkerCorruptionError, EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterMismatchError,
-   * ClusterApiVersionError, a typed error of PD, a part or a module, or the reason of `options.signal`. On failure,
-   * everything is closed and the directory is unlocked.
+   * ClusterApiVersionError, ApiVersionSwitchError, a typed error of PD, a part or a module, or the reason of
+   * `options.signal`. On failure, everything is closed and the directory is unlocked.
    */
   static async open(options: StorageNodeOptions = {}, ...extraArgs: []): Promise<StorageNode> {
     checkArgument('options', options, optionsObjectCheck)
@@ -193,7 +200,7 @@ export class StorageNode implements AsyncDisposable {
 
   /**
    * Opens the configured ports (store, PD, status) and registers their addresses with PD. Repeated calls return the
-   * same addresses.
+   * same addresses. With API V2, clients must name a keyspace, such as `DEFAULT`: see `defaultApiVersion`.
    *
    * @throws ListenAddressInUseError with the config key, ListenError, SecurityFilesError, ConfigValueError,
    * ClosedError. On failure, the ports are closed again.

@@ -6,10 +6,16 @@ import { defaultStorageOptions, type StorageOptions } from '@stratakv/storage'
 import type { Config } from '../config/keys.ts'
 import type { LiveConfig } from '../config/live-config.ts'
 
-/** The API version that `storage.api-version` and `storage.enable-ttl` select. */
-export function apiVersionFromConfig(config: Config): ApiVersion {
-  if (config['storage.api-version'] === 2) return v2()
-  return config['storage.enable-ttl'] ? v1Ttl() : v1()
+/**
+ * The API version that `storage.api-version` and `storage.enable-ttl` select.
+ * @param current returns the version that `auto` stands for
+ */
+export async function apiVersionFromConfig(config: Config, current: () => Promise<string>): Promise<ApiVersion> {
+  const { 'storage.api-version': version, 'storage.enable-ttl': hasTtl } = config
+  if (hasTtl === false) return v1()
+  const name = version === 'auto' ? await current() : `V${version}`
+  if (name === 'V2') return v2()
+  return hasTtl === true || name === 'V1ttl' ? v1Ttl() : v1()
 }
 
 /** Maps the config to `Storage` options. The getters follow online changes. */

@@ -5,26 +5,64 @@ import {
   type ClusterRecords,
   type KvEngine,
   type Logger,
+  type PlacementDriver,
   StrataError,
 } from '@stratakv/core'
-import { setStoreApiVersion, storeIdentKey } from '@stratakv/raftstore'
+import { decodeStoreApiVersion, decodeStoreIdent, setStoreApiVersion, storeIdentKey } from '@stratakv/raftstore'
+import { ConfigValueError } from '../config/errors.ts'
 import { CompositionError } from '../node/errors.ts'
 
 /** PD record that holds the cluster's API version, written by the most recently started store. */
 const recordName = 'stratakv/api-version'
 
-/** A new store's API version differs from that of the cluster it is joining. */
+/** A store's configured API version differs from that of the other stores of its cluster. */
 export class ClusterApiVersionError extends StrataError {
   readonly code = 'SERVER_CLUSTER_API_VERSION'
   readonly localVersion: ApiVersionName
   readonly clusterVersion: string
   constructor(localVersion: ApiVersionName, clusterVersion: string) {
     super(
-      `the cluster uses API version ${clusterVersion}, but this store is configured for ${localVersion}: change storage.api-version and storage.enable-ttl`,
+      `the cluster uses API version ${clusterVersion}, but this store is configured for ${localVersion}: remove storage.api-version and storage.enable-ttl from its config. To change the version of a cluster, see docs/guides/api-v2-migration.md`,
     )
     this.localVersion = localVersion
     this.clusterVersion = clusterVersion
   }
+}
+
+export interface ClusterVersionDeps {
+  readonly engine: KvEngine
+  readonly placementDriver: Pick<PlacementDriver, 'isBootstrapped' | 'stores'>
+  readonly records: ClusterRecords | undefined
+}
+
+/**
+ * Returns the API version of the store or, for a new store, that of its cluster. Returns `undefined` for a new cluster.
+ * @throws ConfigValueError if the cluster exists but has not recorded its version: a wrong guess would misread its data
+ */
+export async function existingApiVersion(deps: ClusterVersionDeps): Promise<string | undefined> {
+  const ident = await deps.engine.get('default', storeIdentKey)
+  if (ident !== undefined) return decodeStoreApiVersion(storeIdentKey, ident)
+  // The first store records its version before it bootstraps the cluster, so these are read in the opposite order.
+  const isBootstrapped = await deps.placementDriver.isBootstrapped()
+  const [record] = (await deps.records?.read(recordName)) ?? []
+  if (record !== undefined || !isBootstrapped) return record?.text
+  throw new ConfigValueError('storage.api-version', 'auto', "1 or 2, because PD has no record of the cluster's version")
+}
+
+/**
+ * Prevents a store from leaving the API version of the other stores. Even an empty store must not: it would receive
+ * their regions later, and misread them.
+ *
+ * @throws ClusterApiVersionError
+ */
+export async function checkClusterAllowsSwitch(deps: ClusterVersionDeps, localVersion: ApiVersionName): Promise<void> {
+  const ident = await deps.engine.get('default', storeIdentKey)
+  if (ident === undefined) return
+  const storedVersion = decodeStoreApiVersion(storeIdentKey, ident)
+  if (storedVersion === localVersion || (await deps.records?.read(recordName))?.[0]?.text === localVersion) return
+  const { storeId } = decodeStoreIdent(storeIdentKey, ident)
+  const stores = await deps.placementDriver.stores({ includeTombstones: false })
+  if (stores.some(({ id }) => id !== storeId)) throw new ClusterApiVersionError(localVersion, storedVersion)
 }
 
 /**
@@ -52,7 +90,7 @@ export async function claimClusterApiVersion(
 
 /**
  * Publishes the API version that new stores must use. Every store calls this on startup, after joining, and overwrites
- * the recorded version. This lets an administrator change the API version one store at a time.
+ * the recorded version, which is outdated after a migration or a switch, and missing after a rebuild of PD.
  */
 export async function publishClusterApiVersion(records: ClusterRecords, localVersion: ApiVersionName): Promise<void> {
   const [record] = await records.read(recordName)
@@ -67,6 +105,8 @@ export interface MigrationCheckDeps {
   readonly logger: Logger
   /** True if the node has the `api-migration` module. */
   readonly canMigrate: boolean
+  /** True if the config names no API version, so that there is nothing to correct in it. */
+  readonly isAuto?: boolean
 }
 
 /**
@@ -76,7 +116,7 @@ export interface MigrationCheckDeps {
  * @throws CompositionError if a migration is in progress and the node lacks the `api-migration` module
  */
 export async function checkMigration(
-  { engine, records, logger, canMigrate }: MigrationCheckDeps,
+  { engine, records, logger, canMigrate, isAuto }: MigrationCheckDeps,
   configured: ApiVersion,
 ): Promise<ApiVersion | undefined> {
   const [record] = (await records?.read(migrationStateName)) ?? []
@@ -88,6 +128,7 @@ export async function checkMigration(
   if (phase !== 'committed' && phase !== 'finished') return undefined
   await setStoreApiVersion(engine, 'V2')
   if (configured.name === 'V2') return configured
+  if (isAuto) return v2()
   const fields = { component: 'api-migration', configured: configured.name }
   logger.warn(
     'the cluster has migrated to API V2, overriding the configured version: set storage.api-version = 2',

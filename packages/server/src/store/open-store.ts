@@ -50,7 +50,13 @@ import { type FlowManager, openFlowControl } from '../parts/flow-manager.ts'
 import { checkedDiskSpace, createPart } from '../parts/parts.ts'
 import { createStoreTransport } from '../parts/store-transport.ts'
 import { apiVersionFromConfig, enableRawWriteCaching, rawVersionKeyRange, storageOptions } from './api-version.ts'
-import { checkMigration, claimClusterApiVersion, publishClusterApiVersion } from './cluster-api-version.ts'
+import {
+  checkClusterAllowsSwitch,
+  checkMigration,
+  claimClusterApiVersion,
+  existingApiVersion,
+  publishClusterApiVersion,
+} from './cluster-api-version.ts'
 import { EmbeddedClient } from './embedded-client.ts'
 import type { KeyFormat, Store } from './store.ts'
 
@@ -179,13 +185,16 @@ type JoinedStore = Awaited<ReturnType<typeof join>>
 
 /** Determines the store's API version, and registers the store with PD. */
 async function join(
-  { parts, context, modules, rpc, stack, startupSignal }: NodeRuntime,
+  { parts, context, modules, rpc, stack, startupSignal, options }: NodeRuntime,
   { engine, raftLog, placementDriver, records }: StoreDeps,
 ) {
   const config = context.config.current
   const workerOptions = pdWorkerOptions(config)
-  const configured = await createPart(parts, 'apiVersion', context, () => apiVersionFromConfig(config))
-  const migrationDeps = { engine, records, logger: context.logger, canMigrate: modules.has('api-migration') }
+  const versionDeps = { engine, placementDriver, records }
+  const current = async () => (await existingApiVersion(versionDeps)) ?? `V${options.defaultApiVersion ?? 2}`
+  const configured = await createPart(parts, 'apiVersion', context, () => apiVersionFromConfig(config, current))
+  const isAuto = config['storage.api-version'] === 'auto' && config['storage.enable-ttl'] !== false
+  const migrationDeps = { engine, records, logger: context.logger, canMigrate: modules.has('api-migration'), isAuto }
   const migrated = await checkMigration(migrationDeps, configured)
   const apiVersion = migrated ?? configured
   const description: StoreDescription = {
@@ -203,6 +212,7 @@ async function join(
   const ident = isPdShared ? await engine.get('default', storeIdentKey) : undefined
   if (ident !== undefined)
     await checkStoreIsStopped({ rpc, placementDriver }, { ...decodeStoreIdent(storeIdentKey, ident), ...description })
+  await checkClusterAllowsSwitch(versionDeps, apiVersion.name)
   if (records && !migrated) await claimClusterApiVersion(engine, records, apiVersion.name)
   let rangeDeletionLog = undefined as RangeDeletionLog | undefined
   const register = () =>
@@ -216,6 +226,11 @@ async function join(
   // store.
   if (!migrationDeps.canMigrate) await checkMigration(migrationDeps, apiVersion)
   if (records) await publishClusterApiVersion(records, apiVersion.name)
+  // TiKV's clients and tools read these from `/config`.
+  context.config.resolve({
+    'storage.api-version': apiVersion.name === 'V2' ? 2 : 1,
+    'storage.enable-ttl': apiVersion.hasTtl,
+  })
   return { identity: { clusterId, storeId }, description, apiVersion, workerOptions, rangeDeletionLog }
 }
 

@@ -30,7 +30,7 @@ it('a store with a corrupt block stops, the others keep serving, and an empty st
   const { address } = await pd.serve()
   const start = async (name: string) => {
     const config = { ...anyPorts, ...fastReplication, 'pd.endpoints': [address] }
-    const node = await StorageNode.open({ dataDir: join(directory.path, name), config })
+    const node = await StorageNode.open({ defaultApiVersion: 1, dataDir: join(directory.path, name), config })
     await node.serve()
     await becomesVoter(node)
     return node

@@ -39,7 +39,11 @@ interface Started {
 }
 
 async function startNode(name: string, config: ConfigInput = {}): Promise<Started> {
-  const node = await StorageNode.open({ dataDir: join(parent, name), config: { ...fastConfig, ...config } })
+  const node = await StorageNode.open({
+    defaultApiVersion: 1,
+    dataDir: join(parent, name),
+    config: { ...fastConfig, ...config },
+  })
   nodes.push(node)
   const { pd, store } = await node.serve()
   return { node, pd, store }

@@ -34,7 +34,11 @@ afterEach(async () => {
 })
 
 async function startNode(name: string, config: Partial<Config>): Promise<{ node: StorageNode; pd: string }> {
-  const node = await StorageNode.open({ dataDir: join(parent, name), config: { ...fastConfig, ...config } })
+  const node = await StorageNode.open({
+    defaultApiVersion: 1,
+    dataDir: join(parent, name),
+    config: { ...fastConfig, ...config },
+  })
   nodes.push(node)
   const { pd } = await node.serve()
   return { node, pd }

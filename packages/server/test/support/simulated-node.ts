@@ -23,6 +23,7 @@ export function openSimulated(
   parts: Parts = {},
 ): Promise<StorageNode> {
   return StorageNode.open({
+    defaultApiVersion: 1,
     ...options,
     config: { 'storage.engine': 'memory', ...config },
     parts: { ...simulatedParts(clock, random), ...parts },
@@ -48,7 +49,7 @@ export function openSimulatedOnDisk(
     raftLog: () => overriding(raftLog, { supports: { ...raftLog.supports, durable: true } }),
     placementDriver: () => placementDriver,
   }
-  return StorageNode.open({ dataDir: '/data', config, parts })
+  return StorageNode.open({ dataDir: '/data', config, parts, defaultApiVersion: 1 })
 }
 
 /** A store and its PD on a simulated clock. `link` controls the store's requests for timestamps and the safe point, and PD's wall clock. */

@@ -27,13 +27,17 @@ export interface ServedTestNode extends AsyncDisposable {
   readonly route: Route
 }
 
-/** Opens and serves a node. It keeps its data in memory unless `options` names a directory. */
+/** Opens and serves a node, by default with API V1. It keeps its data in memory unless `options` names a directory. */
 export async function serveTestNode(
   config: ConfigInput = {},
   options: Omit<StorageNodeOptions, 'config'> = {},
 ): Promise<ServedTestNode> {
   const engine = options.dataDir === undefined ? ({ 'storage.engine': 'memory' } as const) : {}
-  const node = await StorageNode.open({ ...options, config: { ...anyPorts, ...engine, ...config } })
+  const node = await StorageNode.open({
+    defaultApiVersion: 1,
+    ...options,
+    config: { ...anyPorts, ...engine, ...config },
+  })
   const endpoints = await node.serve()
   const store = new RpcClient(endpoints.store)
   const pd = new RpcClient(endpoints.pd)

@@ -24,6 +24,7 @@ export async function serveTlsNode(config: ConfigInput = {}, modules: readonly M
     keyPath: await directory.write('app.key', theirs.key),
   }
   const node = await StorageNode.open({
+    defaultApiVersion: 1,
     config: { ...anyPorts, ...server, 'storage.engine': 'memory', 'security.cert-allowed-cn': ['app'], ...config },
     modules,
   })

@@ -94,6 +94,6 @@ function describePlan(plan: PdRebuildPlan): RecoveryPlan {
     warnings.push(`Stores ${missingStores.join(', ')} have replicas but were not read. Add survivors with --from.`)
   if (apiVersions.length > 1)
     warnings.push(`The stores have recorded different API versions (${apiVersions.join(', ')}): see the runbook.`)
-  else if (apiVersions[0] === 'V2') changes.push('The stores use API V2: start them with storage.api-version = 2.')
+  else if (apiVersions[0] === 'V2') changes.push('The stores use API V2, and keep it.')
   return { changes, losses, warnings }
 }
