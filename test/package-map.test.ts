@@ -36,11 +36,13 @@ interface Manifest {
   devDependencies?: Record<string, string>
   /** Imported only dynamically, by code that works without them. */
   optionalDependencies?: Record<string, string>
+  /** Installed by the user who needs the subpath or the feature that imports them. */
+  peerDependencies?: Record<string, string>
 }
 
 /** What is installed with a package, or is in it: the command is published as one file that holds what it imports. */
-const broughtBy = ({ name, dependencies, devDependencies }: Manifest) =>
-  name === 'stratakv' ? { ...dependencies, ...devDependencies } : (dependencies ?? {})
+const broughtBy = ({ name, dependencies, devDependencies, peerDependencies }: Manifest) =>
+  name === 'stratakv' ? { ...dependencies, ...devDependencies } : { ...dependencies, ...peerDependencies }
 
 /** Within a layer, a dependency is allowed in one direction only. */
 function isWithin(lower: string, upper: string): boolean {
@@ -102,7 +104,7 @@ describe('package map', () => {
       expect(manifest.engines.node).toBe('>=20.19')
       expect(existsSync(join(directoryOf(name), 'README.md')), 'README.md').toBe(true)
       expect(readFileSync(join(directoryOf(name), 'LICENSE'), 'utf8')).toBe(readFileSync(join(root, 'LICENSE'), 'utf8'))
-      const all = { ...manifest.dependencies, ...manifest.optionalDependencies }
+      const all = { ...manifest.dependencies, ...manifest.optionalDependencies, ...manifest.peerDependencies }
       const own = Object.keys(all).filter((dependency) => dependency.startsWith('@stratakv/'))
       for (const dependency of own) expect(['@stratakv/core', ...allowed.map(npmName)]).toContain(dependency)
     })

@@ -1,0 +1,119 @@
+import type { Snapshot as ClientSnapshot, Transaction as ClientTransaction, TikvClient } from '@stratakv/client'
+import { ClosedError, physicalMs } from '@stratakv/core'
+import { indexExpiry } from './expiry.ts'
+import type { ReadView } from './reader.ts'
+import { encodeRecord } from './record.ts'
+
+/** What a database needs of a client. A `TikvClient`, a `StorageNode` and the result of its `keyspace` all have it. */
+export type Backend = Pick<TikvClient, 'txn' | 'snapshot' | 'changes'>
+
+/** One attempt of a transaction, on stored bytes. All subspaces of the transaction share it. */
+export class Attempt implements ReadView {
+  readonly source: ClientTransaction
+  readonly nowMs: number
+  /** The keys to check for conflicts if the transaction writes. */
+  readonly readKeys: Uint8Array[] = []
+  /** The keys whose last write has a TTL, by their bytes as a string. */
+  #expiring: Map<string, { readonly key: Buffer; readonly expiresAtMs: number }> | undefined
+  #hasWrites = false
+
+  constructor(txn: ClientTransaction) {
+    this.source = txn
+    this.nowMs = physicalMs(txn.startTs)
+  }
+
+  set(key: Buffer, payload: Uint8Array, ttlMs: number | undefined): void {
+    const expiresAtMs = ttlMs === undefined ? undefined : this.nowMs + ttlMs
+    this.source.put(key, encodeRecord({ payload, expiresAtMs }))
+    this.#onWrite(key, expiresAtMs)
+  }
+
+  delete(key: Buffer): void {
+    this.source.delete(key)
+    this.#onWrite(key, undefined)
+  }
+
+  #onWrite(key: Buffer, expiresAtMs: number | undefined): void {
+    this.#hasWrites = true
+    if (expiresAtMs === undefined) {
+      this.#expiring?.delete(key.toString('latin1'))
+    } else {
+      this.#expiring ??= new Map()
+      this.#expiring.set(key.toString('latin1'), { key, expiresAtMs })
+    }
+  }
+
+  /** Updates the expiry index and commits. */
+  async commit(backend: Backend, signal: AbortSignal | undefined): Promise<void> {
+    const txn = this.source
+    if (this.#expiring !== undefined) {
+      // The transaction would return its own writes, so the replaced values come from a snapshot.
+      const snapshot = await backend.snapshot({ at: txn.startTs })
+      const keys = [...this.#expiring.values()].map(({ key }) => key)
+      const values = await snapshot.batchGet(keys, { signal })
+      const previous = new Map(keys.map((key, index) => [key, values[index]]))
+      for (const { key, expiresAtMs } of this.#expiring.values()) indexExpiry(txn, key, expiresAtMs, previous.get(key))
+    }
+    // A read-only transaction takes effect at its snapshot, so it has nothing to check.
+    if (this.#hasWrites) for (const key of this.readKeys) txn.lock(key)
+    await txn.commit({ signal })
+  }
+}
+
+/** The state that a database shares with its subspaces. */
+export class Connection {
+  readonly #backend: Backend
+  /** Snapshots that have no timestamp yet. Later transactions wait for them, so that they do not see those writes. */
+  readonly #pendingSnapshots = new Set<Promise<unknown>>()
+  /** Ends each watch that is being iterated. */
+  readonly watches = new Set<() => Promise<unknown>>()
+  #isClosed = false
+
+  constructor(backend: Backend) {
+    this.#backend = backend
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
+  /** @throws ClosedError */
+  get backend(): Backend {
+    this.checkOpen()
+    return this.#backend
+  }
+
+  checkOpen(): void {
+    if (this.#isClosed) throw new ClosedError('database')
+  }
+
+  /** Returns a snapshot without the writes that this database begins after the call. */
+  snapshot(signal: AbortSignal | undefined): Promise<ClientSnapshot> {
+    const snapshot = this.backend.snapshot(signal && { signal })
+    const remove = () => this.#pendingSnapshots.delete(settled)
+    const settled: Promise<unknown> = snapshot.then(remove, remove)
+    this.#pendingSnapshots.add(settled)
+    return snapshot
+  }
+
+  async transaction<T>(work: (attempt: Attempt) => T | Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+    const { backend } = this
+    if (this.#pendingSnapshots.size > 0) await Promise.all(this.#pendingSnapshots)
+    return await backend.txn(async (txn) => {
+      const attempt = new Attempt(txn)
+      const result = await work(attempt)
+      this.checkOpen()
+      await attempt.commit(backend, signal)
+      return result
+    }, signal && { signal })
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all([...this.watches].map((end) => end()))
+  }
+}
+
+export function viewOf(snapshot: ClientSnapshot): ReadView {
+  return { source: snapshot, nowMs: physicalMs(snapshot.timestamp) }
+}

@@ -1,0 +1,32 @@
+import type { StandardSchemaV1 } from '@standard-schema/spec'
+import { StrataError } from '@stratakv/core'
+
+/** A value does not match its subspace's schema. If it was being written, nothing was written. */
+export class SchemaValidationError extends StrataError {
+  readonly code = 'KV_SCHEMA_VALIDATION'
+  /** The schema's findings, in the form of Standard Schema. */
+  readonly issues: readonly StandardSchemaV1.Issue[]
+
+  constructor(subject: string, issues: readonly StandardSchemaV1.Issue[]) {
+    const describe = ({ path = [], message }: StandardSchemaV1.Issue) => {
+      const names = path.map((segment) => String(typeof segment === 'object' ? segment.key : segment))
+      return names.length === 0 ? message : `${names.join('.')}: ${message}`
+    }
+    super(`${subject} does not match the schema: ${issues.map(describe).join('; ')}`)
+    this.issues = issues
+  }
+}
+
+/** A stored key is not a tuple, or the codec rejects a stored value. Another codec or program has probably written it. */
+export class DecodeError extends StrataError {
+  readonly code = 'KV_DECODE'
+}
+
+/** An embedded database needs the package `@stratakv/server`, which is an optional peer dependency. */
+export class ServerNotInstalledError extends StrataError {
+  readonly code = 'KV_SERVER_NOT_INSTALLED'
+
+  constructor(options: ErrorOptions) {
+    super('a database in memory or on disk needs the storage node: run `npm install @stratakv/server`', options)
+  }
+}

@@ -1,0 +1,104 @@
+import type { TikvClient, Transaction } from '@stratakv/client'
+import { type Clock, physicalMs, type Timer } from '@stratakv/core'
+import { expiryOf } from './record.ts'
+
+/** The expiry index lies after all tuples, because no tuple starts with 0xff. See FORMAT.md. */
+const indexPrefix = Uint8Array.of(0xff, 0x01)
+const indexHeaderBytes = indexPrefix.length + 8
+const indexValue = Uint8Array.of(0)
+/** Index entries per transaction. With their keys, they stay within the 256 keys of an async commit. */
+const batchSize = 128
+/**
+ * A pass starts where the previous one ended, to avoid the deleted entries that GC has not yet removed. Every so many
+ * passes start at the beginning, for the entries of transactions that committed after their own expiry.
+ */
+const passesPerFullScan = 60
+
+export function indexKey(expiresAtMs: number, key: Uint8Array = new Uint8Array(0)): Buffer {
+  const bytes = Buffer.concat([indexPrefix, new Uint8Array(8), key])
+  bytes.writeBigUInt64BE(BigInt(expiresAtMs), indexPrefix.length)
+  return bytes
+}
+
+/** Indexes a key that `txn` sets with a TTL, and removes the index entry of `previous`, the value that it replaces. */
+export function indexExpiry(txn: Transaction, key: Uint8Array, expiresAtMs: number, previous?: Uint8Array): void {
+  const previousExpiry = expiryOf(previous)
+  if (previousExpiry !== undefined) txn.delete(indexKey(previousExpiry, key))
+  txn.put(indexKey(expiresAtMs, key), indexValue)
+}
+
+export interface ExpirySweeperDeps {
+  readonly client: Pick<TikvClient, 'txn'>
+  readonly clock: Clock
+  /** Called for the first of consecutive failed passes. */
+  readonly onError: (error: Error) => void
+}
+
+/**
+ * Deletes expired keys in the background. Reads do not depend on it. It uses ordinary transactions, so several processes
+ * can run one, and it conflicts with a concurrent write instead of deleting the new value.
+ */
+export class ExpirySweeper {
+  readonly #deps: ExpirySweeperDeps
+  readonly #intervalMs: number
+  readonly #closing = new AbortController()
+  #timer: Timer | undefined
+  #pass: Promise<void> | undefined
+  #passCount = 0
+  #position: Uint8Array = indexKey(0)
+  #isFailing = false
+
+  constructor(deps: ExpirySweeperDeps, intervalMs: number) {
+    this.#deps = deps
+    this.#intervalMs = intervalMs
+    this.#schedule()
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort()
+    this.#timer?.cancel()
+    await this.#pass
+  }
+
+  #schedule(): void {
+    this.#timer = this.#deps.clock.after(this.#intervalMs, () => {
+      this.#pass = this.#runPass()
+    })
+  }
+
+  async #runPass(): Promise<void> {
+    const { signal } = this.#closing
+    if (this.#passCount++ % passesPerFullScan === 0) this.#position = indexKey(0)
+    try {
+      for (let hasMore = true; hasMore; ) {
+        const batch = await this.#deps.client.txn((txn) => this.#deleteBatch(txn), { signal })
+        this.#position = batch.position
+        hasMore = batch.hasMore
+      }
+      this.#isFailing = false
+    } catch (error) {
+      if (!signal.aborted && !this.#isFailing) this.#deps.onError(error as Error)
+      this.#isFailing = true
+    } finally {
+      if (!signal.aborted) this.#schedule()
+    }
+  }
+
+  async #deleteBatch(txn: Transaction): Promise<{ position: Uint8Array; hasMore: boolean }> {
+    const { signal } = this.#closing
+    const nowMs = physicalMs(txn.startTs)
+    const range = { start: this.#position, end: indexKey(nowMs + 1) }
+    const entries: Uint8Array[] = []
+    for await (const { key } of txn.scan(range, { limit: batchSize, keyOnly: true, signal })) entries.push(key)
+    const keys = entries.map((entry) => entry.subarray(indexHeaderBytes))
+    const values = await txn.batchGet(keys, { signal })
+    for (const [index, entry] of entries.entries()) {
+      txn.delete(entry)
+      // The key may have been deleted or overwritten since it was indexed.
+      const expiresAtMs = expiryOf(values[index])
+      if (expiresAtMs !== undefined && expiresAtMs <= nowMs) txn.delete(keys[index]!)
+    }
+    const hasMore = entries.length === batchSize
+    return { position: hasMore ? entries.at(-1)! : indexKey(nowMs), hasMore }
+  }
+}

@@ -1,0 +1,31 @@
+/**
+ * A transactional key-value API for applications: tuple keys, JSON values, TTLs and watches. The same code runs in
+ * memory, on disk and on a cluster. Start with {@link open}.
+ *
+ * @packageDocumentation
+ * @example
+ * const db = await open('./data') // or ':memory:', or 'tikv://pd1:2379,pd2:2379'
+ * await db.set(['users', 42], { name: 'Ada' })
+ */
+export {
+  BackoffExhaustedError,
+  CallAbortedError,
+  ChangesExpiredError,
+  EntryTooLargeError,
+  KeyTooLargeError,
+  SnapshotTooOldError,
+  TransactionFinishedError,
+  TransactionTooLargeError,
+  UndeterminedCommitError,
+} from '@stratakv/client'
+export { ClosedError, InvalidArgumentError } from '@stratakv/core'
+export { bytesCodec, type Codec, jsonCodec, textCodec } from './codec.ts'
+export type { Backend } from './connection.ts'
+export { type Database, type OpenOptions, open } from './database.ts'
+export { DecodeError, SchemaValidationError, ServerNotInstalledError } from './errors.ts'
+export type { Key, KeyPart } from './key.ts'
+export type { Entry } from './layout.ts'
+export type { LocationOptions } from './location.ts'
+export type { CallOptions, ListOptions, Page, PageOptions, Reader, ReadOptions } from './reader.ts'
+export type { SetOptions, Snapshot, Subspace, SubspaceOptions, Transaction } from './subspace.ts'
+export type { Change, ChangeBatch, Watch, WatchOptions } from './watch.ts'

@@ -1,0 +1,97 @@
+import { inspect } from 'node:util'
+import type { StandardSchemaV1 } from '@standard-schema/spec'
+import { checkArgument, InvalidArgumentError, is } from '@stratakv/core'
+import type { Codec } from './codec.ts'
+import { DecodeError, SchemaValidationError } from './errors.ts'
+import { decodeKey, encodeKeyArgument, type Key } from './key.ts'
+import { decodeRecord } from './record.ts'
+
+/** A key with its value. The caller owns both. */
+export interface Entry<Value = unknown, K extends Key = Key> {
+  /** The key, without the prefix of the subspace that it was read through. */
+  readonly key: K
+  readonly value: Value
+  /** When the value expires, in Unix milliseconds by PD's clock. Absent if it never does. */
+  readonly expiresAtMs?: number
+}
+
+/** The keys in `[start, end)`, as stored. */
+export interface ByteRange {
+  readonly start: Buffer
+  readonly end: Buffer
+}
+
+/** No tuple element starts with this byte, so it sorts after all extensions of a key. */
+const afterElements = Uint8Array.of(0xff)
+
+/** How a subspace maps its keys and values to stored bytes. It performs no I/O. */
+export class Layout<Value, K extends Key> {
+  readonly prefix: Buffer
+  readonly codec: Codec<Value>
+  readonly schema: StandardSchemaV1<unknown, Value> | undefined
+
+  constructor(prefix: Buffer, codec: Codec<Value>, schema: StandardSchemaV1<unknown, Value> | undefined) {
+    this.prefix = prefix
+    this.codec = codec
+    this.schema = schema
+  }
+
+  /** The encoding of a tuple is the concatenation of the encodings of its elements. */
+  prefixed(name: string, key: Key): Buffer {
+    const bytes = encodeKeyArgument(name, key)
+    return this.prefix.length === 0 ? bytes : Buffer.concat([this.prefix, bytes])
+  }
+
+  encodeKey(name: string, key: Key): Buffer {
+    const bytes = this.prefixed(name, key)
+    if (bytes.length === 0) throw new InvalidArgumentError(name, 'must not be empty')
+    return bytes
+  }
+
+  decodeKey(bytes: Uint8Array): K {
+    return decodeKey(bytes.subarray(this.prefix.length)) as K
+  }
+
+  /** The range of `prefix` itself and of all keys that extend it. */
+  range(prefix: Key): ByteRange {
+    const start = this.prefixed('prefix', prefix)
+    return { start, end: Buffer.concat([start, afterElements]) }
+  }
+
+  /** Returns the payload, which the codec may overwrite at its next call. */
+  encodeValue(value: Value): Uint8Array {
+    if (value === undefined)
+      throw new InvalidArgumentError('value', 'must not be undefined; use delete to remove a key')
+    const output = this.#validate(value, () => 'the value')
+    // Reads validate too. A schema that rejects its own output would write a value that cannot be read.
+    if (output !== value) this.#validate(output, () => "the schema's own output")
+    const payload = this.codec.encode(output)
+    checkArgument('the result of codec.encode', payload, is.bytes)
+    return payload
+  }
+
+  decodeValue(key: Uint8Array, stored: Uint8Array): Value {
+    let value: Value
+    try {
+      value = this.codec.decode(decodeRecord(stored).payload)
+    } catch (cause) {
+      throw new DecodeError(`cannot decode the value of ${describeKey(key)}; check the subspace's codec`, { cause })
+    }
+    return this.schema === undefined ? value : this.#validate(value, () => `the stored value of ${describeKey(key)}`)
+  }
+
+  #validate(value: unknown, subject: () => string): Value {
+    if (this.schema === undefined) return value as Value
+    const result = this.schema['~standard'].validate(value)
+    if ('then' in result) {
+      result.then(undefined, () => {})
+      throw new InvalidArgumentError('schema', 'validates asynchronously, which is not supported')
+    }
+    if (result.issues !== undefined) throw new SchemaValidationError(subject(), result.issues)
+    return result.value
+  }
+}
+
+function describeKey(key: Uint8Array): string {
+  return inspect(decodeKey(key), { breakLength: Number.POSITIVE_INFINITY, maxStringLength: 100 })
+}

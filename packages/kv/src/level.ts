@@ -1,0 +1,178 @@
+/**
+ * An [abstract-level](https://github.com/Level/abstract-level) database, for libraries that are written for Level.
+ *
+ * @packageDocumentation
+ * @example
+ * const level = new KvLevel(db.subspace(['level']), { valueEncoding: 'json' })
+ */
+import { checkArgument, checkNoExtraArguments, is } from '@stratakv/core'
+import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel, AbstractSnapshot } from 'abstract-level'
+import { bytesCodec } from './codec.ts'
+import type { Entry } from './layout.ts'
+import type { Snapshot, Subspace } from './subspace.ts'
+
+type LevelKey = readonly [Uint8Array]
+type PendingSnapshot = Promise<Snapshot<Uint8Array, LevelKey>>
+type Operation = { type: 'put'; key: Uint8Array; value: Uint8Array } | { type: 'del'; key: Uint8Array }
+
+interface LevelReadOptions {
+  readonly snapshot?: LevelSnapshot | undefined
+}
+
+interface RangeOptions extends LevelReadOptions {
+  readonly gt?: Uint8Array
+  readonly gte?: Uint8Array
+  readonly lt?: Uint8Array
+  readonly lte?: Uint8Array
+  readonly reverse: boolean
+  /** -1 means no limit. */
+  readonly limit: number
+  readonly keys?: boolean
+  readonly values?: boolean
+}
+
+/** Keys per transaction of `clear`. */
+const clearBatchSize = 256
+
+const keyAfter = (key: Uint8Array) => Buffer.concat([key, Uint8Array.of(0)])
+
+/** Converts Level's bounds to `[start, end)`. `gte` and `lte` take precedence, as abstract-level specifies. */
+function toBounds({ gt, gte, lt, lte }: RangeOptions): { start: Uint8Array; end: Uint8Array | undefined } {
+  return { start: gte ?? (gt ? keyAfter(gt) : new Uint8Array(0)), end: lte ? keyAfter(lte) : lt }
+}
+
+async function* scan(snapshot: PendingSnapshot, start: Uint8Array, end: Uint8Array | undefined, reverse: boolean) {
+  // The empty string is the first element after all byte strings.
+  yield* (await snapshot).list([], { start: [start], end: [end ?? ''], reverse })
+}
+
+class LevelSnapshot extends (AbstractSnapshot as unknown as new (options: object) => object) {
+  readonly pending: PendingSnapshot
+
+  constructor(options: object, pending: PendingSnapshot) {
+    super(options)
+    this.pending = pending
+  }
+}
+
+class LevelIterator extends AbstractIterator<unknown, Uint8Array, Uint8Array> {
+  readonly #snapshot: PendingSnapshot
+  readonly #options: RangeOptions
+  #entries: AsyncGenerator<Entry<Uint8Array, LevelKey>, void> | undefined
+
+  constructor(db: unknown, options: RangeOptions, snapshot: PendingSnapshot) {
+    super(db, options as object)
+    this.#snapshot = snapshot
+    this.#options = options
+    const { start, end } = toBounds(options)
+    this.#entries = scan(snapshot, start, end, options.reverse)
+  }
+
+  async _next(): Promise<[Uint8Array | undefined, Uint8Array | undefined] | undefined> {
+    const entry = (await this.#entries?.next())?.value
+    if (entry === undefined) return undefined
+    return [this.#options.keys ? entry.key[0] : undefined, this.#options.values ? entry.value : undefined]
+  }
+
+  _seek(target: Uint8Array): void {
+    const { start, end } = toBounds(this.#options)
+    const isInRange = Buffer.compare(target, start) >= 0 && (end === undefined || Buffer.compare(target, end) < 0)
+    if (!isInRange) this.#entries = undefined
+    else if (this.#options.reverse) this.#entries = scan(this.#snapshot, start, keyAfter(target), true)
+    else this.#entries = scan(this.#snapshot, Buffer.from(target), end, false)
+  }
+}
+
+/**
+ * Stores each Level key as the only element of a key in a subspace, which nothing else should use. Batches are atomic,
+ * and every write is durable. Snapshots and iterators are readable for the GC life time (10 minutes by default). The
+ * caller still owns the database: closing a `KvLevel` leaves it open.
+ */
+export class KvLevel<KDefault = string, VDefault = string> extends AbstractLevel<Uint8Array, KDefault, VDefault> {
+  readonly #entries: Subspace<Uint8Array, LevelKey>
+
+  constructor(subspace: Subspace, options?: AbstractDatabaseOptions<KDefault, VDefault>, ...extraArgs: []) {
+    checkArgument('subspace', subspace, is.implementing('Subspace', 'transaction', 'subspace'))
+    checkArgument('options', options, is.optional(is.record))
+    checkNoExtraArguments(2, extraArgs)
+    const manifest = { encodings: { view: true }, permanence: true, seek: true, has: true, explicitSnapshots: true }
+    super({ ...manifest, createIfMissing: false, errorIfExists: false }, options)
+    this.#entries = subspace.subspace<Uint8Array, LevelKey>([], { codec: bytesCodec })
+  }
+
+  /** Takes the snapshot at once, so that it excludes the writes that follow this call. */
+  #snapshotOf({ snapshot }: LevelReadOptions): PendingSnapshot {
+    const pending = snapshot?.pending ?? this.#entries.snapshot()
+    // The reads of this snapshot report a failure. There may be none.
+    pending.catch(() => {})
+    return pending
+  }
+
+  /** @internal */
+  async _get(key: Uint8Array, options: LevelReadOptions): Promise<Uint8Array | undefined> {
+    const copy = Buffer.from(key)
+    return (await this.#snapshotOf(options)).get([copy])
+  }
+
+  /** @internal */
+  async _getMany(keys: Uint8Array[], options: LevelReadOptions): Promise<(Uint8Array | undefined)[]> {
+    const copies = keys.map((key): LevelKey => [Buffer.from(key)])
+    return (await this.#snapshotOf(options)).getMany(copies)
+  }
+
+  /** @internal */
+  async _has(key: Uint8Array, options: LevelReadOptions): Promise<boolean> {
+    return (await this._get(key, options)) !== undefined
+  }
+
+  /** @internal */
+  async _hasMany(keys: Uint8Array[], options: LevelReadOptions): Promise<boolean[]> {
+    return (await this._getMany(keys, options)).map((value) => value !== undefined)
+  }
+
+  /** @internal */
+  _put(key: Uint8Array, value: Uint8Array): Promise<void> {
+    return this.#entries.set([key], value)
+  }
+
+  /** @internal */
+  _del(key: Uint8Array): Promise<void> {
+    return this.#entries.delete([key])
+  }
+
+  /** @internal */
+  _batch(operations: readonly Operation[]): Promise<void> {
+    const writes = operations.map((operation) => ({
+      key: [Buffer.from(operation.key)] as const,
+      value: operation.type === 'put' ? Buffer.from(operation.value) : undefined,
+    }))
+    return this.#entries.transaction((tx) => {
+      for (const { key, value } of writes) {
+        if (value === undefined) tx.delete(key)
+        else tx.set(key, value)
+      }
+    })
+  }
+
+  /** @internal */
+  async _clear(options: RangeOptions): Promise<void> {
+    const { start, end } = toBounds(options)
+    let remaining = options.limit < 0 ? Number.POSITIVE_INFINITY : options.limit
+    const batch: Operation[] = []
+    for await (const { key } of scan(this.#snapshotOf(options), start, end, options.reverse)) {
+      if (remaining-- === 0) break
+      if (batch.push({ type: 'del', key: key[0] }) === clearBatchSize) await this._batch(batch.splice(0))
+    }
+    await this._batch(batch)
+  }
+
+  /** @internal */
+  _iterator(options: RangeOptions): object {
+    return new LevelIterator(this, options, this.#snapshotOf(options))
+  }
+
+  /** @internal */
+  _snapshot(options: object): object {
+    return new LevelSnapshot(options, this.#snapshotOf({}))
+  }
+}

@@ -1,0 +1,223 @@
+import { type Snapshot as ClientSnapshot, defaultScanPageSize } from '@stratakv/client'
+import { checkArgument, checkNoExtraArguments, InvalidArgumentError, is, type Shape } from '@stratakv/core'
+import type { Key } from './key.ts'
+import type { ByteRange, Entry, Layout } from './layout.ts'
+import { expiryOf, isExpired } from './record.ts'
+
+export interface CallOptions {
+  /** Aborts the call with CallAbortedError. A write that is already committing may still take effect. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface ReadOptions extends CallOptions {
+  /**
+   * Only in a transaction. With `false`, the keys of this read are not checked at commit: the transaction conflicts less
+   * often, but may commit although they have changed. Default: true.
+   */
+  readonly checkConflicts?: boolean | undefined
+}
+
+export interface ListOptions extends ReadOptions {
+  /** Lists only keys at or after this one. Like `end`, it is a whole key, including the listed prefix. */
+  readonly start?: Key | undefined
+  /** Lists only keys before this one. */
+  readonly end?: Key | undefined
+  /** Lists in descending key order. `start` is still the lower bound. */
+  readonly reverse?: boolean | undefined
+  /** The maximum number of entries. Default: no limit for `list`, and 100 for `page`. */
+  readonly limit?: number | undefined
+}
+
+export interface PageOptions extends ListOptions {
+  /** The `cursor` of the previous page. It is safe to accept from a user: it cannot reach keys outside the range. */
+  readonly cursor?: string | undefined
+}
+
+export interface Page<Value = unknown, K extends Key = Key> {
+  readonly entries: Entry<Value, K>[]
+  /** Selects the next page, or is `undefined` after the last one. It is URL-safe, and reveals the last key. */
+  readonly cursor: string | undefined
+}
+
+/** The data at one timestamp. */
+export interface ReadView {
+  readonly source: Pick<ClientSnapshot, 'get' | 'batchGet' | 'scan' | 'reverseScan'>
+  /** The physical part of the timestamp, which decides whether a value has expired. */
+  readonly nowMs: number
+}
+
+export const callShape: Shape<CallOptions> = { signal: is.abortSignal }
+export const callOptionsCheck = is.options<CallOptions>(callShape)
+const readShape: Shape<ReadOptions> = { ...callShape, checkConflicts: is.boolean }
+const listShape: Shape<ListOptions> = {
+  ...readShape,
+  start: is.array,
+  end: is.array,
+  reverse: is.boolean,
+  limit: is.integer(0),
+}
+const readOptionsCheck = is.options<ReadOptions>(readShape)
+const listOptionsCheck = is.options<ListOptions>(listShape)
+const pageOptionsCheck = is.options<PageOptions>({ ...listShape, limit: is.integer(1), cursor: is.string })
+
+const defaultPageLimit = 100
+/** A list with a small limit may have to step over expired entries, so it fetches at least this many at a time. */
+const minScanPageSize = 8
+
+/**
+ * The read methods of a database, a subspace, a snapshot and a transaction. Each call reads at a single timestamp, and
+ * skips the values that have expired by then.
+ *
+ * **Errors.** A read may fail with InvalidArgumentError, DecodeError, SchemaValidationError, CallAbortedError,
+ * ClosedError, SnapshotTooOldError if its timestamp is older than the GC life time (10 minutes by default), or
+ * BackoffExhaustedError if the data is unavailable for 40 seconds.
+ */
+export abstract class Reader<Value = unknown, K extends Key = Key> {
+  /** @internal */
+  protected readonly layout: Layout<Value, K>
+  /** Collects the keys to check at commit. Only a transaction has it. */
+  readonly #readKeys: Uint8Array[] | undefined
+
+  /** @internal */
+  constructor(layout: Layout<Value, K>, readKeys?: Uint8Array[]) {
+    this.layout = layout
+    this.#readKeys = readKeys
+  }
+
+  /** @internal */
+  protected abstract view(signal: AbortSignal | undefined): ReadView | Promise<ReadView>
+
+  /** Returns the value of `key`, or `undefined` if it does not exist. */
+  async get(key: K, options?: ReadOptions, ...extraArgs: []): Promise<Value | undefined> {
+    const bytes = this.layout.encodeKey('key', key)
+    checkArgument('options', options, readOptionsCheck)
+    checkNoExtraArguments(2, extraArgs)
+    this.#conflictKeys(options)?.push(bytes)
+    const signal = options?.signal
+    const { source, nowMs } = await this.view(signal)
+    const stored = await source.get(bytes, signal && { signal })
+    return stored === undefined || isExpired(stored, nowMs) ? undefined : this.layout.decodeValue(bytes, stored)
+  }
+
+  /** Returns the values in the order of `keys`, with `undefined` for missing keys. */
+  async getMany(keys: readonly K[], options?: ReadOptions, ...extraArgs: []): Promise<(Value | undefined)[]> {
+    return (await this.getEntries(keys, options, ...extraArgs)).map((entry) => entry?.value)
+  }
+
+  /** Like `getMany`, but also returns when each value expires. */
+  async getEntries(
+    keys: readonly K[],
+    options?: ReadOptions,
+    ...extraArgs: []
+  ): Promise<(Entry<Value, K> | undefined)[]> {
+    checkArgument('keys', keys, is.array)
+    const encoded = Array.from(keys, (key, index) => this.layout.encodeKey(`keys[${index}]`, key))
+    checkArgument('options', options, readOptionsCheck)
+    checkNoExtraArguments(2, extraArgs)
+    const conflictKeys = this.#conflictKeys(options)
+    for (const bytes of encoded) conflictKeys?.push(bytes)
+    const signal = options?.signal
+    const { source, nowMs } = await this.view(signal)
+    return (await source.batchGet(encoded, { signal })).map((stored, index) =>
+      stored === undefined || isExpired(stored, nowMs) ? undefined : toEntry(this.layout, encoded[index]!, stored),
+    )
+  }
+
+  /**
+   * Iterates in key order over the entries whose keys start with `prefix`, including the key `prefix` itself. Whole
+   * elements are compared, so `['us']` does not match `['users']`. Entries are fetched as the iteration proceeds.
+   */
+  list(prefix: Key = [], options?: ListOptions, ...extraArgs: []): AsyncGenerator<Entry<Value, K>, void, undefined> {
+    checkArgument('options', options, listOptionsCheck)
+    checkNoExtraArguments(2, extraArgs)
+    return this.#scan(this.#bounded(this.layout.range(prefix), options), { ...options }, this.#conflictKeys(options))
+  }
+
+  /**
+   * Returns one page of a `list`. Pass the same prefix and options with the page's cursor to get the next one. Pages of
+   * a database or subspace are read at different timestamps; those of a snapshot or transaction at the same.
+   */
+  async page(prefix: Key = [], options?: PageOptions, ...extraArgs: []): Promise<Page<Value, K>> {
+    checkArgument('options', options, pageOptionsCheck)
+    checkNoExtraArguments(2, extraArgs)
+    const { limit = defaultPageLimit, reverse = false, cursor, signal } = options ?? {}
+    const whole = this.layout.range(prefix)
+    const direction = reverse ? 'd' : 'a'
+    let range = this.#bounded(whole, options)
+    if (cursor !== undefined) {
+      const suffix = Buffer.from(cursor.slice(1), 'base64url')
+      if (direction + suffix.toString('base64url') !== cursor) {
+        throw new InvalidArgumentError('options.cursor', 'is not a cursor of a page in this direction')
+      }
+      const last = Buffer.concat([whole.start, suffix])
+      range = intersect(range, reverse ? { end: last } : { start: Buffer.concat([last, Uint8Array.of(0)]) })
+    }
+    const entries: Entry<Value, K>[] = []
+    // One more entry shows whether there is a next page.
+    for await (const entry of this.#scan(range, { reverse, signal, limit: limit + 1 }, this.#conflictKeys(options))) {
+      if (entries.length === limit) {
+        const last = this.layout.prefixed('key', entries.at(-1)!.key)
+        return { entries, cursor: direction + last.toString('base64url', whole.start.length) }
+      }
+      entries.push(entry)
+    }
+    return { entries, cursor: undefined }
+  }
+
+  #bounded(range: ByteRange, { start, end }: ListOptions = {}): ByteRange {
+    return intersect(range, {
+      start: start && this.#bound('options.start', start, range),
+      end: end && this.#bound('options.end', end, range),
+    })
+  }
+
+  #bound(name: string, key: Key, range: ByteRange): Buffer {
+    const bytes = this.layout.prefixed(name, key)
+    if (bytes.compare(range.start) >= 0 && bytes.compare(range.end) < 0) return bytes
+    throw new InvalidArgumentError(name, 'must be a whole key that starts with the listed prefix')
+  }
+
+  #conflictKeys(options: ReadOptions | undefined): Uint8Array[] | undefined {
+    if (options?.checkConflicts === undefined) return this.#readKeys
+    if (this.#readKeys === undefined) throw new InvalidArgumentError('options.checkConflicts', 'requires a transaction')
+    return options.checkConflicts ? this.#readKeys : undefined
+  }
+
+  async *#scan(
+    range: ByteRange,
+    { reverse, signal, limit = Number.POSITIVE_INFINITY }: ListOptions,
+    conflictKeys: Uint8Array[] | undefined,
+  ): AsyncGenerator<Entry<Value, K>, void, undefined> {
+    const { source, nowMs } = await this.view(signal)
+    if (limit === 0 || range.start.compare(range.end) >= 0) return
+    const options = { signal, pageSize: Math.min(Math.max(limit, minScanPageSize), defaultScanPageSize) }
+    let count = 0
+    for await (const { key, value } of reverse ? source.reverseScan(range, options) : source.scan(range, options)) {
+      if (isExpired(value, nowMs)) continue
+      conflictKeys?.push(key)
+      yield toEntry(this.layout, key, value)
+      if (++count === limit) return
+    }
+  }
+}
+
+function intersect(
+  range: ByteRange,
+  { start, end }: { start?: Buffer | undefined; end?: Buffer | undefined },
+): ByteRange {
+  return {
+    start: start !== undefined && start.compare(range.start) > 0 ? start : range.start,
+    end: end !== undefined && end.compare(range.end) < 0 ? end : range.end,
+  }
+}
+
+export function toEntry<Value, K extends Key>(
+  layout: Layout<Value, K>,
+  keyBytes: Uint8Array,
+  stored: Uint8Array,
+): Entry<Value, K> {
+  const key = layout.decodeKey(keyBytes)
+  const expiresAtMs = expiryOf(stored)
+  const value = layout.decodeValue(keyBytes, stored)
+  return expiresAtMs === undefined ? { key, value } : { key, value, expiresAtMs }
+}

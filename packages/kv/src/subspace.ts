@@ -1,0 +1,260 @@
+import type { StandardSchemaV1 } from '@standard-schema/spec'
+import type { Snapshot as ClientSnapshot } from '@stratakv/client'
+import {
+  checkArgument,
+  checkNoExtraArguments,
+  InvalidArgumentError,
+  is,
+  type Shape,
+  type Timestamp,
+} from '@stratakv/core'
+import { type Codec, codecCheck } from './codec.ts'
+import { type Attempt, type Connection, viewOf } from './connection.ts'
+import type { Key } from './key.ts'
+import { Layout } from './layout.ts'
+import { type CallOptions, callOptionsCheck, callShape, Reader, type ReadView } from './reader.ts'
+import { type Watch, type WatchOptions, watch, watchOptionsCheck } from './watch.ts'
+
+export interface SubspaceOptions<Value = unknown> {
+  /** Converts values to bytes. Default: that of the parent, which for a database is JSON. */
+  readonly codec?: Codec<NoInfer<Value>> | Codec | undefined
+  /**
+   * A synchronous [Standard Schema](https://standardschema.dev), such as one of Zod, Valibot or ArkType. It validates
+   * each value that is written or read, and its output replaces the value, so it must leave its own output unchanged.
+   * Default: that of the parent.
+   */
+  readonly schema?: StandardSchemaV1<unknown, Value> | undefined
+}
+
+export interface SetOptions {
+  /**
+   * The value expires this many milliseconds after the start of its transaction, by PD's clock. It must be an integer
+   * of at least 1. Default: it never expires, even if the value that it replaces had a TTL.
+   */
+  readonly ttlMs?: number | undefined
+}
+
+/** Keeps the expiry a safe integer. */
+const maxTtlMs = 2 ** 52
+/** Keys per transaction of `clear`. */
+const clearBatchSize = 256
+
+const setShape: Shape<SetOptions> = { ttlMs: is.integer(1, maxTtlMs) }
+const setOptionsCheck = is.options<SetOptions>(setShape)
+const setCallOptionsCheck = is.options<SetOptions & CallOptions>({ ...setShape, ...callShape })
+const subspaceOptionsCheck = is.options<SubspaceOptions>({
+  codec: codecCheck,
+  schema: is.satisfying(
+    'a Standard Schema',
+    (schema) => typeof (schema as Partial<StandardSchemaV1> | null)?.['~standard']?.validate === 'function',
+  ),
+})
+
+/** Returns the layout of a subspace, which must belong to `connection`. */
+let layoutOf: <Value, K extends Key>(subspace: Subspace<Value, K>, connection: Connection) => Layout<Value, K>
+
+/**
+ * The keys under one prefix, with the type, codec and schema of their values. Its methods take and return keys without
+ * that prefix. `K` and, without a schema, `Value` are checked only by the compiler.
+ *
+ * Reads see every write that was acknowledged before the call, by any process. A write is durable when its promise
+ * resolves. Calls that overlap may take effect in any order.
+ *
+ * **Errors.** Besides those of {@link Reader}, a write may fail with KeyTooLargeError, EntryTooLargeError or
+ * TransactionTooLargeError. After UndeterminedCommitError it may or may not have been committed. After any other error
+ * it has not.
+ */
+export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value, K> {
+  readonly #connection: Connection
+
+  static {
+    layoutOf = (subspace, connection) => {
+      if (subspace instanceof Subspace && subspace.#connection === connection) return subspace.layout
+      throw new InvalidArgumentError('subspace', 'must be a subspace of the same database')
+    }
+  }
+
+  /** @internal */
+  constructor(connection: Connection, layout: Layout<Value, K>) {
+    super(layout)
+    this.#connection = connection
+  }
+
+  /** @internal */
+  protected view(signal: AbortSignal | undefined): Promise<ReadView> {
+    return this.#connection.backend.snapshot(signal && { signal }).then(viewOf)
+  }
+
+  /** Sets `key` to `value`. Both are copied before the call returns. */
+  async set(key: K, value: Value, options?: SetOptions & CallOptions, ...extraArgs: []): Promise<void> {
+    const bytes = this.layout.encodeKey('key', key)
+    const payload = Buffer.from(this.layout.encodeValue(value))
+    checkArgument('options', options, setCallOptionsCheck)
+    checkNoExtraArguments(3, extraArgs)
+    const ttlMs = options?.ttlMs
+    await this.#connection.transaction((attempt) => attempt.set(bytes, payload, ttlMs), options?.signal)
+  }
+
+  /** Deletes `key`, but not the keys that extend it. A missing key is not an error. */
+  async delete(key: K, options?: CallOptions, ...extraArgs: []): Promise<void> {
+    const bytes = this.layout.encodeKey('key', key)
+    checkArgument('options', options, callOptionsCheck)
+    checkNoExtraArguments(2, extraArgs)
+    await this.#connection.transaction((attempt) => attempt.delete(bytes), options?.signal)
+  }
+
+  /**
+   * Deletes all keys that start with `prefix`; pass `[]` for the whole subspace. It uses one transaction per 256 keys, so
+   * it is not atomic, and keys that are written meanwhile may remain. After an error, call it again.
+   */
+  async clear(prefix: Key, options?: CallOptions, ...extraArgs: []): Promise<void> {
+    const { start, end } = this.layout.range(prefix)
+    checkArgument('options', options, callOptionsCheck)
+    checkNoExtraArguments(2, extraArgs)
+    const signal = options?.signal
+    const deleteBatch = async (attempt: Attempt, start: Buffer) => {
+      const keys: Buffer[] = []
+      const pairs = attempt.source.scan({ start, end }, { limit: clearBatchSize, keyOnly: true, signal })
+      for await (const { key } of pairs) keys.push(Buffer.from(key))
+      for (const key of keys) attempt.delete(key)
+      return keys[clearBatchSize - 1]
+    }
+    for (let position: Buffer | undefined = start; position !== undefined; ) {
+      const from: Buffer = position
+      position = await this.#connection.transaction((attempt) => deleteBatch(attempt, from), signal)
+    }
+  }
+
+  /**
+   * Runs `work` in a transaction, commits it, and returns the result of `work`. If `work` throws, nothing is written.
+   * After a conflict `work` runs again, so it must have no effects outside `tx`; conflicts that persist for 40 seconds of
+   * backoff end in BackoffExhaustedError.
+   *
+   * The isolation level is snapshot isolation, plus a check at commit that no key that was read has changed. That
+   * includes keys that `get` found missing, but not keys that are inserted into a listed range (phantoms).
+   */
+  async transaction<T>(
+    work: (tx: Transaction<Value, K>) => T | Promise<T>,
+    options?: CallOptions,
+    ...extraArgs: []
+  ): Promise<T> {
+    checkArgument('work', work, is.function)
+    checkArgument('options', options, callOptionsCheck)
+    checkNoExtraArguments(2, extraArgs)
+    const connection = this.#connection
+    return await connection.transaction(
+      (attempt) => work(new Transaction(connection, this.layout, attempt)),
+      options?.signal,
+    )
+  }
+
+  /** Returns a read-only view of the current data. It is readable for the GC life time, and needs no closing. */
+  async snapshot(options?: CallOptions, ...extraArgs: []): Promise<Snapshot<Value, K>> {
+    checkArgument('options', options, callOptionsCheck)
+    checkNoExtraArguments(1, extraArgs)
+    return new Snapshot(this.#connection, this.layout, await this.#connection.snapshot(options?.signal))
+  }
+
+  /** Streams the changes that any process makes to the keys that start with `prefix`, including `prefix` itself. */
+  watch(prefix: Key = [], options?: WatchOptions, ...extraArgs: []): Watch<Value, K> {
+    checkArgument('options', options, watchOptionsCheck)
+    checkNoExtraArguments(2, extraArgs)
+    return watch(this.#connection, this.layout, prefix, options)
+  }
+
+  /** Returns the subspace of the keys that start with `prefix`. It stores nothing, and needs no closing. */
+  subspace<SubValue = Value, SubKey extends Key = Key>(
+    prefix: Key,
+    options?: SubspaceOptions<SubValue> | (SubspaceOptions<SubValue> & { readonly codec: Codec<SubValue> }),
+    ...extraArgs: []
+  ): Subspace<SubValue, SubKey> {
+    const bytes = this.layout.prefixed('prefix', prefix)
+    checkArgument('options', options, subspaceOptionsCheck)
+    checkNoExtraArguments(2, extraArgs)
+    const { codec = this.layout.codec, schema = this.layout.schema } = options ?? {}
+    const layout = new Layout<unknown, SubKey>(bytes, codec, schema) as Layout<SubValue, SubKey>
+    return new Subspace(this.#connection, layout)
+  }
+}
+
+/**
+ * Reads see the data as of the transaction's start, and its own writes. Writes are buffered until the commit. After it,
+ * every call fails with TransactionFinishedError.
+ */
+export class Transaction<Value = unknown, K extends Key = Key> extends Reader<Value, K> {
+  readonly #connection: Connection
+  readonly #attempt: Attempt
+
+  /** @internal */
+  constructor(connection: Connection, layout: Layout<Value, K>, attempt: Attempt) {
+    super(layout, attempt.readKeys)
+    this.#connection = connection
+    this.#attempt = attempt
+  }
+
+  /** @internal */
+  protected view(): ReadView {
+    return this.#attempt
+  }
+
+  /** The time of the transaction's start, in Unix milliseconds by PD's clock. TTLs count from it. */
+  get startedAtMs(): number {
+    return this.#attempt.nowMs
+  }
+
+  /** Sets `key` to `value`. Both are copied. If it throws, the transaction is unchanged. */
+  set(key: K, value: Value, options?: SetOptions, ...extraArgs: []): void {
+    const bytes = this.layout.encodeKey('key', key)
+    checkArgument('options', options, setOptionsCheck)
+    checkNoExtraArguments(3, extraArgs)
+    this.#attempt.set(bytes, this.layout.encodeValue(value), options?.ttlMs)
+  }
+
+  /** Deletes `key`. A missing key is not an error. */
+  delete(key: K, ...extraArgs: []): void {
+    checkNoExtraArguments(1, extraArgs)
+    this.#attempt.delete(this.layout.encodeKey('key', key))
+  }
+
+  /** Returns this transaction with the keys and values of another subspace of the same database. */
+  in<OtherValue, OtherKey extends Key>(
+    subspace: Subspace<OtherValue, OtherKey>,
+    ...extraArgs: []
+  ): Transaction<OtherValue, OtherKey> {
+    checkNoExtraArguments(1, extraArgs)
+    return new Transaction(this.#connection, layoutOf(subspace, this.#connection), this.#attempt)
+  }
+}
+
+/** The data at one timestamp. */
+export class Snapshot<Value = unknown, K extends Key = Key> extends Reader<Value, K> {
+  readonly #connection: Connection
+  readonly #source: ClientSnapshot
+
+  /** @internal */
+  constructor(connection: Connection, layout: Layout<Value, K>, source: ClientSnapshot) {
+    super(layout)
+    this.#connection = connection
+    this.#source = source
+  }
+
+  /** @internal */
+  protected view(): ReadView {
+    this.#connection.checkOpen()
+    return viewOf(this.#source)
+  }
+
+  /** Pass it to `watch` as `from` to get exactly the changes that this snapshot lacks. */
+  get timestamp(): Timestamp {
+    return this.#source.timestamp
+  }
+
+  /** Returns this snapshot with the keys and values of another subspace of the same database. */
+  in<OtherValue, OtherKey extends Key>(
+    subspace: Subspace<OtherValue, OtherKey>,
+    ...extraArgs: []
+  ): Snapshot<OtherValue, OtherKey> {
+    checkNoExtraArguments(1, extraArgs)
+    return new Snapshot(this.#connection, layoutOf(subspace, this.#connection), this.#source)
+  }
+}

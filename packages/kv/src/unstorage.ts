@@ -1,0 +1,90 @@
+/**
+ * A driver for [unstorage](https://unstorage.unjs.io).
+ *
+ * @packageDocumentation
+ * @example
+ * const storage = createStorage({ driver: kvDriver(db.subspace(['storage'])) })
+ */
+import { checkArgument, checkNoExtraArguments, is } from '@stratakv/core'
+import type { Driver, TransactionOptions } from 'unstorage'
+import { textCodec } from './codec.ts'
+import type { Key } from './key.ts'
+import type { SetOptions, Subspace } from './subspace.ts'
+
+export interface KvDriverOptions {
+  /** The default TTL of items, in seconds. The option `ttl` of `setItem` overrides it, and 0 means no expiry. */
+  readonly ttl?: number | undefined
+  /** Called with the error that ends a watch, which unstorage cannot report. Default: `process.emitWarning`. */
+  readonly onWatchError?: ((error: Error) => void) | undefined
+}
+
+const ttlCheck = is.optional(is.nonNegative)
+const optionsCheck = is.options<KvDriverOptions>({ ttl: ttlCheck, onWatchError: is.function })
+
+const toKey = (key: string): Key => key.split(':')
+/** A base is empty or ends with a colon. */
+const toPrefix = (base = ''): Key => base.split(':').filter((segment) => segment !== '')
+
+/**
+ * Stores the item `a:b` under the key `['a', 'b']` of a subspace, which nothing else should use. `watch` reports the
+ * changes of all processes. The caller still owns the database, and closes it.
+ */
+export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}, ...extraArgs: []): Driver {
+  checkArgument('subspace', subspace, is.implementing('Subspace', 'transaction', 'subspace'))
+  checkArgument('options', options, optionsCheck)
+  checkNoExtraArguments(2, extraArgs)
+  const { ttl: defaultTtl, onWatchError = (error) => process.emitWarning(error) } = options
+  const items = subspace.subspace([], { codec: textCodec })
+  const watches = new Set<() => Promise<void>>()
+  const toSetOptions = ({ ttl = defaultTtl }: TransactionOptions = {}): SetOptions => {
+    checkArgument('options.ttl', ttl, ttlCheck)
+    return ttl > 0 && Number.isFinite(ttl) ? { ttlMs: Math.ceil(ttl * 1000) } : {}
+  }
+  return {
+    name: 'stratakv',
+    flags: { ttl: true },
+    hasItem: async (key) => (await items.get(toKey(key))) !== undefined,
+    getItem: async (key) => (await items.get(toKey(key))) ?? null,
+    async getItems(requests) {
+      const values = await items.getMany(requests.map(({ key }) => toKey(key)))
+      return requests.map(({ key }, index) => ({ key, value: values[index] ?? null }))
+    },
+    async getMeta(key) {
+      return items.transaction(async (tx) => {
+        const [entry] = await tx.getEntries([toKey(key)])
+        if (entry === undefined) return null
+        return entry.expiresAtMs === undefined ? {} : { ttl: (entry.expiresAtMs - tx.startedAtMs) / 1000 }
+      })
+    },
+    setItem: async (key, value, setOptions) => items.set(toKey(key), value, toSetOptions(setOptions)),
+    setItems: (writes, common) =>
+      items.transaction((tx) => {
+        for (const write of writes) tx.set(toKey(write.key), write.value, toSetOptions({ ...common, ...write.options }))
+      }),
+    removeItem: (key) => items.delete(toKey(key)),
+    async getKeys(base) {
+      const keys: string[] = []
+      for await (const { key } of items.list(toPrefix(base))) keys.push(key.join(':'))
+      return keys
+    },
+    clear: (base) => items.clear(toPrefix(base)),
+    watch(callback) {
+      const changes = items.watch()[Symbol.asyncIterator]()
+      const deliver = async () => {
+        for await (const { key, value } of { [Symbol.asyncIterator]: () => changes }) {
+          callback(value === undefined ? 'remove' : 'update', key.join(':'))
+        }
+      }
+      deliver().catch(onWatchError)
+      const stop = async () => {
+        watches.delete(stop)
+        await changes.return?.()
+      }
+      watches.add(stop)
+      return stop
+    },
+    async dispose() {
+      await Promise.all([...watches].map((stop) => stop()))
+    },
+  }
+}

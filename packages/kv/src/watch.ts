@@ -1,0 +1,117 @@
+import type { ChangeRetention, Change as ClientChange } from '@stratakv/client'
+import { checkNoExtraArguments, is, type Timestamp } from '@stratakv/core'
+import type { Connection } from './connection.ts'
+import type { Key } from './key.ts'
+import type { Entry, Layout } from './layout.ts'
+import { type CallOptions, callShape, toEntry } from './reader.ts'
+
+/**
+ * A write of one key. `value` is `undefined` if the key was deleted, or has been removed after its expiry. Deleting a
+ * missing key may produce a change too.
+ */
+export interface Change<Value = unknown, K extends Key = Key> extends Entry<Value | undefined, K> {
+  /** The commit timestamp, which all changes of a transaction share. To resume, use a batch's checkpoint instead. */
+  readonly timestamp: Timestamp
+}
+
+/** Consecutive changes. A transaction is never split across batches. */
+export interface ChangeBatch<Value = unknown, K extends Key = Key> {
+  /** Empty if only the checkpoint has advanced, which happens about once a second. */
+  readonly changes: Change<Value, K>[]
+  /** Pass it as `from` to resume after this batch. */
+  readonly checkpoint: Timestamp
+}
+
+export interface WatchOptions extends CallOptions {
+  /** Delivers the changes after this checkpoint or snapshot timestamp. Default: those after the call of `watch`. */
+  readonly from?: Timestamp | undefined
+  /** Keeps changes for a consumer that is offline for longer than the GC life time (10 minutes by default). */
+  readonly retention?: ChangeRetention | undefined
+}
+
+/**
+ * The changes of a prefix, in commit order and without gaps or duplicates. Each iteration starts at the same point. It
+ * ends when the loop is left or the database is closed.
+ *
+ * It may throw ChangesExpiredError if GC has removed changes that it has not delivered, CallAbortedError, DecodeError or
+ * SchemaValidationError.
+ */
+export interface Watch<Value = unknown, K extends Key = Key> extends AsyncIterable<Change<Value, K>> {
+  /** Yields the same changes in batches, each with a checkpoint. */
+  batches(): AsyncIterable<ChangeBatch<Value, K>>
+}
+
+export const watchOptionsCheck = is.options<WatchOptions>({ ...callShape, from: is.uint64, retention: is.record })
+
+export function watch<Value, K extends Key>(
+  connection: Connection,
+  layout: Layout<Value, K>,
+  prefix: Key,
+  { from, ...rest }: WatchOptions = {},
+): Watch<Value, K> {
+  const options = { ...layout.range(prefix), ...rest, kind: 'txn' } as const
+  // This call only validates the options: a feed is opened by its iteration.
+  connection.backend.changes(options)
+  const start = from === undefined ? connection.snapshot(rest.signal) : undefined
+  const subscribe = async () => {
+    const timestamp = from ?? (await start)?.timestamp
+    return connection.backend.changes({ ...options, from: timestamp })
+  }
+  const toChange = ({ key, value, timestamp }: ClientChange): Change<Value, K> =>
+    value === undefined
+      ? { key: layout.decodeKey(key), value, timestamp }
+      : { ...toEntry(layout, key, value), timestamp }
+  return {
+    [Symbol.asyncIterator]: () => mapIterator(connection, subscribe, toChange),
+    batches(...extraArgs) {
+      checkNoExtraArguments(0, extraArgs)
+      return {
+        [Symbol.asyncIterator]: () =>
+          mapIterator(
+            connection,
+            async () => (await subscribe()).batches(),
+            ({ changes, checkpoint }) => ({ changes: changes.map(toChange), checkpoint }),
+          ),
+      }
+    },
+  }
+}
+
+/** Unlike that of a generator, this iterator's `return` does not wait for a pending `next`, which might never settle. */
+function mapIterator<From, To>(
+  connection: Connection,
+  subscribe: () => Promise<AsyncIterable<From>>,
+  map: (item: From) => To,
+): AsyncIterableIterator<To> {
+  let source: AsyncIterator<From> | undefined
+  let isEnded = false
+  const generator = run()
+
+  async function* run(): AsyncGenerator<To, void, undefined> {
+    try {
+      const iterator = (await subscribe())[Symbol.asyncIterator]()
+      if (isEnded || connection.isClosed) return
+      source = iterator
+      connection.watches.add(end)
+      for await (const item of { [Symbol.asyncIterator]: () => iterator }) yield map(item)
+    } catch (error) {
+      if (!isEnded && !connection.isClosed) throw error
+    } finally {
+      connection.watches.delete(end)
+    }
+  }
+
+  async function end(): Promise<IteratorResult<To>> {
+    isEnded = true
+    await source?.return?.()
+    return generator.return()
+  }
+
+  return {
+    next: () => generator.next(),
+    return: end,
+    [Symbol.asyncIterator]() {
+      return this
+    },
+  }
+}
