@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { promisify } from 'node:util'
 import { FileIoError, type FileLock, FileLockedError } from '@stratakv/core'
+import { tryLockOnDeno } from './deno-lock.ts'
 import { getErrno } from './errno.ts'
 
 // Uses raw file descriptors instead of FileHandles, because Node closes a FileHandle when it is garbage collected,
@@ -43,6 +44,7 @@ export async function lockFile(path: string): Promise<FileLock> {
  * Loads the addon on first use, so that bundlers leave it out and applications that never lock a file run without it.
  */
 function loadAddon(path: string): { tryLock(fd: number): boolean } {
+  if (process.versions.deno !== undefined) return { tryLock: (fd) => tryLockOnDeno(path, fd) }
   try {
     // The version is pinned because 1.6.0 crashes on Node 20.
     // A bundle in CommonJS format has `__filename` instead of `import.meta`.
