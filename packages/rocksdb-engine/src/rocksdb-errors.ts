@@ -3,6 +3,13 @@ import { EngineCorruptionError, FileIoError, FileLockedError, NoSpaceError, Stra
 /** The version of `@harperfast/rocksdb-js` in `package.json`. */
 export const bindingVersion = '2.15.0'
 
+/** Says how to get the binary that npm skips on older versions of Node.js. */
+export function installAdvice(): string {
+  const { platform, arch } = process
+  const binary = `@harperfast/rocksdb-js-${platform}-${arch}${platform === 'linux' ? '-glibc' : ''}@${bindingVersion}`
+  return `npm skips RocksDB's binary below Node.js 22.18: upgrade Node.js, or run "npm install ${binary}"`
+}
+
 /** There is no RocksDB binary for this platform, or it failed to load. */
 export class RocksdbUnavailableError extends StrataError {
   readonly code = 'ROCKSDB_UNAVAILABLE'
@@ -11,10 +18,9 @@ export class RocksdbUnavailableError extends StrataError {
   constructor(cause: unknown) {
     const platform = `${process.platform}-${process.arch}`
     const detail = (cause instanceof Error ? cause.message : String(cause)).split('\n')[0]
-    const binary = `@harperfast/rocksdb-js-${platform}${process.platform === 'linux' ? '-glibc' : ''}@${bindingVersion}`
     super(
       `cannot load RocksDB on ${platform} with Node.js ${process.versions.node} (${detail}). ` +
-        `npm skips its binary below Node.js 22.18: upgrade Node.js, or run "npm install ${binary}". ` +
+        `${installAdvice()}. ` +
         'Linux needs glibc 2.34, or musl and the -musl package. A bundle needs @harperfast/rocksdb-js installed next to it. ' +
         'The alternative is LevelDB (storage.engine = "level", or @stratakv/level-engine), which does not detect corruption',
       { cause },

@@ -43,6 +43,16 @@ const failure = (promise: Promise<unknown>): Promise<unknown> =>
   )
 
 describe('openDataDirectory', () => {
+  it('chooses an engine only for a new directory whose engine is auto', async () => {
+    const deps = { fs: newDisk(), logger: silentLogger() }
+    const directory = await openDataDirectory(deps, { path: '/node', engine: 'auto', version: '1.2.3' })
+    const choose = async () => 'level'
+    expect(await directory.claimEngine('auto', choose)).toBe('level')
+    expect(await directory.claimEngine('rocksdb', choose)).toBe('rocksdb')
+    await directory.bindToCluster(1n, [])
+    expect(await directory.claimEngine('auto', choose)).toBe('rocksdb')
+  })
+
   it('durably creates the directory and all its parents', async () => {
     for (const path of ['/srv/kv/node', '/node', '/srv/node/']) {
       const disk = newDisk()

@@ -146,7 +146,7 @@ export const configKeys = {
   'storage.engine': oneOf(
     'auto',
     ['auto', 'rocksdb', 'level', 'memory'],
-    'The storage engine. auto: the engine of an existing data directory, and rocksdb for a new one. level: LevelDB, which does not detect corruption. memory: data is lost when the process exits. TiKV does not have this key.',
+    'The storage engine. auto: the engine of an existing data directory, and rocksdb for a new one (level, with a warning, if npm has skipped the RocksDB binary, as it does below Node.js 22.18). level: LevelDB, which does not detect corruption. memory: data is lost when the process exits. TiKV does not have this key.',
   ),
   'storage.io-backend': oneOf<IoBackend>(
     'auto',

@@ -100,9 +100,10 @@ export interface DataDirectory {
   readonly requiredDirectories: readonly string[]
   /**
    * Checks that the directory holds data of `engine`. A directory that has no engine yet is assigned to it.
-   * Returns the engine, with `auto` resolved. @throws EngineMismatchError
+   * Returns the engine, with `auto` resolved: for a new directory, by `choose` (default: RocksDB).
+   * @throws EngineMismatchError
    */
-  claimEngine(engine: string): Promise<string>
+  claimEngine(engine: string, choose?: () => Promise<string>): Promise<string>
   /** Durably records the required subdirectories in the marker. The subdirectories must already be durable. */
   setRequiredDirectories(requiredDirectories: readonly string[]): Promise<void>
   /**
@@ -158,7 +159,7 @@ export async function openDataDirectory(
       // The marker's stored field `parts` lists the required subdirectories, not the node's parts.
       return marker.parts
     },
-    async claimEngine(configured) {
+    async claimEngine(configured, choose) {
       // The engine may hold data even without a cluster id in the marker: the marker was written in format 1, or the
       // first start crashed after the store joined the cluster.
       const isNew =
@@ -166,7 +167,8 @@ export async function openDataDirectory(
         builtInEngines.includes(marker.engine) &&
         (await isEmptyOrMissing(fs, `${path}/${engineDirectory}`))
       if (!isNew) checkEngine(path, marker, configured)
-      const engine = isNew ? newEngine(configured) : marker.engine
+      const chosen = isNew && configured === 'auto' ? await choose?.() : undefined
+      const engine = isNew ? (chosen ?? newEngine(configured)) : marker.engine
       await updateMarker({ ...marker, engine })
       return engine
     },

@@ -16,6 +16,21 @@ export interface DefaultEngineOptions {
 
 const clamp = (value: number, min: number, max: number) => Math.min(Math.max(Math.floor(value), min), max)
 
+const changedRocksdbKey = (config: Config) =>
+  Object.entries(rocksdbKeys).find(([key, definition]) => config[key as ConfigKeyName] !== definition.default)?.[0]
+
+/** The engine of a new data directory: RocksDB, unless npm has skipped its binary and no key configures it. */
+export async function chooseEngine(config: Config): Promise<string> {
+  const { skippedBinaryAdvice } = await import('@stratakv/rocksdb-engine')
+  const advice = changedRocksdbKey(config) === undefined ? skippedBinaryAdvice() : undefined
+  if (advice === undefined) return 'rocksdb'
+  // Not a log record, because an embedded node may have no logger.
+  process.emitWarning(`the new data directory uses LevelDB, which does not detect corruption, because ${advice}`, {
+    code: 'STRATAKV_LEVELDB_FALLBACK',
+  })
+  return 'level'
+}
+
 /** Opens a built-in engine. Each is imported lazily, so that a node loads only the native addon that it uses. */
 export async function openDefaultEngine(name: string, options: DefaultEngineOptions): Promise<KvEngine> {
   const { path, config, logger } = options
@@ -35,11 +50,9 @@ export async function openDefaultEngine(name: string, options: DefaultEngineOpti
     })
   }
   const advice = 'convert the data directory with "stratakv migrate engine"'
-  for (const [key, definition] of Object.entries(rocksdbKeys)) {
-    const value = config[key as ConfigKeyName]
-    if (value !== definition.default)
-      throw new ConfigValueError(key, value, `this key to be unset, because the engine is LevelDB; or ${advice}`)
-  }
+  const key = changedRocksdbKey(config) as ConfigKeyName | undefined
+  if (key !== undefined)
+    throw new ConfigValueError(key, config[key], `this key to be unset, because the engine is LevelDB; or ${advice}`)
   const { openLevelEngine } = await import('@stratakv/level-engine').catch((cause) => {
     const reason = 'cannot load the native addon classic-level: install it, and mark it as external in a bundler'
     throw new CompositionError('part engine', `${reason} (${cause})`, { cause })
