@@ -41,3 +41,5 @@ require_tools() {
 check_packages() {
   node tools/run.mjs && npm run --silent lint:packages && npm run --silent changeset -- status
 }
+
+check_api() { node tools/run.mjs api-report.mjs --check; }

@@ -28,6 +28,15 @@ check_native() {
     npx vitest run packages/file-io-native/test packages/server/test/node-file-system.test.ts
 }
 
+check_workflows() {
+  command -v micromamba >/dev/null || return 0
+  node tools/runtimes.mjs shellcheck --version >/dev/null &&
+    node tools/runtimes.mjs actionlint -shellcheck "node tools/runtimes.mjs shellcheck"
+}
+
+# Runs after `native`, whose binary it reuses.
+check_release() { ! command -v cargo >/dev/null || ! command -v micromamba >/dev/null || npm run --silent release:rehearse; }
+
 # Shows that every benchmark runs. The numbers mean nothing.
 check_benchmarks() {
   local name names
@@ -40,7 +49,7 @@ check_benchmarks() {
 tree_state() { git status --porcelain && git diff HEAD; }
 check_generated() { npm run --silent generate && diff <(echo "$tree_before") <(echo "$(tree_state)"); }
 
-steps=(lint unused tests packages native raft-scenarios sim chaos clients docs browser benchmarks generated)
+steps=(lint unused tests packages api workflows native release raft-scenarios sim chaos clients docs browser benchmarks generated)
 [ $# -gt 0 ] || set -- "${steps[@]}"
 for name in "$@"; do
   declare -F "check_$name" >/dev/null || { echo "unknown step $name; the steps are: ${steps[*]}" >&2; exit 2; }

@@ -1,5 +1,5 @@
 import { dashboard } from '@stratakv/dashboard'
-import { PlacementDriverNode } from '@stratakv/server'
+import { PlacementDriverNode, productVersion } from '@stratakv/server'
 import { profiler, statusServer } from '@stratakv/status-server'
 import { expect, it } from 'vitest'
 import { anyPorts } from '../../server/test/support/test-node.ts'
@@ -15,7 +15,7 @@ it('serves the cluster status and store metrics to the dashboard', async () => {
     regions: { count: 1, missing_peer_count: 1 },
   })
   const history = await (await status('/dashboard/api/stores/1/history')).json()
-  expect(history).toMatchObject({ interval_ms: 10_000, version: '0.0.0' })
+  expect(history).toMatchObject({ interval_ms: 10_000, version: productVersion })
   expect((await status('/dashboard/api/cluster', { method: 'POST' })).status).toBe(405)
   expect((await status('/dashboard/', { method: 'POST' })).status).toBe(405)
 })

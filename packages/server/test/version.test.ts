@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { productVersion } from '@stratakv/server'
 import { expect, it } from 'vitest'
 
-it('productVersion matches package.json: update src/version.ts with each release', () => {
+it('productVersion matches package.json', () => {
   const manifest = JSON.parse(readFileSync(join(import.meta.dirname, '..', 'package.json'), 'utf8'))
   expect(productVersion).toBe(manifest.version)
 })

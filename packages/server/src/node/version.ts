@@ -1,5 +1,5 @@
 /**
- * The version of this package. It is hard-coded because package.json is not available in a bundled build. A test checks
- * that it matches package.json.
+ * The version of this package. It is hard-coded because package.json is not available in a bundled build. `npm run
+ * version-packages` updates it.
  */
-export const productVersion = '0.0.0'
+export const productVersion: string = '0.0.0'

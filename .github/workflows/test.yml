@@ -1,0 +1,71 @@
+name: Test
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+  schedule:
+    - cron: '17 3 * * 1'
+  workflow_dispatch:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  ci:
+    name: .ci/run
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Create the branch that `changeset status` compares with
+        run: git show-ref --quiet refs/heads/main || git branch main origin/main
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.26'
+          cache-dependency-path: conformance/*/go.sum
+      - run: sudo apt-get update && sudo apt-get install -y strace
+      - run: bash .ci/run
+
+  suite:
+    name: Release rehearsal, or weekly the full suite
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    env:
+      FULL: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The rolling upgrade test builds an older commit.
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Create the branch that `changeset status` compares with
+        run: git show-ref --quiet refs/heads/main || git branch main origin/main
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.26'
+          cache-dependency-path: conformance/*/go.sum
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # The runner's image has Rust, Java 17, Maven, a C compiler and Chromium.
+      - run: sudo apt-get update && sudo apt-get install -y strace
+      - run: npm ci
+      - if: env.FULL == 'false'
+        run: npm run test:all -- unused workflows release
+      - if: env.FULL == 'true'
+        name: npm run test:all
+        run: |
+          # Chromium's sandbox needs user namespaces, which Ubuntu restricts.
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+          npm run test:all

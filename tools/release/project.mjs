@@ -1,0 +1,80 @@
+// An empty project of a new user, outside the repository, with one version of Node and the npm that comes with it.
+import { existsSync } from 'node:fs'
+import { mkdtemp, readFile, rename, writeFile } from 'node:fs/promises'
+import { delimiter, dirname, join } from 'node:path'
+import semver from 'semver'
+import { run, start } from './processes.mjs'
+
+/** An example that leaves something open never exits. */
+const timeoutMs = 180_000
+
+export class Project {
+  #options
+  #parent
+  #env
+
+  /** @param {string} node the path of Node's executable */
+  static async create(parent, env, node) {
+    const project = new Project()
+    const cwd = await mkdtemp(join(parent, 'project-'))
+    await writeFile(join(cwd, 'package.json'), '{ "private": true }\n')
+    const offline = { DENO_DIR: join(parent, 'deno'), DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' }
+
+    const PATH = dirname(node) + delimiter + env.PATH
+    project.#options = { cwd, env: { ...env, ...offline, npm_config_prefer_offline: 'true', PATH, TMPDIR: parent } }
+    project.#parent = parent
+    project.#env = env
+    return project
+  }
+
+  /** Moves the packages to a new project for another Node. Returns `undefined` if the `engines` of one exclude that Node. */
+  async moveTo(node) {
+    const version = (await run(node, ['--version'], {})).trim()
+    const { packages } = await this.readJson('node_modules/.package-lock.json')
+    if (!Object.values(packages).every(({ engines }) => semver.satisfies(version, engines?.node ?? '*')))
+      return undefined
+    const moved = await Project.create(this.#parent, this.#env, node)
+    for (const name of ['node_modules', 'package.json'])
+      await rename(join(this.#options.cwd, name), join(moved.#options.cwd, name))
+    return moved
+  }
+
+  install(packages) {
+    return run('npm', ['install', ...packages], this.#options)
+  }
+
+  has(path) {
+    return existsSync(join(this.#options.cwd, path))
+  }
+
+  async readJson(path) {
+    return JSON.parse(await readFile(join(this.#options.cwd, path), 'utf8'))
+  }
+
+  /** Saves a program as an ES module, and runs it with a runtime's command line. @returns its output */
+  async runProgram(code, [command, ...args] = ['node']) {
+    await writeFile(join(this.#options.cwd, 'example.mjs'), code)
+    return run(command, [...args, 'example.mjs'], { ...this.#options, timeoutMs })
+  }
+
+  /** Starts a program like `runProgram`, calls `use` once its output matches `ready`, and then kills it. */
+  async whileRunning(code, [command, ...args], ready, use) {
+    await writeFile(join(this.#options.cwd, 'running.mjs'), code)
+    const program = await start(command, [...args, 'running.mjs'], this.#options, ready)
+    await use().finally(() => program.stop())
+  }
+
+  runScript(code) {
+    return run('sh', ['-e', '-c', code], { ...this.#options, timeoutMs })
+  }
+
+  /** Runs `npx stratakv playground` on free ports, passes PD's address and the output so far to `use`, and then presses Ctrl-C. */
+  async withPlayground(use) {
+    const playground = await start('npx', ['stratakv', 'playground', '--base-port', '0'], this.#options, /Press Ctrl-C/)
+    try {
+      return await use(/placement driver +(\S+)/.exec(playground.output)[1], playground.output)
+    } finally {
+      await playground.stop('SIGINT')
+    }
+  }
+}
