@@ -1,7 +1,8 @@
+import { isVersionedKey } from '@stratakv/api-v2'
 import { checkArgument, type EngineReader, is, type KeyRange, maxTimestamp } from '@stratakv/core'
 import { appendTs, decodeLock, decodeWrite, keyOf, MvccCorruptionError, wait, withReader } from '@stratakv/mvcc'
 import { readPage, type StoredPair } from './region-scan.ts'
-import { isVersionedKey, v1KeyKindOf } from './v1-key.ts'
+import { v1KeyKindOf } from './v1-key.ts'
 
 const columnFamilyCheck = is.oneOf('lock', 'write')
 const storedPairCheck = is.having<StoredPair>({ key: is.bytes, value: is.bytes })

@@ -1,7 +1,6 @@
-import { rangeModeOf, v1, v2 } from '@stratakv/api-v2'
+import { isTidbKey, rangeModeOf, v1, v2 } from '@stratakv/api-v2'
 import type { ApiVersion, KeyRange } from '@stratakv/core'
 import { TxnDuringMigrationError } from './errors.ts'
-import { isTidbKey } from './v1-key.ts'
 
 /**
  * Returns an `ApiVersion` that validates requests against the cluster's current version, switching to V2 when the

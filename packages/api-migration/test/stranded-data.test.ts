@@ -52,7 +52,7 @@ it("rejects transactions during the migration, except TiDB's, whose data stays r
   for (const key of ['order/1', 'task/1']) {
     await expect(settle(v1Client.txn((txn) => txn.put(key, 'paid')))).rejects.toThrow('during the migration')
   }
-  await expect(settle(v1.put(versionOf(tidbKey), 'raw'))).rejects.toThrow('cannot write key')
+  await expect(settle(v1.put(versionOf(tidbKey), 'raw', { protectTxnData: false }))).rejects.toThrow('cannot write key')
   // The rollback records of the rejected transactions do not block the migration.
   await settle(migration.rollBack())
   expect((await settle(checkKeys(v1, () => {}))).blockingKeys).toEqual([])

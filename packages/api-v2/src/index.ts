@@ -27,6 +27,7 @@ export {
   parseMigrationState,
 } from './migration-state.ts'
 export { requestVersionName } from './request-version.ts'
+export { isTidbKey, isVersionedKey } from './txn-key-layout.ts'
 export { v1 } from './v1.ts'
 export { v1Ttl } from './v1-ttl.ts'
 export { v2 } from './v2.ts'

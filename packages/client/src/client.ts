@@ -210,7 +210,16 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...e
     transport.close()
   }
   return {
-    raw: new RawClient({ requests: dispatcherFor('raw'), calls: callRunner, telemetry, sharesMessages }, options.raw),
+    raw: new RawClient(
+      {
+        requests: dispatcherFor('raw'),
+        calls: callRunner,
+        telemetry,
+        sharesMessages,
+        hasKeyspace: keyspace !== undefined,
+      },
+      options.raw,
+    ),
     async txn(work, options, ...extraArgs) {
       checkArgument('work', work, validTxnCallback)
       checkArgument('options', options, validRunOptions)

@@ -1,4 +1,4 @@
-import { type RegionId, type RpcStatusError, StrataError } from '@stratakv/core'
+import { type RegionId, type RpcStatusError, StrataError, toHex } from '@stratakv/core'
 import type { BackoffKind } from './backoff-config.ts'
 
 export { InvalidArgumentError } from '@stratakv/core'
@@ -223,6 +223,24 @@ export function serverError(command: string, text: string): ServerError | ApiVer
   const match = keyTooLargePattern.exec(text)
   if (match === null) return new ServerError(command, text)
   return new KeyTooLargeError(command, text, Number(match[1]), Number(match[2]))
+}
+
+/** A raw call of API V1 would have included the data of transactions. It was not sent. */
+export class MixedDataError extends ClientError {
+  readonly code = 'CLIENT_MIXED_DATA'
+  readonly command: string
+  /** The stored key of a lock or write record: the memcomparable-encoded key, for a write record with its timestamp. */
+  readonly storedKey: Uint8Array
+
+  constructor(command: string, storedKey: Uint8Array) {
+    super(
+      `${command} would include transactional data (stored key ${toHex(storedKey)}), because API V1 stores raw and ` +
+        'transactional keys together. Give them separate key prefixes, or use API V2: see "Raw and transactional ' +
+        'data in API V1" in docs/guides/client.md',
+    )
+    this.command = command
+    this.storedKey = storedKey
+  }
 }
 
 /**

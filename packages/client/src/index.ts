@@ -31,6 +31,7 @@ export {
   InvalidArgumentError,
   InvalidTimestampError,
   KeyTooLargeError,
+  MixedDataError,
   RegionRejectedError,
   RetryableRegionError,
   RouteUnknownError,

@@ -16,7 +16,7 @@ import {
 
 export const validCount = is.integer(0)
 const validPageSize = is.integer(1, maxScanPageSize)
-const callShape = { signal: is.abortSignal, columnFamily: is.string }
+const callShape = { signal: is.abortSignal, columnFamily: is.string, protectTxnData: is.boolean }
 const readShape = { ...callShape, readFrom: validReadFrom }
 const writeShape = { ...callShape, atomic: is.boolean }
 const scanShape = { ...readShape, pageSize: validPageSize, keyOnly: is.boolean }
@@ -30,7 +30,7 @@ export const validOptions = {
   scan: is.options<RawScanOptions>({ ...scanShape, limit: validCount }),
   batchScan: is.options<Omit<RawScanOptions, 'limit'>>(scanShape),
   deleteRange: is.options<RawDeleteRangeOptions>({ ...callShape, allowAll: is.boolean }),
-  checksum: is.options<Omit<RawCallOptions, 'columnFamily'>>({ signal: is.abortSignal }),
+  checksum: is.options<Omit<RawCallOptions, 'columnFamily'>>({ signal: is.abortSignal, protectTxnData: is.boolean }),
 }
 
 export const validPairs = is.arrayOf(
@@ -49,6 +49,7 @@ export const validRawClientOptions = is.options<RawClientOptions>({
   scanPageSize: validPageSize,
   columnFamily: is.string,
   atomic: is.boolean,
+  protectTxnData: is.boolean,
 })
 
 /**

@@ -38,7 +38,8 @@ import {
 } from './raw-options.ts'
 import { RawRangeExecutor, type RawScan } from './raw-range-executor.ts'
 import { throwIfServerError, toOwnedPairs } from './raw-responses.ts'
-import type { RegionCommand, RegionRequests } from './region-requests.ts'
+import type { RegionCommand, RegionRequests, RegionResponse } from './region-requests.ts'
+import { hasTxnLayout, TxnDataGuard } from './txn-data-guard.ts'
 
 export interface RawClientDeps {
   readonly requests: RegionRequests
@@ -49,6 +50,8 @@ export interface RawClientDeps {
    * copied.
    */
   readonly sharesMessages: boolean
+  /** True with API V2, where raw and transactional keys are separate. */
+  readonly hasKeyspace: boolean
 }
 
 interface RawCallKind extends CallKind {
@@ -73,6 +76,11 @@ const kinds = {
   checksum: { name: 'raw_checksum', isWrite: false, arity: 2, validateOptions: validOptions.checksum },
 } as const satisfies Record<string, RawCallKind>
 
+type KeyWriteRequest = Pick<kvrpcpb.RawPutRequest, 'context' | 'key' | 'cf'>
+
+/** The guard usually needs only the first key. */
+const guardPageSize = 64
+
 /** The default for `options`. Most calls pass no options, and validation is skipped for this object. */
 const noOptions = {}
 
@@ -82,15 +90,15 @@ function checkOptions(kind: RawCallKind, options: unknown, extraArgs: []): void 
 }
 
 /**
- * The raw (non-transactional) key-value API. Strings are encoded as UTF-8. Without a keyspace, each key must be written
- * either through this API or by transactions, never both. In a keyspace, raw and transactional keys are separate.
+ * The raw (non-transactional) key-value API. Strings are encoded as UTF-8. In a keyspace, raw and transactional keys
+ * are separate. Without one, they share the storage: see {@link RawClientOptions.protectTxnData}.
  *
  * **Buffers.** Arguments are copied before the call returns, so the caller may reuse them immediately. The caller owns
  * the results, but several results may share one ArrayBuffer, so do not transfer that buffer (e.g. to a worker).
  *
  * **Errors.** Any call may fail with InvalidArgumentError, BackoffExhaustedError, CallAbortedError, CallRejectedError,
- * RegionRejectedError, ServerError or ClosedError. A failed write that may have been executed rejects with
- * UndeterminedError instead, regardless of the cause.
+ * RegionRejectedError, ServerError or ClosedError, and a write or checksum with MixedDataError. A failed write that may
+ * have been executed rejects with UndeterminedError instead, regardless of the cause.
  */
 export class RawClient {
   readonly #deps: RawClientDeps
@@ -165,7 +173,7 @@ export class RawClient {
         ttl: options.ttlSeconds ?? 0,
         forCas: this.#isAtomic(options),
       }
-      return chain(this.#deps.requests.callKey(scope, this.#put, keyBytes, request), (response) =>
+      return chain(this.#writeKey(scope, kinds.put, this.#put, request, options), (response) =>
         throwIfServerError(kinds.put, response),
       )
     })
@@ -181,7 +189,7 @@ export class RawClient {
         cf: this.#cf(options),
         forCas: this.#isAtomic(options),
       }
-      return chain(this.#deps.requests.callKey(scope, this.#delete, keyBytes, request), (response) =>
+      return chain(this.#writeKey(scope, kinds.delete, this.#delete, request, options), (response) =>
         throwIfServerError(kinds.delete, response),
       )
     })
@@ -237,6 +245,7 @@ export class RawClient {
       const ttls = pairs.some(({ ttlSeconds }) => ttlSeconds) ? pairs.map((pair) => pair.ttlSeconds ?? 0) : []
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
       const keys = copies.map(({ key }) => key)
+      if (this.#isSuspect(cf, keys, options)) await this.#guard(options).checkKeys(kinds.batchPut.name, cf, keys)
       const bytesOf = (index: number) => copies[index]!.key.length + copies[index]!.value.length
       await this.#sendInChunks(scope, keys, bytesOf, async (childScope, { region, indexes }) => {
         const request: kvrpcpb.RawBatchPutRequest = {
@@ -261,6 +270,8 @@ export class RawClient {
     return this.#run(kinds.batchDelete, options, extraArgs, async (scope) => {
       const keyBytes = this.#writeSlab.copyKeys(keys)
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
+      if (this.#isSuspect(cf, keyBytes, options))
+        await this.#guard(options).checkKeys(kinds.batchDelete.name, cf, keyBytes)
       await this.#sendInChunks(scope, keyBytes, zeroSize, async (childScope, { region, indexes }) => {
         const request = { context: undefined, keys: indexes.map((index) => keyBytes[index]!), cf, forCas }
         const response = await this.#deps.requests.callRegion(childScope, this.#batchDelete, region, request)
@@ -320,20 +331,17 @@ export class RawClient {
    * Deletes all keys in the range. Not atomic: regions are processed one by one.
    *
    * @throws InvalidArgumentError if the range covers all keys and `allowAll` is not set, if `start` or `end` is present
-   * but `undefined`, or if `start` is greater than `end`
+   * but `undefined`, or if `start` is greater than `end`; MixedDataError if the range has transactional data
    */
   async deleteRange(range: KeyRangeInput, options: RawDeleteRangeOptions = noOptions, ...extraArgs: []): Promise<void> {
     // Validate the range before the options, so that a mistaken call such as `deleteRange(start, end)` is reported as
     // an invalid range rather than as invalid options.
     checkArgument('range', range, keyRangeInputCheck)
-    return this.#run(kinds.deleteRange, options, extraArgs, (scope) =>
-      this.#rangeExecutor.deleteRange(
-        scope,
-        kinds.deleteRange,
-        rangeToDelete(this.#callSlab, range, options),
-        this.#cf(options),
-      ),
-    )
+    return this.#run(kinds.deleteRange, options, extraArgs, async (scope) => {
+      const [byteRange, cf] = [rangeToDelete(this.#callSlab, range, options), this.#cf(options)]
+      if (this.#isGuarded(options)) await this.#guard(options).checkRange(kinds.deleteRange.name, byteRange)
+      return this.#rangeExecutor.deleteRange(scope, kinds.deleteRange, byteRange, cf)
+    })
   }
 
   /** Computes the checksum of a range in the `default` column family. Not a snapshot: regions are read one by one. */
@@ -342,9 +350,11 @@ export class RawClient {
     options: Omit<RawCallOptions, 'columnFamily'> = noOptions,
     ...extraArgs: []
   ): Promise<RawChecksum> {
-    return this.#run(kinds.checksum, options, extraArgs, (scope) =>
-      this.#rangeExecutor.checksum(scope, kinds.checksum, toByteRange(this.#callSlab, range)),
-    )
+    return this.#run(kinds.checksum, options, extraArgs, async (scope) => {
+      const byteRange = toByteRange(this.#callSlab, range)
+      if (this.#isGuarded(options)) await this.#guard(options).checkRange(kinds.checksum.name, byteRange)
+      return this.#rangeExecutor.checksum(scope, kinds.checksum, byteRange)
+    })
   }
 
   /**
@@ -371,7 +381,7 @@ export class RawClient {
         cf: this.#cf(options),
         ttl: options.ttlSeconds ?? 0,
       })
-      return chain(this.#deps.requests.callKey(scope, this.#compareAndSwap, keyBytes, request), (response) => {
+      return chain(this.#writeKey(scope, kinds.compareAndSwap, this.#compareAndSwap, request, options), (response) => {
         throwIfServerError(kinds.compareAndSwap, response)
         if (!response.succeed && scope.undeterminedCount > 0) {
           throw new UndeterminedError(kinds.compareAndSwap.name, new Error('an earlier attempt got no response'))
@@ -431,7 +441,39 @@ export class RawClient {
   #createScan(kind: CallKind, options: RawScanOptions, reverse: boolean): RawScan {
     const pageSize = new AdaptivePageSize(options.pageSize ?? this.#options.scanPageSize)
     const { keyOnly = false, readFrom } = options
-    return { kind, cf: this.#cf(options), keyOnly, readFrom, reverse, pageSize }
+    const cf = this.#cf(options)
+    const guard = this.#isGuarded(options) && (cf === '' || cf === 'default') ? this.#guard(options) : undefined
+    return { kind, cf, keyOnly, readFrom, reverse, pageSize, guard }
+  }
+
+  #isGuarded(options: RawCallOptions): boolean {
+    return !this.#deps.hasKeyspace && (options.protectTxnData ?? this.#options.protectTxnData)
+  }
+
+  #isSuspect(cf: string, keys: readonly Uint8Array[], options: RawCallOptions): boolean {
+    return this.#isGuarded(options) && keys.some((key) => hasTxnLayout(cf, key))
+  }
+
+  /** Its scans are separate calls, so that a lost response to one does not make a write undetermined. */
+  #guard({ signal }: RawCallOptions): TxnDataGuard {
+    return new TxnDataGuard((columnFamily, range) =>
+      this.#scanPages(kinds.scan, range, { columnFamily, signal, keyOnly: true, pageSize: guardPageSize }, false),
+    )
+  }
+
+  #writeKey<Request extends KeyWriteRequest, Response extends RegionResponse>(
+    scope: CallScope,
+    kind: CallKind,
+    command: RegionCommand<Request, Response>,
+    request: Request,
+    options: RawCallOptions,
+  ): MaybePromise<Response> {
+    const { key, cf } = request
+    if (!this.#isGuarded(options) || !hasTxnLayout(cf, key))
+      return this.#deps.requests.callKey(scope, command, key, request)
+    return this.#guard(options)
+      .checkKeys(kind.name, cf, [key])
+      .then(() => this.#deps.requests.callKey(scope, command, key, request))
   }
 
   /**

@@ -10,6 +10,8 @@ export interface RawCallOptions {
    * no column families.
    */
   readonly columnFamily?: string | undefined
+  /** Default: the client's {@link RawClientOptions.protectTxnData}. */
+  readonly protectTxnData?: boolean | undefined
 }
 
 export interface RawReadOptions extends RawCallOptions {
@@ -109,11 +111,17 @@ export interface RawClientOptions {
   readonly columnFamily: string
   /** Default for {@link RawWriteOptions.atomic}. Default: false. */
   readonly atomic: boolean
+  /**
+   * Without a keyspace, raw and transactional data are stored together. If true, scans then skip the values of
+   * transactions, and writes and checksums that would include transactional data fail with MixedDataError. With false,
+   * the client skips these checks: set it only if the two kinds of keys are in disjoint ranges. Default: true.
+   */
+  readonly protectTxnData: boolean
 }
 
 /**
- * The defaults are those of client-go (`rawkv/rawkv.go`), except `maxConcurrentRequests`, which client-go does not
- * have.
+ * The defaults are those of client-go (`rawkv/rawkv.go`), except `maxConcurrentRequests` and `protectTxnData`, which
+ * client-go does not have.
  */
 export const defaultRawClientOptions: RawClientOptions = {
   maxBackoffMs: 20_000,
@@ -125,4 +133,5 @@ export const defaultRawClientOptions: RawClientOptions = {
   scanPageSize: 512,
   columnFamily: '',
   atomic: false,
+  protectTxnData: true,
 }

@@ -1,3 +1,4 @@
+import { isVersionedKey } from '@stratakv/api-v2'
 import { compareBytes, type KeyRange, type Region } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
@@ -9,6 +10,7 @@ import { type ReadFrom, rawReadContext } from './follower-reader.ts'
 import type { KeyValue, RawChecksum, RawClientOptions } from './raw-options.ts'
 import { throwIfServerError, toOwnedPairs } from './raw-responses.ts'
 import type { RegionCommand, RegionRequests } from './region-requests.ts'
+import type { TxnDataGuard } from './txn-data-guard.ts'
 
 export interface RawRangeExecutorDeps {
   readonly requests: RegionRequests
@@ -25,6 +27,8 @@ export interface RawScan {
   readonly reverse: boolean
   /** Number of pairs per page, adapted to the pair sizes seen during the scan. */
   readonly pageSize: AdaptivePageSize
+  /** If set, the values of transactions are left out. */
+  readonly guard: TxnDataGuard | undefined
 }
 
 export interface RawPage {
@@ -79,7 +83,9 @@ export class RawRangeExecutor {
         if (response === 'stale-route') continue
         const pairs = toOwnedPairs(scan.kind, response.kvs, this.#deps.toOwned)
         scan.pageSize.observe(pairs)
-        return { pairs, rest: remainingRange(region, range, pairs, limit, scan.reverse) }
+        const rest = remainingRange(region, range, pairs, limit, scan.reverse)
+        if (!scan.guard || !pairs.some(({ key }) => isVersionedKey(key))) return { pairs, rest }
+        return { pairs: await scan.guard.withoutTxnValues(pairs), rest }
       } catch (error) {
         if (!scan.pageSize.shrinkOnError(error, limit)) throw error
       }

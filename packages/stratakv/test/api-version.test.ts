@@ -1,9 +1,11 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { connect } from '@stratakv/client/grpc'
+import { StorageNode } from '@stratakv/server'
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { RpcClient } from '../../server/test/support/rpc-client.ts'
-import { findRoute, rawGet, rawPut } from '../../server/test/support/test-node.ts'
+import { bytes, findRoute, rawGet, rawPut } from '../../server/test/support/test-node.ts'
 import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
@@ -47,5 +49,23 @@ describe('the API version of a store with data', { tags: 'long' }, () => {
     }
     const value = await withNode('api-version = 1', async (store, pd) => rawGet(store, await findRoute(pd), 'city'))
     expect(value).toBe('Ulm')
+  })
+})
+
+describe('without a configured API version', { tags: 'long' }, () => {
+  it('the server creates API V1 data, which an embedded node then keeps', async () => {
+    await withNode('', async (store, pd) => rawPut(store, await findRoute(pd), 'city', 'Ulm'))
+    await using node = await StorageNode.open({ dataDir: join(directory, 'data') })
+    expect([node.store.apiVersion.name, await node.raw.get('city')]).toEqual(['V1', bytes('Ulm')])
+  })
+
+  it('the server serves the API V2 data of an embedded node', async () => {
+    {
+      await using node = await StorageNode.open({ dataDir: join(directory, 'data') })
+      await node.txn((txn) => txn.put('todo/1', 'x'))
+    }
+    await using server = await NodeProcess.start({ command, flags: await flagsWith('') })
+    await using client = await connect({ pd: [server.pd], keyspace: 'DEFAULT' })
+    expect(await (await client.snapshot()).get('todo/1')).toEqual(bytes('x'))
   })
 })

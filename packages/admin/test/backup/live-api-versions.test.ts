@@ -92,6 +92,25 @@ describe('an API V1 backup', () => {
     expect(text(await (await target.node.snapshot()).get('balance'))).toBe('7')
   })
 
+  it("of keys that start like TiDB's is not restored outside the keyspaces of API V2", async () => {
+    await using source = await serve({})
+    await source.node.txn((txn) => txn.put('todo/1', 'x'))
+    await backUp(source, 'txn', { mode: 'txn', range: { start: Uint8Array.of(0x74), end: Uint8Array.of(0x75) } })
+    await using target = await serve({ 'storage.api-version': 2 })
+    await expect(restore(target, 'txn')).rejects.toThrow(RestoreApiVersionError)
+    // A node is restored into the keyspace that it uses itself, and backed up from there.
+    await restoreCluster(target.node, join(directory, 'txn'))
+    expect(text(await (await target.node.snapshot()).get('todo/1'))).toBe('x')
+    expect(await backUpCluster(target.node, join(directory, 'again'))).toMatchObject({ keyspace: 'DEFAULT', count: 1 })
+  })
+
+  it('of raw keys leaves out the values of transactions', async () => {
+    await using source = await serve({})
+    await source.node.txn((txn) => txn.put('profile', 'p'.repeat(300)))
+    await source.node.raw.put('cache', 'c')
+    expect(await backUp(source, 'raw')).toMatchObject({ count: 1 })
+  })
+
   it('of raw keys requires the TTL setting when no store can be queried', async () => {
     await using source = await serve({ 'server.status-addr': '' })
     await source.node.raw.put('k', 'v')
@@ -104,7 +123,7 @@ describe('a cluster with API V2', () => {
   it("keeps TiDB's data outside of any keyspace", async () => {
     await using source = await serve({ 'storage.api-version': 2 })
     await using tidb = await connectCluster(tools, { endpoints: [source.pd] })
-    const row = { key: new TextEncoder().encode('t1'), value: new TextEncoder().encode('row') }
+    const row = { key: Uint8Array.of(0x74, 0x80, 0, 0, 0, 0, 0, 0, 1), value: new TextEncoder().encode('row') }
     await tidb.cluster.write('txn', [row])
     const range = { start: Uint8Array.of(0x74), end: Uint8Array.of(0x75) }
     expect((await backUp(source, 'tidb', { mode: 'txn', range })).files.length).toBe(1)

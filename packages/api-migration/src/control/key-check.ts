@@ -47,7 +47,10 @@ export async function checkKeys(
   }
   for (const columnFamily of ['default', 'write', 'lock'] as const) {
     const keyOnly = columnFamily === 'default'
-    for await (const { key, value } of raw.scan({}, { keyOnly, columnFamily, pageSize, signal })) {
+    for await (const { key, value } of raw.scan(
+      {},
+      { keyOnly, columnFamily, pageSize, signal, protectTxnData: false },
+    )) {
       const kind = keyOnly ? v1KeyKindOf(key) : txnRecordKindOf(columnFamily, { key, value })
       if (kind === 'raw') rawKeyCount++
       else if (kind === 'tidb') tidbKeyCount++
