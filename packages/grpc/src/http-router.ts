@@ -13,13 +13,13 @@ import {
   type RoutedRequest,
   textResponse,
 } from '@stratakv/core'
-import { TrieRouter } from 'hono/router/trie-router'
+import { loadTrieRouter } from '../commonjs.cjs'
 
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const
 
 /** Finds the route for a request. If several routes match, the first in the list is chosen. */
 export class HttpRouter<Route extends Pick<HttpRoute, 'method' | 'path'> = HttpRoute> {
-  readonly #router = new TrieRouter<Route>()
+  readonly #router = new (loadTrieRouter().TrieRouter)<Route>()
 
   constructor(routes: readonly Route[]) {
     const routeCheck = is.having<Pick<HttpRoute, 'method' | 'path'>>({

@@ -1,7 +1,4 @@
-import compare from 'semver/functions/compare.js'
-import major from 'semver/functions/major.js'
-import minor from 'semver/functions/minor.js'
-import valid from 'semver/functions/valid.js'
+import SemVer from 'semver/classes/semver.js'
 
 /** The PD release whose API is implemented. */
 export const defaultVersion = '6.1.0'
@@ -13,18 +10,26 @@ export const defaultVersion = '6.1.0'
 export function parseVersion(text: string): string | undefined {
   if (text === '') return '1.0.0'
   // Loose mode, which is needed for leading zeros, would also accept white space and `6.1.0alpha`.
-  return /^v?\d+\.\d+\.\d+([-+]\S+)?$/.test(text) ? (valid(text, { loose: true }) ?? undefined) : undefined
+  if (!/^v?\d+\.\d+\.\d+([-+]\S+)?$/.test(text)) return undefined
+  try {
+    return new SemVer(text, { loose: true }).version
+  } catch {
+    return undefined
+  }
 }
 
 /** Compares two normalized versions. The result is negative, zero or positive. */
-export const compareVersions: (left: string, right: string) => number = compare
+export function compareVersions(left: string, right: string): number {
+  return new SemVer(left).compare(right)
+}
 
 /** Returns `major.minor`. */
 export function releaseSeries(version: string): string {
-  return `${major(version)}.${minor(version)}`
+  const { major, minor } = new SemVer(version)
+  return `${major}.${minor}`
 }
 
 /** True if a store of `version` may join the cluster. An older store must share the cluster's `major.minor`. */
 export function isCompatibleVersion(cluster: string, version: string): boolean {
-  return compare(cluster, version) <= 0 || releaseSeries(cluster) === releaseSeries(version)
+  return compareVersions(cluster, version) <= 0 || releaseSeries(cluster) === releaseSeries(version)
 }

@@ -1,6 +1,5 @@
 import { checkArgument, is } from '@stratakv/core'
-import { closest, distance } from 'fastest-levenshtein'
-import { parse as parseToml, stringify as stringifyToml, TomlError } from 'smol-toml'
+import { loadLevenshtein, loadToml } from '../../commonjs.cjs'
 import { CompositionError } from '../node/errors.ts'
 import { ConfigFileError, ConfigValueError, ConfigValuesError } from './errors.ts'
 import type { ConfigKey, ConfigKeys } from './key-types.ts'
@@ -162,7 +161,7 @@ export class ConfigSchema {
 
   /** Formats a config as TOML, including secrets. */
   toToml(config: Config): string {
-    return stringifyToml(this.toTables(config))
+    return loadToml().stringify(this.toTables(config))
   }
 
   /** Describes every key. */
@@ -203,6 +202,7 @@ export class ConfigSchema {
   }
 
   #nearestKey(key: string): string | undefined {
+    const { closest, distance } = loadLevenshtein()
     const nearest = closest(key, [...this.keys.keys()])
     return distance(key, nearest) <= maxSuggestionDistance ? nearest : undefined
   }
@@ -243,9 +243,9 @@ export function readToml(path: string, source: string, schema = new ConfigSchema
     }
   }
   try {
-    flatten(parseToml(source), '')
+    flatten(loadToml().parse(source), '')
   } catch (cause) {
-    if (!(cause instanceof TomlError)) throw cause
+    if (!(cause instanceof loadToml().TomlError)) throw cause
     throw new ConfigFileError(path, `line ${cause.line}, column ${cause.column}: not valid TOML`, { cause })
   }
   return values

@@ -26,7 +26,6 @@ import {
   ReplicationReporter,
   readPlacementDriverRecords,
 } from '@stratakv/pd-server'
-import { memberHttp, memberServices, pdHttp, pdServices } from '@stratakv/pd-server/service'
 import { memberEndpoints } from '../config/join-list.ts'
 import { pdConfigOverrides } from '../config/raft-options.ts'
 import { clientTlsOptions, isTlsEnabled } from '../config/security.ts'
@@ -90,6 +89,9 @@ export function remotePd(
   }
 }
 
+/** Imported lazily, because a node without ports does not need PD's gRPC and HTTP APIs. */
+const loadServices = () => import('@stratakv/pd-server/service')
+
 async function openSingleMember(runtime: NodeRuntime, ports: Ports, directory: string): Promise<NodePd> {
   const { deps, options, logger } = pdArguments(runtime, directory)
   const embedded = await openPlacementDriver(deps, options).catch((error) => {
@@ -100,13 +102,17 @@ async function openSingleMember(runtime: NodeRuntime, ports: Ports, directory: s
   runtime.stack.use(new ReplicationReporter({ placementDriver: embedded, clock: deps.clock, logger }))
   runtime.pd.records = embedded.records
   runtime.pd.leader = () => embedded
-  addHttpApi(runtime, pdHttp(embedded))
+  let http: Promise<HttpHandler> | undefined
+  addHttpApi(runtime, async (request) => {
+    http ??= loadServices().then(({ pdHttp }) => pdHttp(embedded))
+    return (await http)(request)
+  })
   return {
     embedded,
     connect: async () => embedded,
     withStartupRetries: (phase) => phase(),
     async serve(stack) {
-      const address = await listen(runtime, ports, pdServices(embedded, deps), stack)
+      const address = await listen(runtime, ports, (await loadServices()).pdServices(embedded, deps), stack)
       embedded.setClientUrls([clientUrl(runtime, address)])
       return address
     },
@@ -116,6 +122,7 @@ async function openSingleMember(runtime: NodeRuntime, ports: Ports, directory: s
 /** Opens the member's port at once, because the other members can discover this one only through it. */
 async function openMember(runtime: NodeRuntime, ports: Ports, directory: string): Promise<NodePd> {
   const { stack, rpc } = runtime
+  const { memberHttp, memberServices } = await loadServices()
   const { deps, options, logger } = pdArguments(runtime, directory)
   const config = runtime.context.config.current
   const [join, endpoints] = [config['embedded-pd.join'], memberEndpoints(config)]

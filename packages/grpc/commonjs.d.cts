@@ -1,0 +1,1 @@
+export function loadTrieRouter(): typeof import('hono/router/trie-router')

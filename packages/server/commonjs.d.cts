@@ -1,0 +1,2 @@
+export function loadToml(): typeof import('smol-toml')
+export function loadLevenshtein(): typeof import('fastest-levenshtein')
