@@ -56,6 +56,8 @@ const maxHistoryLength = 16
  */
 const nodeEvents = globalThis.process?.getBuiltinModule?.('node:events')
 
+const resolved = Promise.resolve()
+
 /** Creates the call scopes of one client, and holds their shared dependencies. */
 export class CallScopeFactory {
   readonly deps: CallScopeFactoryDeps
@@ -126,29 +128,45 @@ class CallScopeImpl implements CallScope {
   }
 
   withinBudget<T>(response: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      let isSettled = false
+      let stopWaiting: (() => void) | undefined
+      const settle = () => {
+        if (!isSettled) stopWaiting?.()
+        isSettled = true
+      }
+      const fail = (error: unknown) => {
+        settle()
+        reject(error)
+      }
+      if (this.signal?.aborted) fail(new CallAbortedError(this.signal.reason))
+      response.then((value) => {
+        settle()
+        resolve(value)
+      }, fail)
+      // An embedded PD has usually responded already, and a timer would cost more than its response.
+      void resolved.then(() => {
+        if (isSettled) return
+        if (this.signal?.aborted) fail(new CallAbortedError(this.signal.reason))
+        else stopWaiting = this.#startWaiting(fail)
+      })
+    })
+  }
+
+  /** Calls `fail` when the budget runs out or the signal is aborted. The returned function ends and charges the wait. */
+  #startWaiting(fail: (error: Error) => void): () => void {
     const { clock } = this.#factory.deps
     const { signal } = this
     const state = this.#getBackoffState()
     const startedAt = clock.now()
-    return new Promise((resolve, reject) => {
-      const cleanUp = () => {
-        timer.cancel()
-        signal?.removeEventListener('abort', abort)
-        state.usedMs += clock.now() - startedAt
-      }
-      const fail = (error: unknown) => {
-        cleanUp()
-        reject(error)
-      }
-      const abort = () => fail(new CallAbortedError(signal?.reason))
-      const timer = clock.after(Math.max(0, this.#maxBackoffMs - state.usedMs), () => fail(new CallTimeoutError()))
-      signal?.addEventListener('abort', abort)
-      if (signal?.aborted) abort()
-      response.then((value) => {
-        cleanUp()
-        resolve(value)
-      }, fail)
-    })
+    const abort = () => fail(new CallAbortedError(signal?.reason))
+    const timer = clock.after(Math.max(0, this.#maxBackoffMs - state.usedMs), () => fail(new CallTimeoutError()))
+    signal?.addEventListener('abort', abort)
+    return () => {
+      timer.cancel()
+      signal?.removeEventListener('abort', abort)
+      state.usedMs += clock.now() - startedAt
+    }
   }
 
   async backoff(kind: BackoffKind, cause: Error, retryAfterMs = 0): Promise<void> {

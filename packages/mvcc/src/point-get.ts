@@ -15,7 +15,7 @@ import { DefaultNotFoundError, MvccError, WriteConflictError } from './errors.ts
 import { checkLockConflict, type ReadView, readViewCheck } from './isolation.ts'
 import { appendTs, decodeKey, timestampBytes, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
-import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
+import { runSteps, type Steps, wait } from './steps.ts'
 import { loadValue, type ValueLocator } from './value.ts'
 import { findVisiblePut, peekUnfencedPut, seekVersion, versionAt } from './version-cursor.ts'
 import type { Write } from './write-record.ts'
@@ -60,7 +60,7 @@ function readNewest(source: EngineReader, key: Uint8Array, view: ReadView): Mayb
   })
   let result: MaybePromise<Uint8Array | undefined>
   try {
-    result = runSteps(readWithCursor(cursor, source, key, view))
+    result = readWithCursor(cursor, source, key, view)
   } catch (error) {
     cursor.close()
     throw error
@@ -75,16 +75,14 @@ function seekTimestamp(view: ReadView): bigint {
   return view.isolation === 'rc-check-ts' ? maxTimestamp : view.readTs
 }
 
-function* readWithCursor(
+function readWithCursor(
   cursor: EngineIterator,
   source: EngineReader,
   key: Uint8Array,
   view: ReadView,
-): Steps<Uint8Array | undefined> {
-  const found = seekVersion(cursor, key, seekTimestamp(view))
-  if (isPromise(found)) yield* awaitPromise(found)
-  const write = yield* wait(findPut(cursor, key, view))
-  return write === undefined ? undefined : yield* wait(loadValue(source, key, write))
+): MaybePromise<Uint8Array | undefined> {
+  const put = chain(seekVersion(cursor, key, seekTimestamp(view)), () => findPut(cursor, key, view))
+  return chain(put, (write) => write && loadValue(source, key, write))
 }
 
 /** Finds the visible put. The cursor must be where a seek to {@link seekTimestamp} leaves it. */

@@ -1,4 +1,4 @@
-import { assert, isPromise, type MaybePromise, type Timestamp } from '@stratakv/core'
+import { assert, chain, type MaybePromise, type Timestamp } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import { splitOversizedRequest } from '../adaptive-page-size.ts'
@@ -52,13 +52,24 @@ export class SnapshotReads {
     this.#isolation = isolation === 'rc' ? kvrpcpb.IsolationLevel.RC : kvrpcpb.IsolationLevel.SI
   }
 
-  async get(scope: CallScope, key: Uint8Array): Promise<Uint8Array | undefined> {
-    for (;;) {
-      const request = kvrpcpb.GetRequest.create({ context: this.context(), key, version: this.timestamp })
-      const result = this.#env.regions.callKey(scope, txnCommands.get, encodeBytes(key), request)
-      const response = isPromise(result) ? await result : result
-      if (response.error === undefined) return response.notFound ? undefined : response.value
-      await this.resolveReadLocks(scope, [this.extractLock(response.error)])
+  /** Returns no promise if the store responds synchronously, as an embedded one does from its caches. */
+  get(scope: CallScope, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
+    return chain(this.#sendGet(scope, key), (response) =>
+      response.error === undefined ? valueIn(response) : this.#retryGet(scope, key, response.error),
+    )
+  }
+
+  #sendGet(scope: CallScope, key: Uint8Array): MaybePromise<kvrpcpb.GetResponse> {
+    const request = kvrpcpb.GetRequest.create({ context: this.context(), key, version: this.timestamp })
+    return this.#env.regions.callKey(scope, txnCommands.get, encodeBytes(key), request)
+  }
+
+  async #retryGet(scope: CallScope, key: Uint8Array, firstError: kvrpcpb.KeyError): Promise<Uint8Array | undefined> {
+    for (let error = firstError; ; ) {
+      await this.resolveReadLocks(scope, [this.extractLock(error)])
+      const response = await this.#sendGet(scope, key)
+      if (response.error === undefined) return valueIn(response)
+      error = response.error
     }
   }
 
@@ -161,6 +172,10 @@ export class SnapshotReads {
       )
     })
   }
+}
+
+function valueIn({ notFound, value }: kvrpcpb.GetResponse): Uint8Array | undefined {
+  return notFound ? undefined : value
 }
 
 function splitIntoChunks<T>(items: readonly T[], maxCount: number): (readonly T[])[] {

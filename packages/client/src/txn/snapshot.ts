@@ -1,4 +1,4 @@
-import { checkArgument, checkNoExtraArguments, type Timestamp } from '@stratakv/core'
+import { chain, checkArgument, checkNoExtraArguments, type Timestamp } from '@stratakv/core'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import type { KeyValue } from '../raw-options.ts'
 import { keyToString } from './key-to-string.ts'
@@ -34,11 +34,11 @@ export class Snapshot {
     const keyBytes = this.#env.bytes.callSlab.copyArgument('key', key)
     checkArgument('options', options, validCallOptions)
     checkNoExtraArguments(2, extraArgs)
-    return await this.#env.call(kinds.get, options?.signal, async (scope) => {
-      const value = await this.#reads.get(scope, keyBytes)
-      await this.#reads.checkSafePoint(scope)
-      return value === undefined ? undefined : this.#env.bytes.toOwned(value)
-    })
+    return await this.#env.call(kinds.get, options?.signal, (scope) =>
+      chain(this.#reads.get(scope, keyBytes), (value) =>
+        chain(this.#reads.checkSafePoint(scope), () => value && this.#env.bytes.toOwned(value)),
+      ),
+    )
   }
 
   /** Returns the values in the order of `keys`, with `undefined` for missing keys. */

@@ -130,7 +130,7 @@ export class TxnClient {
    * See `TikvClient.snapshot`. If `at` is below the safe point, this call succeeds but the snapshot's reads fail.
    * @throws the errors of `timestamp`
    */
-  async snapshot({ at, ageMs, signal, ...options }: SnapshotAtOptions = {}): Promise<Snapshot> {
+  async snapshot({ at, ageMs, signal, isolation, readFrom }: SnapshotAtOptions = {}): Promise<Snapshot> {
     if (at !== undefined && ageMs !== undefined) {
       throw new InvalidArgumentError('options.ageMs', 'cannot be combined with options.at')
     }
@@ -138,7 +138,7 @@ export class TxnClient {
     if (ageMs !== undefined) timestamp = composeTimestamp(Math.max(0, physicalMs(timestamp) - Math.ceil(ageMs)), 0)
     return new Snapshot(
       this.#env,
-      new SnapshotReads(this.#env, timestamp, { ...options, isStale: ageMs !== undefined }),
+      new SnapshotReads(this.#env, timestamp, { isolation, readFrom, isStale: ageMs !== undefined }),
     )
   }
 
