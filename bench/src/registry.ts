@@ -3,6 +3,7 @@ import { backupBench } from './backup/backup.ts'
 import type { Bench } from './bench.ts'
 import { changesBench } from './changes/changes.ts'
 import { clientBench } from './client/client.ts'
+import { embeddedBench } from './embedded/embedded.ts'
 import { fileIoBench } from './file-io/file-io.ts'
 import { firstMinuteBench } from './first-minute/first-minute.ts'
 import { flowControlBench } from './flow-control/flow-control.ts'
@@ -39,6 +40,7 @@ export const benches: readonly Bench[] = [
   firstMinuteBench,
   startBench,
   clientBench,
+  embeddedBench,
   changesBench,
   backupBench,
   requestCostBench,

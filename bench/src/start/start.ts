@@ -7,14 +7,23 @@ import type { Bench, BenchContext } from '../bench.ts'
 import { Clone } from '../clone.ts'
 import { buildEtcd } from '../kv/go-program.ts'
 import { hasCommand } from '../kv/process.ts'
+import type { Report } from '../report.ts'
 import type { Trial } from './trial.ts'
-import { commandPath, etcdTrial, firstNodeTrial, playgroundTrial, warmNodeTrial } from './trials.ts'
+import {
+  commandPath,
+  etcdTrial,
+  type FirstReadTrial,
+  firstNodeTrial,
+  firstReadTrial,
+  playgroundTrial,
+  warmNodeTrial,
+} from './trials.ts'
 
 /** Measures startup and shutdown time. Every test that starts its own store has to wait for both. */
 export const startBench: Bench = {
   name: 'start',
   summary:
-    'start, serve a put and a get over gRPC, stop: in memory, in-process and as a separate process, against etcd',
+    'start, serve a put and a get over gRPC, stop: in memory, in-process and as a separate process, against etcd; and from import to the first read',
   comparesBuilds: true,
   run,
 }
@@ -39,6 +48,7 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
     stratakv: 'in memory; the client queries PD for the region and the store first',
     etcd: `a process, one member, an empty directory ${root === tmpdir() ? 'on disk' : 'in memory (tmpfs)'}`,
   })
+  await measureFirstReads(report, roundCount)
   const hasEtcd = await hasCommand('go', 'version')
   if (!hasEtcd) report.note('No baseline: etcd is built with Go, which is not installed.')
   else await buildEtcd()
@@ -109,6 +119,28 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
     report.measure({ case: name, impl, value, unit: 'ms', better: 'lower', extraColumns })
     return value
   }
+}
+
+async function measureFirstReads(report: Report, roundCount: number): Promise<void> {
+  const trials: Record<'memory' | 'new' | 'existing', FirstReadTrial[]> = { memory: [], new: [], existing: [] }
+  const root = mkdtempSync(join(tmpdir(), 'stratakv-bench-first-read-'))
+  try {
+    for (let round = 0; round < roundCount; round++) {
+      trials.memory.push(await firstReadTrial(':memory:', false))
+      trials.new.push(await firstReadTrial(join(root, `${round}`), false))
+      trials.existing.push(await firstReadTrial(join(root, `${round}`), true))
+    }
+  } finally {
+    rmSync(root, { recursive: true, force: true })
+  }
+  for (const [name, measured] of Object.entries(trials)) {
+    const value = median(measured.map(({ elapsedMs }) => elapsedMs))
+    const extraColumns = { 'CPU ms': median(measured.map(({ cpuMs }) => cpuMs)).toFixed(0) }
+    report.measure({ case: `first-read/${name}`, impl: 'stratakv', value, unit: 'ms', better: 'lower', extraColumns })
+  }
+  report.note(
+    'first-read: from the import of @stratakv/kv in a fresh process to the result of a get, in memory, in a new directory on disk, and in an existing one.',
+  )
 }
 
 /**

@@ -12,6 +12,7 @@ const clock = systemClock()
 /** Path of the `stratakv` executable built from this commit. */
 export const commandPath = fileURLToPath(new URL('../../../packages/stratakv/dist/main.js', import.meta.url))
 const firstTrialPath = fileURLToPath(new URL('./first-node-trial.js', import.meta.url))
+const firstReadPath = fileURLToPath(new URL('./first-read-trial.js', import.meta.url))
 
 /** Runs a trial in this process, which earlier trials have warmed up. */
 export async function warmNodeTrial(): Promise<Trial> {
@@ -27,6 +28,20 @@ export interface FirstNodeTrial extends Trial {
 /** Runs a trial in a fresh process that has only loaded the packages, like the first test in a test file. */
 export async function firstNodeTrial(): Promise<FirstNodeTrial> {
   return JSON.parse(await runCommand(process.execPath, [firstTrialPath], '.')) as FirstNodeTrial
+}
+
+/** From the import of `@stratakv/kv` to the result of the first read. */
+export interface FirstReadTrial {
+  readonly elapsedMs: number
+  /** Of all threads. */
+  readonly cpuMs: number
+}
+
+/** Opens `location` in a fresh process. @param isExisting whether an earlier trial has written to it */
+export async function firstReadTrial(location: string, isExisting: boolean): Promise<FirstReadTrial> {
+  const trial = JSON.parse(await runCommand(process.execPath, [firstReadPath, location], '.'))
+  if (trial.isFound !== isExisting) throw new Error(`the first read of ${location} returned a wrong value`)
+  return trial
 }
 
 export interface ProcessTrial extends Trial {
