@@ -85,18 +85,3 @@ function entriesOf({ name, exports = {} }) {
     .filter((entry) => entry !== './package.json')
     .map((entry) => name + entry.slice(1))
 }
-
-/** `archive` and all archives that it depends on. */
-export function closureOf(archive, archives) {
-  const found = new Map()
-  const visit = (each) => {
-    if (found.has(each.name)) return
-    found.set(each.name, each)
-    for (const dependency of Object.keys(each.manifest.dependencies ?? {})) {
-      const known = archives.find(({ name }) => name === dependency)
-      if (known !== undefined) visit(known)
-    }
-  }
-  visit(archive)
-  return [...found.values()]
-}

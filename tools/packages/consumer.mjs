@@ -22,6 +22,8 @@ const strict = {
   exactOptionalPropertyTypes: true,
   noUncheckedIndexedAccess: true,
   skipLibCheck: false,
+  // Checking the compiler's own declarations would take most of the time for a small package.
+  skipDefaultLibCheck: true,
   types: ['node'],
 }
 const resolutions = {
@@ -48,8 +50,8 @@ export class Consumer {
     this.#tsc = compilers[typescript]
   }
 
-  /** Installs the archives, and the types of Node at the version that the repository has. */
-  async install(archives) {
+  /** Installs the archives, the packages `others` from the registry, and the types of Node at the version that the repository has. */
+  async install(archives, others) {
     await mkdir(this.#directory)
     await this.#write('package.json', JSON.stringify({ private: true, type: 'module' }))
     const { devDependencies } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
@@ -57,18 +59,50 @@ export class Consumer {
     const paths = archives.map(({ path }) => path)
     // npm installs peer dependencies by default, but the repository's .npmrc switches that off, also for commands that `npm run` starts.
     const flags = ['--prefer-offline', '--no-audit', '--no-fund', '--include=peer']
-    await this.#run('npm', ['install', ...flags, ...paths, types, ...rocksdbBinary()])
+    await this.#run('npm', ['install', ...flags, ...paths, ...others, types, ...rocksdbBinary()])
   }
 
-  /** Installs an archive alone, as npm would, but with links to what `other` has already installed. That takes a tenth of the time. */
-  async installFrom(other, archive) {
-    await mkdir(this.#directory)
+  /**
+   * Adds packages and their dependencies as npm would, but with links to what `other` has already installed. That takes a tenth of the time.
+   */
+  async installFrom(other, names) {
+    await mkdir(join(this.#directory, 'node_modules', '.bin'), { recursive: true })
     await this.#write('package.json', JSON.stringify({ private: true, type: 'module' }))
     const lock = await readFile(join(other.#directory, 'node_modules', '.package-lock.json'), 'utf8')
-    for (const path of installedClosure(JSON.parse(lock).packages, [archive.name, '@types/node'])) {
-      await mkdir(dirname(join(this.#directory, path)), { recursive: true })
-      await this.#run('cp', ['-al', join(other.#directory, path), join(this.#directory, path)])
+    const { packages } = JSON.parse(lock)
+    const commands = names.flatMap((name) => Object.keys(packages[`node_modules/${name}`].bin ?? {}))
+    const paths = [...installedClosure(packages, names), ...commands.map((name) => `node_modules/.bin/${name}`)]
+    const missing = paths.filter((path) => !existsSync(join(this.#directory, path)))
+    // One process for each scope: starting it costs more than linking a package.
+    for (const parent of new Set(missing.map(dirname))) {
+      const sources = missing.filter((path) => dirname(path) === parent).map((path) => join(other.#directory, path))
+      await mkdir(join(this.#directory, parent), { recursive: true })
+      await this.#run('cp', ['-al', ...sources, join(this.#directory, parent)])
     }
+  }
+
+  /** Runs the first example of a README as a user would: unchanged, in a process of its own, which must end by itself. */
+  async runExample({ code, language }) {
+    if (language === 'js') {
+      await this.#write('example.mjs', code)
+      await this.#run(process.execPath, ['example.mjs'])
+      return
+    }
+    // A script that fails may leave a server behind, so it gets its own process group.
+    const script = spawn('sh', ['-e', '-c', code], { cwd: this.#directory, detached: true, timeout: 300_000 })
+    let output = ''
+    for (const stream of [script.stdout, script.stderr]) {
+      stream.on('data', (chunk) => {
+        output += chunk
+      })
+    }
+    const [exitCode] = await once(script, 'exit')
+    try {
+      process.kill(-script.pid, 'SIGKILL')
+    } catch (error) {
+      if (error.code !== 'ESRCH') throw error
+    }
+    if (exitCode !== 0) throw new Error(`the first example failed:\n${output}`)
   }
 
   async importEntries(entries) {
@@ -203,7 +237,7 @@ function runnerOf(programs) {
   `
 }
 
-/** The examples of a README or guide that are complete programs: code blocks marked ```ts, but not those marked ```ts no-run. */
+/** The examples of a README or guide that are complete TypeScript programs: code blocks marked ```ts, but not those marked ```ts no-run. */
 export function programsOf({ name, readme }) {
   return [...readme.matchAll(/^```ts\n([\s\S]*?)^```$/gm)].map(([, source], index) => ({
     name: `${name}, example ${index + 1}`,

@@ -1,6 +1,7 @@
 // npm run lint:packages: packs every published package as `npm publish` would, and checks the archives. The packages must be built before.
 // - publint and are-the-types-wrong check the content of each archive.
 // - Each package must work when it is installed alone, with the dependencies that its manifest names.
+// - The first example of its README must run as plain JavaScript, with only the packages of the README's install line.
 // - All packages are installed together. Then every entry point must import and type-check, and every example of a README must run.
 //   So must the tests of the examples that compose a node, and an application that esbuild has bundled.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
@@ -10,8 +11,9 @@ import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/co
 import { problemKindInfo } from '@arethetypeswrong/core/problems'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
-import { closureOf, packExamples, packPublished, readGuides, root } from './archives.mjs'
+import { packExamples, packPublished, readGuides, root } from './archives.mjs'
 import { Consumer, programsOf } from './consumer.mjs'
+import { installLineProblems, packageName, readmeExample } from './readme-example.mjs'
 
 /** Our packages have ES modules only. So it does not matter what CommonJS, or the resolution before Node 16, makes of their types. */
 const ignoredResolutions = ['node10', 'node16-cjs']
@@ -54,20 +56,23 @@ async function lint({ manifest, path, files, entries }) {
 }
 
 /** Installs a package alone. This finds dependencies that are missing in its manifest, because no other package brings them. */
-async function checkInstalledAlone(archive, archives, everything, into) {
+async function checkInstalledAlone(archive, example, everything, into) {
   const consumer = new Consumer(join(into, `alone-${archive.name.replaceAll(/\W/g, '-')}`))
-  // Only npm makes links to commands.
-  if (archive.manifest.bin !== undefined) await consumer.install(closureOf(archive, archives))
-  else await consumer.installFrom(everything, archive)
+  await consumer.installFrom(everything, [archive.name, '@types/node'])
   if (archive.entries.length > 0) {
     await consumer.importEntries(archive.entries)
     await consumer.checkTypes(archive.entries, 'NodeNext')
   }
   for (const command of Object.keys(archive.manifest.bin ?? {})) await consumer.runCommand(command, ['--version'])
-  if (archive.name === 'stratakv') return checkCommandIsComplete(consumer)
-  if (archive.name !== '@stratakv/server') return []
-  const unwanted = consumer.installedOf(optionalFeatures).map((name) => `the kernel must not install ${name}`)
-  return [...unwanted, ...(await consumer.runPrograms([withoutNative]))]
+  const failures = installLineProblems(archive.name, example)
+  if (archive.name === 'stratakv') failures.push(...(await checkCommandIsComplete(consumer)))
+  if (archive.name === '@stratakv/server') {
+    failures.push(...consumer.installedOf(optionalFeatures).map((name) => `the kernel must not install ${name}`))
+    failures.push(...(await consumer.runPrograms([withoutNative])))
+  }
+  await consumer.installFrom(everything, example.install.map(packageName))
+  await consumer.runExample(example).catch((error) => failures.push(error.message))
+  return failures
 }
 
 const optionalFeatures = ['@stratakv/dashboard', '@stratakv/status-server', '@stratakv/profiler', '@datadog/pprof']
@@ -142,27 +147,37 @@ try {
   const archives = await packPublished(into)
   const examples = await packExamples(into)
   const entries = archives.flatMap((archive) => archive.entries)
-  await checkAll(archives, (archive) => check(archive.name, () => lint(archive)))
+  const firstExamples = new Map(
+    archives.map(({ name, directory }) => [name, readmeExample(join(directory, 'README.md'))]),
+  )
+  const named = new Set([...firstExamples.values()].flatMap(({ install }) => install))
+  const others = [...named].filter((each) => !firstExamples.has(packageName(each)))
   const consumer = new Consumer(join(into, 'everything'), 6)
   const programs = [...archives, ...examples, ...(await readGuides())].flatMap(programsOf)
-  await check('everything, installed', () => consumer.install([...archives, ...examples]).then(() => []))
-  const entryPoints = `${entries.length} entry points`
-  await check(`${entryPoints}, type-checked as bundlers resolve`, () =>
-    consumer.checkTypes(entries, 'bundler').then(() => []),
-  )
-  // One more program imports every entry point, so that the compiler has to read all declarations once and not twice.
-  await check(`${entryPoints} and ${programs.length} examples, type-checked as Node resolves, and run`, () =>
-    consumer.runPrograms([importing(entries), ...programs]),
-  )
-  const tested = composingExamples.map((name) => examples.find((each) => each.name === `@stratakv-examples/${name}`))
-  // The examples' tests mostly wait, so the remaining checks run meanwhile.
+  // The archives are checked in this process, while npm installs them in another.
   await Promise.all([
+    check('everything, installed', () => consumer.install([...archives, ...examples], others).then(() => [])),
+    checkAll(archives, (archive) => check(archive.name, () => lint(archive))),
+  ])
+  const entryPoints = `${entries.length} entry points`
+  const tested = composingExamples.map((name) => examples.find((each) => each.name === `@stratakv-examples/${name}`))
+  // The examples and their tests mostly wait, so the remaining checks run meanwhile.
+  await Promise.all([
+    check(`${entryPoints}, type-checked as bundlers resolve`, () =>
+      consumer.checkTypes(entries, 'bundler').then(() => []),
+    ),
+    // One more program imports every entry point, so that the compiler has to read all declarations once and not twice.
+    check(`${entryPoints} and ${programs.length} examples, type-checked as Node resolves, and run`, () =>
+      consumer.runPrograms([importing(entries), ...programs]),
+    ),
     check(`the tests of ${composingExamples.join(', ')}`, () => consumer.runExampleTests(tested).then(() => [])),
     check('an application, bundled with esbuild', () =>
       consumer.runBundled(join(root, 'test', 'bundled-app.mjs'), ['classic-level', '@datadog/pprof']).then(() => []),
     ),
     checkAll(archives, (archive) =>
-      check(`${archive.name}, alone`, () => checkInstalledAlone(archive, archives, consumer, into)),
+      check(`${archive.name}, alone and with its first example`, () =>
+        checkInstalledAlone(archive, firstExamples.get(archive.name), consumer, into),
+      ),
     ),
   ])
 } finally {

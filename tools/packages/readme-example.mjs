@@ -24,3 +24,28 @@ export function readmeExample(path) {
   if (language === undefined) throw new Error(`${path}: a js, ts or sh example must follow the install line`)
   return { install: install[1].trim().split(' '), code: second[2], language }
 }
+
+/** The package that an argument of `npm install` or an import names: `@scope/name` for `@scope/name@1.0.0` and `@scope/name/path`. */
+export const packageName = (specifier) => /^(@[^/]+\/)?[^/@]+/.exec(specifier)[0]
+
+/**
+ * Checks that the install line names the package `name`, and every package that the example imports. Otherwise the example would work
+ * only with a package manager that hoists the dependencies of dependencies.
+ *
+ * @param {string} name
+ * @param {ReadmeExample} example
+ * @returns {string[]} a message for each problem
+ */
+export function installLineProblems(name, { install, code, language }) {
+  const specifiers = language === 'js' ? code.matchAll(/(?:^(?:import|\})[^'"\n]*|\bimport\()['"]([^'"]+)['"]/gm) : []
+  const imported = [...specifiers]
+    .map(([, specifier]) => specifier)
+    .filter((each) => !each.startsWith('node:'))
+    .map(packageName)
+  const installed = install.map(packageName)
+  const problems = [...new Set([name, ...imported])]
+    .filter((each) => !installed.includes(each))
+    .map((each) => `the install line lacks ${each}`)
+  if (language === 'js' && !imported.includes(name)) problems.push(`the first example does not import ${name}`)
+  return problems
+}
