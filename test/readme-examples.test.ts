@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { examplesIn, makeExampleDirectory } from './markdown-examples.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -16,7 +16,13 @@ const readmes = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*
   .filter((path) => existsSync(join(root, path)))
 
 const directory = makeExampleDirectory(root)
-afterAll(() => rmSync(directory, { recursive: true }))
+const workingDirectory = process.cwd()
+// Some examples write to ./data.
+beforeAll(() => process.chdir(directory))
+afterAll(() => {
+  process.chdir(workingDirectory)
+  rmSync(directory, { recursive: true })
+})
 
 describe('README examples run', () => {
   for (const path of readmes) {

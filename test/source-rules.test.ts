@@ -52,6 +52,7 @@ const rules: readonly Rule[] = [
       'file-io',
       'file-io-native',
       'grpc',
+      'kv',
       'level-engine',
       'profiler',
       'rocksdb-engine',

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { open } from '@stratakv/kv'
 import { KeyvStore } from '@stratakv/kv/keyv'
 import { KvLevel } from '@stratakv/kv/level'
@@ -33,8 +34,8 @@ vitest.it("KvLevel passes abstract-level's suite", async () => {
   vitest.expect(assertions.length).toBeGreaterThan(4000)
 })
 
-vitest.describe("KeyvStore passes Keyv's suite", () => {
-  const suite = require('@keyv/test-suite')
+vitest.describe("KeyvStore passes Keyv's suite", async () => {
+  const suite = await import(pathToFileURL(join(directory, 'node_modules/@keyv/test-suite/dist/index.js')).href)
   for (const tests of [suite.default, suite.keyvIteratorTests]) {
     tests(vitest, require('keyv').Keyv, () => new KeyvStore(db.subspace(['keyv'])))
   }

@@ -5,8 +5,8 @@ import { RestoreApiVersionError } from './errors.ts'
 import type { Manifest } from './manifest.ts'
 
 /**
- * Checks that the backup is compatible with the cluster. As with TiKV's tools, API V1 data can be restored into V2, but
- * not the reverse.
+ * Checks that the backup is compatible with the cluster. As with TiKV's tools, raw API V1 data can be restored into V2,
+ * but not the reverse. A backup has transactional keys without their keyspace, so they fit either version.
  *
  * @throws RestoreApiVersionError
  */
@@ -14,10 +14,10 @@ export async function checkRestoreTarget(manifest: Manifest, cluster: RestoreClu
   const { mode, apiVersion, keyspace, range, files } = manifest
   // API V2 accepts backups of every API version.
   if (cluster.keyspace !== undefined) return
-  if (apiVersion === 'v2') {
+  if (mode === 'raw' && apiVersion === 'v2') {
     throw new RestoreApiVersionError(
       apiVersion,
-      `it contains API V2 keyspace "${keyspace}", which cannot be restored into API V1. Pass --keyspace with the target keyspace`,
+      `it contains raw keys of API V2 keyspace "${keyspace}", which cannot be restored into API V1. Pass --keyspace with the target keyspace`,
     )
   }
   // API V2 rejects other ranges, but would store a key such as `todo/1` among TiDB's, where no keyspace sees it.

@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import type { NodeProcessOptions } from './node-process.ts'
 
-const guide = new URL('../../../../docs/guides/recovery.md', import.meta.url)
+const guides = new URL('../../../../docs/guides/', import.meta.url)
 
 /**
- * The ```sh blocks of one section of the recovery guide. The test that creates it fails unless it runs every block, so
+ * The ```sh blocks of one section of a guide. The test that creates it fails unless it runs every block, so
  * that no command of a runbook goes untested.
  */
 export class Runbook {
@@ -22,8 +22,8 @@ export class Runbook {
    * @param command path of the CLI bundle
    * @param heading the section's heading, without `## `
    */
-  constructor(command: string, heading: string, { isPartial = false } = {}) {
-    const section = readFileSync(guide, 'utf8')
+  constructor(command: string, heading: string, { isPartial = false, guide = 'recovery.md' } = {}) {
+    const section = readFileSync(new URL(guide, guides), 'utf8')
       .split(/^## /m)
       .find((text) => text.startsWith(`${heading}\n`))
     this.#command = command
