@@ -7,6 +7,7 @@ import { build } from 'esbuild'
 
 const root = join(import.meta.dirname, '..', '..')
 const pagesDir = join(import.meta.dirname, 'pages')
+const nodeGlobals = join(pagesDir, 'node-globals.ts')
 
 /**
  * @returns {Promise<{ code: string, inputs: string[] }>} the module, and its input files relative to the repository root
@@ -28,6 +29,8 @@ export async function bundlePages() {
     jsx: 'automatic',
     jsxImportSource: 'preact',
     conditions: ['stratakv-source'],
+    inject: [nodeGlobals],
+    alias: { assert: nodeGlobals },
     legalComments: 'none',
     metafile: true,
     write: false,

@@ -1,5 +1,5 @@
 import type { TikvClient, Transaction } from '@stratakv/client'
-import { type Clock, physicalMs, type Timer } from '@stratakv/core'
+import { type Clock, checkArgument, is, physicalMs, type Timer } from '@stratakv/core'
 import { expiryOf } from './record.ts'
 
 /** The expiry index lies after all tuples, because no tuple starts with 0xff. See FORMAT.md. */
@@ -18,6 +18,16 @@ export function indexKey(expiresAtMs: number, key: Uint8Array = new Uint8Array(0
   const bytes = Buffer.concat([indexPrefix, new Uint8Array(8), key])
   bytes.writeBigUInt64BE(BigInt(expiresAtMs), indexPrefix.length)
   return bytes
+}
+
+/**
+ * Returns the pair to put in the same transaction as a record with an expiry, so that the stored `key` is deleted then.
+ * @throws InvalidArgumentError
+ */
+export function expiryIndexEntry(key: Uint8Array, expiresAtMs: number): { key: Uint8Array; value: Uint8Array } {
+  checkArgument('key', key, is.bytes)
+  checkArgument('expiresAtMs', expiresAtMs, is.unsigned)
+  return { key: indexKey(expiresAtMs, key), value: indexValue.slice() }
 }
 
 /** Indexes a key that `txn` sets with a TTL, and removes the index entry of `previous`, the value that it replaces. */

@@ -5,5 +5,6 @@
  * @packageDocumentation
  */
 export { DecodeError } from './errors.ts'
+export { expiryIndexEntry } from './expiry.ts'
 export { decodeKey, encodeKey, type Key, type KeyPart } from './key.ts'
 export { decodeRecord, encodeRecord, type ValueRecord } from './record.ts'

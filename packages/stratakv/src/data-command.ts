@@ -5,7 +5,7 @@ import { dataCommands } from './data/data-commands.ts'
 import { connectDataClient, type DataFlags, withDataFlags } from './data/data-connection.ts'
 import { withErrorReporting } from './run-node.ts'
 
-/** `stratakv get`, `put`, `scan` and `delete` read and write the keys of a cluster. */
+/** `stratakv get`, `put`, `scan`, `delete` and `watch` access the keys of a cluster. */
 export function keyCommands(): Command[] {
   const commands = dataCommands({
     run: (command, work) =>
@@ -15,8 +15,9 @@ export function keyCommands(): Command[] {
         await using client = await connectDataClient(flags)
         await work(new DataClient(client, flags.raw ? 'raw' : 'txn'))
       }),
-    print: (line) => process.stdout.write(`${line}\n`),
+    write: (data) => process.stdout.write(data),
     printNotice: (line) => process.stderr.write(`${line}\n`),
+    stdin: () => process.stdin,
   })
   return commands.map(withDataFlags)
 }

@@ -1,4 +1,5 @@
 import { physicalMs } from '@stratakv/core'
+import { formatLockedKey } from '@stratakv/dashboard/internal'
 import { expiredLocks, type LockReport, type LocksReport } from '@stratakv/status-server/reports'
 import { formatTable } from './table-format.ts'
 
@@ -41,7 +42,7 @@ export function formatLocks(stores: readonly StoreLocks[], unixMs: number): stri
   for (const { time, chain } of deadlocks.sort((left, right) => (left.time < right.time ? -1 : 1))) {
     lines.push('', `deadlock at ${time}`)
     for (const { start_ts, waits_for_ts, key } of chain) {
-      lines.push(`  ${start_ts} waited for ${waits_for_ts} on ${truncate(key)}`)
+      lines.push(`  ${start_ts} waited for ${waits_for_ts} on ${formatShortKey(key)}`)
     }
     lines.push(`  ${chain.at(-1)!.start_ts} was aborted`)
   }
@@ -61,11 +62,12 @@ function toRows({ locks, waits }: LocksReport, expired: ReadonlySet<LockReport>,
   return [...rows].map(([key, { holder, hasExpired, waiters }]) => {
     const ageMs = Math.max(0, unixMs - physicalMs(BigInt(holder)))
     const expiredSuffix = hasExpired ? ', expired' : ''
-    return [truncate(key), `${holder}, started ${formatSeconds(ageMs)} ago${expiredSuffix}`, waiters.join('\n')]
+    return [formatShortKey(key), `${holder}, started ${formatSeconds(ageMs)} ago${expiredSuffix}`, waiters.join('\n')]
   })
 }
 
-function truncate(key: string): string {
+function formatShortKey(escapedText: string): string {
+  const key = formatLockedKey(escapedText)
   return key.length > maxKeyChars ? `${key.slice(0, maxKeyChars - 1)}…` : key
 }
 

@@ -5,11 +5,14 @@ import { withErrorReporting } from './run-node.ts'
 import { Shell } from './shell/shell.ts'
 import { historyFile } from './shell/shell-history.ts'
 
-/** `stratakv shell` runs `get`, `put`, `scan` and `delete` over one connection. */
+/** `stratakv shell` runs the data commands and transactions over one connection. */
 export function shellCommand(): Command {
   const shell = new Command('shell')
-    .description('Start an interactive shell for reading and writing keys, with tab completion.')
-    .addHelpText('after', '\nTo run commands from a file:\n  stratakv shell < commands.txt')
+    .description('Start an interactive shell for reading and writing keys, with transactions and tab completion.')
+    .addHelpText(
+      'after',
+      '\nCommands between begin and commit are one transaction. Exiting before commit rolls it back.\n\nTo run commands from a file:\n  stratakv shell < commands.txt',
+    )
   return withDataFlags(shell).action(runShell)
 }
 

@@ -1,7 +1,12 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { open } from '@stratakv/kv'
+import { StorageNode } from '@stratakv/server'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
@@ -15,8 +20,8 @@ beforeAll(async () => {
 afterAll(() => node[Symbol.asyncDispose]())
 
 /** Runs a command with `input` as its standard input. */
-async function run(args: readonly string[], input = '') {
-  const child = spawn(process.execPath, [command, ...args, '--pd', node.pd])
+async function run(args: readonly string[], input: string | Uint8Array = '', pd = node.pd) {
+  const child = spawn(process.execPath, [command, ...args, '--pd', pd])
   const ended = once(child, 'close')
   child.stdin.end(input)
   const [stdout, stderr] = await Promise.all([text(child.stdout), text(child.stderr)])
@@ -69,4 +74,47 @@ it('`stratakv shell` runs the lines of a file, continues after an error, and the
   expect([code, stdout]).toEqual([1, 'its value\nshell/a\t1\n'])
   expect(stderr).toContain("unknown command 'got'")
   expect(await run(['shell'], 'get "a key"')).toEqual({ code: 0, stdout: 'its value\n', stderr: '' })
+})
+
+it('`put` stores the exact bytes of standard input or a file, and `get --output` returns them', {
+  tags: 'long',
+}, async () => {
+  const directory = await mkdtemp(join(tmpdir(), 'stratakv-put-'))
+  onTestFinished(() => rm(directory, { recursive: true }))
+  const [first, second] = [join(directory, 'first'), join(directory, 'second')]
+  // Starts like the header of an expiring record, and has every byte value.
+  const bytes = Buffer.from(new Uint8Array(300_000).map((_, index) => 255 - index))
+  await run(['put', '["binary"]'], bytes)
+  await run(['get', '["binary"]', '--output', first])
+  await run(['put', 'binary', '--file', first])
+  await run(['get', 'binary', '--output', second])
+  expect(bytes.equals(await readFile(second))).toBe(true)
+
+  await run(['put', 'text', '--file', '-'], 'a\\n\n')
+  expect(await run(['put', 'text'])).toMatchObject({ code: 1, stderr: expect.stringContaining('missing value') })
+  expect((await run(['put', 'text', '--file', directory])).stderr).toMatch(/^error: cannot read the value .*\n$/)
+  expect((await run(['get', 'text', '--output', '-'])).stdout).toBe('a\\n\n')
+})
+
+it.for([1, 2] as const)('shares its data with @stratakv/kv in API V%i', { tags: 'long' }, async (apiVersion) => {
+  const anyPort = '127.0.0.1:0'
+  await using served = await StorageNode.open({
+    config: {
+      ...{ 'storage.engine': 'memory', 'server.addr': anyPort, 'embedded-pd.addr': anyPort },
+      ...{ 'storage.api-version': apiVersion, 'storage.enable-ttl': apiVersion === 2 },
+    },
+  })
+  const pd = (await served.serve()).pd!
+  await using db = await open(`tikv://${pd}`)
+  const cli = (...args: string[]) => run(args, '', pd)
+
+  await db.set(['users', 42], { name: 'Ada\n' }, { ttlMs: 3_600_000 })
+  await cli('put', '["users", 43]', '"Bob"', '--ttl', '1h')
+  expect(await db.get(['users', 43])).toBe('Bob')
+  expect((await cli('scan', '["users"]')).stdout).toMatch(
+    /^\["users",42]\t\{"name":"Ada\\n"}\texpires \d{4}-\S+Z\n\["users",43]\t"Bob"\texpires \S+\n$/,
+  )
+  // API V2 would also accept this key without a keyspace, as one of TiDB's.
+  await cli('put', 'test', 'value')
+  expect(await served.txn((txn) => txn.get('test'))).toBeDefined()
 })

@@ -1,5 +1,5 @@
-// Keys that look like HTML or are binary, values of 10 MB, versions of a transaction: all of it is found, opened and
-// paged by keyboard.
+// Tuple keys that expire, keys that look like HTML or are binary, values of 10 MB, versions of a transaction: all of it
+// is found, opened and paged by keyboard.
 import { startProgram } from '../client-program.mjs'
 
 export default async function visitData({ open, page, cluster, fail, screenshot, checkAccessibility }) {
@@ -10,23 +10,31 @@ export default async function visitData({ open, page, cluster, fail, screenshot,
   // Search by keyboard, and go to the next page and back.
   await open('?page=data')
   await page.getByLabel('Prefix').focus()
-  await page.keyboard.type('people/')
+  await page.keyboard.type('["people"]')
   await page.keyboard.press('Enter')
-  await page.getByRole('link', { name: 'people/1000', exact: true }).waitFor()
+  await page.getByRole('link', { name: '["people",1000]', exact: true }).waitFor()
+  if ((await page.getByRole('cell', { name: /^expires / }).count()) !== 5) fail('five keys of the page should expire')
   await screenshot('list')
   await page.getByRole('link', { name: 'Next page' }).focus()
   await page.keyboard.press('Enter')
-  await page.getByRole('link', { name: 'people/1050', exact: true }).waitFor()
-  await page.getByRole('link', { name: 'people/1050', exact: true }).focus()
+  await page.getByRole('link', { name: '["people",1050]', exact: true }).waitFor()
+  await page.getByRole('link', { name: '["people",1050]', exact: true }).focus()
   await page.keyboard.press('Enter')
   const value = page.getByRole('region', { name: 'Value', exact: true })
-  await value.getByText('{"id":50}').waitFor()
-  await page.getByLabel('Show as').selectOption('json')
   await value.getByText('"id": 50').waitFor()
   await screenshot('json')
   await checkAccessibility()
+  await page.getByLabel('Show as').selectOption('text')
   await page.reload()
-  await value.getByText('"id": 50').waitFor()
+  await value.getByText('{"id":50}').waitFor()
+
+  // An edit keeps the expiry time.
+  await page.getByLabel('New value').fill('{"id":"fifty\\n"}')
+  await page.getByRole('button', { name: 'Save value' }).click()
+  await page.getByText('Value saved.').waitFor()
+  await page.reload()
+  await value.getByText('{"id":"fifty\\n"}').waitFor()
+  await page.getByLabel('Keep the expiry time').waitFor()
 
   // What looks like HTML is text.
   await open(`?${new URLSearchParams({ page: 'data', key: hostile })}`)
@@ -40,7 +48,7 @@ export default async function visitData({ open, page, cluster, fail, screenshot,
   await value.getByText('00 01 02 ff').waitFor()
 
   // A large value: a preview inline, and the whole value as a download.
-  await open('?page=data&key=large')
+  await open('?page=data&mode=raw&key=large')
   await page.getByText('9.54 MiB').first().waitFor()
   const download = page.waitForEvent('download')
   await page.getByRole('link', { name: 'Download value' }).click()
@@ -49,7 +57,7 @@ export default async function visitData({ open, page, cluster, fail, screenshot,
   for await (const chunk of stream) length += chunk.length
   if (length !== largeBytes) fail(`${length} bytes were downloaded`)
 
-  await open('?page=data&mode=txn&key=versions')
+  await open('?page=data&key=versions')
   const versions = page.getByRole('table', { name: /^Versions of the key/ })
   await versions.getByText('three').waitFor()
   if ((await versions.locator('tbody tr').count()) !== 3) fail('there are not three versions')

@@ -1,10 +1,12 @@
+import { formatKey, isTupleKey } from '../../src/internal.ts'
+
 /** A region boundary key, decoded for display. */
 export interface RegionKey {
   /** The keyspace, in clusters with API V2. */
   readonly keyspace: number | undefined
   /** `raw` and `txn` are only known in clusters with API V2. */
   readonly mode: 'raw' | 'txn' | undefined
-  /** The user key as text, or as `0x` plus hex if it is not printable. */
+  /** The user key as a tuple or text, or as `0x` plus hex if it is not printable. */
   readonly text: string
 }
 
@@ -22,8 +24,12 @@ export function decodeRegionKey(hex: string): RegionKey {
   // An API V1 user key may also start with `r` or `x`. To avoid mistaking it for an API V2 key, also require the next
   // byte to be zero. That byte is the high byte of the keyspace ID, which is zero for IDs below 65,536.
   const isV2 = decoded !== undefined && key.length >= 4 && (key[0] === 0x72 || key[0] === 0x78) && key[1] === 0
-  if (!isV2) return { keyspace: undefined, mode: undefined, text: formatKey(key) }
-  return { keyspace: (key[2]! << 8) | key[3]!, mode: key[0] === 0x72 ? 'raw' : 'txn', text: formatKey(key.subarray(4)) }
+  if (!isV2) return { keyspace: undefined, mode: undefined, text: formatUserKey(key) }
+  return {
+    keyspace: (key[2]! << 8) | key[3]!,
+    mode: key[0] === 0x72 ? 'raw' : 'txn',
+    text: formatUserKey(key.subarray(4)),
+  }
 }
 
 /** Formats a boundary on one line, such as `users/17` or `keyspace 3: users/17`. */
@@ -51,7 +57,8 @@ function decodeMemcomparable(encoded: Uint8Array): Uint8Array | undefined {
   return Uint8Array.from(key)
 }
 
-function formatKey(key: Uint8Array): string {
+function formatUserKey(key: Uint8Array): string {
+  if (isTupleKey(key)) return formatKey(key)
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(key)
     if (!/\p{C}/u.test(text)) return text

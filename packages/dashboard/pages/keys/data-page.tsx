@@ -1,4 +1,5 @@
-import { fromHex, toEscapedText } from '@stratakv/core'
+import { fromHex } from '@stratakv/core'
+import { describeIndexKey, formatKey } from '../../src/internal.ts'
 import { type Polled, usePolled } from '../data/polled.ts'
 import { Link } from '../shell/link.tsx'
 import type { Page } from '../shell/page.ts'
@@ -9,7 +10,7 @@ import { Table } from '../ui/table.tsx'
 import { KeyDetailsPanel } from './key-details.tsx'
 import { KeySearch } from './key-search.tsx'
 import { type KeysView, listPath, parseKeysView } from './keys-view.ts'
-import { formatPreview, type StoredValue } from './value-format.ts'
+import { formatExpiry, formatPreview, type StoredValue } from './value-format.ts'
 
 /** The response to `GET data/keys`. */
 interface KeyList {
@@ -36,10 +37,11 @@ function DataBrowser() {
       <section class="panel" aria-label="Search">
         <KeySearch view={view} hasKeyspaces={keys.value?.api_version === 'V2' || view.keyspace !== ''} />
         <p class="muted">
-          Escape a binary byte as <code>\x00</code>, and a backslash as <code>\\</code>.
+          A key or prefix is a tuple, such as <code>["users",42]</code>, or a string. In a string, escape a binary byte
+          as <code>\x00</code>, and a backslash as <code>\\</code>.
         </p>
       </section>
-      {view.key !== undefined && <KeyDetailsPanel view={view} escapedKey={view.key} />}
+      {view.key !== undefined && <KeyDetailsPanel view={view} keyText={view.key} />}
       <Keys keys={keys} view={view} />
     </>
   )
@@ -56,7 +58,7 @@ function Keys({ keys, view }: { readonly keys: Polled<KeyList>; readonly view: K
               {
                 title: 'Key',
                 cell: ({ key }) => {
-                  const text = toEscapedText(fromHex(key))
+                  const text = formatKey(fromHex(key))
                   return (
                     <Link to={urlWith({ key: text })} isCurrent={text === view.key}>
                       <span class="key">{text}</span>
@@ -71,18 +73,29 @@ function Keys({ keys, view }: { readonly keys: Polled<KeyList>; readonly view: K
               },
               {
                 title: 'Value',
-                cell: ({ value }) => (
-                  <span class="value-start">{value === null ? 'click the key to load' : formatPreview(value)}</span>
-                ),
+                cell: ({ key, value }) => {
+                  const note = view.mode === 'txn' ? describeIndexKey(fromHex(key)) : undefined
+                  if (note !== undefined) return <span class="muted">{note}</span>
+                  return (
+                    <span class="value-start">{value === null ? 'click the key to load' : formatPreview(value)}</span>
+                  )
+                },
               },
+              ...(list.keys.some(({ value }) => value?.expires_at_ms !== undefined)
+                ? [{ title: 'Expiry', cell: ({ value }: KeyList['keys'][number]) => formatExpiry(value) }]
+                : []),
             ]}
             rows={list.keys}
             keyOf={({ key }) => key}
-            emptyText="No matching keys."
+            emptyText={
+              view.mode === 'txn'
+                ? 'No matching transactional keys. For raw keys, change the mode.'
+                : 'No matching raw keys.'
+            }
           />
           <p class="key-pages">
             {view.startKey !== '' && <Link to={urlWith({ start: undefined })}>First page</Link>}
-            {list.next !== null && <Link to={urlWith({ start: toEscapedText(fromHex(list.next)) })}>Next page</Link>}
+            {list.next !== null && <Link to={urlWith({ start: formatKey(fromHex(list.next)) })}>Next page</Link>}
           </p>
         </>
       )}

@@ -8,7 +8,7 @@ import { formatTime, timestampMs } from '../ui/time-format.ts'
 import { KeyEditor } from './key-editor.tsx'
 import { formats, type KeysView, keyPath } from './keys-view.ts'
 import { LockNotice } from './lock-notice.tsx'
-import { formatPreview, formatValue, type StoredValue } from './value-format.ts'
+import { formatExpiry, formatPreview, formatValue, type StoredValue } from './value-format.ts'
 
 /** The response to `GET data/key`. */
 export interface KeyDetails {
@@ -27,20 +27,20 @@ export interface KeyDetails {
 
 interface KeyDetailsPanelProps {
   readonly view: KeysView
-  /** The key as an escaped string, as the user types it. */
-  readonly escapedKey: string
+  /** The key as a tuple or an escaped string, as the user types it. */
+  readonly keyText: string
 }
 
 const pollIntervalMs = 15_000
 
 /** Shows a key's value and, for a transactional key, its lock and versions. */
-export function KeyDetailsPanel({ view, escapedKey }: KeyDetailsPanelProps) {
-  const request = keyPath(view, escapedKey, 'key')
-  const download = keyPath(view, escapedKey, 'value')
+export function KeyDetailsPanel({ view, keyText }: KeyDetailsPanelProps) {
+  const request = keyPath(view, keyText, 'key')
+  const download = keyPath(view, keyText, 'value')
   const polled = usePolled<KeyDetails>('path' in request ? request.path : undefined, pollIntervalMs)
   const details = 'error' in request ? { ...polled, value: undefined, error: request.error } : polled
   return (
-    <Panel title={`Key ${escapedKey}`} data={details}>
+    <Panel title={`Key ${keyText}`} data={details}>
       {({ value, lock, versions, version_count, can_change }) => (
         <>
           {lock !== null && <LockNotice lock={lock} />}
@@ -63,6 +63,7 @@ export function KeyDetailsPanel({ view, escapedKey }: KeyDetailsPanelProps) {
                   </select>
                 </label>
                 <span>{formatBytes(value.byte_count)}</span>
+                {value.expires_at_ms !== undefined && <span>{formatExpiry(value)}</span>}
                 {'path' in download && <a href={`api/${download.path}`}>Download value</a>}
               </p>
               {/* biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll it */}
@@ -105,7 +106,7 @@ export function KeyDetailsPanel({ view, escapedKey }: KeyDetailsPanelProps) {
               Showing the newest {versions.length} of {version_count} versions.
             </p>
           )}
-          {can_change && <KeyEditor view={view} escapedKey={escapedKey} value={value} />}
+          {can_change && <KeyEditor view={view} keyText={keyText} value={value} />}
           <p>
             <Link to={urlWith({ key: undefined })}>Close</Link>
           </p>

@@ -1,12 +1,13 @@
-import { fromEscapedText, toHex } from '@stratakv/core'
+import { toHex } from '@stratakv/core'
 import { useState } from 'preact/hooks'
+import { parseValue } from '../../src/internal.ts'
 import { apiFetch } from '../data/api-fetch.ts'
 import { type KeysView, keyPath } from './keys-view.ts'
-import { formatValue, type StoredValue } from './value-format.ts'
+import { formatExpiry, formatValue, type StoredValue } from './value-format.ts'
 
 interface KeyEditorProps {
   readonly view: KeysView
-  readonly escapedKey: string
+  readonly keyText: string
   readonly value: StoredValue | null
 }
 
@@ -14,15 +15,16 @@ interface KeyEditorProps {
  * Writes a new value, or deletes the key after confirmation. Truncated values cannot be edited, because saving would
  * lose the bytes that were not loaded.
  */
-export function KeyEditor({ view, escapedKey, value }: KeyEditorProps) {
+export function KeyEditor({ view, keyText, value }: KeyEditorProps) {
   const [status, setStatus] = useState<string>()
   const [isConfirming, setConfirming] = useState(false)
   const isComplete = value === null || value.prefix.length / 2 === value.byte_count
-  const target = keyPath(view, escapedKey, 'key')
-  const sendMutation = async (method: 'PUT' | 'DELETE', input = '') => {
+  const target = keyPath(view, keyText, 'key')
+  const sendMutation = async (method: 'PUT' | 'DELETE', input = '', keepsExpiry = false) => {
     if ('error' in target) return
     try {
-      const body = method === 'PUT' ? JSON.stringify({ value: toHex(fromEscapedText(input)) }) : undefined
+      const expires_at_ms = keepsExpiry ? value?.expires_at_ms : undefined
+      const body = method === 'PUT' ? JSON.stringify({ value: toHex(parseValue(input)), expires_at_ms }) : undefined
       await apiFetch(target.path, undefined, { method, ...(body === undefined ? {} : { body }) })
       setStatus(method === 'PUT' ? 'Value saved.' : 'Key deleted.')
     } catch (error) {
@@ -32,9 +34,10 @@ export function KeyEditor({ view, escapedKey, value }: KeyEditorProps) {
   }
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
-    const input = new FormData(event.currentTarget as HTMLFormElement).get('value') as string
+    const form = new FormData(event.currentTarget as HTMLFormElement)
+    const input = form.get('value') as string
     // Forms submit line breaks as CRLF.
-    void sendMutation('PUT', input.replaceAll('\r\n', '\n'))
+    void sendMutation('PUT', input.replaceAll('\r\n', '\n'), form.has('keep-expiry'))
   }
   return (
     <form class="key-editor" onSubmit={submit}>
@@ -48,6 +51,11 @@ export function KeyEditor({ view, escapedKey, value }: KeyEditorProps) {
             spellcheck={false}
             defaultValue={value === null ? '' : formatValue(value, 'text')}
           />
+          {value?.expires_at_ms !== undefined && (
+            <label>
+              <input type="checkbox" name="keep-expiry" defaultChecked /> Keep the expiry time ({formatExpiry(value)})
+            </label>
+          )}
           <button type="submit">Save value</button>
         </>
       )}

@@ -36,7 +36,7 @@ export function KeySearch({ view, hasKeyspaces }: KeySearchProps) {
         </select>
       </Field>
       {hasKeyspaces && <TextField name="keyspace" label="Keyspace" value={view.keyspace} placeholder="DEFAULT" />}
-      <TextField name="prefix" label="Prefix" value={view.prefix} placeholder="users/" />
+      <TextField name="prefix" label="Prefix" value={view.prefix} placeholder='["users"] or users/' />
       <TextField name="start" label="Start key" value={view.startKey} placeholder="inclusive" />
       <TextField name="end" label="End key" value={view.endKey} placeholder="exclusive" />
       <button type="submit">Search</button>

@@ -1,18 +1,19 @@
-import { compareBytes, fromEscapedText, InvalidEscapeError, toHex } from '@stratakv/core'
+import { compareBytes, InvalidEscapeError, toHex } from '@stratakv/core'
+import { InvalidKeyTextError, parseKey, parsePrefix } from '../../src/internal.ts'
 
 export const modes = {
-  raw: { title: 'Raw keys' },
   txn: { title: 'Transactional keys' },
+  raw: { title: 'Raw keys' },
 } as const
 
 /** How a value is shown. */
 export const formats = {
+  auto: { title: 'JSON or text' },
   text: { title: 'Text' },
-  json: { title: 'JSON' },
   hex: { title: 'Hexadecimal' },
 } as const
 
-/** The state of the Data page, stored entirely in the URL. Keys are escaped strings, as the user types them. */
+/** The state of the Data page, stored entirely in the URL. Keys are tuples or escaped strings, as the user types them. */
 export interface KeysView {
   readonly mode: keyof typeof modes
   /** Empty means the cluster's default keyspace. */
@@ -35,13 +36,13 @@ export function parseKeysView(getParam: (name: string) => string | undefined): K
     return value !== undefined && Object.hasOwn(choices, value) ? (value as T) : fallback
   }
   return {
-    mode: oneOf('mode', modes, 'raw'),
+    mode: oneOf('mode', modes, 'txn'),
     keyspace: getParam('keyspace') ?? '',
     prefix: getParam('prefix') ?? '',
     startKey: getParam('start') ?? '',
     endKey: getParam('end') ?? '',
     key: getParam('key') || undefined,
-    format: oneOf('format', formats, 'text'),
+    format: oneOf('format', formats, 'auto'),
   }
 }
 
@@ -53,9 +54,8 @@ const pageSize = 50
 /** Returns the request path for the key list. */
 export function listPath({ mode, keyspace, prefix, startKey, endKey }: KeysView): DataPath {
   return tryBuildPath(() => {
-    const prefixBytes = fromEscapedText(prefix)
-    const [start, end] = [fromEscapedText(startKey), fromEscapedText(endKey)]
-    const prefixEnd = endOfPrefix(prefixBytes)
+    const { start: prefixBytes, end: prefixEnd } = parsePrefix(prefix)
+    const [start, end] = [parseKey(startKey), parseKey(endKey)]
     const rangeStart = compareBytes(start, prefixBytes) > 0 ? start : prefixBytes
     const isEndBeforePrefixEnd = end.length > 0 && (prefixEnd.length === 0 || compareBytes(end, prefixEnd) < 0)
     const query = new URLSearchParams({
@@ -71,25 +71,14 @@ export function listPath({ mode, keyspace, prefix, startKey, endKey }: KeysView)
 
 /** Returns the path of a key's details or of its full value. */
 export function keyPath({ mode, keyspace }: KeysView, key: string, resource: 'key' | 'value'): DataPath {
-  return tryBuildPath(
-    () => `data/${resource}?${new URLSearchParams({ mode, keyspace, key: toHex(fromEscapedText(key)) })}`,
-  )
+  return tryBuildPath(() => `data/${resource}?${new URLSearchParams({ mode, keyspace, key: toHex(parseKey(key)) })}`)
 }
 
 function tryBuildPath(buildPath: () => string): DataPath {
   try {
     return { path: buildPath() }
   } catch (error) {
-    if (error instanceof InvalidEscapeError) return { error: error.message }
+    if (error instanceof InvalidEscapeError || error instanceof InvalidKeyTextError) return { error: error.message }
     throw error
   }
-}
-
-/** Returns the first key after all keys with `prefix`, or an empty key if there is none. */
-function endOfPrefix(prefix: Uint8Array): Uint8Array {
-  let length = prefix.length
-  while (length > 0 && prefix[length - 1] === 0xff) length--
-  const end = prefix.slice(0, length)
-  if (length > 0) end[length - 1]!++
-  return end
 }

@@ -1,4 +1,5 @@
-import { fromHex, toEscapedText } from '@stratakv/core'
+import { fromHex } from '@stratakv/core'
+import { formatKey } from '../../src/internal.ts'
 import { Link } from '../shell/link.tsx'
 import { formatTime, timestampMs } from '../ui/time-format.ts'
 
@@ -18,8 +19,7 @@ export function LockNotice({ lock: { kind, start_ts, primary } }: LockNoticeProp
     <p class="failure">
       Locked since {formatTime(timestampMs(start_ts))} by transaction <span class="key">{start_ts}</span>,{' '}
       {lockKindLabels[kind] ?? kind}. The transaction's status is determined by its primary key,{' '}
-      <span class="key">{toEscapedText(fromHex(primary))}</span>. See also{' '}
-      <Link to="?page=transactions">lock waits</Link>.
+      <span class="key">{formatKey(fromHex(primary))}</span>. See also <Link to="?page=transactions">lock waits</Link>.
     </p>
   )
 }

@@ -1,4 +1,6 @@
-import { fromHex, toEscapedText } from '@stratakv/core'
+import { fromHex } from '@stratakv/core'
+import { formatValue as formatValueText, isJson } from '../../src/internal.ts'
+import { formatTime } from '../ui/time-format.ts'
 import type { formats } from './keys-view.ts'
 
 /** A value, possibly truncated, as sent by the node. */
@@ -7,38 +9,47 @@ export interface StoredValue {
   readonly prefix: string
   /** Size of the whole value. */
   readonly byte_count: number
+  /** When a record of `@stratakv/kv` expires, in Unix milliseconds. */
+  readonly expires_at_ms?: number
 }
 
-const newline = 0x0a
 const hexLineBytes = 16
+/** Deeper levels are not indented further, because the output would grow quadratically. */
+const maxIndentDepth = 32
 
 /** Formats a value for display. Text keeps its line breaks, and binary bytes are escaped. */
 export function formatValue({ prefix, byte_count }: StoredValue, format: keyof typeof formats): string {
   const bytes = fromHex(prefix)
   if (format === 'hex') return formatHexDump(bytes)
-  if (format === 'text') return formatText(bytes)
-  if (bytes.length < byte_count) return `${formatText(bytes)}\n(truncated, so it cannot be parsed as JSON)`
-  try {
-    return JSON.stringify(JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)), undefined, 2)
-  } catch {
-    return `${formatText(bytes)}\n(not valid JSON)`
-  }
+  const text = formatValueText(bytes, true)
+  return format === 'auto' && bytes.length === byte_count && isJson(text) ? indentJson(text) : text
 }
 
 /** Formats the start of a value on one line. */
 export function formatPreview({ prefix, byte_count }: StoredValue): string {
   const bytes = fromHex(prefix)
-  return `${toEscapedText(bytes)}${bytes.length < byte_count ? '…' : ''}`
+  return `${formatValueText(bytes)}${bytes.length < byte_count ? '…' : ''}`
 }
 
-function formatText(bytes: Uint8Array): string {
-  const lines: string[] = []
-  let from = 0
-  for (let newlineIndex = bytes.indexOf(newline); newlineIndex >= 0; newlineIndex = bytes.indexOf(newline, from)) {
-    lines.push(toEscapedText(bytes.subarray(from, newlineIndex)))
-    from = newlineIndex + 1
-  }
-  return [...lines, toEscapedText(bytes.subarray(from))].join('\n')
+/** Formats the expiry time of a value, or returns `undefined` if it has none. */
+export function formatExpiry(value: StoredValue | null, nowMs = Date.now()): string | undefined {
+  const atMs = value?.expires_at_ms
+  if (atMs === undefined) return undefined
+  const isThisYear = new Date(atMs).getFullYear() === new Date(nowMs).getFullYear()
+  return `${atMs <= nowMs ? 'expired' : 'expires'} ${isThisYear ? formatTime(atMs, nowMs) : new Date(atMs).toLocaleString()}`
+}
+
+/** Changes only whitespace. `JSON.parse` would round large numbers, reorder keys and drop duplicate ones. */
+function indentJson(text: string): string {
+  let depth = 0
+  const lineBreak = () => `\n${'  '.repeat(Math.min(depth, maxIndentDepth))}`
+  return text.replace(/"(?:[^"\\]|\\.)*"|\[\s*\]|\{\s*\}|[[\]{},:]|\s+/g, (token) => {
+    if (token === '[' || token === '{') depth++
+    if (token === ']' || token === '}') depth--
+    if (/^[[{,]$/.test(token)) return token + lineBreak()
+    if (/^[\]}]$/.test(token)) return lineBreak() + token
+    return token === ':' ? ': ' : token.trim()
+  })
 }
 
 /** Formats a hex dump: each line has the offset, 16 bytes, and their ASCII characters. */

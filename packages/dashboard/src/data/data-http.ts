@@ -11,6 +11,7 @@ import {
 } from '@stratakv/core'
 import type { EmbeddedClientApi, Store } from '@stratakv/server'
 import * as v from 'valibot'
+import type { StoredRecord } from '../notation/value-text.ts'
 import { type DataRequest, parseDataRequest, parseKey, parseListRequest } from './data-request.ts'
 import { DataRequestError } from './errors.ts'
 import { describeKey, listKeys, readValue, writeKey } from './stored-data.ts'
@@ -44,11 +45,11 @@ const requestTimeoutMs = 10_000
  * Serves the API of the dashboard's Data page, reading from all stores through the embedded client. Keys are
  * hex-encoded in requests and responses.
  *
- * - `GET keys?mode=raw&start=&end=&limit=` lists keys.
+ * - `GET keys?mode=txn&start=&end=&limit=` lists keys. The mode is `txn` (the default) or `raw`.
  * - `GET key?mode=txn&key=` returns a key's details.
  * - `GET value?mode=raw&key=` downloads the full value.
  * - `PUT key` with the JSON body `{"value": "00ff"}`, and `DELETE key`, modify a key if `dashboard.data-changes` is
- *   enabled.
+ *   enabled. For a transactional tuple key, the body may also have `expires_at_ms`.
  */
 export function dataRoutes(deps: DataDeps): HttpRoute[] {
   const route = (method: HttpRoute['method'], name: string, handler: DataHandler): HttpRoute => ({
@@ -66,7 +67,7 @@ export function dataRoutes(deps: DataDeps): HttpRoute[] {
   const write: DataHandler = async (client, target, { method, query, body }, signal) => {
     if (!deps.canChange())
       return textResponse(403, 'the dashboard is read-only: set dashboard.data-changes = true to modify data\n')
-    await writeKey(client, target, parseKey(query), method === 'DELETE' ? undefined : parseValue(body), signal)
+    await writeKey(client, target, parseKey(query), method === 'DELETE' ? undefined : parseRecord(body), signal)
     return jsonResponse(200, {})
   }
   return [
@@ -121,13 +122,16 @@ async function handleDownload(
 const valueBody = v.pipe(
   v.string(),
   v.parseJson(),
-  v.object({ value: v.pipe(v.string(), v.regex(/^([0-9a-f]{2})*$/i)) }),
+  v.object({
+    value: v.pipe(v.string(), v.regex(/^([0-9a-f]{2})*$/i)),
+    expires_at_ms: v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(1))),
+  }),
 )
 
-function parseValue(body: string): Uint8Array {
+function parseRecord(body: string): StoredRecord {
   const { success, output } = v.safeParse(valueBody, body)
   if (!success) throw new DataRequestError('the body must be JSON with a hex value, such as {"value": "00ff"}')
-  return fromHex(output.value)
+  return { value: fromHex(output.value), expiresAtMs: output.expires_at_ms }
 }
 
 /** Aborts after `requestTimeoutMs`, or when the client disconnects. */

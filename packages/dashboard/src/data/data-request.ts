@@ -3,7 +3,7 @@ import { DataRequestError } from './errors.ts'
 
 /** The parameters that all Data page requests share. */
 export interface DataRequest {
-  /** Selects RawKV (`raw`) or transactional (`txn`) data. */
+  /** Selects transactional (`txn`, the default) or RawKV (`raw`) data. */
   readonly mode: 'raw' | 'txn'
   /** If `undefined`, the node's default keyspace is used. With API V1 there are no keyspaces. */
   readonly keyspace: string | undefined
@@ -24,7 +24,7 @@ const defaultListLimit = 50
 
 /** @throws DataRequestError */
 export function parseDataRequest(query: URLSearchParams): DataRequest {
-  const mode = query.get('mode') ?? 'raw'
+  const mode = query.get('mode') ?? 'txn'
   if (mode !== 'raw' && mode !== 'txn') throw new DataRequestError(`mode must be raw or txn, got ${mode}`)
   return { mode, keyspace: query.get('keyspace') || undefined }
 }

@@ -1,14 +1,19 @@
 import { type KeyVersion, type KeyVersions, maxScanPageSize } from '@stratakv/client'
 import { assert, toHex } from '@stratakv/core'
 import type { EmbeddedClientApi } from '@stratakv/server'
+import { isTupleKey } from '../notation/key-text.ts'
+import { putRecord, type StoredRecord, toRecord } from '../notation/value-text.ts'
 import type { DataRequest, ListRequest } from './data-request.ts'
+import { DataRequestError } from './errors.ts'
 
-/** A value, possibly truncated. */
+/** A value, possibly truncated, without the header of `@stratakv/kv`. */
 export interface ValueReport {
   /** A prefix of the value, hex-encoded. */
   readonly prefix: string
   /** Size of the whole value. */
   readonly byte_count: number
+  /** When a record of `@stratakv/kv` expires, in Unix milliseconds. Omitted if it does not. */
+  readonly expires_at_ms?: number | undefined
 }
 
 /** One row of the key list. */
@@ -75,7 +80,7 @@ export async function listKeys(client: EmbeddedClientApi, request: ListRequest, 
     const value = readBytes < maxReadBytes ? await reader.get(key, { signal }) : undefined
     readBytes += value?.length ?? 0
     // A key that was deleted after the scan returned it stays in the list, without a value.
-    keys.push({ key: toHex(key), value: toValueReport(value, maxPreviewBytes) })
+    keys.push({ key: toHex(key), value: toValueReport(recordOf(mode, key, value), maxPreviewBytes) })
   }
   return { keys, next: nextKey === undefined ? null : toHex(nextKey) }
 }
@@ -88,18 +93,18 @@ export async function describeKey(
   signal: AbortSignal,
 ): Promise<KeyReport> {
   if (mode === 'raw') {
-    const value = toValueReport(await client.raw.get(key, { signal }), maxDetailBytes)
+    const value = toValueReport(recordOf(mode, key, await client.raw.get(key, { signal })), maxDetailBytes)
     return { value, lock: null, versions: [], version_count: 0 }
   }
   const { lock, versions } = await client.versions(key, { signal })
   return {
-    value: toValueReport(currentValue({ versions }), maxDetailBytes),
+    value: toValueReport(recordOf(mode, key, currentValue({ versions })), maxDetailBytes),
     lock: lock === undefined ? null : { kind: lock.kind, start_ts: String(lock.startTs), primary: toHex(lock.primary) },
     versions: versions.slice(0, maxVersionCount).map(({ kind, startTs, commitTs, value }) => ({
       kind,
       start_ts: String(startTs),
       commit_ts: String(commitTs),
-      value: toValueReport(value, maxPreviewBytes),
+      value: toValueReport(recordOf(mode, key, value), maxPreviewBytes),
     })),
     version_count: versions.length,
   }
@@ -113,21 +118,28 @@ export async function readValue(
   signal: AbortSignal,
 ): Promise<Uint8Array | undefined> {
   if (mode === 'raw') return client.raw.get(key, { signal })
-  return (await client.snapshot({ isolation: 'rc', signal })).get(key, { signal })
+  const snapshot = await client.snapshot({ isolation: 'rc', signal })
+  return recordOf(mode, key, await snapshot.get(key, { signal }))?.value
 }
 
-/** Puts a value, or deletes the key when `value` is `undefined`. */
+/** Puts a value, or deletes the key when `record` is `undefined`. @throws DataRequestError */
 export async function writeKey(
   client: EmbeddedClientApi,
   { mode }: DataRequest,
   key: Uint8Array,
-  value: Uint8Array | undefined,
+  record: StoredRecord | undefined,
   signal: AbortSignal,
 ): Promise<void> {
+  if (record?.expiresAtMs !== undefined && (mode === 'raw' || !isTupleKey(key)))
+    throw new DataRequestError('expires_at_ms requires a transactional tuple key')
   if (mode === 'txn') {
-    await client.txn((txn) => (value === undefined ? txn.delete(key) : txn.put(key, value)), { signal })
-  } else if (value === undefined) await client.raw.delete(key, { signal })
-  else await client.raw.put(key, value, { signal })
+    await client.txn((txn) => (record === undefined ? txn.delete(key) : putRecord(txn, key, record)), { signal })
+  } else if (record === undefined) await client.raw.delete(key, { signal })
+  else await client.raw.put(key, record.value, { signal })
+}
+
+function recordOf(mode: DataRequest['mode'], key: Uint8Array, value: Uint8Array | undefined): StoredRecord | undefined {
+  return value && (mode === 'raw' ? { value } : toRecord(key, value))
 }
 
 /** Returns the value of the newest put or delete, skipping lock and rollback records. */
@@ -135,6 +147,8 @@ function currentValue({ versions }: Pick<KeyVersions, 'versions'>): Uint8Array |
   return versions.find(({ kind }) => kind === 'put' || kind === 'delete')?.value
 }
 
-function toValueReport(value: Uint8Array | undefined, maxBytes: number): ValueReport | null {
-  return value === undefined ? null : { prefix: toHex(value.subarray(0, maxBytes)), byte_count: value.length }
+function toValueReport(record: StoredRecord | undefined, maxBytes: number): ValueReport | null {
+  if (record === undefined) return null
+  const { value, expiresAtMs } = record
+  return { prefix: toHex(value.subarray(0, maxBytes)), byte_count: value.length, expires_at_ms: expiresAtMs }
 }

@@ -1,3 +1,5 @@
+import { toHex } from '@stratakv/core'
+import { encodeKey, encodeRecord } from '@stratakv/kv/format'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ServedTestNode } from '../../../server/test/support/test-node.ts'
 import { serveDashboardNode } from '../dashboard-node.ts'
@@ -22,19 +24,19 @@ async function send(path: string, init?: RequestInit) {
 
 describe('a list of keys', () => {
   it('returns one page and the start of the next', async () => {
-    const { body } = await send(`keys?start=${hex('users/')}&end=${hex('users0')}&limit=2`)
+    const { body } = await send(`keys?mode=raw&start=${hex('users/')}&end=${hex('users0')}&limit=2`)
     expect(body).toEqual({
       api_version: 'V1',
       can_change: false,
       keys: [hex('users/1'), hex('users/2')].map((key) => ({ key, value: { prefix: hex('value'), byte_count: 5 } })),
       next: hex('users/3'),
     })
-    const rest = await send(`keys?start=${body.next}&end=${hex('users0')}&limit=2`)
+    const rest = await send(`keys?mode=raw&start=${body.next}&end=${hex('users0')}&limit=2`)
     expect(rest.body).toMatchObject({ keys: [{ key: hex('users/3') }], next: null })
   })
 
   it('includes HTML-like and binary keys', async () => {
-    const { body } = await send('keys')
+    const { body } = await send('keys?mode=raw')
     const keys = body.keys.map(({ key }: { key: string }) => key)
     expect(keys).toContain(hex(odd[0]))
     expect(keys.at(-1)).toBe('FF005C')
@@ -57,10 +59,12 @@ describe('a key', () => {
   it('shows a preview of a large value, which can be downloaded in full', async () => {
     const large = new Uint8Array(3_000_000).fill(0x61)
     await served.node.raw.put('zz-large', large)
-    const { body } = await send(`key?key=${hex('zz-large')}`)
+    const { body } = await send(`key?mode=raw&key=${hex('zz-large')}`)
     expect(body.value.byte_count).toBe(large.length)
     expect(body.value.prefix.length).toBe(2 * 64 * 1024)
-    const file = await fetch(`http://${served.endpoints.status}/dashboard/api/data/value?key=${hex('zz-large')}`)
+    const file = await fetch(
+      `http://${served.endpoints.status}/dashboard/api/data/value?mode=raw&key=${hex('zz-large')}`,
+    )
     expect(file.headers.get('content-disposition')).toContain('attachment')
     expect((await file.arrayBuffer()).byteLength).toBe(large.length)
   })
@@ -72,7 +76,7 @@ describe('a key', () => {
     await node.txn((txn) => txn.put('txn-key', 'two'))
     const txn = await node.begin({ mode: 'pessimistic' })
     await txn.lock(['txn-key'])
-    const { body } = await send(`key?mode=txn&key=${hex('txn-key')}`)
+    const { body } = await send(`key?key=${hex('txn-key')}`)
     await txn.rollback()
     expect(body.versions.map(({ kind }: { kind: string }) => kind)).toEqual(['put', 'delete', 'put'])
     expect(body).toMatchObject({
@@ -84,7 +88,7 @@ describe('a key', () => {
 })
 
 describe('changes', () => {
-  const path = `key?key=${hex('changed')}`
+  const path = `key?mode=raw&key=${hex('changed')}`
   const put = { method: 'PUT', body: JSON.stringify({ value: hex('new') }) }
 
   it('are rejected unless enabled in the config', async () => {
@@ -103,6 +107,25 @@ describe('changes', () => {
     expect((await change({ method: 'PUT', body: 'new' })).status).toBe(400)
     expect((await change({ method: 'DELETE' })).status).toBe(200)
     expect(await open.node.raw.get('changed')).toBeUndefined()
+  })
+
+  it('read and write the expiry time of a tuple key apart from its value', async () => {
+    await using open = await serveDashboardNode({ 'dashboard.data-changes': true })
+    const key = encodeKey(['sessions', 1])
+    const url = (name: string, hexKey = toHex(key)) =>
+      `http://${open.endpoints.status}/dashboard/api/data/${name}?key=${hexKey}`
+    const expiring = { method: 'PUT', body: JSON.stringify({ value: hex('{}'), expires_at_ms: 4e12 }) }
+    expect((await fetch(url('key'), expiring)).status).toBe(200)
+    expect(toHex((await open.node.txn((txn) => txn.get(key)))!)).toBe(
+      toHex(encodeRecord({ payload: Buffer.from('{}'), expiresAtMs: 4e12 })),
+    )
+    const value = { prefix: hex('{}'), byte_count: 2, expires_at_ms: 4e12 }
+    expect(await (await fetch(url('keys'))).json()).toMatchObject({
+      keys: [{ value }, { key: expect.stringMatching(/^FF01/) }],
+    })
+    expect(await (await fetch(url('key'))).json()).toMatchObject({ value, versions: [{ value }] })
+    expect(await (await fetch(url('value'))).text()).toBe('{}')
+    expect((await fetch(url('key', hex('plain')), expiring)).status).toBe(400)
   })
 
   it('are rejected for cross-site requests', async () => {
