@@ -28,8 +28,11 @@ export interface ClusterAccess {
   requestPlacementDriver(path: string, signal?: AbortSignal): Promise<HttpResponse>
   /** Sends a GET request to a store's status port. `path` includes the query. */
   requestStore(storeId: number, path: string, signal?: AbortSignal): Promise<HttpResponse>
-  /** POSTs `body` as JSON to a store's status port, with `admin` access. */
-  postToStore(storeId: number, path: string, body: unknown, signal?: AbortSignal): Promise<HttpResponse>
+  /** Sends any request to a store's status port, with `admin` access. */
+  callStore(
+    storeId: number,
+    request: Pick<HttpRequestOptions, 'method' | 'path' | 'body' | 'json' | 'signal'>,
+  ): Promise<HttpResponse>
 }
 
 /** Timeout of an HTTP request to a store's status port. */
@@ -43,10 +46,7 @@ export function createClusterAccess({ pdHttp, auth }: Pick<ModuleContext, 'pdHtt
     const { status, text } = await pdHttp.getRaw(path, signal)
     return { status, contentType: 'application/json', body: text }
   }
-  const callStore = async (
-    storeId: number,
-    request: Pick<HttpRequestOptions, 'method' | 'path' | 'body' | 'signal'>,
-  ): Promise<HttpResponse> => {
+  const callStore: ClusterAccess['callStore'] = async (storeId, request) => {
     const pdResponse = await requestPlacementDriver(`/pd/api/v1/store/${storeId}`, request.signal)
     const text = bodyText(pdResponse)
     if (pdResponse.status !== 200) throw new StoreNotFoundError(storeId, text)
@@ -66,7 +66,7 @@ export function createClusterAccess({ pdHttp, auth }: Pick<ModuleContext, 'pdHtt
   return {
     requestPlacementDriver,
     requestStore: (storeId, path, signal) => callStore(storeId, { method: 'GET', path, signal }),
-    postToStore: (storeId, path, body, signal) => callStore(storeId, { method: 'POST', path, body, signal }),
+    callStore,
   }
 }
 

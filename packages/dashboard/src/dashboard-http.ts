@@ -65,6 +65,23 @@ export function dashboardRoutes(
   }
 }
 
+/** Forwards the Data page's edits from the PD port to a live store, which checks `dashboard.data-changes`. */
+export function dataChangeProxyRoutes(cluster: ClusterAccess): HttpRoute[] {
+  const path = '/dashboard/api/data/key'
+  const handle = async ({ method, query, body, signal }: HttpRequest) => {
+    try {
+      const storeId = await pickLiveStore(cluster, signal)
+      return await cluster.callStore(storeId, { method, path: `${path}?${query}`, json: body, signal })
+    } catch (error) {
+      return textResponse(502, `${error instanceof Error ? error.message : String(error)}\n`)
+    }
+  }
+  return [
+    { method: 'PUT', path, handle },
+    { method: 'DELETE', path, handle },
+  ]
+}
+
 async function handleApi(
   cluster: ClusterAccess,
   name: string,

@@ -4,7 +4,7 @@ import { createClusterAccess } from './cluster-access.ts'
 import { clusterStatusRoute } from './cluster-http.ts'
 import { clusterProfilesRoutes } from './cluster-profiles/cluster-profiles-http.ts'
 import { createDashboardDisabledCheck } from './dashboard-disabled-check.ts'
-import { dashboardRoutes } from './dashboard-http.ts'
+import { dashboardRoutes, dataChangeProxyRoutes } from './dashboard-http.ts'
 import { dataRoutes } from './data/data-http.ts'
 import { signInRoutes } from './sign-in-http.ts'
 
@@ -49,6 +49,7 @@ export function dashboard(): Module<Dashboard> {
       const uiRoutes = [...pages.routes, ...signInRoutes(auth, pages.index), clusterStatusRoute(clock, node.pdHttp)]
       node.route(
         ...[...uiRoutes.map(unlessDisabled), ...profiles].map((route): ModuleRoute => ({ ...route, port: 'all' })),
+        ...dataChangeProxyRoutes(cluster).map((route): ModuleRoute => ({ ...unlessDisabled(route), port: 'pd' })),
         // On the PD port, `/config` holds NgMonitoring's settings, as TiDB Dashboard expects.
         ...profiles
           .filter(({ path }) => path === '/continuous_profiling/config')

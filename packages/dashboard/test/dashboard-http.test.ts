@@ -10,7 +10,7 @@ import { openSite, type Site } from '../src/site.ts'
 const echo: ClusterAccess = {
   requestPlacementDriver: async (path) => jsonResponse(200, { pd: path }),
   requestStore: async (storeId, path) => jsonResponse(200, { storeId, path }),
-  postToStore: () => expect.unreachable('the proxy only reads'),
+  callStore: () => expect.unreachable('the proxy only reads'),
 }
 
 function dashboardHttp(cluster: ClusterAccess, site?: Site): HttpHandler {

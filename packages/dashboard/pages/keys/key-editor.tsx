@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { parseValue } from '../../src/internal.ts'
 import { apiFetch } from '../data/api-fetch.ts'
 import { type KeysView, keyPath } from './keys-view.ts'
-import { formatExpiry, formatValue, type StoredValue } from './value-format.ts'
+import { formatValue, type StoredValue } from './value-format.ts'
 
 interface KeyEditorProps {
   readonly view: KeysView
@@ -25,7 +25,9 @@ export function KeyEditor({ view, keyText, value }: KeyEditorProps) {
     try {
       const expires_at_ms = keepsExpiry ? value?.expires_at_ms : undefined
       const body = method === 'PUT' ? JSON.stringify({ value: toHex(parseValue(input)), expires_at_ms }) : undefined
-      await apiFetch(target.path, undefined, { method, ...(body === undefined ? {} : { body }) })
+      // The node rejects a browser's default content type, because a cross-site form could send it too.
+      const headers = { 'content-type': 'application/json' }
+      await apiFetch(target.path, undefined, { method, headers, ...(body === undefined ? {} : { body }) })
       setStatus(method === 'PUT' ? 'Value saved.' : 'Key deleted.')
     } catch (error) {
       setStatus(error instanceof Error ? error.message : String(error))
@@ -53,7 +55,7 @@ export function KeyEditor({ view, keyText, value }: KeyEditorProps) {
           />
           {value?.expires_at_ms !== undefined && (
             <label>
-              <input type="checkbox" name="keep-expiry" defaultChecked /> Keep the expiry time ({formatExpiry(value)})
+              <input type="checkbox" name="keep-expiry" defaultChecked /> Keep the expiry time
             </label>
           )}
           <button type="submit">Save value</button>

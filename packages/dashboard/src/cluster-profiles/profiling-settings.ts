@@ -70,7 +70,7 @@ export async function updateProfilingSettings(
   const failures = await Promise.all(
     stores.map(async ({ id }) => {
       try {
-        const response = await cluster.postToStore(id, '/config', changes, signal)
+        const response = await cluster.callStore(id, { method: 'POST', path: '/config', body: changes, signal })
         return response.status === 200 ? [] : [`store ${id}: ${bodyText(response).trim()}`]
       } catch (error) {
         return [`store ${id}: ${error instanceof Error ? error.message : String(error)}`]

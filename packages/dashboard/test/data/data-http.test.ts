@@ -96,12 +96,13 @@ describe('changes', () => {
       const { status, text } = await send(path, init)
       expect([status, text]).toEqual([403, expect.stringContaining('dashboard.data-changes')])
     }
+    expect((await fetch(`http://${served.endpoints.pd}/dashboard/api/data/${path}`, put)).status).toBe(403)
     expect(await served.node.raw.get('changed')).toBeUndefined()
   })
 
-  it('put and delete a key when enabled', async () => {
+  it.each(['status', 'pd'] as const)('put and delete a key on the %s port when enabled', async (port) => {
     await using open = await serveDashboardNode({ 'dashboard.data-changes': true })
-    const change = (init: RequestInit) => fetch(`http://${open.endpoints.status}/dashboard/api/data/${path}`, init)
+    const change = (init: RequestInit) => fetch(`http://${open.endpoints[port]}/dashboard/api/data/${path}`, init)
     expect((await change(put)).status).toBe(200)
     expect(Buffer.from((await open.node.raw.get('changed'))!).toString()).toBe('new')
     expect((await change({ method: 'PUT', body: 'new' })).status).toBe(400)
