@@ -39,9 +39,8 @@ export async function connectDataClient(flags: DataFlags): Promise<TikvClient> {
     await client.close()
     if (!(error instanceof ApiVersionMismatchError)) throw error
     if (error.storageVersion === 'V2') return connectTo(flags, 'DEFAULT')
-    throw new FlagConflictError(
-      `the cluster uses API ${error.storageVersion}, which has no transactional keys: use --raw`,
-    )
+    if (error.storageVersion !== 'V1ttl') throw error
+    throw new FlagConflictError('the cluster uses API V1TTL, which has no transactional keys: use --raw')
   }
 }
 

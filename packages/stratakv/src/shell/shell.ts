@@ -71,6 +71,7 @@ export class Shell {
     readline.on('SIGINT', () => {
       if (this.#watch !== undefined) return this.#watch.abort()
       this.#isExiting = true
+      output.write('\n')
       readline.close()
     })
     const prompt = () => {
