@@ -24,9 +24,18 @@ afterAll(() => {
   rmSync(directory, { recursive: true })
 })
 
+const { readmeExample } = await import(join(root, 'tools', 'packages', 'readme-example.mjs'))
+
+/** The TypeScript examples of a page. A package's README also starts with one in JavaScript. */
+function examplesOf(path: string): string[] {
+  const first = /^(packages\/[^/]+|wasm)\/README\.md$/.test(path) ? readmeExample(join(root, path)) : undefined
+  const others = examplesIn(readFileSync(join(root, path), 'utf8'))
+  return [...new Set<string>(first?.language === 'js' ? [first.code, ...others] : others)]
+}
+
 describe('README examples run', () => {
   for (const path of readmes) {
-    for (const [index, code] of examplesIn(readFileSync(join(root, path), 'utf8')).entries()) {
+    for (const [index, code] of examplesOf(path).entries()) {
       it(`${path}, example ${index + 1}`, async () => {
         // Imports are cached, so each example needs a file name of its own.
         const file = join(directory, `${path.replaceAll('/', '-')}-${index}.ts`)
