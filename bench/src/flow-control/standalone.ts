@@ -73,7 +73,7 @@ async function runTrial(
   }
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-throttle-'))
   const db = new ClassicLevel<Buffer, Buffer>(directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' })
-  const throttle = isThrottled ? new WriteThrottle(levelSignals(db), { maxWaitMs: 600_000 }) : undefined
+  const throttle = isThrottled ? new WriteThrottle(levelSignals(db)) : undefined
   try {
     await db.open()
     const writeBytes = rowCount * (keyBytes + valueBytes)

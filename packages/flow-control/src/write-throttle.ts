@@ -14,7 +14,7 @@ import { FlowController, type RecordedFlowAction } from './controller/flow-contr
 import { defaultFlowThresholds } from './thresholds.ts'
 
 export interface WriteThrottleOptions {
-  /** A write that would wait longer than this is rejected, which bounds the queue. Default: 10,000. */
+  /** A write that would wait longer than this is rejected, which bounds the queue. Default: 60,000. */
   readonly maxWaitMs?: number
   /** Called when throttling starts or ends, and when the rate limit changes by a quarter or more. Must not throw. */
   readonly onAction?: (action: RecordedFlowAction) => void
@@ -54,7 +54,7 @@ export class WriteThrottle {
   constructor(signals: FlowControlFactors, options: WriteThrottleOptions = {}) {
     checkArgument('signals', signals, signalsCheck)
     checkArgument('options', options, optionsCheck)
-    const { maxWaitMs = 10_000, clock = systemClock(), ...observers } = options
+    const { maxWaitMs = 60_000, clock = systemClock(), ...observers } = options
     const policy = new AdaptivePolicy(
       adaptiveThresholds(defaultFlowThresholds.l0FilesThreshold, signals.stallThresholds),
     )
