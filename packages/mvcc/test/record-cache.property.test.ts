@@ -145,6 +145,12 @@ async function runHistory(random: SeededRandom, failurePercent: number): Promise
   )
   // The engine is empty, so any timestamp is greater than those that it has.
   if (randomBelow(random, 2) === 0) cache.cacheRawWritesAbove(0n)
+  if (randomBelow(random, 2) === 0) {
+    // This read lets the cache find that there are no locks yet.
+    const first = cache.snapshot()
+    await first.get('lock', keys[0]!)
+    first.release()
+  }
   const snapshots: { readonly cached: EngineSnapshot; readonly plain: EngineSnapshot }[] = []
   /** Writes and reads that stay in flight while later operations run. */
   const running: Promise<void>[] = []

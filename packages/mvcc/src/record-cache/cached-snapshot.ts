@@ -42,6 +42,8 @@ export interface CacheSource {
   readonly rawIndex?: SortedKeyIndex
   readonly lookups: Counter
   readonly isClosed: boolean
+  /** Called when a lock is not in the cache. */
+  onLockMiss(): void
   /** The record table that covers a key of a column family. */
   tableFor(cf: CachedColumnFamily, key: Uint8Array): RecordTable
   /** The versioned record table that covers this whole range; `undefined` if there is none. */
@@ -85,6 +87,7 @@ export class CachedSnapshot implements EngineSnapshot {
       return record === 'none' ? undefined : record.value
     }
     lookups.add(1, cf, 'miss')
+    if (cf === 'lock') this.cache.onLockMiss()
     return chain(this.engine.get(cf, key), (value) => {
       // Cache the value only if the key is still unchanged since the snapshot. A write during the read would make the
       // value stale.
@@ -108,6 +111,7 @@ export class CachedSnapshot implements EngineSnapshot {
     this.cache.lookups.add(keys.length - misses.length, cf, 'hit')
     if (misses.length === 0) return values
     this.cache.lookups.add(misses.length, cf, 'miss')
+    if (cf === 'lock') this.cache.onLockMiss()
     const missedKeys = misses.map(({ index }) => keys[index]!)
     return chain(this.engine.getMany(cf, missedKeys), (found) => {
       for (const [at, { index, slot }] of misses.entries()) {

@@ -98,6 +98,7 @@ class CachedEngine implements RecordCache {
   readonly #rawVersions: KeyRange | undefined
   readonly #sequencer = new WriteSequencer()
   #lastWrite: Promise<void> = Promise.resolve()
+  #hasProbedLocks = false
 
   constructor({ engine, telemetry }: RecordCacheDeps, { maxBytes, rawVersions }: RecordCacheOptions) {
     this.#engine = engine
@@ -128,6 +129,27 @@ class CachedEngine implements RecordCache {
 
   cacheRawWritesAbove(timestamp: Timestamp): void {
     this.records.raw?.cacheWritesAbove(timestamp)
+  }
+
+  /**
+   * Every read first looks for a lock, and a store usually starts without any. If so, only keys that have been locked
+   * since need that lookup. The column family is probed only once, because the seek steps over all its tombstones.
+   */
+  onLockMiss(): void {
+    if (this.#hasProbedLocks) return
+    this.#hasProbedLocks = true
+    // After an error, the lookups continue. They report it to their callers.
+    this.#probeLocks().catch(() => {})
+  }
+
+  async #probeLocks(): Promise<void> {
+    const { completedSequence } = this.#sequencer
+    const cursor = this.#engine.iterate('lock', { keysOnly: true, expectedCount: 1 })
+    try {
+      if (!(await cursor.seekToFirst())) this.records.lock.markEmptyAt(completedSequence)
+    } finally {
+      cursor.close()
+    }
   }
 
   tableFor(cf: CachedColumnFamily, key: Uint8Array): RecordTable {

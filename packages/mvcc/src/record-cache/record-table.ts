@@ -47,6 +47,8 @@ export class RecordTable {
   #startupMaxTs = Number.POSITIVE_INFINITY
   /** Sequence number of the last write that invalidated all entries. */
   #invalidatedAt = 0
+  /** Sequence number of a write after which the column family was empty; -1 if none is known. */
+  #emptyAt = -1
 
   constructor({ timestampBytes, maxBytes, cachesWrites = false }: RecordTableOptions) {
     const slotCount = 2 ** Math.max(8, Math.floor(Math.log2(maxBytes / memoryBudgetPerSlot)))
@@ -64,6 +66,11 @@ export class RecordTable {
    */
   cacheWritesAbove(timestamp: Timestamp): void {
     this.#startupMaxTs = Number(timestamp)
+  }
+
+  /** Notes that the column family was empty after this write. A key whose slot has not changed since has no record. */
+  markEmptyAt(writeSequence: number): void {
+    this.#emptyAt = writeSequence
   }
 
   /** The slots are allocated at once, but a page of them becomes resident only when it is first written. */
@@ -92,6 +99,7 @@ export class RecordTable {
    * Returns the newest record of the key, `none` if the key is known to have no record, or `unknown` on a cache miss.
    */
   find(slot: number, key: Uint8Array): NewestRecord | 'none' | 'unknown' {
+    if (this.isUnchangedSince(this.#emptyAt, slot)) return 'none'
     const entrySlot = this.#findEntrySlot(slot, key)
     if (entrySlot === undefined) return 'unknown'
     const position = this.#slots[2 * entrySlot]!
@@ -103,7 +111,10 @@ export class RecordTable {
 
   /** Whether the key has a record after the last change, including changes that are still in flight. */
   peek(key: Uint8Array): 'record' | 'none' | 'unknown' {
-    const entrySlot = key.length > this.#timestampBytes ? this.#findEntrySlot(this.slotOf(key), key) : undefined
+    if (key.length <= this.#timestampBytes) return 'unknown'
+    const slot = this.slotOf(key)
+    if (this.isUnchangedSince(this.#emptyAt, slot)) return 'none'
+    const entrySlot = this.#findEntrySlot(slot, key)
     if (entrySlot === undefined) return 'unknown'
     return this.#ring.isNegative(this.#slots[2 * entrySlot]!) ? 'none' : 'record'
   }
@@ -125,8 +136,9 @@ export class RecordTable {
     const { key } = change
     if (key.length < this.#timestampBytes) return
     const slot = this.slotOf(key)
+    const wasEmpty = this.isUnchangedSince(this.#emptyAt, slot)
     this.#slots[2 * slot + 1] = writeSequence
-    const isNewest = change.type === 'put' && this.#isNewestPut(slot, key)
+    const isNewest = change.type === 'put' && (this.#isNewestPut(slot, key) || wasEmpty)
     const entrySlot = this.#findEntrySlot(slot, key)
     if (entrySlot === undefined) {
       // An uncached key is cached only if this put is known to be its newest record.
