@@ -13,7 +13,7 @@ check_raft-scenarios() { node conformance/dist/raft-scenarios/main.js; }
 check_sim() { node sim/dist/main.js --kept; }
 check_chaos() { ! command -v go >/dev/null || npm run --silent chaos -- --seconds 60; }
 check_clients() { node conformance/dist/main.js --fast; }
-check_docs() { node tools/run.mjs typedoc --options docs/typedoc.config.js && npm run --silent docs:check; }
+check_docs() { DOCS_BASE=/stratakv/ npm run --silent docs && npm run --silent docs:check; }
 
 check_browser() {
   node tools/run.mjs browser/check-dashboard.mjs data flow-control memory stores transactions && node tools/run.mjs browser/test.mjs

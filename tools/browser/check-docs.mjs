@@ -1,173 +1,161 @@
-// npm run docs:check: checks the documentation site in headless Chromium, at the widths of a desktop and of a phone.
-// Build the site before with `npm run docs`. No page may be wider than the window or log an error, the search must
-// find guides and names, and every internal link must lead somewhere. Screenshots go to docs/screenshots.
-import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
-import { dirname, join, relative, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
+// npm run docs:check: checks the site that `npm run docs` has built, in headless Chromium at the widths of a desktop and
+// of a phone. Every link and anchor must exist, searches must rank the right page in the top three without an error in
+// the console, and no page may be wider than the window. Screenshots go to docs/screenshots.
+import { readFile, rm } from 'node:fs/promises'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { checkLinks } from '../site/links.mjs'
+import { files, isPage, linkTo, root, siteDirectory } from '../site/pages.mjs'
 import { launchChromium } from './chromium.mjs'
 import { serveDirectory } from './static-server.mjs'
 
-const site = fileURLToPath(new URL('../../docs/site', import.meta.url))
-const screenshotDir = fileURLToPath(new URL('../../docs/screenshots', import.meta.url))
-
-const widths = [
-  { name: 'desktop', width: 1280, height: 900 },
-  { name: 'phone', width: 390, height: 844 },
+const screens = [
+  { name: 'desktop', viewport: { width: 1280, height: 900 }, colorScheme: 'light' },
+  { name: 'phone', viewport: { width: 390, height: 844 }, colorScheme: 'dark' },
 ]
-/** One page of each kind in the reference: a package's index, a class, an interface and a function. */
+/** The page that each search must show among its first three results. The last one leaves VitePress's pages. */
+const searches = {
+  ttl: 'guides/ttl.html',
+  watch: 'guides/changes.html',
+  backup: 'guides/backup.html',
+  plugin: 'guides/compose.html',
+  transaction: 'guides/transactions.html',
+  'flow control': 'concepts/flow-control.html',
+  createMemoryRaftLog: 'api/functions/_stratakv_memory.createMemoryRaftLog.html',
+}
+/** One page of each kind. These are also checked with axe, and get a screenshot. */
+const samplePages = ['index.html', 'guides/getting-started.html', 'concepts/raft-engine.html', 'benchmarks/index.html']
 const referencePages = [
-  'modules/_stratakv_core.index.html',
-  'classes/_stratakv_server.StorageNode.html',
-  'interfaces/_stratakv_core.index.KvEngine.html',
-  'functions/_stratakv_server.defineModule.html',
-]
-/** Words to search for, and the result that each search must show. */
-const searches = [
-  { words: 'embed', finds: 'Embed a node' },
-  { words: 'getting started', finds: 'Getting started' },
-  { words: 'defineModule', finds: 'defineModule' },
-  { words: 'KvEngine', finds: 'KvEngine' },
+  'api/classes/_stratakv_server.StorageNode.html',
+  'api/index.html',
+  'api/modules/_stratakv_core.html',
+  'api/interfaces/_stratakv_core.KvEngine.html',
+  'api/functions/_stratakv_server.defineModule.html',
 ]
 
-/** Screenshots are only for manual review. Each takes Chromium 2 to 3 seconds without a GPU. */
-const takesScreenshots = process.env.CI === undefined
+const screenshotDirectory = join(root, 'docs', 'screenshots')
+const axe = await readFile(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
+/** The site is served below the path that it was built for. */
+const [, base] = /href="([^"]*)favicon\.svg"/.exec(await readFile(join(siteDirectory, 'index.html'), 'utf8'))
+const { pages, linkCount, failures } = checkLinks(siteDirectory, base)
+const writtenPages = pages.filter((page) => !/^(api\/|source\/|404)/.test(page))
+if (pages.some((page) => /^api\/.*_proto[._].*(pb\b|Request|Response)/.test(page)))
+  failures.push('the reference has protobuf types')
+for (const failure of failures) console.log(`FAIL  ${failure}`)
+if (failures.length > 0) process.exit(1)
 
-const failures = []
 const browser = await launchChromium('site checks')
-const pages = await readdir(site, { recursive: true }).then((files) => files.filter((file) => file.endsWith('.html')))
-const guides = pages.filter((page) => page.startsWith('documents/')).sort()
-if (guides.length === 0) failures.push('the site has no guides')
-const server = await serveDirectory(site)
+const server = await serveDirectory(siteDirectory, base)
+const site = server.origin + base
 try {
-  await rm(screenshotDir, { recursive: true, force: true })
-  for (const { name } of widths) await mkdir(join(screenshotDir, name), { recursive: true })
-  const page = await browser.newPage()
-  const fail = (what) => {
-    const { width } = page.viewportSize()
-    failures.push(`${relative(server.origin, page.url())}, in a window of ${width} px: ${what}`)
-  }
-  page.on('pageerror', (error) => fail(error.message))
-  page.on('console', (message) => message.type() === 'error' && fail(message.text()))
-  // Leaving a page while it loads aborts its requests. That is not an error.
-  const isLeft = (request) => request.failure()?.errorText === 'net::ERR_ABORTED'
-  page.on('requestfailed', (request) => isLeft(request) || fail(`${request.url()} failed`))
-  for (const file of ['index.html', ...guides, ...referencePages]) await checkPage(page, file, fail)
-  for (const { name, ...size } of widths) {
-    await page.setViewportSize(size)
-    for (const search of searches) await checkSearch(page, search, fail)
-    await navigate(page, fail)
-    await screenshot(page, name, 'navigation')
-  }
-  failures.push(...(await deadLinks()))
+  await rm(screenshotDirectory, { recursive: true, force: true })
+  for (const screen of screens) await checkScreen(screen)
+  await checkLayouts()
 } finally {
   await browser.close()
   await server.close()
 }
-
 for (const failure of failures) console.log(`FAIL  ${failure}`)
-const seenCount = 1 + guides.length + referencePages.length
-if (failures.length === 0) {
-  console.log(
-    `ok    ${seenCount} pages at ${widths.length} widths, ${pages.length} pages' links${takesScreenshots ? '; screenshots in docs/screenshots' : ''}`,
-  )
-} else process.exitCode = 1
-
-/**
- * Opens a page once and checks it at all widths, because building its navigation takes Chromium much longer than a
- * reflow.
- */
-async function checkPage(page, file, fail) {
-  try {
-    await page.goto(`${server.origin}/${file}`, { waitUntil: 'networkidle' })
-  } catch (error) {
-    return fail(`${file} does not open: ${error.message}`)
-  }
-  for (const { name, ...size } of widths) {
-    await page.setViewportSize(size)
-    const pageWidth = await page.evaluate(() => document.documentElement.scrollWidth)
-    if (pageWidth > size.width) fail(`it is ${pageWidth} px wide: ${await widest(page)}`)
-    await screenshot(page, name, file.replaceAll(/[/\\]/g, '-').replace('.html', ''))
-  }
+if (failures.length > 0) process.exitCode = 1
+else {
+  const opened = writtenPages.length + referencePages.length
+  console.log(`ok    ${opened} pages at both widths; ${linkCount} links on ${pages.length} pages, below ${base}`)
 }
 
-async function screenshot(page, width, name) {
-  if (takesScreenshots) await page.screenshot({ path: join(screenshotDir, width, `${name}.png`) })
-}
-
-/**
- * The first elements that do not fit into the window. Only for pages that are too wide: to measure 20,000 elements, most of them in closed
- * parts of the navigation, takes seconds.
- */
-function widest(page) {
-  return page.evaluate(() =>
-    [...document.querySelectorAll('body *')]
-      .filter((element) => element.getBoundingClientRect().right > globalThis.innerWidth + 1)
-      .slice(0, 3)
-      .map((element) => `${element.tagName} ${element.className} ${element.textContent.trim().slice(0, 40)}`)
-      .join(' | '),
-  )
-}
-
-/** Searches as a reader does: opens the search, types the words, and checks the results. */
-async function checkSearch(page, { words, finds }, fail) {
-  await page.goto(`${server.origin}/index.html`)
-  await page.click('#tsd-search-trigger')
-  await page.fill('#tsd-search-input', words)
-  const results = page.locator('#tsd-search-results li')
-  const found = results.filter({ hasText: finds })
-  await found
-    .first()
-    .waitFor({ timeout: 20_000 })
-    .catch(async () => fail(`a search for "${words}" finds ${JSON.stringify(await results.allInnerTexts())}`))
-}
-
-/** Checks that the navigation has every section and leads to a guide. */
-async function navigate(page, fail) {
-  await page.goto(`${server.origin}/index.html`)
-  const menu = page.locator('#tsd-toolbar-menu-trigger')
-  if (await menu.isVisible()) await menu.click()
-  for (const section of ['Guides', 'Implement your own', 'Reference', 'Packages']) {
-    const heading = page.locator('#tsd-nav-container').getByText(section, { exact: true }).first()
-    await heading.waitFor({ timeout: 20_000 }).catch(() => fail(`the navigation has no section ${section}`))
-  }
-  const guide = page.locator('#tsd-nav-container').getByText('Getting started', { exact: true }).first()
-  await guide.click({ timeout: 20_000 }).catch(() => fail('the navigation does not lead to a guide'))
-  await page.waitForURL(/Getting_started/, { timeout: 20_000 }).catch(() => fail('a guide does not open'))
-  // Opens the menu for the screenshot and waits until it has moved into place.
-  await page.goto(`${server.origin}/index.html`, { waitUntil: 'networkidle' })
-  if (await menu.isVisible()) await menu.click()
-  await page.evaluate(() => Promise.allSettled(document.getAnimations().map((animation) => animation.finished)))
-}
-
-/** Finds internal links to files or headings that do not exist. Resolves to a message for each. */
-async function deadLinks() {
-  const texts = new Map()
-  for (const page of pages) texts.set(join(site, page), await readFile(join(site, page), 'utf8'))
-  /** The ids of a page, found when a link first names a heading of it. */
-  const idsOf = memoized((file) => {
-    return new Set(Array.from((texts.get(file) ?? '').matchAll(/\sid="([^"]*)"/g), ([, id]) => id))
+async function checkScreen({ name, ...options }) {
+  const page = await browser.newPage({ ...options, reducedMotion: 'reduce' })
+  const fail = (what) => failures.push(`${name}, ${page.url().replace(site, '/')}: ${what}`)
+  const screenshot = (what) =>
+    page.screenshot({ path: join(screenshotDirectory, name, `${what.replace(/\W+/g, '-')}.png`) })
+  page.on('pageerror', (error) => fail(error.message))
+  page.on('console', (message) => message.type() === 'error' && fail(message.text()))
+  page.on('request', (request) => {
+    if (!request.url().startsWith(site) && !request.url().startsWith('data:')) fail(`it requests ${request.url()}`)
   })
-  const isFile = memoized(existsSync)
-  const dead = new Set()
-  for (const [path, text] of texts) {
-    const hrefs = new Set(Array.from(text.matchAll(/<a\b[^>]*?\shref="([^"]*)"/g), ([, href]) => href))
-    for (const href of hrefs) {
-      if (/^[a-z]+:/.test(href)) continue
-      const [target, anchor] = decodeURI(href.replaceAll('&amp;', '&')).split('#')
-      const file = target === '' ? path : resolve(dirname(path), target)
-      const isThere = isFile(file) && (!anchor || idsOf(file).has(decodeURIComponent(anchor)))
-      if (!isThere) dead.add(`${relative(site, path)}: a link to ${href} leads nowhere`)
+
+  await open(page, 'index.html')
+  for (const [words, expected] of Object.entries(searches)) {
+    const links = await search(page, words)
+    const rank = links.slice(0, 3).findIndex((link) => link.split('#')[0] === site + expected)
+    if (rank < 0) {
+      fail(`"${words}" does not find ${expected} in the top three: ${links.slice(0, 3).join(' ').replaceAll(site, '')}`)
+      await open(page, 'index.html')
+      continue
+    }
+    console.log(`done  ${name}: "${words}" ranks ${expected} at ${rank + 1}`)
+    if (words === 'watch') await screenshot('search')
+    await page.locator('.VPLocalSearchBox a.result').nth(rank).click()
+    await page.waitForURL(links[rank])
+    // VitePress names the content after its path.
+    await page
+      .locator(
+        expected.startsWith('api/')
+          ? '.tsd-page-title'
+          : `.vp-doc[class*="${expected.replace('.html', '').replace('/', '_')}"]`,
+      )
+      .waitFor()
+  }
+  await checkNavigation(page, fail)
+  await screenshot('navigation')
+
+  for (const file of [...samplePages, referencePages[0]]) {
+    await open(page, file)
+    if (samplePages.includes(file)) await checkAccessibility(page, fail)
+    await screenshot(file)
+  }
+  await page.close()
+}
+
+/** The pages are prerendered, so their layout needs no scripts. Without them, this is several times faster. */
+async function checkLayouts() {
+  const page = await browser.newPage({ javaScriptEnabled: false })
+  for (const file of [...writtenPages, ...referencePages]) {
+    await page.goto(site + file)
+    const images = await page.evaluate(() =>
+      [...document.images].filter((image) => image.naturalWidth === 0).map(({ src }) => src),
+    )
+    for (const image of images) failures.push(`${file}: ${image} is not a valid image`)
+    for (const { name, viewport } of screens) {
+      await page.setViewportSize(viewport)
+      const width = await page.evaluate(() => document.documentElement.scrollWidth)
+      if (width > viewport.width) failures.push(`${name}, ${file}: it is ${width} px wide`)
     }
   }
-  return [...dead]
 }
 
-/** Remembers what `find` returned for each argument: thousands of pages link to the same targets. */
-function memoized(find) {
-  const found = new Map()
-  return (argument) => {
-    if (!found.has(argument)) found.set(argument, find(argument))
-    return found.get(argument)
+/** Opens a page, and waits until Vue has taken it over. */
+async function open(page, file) {
+  await page.goto(site + file)
+  if (!file.startsWith('api/')) await page.waitForFunction(() => document.querySelector('#app').__vue_app__)
+}
+
+/** Searches as a reader does. Resolves to the URLs of the results. */
+async function search(page, words) {
+  await page.getByRole('button', { name: 'Search' }).click()
+  await page.locator('#localsearch-input').fill(words)
+  await page.locator('.VPLocalSearchBox').locator('a.result').first().waitFor()
+  return page.locator('.VPLocalSearchBox a.result').evaluateAll((links) => links.map((link) => link.href))
+}
+
+/** The sidebar must list every guide and concept, and lead to one. */
+async function checkNavigation(page, fail) {
+  await open(page, 'guides/getting-started.html')
+  const sidebar = page.locator('.VPSidebar')
+  const listed = await sidebar.locator('a').evaluateAll((links) => links.map((link) => link.href))
+  for (const file of files.filter((each) => isPage(each) && /^docs\/(guides|concepts|implement)\//.test(each))) {
+    if (!listed.includes(site + linkTo(file).slice(1))) fail(`the sidebar lacks ${file}`)
+  }
+  const menu = page.getByRole('button', { name: 'Menu' })
+  if (await menu.isVisible()) await menu.click()
+  await sidebar.getByRole('link', { name: 'Backup and restore' }).click()
+  await page.getByRole('heading', { level: 1, name: 'Backup and restore' }).waitFor()
+  if (await menu.isVisible()) await menu.click()
+}
+
+async function checkAccessibility(page, fail) {
+  await page.evaluate(axe)
+  const { violations } = await page.evaluate(() => globalThis.axe.run('#VPContent'))
+  for (const { id, impact, help, nodes } of violations) {
+    if (impact === 'serious' || impact === 'critical') fail(`axe: ${id}: ${help}: ${nodes[0].html.slice(0, 120)}`)
   }
 }

@@ -10,13 +10,17 @@ const types = {
   '.svg': 'image/svg+xml',
 }
 
-/** @returns {Promise<{ origin: string, close(): Promise<void> }>} */
-export async function serveDirectory(directory) {
+/**
+ * @param {string} base the URL path of the directory, with both slashes
+ * @returns {Promise<{ origin: string, close(): Promise<void> }>}
+ */
+export async function serveDirectory(directory, base = '/') {
   const server = createServer(async (request, response) => {
     const { pathname } = new URL(request.url, 'http://localhost')
+    if (!pathname.startsWith(base)) return response.writeHead(404).end()
     try {
       // normalize() removes `..` that would lead out of the directory.
-      const path = join(directory, normalize(decodeURIComponent(pathname)))
+      const path = join(directory, normalize(decodeURIComponent(pathname.slice(base.length - 1))))
       const body = await readFile(path.endsWith('/') ? join(path, 'index.html') : path)
       response.writeHead(200, { 'content-type': types[extname(path)] ?? 'application/octet-stream' }).end(body)
     } catch {

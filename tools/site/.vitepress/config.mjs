@@ -1,0 +1,50 @@
+import { cpSync } from 'node:fs'
+import { join } from 'node:path'
+import { defineConfig } from 'vitepress'
+import { benchmarks } from '../charts.mjs'
+import { checkLinks } from '../links.mjs'
+import { publishLinkedFiles, repositoryMarkdown, slugify } from '../markdown.mjs'
+import { base, files, generatedDirectory, isPage, root, sidebars, siteDirectory, sitePath } from '../pages.mjs'
+import { miniSearch } from '../search.mjs'
+
+export default defineConfig({
+  title: 'StrataKV',
+  description: 'A transactional key-value store in TypeScript, from one process to a cluster.',
+  base,
+  srcDir: root,
+  srcExclude: [
+    'docs/site/**',
+    'tools/site/**',
+    '**/target/**',
+    ...files.filter((file) => file.endsWith('.md') && !isPage(file)),
+  ],
+  rewrites: sitePath,
+  outDir: siteDirectory,
+  metaChunk: true,
+  router: { prefetchLinks: false },
+  head: [['link', { rel: 'icon', href: `${base}favicon.svg` }]],
+  // `checkLinks` checks them instead, with their anchors and those of the API reference.
+  ignoreDeadLinks: true,
+  markdown: { anchor: { slugify }, attrs: { disable: true }, config: repositoryMarkdown },
+  vite: { publicDir: join(generatedDirectory, 'public'), build: { chunkSizeWarningLimit: 2000 } },
+  themeConfig: {
+    logo: { src: '/favicon.svg', alt: '' },
+    nav: [
+      { text: 'Guides', link: '/guides/getting-started.html', activeMatch: '^/(guides|implement|examples)/' },
+      { text: 'Concepts', link: '/architecture.html', activeMatch: '^/(concepts/|architecture)' },
+      { text: 'Benchmarks', link: '/benchmarks/', activeMatch: '^/benchmarks/' },
+      { text: 'Packages', link: '/packages/', activeMatch: '^/packages/' },
+      { text: 'API', link: '/api/' },
+    ],
+    sidebar: sidebars(benchmarks),
+    outline: [2, 3],
+    search: { provider: 'local', options: { detailedView: false, disableQueryPersistence: true, miniSearch } },
+    footer: { message: 'Released under the Apache License 2.0.' },
+  },
+  buildEnd() {
+    cpSync(join(root, 'docs', 'favicon.svg'), join(siteDirectory, 'favicon.svg'))
+    publishLinkedFiles()
+    const { failures } = checkLinks(siteDirectory, base)
+    if (failures.length > 0) throw new Error(`the site has broken links:\n${failures.join('\n')}`)
+  },
+})

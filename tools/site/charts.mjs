@@ -1,0 +1,97 @@
+// Draws bar charts from the JSON lines in bench/results. They are HTML, so that they fit any width and color scheme.
+import { readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { base, files, root } from './pages.mjs'
+
+/** The recorded runs, newest first. A file is named `DATE-NAME.jsonl`, and its first line is the header. */
+const runs = files
+  .filter((file) => /^bench\/results\/.*\.jsonl$/.test(file))
+  .map((file) => {
+    const [, date, name] = /^(\d{4}-\d\d-\d\d)-(.+)\.jsonl$/.exec(basename(file))
+    const lines = readFileSync(join(root, file), 'utf8').trim().split('\n').map(JSON.parse)
+    if (lines.some((line) => line.quick)) throw new Error(`${file} has results of a --quick run`)
+    return { ...lines[0], file, date, name, measurements: lines.filter((line) => typeof line.value === 'number') }
+  })
+  .sort((left, right) => right.date.localeCompare(left.date) || left.name.localeCompare(right.name))
+
+export const benchmarks = [...new Set(runs.map(({ bench }) => bench))].sort()
+
+/** The Markdown of a benchmark's page: all measurements of its newest results files. */
+export function resultsPage(bench) {
+  const sections = runs
+    .filter((run) => run.bench === bench && run === runs.find(({ name }) => name === run.name))
+    .flatMap(({ name, date, inputs }) => [
+      `## ${name}, ${date}`,
+      `Inputs: ${Object.entries(inputs)
+        .map(([key, value]) => `\`${key}\` ${[value].flat().join(', ')}`)
+        .join('; ')}.`,
+      `\`\`\`chart\nresults: ${name}\n\`\`\``,
+    ])
+  const introduction = 'Every measurement of the latest run. See the [methods](../../bench/README.md#methods).'
+  return [`# Benchmark: ${bench}`, introduction, ...sections].join('\n\n')
+}
+
+const escapeHtml = (text) => String(text).replace(/[&<>"{]/g, (character) => `&#${character.charCodeAt(0)};`)
+const format = (value) => value.toLocaleString('en-US', { maximumSignificantDigits: 4 })
+
+/** One group of bars per case. Returns nothing if the run lacks a case, or a series in all of the cases. */
+function groupsOf({ measurements }, { cases, series }) {
+  const groups = [...(cases ?? new Map(measurements.map((each) => [each.case, each.case])))].map(([name, label]) => {
+    const exact = measurements.filter((each) => each.case === name)
+    // `async-io` repeats the series in the name of the case: `write-p99/1` for `pool-1`.
+    const find = (impl) =>
+      exact.find((each) => each.impl === impl) ??
+      measurements.find((each) => each.impl === impl && each.case === `${name}/${impl.split('-').at(-1)}`)
+    const bars = series
+      ? [...series].flatMap(([impl, label]) => (find(impl) ? { ...find(impl), label } : []))
+      : exact.map((each) => ({ ...each, label: each.impl }))
+    return { label, bars }
+  })
+  const impls = groups.flatMap(({ bars }) => bars.map(({ impl }) => impl))
+  const isComplete =
+    groups.every(({ bars }) => bars.length > 0) && [...(series?.keys() ?? [])].every((impl) => impls.includes(impl))
+  return isComplete ? groups : undefined
+}
+
+function drawGroup({ label, bars }, series) {
+  const largest = Math.max(...bars.map(({ value }) => Math.abs(value)))
+  const isOurs = (bar) => (series ? bar.impl === [...series.keys()][0] : bar === bars[0])
+  const [ours, ...others] = bars
+  const isWorse =
+    series &&
+    isOurs(ours) &&
+    others.some(({ value }) => (ours.better === 'higher' ? value > ours.value : value < ours.value))
+  const rows = bars.map((bar) => {
+    const width = largest === 0 ? 0 : (100 * Math.max(0, bar.value)) / largest
+    const kind = isOurs(bar) ? (isWorse ? 'ours worse' : 'ours') : 'baseline'
+    return `<div class="row ${kind}"><span>${escapeHtml(bar.label)}</span><span class="track"><i style="width:${width.toFixed(1)}%"></i></span><span class="value">${format(bar.value)}</span></div>`
+  })
+  return `<div class="case"><div class="name"><strong>${escapeHtml(label)}</strong> <small>${escapeHtml(ours.unit)}, ${ours.better} is better</small></div>${rows.join('')}</div>`
+}
+
+/**
+ * Draws the newest run that has the requested measurements, and throws if there is none.
+ *
+ * @param {object} chart
+ * @param {string} chart.results the name of the results file, without its date and extension
+ * @param {Map<string, string>} [chart.cases] labels by case. Default: all cases.
+ * @param {Map<string, string>} [chart.series] labels by implementation, ours first. Default: all implementations.
+ * @param {(file: string) => string} linkToFile publishes a file of the repository, and returns its path on the site
+ */
+export function drawChart({ results, cases, series, ...unknown }, linkToFile) {
+  if (Object.keys(unknown).length > 0) throw new Error(`unknown chart fields: ${Object.keys(unknown)}`)
+  for (const run of runs.filter(({ name }) => name === results)) {
+    const groups = groupsOf(run, { cases, series })
+    if (groups === undefined) continue
+    const body = groups.map((group) => drawGroup(group, series)).join('')
+    const caption = [
+      `<code>npm run bench -- ${run.bench}</code> on ${run.date}: ${escapeHtml(run.cpu)}, ${run.cpuCount} cores, Node ${run.node}.`,
+      groups.length > 1 ? 'Each group has its own scale.' : '',
+      body.includes('ours worse') ? 'Orange: a baseline is better.' : '',
+      cases ? `<a href="${base}benchmarks/${run.bench}.html">All results</a> ·` : '',
+      `<a href="${base}${linkToFile(run.file).slice(1)}">Raw data</a>`,
+    ]
+    return `<figure class="chart" v-pre>${body}<figcaption>${caption.join(' ')}</figcaption></figure>\n`
+  }
+  throw new Error(`no file bench/results/*-${results}.jsonl has the cases and series of this chart`)
+}
