@@ -5,10 +5,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { examplesIn, makeExampleDirectory } from './markdown-examples.ts'
 
 const root = join(import.meta.dirname, '..')
-const readmes = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*README.md', 'docs/guides/*.md'], {
-  cwd: root,
-  encoding: 'utf8',
-})
+const readmes = execFileSync(
+  'git',
+  ['ls-files', '-co', '--exclude-standard', '*README.md', 'docs/guides/*.md', 'docs/index.md'],
+  {
+    cwd: root,
+    encoding: 'utf8',
+  },
+)
   .split('\n')
   // The pages below docs/implement are test files: implement-pages.test.ts runs them as such.
   .filter((path) => path !== '' && !path.startsWith('docs/implement/'))

@@ -36,11 +36,14 @@ export async function packExamples(into) {
   )
 }
 
-/** Reads the guides and the README of the repository. @returns {Promise<{ name: string, readme: string }[]>} */
+/** Reads the guides, the landing page and the README of the repository. @returns {Promise<{ name: string, readme: string }[]>} */
 export async function readGuides() {
   const guides = (await readdir(join(root, 'docs', 'guides'))).map((name) => `docs/guides/${name}`)
   return Promise.all(
-    ['README.md', ...guides].map(async (name) => ({ name, readme: await readFile(join(root, name), 'utf8') })),
+    ['README.md', 'docs/index.md', ...guides].map(async (name) => ({
+      name,
+      readme: await readFile(join(root, name), 'utf8'),
+    })),
   )
 }
 

@@ -76,11 +76,16 @@ function drawGroup({ label, bars }, series) {
  * @param {string} chart.results the name of the results file, without its date and extension
  * @param {Map<string, string>} [chart.cases] labels by case. Default: all cases.
  * @param {Map<string, string>} [chart.series] labels by implementation, ours first. Default: all implementations.
+ * @param {boolean} [chart.optional] if the benchmark has never been recorded, say so instead of throwing
  * @param {(file: string) => string} linkToFile publishes a file of the repository, and returns its path on the site
  */
-export function drawChart({ results, cases, series, ...unknown }, linkToFile) {
+export function drawChart({ results, cases, series, optional, ...unknown }, linkToFile) {
   if (Object.keys(unknown).length > 0) throw new Error(`unknown chart fields: ${Object.keys(unknown)}`)
-  for (const run of runs.filter(({ name }) => name === results)) {
+  const candidates = runs.filter(({ name }) => name === results)
+  if (optional && candidates.length === 0) {
+    return `<p>No run is recorded yet. To measure it, run <code>npm run bench -- ${results}</code>.</p>\n`
+  }
+  for (const run of candidates) {
     const groups = groupsOf(run, { cases, series })
     if (groups === undefined) continue
     const body = groups.map((group) => drawGroup(group, series)).join('')
