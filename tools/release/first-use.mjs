@@ -1,5 +1,6 @@
 // What a new user does with the published packages. Each check starts from an empty project.
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readmeExample } from '../packages/readme-example.mjs'
 import { pinned } from '../runtimes.mjs'
@@ -23,6 +24,15 @@ const holding = `
   console.log('opened')
   setInterval(() => {}, 1000)
 `
+
+/** The repository's README also has commands for a clone, so its install line and first program may be anywhere. */
+function rootExample() {
+  const readme = readFileSync(join(root, 'README.md'), 'utf8')
+  const [, packages] =
+    /npm install((?: @?[a-z][\w./@-]*)+)/.exec(readme) ?? assert.fail('README.md has no install line')
+  const [, code] = /^```[jt]s\n([\s\S]*?)^```$/m.exec(readme) ?? assert.fail('README.md has no example')
+  return { install: packages.trim().split(' '), code, language: 'js' }
+}
 
 /**
  * @param {{ directory: string, env: object, published: Map<string, object> }} release
@@ -69,13 +79,12 @@ export async function firstUseChecks({ directory, env, published }) {
   }
 
   /** Installing takes most of the time, and npm's result depends on the version of Node only through `engines`. */
-  async function checkReadme(path) {
-    const { install, code, language } = readmeExample(path)
+  async function checkReadme({ install, code, language }) {
     let project
     for (const major of ['24', '22', '20']) {
       project = (await project?.moveTo(nodes[major])) ?? (await projectWith(major, install))
       const runExample = () => (language === 'sh' ? project.runScript(code) : project.runProgram(code))
-      if (major === '20' && install.includes('@stratakv/rocksdb-engine')) {
+      if (major === '20' && install.includes('@stratakv/rocksdb-engine') && !install.includes('@stratakv/server')) {
         // This package has no other engine to fall back to. Its README and its error name the binary that npm skips on Node 20.
         const error = await runExample().then(() => assert.fail('Node 20 no longer needs an extra step'), String)
         await project.install([(/run "npm install (\S+)"/.exec(error) ?? assert.fail(error))[1]])
@@ -101,15 +110,15 @@ export async function firstUseChecks({ directory, env, published }) {
       )
   }
 
-  const readmes = [{ directory: root, manifest: { name: 'the repository' } }, ...(await readPublished())]
   return [
     ...Object.keys(nodes).flatMap((major) => [
       [`Node ${major}: npx stratakv playground, and @stratakv/kv alone as its client`, () => checkPlayground(major)],
       [`Node ${major}: the server's version, engine and native file I/O`, () => checkServer(major)],
     ]),
-    ...readmes.map(({ directory, manifest }) => [
+    ['Node 20, 22 and 24: README of the repository', () => checkReadme(rootExample())],
+    ...(await readPublished()).map(({ directory, manifest }) => [
       `Node 20, 22 and 24: README of ${manifest.name}`,
-      () => checkReadme(join(directory, 'README.md')),
+      () => checkReadme(readmeExample(join(directory, 'README.md'))),
     ]),
     ...Object.entries(others).map(([name, runtime]) => [
       `${name}: README of @stratakv/kv from disk, and a directory shared with Node`,
