@@ -10,9 +10,11 @@ function launch(command, args, options) {
   const child = spawn(command, args, { ...options, detached: true, stdio: ['ignore', 'pipe', 'pipe'] })
   const handle = {
     output: '',
+    wasStopped: false,
     streams: [child.stdout, child.stderr],
     closed: once(child, 'close').finally(() => running.delete(handle)),
     async stop(signal = 'SIGKILL') {
+      handle.wasStopped = true
       try {
         process.kill(-child.pid, signal)
       } catch (error) {
@@ -33,7 +35,8 @@ export async function run(command, args, options) {
   const handle = launch(command, args, options)
   const timer = setTimeout(handle.stop, options.timeoutMs ?? timeoutMs)
   const [status] = await handle.closed.finally(() => clearTimeout(timer))
-  if (status !== 0) throw handle.failure(status === null ? 'was killed or timed out' : `exited with status ${status}`)
+  if (handle.wasStopped) throw handle.failure('timed out, or left a process running')
+  if (status !== 0) throw handle.failure(`exited with status ${status}`)
   return handle.output
 }
 

@@ -1,6 +1,6 @@
 // An empty project of a new user, outside the repository, with one version of Node and the npm that comes with it.
 import { existsSync } from 'node:fs'
-import { mkdtemp, readFile, rename, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rename, symlink, writeFile } from 'node:fs/promises'
 import { delimiter, dirname, join } from 'node:path'
 import semver from 'semver'
 import { run, start } from './processes.mjs'
@@ -18,10 +18,15 @@ export class Project {
     const project = new Project()
     const cwd = await mkdtemp(join(parent, 'project-'))
     await writeFile(join(cwd, 'package.json'), '{ "private": true }\n')
+    // npx installs into npm's cache. So each project has its own, and shares only the downloads.
+    const [cache, downloads] = [`${cwd}-cache`, join(env.npm_config_cache, '_cacache')]
+    for (const directory of [cache, downloads]) await mkdir(directory, { recursive: true })
+    await symlink(downloads, join(cache, '_cacache'))
+    const npm = { npm_config_cache: cache, npm_config_prefer_offline: 'true' }
     const offline = { DENO_DIR: join(parent, 'deno'), DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' }
 
     const PATH = dirname(node) + delimiter + env.PATH
-    project.#options = { cwd, env: { ...env, ...offline, npm_config_prefer_offline: 'true', PATH, TMPDIR: parent } }
+    project.#options = { cwd, env: { ...env, ...offline, ...npm, PATH, TMPDIR: parent } }
     project.#parent = parent
     project.#env = env
     return project
