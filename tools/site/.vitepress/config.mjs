@@ -25,7 +25,12 @@ export default defineConfig({
   head: [['link', { rel: 'icon', href: `${base}favicon.svg` }]],
   // `checkLinks` checks them instead, with their anchors and those of the API reference.
   ignoreDeadLinks: true,
-  markdown: { anchor: { slugify }, attrs: { disable: true }, config: repositoryMarkdown },
+  markdown: {
+    theme: { light: 'github-light-high-contrast', dark: 'github-dark-default' },
+    anchor: { slugify },
+    attrs: { disable: true },
+    config: repositoryMarkdown,
+  },
   vite: { publicDir: join(generatedDirectory, 'public'), build: { chunkSizeWarningLimit: 2000 } },
   themeConfig: {
     logo: { src: '/favicon.svg', alt: '' },
