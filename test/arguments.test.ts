@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { emptyBytes, InvalidArgumentError, type KvEngine, seededRandom, systemClock } from '@stratakv/core'
@@ -31,8 +31,8 @@ describe('exported functions and constructors', async () => {
   /** Control-flow primitives that accept any value, the checks themselves, and a parser with an error of its own. */
   const acceptsAnything =
     /^(assert|unreachable|chain|isPromise|wait|awaitPromise|runSteps|withDefaults|formatValueForError|check(Argument|Bytes|NoExtraArguments)|\w+Check|valid[A-Z]\w+|fromHex)$/
-  const readme = await readFile(join(root, 'README.md'), 'utf8')
-  const directories = [...readme.matchAll(/^\| \[`@stratakv\/[^`]+`\]\(([^)]+)\)/gm)].map(([, path]) => path!)
+  const libraries = (await readdir(join(root, 'packages'))).filter((name) => name !== 'stratakv')
+  const directories = [...libraries.map((name) => `packages/${name}`), 'wasm']
 
   async function rejectsSymbols(exported: (...args: unknown[]) => unknown): Promise<boolean> {
     const args = Array.from({ length: Math.max(1, exported.length) }, () => Symbol('wrong'))
