@@ -177,7 +177,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /** Traffic history by key range. */
   readonly keyVisualizer: KeyVisualizer
   readonly unsafeRecovery: UnsafeRecoveryController
-  readonly #releaseStorage: () => Promise<void>
+  readonly #releaseStorage: (() => Promise<void>) | undefined
   readonly #tso: TsoService
   readonly #ids: IdAllocator
   readonly #cluster: ClusterRegistry
@@ -191,13 +191,14 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /**
    * Use {@link openPlacementDriver} instead of calling this constructor.
-   * @param releaseStorage closes the storage behind `metadata`; called once, at the end of `close`
+   * @param releaseStorage closes the storage behind `metadata`; called once, at the end of `close`. A member of a
+   * PD cluster omits it, because its storage outlives its term as the leader.
    */
   constructor(
     deps: PlacementDriverDeps,
     options: PlacementDriverOptions,
     metadata: Metadata,
-    releaseStorage: () => Promise<void>,
+    releaseStorage?: () => Promise<void>,
   ) {
     const { clock, telemetry } = deps
     this.clock = clock
@@ -760,8 +761,9 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     try {
       await this.#regionSaver.flush()
       await this.keyVisualizer.close()
+      if (this.#releaseStorage !== undefined) await this.#tso.releaseWindow()
     } finally {
-      await this.#releaseStorage()
+      await this.#releaseStorage?.()
     }
   }
 

@@ -1,4 +1,5 @@
 import {
+  assert,
   type Clock,
   ClosedError,
   type Counter,
@@ -118,6 +119,17 @@ export class TsoService {
     this.#closed = true
     for (const waiter of this.#waiters.splice(0)) waiter.reject(new ClosedError('PD'))
     await Promise.allSettled([this.#saving])
+  }
+
+  /**
+   * After `close`, gives up the unused part of the window, so that a restart does not jump ahead of the clock. Only a PD
+   * without other members may do that, because no other allocator can have continued from this window. Never rejects:
+   * after a failure, the longer window stays valid.
+   */
+  async releaseWindow(): Promise<void> {
+    assert(this.#closed && this.#saving === undefined, 'the service must be closed')
+    const endMs = this.#allocator.usedWindowEnd()
+    if (endMs !== undefined) await this.#deps.saveWindow(endMs).catch(() => this.#events.add(1, 'err_save'))
   }
 
   /** Synchronous, so that nothing can happen between the lease check and the allocation. */

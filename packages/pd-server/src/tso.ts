@@ -27,6 +27,12 @@ export const defaultTsoOptions: TsoOptions = { windowMs: 3000, renewThresholdMs:
  */
 const maxExtraWindowMs = 60_000
 
+/**
+ * While timestamps are ahead of the clock, a window ends only this far after them. They then advance only by forced
+ * increments. With a whole window, each restart or leader change would move them further ahead.
+ */
+const minWindowMs = 10
+
 export type TsoResult =
   /** `timestamp` is the last of the requested batch. */
   | { readonly kind: 'granted'; readonly timestamp: Timestamp }
@@ -51,6 +57,8 @@ export class TsoAllocator {
   #physicalMs: number
   /** The next unused logical value at `#physicalMs`. */
   #logicalNext = 0
+  /** The wall clock at the last allocation. */
+  #unixMs: number
   /** When `#physicalMs` was last updated. */
   #physicalUpdatedAt: Instant
   /** End of the durable window, exclusive. */
@@ -63,6 +71,7 @@ export class TsoAllocator {
     assert(options.renewThresholdMs < options.windowMs, 'renewThresholdMs must be less than windowMs')
     this.#options = options
     this.#windowEndMs = savedWindowEndMs
+    this.#unixMs = unixMs
     // Start above the persisted end even if the clock has stepped backward: any part of that window may have been
     // used.
     this.#physicalMs = unixMs - savedWindowEndMs >= 1 ? unixMs : savedWindowEndMs + 1
@@ -81,6 +90,7 @@ export class TsoAllocator {
 
   /** @param count an integer from 1 to 2^18 */
   allocate(unixMs: number, now: Instant, count: number): TsoResult {
+    this.#unixMs = unixMs
     if (unixMs > this.#physicalMs) this.#setPhysical(unixMs, now)
     // The physical part may now be past the end of the window, for example after an idle period. Request a new window
     // instead of capping the physical part, so that timestamps do not lag behind the clock.
@@ -107,13 +117,24 @@ export class TsoAllocator {
    * left.
    */
   nextWindowEndIfDue(): number | undefined {
-    const remainingMs = this.#windowEndMs - this.#physicalMs
-    return remainingMs <= this.#options.renewThresholdMs ? this.#physicalMs + this.#options.windowMs : undefined
+    const isDue =
+      this.#windowEndMs - this.#unixMs <= this.#options.renewThresholdMs ||
+      this.#windowEndMs - this.#physicalMs <= minWindowMs / 2
+    return isDue ? this.#nextWindowEnd() : undefined
+  }
+
+  /** The lowest window end that covers all issued timestamps, or `undefined` if the persisted one is no higher. */
+  usedWindowEnd(): number | undefined {
+    return this.#physicalMs + 1 < this.#windowEndMs ? this.#physicalMs + 1 : undefined
   }
 
   /** Must be called after a window has been persisted. */
   onWindowSaved(endMs: number): void {
     this.#windowEndMs = Math.max(this.#windowEndMs, endMs)
+  }
+
+  #nextWindowEnd(): number {
+    return Math.max(this.#unixMs + this.#options.windowMs, this.#physicalMs + minWindowMs)
   }
 
   #setPhysical(physicalMs: number, now: Instant): void {
@@ -128,6 +149,6 @@ export class TsoAllocator {
     this.#blockedSinceMs ??= this.#physicalMs
     const blockedMs = this.#physicalMs - this.#blockedSinceMs
     const extraMs = blockedMs < this.#options.windowMs ? 0 : Math.min(blockedMs, maxExtraWindowMs)
-    return { kind: 'window', endMs: this.#physicalMs + this.#options.windowMs + extraMs }
+    return { kind: 'window', endMs: this.#nextWindowEnd() + extraMs }
   }
 }

@@ -1,4 +1,4 @@
-import { ClosedError, FileLockedError, noTelemetry } from '@stratakv/core'
+import { ClosedError, FileLockedError, noTelemetry, physicalMs } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { StaleRegionError, StoreNotFoundError } from '@stratakv/pd-scheduler'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
@@ -47,6 +47,15 @@ describe('embedded PD', () => {
     const { pd } = await sampleDriver()
     expect(pd.tryTimestamps(1)).not.toBe(undefined)
     await pd.close()
+  })
+
+  it('resumes at its last timestamp after a clean close', async () => {
+    const { pd, disk, clock } = await sampleDriver()
+    const last = await pd.timestamps(1)
+    await pd.close()
+    const reopened = (await sampleDriver({ disk, clock })).pd
+    expect(physicalMs(await reopened.timestamps(1))).toBe(physicalMs(last) + 2)
+    await reopened.close()
   })
 
   it('lets one process at a time use its directory', async () => {

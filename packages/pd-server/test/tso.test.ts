@@ -59,6 +59,17 @@ describe('timestamp allocator', () => {
     expect(physicalMs(granted(late, start + 9000, 0, 1))).toBe(start + 9000)
   })
 
+  it('does not get further ahead of the clock with each restart', () => {
+    let savedEndMs = 0
+    for (let unixMs = start; unixMs < start + 10_000; unixMs += 100) {
+      const allocator = new TsoAllocator(defaultTsoOptions, savedEndMs, unixMs, 0)
+      savedEndMs = (allocator.allocate(unixMs, 0, 1) as { endMs: number }).endMs
+      allocator.onWindowSaved(savedEndMs)
+      expect(physicalMs(granted(allocator, unixMs, 0, 1)) - unixMs).toBeLessThanOrEqual(3000)
+      expect(allocator.nextWindowEndIfDue()).toBe(undefined)
+    }
+  })
+
   it('holds the physical part while the clock is behind, then follows it again', () => {
     const allocator = started()
     expect(granted(allocator, start + 100, 100, 1)).toBe(composeTimestamp(start + 100, 0))
@@ -114,7 +125,7 @@ describe('timestamp allocator', () => {
       wallMs: fc.oneof(fc.integer({ min: 0, max: 100 }), fc.integer({ min: -100_000, max: 100_000 })),
       monotonicMs: fc.integer({ min: 0, max: 200 }),
       count: fc.oneof(fc.integer({ min: 1, max: 10 }), fc.integer({ min: 1, max: logicalCount })),
-      outcome: fc.constantFrom('run', 'run', 'run', 'die', 'die after saving', 'save late'),
+      outcome: fc.constantFrom('run', 'run', 'run', 'die', 'die after saving', 'save late', 'close'),
     })
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
@@ -134,7 +145,9 @@ describe('timestamp allocator', () => {
             savedEndMs = Math.max(savedEndMs, endMs)
             if (outcome === 'run') allocator.onWindowSaved(endMs)
           }
-          if (outcome.startsWith('die')) allocator = new TsoAllocator(defaultTsoOptions, savedEndMs, unixMs, now)
+          if (outcome === 'close') savedEndMs = allocator.usedWindowEnd() ?? savedEndMs
+          if (outcome.startsWith('die') || outcome === 'close')
+            allocator = new TsoAllocator(defaultTsoOptions, savedEndMs, unixMs, now)
         }
       }),
       { numRuns: 300 },

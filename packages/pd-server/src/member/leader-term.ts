@@ -10,7 +10,7 @@ export class LeaderTerm {
   /** @throws MetadataValueError when the metadata is invalid */
   constructor(deps: PlacementDriverDeps, options: PlacementDriverOptions, metadata: Metadata, term: Term) {
     this.term = term
-    this.driver = new EmbeddedPlacementDriver(deps, options, metadata, async () => {})
+    this.driver = new EmbeddedPlacementDriver(deps, options, metadata)
     // Persist the first TSO window before the first TSO request arrives. If the write fails, that request gets the
     // error.
     this.driver.timestamps(1).catch(rethrowUnexpected)
