@@ -35,7 +35,7 @@ export async function startApp(
   const accounts = createAccounts(db, sessionTtlMs)
   const jobs = createJobs(db, leaseMs)
 
-  async function sendEvents(userId: string, response: ServerResponse): Promise<void> {
+  async function sendEvents(userId: string, token: string, response: ServerResponse): Promise<void> {
     const closed = new AbortController()
     response.on('close', () => closed.abort())
     if (response.closed) return
@@ -43,13 +43,15 @@ export async function startApp(
     // The first batch arrives once the subscription is established, and sends the headers.
     response.writeHead(200, { 'content-type': 'text/event-stream' })
     for await (const { changes } of batches) {
+      // A batch arrives at least once a second, so the stream ends with its session.
+      if ((await accounts.userIdOf(token)) === undefined) return
       const events = changes.map(({ key, value }) => `data: ${JSON.stringify({ id: key[1], ...value })}\n\n`)
       if (!response.write(events.join('') || ':\n\n')) await once(response, 'drain', { signal: closed.signal })
     }
   }
 
   async function route(request: IncomingMessage, response: ServerResponse): Promise<[number, unknown] | undefined> {
-    const { pathname, searchParams } = new URL(request.url!, 'http://localhost')
+    const { pathname, searchParams } = new URL(`http://localhost${request.url}`)
     const endpoint = `${request.method} ${pathname}`
     if (endpoint === 'POST /users') {
       const { email, password } = await readBody(request, credentialsSchema)
@@ -61,7 +63,8 @@ export async function startApp(
       const token = await accounts.logIn(email, password)
       return token === undefined ? [401, { error: 'wrong address or password' }] : [201, { token }]
     }
-    const userId = await accounts.userIdOf(request.headers.authorization?.replace(/^Bearer /, '') ?? '')
+    const token = request.headers.authorization?.replace(/^Bearer /, '') ?? ''
+    const userId = await accounts.userIdOf(token)
     if (userId === undefined) return [401, { error: 'log in first' }]
     switch (endpoint) {
       case 'DELETE /sessions':
@@ -73,7 +76,7 @@ export async function startApp(
         return [200, { jobs: entries.map(({ key, value }) => ({ id: key[1], ...value })), cursor }]
       }
       case 'GET /events':
-        await sendEvents(userId, response)
+        await sendEvents(userId, token, response)
         return undefined
       default:
         return [404, { error: 'not found' }]

@@ -104,8 +104,10 @@ export function appCases(deploy: () => Promise<Deployment>): void {
     await using brief = await startApp(db, { sessionTtlMs: 50 })
     const [token, briefToken] = [await newSession(app.url, 'edsger'), await newSession(brief.url, 'edsger')]
     await expect.poll(async () => (await call(app.url, 'GET /jobs', { token: briefToken })).status).toBe(401)
+    const stream = await fetch(`${app.url}/events`, { headers: { authorization: `Bearer ${token}` } })
     expect(await call(brief.url, 'DELETE /sessions', { token })).toEqual({ status: 200, count: 1 })
     expect((await call(app.url, 'GET /jobs', { token })).status).toBe(401)
+    expect(await events(stream).next()).toMatchObject({ done: true })
   })
 
   it('takes over the job of a stalled worker, and rejects its late result', async () => {

@@ -192,7 +192,7 @@ export class ApiVersionMismatchError extends ClientError {
   constructor(storageVersion: string, text: string) {
     const advice =
       storageVersion === 'V2'
-        ? "the cluster uses API V2: connect with a keyspace, such as { keyspace: 'DEFAULT' }"
+        ? "the cluster uses API V2: connect with a keyspace, such as { keyspace: 'DEFAULT' }, or --keyspace DEFAULT on the command line"
         : storageVersion === 'V1ttl'
           ? 'the cluster uses API V1ttl, which has neither keyspaces nor transactions: use the raw API without the keyspace option'
           : `the cluster uses API ${storageVersion}, which has no keyspaces: connect without the keyspace option`

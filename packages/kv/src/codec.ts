@@ -14,6 +14,12 @@ export interface Codec<Value = unknown> {
   decode(bytes: Uint8Array): Value
 }
 
+/** A codec that accepts values of any type, as {@link jsonCodec} does. */
+export interface UniversalCodec {
+  readonly encode: (value: unknown) => Uint8Array
+  readonly decode: (bytes: Uint8Array) => unknown
+}
+
 export const codecCheck = is.implementing('Codec', 'encode', 'decode')
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -45,7 +51,7 @@ function findLoss(value: unknown): { path: string; what: string } | undefined {
  * The default codec. It rejects what JSON would drop or change, such as a `Date`, a `Map`, bytes or `NaN`, with
  * InvalidArgumentError. Properties that are `undefined` are omitted, and an instance of a class becomes a plain object.
  */
-export const jsonCodec: Codec = {
+export const jsonCodec: UniversalCodec = {
   encode(value) {
     let text: string
     try {

@@ -1,8 +1,14 @@
-import type { Snapshot as ClientSnapshot, Transaction as ClientTransaction, TikvClient } from '@stratakv/client'
-import { ClosedError, physicalMs } from '@stratakv/core'
+import {
+  type Snapshot as ClientSnapshot,
+  type Transaction as ClientTransaction,
+  type TikvClient,
+  WriteConflictError,
+} from '@stratakv/client'
+import { type Clock, ClosedError, physicalMs } from '@stratakv/core'
 import { indexExpiry } from './expiry.ts'
 import type { ReadView } from './reader.ts'
 import { encodeRecord } from './record.ts'
+import { RetryQueues } from './retry-queues.ts'
 
 /** What a database needs of a client. A `TikvClient`, a `StorageNode` and the result of its `keyspace` all have it. */
 export type Backend = Pick<TikvClient, 'txn' | 'snapshot' | 'changes'>
@@ -60,16 +66,27 @@ export class Attempt implements ReadView {
   }
 }
 
+/** How long `close` waits for the transactions in flight. */
+const closeTimeoutMs = 5000
+
 /** The state that a database shares with its subspaces. */
 export class Connection {
   readonly #backend: Backend
+  readonly #clock: Clock
+  readonly #retryQueues: RetryQueues
   /** Snapshots that have no timestamp yet. Later transactions wait for them, so that they do not see those writes. */
   readonly #pendingSnapshots = new Set<Promise<unknown>>()
   /** Ends each watch that is being iterated. */
   readonly watches = new Set<() => Promise<unknown>>()
   #isClosed = false
+  #transactionCount = 0
+  #onIdle: (() => void) | undefined
+  /** False once `close` has stopped waiting. */
+  #mayCommit = true
 
-  constructor(backend: Backend) {
+  constructor(backend: Backend, clock: Clock) {
+    this.#clock = clock
+    this.#retryQueues = new RetryQueues(clock)
     this.#backend = backend
   }
 
@@ -98,19 +115,40 @@ export class Connection {
 
   async transaction<T>(work: (attempt: Attempt) => T | Promise<T>, signal: AbortSignal | undefined): Promise<T> {
     const { backend } = this
-    if (this.#pendingSnapshots.size > 0) await Promise.all(this.#pendingSnapshots)
-    return await backend.txn(async (txn) => {
+    let leaveQueue: (() => void) | undefined
+    const runAttempt = async (txn: ClientTransaction) => {
       const attempt = new Attempt(txn)
       const result = await work(attempt)
-      this.checkOpen()
-      await attempt.commit(backend, signal)
+      if (!this.#mayCommit) throw new ClosedError('database')
+      try {
+        await attempt.commit(backend, signal)
+      } catch (error) {
+        leaveQueue?.()
+        if (error instanceof WriteConflictError) leaveQueue = await this.#retryQueues.enter(error.key, signal)
+        throw error
+      }
       return result
-    }, signal && { signal })
+    }
+    this.#transactionCount++
+    try {
+      if (this.#pendingSnapshots.size > 0) await Promise.all(this.#pendingSnapshots)
+      return await backend.txn(runAttempt, signal && { signal })
+    } finally {
+      leaveQueue?.()
+      if (--this.#transactionCount === 0) this.#onIdle?.()
+    }
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
     await Promise.all([...this.watches].map((end) => end()))
+    if (this.#transactionCount > 0) {
+      const idle = new Promise<void>((resolve) => (this.#onIdle = resolve))
+      const timer = this.#clock.after(closeTimeoutMs, this.#onIdle!)
+      await idle
+      timer.cancel()
+    }
+    this.#mayCommit = false
   }
 }
 

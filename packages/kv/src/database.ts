@@ -45,8 +45,8 @@ export class Database<Value = unknown> extends Subspace<Value> implements AsyncD
   }
 
   /**
-   * Ends all watches, and releases the directory or the connections. Later calls fail with ClosedError, and so may
-   * those that are in flight. Idempotent.
+   * Ends all watches, waits up to 5 seconds for the writes and transactions in flight, and releases the directory or the
+   * connections. Later calls fail with ClosedError, and so may reads that are in flight. Idempotent.
    */
   async close(...extraArgs: []): Promise<void> {
     checkNoExtraArguments(0, extraArgs)
@@ -89,9 +89,10 @@ export async function open<Value = unknown>(
   }
   const owned = typeof location === 'string' ? await openLocation(location, options) : undefined
   const client = owned ?? (location as Backend)
-  const connection = new Connection(client)
+  const clock = systemClock()
+  const connection = new Connection(client, clock)
   const sweeper = Number.isFinite(sweepIntervalMs)
-    ? new ExpirySweeper({ client, clock: systemClock(), onError }, sweepIntervalMs)
+    ? new ExpirySweeper({ client, clock, onError }, sweepIntervalMs)
     : undefined
   return new Database(connection, codec, async () => {
     try {

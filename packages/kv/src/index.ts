@@ -12,18 +12,17 @@ export {
   CallAbortedError,
   ChangesExpiredError,
   EntryTooLargeError,
-  KeyTooLargeError,
   SnapshotTooOldError,
   TransactionFinishedError,
   TransactionTooLargeError,
   UndeterminedCommitError,
 } from '@stratakv/client'
 export { ClosedError, InvalidArgumentError } from '@stratakv/core'
-export { bytesCodec, type Codec, jsonCodec, textCodec } from './codec.ts'
+export { bytesCodec, type Codec, jsonCodec, textCodec, type UniversalCodec } from './codec.ts'
 export type { Backend } from './connection.ts'
 export { type Database, type OpenOptions, open } from './database.ts'
 export { DecodeError, SchemaValidationError, ServerNotInstalledError } from './errors.ts'
-export type { Key, KeyPart } from './key.ts'
+export type { Key, KeyPart, KeyPrefix } from './key.ts'
 export type { Entry } from './layout.ts'
 export type { LocationOptions } from './location.ts'
 export type { CallOptions, ListOptions, Page, PageOptions, Reader, ReadOptions } from './reader.ts'

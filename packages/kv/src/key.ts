@@ -15,6 +15,9 @@ export type KeyPart = string | number | bigint | boolean | null | Uint8Array | {
 /** A key is a tuple, such as `['users', 42]`. Keys sort element by element, and a key sorts before its extensions. */
 export type Key = readonly KeyPart[]
 
+/** The first elements of a key of type `K`. */
+export type KeyPrefix<K extends Key> = Key & Readonly<Partial<K>>
+
 /** Limits the recursion, and rejects an array that contains itself. */
 const maxDepth = 32
 /** The tuple format stores the length of an integer in one byte. */

@@ -1,4 +1,4 @@
-import { inspect } from 'node:util'
+import { inspect, isDeepStrictEqual } from 'node:util'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { checkArgument, InvalidArgumentError, is } from '@stratakv/core'
 import type { Codec } from './codec.ts'
@@ -24,6 +24,9 @@ export interface ByteRange {
 /** No tuple element starts with this byte, so it sorts after all extensions of a key. */
 const afterElements = Uint8Array.of(0xff)
 
+/** A store accepts 8 KiB. That includes an eighth for memcomparable encoding, and the prefixes of an index entry. */
+const maxKeyBytes = 7 * 1024
+
 /** How a subspace maps its keys and values to stored bytes. It performs no I/O. */
 export class Layout<Value, K extends Key> {
   readonly prefix: Buffer
@@ -45,6 +48,12 @@ export class Layout<Value, K extends Key> {
   encodeKey(name: string, key: Key): Buffer {
     const bytes = this.prefixed(name, key)
     if (bytes.length === 0) throw new InvalidArgumentError(name, 'must not be empty')
+    if (bytes.length > maxKeyBytes) {
+      throw new InvalidArgumentError(
+        name,
+        `must have at most ${maxKeyBytes} bytes when encoded, but has ${bytes.length}`,
+      )
+    }
     return bytes
   }
 
@@ -53,7 +62,7 @@ export class Layout<Value, K extends Key> {
   }
 
   /** The range of `prefix` itself and of all keys that extend it. */
-  range(prefix: Key): ByteRange {
+  range(prefix: Key = []): ByteRange {
     const start = this.prefixed('prefix', prefix)
     return { start, end: Buffer.concat([start, afterElements]) }
   }
@@ -63,8 +72,19 @@ export class Layout<Value, K extends Key> {
     if (value === undefined)
       throw new InvalidArgumentError('value', 'must not be undefined; use delete to remove a key')
     const output = this.#validate(value, () => 'the value')
-    // Reads validate too. A schema that rejects its own output would write a value that cannot be read.
-    if (output !== value) this.#validate(output, () => "the schema's own output")
+    // Reads validate too, so a schema that rejects or changes its own output would not return what was written.
+    if (
+      output !== value &&
+      !isDeepStrictEqual(
+        this.#validate(output, () => "the schema's own output"),
+        output,
+      )
+    ) {
+      throw new InvalidArgumentError(
+        'schema',
+        'must leave its own output unchanged, because it is also applied to reads',
+      )
+    }
     const payload = this.codec.encode(output)
     checkArgument('the result of codec.encode', payload, is.bytes)
     return payload

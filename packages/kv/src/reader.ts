@@ -1,11 +1,12 @@
 import { type Snapshot as ClientSnapshot, defaultScanPageSize } from '@stratakv/client'
 import { checkArgument, checkNoExtraArguments, InvalidArgumentError, is, type Shape } from '@stratakv/core'
-import type { Key } from './key.ts'
+import type { Key, KeyPrefix } from './key.ts'
 import type { ByteRange, Entry, Layout } from './layout.ts'
 import { expiryOf, isExpired } from './record.ts'
 
 export interface CallOptions {
-  /** Aborts the call with CallAbortedError. A write that is already committing may still take effect. */
+  /** Aborts the call with CallAbortedError, but does not interrupt the function of a transaction. A write that is
+   * already committing may fail with UndeterminedCommitError instead. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -127,7 +128,11 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
    * Iterates in key order over the entries whose keys start with `prefix`, including the key `prefix` itself. Whole
    * elements are compared, so `['us']` does not match `['users']`. Entries are fetched as the iteration proceeds.
    */
-  list(prefix: Key = [], options?: ListOptions, ...extraArgs: []): AsyncGenerator<Entry<Value, K>, void, undefined> {
+  list(
+    prefix?: KeyPrefix<K>,
+    options?: ListOptions,
+    ...extraArgs: []
+  ): AsyncGenerator<Entry<Value, K>, void, undefined> {
     checkArgument('options', options, listOptionsCheck)
     checkNoExtraArguments(2, extraArgs)
     return this.#scan(this.#bounded(this.layout.range(prefix), options), { ...options }, this.#conflictKeys(options))
@@ -137,7 +142,7 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
    * Returns one page of a `list`. Pass the same prefix and options with the page's cursor to get the next one. Pages of
    * a database or subspace are read at different timestamps; those of a snapshot or transaction at the same.
    */
-  async page(prefix: Key = [], options?: PageOptions, ...extraArgs: []): Promise<Page<Value, K>> {
+  async page(prefix?: KeyPrefix<K>, options?: PageOptions, ...extraArgs: []): Promise<Page<Value, K>> {
     checkArgument('options', options, pageOptionsCheck)
     checkNoExtraArguments(2, extraArgs)
     const { limit = defaultPageLimit, reverse = false, cursor, signal } = options ?? {}

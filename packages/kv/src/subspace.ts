@@ -8,16 +8,16 @@ import {
   type Shape,
   type Timestamp,
 } from '@stratakv/core'
-import { type Codec, codecCheck } from './codec.ts'
+import { type Codec, codecCheck, type UniversalCodec } from './codec.ts'
 import { type Attempt, type Connection, viewOf } from './connection.ts'
-import type { Key } from './key.ts'
+import type { Key, KeyPrefix } from './key.ts'
 import { Layout } from './layout.ts'
 import { type CallOptions, callOptionsCheck, callShape, Reader, type ReadView } from './reader.ts'
 import { type Watch, type WatchOptions, watch, watchOptionsCheck } from './watch.ts'
 
 export interface SubspaceOptions<Value = unknown> {
   /** Converts values to bytes. Default: that of the parent, which for a database is JSON. */
-  readonly codec?: Codec<NoInfer<Value>> | Codec | undefined
+  readonly codec?: Codec<Value> | UniversalCodec | undefined
   /**
    * A synchronous [Standard Schema](https://standardschema.dev), such as one of Zod, Valibot or ArkType. It validates
    * each value that is written or read, and its output replaces the value, so it must leave its own output unchanged.
@@ -60,7 +60,7 @@ let layoutOf: <Value, K extends Key>(subspace: Subspace<Value, K>, connection: C
  * Reads see every write that was acknowledged before the call, by any process. A write is durable when its promise
  * resolves. Calls that overlap may take effect in any order.
  *
- * **Errors.** Besides those of {@link Reader}, a write may fail with KeyTooLargeError, EntryTooLargeError or
+ * **Errors.** Besides those of {@link Reader}, a write may fail with EntryTooLargeError or
  * TransactionTooLargeError. After UndeterminedCommitError it may or may not have been committed. After any other error
  * it has not.
  */
@@ -107,7 +107,8 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
    * Deletes all keys that start with `prefix`; pass `[]` for the whole subspace. It uses one transaction per 256 keys, so
    * it is not atomic, and keys that are written meanwhile may remain. After an error, call it again.
    */
-  async clear(prefix: Key, options?: CallOptions, ...extraArgs: []): Promise<void> {
+  async clear(prefix: KeyPrefix<K>, options?: CallOptions, ...extraArgs: []): Promise<void> {
+    checkArgument('prefix', prefix, is.array)
     const { start, end } = this.layout.range(prefix)
     checkArgument('options', options, callOptionsCheck)
     checkNoExtraArguments(2, extraArgs)
@@ -156,16 +157,25 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
   }
 
   /** Streams the changes that any process makes to the keys that start with `prefix`, including `prefix` itself. */
-  watch(prefix: Key = [], options?: WatchOptions, ...extraArgs: []): Watch<Value, K> {
+  watch(prefix?: KeyPrefix<K>, options?: WatchOptions, ...extraArgs: []): Watch<Value, K> {
     checkArgument('options', options, watchOptionsCheck)
     checkNoExtraArguments(2, extraArgs)
     return watch(this.#connection, this.layout, prefix, options)
   }
 
   /** Returns the subspace of the keys that start with `prefix`. It stores nothing, and needs no closing. */
+  subspace<SubValue, SubKey extends Key = Key>(
+    prefix: Key,
+    options: SubspaceOptions<NoInfer<SubValue>> & { readonly schema: StandardSchemaV1<unknown, SubValue> },
+  ): Subspace<SubValue, SubKey>
+  /** Without a schema, the type of the values is that of the codec or the parent, unless you specify it. */
   subspace<SubValue = Value, SubKey extends Key = Key>(
     prefix: Key,
-    options?: SubspaceOptions<SubValue> | (SubspaceOptions<SubValue> & { readonly codec: Codec<SubValue> }),
+    options?: SubspaceOptions<SubValue>,
+  ): Subspace<SubValue, SubKey>
+  subspace<SubValue, SubKey extends Key>(
+    prefix: Key,
+    options?: SubspaceOptions<SubValue>,
     ...extraArgs: []
   ): Subspace<SubValue, SubKey> {
     const bytes = this.layout.prefixed('prefix', prefix)

@@ -14,7 +14,7 @@ import type { SetOptions, Subspace } from './subspace.ts'
 export interface KvDriverOptions {
   /** The default TTL of items, in seconds. The option `ttl` of `setItem` overrides it, and 0 means no expiry. */
   readonly ttl?: number | undefined
-  /** Called with the error that ends a watch, which unstorage cannot report. Default: `process.emitWarning`. */
+  /** Called if a listener throws, or with the error that ends a watch. Default: `process.emitWarning`. */
   readonly onWatchError?: ((error: Error) => void) | undefined
 }
 
@@ -72,7 +72,11 @@ export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}, ...e
       const changes = items.watch()[Symbol.asyncIterator]()
       const deliver = async () => {
         for await (const { key, value } of { [Symbol.asyncIterator]: () => changes }) {
-          callback(value === undefined ? 'remove' : 'update', key.join(':'))
+          try {
+            callback(value === undefined ? 'remove' : 'update', key.join(':'))
+          } catch (error) {
+            onWatchError(error as Error)
+          }
         }
       }
       deliver().catch(onWatchError)

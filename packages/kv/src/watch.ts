@@ -1,5 +1,5 @@
 import type { ChangeRetention, Change as ClientChange } from '@stratakv/client'
-import { checkNoExtraArguments, is, type Timestamp } from '@stratakv/core'
+import { checkNoExtraArguments, InvalidArgumentError, is, type Timestamp } from '@stratakv/core'
 import type { Connection } from './connection.ts'
 import type { Key } from './key.ts'
 import type { Entry, Layout } from './layout.ts'
@@ -33,8 +33,8 @@ export interface WatchOptions extends CallOptions {
  * The changes of a prefix, in commit order and without gaps or duplicates. Each iteration starts at the same point. It
  * ends when the loop is left or the database is closed.
  *
- * It may throw ChangesExpiredError if GC has removed changes that it has not delivered, CallAbortedError, DecodeError or
- * SchemaValidationError.
+ * It may throw ChangesExpiredError if GC has removed changes that it has not delivered, CallAbortedError, DecodeError,
+ * SchemaValidationError, or InvalidArgumentError if `from` is in the future.
  */
 export interface Watch<Value = unknown, K extends Key = Key> extends AsyncIterable<Change<Value, K>> {
   /** Yields the same changes in batches, each with a checkpoint. */
@@ -46,16 +46,19 @@ export const watchOptionsCheck = is.options<WatchOptions>({ ...callShape, from: 
 export function watch<Value, K extends Key>(
   connection: Connection,
   layout: Layout<Value, K>,
-  prefix: Key,
+  prefix: Key | undefined,
   { from, ...rest }: WatchOptions = {},
 ): Watch<Value, K> {
   const options = { ...layout.range(prefix), ...rest, kind: 'txn' } as const
   // This call only validates the options: a feed is opened by its iteration.
   connection.backend.changes(options)
-  const start = from === undefined ? connection.snapshot(rest.signal) : undefined
+  const start = connection.snapshot(rest.signal)
   const subscribe = async () => {
-    const timestamp = from ?? (await start)?.timestamp
-    return connection.backend.changes({ ...options, from: timestamp })
+    const { timestamp } = await start
+    if (from !== undefined && from > timestamp) {
+      throw new InvalidArgumentError('options.from', 'is in the future; it may be a checkpoint of another cluster')
+    }
+    return connection.backend.changes({ ...options, from: from ?? timestamp })
   }
   const toChange = ({ key, value, timestamp }: ClientChange): Change<Value, K> =>
     value === undefined

@@ -35,9 +35,12 @@ it('Keyv passes its TTL to the database', async () => {
 it('unstorage reads, lists, expires, watches and clears items', async () => {
   const { db, advance } = await openDatabase()
   await db.set(['other'], 1)
-  const storage = createStorage().mount('app', kvDriver(db.subspace(['storage']), { ttl: 3600 }))
+  const storage = createStorage().mount('app', kvDriver(db.subspace(['storage']), { ttl: 3600, onWatchError() {} }))
   const events: string[] = []
   await storage.watch((event, key) => events.push(`${event} ${key}`))
+  await storage.watch(() => {
+    throw new Error('a failing listener must not end the watch')
+  })
   await storage.setItem('app:a:1', { n: 1 })
   await storage.setItems([{ key: 'app/a/2', value: 'two', options: { ttl: 0 } }])
   await storage.setItemRaw('app:ab', Buffer.of(0, 255), { ttl: 9000 })

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { deserialize, serialize } from 'node:v8'
-import { bytesCodec, type Key, open, type Subspace, type Transaction, textCodec } from '@stratakv/kv'
+import { bytesCodec, jsonCodec, type Key, open, type Subspace, type Transaction, textCodec } from '@stratakv/kv'
 import { StorageNode } from '@stratakv/server'
 import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
@@ -18,10 +18,14 @@ describe('open', () => {
     const first = await open(directory)
     await first.set(['users', 42], { name: 'Ada' })
     await expect(open(directory)).rejects.toMatchObject({ name: 'DataDirectoryInUseError' })
-    await first.close()
+    const inFlight = [
+      first.set(['set'], 1),
+      first.transaction(async (tx) => tx.set(['tx'], await tx.get(['users', 42]))),
+    ]
+    await Promise.all([first.close(), ...inFlight])
     await expect(first.get(['users', 42])).rejects.toMatchObject({ name: 'ClosedError' })
     await using second = await open(directory)
-    expect(await second.get(['users', 42])).toEqual({ name: 'Ada' })
+    expect(await second.getMany([['set'], ['tx']])).toEqual([1, { name: 'Ada' }])
   })
 
   it.each([1, 2] as const)('connects to a cluster with API V%i by the same URL', async (apiVersion) => {
@@ -73,7 +77,8 @@ describe('values', () => {
       await expect(db.set(['k'], { list: [value] })).rejects.toMatchObject(invalid('value.list[0]'))
     }
     for (const value of [undefined, 1n]) await expect(db.set(['k'], value)).rejects.toMatchObject(invalid('value'))
-    await expect(db.set([], 1)).rejects.toMatchObject(invalid('key'))
+    await db.set(['k'.repeat(7166)], 1, { ttlMs: 1 })
+    for (const key of [[], ['k'.repeat(7167)]]) await expect(db.set(key, 1)).rejects.toMatchObject(invalid('key'))
     await expect(db.set(['k'], 1, { ttl: 5 } as never)).rejects.toMatchObject(invalid('options.ttl'))
     await db.set(['k'], { a: null, b: undefined })
     expect(await db.getMany([['k'], ['missing']])).toStrictEqual([{ a: null }, undefined])
@@ -117,9 +122,24 @@ describe('values', () => {
 
     const lengths = db.subspace(['n'], { schema: z.string().transform((text) => text.length) })
     await expect(lengths.set([1], 'abc' as never)).rejects.toThrow(/own output/)
+    const cents = db.subspace(['n'], { schema: z.number().transform((amount) => amount * 100) })
+    await expect(cents.set([1], 1)).rejects.toMatchObject(invalid('schema'))
     const slow = db.subspace(['n'], { schema: z.string().refine(async () => true) })
     await expect(slow.set([1], 'abc')).rejects.toMatchObject(invalid('schema'))
   })
+})
+
+it('infers the types of a subspace', async () => {
+  const { db } = await openDatabase()
+  const codec = { encode: serialize, decode: deserialize }
+  expectTypeOf(db.subspace([], { codec, schema: z.date() })).toEqualTypeOf<Subspace<Date>>()
+  expectTypeOf(db.subspace([], { codec: textCodec }).subspace([])).toEqualTypeOf<Subspace<string>>()
+  const orders = db.subspace<number, [user: string, id: number]>([], { codec: jsonCodec })
+  orders.list(['ada'])
+  // @ts-expect-error A prefix starts with the user.
+  orders.list([1])
+  // @ts-expect-error This codec does not store numbers.
+  db.subspace<number>([], { codec: textCodec })
 })
 
 describe('lists', () => {
@@ -225,6 +245,19 @@ describe('transactions', () => {
       expect(await tx.get(['a'])).toBeUndefined()
     })
     expect(attemptCount).toBe(1)
+  })
+
+  it('on one key retry one at a time', async () => {
+    const { db } = await openDatabase()
+    let attemptCount = 0
+    const increment = () =>
+      db.subspace<number>([]).transaction(async (tx) => {
+        attemptCount++
+        tx.set(['n'], ((await tx.get(['n'])) ?? 0) + 1)
+      })
+    await Promise.all(Array.from({ length: 100 }, increment))
+    expect(await db.get(['n'])).toBe(100)
+    expect(attemptCount).toBeLessThan(300)
   })
 
   it('span subspaces, see their own writes, and write nothing if they throw', async () => {
@@ -338,6 +371,7 @@ describe('watch', () => {
       from = checkpoint
       if (changes.some(({ value }) => value === undefined)) break
     }
+    await expect(collect(users.watch([], { from: from * 2n }))).rejects.toMatchObject(invalid('options.from'))
     await users.set([2], 'Grace')
     expect(await collect(users.watch([], { from }), 1)).toMatchObject([{ key: [2], value: 'Grace' }])
   })
