@@ -223,7 +223,7 @@ function unmask(masked: number): number {
 }
 
 /** Reads varints and block handles from a block. @throws BlockCorruptionError with the block's offset in the file */
-export class BlockCursor extends VarintCursor {
+class BlockCursor extends VarintCursor {
   readonly #offset: number
 
   constructor(bytes: Uint8Array, offset: number) {
