@@ -119,7 +119,7 @@ export class Consumer {
     await this.#write('entries.ts', `${imports}export { ${entries.map((_, index) => `entry${index}`).join(', ')} }\n`)
     const compilerOptions = { ...strict, ...resolutions[resolution], noEmit: true }
     await this.#write(`${resolution}.json`, JSON.stringify({ compilerOptions, files: ['entries.ts'] }))
-    await this.#run(compilers[7], ['-p', `${resolution}.json`])
+    await this.#compile(compilers[7], `${resolution}.json`)
   }
 
   /** Type-checks and compiles all programs, then runs them one after the other. @returns a message for each that failed */
@@ -128,7 +128,7 @@ export class Consumer {
     for (const { file, source } of programs) await this.#write(join('programs', `${file}.ts`), source)
     const compilerOptions = { ...strict, ...resolutions.NodeNext, rootDir: 'programs', outDir: 'compiled' }
     await this.#write('programs.json', JSON.stringify({ compilerOptions, include: ['programs'] }))
-    await this.#run(this.#tsc, ['-p', 'programs.json'])
+    await this.#compile(this.#tsc, 'programs.json')
     await this.#write('run-programs.js', runnerOf(programs))
     await this.#run(process.execPath, ['run-programs.js'])
     return JSON.parse(await readFile(join(this.#directory, 'failures.json'), 'utf8'))
@@ -203,6 +203,14 @@ export class Consumer {
 
   async runCommand(name, args) {
     await this.#run(join(this.#directory, 'node_modules', '.bin', name), args)
+  }
+
+  /** Runs tsc. The declarations of unstorage import the SDKs of all its drivers, so errors inside that package do not count. */
+  async #compile(tsc, project) {
+    await this.#run(tsc, ['-p', project]).catch((error) => {
+      const ours = error.message.split(/\n(?=\S)/).filter((each) => !each.startsWith('node_modules/unstorage/'))
+      if (ours.length > 0) throw new Error(ours.join('\n'), { cause: error })
+    })
   }
 
   #write(name, content) {

@@ -13,7 +13,7 @@ import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { packExamples, packPublished, readGuides, root } from './archives.mjs'
 import { Consumer, programsOf } from './consumer.mjs'
-import { installLineProblems, packageName, readmeExample } from './readme-example.mjs'
+import { importedPackages, installLineProblems, packageName, readmeExample } from './readme-example.mjs'
 
 /** Our packages have ES modules only. So it does not matter what CommonJS, or the resolution before Node 16, makes of their types. */
 const ignoredResolutions = ['node10', 'node16-cjs']
@@ -55,14 +55,19 @@ async function lint({ manifest, path, files, entries }) {
   return failures
 }
 
+/** Entry points that need an optional peer dependency, which their users already have. */
+const adapterPeers = { '@stratakv/kv/level': 'abstract-level', '@stratakv/kv/unstorage': 'unstorage' }
+
 /** Installs a package alone. This finds dependencies that are missing in its manifest, because no other package brings them. */
 async function checkInstalledAlone(archive, example, everything, into) {
   const consumer = new Consumer(join(into, `alone-${archive.name.replaceAll(/\W/g, '-')}`))
   await consumer.installFrom(everything, [archive.name, '@types/node'])
-  if (archive.entries.length > 0) {
-    await consumer.importEntries(archive.entries)
-    await consumer.checkTypes(archive.entries, 'NodeNext')
+  const checkEntries = async (entries) => {
+    await consumer.importEntries(entries)
+    await consumer.checkTypes(entries, 'NodeNext')
   }
+  const adapters = archive.entries.filter((entry) => entry in adapterPeers)
+  if (archive.entries.length > 0) await checkEntries(archive.entries.filter((entry) => !adapters.includes(entry)))
   for (const command of Object.keys(archive.manifest.bin ?? {})) await consumer.runCommand(command, ['--version'])
   const failures = installLineProblems(archive.name, example)
   if (archive.name === 'stratakv') failures.push(...(await checkCommandIsComplete(consumer)))
@@ -72,6 +77,13 @@ async function checkInstalledAlone(archive, example, everything, into) {
   }
   await consumer.installFrom(everything, example.install.map(packageName))
   await consumer.runExample(example).catch((error) => failures.push(error.message))
+  if (adapters.length > 0) {
+    await consumer.installFrom(
+      everything,
+      adapters.map((entry) => adapterPeers[entry]),
+    )
+    await checkEntries(adapters)
+  }
   return failures
 }
 
@@ -150,10 +162,18 @@ try {
   const firstExamples = new Map(
     archives.map(({ name, directory }) => [name, readmeExample(join(directory, 'README.md'))]),
   )
-  const named = new Set([...firstExamples.values()].flatMap(({ install }) => install))
-  const others = [...named].filter((each) => !firstExamples.has(packageName(each)))
-  const consumer = new Consumer(join(into, 'everything'), 6)
   const programs = [...archives, ...examples, ...(await readGuides())].flatMap(programsOf)
+  // Other people's packages that the examples need. They get the version that our tests use, if there is one.
+  const testedVersions = Object.assign({}, ...archives.map(({ manifest }) => manifest.devDependencies))
+  const needed = new Set([
+    ...[...firstExamples.values()].flatMap(({ install }) => install),
+    ...programs.flatMap(({ source }) => importedPackages(source)).filter((name) => name in testedVersions),
+    ...Object.values(adapterPeers),
+  ])
+  const others = [...needed]
+    .filter((each) => !firstExamples.has(packageName(each)))
+    .map((each) => (each in testedVersions ? `${each}@${testedVersions[each]}` : each))
+  const consumer = new Consumer(join(into, 'everything'), 6)
   // The archives are checked in this process, while npm installs them in another.
   await Promise.all([
     check('everything, installed', () => consumer.install([...archives, ...examples], others).then(() => [])),

@@ -28,6 +28,14 @@ export function readmeExample(path) {
 /** The package that an argument of `npm install` or an import names: `@scope/name` for `@scope/name@1.0.0` and `@scope/name/path`. */
 export const packageName = (specifier) => /^(@[^/]+\/)?[^/@]+/.exec(specifier)[0]
 
+/** The packages that a module imports, other than those of Node. */
+export function importedPackages(code) {
+  const specifiers = [...code.matchAll(/(?:^import |^(?:import|\}).* from |\bimport\()['"]([^'"]+)['"]/gm)].map(
+    ([, each]) => each,
+  )
+  return specifiers.filter((each) => !/^(node:|\.)/.test(each)).map(packageName)
+}
+
 /**
  * Checks that the install line names the package `name`, and every package that the example imports. Otherwise the example would work
  * only with a package manager that hoists the dependencies of dependencies.
@@ -37,11 +45,7 @@ export const packageName = (specifier) => /^(@[^/]+\/)?[^/@]+/.exec(specifier)[0
  * @returns {string[]} a message for each problem
  */
 export function installLineProblems(name, { install, code, language }) {
-  const specifiers = language === 'js' ? code.matchAll(/(?:^(?:import|\})[^'"\n]*|\bimport\()['"]([^'"]+)['"]/gm) : []
-  const imported = [...specifiers]
-    .map(([, specifier]) => specifier)
-    .filter((each) => !each.startsWith('node:'))
-    .map(packageName)
+  const imported = language === 'js' ? importedPackages(code) : []
   const installed = install.map(packageName)
   const problems = [...new Set([name, ...imported])]
     .filter((each) => !installed.includes(each))

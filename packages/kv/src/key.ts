@@ -1,7 +1,10 @@
 /// <reference lib="es2024.string" />
 import { checkArgument, InvalidArgumentError, is } from '@stratakv/core'
-import { pack, type TupleItem, unpack } from 'fdb-tuple'
+import type { TupleItem } from 'fdb-tuple'
+import { loadTuple } from '../commonjs.cjs'
 import { DecodeError } from './errors.ts'
+
+const { pack, unpack } = loadTuple()
 
 /**
  * One element of a key. Elements of different types sort in this order: `null`, bytes, strings (by their UTF-8 bytes),

@@ -1,0 +1,15 @@
+// Loads the CommonJS dependency in a way that bundlers can follow.
+
+/**
+ * In a bundle in ESM format, esbuild forwards the package's `require('assert')` to a global `require`, which Node does not
+ * define. One is provided while the package loads. Loading is synchronous, so no other code can observe it.
+ */
+exports.loadTuple = () => {
+  const isProvided = !('require' in globalThis)
+  if (isProvided) globalThis.require = globalThis.process?.getBuiltinModule
+  try {
+    return require('fdb-tuple')
+  } finally {
+    if (isProvided) delete globalThis.require
+  }
+}

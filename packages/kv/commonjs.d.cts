@@ -1,0 +1,1 @@
+export function loadTuple(): typeof import('fdb-tuple')
