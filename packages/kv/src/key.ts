@@ -76,10 +76,34 @@ function toPart(item: TupleItem): KeyPart {
 
 const keyCheck = is.satisfying("an array such as ['users', 42]", Array.isArray)
 
+/**
+ * Encodes a key of ASCII strings without NUL and of integers from 0 to 2^32 - 1, and returns `undefined` for any other.
+ * The library allocates several buffers per key, which is a tenth of the cost of an embedded read.
+ */
+function packSimple(key: Key): Buffer | undefined {
+  const bytes: number[] = []
+  for (const part of key) {
+    if (typeof part === 'string') {
+      bytes.push(0x02)
+      for (let index = 0; index < part.length; index++) {
+        const code = part.charCodeAt(index)
+        if (code === 0 || code > 0x7f) return undefined
+        bytes.push(code)
+      }
+      bytes.push(0)
+    } else if (typeof part === 'number' && part >>> 0 === part) {
+      const byteCount = Math.ceil((32 - Math.clz32(part)) / 8)
+      bytes.push(0x14 + byteCount)
+      for (let index = byteCount - 1; index >= 0; index--) bytes.push((part >>> (8 * index)) & 0xff)
+    } else return undefined
+  }
+  return Buffer.from(bytes)
+}
+
 /** Like {@link encodeKey}. `name` is the argument name to report in errors. */
 export function encodeKeyArgument(name: string, key: Key): Buffer {
   checkArgument(name, key, keyCheck)
-  return pack(toItems(key, name, 0))
+  return packSimple(key) ?? pack(toItems(key, name, 0))
 }
 
 /**

@@ -1,5 +1,6 @@
 import { DecodeError, decodeKey, decodeRecord, encodeKey, encodeRecord, type Key } from '@stratakv/kv/format'
 import fc from 'fast-check'
+import { pack } from 'fdb-tuple'
 import { expect, it } from 'vitest'
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
@@ -34,6 +35,12 @@ it('gives equal numbers the same key, and keeps their order', () => {
       expect(BigInt(decodeKey(encodeKey([left]))[0] as number)).toBe(left)
     }),
   )
+})
+
+it('encodes strings and integers as the library does', () => {
+  const power = fc.integer({ min: 0, max: 40 }).chain((bits) => fc.constantFrom(2 ** bits - 1, 2 ** bits))
+  const part = fc.oneof(fc.string(), fc.string({ unit: 'binary', maxLength: 2 }), fc.integer(), power)
+  fc.assert(fc.property(fc.array(part, { maxLength: 3 }), (key) => pack(key).equals(encodeKey(key))))
 })
 
 it('decodes only bytes that it would encode', () => {
