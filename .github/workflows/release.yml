@@ -31,8 +31,8 @@ jobs:
         uses: changesets/action@v1
         with:
           version: npm run version-packages
-          commit: 'release: version packages'
-          title: 'release: version packages'
+          commit: "release: version packages"
+          title: "release: version packages"
         env:
           GITHUB_TOKEN: ${{ github.token }}
       - id: unreleased
@@ -89,4 +89,4 @@ jobs:
         env:
           GITHUB_TOKEN: ${{ github.token }}
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
-          NPM_CONFIG_PROVENANCE: 'true'
+          NPM_CONFIG_PROVENANCE: "true"

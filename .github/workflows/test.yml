@@ -5,7 +5,7 @@ on:
   push:
     branches: [main]
   schedule:
-    - cron: '17 3 * * 1'
+    - cron: "17 3 * * 1"
   workflow_dispatch:
   workflow_call:
 
@@ -29,7 +29,7 @@ jobs:
           node-version: 20
       - uses: actions/setup-go@v6
         with:
-          go-version: '1.26'
+          go-version: "1.26"
           cache-dependency-path: conformance/*/go.sum
       - run: sudo apt-get update && sudo apt-get install -y strace
       - run: bash .ci/run
@@ -53,7 +53,7 @@ jobs:
           node-version: 20
       - uses: actions/setup-go@v6
         with:
-          go-version: '1.26'
+          go-version: "1.26"
           cache-dependency-path: conformance/*/go.sum
       - uses: mamba-org/setup-micromamba@v2
         with:
