@@ -100,6 +100,27 @@ function packSimple(key: Key): Buffer | undefined {
   return Buffer.from(bytes)
 }
 
+/** The inverse of `packSimple`. With the library, decoding the keys was a quarter of the cost of a list. */
+function unpackSimple(bytes: Uint8Array): Key | undefined {
+  const key: KeyPart[] = []
+  for (let at = 0; at < bytes.length; ) {
+    const code = bytes[at++]!
+    if (code === 0x02) {
+      const codes: number[] = []
+      while (bytes[at]! > 0 && bytes[at]! <= 0x7f) codes.push(bytes[at++]!)
+      if (bytes[at++] !== 0 || codes.length > 1024) return undefined
+      key.push(String.fromCharCode(...codes))
+    } else if (code >= 0x14 && code <= 0x18) {
+      const end = at + code - 0x14
+      if (end > bytes.length || (end > at && bytes[at] === 0)) return undefined
+      let integer = 0
+      while (at < end) integer = integer * 256 + bytes[at++]!
+      key.push(integer)
+    } else return undefined
+  }
+  return key
+}
+
 /** Like {@link encodeKey}. `name` is the argument name to report in errors. */
 export function encodeKeyArgument(name: string, key: Key): Buffer {
   checkArgument(name, key, keyCheck)
@@ -120,6 +141,8 @@ export function encodeKey(key: Key): Uint8Array {
  */
 export function decodeKey(bytes: Uint8Array): Key {
   checkArgument('bytes', bytes, is.bytes)
+  const simple = unpackSimple(bytes)
+  if (simple !== undefined) return simple
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   try {
     const key = unpack(buffer, true).map(toPart)

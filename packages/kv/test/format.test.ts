@@ -39,11 +39,25 @@ it('gives equal numbers the same key, and keeps their order', () => {
 
 it('encodes strings and integers as the library does', () => {
   const power = fc.integer({ min: 0, max: 40 }).chain((bits) => fc.constantFrom(2 ** bits - 1, 2 ** bits))
-  const part = fc.oneof(fc.string(), fc.string({ unit: 'binary', maxLength: 2 }), fc.integer(), power)
-  fc.assert(fc.property(fc.array(part, { maxLength: 3 }), (key) => pack(key).equals(encodeKey(key))))
+  const part = fc.oneof(fc.string(), fc.constantFrom('\0', '\x7f', '\x80', 'aé'), fc.integer(), power)
+  fc.assert(
+    fc.property(fc.array(part, { maxLength: 3 }), (key) => {
+      expect(hex(encodeKey(key))).toBe(hex(pack(key)))
+      expect(decodeKey(pack(key))).toEqual(key)
+    }),
+  )
 })
 
 it('decodes only bytes that it would encode', () => {
+  const byte = fc.constantFrom(0, 0, 1, 2, 2, 0x14, 0x15, 0x16, 0x18, 0x61, 0x80, 0xff)
+  const roundTrips = (bytes: number[]) => {
+    try {
+      return hex(encodeKey(decodeKey(Uint8Array.from(bytes)))) === hex(Uint8Array.from(bytes))
+    } catch (error) {
+      return error instanceof DecodeError
+    }
+  }
+  fc.assert(fc.property(fc.array(byte, { maxLength: 6 }), roundTrips), { numRuns: 2000 })
   for (const bytes of ['746f646f', '0261', '02c300', '1601', '1500', '05', `30${'00'.repeat(16)}`]) {
     expect(() => decodeKey(fromHex(bytes)), bytes).toThrow(DecodeError)
   }
