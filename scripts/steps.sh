@@ -39,7 +39,9 @@ require_tools() {
 }
 
 check_packages() {
-  node tools/run.mjs && npm run --silent lint:packages && npm run --silent changeset -- status
+  node tools/run.mjs && npm run --silent lint:packages || return
+  # The release pull request changes every package and removes the changesets.
+  [[ ${GITHUB_HEAD_REF:-} == changeset-release/* ]] || npm run --silent changeset -- status
 }
 
 check_api() { node tools/run.mjs api-report.mjs --check; }

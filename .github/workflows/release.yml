@@ -76,7 +76,8 @@ jobs:
           pattern: prebuild-*
           merge-multiple: true
           path: packages/file-io-native/artifacts
-      - run: npm ci --ignore-scripts
+      - name: Install and build without install scripts, and before the token is available
+        run: npm ci --ignore-scripts && npm ci --ignore-scripts --prefix tools && npm run build
       - name: Name this repository in each manifest, as provenance requires
         run: |
           for manifest in packages/*/package.json packages/file-io-native/npm/*/package.json wasm/package.json; do

@@ -35,7 +35,8 @@ export class WriteThrottledError extends StrataError {
   }
 }
 
-const signalsCheck = is.implementing('FlowControlFactors', 'backlogs')
+const signalsCheck = is.implementing('FlowControlFactors, such as levelSignals(db) returns', 'backlogs')
+const writeBytesCheck = is.number(0, Number.MAX_SAFE_INTEGER)
 const optionsCheck = is.options<WriteThrottleOptions>({
   maxWaitMs: is.nonNegative,
   onAction: is.function,
@@ -47,7 +48,7 @@ const optionsCheck = is.options<WriteThrottleOptions>({
  * Flow control for an application's own database: a {@link FlowController} with the {@link AdaptivePolicy} and its default
  * thresholds. Call {@link WriteThrottle.wait} before each write.
  */
-export class WriteThrottle {
+export class WriteThrottle implements Disposable {
   readonly #controller: FlowController
 
   /** @param signals from `levelSignals`, `rocksdbSignals`, or your own implementation */
@@ -75,7 +76,7 @@ export class WriteThrottle {
    * @throws WriteThrottledError
    */
   async wait(writeBytes: number): Promise<void> {
-    checkArgument('writeBytes', writeBytes, is.nonNegative)
+    checkArgument('writeBytes', writeBytes, writeBytesCheck)
     const result = await this.#controller.charge(writeBytes, Number.POSITIVE_INFINITY, 'normal')
     if (typeof result === 'object') throw new WriteThrottledError(result.retryAfterMs)
   }
@@ -83,5 +84,9 @@ export class WriteThrottle {
   /** Lets all waiting and later writes proceed, and stops the timer that keeps the process alive. Idempotent. */
   close(): void {
     this.#controller.close()
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
   }
 }

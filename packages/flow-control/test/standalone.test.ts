@@ -80,7 +80,7 @@ describe('WriteThrottle', () => {
     const { clock, throttle } = await throttleAtFullLevel0()
     await throttle.wait(throttle.bytesPerSecond)
     const waiting = throttle.wait(1)
-    throttle.close()
+    throttle[Symbol.dispose]()
     await waiting
     await throttle.wait(MiB(100))
     clock.assertIdle()
@@ -88,7 +88,7 @@ describe('WriteThrottle', () => {
 
   it('rejects a size that is not a number of bytes', async () => {
     const { throttle } = await throttleAtFullLevel0()
-    for (const size of [undefined, -1, Number.NaN, '1'])
+    for (const size of [undefined, -1, Number.NaN, Number.POSITIVE_INFINITY, '1'])
       await expect(throttle.wait(size as number)).rejects.toMatchObject({ argument: 'writeBytes' })
     throttle.close()
   })

@@ -12,7 +12,13 @@ export interface LevelDatabase {
   readonly status: string
 }
 
-const levelDatabaseCheck = is.having<LevelDatabase>({ location: is.nonEmptyString, status: is.string })
+const levelDatabaseCheck = is.having<LevelDatabase>({
+  location: is.satisfying(
+    'a directory, which only the root database has, not a sublevel',
+    (path) => is.nonEmptyString(path) === undefined,
+  ),
+  status: is.string,
+})
 
 /**
  * Reports the compaction backlog of a LevelDB database. Pass the root database, not a sublevel. It may be opened, closed
