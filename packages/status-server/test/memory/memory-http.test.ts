@@ -34,7 +34,8 @@ it('reports what the components hold, and not their capacities', async () => {
   expect(before.owners['engine-record_cache']).toBeLessThan(MiB(1))
 
   const keys = Array.from({ length: 500 }, (_, index) => `key ${index}`)
-  await served.node.raw.put('large', new Uint8Array(MiB(4)).fill(1))
+  // Raft Engine keeps the WASM memory of a batch of this size. That of a larger one counts only until the next GC.
+  for (const key of ['large', 'large too']) await served.node.raw.put(key, new Uint8Array(MiB(2)).fill(1))
   await served.node.txn((txn) => {
     for (const key of keys) txn.put(key, new Uint8Array(1000))
   })
