@@ -78,7 +78,7 @@ const keyCheck = is.satisfying("an array such as ['users', 42]", Array.isArray)
 
 /**
  * Encodes a key of ASCII strings without NUL and of integers from 0 to 2^32 - 1, and returns `undefined` for any other.
- * The library allocates several buffers per key, which is a tenth of the cost of an embedded read.
+ * The library allocates several buffers per key, which is a measurable part of an embedded read.
  */
 function packSimple(key: Key): Buffer | undefined {
   const bytes: number[] = []
@@ -100,7 +100,7 @@ function packSimple(key: Key): Buffer | undefined {
   return Buffer.from(bytes)
 }
 
-/** The inverse of `packSimple`. With the library, decoding the keys was a quarter of the cost of a list. */
+/** The inverse of `packSimple`. It avoids the library's buffers, and encoding each listed key again to verify it. */
 function unpackSimple(bytes: Uint8Array): Key | undefined {
   const key: KeyPart[] = []
   for (let at = 0; at < bytes.length; ) {
