@@ -46,7 +46,23 @@ export async function examineTail(deps: LogToolContext, scan: LogFileScan, offse
     }
   }
   if (dataEnd === offset) return { kind: 'zeros' }
-  return { kind: search.hasStaleBatch || (await search.hasStaleFooter(offset, dataEnd)) ? 'recycled' : 'unreadable' }
+  if (search.hasStaleBatch) return { kind: 'recycled' }
+  const signature = await search.lastFooterSignature(offset, dataEnd)
+  const isStale = signature === undefined ? await isStaleFragment(scan, offset) : signature !== scan.signature
+  return { kind: isStale ? 'recycled' : 'unreadable' }
+}
+
+/**
+ * Judges a tail without a recognizable footer. New batches can overwrite any part of a recycled file's last batch, so
+ * what remains of it need not be decodable. A torn or damaged batch differs in that it still begins with its header.
+ */
+async function isStaleFragment(scan: LogFileScan, offset: number): Promise<boolean> {
+  const mayBeRecycled = scan.header.version === 2 && scan.file.queue === 'append' && scan.file.seq > 1
+  const start = await scan.read(offset, batchHeaderBytes)
+  // A header begins with the three highest bytes of the batch's length.
+  const hasHeader =
+    start.length < batchHeaderBytes ? start.subarray(0, 3).every((byte) => byte === 0) : isPlausibleHeader(start, 0)
+  return mayBeRecycled && !hasHeader
 }
 
 class BatchSearch {
@@ -81,10 +97,10 @@ class BatchSearch {
   }
 
   /**
-   * True if the bytes `[start, dataEnd)` end with the footer of a stale batch. That is all that is left once new batches
-   * have overwritten the header of a recycled file's last batch.
+   * The signature of the footer that the bytes `[start, dataEnd)` end with, if any. A footer is all that identifies a
+   * batch whose header is overwritten or damaged.
    */
-  async hasStaleFooter(start: number, dataEnd: number): Promise<boolean> {
+  async lastFooterSignature(start: number, dataEnd: number): Promise<number | undefined> {
     const from = Math.max(start, dataEnd - maxLoneFooterBytes)
     // The checksum may end with zeros.
     const to = Math.min(this.#scan.sizeBytes, dataEnd + batchChecksumBytes - 1)
@@ -92,10 +108,10 @@ class BatchSearch {
     for (let end = dataEnd - from; end <= bytes.length; end++) {
       for (let at = end - batchChecksumBytes - 1; at >= 0; at--) {
         const signature = this.#signatureOf(bytes.subarray(at, end), 2 ** 32 - 1)
-        if (signature !== undefined) return signature !== this.#scan.signature
+        if (signature !== undefined) return signature
       }
     }
-    return false
+    return undefined
   }
 
   /** The signature of a valid footer, current or stale; `undefined` if the bytes are neither. */

@@ -104,6 +104,16 @@ describe('checkLog', () => {
     expect(report.findings).toMatchObject([{ severity, code: 'tail' }])
   })
 
+  it('recognizes every remainder of the last batch of a recycled file', async () => {
+    const small = naiveBatch([entries(5, 1, 4), put(5, 'k', 'v')], 1)
+    const withLongFooter = naiveBatch([entries(5, 1, 4), put(5, 'k', 'v'.repeat(20_000))], 1)
+    const tails = [...Array.from(small.subarray(1), (_, at) => small.subarray(at + 1)), withLongFooter.subarray(20)]
+    for (const tail of tails) {
+      const { findings } = await check(await diskWith(first, { ...second, tail }))
+      expect(findings, `${tail.length} bytes`).toMatchObject([{ severity: 'info', code: 'tail' }])
+    }
+  })
+
   it('warns about a torn last write', async () => {
     const whole = fileBytes(second)
     const disk = await diskWith(first)
