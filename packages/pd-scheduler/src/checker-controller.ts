@@ -81,7 +81,10 @@ function findChecker(name: string): CheckerName {
 /** Handles a region that an interrupted operator has left in a joint configuration. */
 function leaveJointState(state: RegionState, view: ClusterView): OperatorPlan {
   const placement = placementOf(state)
-  const leaderCandidateIds = leaderCandidates(view, placement.voters, state.region)
+  const eligible = leaderCandidates(view, placement.voters, state.region)
+  // A leader that is being demoted must hand over, or the region stays in the joint configuration for good. As in PD,
+  // any voter will do then, even one on a store that is being removed.
+  const leaderCandidateIds = eligible.length > 0 ? eligible : placement.voters
   return { desc: 'leave-joint-state', kind: 'replica', state, ...placement, leaderCandidateIds }
 }
 

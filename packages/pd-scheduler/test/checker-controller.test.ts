@@ -1,11 +1,12 @@
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { CheckerController } from '../src/checker-controller.ts'
+import { buildSteps } from '../src/operator-plan.ts'
 import { RuleIndex } from '../src/placement/rule-set.ts'
 import { RegionPatrol } from '../src/region-patrol.ts'
 import { wholeRange } from './sample-regions.ts'
 import { rule, ruleSet } from './sample-rules.ts'
-import { placed, type SampleView, sampleView } from './sample-view.ts'
+import { placed, type SampleView, sampleStore, sampleView } from './sample-view.ts'
 
 const checkers = new CheckerController(simulatedClock())
 
@@ -28,6 +29,13 @@ describe('region checkers', () => {
     const view = withLabel(sampleView(5), 'schedule', 'deny')
     expect(found(view, placed(view, 10, wholeRange, '1 2- 3 4+'))).toBe('joint-state: leave-joint-state')
     expect(found(view, placed(view, 10, wholeRange, '1 2', { confVer: 2 }))).toBe('nothing')
+  })
+
+  it('leave a joint configuration even if only a store that is being removed can take over the leader', () => {
+    const view = sampleView(2)
+    view.table.set(2, sampleStore(2, { state: 'Offline' }))
+    const [plan] = checkers.check(placed(view, 10, wholeRange, '1- 2+'), view, true)!.plans
+    expect(buildSteps(plan!, [], true)).toMatchObject([{ type: 'transfer-leader', to: 2 }, { type: 'leave-joint' }])
   })
 
   it('split a region at rule boundaries before checking its peers', () => {
