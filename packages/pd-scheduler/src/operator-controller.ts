@@ -48,6 +48,11 @@ export class OperatorController {
     return this.#running.size
   }
 
+  /** True if a running operator has yet to add a peer to the store. */
+  addsPeerTo(id: StoreId): boolean {
+    return [...this.#running.values()].some((operator) => operator.pendingPeerChanges().gained.includes(id))
+  }
+
   running(id: RegionId): Operator | undefined {
     return this.#running.get(id)
   }

@@ -16,6 +16,9 @@ interface ClusterProblem {
   readonly storeIds: readonly StoreId[]
 }
 
+/** Two of TiKV's default region heartbeat intervals. */
+const firstReportTimeoutMs = 120_000
+
 const runbook = (anchor: string) => `docs/guides/recovery.md#${anchor}`
 
 /** Finds the problems of the cluster, most severe first. Scans all regions if a store with replicas is unreachable. */
@@ -26,13 +29,20 @@ export function findClusterProblems(pd: EmbeddedPlacementDriver): ClusterProblem
 function lostQuorum(pd: EmbeddedPlacementDriver): ClusterProblem[] {
   const ids = pd.storeRecords({ includeTombstones: true }).map(({ meta }) => meta.id)
   const reachable = new Set(ids.filter((id) => pd.isStoreReachable(id)))
-  if (ids.every((id) => reachable.has(id) || pd.regions.storeLoad(id).regionCount === 0)) return []
-  const regions = pd.regions.scan(emptyBytes, emptyBytes, 0).map(({ region }) => region)
-  // A region without a quorum sends no heartbeats, so its last one still lists all its peers as healthy.
-  const lost = regions.filter((region) => !formsQuorum(region, ({ storeId }) => reachable.has(storeId)))
+  const leaderCount = ids.reduce((sum, id) => sum + pd.regions.storeLoad(id).leaderCount, 0)
+  const isOverdue = leaderCount < pd.regions.count && pd.clock.unixMs() - pd.startedAtMs > firstReportTimeoutMs
+  if (!isOverdue && ids.every((id) => reachable.has(id) || pd.regions.storeLoad(id).regionCount === 0)) return []
+  const regions = pd.regions.scan(emptyBytes, emptyBytes, 0)
+  // A region without a quorum sends no heartbeats, so its last one still lists all its peers as healthy. If it has sent
+  // none since PD started, the saved record may also lack a voter.
+  const lost = regions
+    .filter(
+      ({ region, leader }) => (isOverdue && !leader) || !formsQuorum(region, ({ storeId }) => reachable.has(storeId)),
+    )
+    .map(({ region }) => region)
   if (lost.length === 0) return []
   const storeIds = [...new Set(lost.flatMap(({ peers }) => peers.map(({ storeId }) => storeId)))].sort((a, b) => a - b)
-  const unreachable = storeIds.filter((id) => !reachable.has(id)).join(', ')
+  const unreachable = storeIds.filter((id) => !reachable.has(id)).join(', ') || 'none that PD has on record'
   const message = `${lost.length} of ${regions.length} regions have lost their quorum and are unavailable. Unreachable stores: ${unreachable}.`
   const link = runbook('a-majority-of-stores-is-lost')
   return [{ type: 'quorum-lost', severity: 'critical', message, runbook: link, storeIds }]

@@ -49,6 +49,10 @@ export interface ClusterRegistryDeps {
   readonly timestamp: () => Promise<Timestamp>
   /** The region cache. Bootstrap adds the first region to it, and store removal reads peer counts from it. */
   readonly regions: RegionsInfo
+  /** Resolves when the region cache is durable. */
+  readonly flushRegions: () => Promise<void>
+  /** True if the store may have or get a replica that the region cache does not list. */
+  readonly mayHaveUnlistedPeers: (id: StoreId) => boolean
   /** Returns the current PD config. */
   readonly pdConfig: () => PdConfig
 }
@@ -215,12 +219,13 @@ export class ClusterRegistry {
     for (const { id, settings } of changed) this.stores.configure(id, settings)
   }
 
-  /** Offline stores that no longer hold any peer. */
+  /** Offline stores that are known to hold no peer. */
   emptyOfflineStores(): StoreMeta[] {
     return this.stores
       .all({ includeTombstones: false })
       .map(({ meta }) => meta)
       .filter((meta) => meta.state === 'offline' && this.#deps.regions.storeLoad(meta.id).regionCount === 0)
+      .filter(({ id }) => !this.#deps.mayHaveUnlistedPeers(id))
   }
 
   /** Tombstones without a removal record. A crash, a full etcd or an older version of PD leaves them. */
@@ -232,7 +237,11 @@ export class ClusterRegistry {
   }
 
   async tombstoneEmptyStores(): Promise<void> {
-    for (const meta of this.emptyOfflineStores()) await this.#saveStore({ ...meta, state: 'tombstone' })
+    const empty = this.emptyOfflineStores()
+    // After a crash, no region record may list a peer on a tombstone.
+    if (empty.length > 0) await this.#deps.flushRegions()
+    for (const meta of this.emptyOfflineStores().filter(({ id }) => empty.some((each) => each.id === id)))
+      await this.#saveStore({ ...meta, state: 'tombstone' })
     // The next store heartbeat tries again.
     await this.#recordRemovals().catch(() => {})
   }

@@ -240,6 +240,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       etcd: this.etcd,
       timestamp: () => this.#tso.allocate(1),
       regions: this.#regions,
+      flushRegions: () => this.#regionSaver.flush(),
+      mayHaveUnlistedPeers: (id) => this.#mayHaveUnlistedPeers(id),
       pdConfig: () => this.placement,
     })
     this.rules = new RuleManager({
@@ -391,8 +393,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Sets a store offline. It becomes a tombstone once it has no peers left. Resolves when the change is durable.
-   * Idempotent for an offline store.
+   * Sets a store offline. It becomes a tombstone once every region has reported that it has no peer there, and the
+   * store, if it is reachable, reports none either. Resolves when the change is durable. Idempotent for an offline store.
    * @param options.force marks the store as physically destroyed: it is removed even if fewer than `max-replicas`
    * stores remain, it cannot return to the `up` state, and a new store may reuse its address.
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError, InvalidStoreError
@@ -533,6 +535,16 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       await this.#runSerialized(() => this.#cluster.tombstoneEmptyStores())
   }
 
+  /**
+   * A tombstone is final, and tells the operator that the store's data can be deleted. The region cache alone does not
+   * justify that: it is saved late, so after a restart it can lack the latest peers until their leaders report.
+   */
+  #mayHaveUnlistedPeers(id: StoreId): boolean {
+    const { stats, isDestroyed } = this.storeRecord(id)!
+    if (!isDestroyed && this.isStoreReachable(id) && (stats?.regionCount ?? 0) > 0) return true
+    return this.coordinator.operators.addsPeerTo(id) || !this.#regions.isFullyReported
+  }
+
   /** @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
   async reportResolvedTs(storeId: StoreId, timestamp: Timestamp): Promise<void> {
     checkArgument('storeId', storeId, isId)
@@ -546,7 +558,11 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /** The cluster's minimum resolved timestamp; 0 if unknown. */
   get resolvedTs(): Timestamp {
     const ids = this.storeRecords({ includeTombstones: false }).map(({ meta }) => meta.id)
-    return this.#resolvedTs.minResolvedTs(ids.filter((id) => this.regions.storeLoad(id).leaderCount > 0))
+    const loads = ids.map((id) => ({ id, ...this.regions.storeLoad(id) }))
+    // After a restart, any store with a replica may lead a region that has not reported yet.
+    const areLeadersKnown = loads.reduce((sum, { leaderCount }) => sum + leaderCount, 0) >= this.regions.count
+    const leaders = loads.filter((load) => (areLeadersKnown ? load.leaderCount : load.regionCount) > 0)
+    return this.#resolvedTs.minResolvedTs(leaders.map(({ id }) => id))
   }
 
   async regionHeartbeat(heartbeat: RegionHeartbeat): Promise<void> {

@@ -13,9 +13,9 @@ const maxRegionsPerCommit = 1000
 const maxCommitBytes = 4 * 1024 * 1024
 
 /**
- * Persists changed regions in the background. No caller waits for these writes: losing the latest changes is harmless,
- * because region leaders report them again in their heartbeats. If a write fails, later commits to the metadata store
- * report the error.
+ * Persists changed regions in the background. A crash loses the latest changes, which region leaders then report again,
+ * so no irreversible decision may rest on a record that no heartbeat has confirmed. If a write fails, later commits to
+ * the metadata store report the error.
  */
 export class RegionSaver {
   readonly #metadata: Metadata

@@ -205,6 +205,7 @@ describe('TiKV store startup', () => {
     expect((await statusOf(put({ id: 5, address: 'x', version: 'six' })))[0]).toBe(rpcStatus.unknown)
     expect((await statusOf(put({ id: 5, address: 'store1:20160', version: '6.1.0' })))[0]).toBe(rpcStatus.unknown)
     await pd.putStore(storeMeta(5))
+    pd.reportRegion(report(region(2, wholeRange)))
     await pd.removeStore(5, { force: true })
     const rejected = await put({ id: 5, address: 'store5:20160', version: '6.1.0' })
     expect(rejected.header?.error?.type).toBe(ErrorType.STORE_TOMBSTONE)

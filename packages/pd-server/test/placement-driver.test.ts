@@ -176,6 +176,7 @@ describe('embedded PD', () => {
     await bootstrap(fixture.pd)
     for (const id of [10, 11, 12]) await fixture.pd.putStore(storeMeta(id))
     const state = async (id: number) => (await fixture.pd.store(id))?.state
+    fixture.pd.reportRegion(report(region(2, wholeRange)))
     await fixture.pd.removeStore(12, { force: false })
     expect(await state(12)).toBe('tombstone')
     await expect(fixture.pd.removeStore(1, { force: false })).rejects.toBeInstanceOf(InvalidStoreError)

@@ -77,7 +77,7 @@ export function stats(storeId: number): StoreStats {
     capacityBytes: 2 ** 40,
     availableBytes: 2 ** 39,
     usedBytes: 2 ** 39,
-    regionCount: 1,
+    regionCount: 0,
     isBusy: false,
     bytesWritten: 0,
     keysWritten: 0,

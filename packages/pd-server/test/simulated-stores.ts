@@ -190,8 +190,11 @@ export class SimulatedStores {
       this.#storesReportedAtMs = this.now
       for (const { id, isAlive } of this.stores.values()) {
         const state = this.#sample.pd.storeRecord(id)?.meta.state
+        const regionCount = [...this.regions.values()].filter(({ region }) =>
+          region.peers.some(({ storeId }) => storeId === id),
+        ).length
         if (isAlive && state !== 'tombstone')
-          await this.#sample.pd.storeHeartbeat({ ...stats(id), ...this.health.get(id) })
+          await this.#sample.pd.storeHeartbeat({ ...stats(id), regionCount, ...this.health.get(id) })
       }
     }
     for (const each of [...this.regions.values()]) await this.#report(each)

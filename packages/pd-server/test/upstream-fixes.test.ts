@@ -38,6 +38,7 @@ describe('store metadata', () => {
     await pd.putStore(storeMeta(4, { labels: [tiFlash] }))
     await expect(pd.removeStore(3, { force: false })).rejects.toThrow(InvalidStoreError)
     await pd.removeStore(3, { force: true })
+    pd.reportRegion(report(region(2, wholeRange)))
     await pd.removeStore(4, { force: false })
     expect((await pd.store(4))?.state).toBe('tombstone')
   })

@@ -66,6 +66,16 @@ export class RegionsInfo implements RegionLookup {
     return this.#tree.count
   }
 
+  /** True if the regions cover all keys, and each comes from a heartbeat and not from disk. Scans every region. */
+  get isFullyReported(): boolean {
+    let next: Uint8Array = emptyKey
+    for (const { region, leader } of this.scan(emptyKey, emptyKey, 0)) {
+      if (leader === undefined || !equalBytes(region.startKey, next)) return false
+      next = region.endKey
+    }
+    return this.count > 0 && next.length === 0
+  }
+
   /** The regions used for client routing. Keys in a region hole fall back to the region that last covered them. */
   get routes(): RegionRoutes {
     return this.#fallbackRoutes
