@@ -16,6 +16,7 @@ const layerOf = new Map(mapRows.map(([layer, name]) => [name!, Number(layer)]))
 
 /** gRPC services and their interceptors, and packages whose stored format is protobuf. */
 const mayImportProto = [
+  'admin/src/doctor/region-probe.ts',
   'client/src',
   'fault-injection/src',
   'grpc/src',

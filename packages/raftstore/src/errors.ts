@@ -176,12 +176,21 @@ export class RecoveryPlanError extends StrataError {
   }
 }
 
-/** PD has removed this store for good, but the store still leads regions, whose data may have diverged. */
+/** PD has removed this store for good. Any replicas that it still has are stale, or their data may have diverged. */
 export class StoreRemovedError extends StrataError {
   readonly code = 'RAFTSTORE_STORE_REMOVED'
   readonly storeId: StoreId
-  constructor(storeId: StoreId) {
-    super(`store ${storeId} is tombstone: it was removed from the cluster. Start it with an empty data directory`)
+  /** The number of replicas whose data is still on the store. */
+  readonly replicaCount: number
+  constructor(storeId: StoreId, replicaCount: number) {
+    const advice =
+      replicaCount === 0
+        ? 'It has no replicas left'
+        : `It still has ${replicaCount} replicas, so keep its files until \`stratakv doctor --pd\` finds no problem`
+    super(
+      `store ${storeId} is tombstone: it was removed from the cluster. ${advice}. Start it with an empty data directory`,
+    )
+    this.replicaCount = replicaCount
     this.storeId = storeId
   }
 }

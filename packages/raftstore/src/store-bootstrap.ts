@@ -14,8 +14,9 @@ import {
   type StoreMeta,
   storeLabelCheck,
 } from '@stratakv/core'
-import { ClusterIdMismatchError, StoreNotEmptyError } from './errors.ts'
+import { ClusterIdMismatchError, StoreNotEmptyError, StoreRemovedError } from './errors.ts'
 import { applyStateKey, prepareBootstrapKey, regionStateKey, storeIdentKey } from './keys.ts'
+import { loadRegionRecords } from './region-records.ts'
 import {
   decodePreparedRegion,
   decodeStoreApiVersion,
@@ -59,7 +60,7 @@ const regionsCheck = is.arrayOf(regionCheck)
  * is given, a change of API version is also checked against the unapplied writes in the Raft log (see
  * `checkApiVersionSwitch`). `beforeRegister` runs after step 1, while PD still has the store's previous metadata.
  *
- * @throws ClusterIdMismatchError, StoreNotEmptyError, ApiVersionSwitchError, StateRecordError
+ * @throws ClusterIdMismatchError, StoreNotEmptyError, StoreRemovedError, ApiVersionSwitchError, StateRecordError
  */
 export async function joinCluster(
   engine: KvEngine,
@@ -94,6 +95,7 @@ async function loadOrCreateIdent(
   if (record !== undefined) {
     const identity = decodeStoreIdent(storeIdentKey, record)
     if (identity.clusterId !== clusterId) throw new ClusterIdMismatchError(identity.clusterId, clusterId)
+    await checkNotRemoved(engine, placementDriver, identity.storeId)
     const storedApiVersion = decodeStoreApiVersion(storeIdentKey, record)
     await checkApiVersionSwitch(engine, storedApiVersion, apiVersion, logEngine)
     if (storedApiVersion !== apiVersion) await writeIdent(engine, identity, apiVersion)
@@ -104,6 +106,12 @@ async function loadOrCreateIdent(
   const identity = { clusterId, storeId }
   await writeIdent(engine, identity, apiVersion)
   return identity
+}
+
+async function checkNotRemoved(engine: KvEngine, placementDriver: PlacementDriver, storeId: StoreId): Promise<void> {
+  if (!(await placementDriver.isBootstrapped()) || (await placementDriver.store(storeId))?.state !== 'tombstone') return
+  const replicas = (await loadRegionRecords(engine)).filter(({ state }) => state !== 'tombstone')
+  throw new StoreRemovedError(storeId, replicas.length)
 }
 
 /**

@@ -14,7 +14,7 @@
 export { InvalidArgumentError } from '@stratakv/core'
 export { DiskHangError } from '@stratakv/file-io'
 export { readToken, rotateToken } from '@stratakv/grpc/internal'
-export { ApiVersionSwitchError } from '@stratakv/raftstore'
+export { ApiVersionSwitchError, StoreRemovedError } from '@stratakv/raftstore'
 export { type HostPort, isLoopback, parseAddress } from './config/addresses.ts'
 export {
   type CheckedConfig,

@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 
+export { readPlacementDriverRecords } from '@stratakv/pd-server'
 export { applyJoinList, memberEndpoints } from './config/join-list.ts'
 export { memoryBudgets } from './config/memory-budgets.ts'
 export { clientTlsOptions } from './config/security.ts'

@@ -1,11 +1,13 @@
 import { type DoctorReport, type Finding, inspectCluster, inspectDataDirectory } from '@stratakv/admin'
 import { InvalidArgumentError, StrataError, systemClock } from '@stratakv/core'
+import { createNodeFileSystem } from '@stratakv/file-io'
 import { configSchema } from '@stratakv/server'
+import { isEmptyOrMissing, lockDirectory } from '@stratakv/server/internal'
 import { Command } from 'commander'
 import { parseEndpoints } from './backup-flags.ts'
 import { ProgressLine } from './progress-line.ts'
 import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
-import { listExtraStores } from './supervisor/machine-directory.ts'
+import { listStores, readMachineState } from './supervisor/machine-directory.ts'
 import { storeDirectory } from './supervisor/store-configs.ts'
 
 interface DoctorFlags extends SecurityFlags {
@@ -57,22 +59,24 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
       process.exitCode = exitCodeOf(findings)
       return
     }
-    const inspected = await inspectDataDirectory(directory, {
-      repair: flags.repair,
-      tempDirectory: flags.scratch,
-      onProgress: ({ phase, done, total }) =>
-        progressLine.show(
-          phase === 'records'
-            ? `records: ${done} checked`
-            : `files: ${total === 0 ? 100 : Math.floor((100 * done) / total!)}% checked`,
-        ),
-    })
-    progressLine.end()
-    const clusterFindings = pd === undefined ? uncheckedCluster(inspected) : await inspectCluster(pd, inspected.facts)
-    const report = { ...inspected, findings: [...inspected.findings, ...clusterFindings] }
-    process.stdout.write(flags.json ? `${formatDoctorJson(report)}\n` : formatDoctorReport(report))
-    for (const number of await listExtraStores(directory))
-      process.stderr.write(`note: another store was not checked; use --data-dir ${storeDirectory(directory, number)}\n`)
+    const inspect = async (path: string, pdDirectory?: string): Promise<DoctorReport> => {
+      const inspected = await inspectDataDirectory(path, {
+        pdDirectory,
+        repair: flags.repair,
+        tempDirectory: flags.scratch,
+        onProgress: ({ phase, done, total }) =>
+          progressLine.show(
+            phase === 'records'
+              ? `records: ${done} checked`
+              : `files: ${total === 0 ? 100 : Math.floor((100 * done) / total!)}% checked`,
+          ),
+      })
+      progressLine.end()
+      const clusterFindings = pd === undefined ? uncheckedCluster(inspected) : await inspectCluster(pd, inspected.facts)
+      return { ...inspected, findings: [...inspected.findings, ...clusterFindings] }
+    }
+    const report = (await inspectMachine(directory, inspect)) ?? (await inspect(directory))
+    process.stdout.write(`${flags.json ? formatDoctorJson(report) : formatDoctorReport(report)}\n`)
     process.exitCode = exitCodeOf(report.findings)
   } catch (error) {
     progressLine.end()
@@ -83,6 +87,47 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
     const text = error instanceof StrataError ? error.message : error instanceof Error ? error.stack : String(error)
     process.stderr.write(`error: ${text}\n`)
     process.exitCode = doctorExitCodes.failed
+  }
+}
+
+interface MachineReport {
+  readonly directory: string
+  /** The findings of all stores, and one for each missing store. */
+  readonly findings: readonly Finding[]
+  readonly stores: readonly DoctorReport[]
+}
+
+/** Returns `undefined` unless `directory` is that of `stratakv server --stores`. */
+async function inspectMachine(
+  directory: string,
+  inspect: (path: string, pdDirectory?: string) => Promise<DoctorReport>,
+): Promise<MachineReport | undefined> {
+  const state = await readMachineState(directory)
+  if (state === undefined) return undefined
+  const fs = createNodeFileSystem()
+  const lock = await lockDirectory(fs, directory)
+  try {
+    const numbers = await listStores(directory)
+    const missing = Array.from({ length: state.storeCount }, (_, index) => index + 1)
+      .filter((number) => !numbers.includes(number))
+      .map(
+        (number): Finding => ({
+          severity: 'error',
+          code: 'DIRECTORY_MISSING',
+          location: storeDirectory(directory, number),
+          detail: 'the directory of a store is missing',
+          advice: 'restore it, or first remove its store from PD and then create an empty directory in its place',
+        }),
+      )
+    const stores: DoctorReport[] = []
+    for (const path of numbers.map((number) => storeDirectory(directory, number)))
+      if (!(await isEmptyOrMissing(fs, path)))
+        stores.push(await inspect(path, state.hasPd ? `${directory}/pd` : undefined))
+    // Each store repeats the findings about PD and the cluster.
+    const all = [...missing, ...stores.flatMap((store) => store.findings)]
+    return { directory, findings: [...new Map(all.map((each) => [JSON.stringify(each), each])).values()], stores }
+  } finally {
+    await lock.release()
   }
 }
 
@@ -99,14 +144,19 @@ function uncheckedCluster({ facts }: DoctorReport): Finding[] {
 }
 
 /** Formats the report as JSON. 64-bit IDs become decimal strings. */
-function formatDoctorJson(report: DoctorReport): string {
+function formatDoctorJson(report: DoctorReport | MachineReport): string {
   return JSON.stringify(report, (_, value) => (typeof value === 'bigint' ? value.toString() : value))
 }
 
-/** Formats the report as human-readable text that ends in a newline. */
-function formatDoctorReport({ directory, findings, repairs, facts }: DoctorReport): string {
+function formatDoctorReport(report: DoctorReport | MachineReport): string {
+  const { findings } = report
+  const stores = 'stores' in report ? report.stores : [report]
+  return [...stores.flatMap(formatStore), ...findings.flatMap(formatFinding), formatSummary(findings)].join('\n')
+}
+
+function formatStore({ directory, repairs, facts }: DoctorReport): string[] {
   const { records, clusterIds } = facts
-  const lines = [
+  return [
     `${directory}`,
     `  format    ${facts.format ?? 'unknown'}${facts.lastOpenedBy === undefined ? '' : `, last opened by ${facts.lastOpenedBy}`}`,
     `  cluster   ${clusterIds.kv ?? clusterIds.pd ?? clusterIds.marker ?? 'unknown'}`,
@@ -114,10 +164,7 @@ function formatDoctorReport({ directory, findings, repairs, facts }: DoctorRepor
     `  records   ${records === undefined ? 'not checked' : `${records.locks} locks, ${records.writes} write records, ${records.values} values`}`,
     '',
     ...repairs.map((repair) => `repaired: ${repair}`),
-    ...findings.flatMap(formatFinding),
-    formatSummary(findings),
   ]
-  return `${lines.join('\n')}\n`
 }
 
 function formatFinding({ severity, code, location, detail, advice }: Finding): string[] {

@@ -8,6 +8,7 @@ import {
   PlacementDriverNode,
   StorageNode,
   type StorageNodeOptions,
+  StoreRemovedError,
 } from '@stratakv/server'
 import { toFaultArguments } from './fault-flags.ts'
 import { standardModules } from './node-modules.ts'
@@ -149,7 +150,9 @@ async function startInChildProcess(
       maxStopMs: config['server.graceful-shutdown-timeout'] + closeTimeoutMs,
     },
   )
-  const { address, statusAddress } = await store.ready
+  const started = await store.ready
+  if ('replicaCount' in started) throw new StoreRemovedError(started.storeId, started.replicaCount)
+  const { address, statusAddress } = started
   void store.lost.then((error) => logger.warn(error.message))
   return { address, statusAddress, processId: store.pid, node: undefined, close: () => store.stop() }
 }

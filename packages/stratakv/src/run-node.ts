@@ -8,12 +8,13 @@ import {
   DiskHangError,
   type Endpoints,
   StorageNode,
+  StoreRemovedError,
 } from '@stratakv/server'
 import { memberEndpoints } from '@stratakv/server/internal'
 import type { Profiler } from '@stratakv/status-server'
 import { pinoLogger } from '@stratakv/telemetry'
 import type { Plugin } from './node-modules.ts'
-import type { StoreReady } from './supervisor/supervised-store.ts'
+import type { StoreReady, StoreRemoved } from './supervisor/supervised-store.ts'
 import { warnAboutUnknownKeys } from './unused-keys.ts'
 
 export interface RunNodeOptions {
@@ -64,6 +65,10 @@ export async function runNode({
       ...(configFile === undefined ? {} : { configFile }),
     })
   } catch (error) {
+    if (isSupervised && error instanceof StoreRemovedError) {
+      const storeRemoved: StoreRemoved = { storeId: error.storeId, replicaCount: error.replicaCount }
+      return new Promise((resolve) => process.send?.({ storeRemoved }, () => resolve()))
+    }
     if (!isStopRequested(signal)) throw error
     if (error !== signal.reason) logger.warn(String(error))
     logger.info(`${await stopReason}: startup aborted`)

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { openLevelEngine } from '@stratakv/level-engine'
@@ -39,12 +39,17 @@ describe('stratakv doctor', { tags: 'long' }, () => {
     expect(stdout).toMatch(/\nhealthy\n$/)
   })
 
-  it('names the stores of the machine that it did not check', async () => {
-    const store = join(dataDir, 'store-2')
-    await mkdir(store)
-    const { stderr } = doctor()
-    await rm(store, { recursive: true })
-    expect(stderr).toContain(`not checked; use --data-dir ${store}`)
+  it('checks PD and every store of a machine', async () => {
+    const machine = join(directory, 'machine')
+    await using node = await NodeProcess.start({ command, flags: [...anyPorts, '-s', machine, '--stores', '2'] })
+    await node.stop('SIGTERM')
+    expect(doctor('--data-dir', machine)).toMatchObject({
+      status: 0,
+      stdout: expect.stringMatching(/store-1\n.*store-2\n/s),
+    })
+    for (const name of ['store-1', 'pd']) await rm(join(machine, name), { recursive: true })
+    const { status, stdout } = doctor('--data-dir', machine)
+    expect([status, ...stdout.match(/(?<=DIRECTORY_MISSING ).*/g)!]).toEqual([1, `${machine}/store-1`, `${machine}/pd`])
   })
 
   it('does not call a directory healthy if it could not check a custom part', async () => {

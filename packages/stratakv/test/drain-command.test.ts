@@ -92,6 +92,20 @@ describe('a drain', () => {
     await expect(drainer.awaitStoppable(second, 0)).rejects.toThrow('would lose quorum')
   })
 
+  it('does not complete on what a restarted PD has loaded from disk', async () => {
+    await threeStores()
+    await heartbeat(2)
+    await sample.reopen()
+    drainer = new StoreDrainer({ pd: inProcessPd(sample.pd), clock: sample.clock, onProgress: () => {} })
+    const target = await drainer.findStore('1')
+    await expect(drainer.awaitStoppable(target, 0)).rejects.toThrow('have not reported')
+    await heartbeat(2)
+    await sample.pd.storeHeartbeat(stats(3))
+    await expect(drainer.awaitStoppable(target, 0)).rejects.toThrow('would lose quorum')
+    await sample.pd.storeHeartbeat(stats(2))
+    await drainer.awaitStoppable(target, 0)
+  })
+
   it('lists the known stores when the store is not found', async () => {
     await expect(drainer.findStore('store9:20160')).rejects.toThrow(
       'store store9:20160 not found. Known stores: 1 (store1:20160)',

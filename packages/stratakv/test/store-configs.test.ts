@@ -18,8 +18,8 @@ describe('the configuration of each store', () => {
       },
     })
     expect(first).toMatchObject({
-      'storage.data-dir': '/data',
-      'raft-engine.dir': '/log',
+      'storage.data-dir': '/data/store-1',
+      'raft-engine.dir': '/log/store-1',
       'server.addr': '127.0.0.1:20160',
     })
     expect(second).toMatchObject({

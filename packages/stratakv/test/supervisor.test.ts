@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs'
-import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect } from '@stratakv/client/grpc'
-import { PdHttpClient, type PdRegions, type PdStores } from '@stratakv/client/pd-http'
+import { PdHttpClient, type PdRegions, type PdStore, type PdStores } from '@stratakv/client/pd-http'
 import { toHex } from '@stratakv/core'
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { bundleCli } from './support/command-bundle.ts'
@@ -45,6 +45,7 @@ const http = (node: NodeProcess) => new PdHttpClient({ endpoints: [node.pd] })
 const regionsOf = async (node: NodeProcess) => (await http(node).get<PdRegions>('/regions')).regions!
 const storesOf = (node: NodeProcess) =>
   [...node.banner.matchAll(/store (\d+) .*process (\d+)/g)].map(([, id, pid]) => ({ id: Number(id), pid: Number(pid) }))
+const storeDirectories = async () => (await readdir(dataDir)).filter((name) => name.startsWith('store-')).sort()
 const keys = Array.from({ length: 100 }, (_, index) => `key-${String(index).padStart(2, '0')}`)
 
 async function write(node: NodeProcess, value: string) {
@@ -140,6 +141,50 @@ describe('stratakv server --stores', () => {
     await one.stop('SIGKILL')
     await using last = await start()
     await expectValues(last, 'c')
+  })
+
+  it('deletes no replica when PD has lost its latest region records', { tags: ['long'] }, async () => {
+    await using two = await start('--stores', '2')
+    await write(two, 'a')
+    await cp(join(dataDir, 'pd'), join(directory, 'old-pd'), { recursive: true })
+    await spread(two)
+    await two.stop('SIGKILL')
+    await rm(join(dataDir, 'pd'), { recursive: true })
+    await rename(join(directory, 'old-pd'), join(dataDir, 'pd'))
+    await using one = await start('--stores', '1')
+    await one.logged('removed a store')
+    await expectValues(one, 'a')
+  })
+
+  it('keeps the files of a removed store that still has replicas', { tags: ['long'] }, async () => {
+    await using two = await start('--stores', '2')
+    await spread(two)
+    await two.stop('SIGTERM')
+    await cp(join(dataDir, 'store-2'), join(directory, 'copy'), { recursive: true })
+    await using one = await start('--stores', '1')
+    await eventually(async () => expect(await storeDirectories()).toEqual(['store-1']))
+    await one.stop('SIGTERM')
+    await rename(join(directory, 'copy'), join(dataDir, 'store-2'))
+    await using again = await start()
+    await again.logged('still has replicas')
+    await eventually(async () =>
+      expect(await storeDirectories()).toEqual(['store-1', `store-2.removed-${storesOf(two)[1]!.id}`]),
+    )
+  })
+
+  it('replaces the first store after it was removed through PD', { tags: ['long'] }, async () => {
+    await using node = await start('--stores', '2')
+    await write(node, 'a')
+    const [first, second] = storesOf(node)
+    await http(node).change('DELETE', `/store/${first!.id}`)
+    await eventually(async () =>
+      expect((await http(node).get<PdStore>(`/store/${first!.id}`)).store.state_name).toBe('Tombstone'),
+    )
+    await node.stop('SIGTERM')
+    await using again = await start()
+    expect(storesOf(again).map(({ id }) => [first!.id, second!.id].indexOf(id))).toEqual([-1, 1])
+    expect(await storeDirectories()).toEqual(['store-1', 'store-2'])
+    await expectValues(again, 'a')
   })
 
   it('spreads a small, hot data set over the stores, with one copy of each region', { tags: ['long'] }, async () => {

@@ -7,8 +7,12 @@ import {
   pdLostRunbook,
 } from '@stratakv/client/pd-http'
 import { checkArgument, is, StrataError } from '@stratakv/core'
+import { grpcRpc } from '@stratakv/grpc/channel'
+import { PdClient } from '@stratakv/grpc/pd-client'
+import { systemDeps } from '../system-deps.ts'
 import type { DirectoryInfo } from './directory-inspection.ts'
 import type { Finding, FindingCode } from './finding.ts'
+import { findUnavailableRanges } from './region-probe.ts'
 
 const codes: Readonly<Record<string, FindingCode>> = {
   'quorum-lost': 'QUORUM_LOST',
@@ -16,8 +20,13 @@ const codes: Readonly<Record<string, FindingCode>> = {
   'gc-blocked': 'GC_BLOCKED',
 }
 
+/** Longer than the longest default election timeout, so that an election in progress is not reported. */
+const probePatienceMs = 25_000
+const maxListedRangeCount = 10
+
 /**
- * Asks a running cluster for its problems. An unavailable PD is a finding, not an error.
+ * Asks a running cluster for its problems, and reads from every region. That takes 25 s if a region does not respond.
+ * An unavailable PD is a finding, not an error.
  * @param facts from {@link inspectDataDirectory}, to also check that the directory's store can rejoin this cluster
  * @throws InvalidArgumentError
  */
@@ -44,12 +53,31 @@ export async function inspectCluster(options: PdHttpOptions, facts?: DirectoryIn
         ...{ code: codes[type] ?? 'NOT_CHECKED', location: 'cluster', detail: message, advice: `see ${runbook}` },
       }),
     )
+    if (!findings.some(({ code }) => code === 'QUORUM_LOST')) findings.unshift(...(await probeRegions(options)))
     if (facts?.storeId === undefined || !(await isTombstone(pd, facts.storeId))) return findings
     const advice = 'start the node with an empty data directory. `stratakv recover export` can still read this one'
     return [...error('STORE_REMOVED', `store ${facts.storeId} was removed from the cluster`, advice), ...findings]
   } catch (cause) {
     if (!(cause instanceof StrataError)) throw cause
     return error('PD_UNAVAILABLE', cause.message, pdAdvice)
+  }
+}
+
+async function probeRegions({ endpoints, security }: PdHttpOptions): Promise<Finding[]> {
+  const { clock, random } = systemDeps()
+  const rpc = grpcRpc({ clock, random }, security === undefined ? {} : { security })
+  const placementDriver = new PdClient({ clock, random, rpc }, { endpoints, failFast: true })
+  try {
+    const ranges = await findUnavailableRanges({ clock, rpc, placementDriver }, probePatienceMs)
+    if (ranges.length === 0) return []
+    const more = ranges.length > maxListedRangeCount ? `, and ${ranges.length - maxListedRangeCount} more` : ''
+    const detail = `No leader has served a read of ${ranges.slice(0, maxListedRangeCount).join(', ')}${more}.`
+    const advice =
+      'check that this machine reaches the stores, and see docs/guides/recovery.md#a-majority-of-stores-is-lost'
+    return [{ severity: 'error', code: 'QUORUM_LOST', location: 'cluster', detail, advice }]
+  } finally {
+    placementDriver.close()
+    await rpc.close()
   }
 }
 

@@ -86,19 +86,25 @@ export class DirectoryInspection {
   readonly #deps: DoctorDeps
   readonly #path: string
   readonly #tempDirectory: string
+  readonly #pdDirectory: string | undefined
   readonly #findings = new FindingList()
 
-  constructor(deps: DoctorDeps, path: string, tempDirectory: string = tmpdir()) {
+  constructor(
+    deps: DoctorDeps,
+    path: string,
+    options: { readonly tempDirectory?: string | undefined; readonly pdDirectory?: string | undefined },
+  ) {
     this.#deps = deps
     this.#path = path
-    this.#tempDirectory = tempDirectory
+    this.#tempDirectory = options.tempDirectory ?? tmpdir()
+    this.#pdDirectory = options.pdDirectory
   }
 
   async run(): Promise<DoctorReport> {
     const looksCustom = await this.#looksCustom()
     const marker = await this.#checkMarker(looksCustom)
     // If the marker file does not list pd/ among its subdirectories, the store uses an external PD.
-    const isPdExpected = marker?.parts.includes(placementDriverDirectory) ?? true
+    const isPdExpected = this.#pdDirectory !== undefined || (marker?.parts.includes(placementDriverDirectory) ?? true)
     const pd = await this.#checkPlacementDriver(isPdExpected)
     const isCustom = marker === undefined ? looksCustom : marker.engine === 'custom'
     const { store, records } = isCustom ? await this.#skipEngine(marker) : await this.#checkEngine(marker)
@@ -182,7 +188,7 @@ export class DirectoryInspection {
   }
 
   async #checkPlacementDriver(isExpected: boolean): Promise<PlacementDriverRecords | undefined> {
-    const location = `${this.#path}/${placementDriverDirectory}`
+    const location = this.#pdDirectory ?? `${this.#path}/${placementDriverDirectory}`
     let records: PlacementDriverRecords | undefined
     try {
       records = await readPlacementDriverRecords(this.#deps.fs, location)

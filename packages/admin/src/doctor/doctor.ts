@@ -24,6 +24,8 @@ export interface DoctorOptions {
    * directory.
    */
   readonly tempDirectory?: string | undefined
+  /** For a store of `stratakv server --stores`: the directory of the machine's PD, which is then checked too. */
+  readonly pdDirectory?: string | undefined
   /** Called after each file, and after every 10,000 MVCC records. */
   readonly onProgress?: ((progress: DoctorProgress) => void) | undefined
 }
@@ -31,6 +33,7 @@ export interface DoctorOptions {
 const optionsCheck = is.options<DoctorOptions>({
   repair: is.boolean,
   tempDirectory: is.nonEmptyString,
+  pdDirectory: is.nonEmptyString,
   onProgress: is.function,
 })
 
@@ -50,10 +53,10 @@ export async function inspectDataDirectory(directory: string, options: DoctorOpt
   await checkIsDataDirectory(deps.fs, path)
   const lock = await lockDirectory(deps.fs, path)
   try {
-    const initialReport = await new DirectoryInspection(deps, path, options.tempDirectory).run()
+    const initialReport = await new DirectoryInspection(deps, path, options).run()
     if (!options.repair || !initialReport.findings.some(({ repair }) => repair !== undefined)) return initialReport
     const repairs = await repairDirectory(deps, path, initialReport)
-    return { ...(await new DirectoryInspection(deps, path, options.tempDirectory).run()), repairs }
+    return { ...(await new DirectoryInspection(deps, path, options).run()), repairs }
   } finally {
     await lock.release()
   }

@@ -127,7 +127,7 @@ export async function rebuildPd(directory: string, options: PdRebuildOptions): P
   const pdPath = `${path}/${placementDriverDirectory}`
   for (let parent = resolve(path); parent !== dirname(parent); ) {
     parent = dirname(parent)
-    if ((await fs.stat(`${parent}/${markerFileName}`)) !== undefined)
+    if ((await fs.stat(`${parent}/${markerFileName}`)) ?? (await fs.stat(`${parent}/STORES`)))
       throw new RecoveryError(`${path} is inside the data directory ${parent}: pass that directory instead`)
   }
   const hasPdDirectory = (await fs.stat(pdPath)) !== undefined

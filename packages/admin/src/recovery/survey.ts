@@ -61,15 +61,15 @@ export async function storeSuffixes(fs: FileSystem, directory: string): Promise<
 export async function lockMachine(fs: FileSystem, directory: string): Promise<AsyncDisposable> {
   const stores = (await storeSuffixes(fs, directory)).map((suffix) => `${directory}${suffix}`)
   const pd = `${directory}/${placementDriverDirectory}`
-  const locks: FileLock[] = []
-  const release = async () => void (await Promise.all(locks.map((lock) => lock.release())))
+  const locks = new Map<string, FileLock>()
+  const release = async () => void (await Promise.all([...locks.values()].map((lock) => lock.release())))
   try {
     for (const [lockPath, ifExists] of [
-      [`${directory}/SUPERVISOR-LOCK`, `${directory}/STORES`],
+      [`${directory}/LOCK`, `${directory}/STORES`],
       ...stores.map((store) => [`${store}/LOCK`, `${store}/${markerFileName}`] as const),
       [`${pd}/LOCK`, pd],
     ] as const) {
-      if ((await fs.stat(ifExists)) !== undefined) locks.push(await fs.lock(lockPath))
+      if (!locks.has(lockPath) && (await fs.stat(ifExists)) !== undefined) locks.set(lockPath, await fs.lock(lockPath))
     }
   } catch (cause) {
     await release()

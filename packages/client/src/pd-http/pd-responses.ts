@@ -20,6 +20,8 @@ export interface PdStore {
     readonly region_count?: number
     readonly slow_score?: number
     readonly is_busy?: boolean
+    /** RFC 3339. Omitted if the store has sent no heartbeat to the current PD leader. */
+    readonly last_heartbeat_ts?: string
     /** In Go's duration format, such as `1h2m3s`. */
     readonly uptime?: string
   }

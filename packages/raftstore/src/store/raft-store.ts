@@ -465,7 +465,7 @@ export class RaftStore {
 
   /** Stops the store with a `StoreRemovedError`. Call it if PD reports the store as a tombstone. */
   failAsRemoved(): void {
-    if (!this.#isClosed) this.#fail(new StoreRemovedError(this.storeId))
+    if (!this.#isClosed) this.#fail(new StoreRemovedError(this.storeId, this.views().length))
   }
 
   /** The error that stopped the store; `undefined` while it is running. */

@@ -76,7 +76,9 @@ export class StalePeerChecker {
     const { store, placementDriver } = this.#deps
     const route = await placementDriver.regionById(regionId)
     if (this.#isClosed) return
-    if (route !== undefined) store.removeIfStale(route.region)
+    // A record without a leader was loaded from PD's disk. It can be older than the addition of an uninitialized
+    // replica, which has no epoch to show that.
+    if (route?.leader !== undefined) store.removeIfStale(route.region)
   }
 }
 

@@ -1,4 +1,4 @@
-import { type Peer, RegionNotFoundError } from '@stratakv/core'
+import { type Peer, RegionNotFoundError, type RegionWithLeader } from '@stratakv/core'
 import { newMessage } from '@stratakv/raft'
 import { describe, expect, it } from 'vitest'
 import { applyStateKey, regionStateKey } from '../../src/keys.ts'
@@ -419,8 +419,8 @@ describe('a removed peer', () => {
     await s.end()
   })
 
-  async function checkStalePeers(s: Scenario, maxLeaderMissingMs: number) {
-    const placementDriver = { regionById: async () => undefined }
+  async function checkStalePeers(s: Scenario, maxLeaderMissingMs: number, route?: RegionWithLeader) {
+    const placementDriver = { regionById: async () => route }
     const stalePeers = new StalePeerChecker(
       {
         store: s.on(4).store,
@@ -435,6 +435,18 @@ describe('a removed peer', () => {
     await s.run(4 * electionMs)
     await stalePeers.close()
   }
+
+  it('a new peer is not destroyed because of an older record that PD has loaded from disk', async () => {
+    const s = await Scenario.start({ options })
+    const { region } = s.leader()
+    s.holdSnapshots(4, 1)
+    await s.add(learner(104))
+    await s.run()
+    for (const storeId of [1, 2, 3]) await s.cluster.crashStore(storeId)
+    await checkStalePeers(s, electionMs, { region, leader: undefined })
+    expect(s.replica(4)).toBeDefined()
+    await s.end()
+  })
 
   it('a removed learner is destroyed long before max-leader-missing-duration has passed', async () => {
     const s = await Scenario.start({ options })

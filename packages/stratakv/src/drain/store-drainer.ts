@@ -1,6 +1,7 @@
 import {
   getStoreDrain,
   type PdHttpClient,
+  type PdRegion,
   type PdRegions,
   type PdStore,
   type PdStores,
@@ -41,6 +42,11 @@ const pollIntervalMs = 250
  * stops.
  */
 const minOtherStores = 2
+
+// A PD that has just started or become the leader lists every store as up, and no leaders or lagging peers.
+const isRunning = ({ store, status }: PdStore) => store.state_name === 'Up' && status.last_heartbeat_ts !== undefined
+const isReported = ({ leader }: PdRegion) => Boolean(leader?.store_id)
+const unreportedReason = 'some of its regions have not reported to PD yet'
 
 /** Evicts the leaders from a store before it is stopped, and waits for it to recover. */
 export class StoreDrainer {
@@ -105,9 +111,11 @@ export class StoreDrainer {
       if (status.leader_count) return `${pluralize(status.leader_count, 'leader')} left`
       // Another drained store may be stopped at any moment, so it does not count toward a quorum.
       const upStores = (await this.#listStores())
-        .filter((each) => each.store.state_name === 'Up' && getStoreDrain(each) === undefined)
+        .filter((each) => isRunning(each) && getStoreDrain(each) === undefined)
         .map(({ store }) => store.id)
-      const atRisk = regionsAtRisk(await this.#listRegionsOnStore(id), id, new Set(upStores))
+      const regions = await this.#listRegionsOnStore(id)
+      if (!regions.every(isReported)) return unreportedReason
+      const atRisk = regionsAtRisk(regions, id, new Set(upStores))
       return atRisk.length === 0
         ? undefined
         : `${pluralize(atRisk.length, 'region')} would lose quorum without the store, including region ${atRisk[0]!.id}`
@@ -129,7 +137,10 @@ export class StoreDrainer {
         await this.#drainClient.end(id)
       }
       if (storeInfo.store.state_name !== 'Up') return `it is ${storeInfo.store.state_name}`
-      const laggingRegions = regionsWithLaggingPeer(await this.#listRegionsOnStore(id), id)
+      if (!isRunning(storeInfo)) return 'it has sent no heartbeat yet'
+      const regions = await this.#listRegionsOnStore(id)
+      if (!regions.every(isReported)) return unreportedReason
+      const laggingRegions = regionsWithLaggingPeer(regions, id)
       return laggingRegions.length === 0
         ? undefined
         : `${pluralize(laggingRegions.length, 'replica')} still catching up`

@@ -1,15 +1,35 @@
-import { open, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, open, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
-import { StrataError, systemRandom } from '@stratakv/core'
-import { storeDirectory } from './store-configs.ts'
+import { resolve, sep } from 'node:path'
+import { type FileLock, type Logger, StrataError, systemRandom } from '@stratakv/core'
+import { createNodeFileSystem } from '@stratakv/file-io'
+import { type Config, DataDirectoryIncompleteError, ForeignDataDirectoryError, productVersion } from '@stratakv/server'
+import {
+  createMarker,
+  lockDirectory,
+  markerFileName,
+  readMarker,
+  readPlacementDriverRecords,
+  validateMarker,
+} from '@stratakv/server/internal'
+import { storeDirectory, storeName } from './store-configs.ts'
 
-const fileName = 'STORES'
-
-/** Identifies the store in a directory, so that the directory is deleted only once PD has removed that very store. */
-export interface RemovedStore {
-  readonly storeId: number
-  readonly clusterId: string
-}
+/*
+ * <data-dir>/STORES                  the MachineState
+ * <data-dir>/LOCK                    locked while the supervisor runs
+ * <data-dir>/pd/                     the embedded PD
+ * <data-dir>/store-N/                the data directory of one store
+ * <data-dir>/store-N.removed-ID/     a store that PD has removed although it still had replicas
+ *
+ * A change that takes several steps begins by creating one of the following, and the next start finishes it:
+ *
+ * <data-dir>/store-1.new/            the files of a single node are being moved here
+ * <data-dir>/store-N.deleting/       is being deleted, with its Raft log in raft-engine.dir
+ * <data-dir>/store-N.removing-ID/    is becoming store-N.removed-ID, with its Raft log in raft-engine.dir
+ */
+const stateFileName = 'STORES'
+const newFirstStore = 'store-1.new'
+const machineEntry = /^(LOCK|STORES(\.new)?|pd(\..*)?|store-\d+(\..*)?|lost\+found)$/
 
 /** The contents of the file `STORES`, as JSON. */
 export interface MachineState {
@@ -19,8 +39,10 @@ export interface MachineState {
   readonly storeCount: number
   /** The advertised port of the first store at the last start. */
   readonly port?: number
-  /** The stores whose removal has begun, by number. */
-  readonly removing: Readonly<Record<number, RemovedStore>>
+  /** True if PD ran in the supervisor at the last start. */
+  readonly hasPd?: boolean
+  /** The ids of the stores that the supervisor has set offline, by number. */
+  readonly removing: Readonly<Record<number, number>>
 }
 
 class MachineStateError extends StrataError {
@@ -33,10 +55,12 @@ export function newHostLabel(): string {
 }
 
 const isMissing = (error: unknown) => ['ENOENT', 'ENOTDIR'].includes(Object(error).code)
+const list = (path: string) =>
+  readdir(path).catch((error): string[] | Promise<never> => (isMissing(error) ? [] : Promise.reject(error)))
 
 /** Returns `undefined` if the directory has never been used with `--stores`. @throws MachineStateError */
 export async function readMachineState(directory: string): Promise<MachineState | undefined> {
-  const path = `${directory}/${fileName}`
+  const path = `${directory}/${stateFileName}`
   try {
     const state: MachineState = JSON.parse(await readFile(path, 'utf8'))
     if (
@@ -53,30 +77,182 @@ export async function readMachineState(directory: string): Promise<MachineState 
   }
 }
 
-export async function writeMachineState(directory: string, state: MachineState): Promise<void> {
-  const path = `${directory}/${fileName}`
-  await writeFile(`${path}.new`, `${JSON.stringify(state)}\n`, { flush: true })
-  await rename(`${path}.new`, path)
+/** The numbers of the stores that have a directory, in ascending order. */
+export async function listStores(directory: string): Promise<number[]> {
+  const numbers = (await list(directory)).map((name) => Number(/^store-([1-9]\d?\d?)$/.exec(name)?.[1]))
+  return numbers.filter((number) => number > 0).sort((left, right) => left - right)
+}
+
+/** The locked data directory of `stratakv server --stores`. PD and each store have a subdirectory of their own. */
+export class MachineDirectory {
+  readonly path: string
+  /** `raft-engine.dir`, which has a subdirectory for each store. Empty if the logs are in the stores' directories. */
+  readonly #logPath: string
+  readonly #logger: Logger
+  readonly #lock: FileLock
+  #state!: MachineState
+
+  private constructor(config: Config, logger: Logger, lock: FileLock) {
+    this.path = config['storage.data-dir']
+    this.#logPath = config['raft-engine.dir']
+    this.#logger = logger
+    this.#lock = lock
+  }
+
+  /**
+   * Opens or creates the directory. The files of a single node become the first store.
+   *
+   * @param configFile is never moved, like every path that the configuration names
+   * @throws DataDirectoryInUseError, ForeignDataDirectoryError, DataDirectoryTooNewError, MarkerCorruptionError,
+   * DataDirectoryIncompleteError, MachineStateError
+   */
+  static async open(config: Config, configFile: string | undefined, logger: Logger): Promise<MachineDirectory> {
+    const fs = createNodeFileSystem()
+    const path = config['storage.data-dir']
+    if ((await fs.stat(path))?.kind === 'file') throw new ForeignDataDirectoryError(path, 'it is a file')
+    const created = await mkdir(path, { recursive: true })
+    const directory = new MachineDirectory(config, logger, await lockDirectory(fs, path))
+    try {
+      // A new directory is durable only once its parent is synced.
+      for (let each = resolve(path); each.startsWith(resolve(created ?? path)) && each !== resolve(each, '..'); ) {
+        each = resolve(each, '..')
+        await syncDirectory(each)
+      }
+      await directory.#load(config, configFile)
+      return directory
+    } catch (error) {
+      await directory.release()
+      throw error
+    }
+  }
+
+  get state(): MachineState {
+    return this.#state
+  }
+
+  async save(changes: Partial<MachineState>): Promise<void> {
+    this.#state = { ...this.#state, ...changes }
+    const path = `${this.path}/${stateFileName}`
+    await writeFile(`${path}.new`, `${JSON.stringify(this.#state)}\n`, { flush: true })
+    await rename(`${path}.new`, path)
+    await syncDirectory(this.path)
+  }
+
+  /**
+   * Replaces the directory of a stopped store with an empty one. Its files are deleted only if it has no replicas.
+   * @param store what the store itself has reported, after PD had removed it
+   */
+  async discard(number: number, store: { readonly storeId: number; readonly replicaCount: number }): Promise<void> {
+    const path = storeDirectory(this.path, number)
+    await rename(path, store.replicaCount === 0 ? `${path}.deleting` : `${path}.removing-${store.storeId}`)
+    await syncDirectory(this.path)
+    await this.#finishDiscards()
+  }
+
+  /** Removes the empty directory that {@link MachineDirectory.discard} has left. */
+  removeEmpty(number: number): Promise<void> {
+    return rmdir(storeDirectory(this.path, number))
+  }
+
+  release(): Promise<void> {
+    return this.#lock.release()
+  }
+
+  async #load(config: Config, configFile: string | undefined): Promise<void> {
+    const state = await readMachineState(this.path)
+    const [names, stores] = [await list(this.path), await listStores(this.path)]
+    const isSingleNode = names.includes(markerFileName)
+    const foreign = names.find((name) => !machineEntry.test(name))
+    const isNew = state === undefined && stores.length === 0
+    if (isNew && !isSingleNode && foreign !== undefined)
+      throw new ForeignDataDirectoryError(this.path, `it contains ${foreign} but no ${markerFileName} file`)
+    if (isSingleNode && stores.includes(1))
+      throw new ForeignDataDirectoryError(this.path, `it has both a ${markerFileName} file and ${storeName(1)}`, {
+        advice: 'Move one of the two stores away',
+      })
+    await this.#checkPd(config, ['', newFirstStore, ...stores.map(storeName)])
+    if (isNew || isSingleNode) await mkdir(`${this.path}/${newFirstStore}`, { recursive: true })
+    this.#state = state ?? { host: newHostLabel(), storeCount: Math.max(1, ...stores), removing: {} }
+    await this.save({})
+    const paths = Object.entries(config).flatMap(([key, value]) => (/(dir|path|filename)$/.test(key) ? `${value}` : []))
+    if ((await list(this.path)).includes(newFirstStore))
+      await this.#adoptSingleNode([configFile ?? '', ...paths].filter(Boolean))
+    await this.#finishDiscards()
+  }
+
+  /** An embedded PD without its data would create another cluster. A member gets its data from the other members. */
+  async #checkPd(config: Config, storeNames: readonly string[]): Promise<void> {
+    const fs = createNodeFileSystem()
+    const isOnlyPd = config['pd.endpoints'].length + config['embedded-pd.join'].length === 0
+    const isPdLost = isOnlyPd && (await readPlacementDriverRecords(fs, `${this.path}/pd`)) === undefined
+    for (const name of storeNames) {
+      const path = resolve(this.path, name)
+      const found = await readMarker(fs, path)
+      if (found === undefined) continue
+      const { clusterId } = validateMarker(path, found, createMarker('rocksdb', productVersion))
+      if (isPdLost && clusterId !== undefined)
+        throw new DataDirectoryIncompleteError(this.path, `${this.path}/pd`, clusterId)
+    }
+  }
+
+  async #adoptSingleNode(namedPaths: readonly string[]): Promise<void> {
+    const isNamed = (path: string) =>
+      namedPaths.some((named) => `${resolve(named)}${sep}`.startsWith(`${resolve(path)}${sep}`))
+    const move = async (from: string, names: readonly string[], to: string) => {
+      if (names.length === 0) return
+      await mkdir(to, { recursive: true })
+      for (const name of names) await rename(`${from}/${name}`, `${to}/${name}`)
+      for (const path of [to, from]) await syncDirectory(path)
+    }
+    const target = `${this.path}/${newFirstStore}`
+    const names = (await list(this.path)).filter((name) => !machineEntry.test(name) && !isNamed(`${this.path}/${name}`))
+    // The marker goes first, so that no single node can open the rest.
+    await move(
+      this.path,
+      names.filter((name) => name === markerFileName),
+      target,
+    )
+    await move(
+      this.path,
+      names.filter((name) => name !== markerFileName),
+      target,
+    )
+    // Without a marker, this is a new machine, and the files in raft-engine.dir are not its own.
+    if (this.#logPath !== '' && (await list(target)).includes(markerFileName)) {
+      const logFiles = (await list(this.#logPath)).filter((name) => /\.(raftlog|rewrite)/.test(name))
+      await move(this.#logPath, logFiles, storeDirectory(this.#logPath, 1))
+    }
+    await rename(target, storeDirectory(this.path, 1))
+    await syncDirectory(this.path)
+  }
+
+  async #finishDiscards(): Promise<void> {
+    for (const name of await list(this.path)) {
+      const [, store, keptId] = /^(store-\d+)\.(?:deleting|removing-(\d+))$/.exec(name) ?? []
+      if (store === undefined) continue
+      // An old copy of a directory can bring back a store that was already kept once.
+      const taken = await list(this.path)
+      let keptName = `${store}.removed-${keptId}`
+      for (let copy = 2; taken.includes(keptName); copy++) keptName = `${store}.removed-${keptId}.${copy}`
+      const discard = async (parent: string, entry: string) => {
+        if (keptId === undefined) await rm(`${parent}/${entry}`, { recursive: true })
+        else await rename(`${parent}/${entry}`, `${parent}/${keptName}`)
+        await syncDirectory(parent)
+      }
+      if (this.#logPath !== '' && (await list(this.#logPath)).includes(store)) await discard(this.#logPath, store)
+      await mkdir(`${this.path}/${store}`, { recursive: true })
+      await discard(this.path, name)
+      if (keptId === undefined) continue
+      this.#logger.error(
+        'PD has removed a store that still has replicas, so its files are kept: delete them if `stratakv doctor --pd` finds no problem',
+        { storeId: Number(keptId), directory: `${this.path}/${keptName}` },
+      )
+    }
+  }
+}
+
+async function syncDirectory(path: string): Promise<void> {
   if (process.platform === 'win32') return
-  const handle = await open(directory, 'r')
+  const handle = await open(path, 'r')
   await handle.sync().finally(() => handle.close())
-}
-
-/** The numbers of the stores beyond the first that have a directory. */
-export async function listExtraStores(directory: string): Promise<number[]> {
-  const names = await readdir(directory).catch((error) => (isMissing(error) ? [] : Promise.reject(error)))
-  return names.map((name) => Number(/^store-([1-9]\d?\d?)$/.exec(name)?.[1])).filter((number) => number > 1)
-}
-
-/** @param directories the data directory, and `raft-engine.dir` or an empty string */
-export async function deleteStore(directories: readonly string[], number: number): Promise<void> {
-  for (const directory of directories)
-    if (directory !== '') await rm(storeDirectory(directory, number), { recursive: true, force: true })
-}
-
-/** The number of stores for a start without `--stores`; `undefined` if the directory has never been used with it. */
-export async function lastStoreCount(directory: string): Promise<number | undefined> {
-  const state = await readMachineState(directory)
-  const extraStores = await listExtraStores(directory)
-  return state?.storeCount ?? (extraStores.length === 0 ? undefined : Math.max(...extraStores))
 }

@@ -1,7 +1,6 @@
 import { type PdHttpClient, PdHttpStatusError, type PdStore } from '@stratakv/client/pd-http'
 import { type Clock, type Logger, StrataError } from '@stratakv/core'
 import { abortableSleep } from './abortable-sleep.ts'
-import type { RemovedStore } from './machine-directory.ts'
 
 const pollIntervalMs = 500
 
@@ -35,29 +34,21 @@ export class MachinePd {
     })
   }
 
-  /** True if PD has moved all replicas off the store and removed it for good. */
-  isRemoved({ storeId, clusterId }: RemovedStore): Promise<boolean> {
-    const { http, signal } = this.#deps
-    return this.#retry(`look up store ${storeId}`, async () => {
-      // JSON.parse would round the 64-bit id.
-      const { text } = await http.getRaw('/pd/api/v1/cluster', signal)
-      const currentId = /"id":\s*(\d+)/.exec(text)?.[1]
-      if (currentId === undefined) throw new PdHttpStatusError('GET /cluster', 500, text)
-      return currentId === clusterId && (await this.#stateOf(storeId)) === 'Tombstone'
-    })
-  }
-
   /** Resolves when PD has moved the store's replicas to other stores and has removed it. */
-  async remove(store: RemovedStore): Promise<void> {
+  async remove(storeId: number): Promise<void> {
     const { http, clock, signal } = this.#deps
-    await this.#retry(`remove store ${store.storeId}`, async () => {
-      if (!(await this.isRemoved(store))) await http.change('DELETE', `/store/${store.storeId}`, undefined, signal)
-    })
-    while (!(await this.isRemoved(store))) await abortableSleep(clock, pollIntervalMs, signal)
+    const isRemoved = async () => {
+      const state = await this.#stateOf(storeId)
+      if (state === 'Tombstone' || state === undefined) return true
+      if (state !== 'Offline') await http.change('DELETE', `/store/${storeId}`, undefined, signal)
+      return false
+    }
+    while (!(await this.#retry(`remove store ${storeId}`, isRemoved)))
+      await abortableSleep(clock, pollIntervalMs, signal)
   }
 
   /** Takes back a removal, unless it has finished. */
-  cancelRemoval({ storeId }: RemovedStore): Promise<void> {
+  cancelRemoval(storeId: number): Promise<void> {
     const { http, signal } = this.#deps
     return this.#retry(`cancel the removal of store ${storeId}`, async () => {
       if ((await this.#stateOf(storeId)) === 'Offline')

@@ -2,33 +2,20 @@ import { PdHttpClient } from '@stratakv/client/pd-http'
 import { type Logger, systemClock } from '@stratakv/core'
 import type { Dashboard } from '@stratakv/dashboard'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import {
-  type CheckedConfig,
-  type Config,
-  ConfigValueError,
-  configSchema,
-  PlacementDriverNode,
-  productVersion,
-} from '@stratakv/server'
-import { applyJoinList, clientTlsOptions, memberEndpoints, openDataDirectory } from '@stratakv/server/internal'
+import { type CheckedConfig, type Config, ConfigValueError, configSchema, PlacementDriverNode } from '@stratakv/server'
+import { applyJoinList, clientTlsOptions, isEmptyOrMissing, memberEndpoints } from '@stratakv/server/internal'
 import type { Plugin } from '../node-modules.ts'
 import { openLog, printBanner, waitForStopSignal } from '../run-node.ts'
 import { warnAboutUnknownKeys } from '../unused-keys.ts'
-import {
-  deleteStore,
-  listExtraStores,
-  type MachineState,
-  newHostLabel,
-  readMachineState,
-  writeMachineState,
-} from './machine-directory.ts'
+import { listStores, MachineDirectory, newHostLabel } from './machine-directory.ts'
 import { MachinePd } from './machine-pd.ts'
 import { advertisedPort, checkPortChange, storeConfigs, storeDirectory, storeName } from './store-configs.ts'
-import { type StoreReady, SupervisedStore } from './supervised-store.ts'
+import { type StoreReady, type StoreRemoved, SupervisedStore } from './supervised-store.ts'
 
 export interface RunMachineOptions {
   readonly checkedConfig: CheckedConfig
   readonly composition: Required<Plugin>
+  readonly configFile: string | undefined
   readonly storeCount: number
   /** Flags to pass on to each store process. */
   readonly storeFlags: readonly string[]
@@ -76,17 +63,14 @@ class Supervisor {
   readonly #config: Config
   readonly #deps
   /** `undefined` in memory. */
-  readonly #directory: string | undefined
+  #directory: MachineDirectory | undefined
   readonly #stores = new Map<number, SupervisedStore>()
   #pd: PlacementDriverNode | undefined
-  #state!: MachineState
-  readonly #releases: (() => Promise<void>)[] = []
 
   constructor(options: RunMachineOptions, config: Config, logger: Logger, signal: AbortSignal) {
     this.#options = options
     this.#config = config
     this.#deps = { clock: systemClock(), logger, signal }
-    this.#directory = config['storage.engine'] === 'memory' ? undefined : config['storage.data-dir']
   }
 
   /** Never resolves. Rejects on a failure, and soon after the signal aborts. */
@@ -95,28 +79,34 @@ class Supervisor {
     const wanted = Array.from({ length: storeCount }, (_, index) => index + 1)
     // Report a wrong configuration before anything is written.
     storeConfigs(this.#config, { host: 'host', storeNumbers: wanted })
-    await this.#openDirectory()
-    checkPortChange(this.#config, Math.max(storeCount, this.#state.storeCount), this.#state)
+    if (this.#config['storage.engine'] !== 'memory')
+      this.#directory = await MachineDirectory.open(this.#config, this.#options.configFile, this.#deps.logger)
+    const last = this.#directory?.state ?? { host: newHostLabel(), storeCount: 0 }
+    checkPortChange(this.#config, Math.max(storeCount, last.storeCount), last)
     const endpoints = await this.#openPd()
     const http = new PdHttpClient({ endpoints, ...clientTlsOptions(this.#config) })
     const pd = new MachinePd({ ...this.#deps, http })
-    const missing = await this.#findMissing()
-    const existing = await this.#reconcile(pd)
-    const surplus = existing.filter((number) => number > storeCount).sort((left, right) => right - left)
-    const kept = wanted.filter((number) => !missing.includes(number))
+    await this.#cancelRemovals(pd)
+    const existing = this.#directory === undefined ? [] : await listStores(this.#directory.path)
+    const kept = wanted.filter((number) => number > last.storeCount || this.#checkExists(number, existing))
+    const surplus = existing.filter((number) => number > storeCount).reverse()
     const storeNumbers = [...kept, ...surplus]
-    const configs = storeConfigs(this.#config, { host: this.#state.host, storeNumbers })
-    const start = (index: number) =>
-      this.#start(storeNumbers[index]!, { ...configs[index]!, 'pd.endpoints': endpoints })
+    const configs = storeConfigs(this.#config, { host: last.host, storeNumbers })
+    const configOf = (number: number) => ({ ...configs[storeNumbers.indexOf(number)]!, 'pd.endpoints': endpoints })
+    const ready = new Map<number, StoreReady>()
+    const start = async (number: number) => {
+      const store = await this.#startOrDiscard(number, configOf(number))
+      if (store !== undefined) ready.set(number, store)
+    }
     // PD must know about hosts before it sees a second store on this one.
-    const first = await start(0)
+    for (const number of storeNumbers.slice(0, 1)) await start(number)
     await pd.isolateHosts()
-    const ready = [first, ...(await Promise.all(storeNumbers.slice(1).map((_, index) => start(index + 1))))]
-    await this.#save({ storeCount, port: advertisedPort(this.#config) })
+    await Promise.all(storeNumbers.slice(1).map(start))
+    await this.#directory?.save({ storeCount, port: advertisedPort(this.#config), hasPd: this.#pd !== undefined })
     printBanner(this.#formatBanner(endpoints, kept, ready), this.#deps.logger)
     const failed = [...this.#stores.values()].map(({ lost }) => lost).concat(this.#pd?.failed ?? [])
     const removeSurplus = async () => {
-      for (const [index, number] of surplus.entries()) await this.#remove(pd, number, ready[kept.length + index]!)
+      for (const number of surplus) await this.#remove(pd, number, configOf(number), ready.get(number))
       return this.#aborted()
     }
     throw await Promise.race([...failed, removeSurplus()])
@@ -128,7 +118,7 @@ class Supervisor {
     await running.catch(() => {})
     const errors = await stopped
     await this.#pd?.close()
-    for (const release of this.#releases) await release()
+    await this.#directory?.release()
     const error = errors.find((each) => each !== undefined)
     if (error !== undefined) throw error
   }
@@ -141,45 +131,13 @@ class Supervisor {
     })
   }
 
-  /** Validates or creates the data directory as a single node would, before PD writes to it. */
-  async #openDirectory(): Promise<void> {
-    const [path, config] = [this.#directory, this.#config]
-    if (path !== undefined) {
-      const fs = createNodeFileSystem()
-      const directory = await openDataDirectory(
-        { fs, logger: this.#deps.logger },
-        {
-          ...{
-            path,
-            version: productVersion,
-            engine: config['storage.engine'],
-            raftEnginePath: config['raft-engine.dir'],
-          },
-          hasCustomEngine: this.#options.composition.parts.engine !== undefined,
-          usesExternalPd: config['pd.endpoints'].length > 0,
-          isMultiMemberPd: config['embedded-pd.join'].length > 0,
-        },
-      )
-      try {
-        const lock = await fs.lock(`${path}/SUPERVISOR-LOCK`)
-        this.#releases.push(() => lock.release())
-      } finally {
-        // The first store takes this lock.
-        await directory.release()
-      }
-    }
-    const state = path === undefined ? undefined : await readMachineState(path)
-    this.#state = state ?? { host: newHostLabel(), storeCount: 1, removing: {} }
-    await this.#save({})
-  }
-
   /** Returns PD's endpoints. */
   async #openPd(): Promise<readonly string[]> {
     const config = this.#config
     if (config['pd.endpoints'].length > 0) return config['pd.endpoints']
     const { modules, schedulers } = this.#options.composition
     const { logger, signal } = this.#deps
-    const directory = this.#directory && `${this.#directory}/pd`
+    const directory = this.#directory && `${this.#directory.path}/pd`
     this.#pd = await PlacementDriverNode.open({
       directory,
       config,
@@ -195,35 +153,45 @@ class Supervisor {
   }
 
   /**
-   * Returns the stores whose directories are gone. They are left out, and the rest of the machine still starts: its
-   * data stays available, and PD must be up to remove a lost store.
+   * A store whose directory is gone is left out, and the rest of the machine still starts: its data stays available,
+   * and PD must be up to remove a lost store.
    */
-  async #findMissing(): Promise<number[]> {
-    if (this.#directory === undefined) return []
-    const existing = await listExtraStores(this.#directory)
-    const missing = Array.from({ length: this.#state.storeCount - 1 }, (_, index) => index + 2).filter(
-      (number) => !existing.includes(number) && !(number in this.#state.removing),
-    )
+  #checkExists(number: number, existing: readonly number[]): boolean {
+    if (existing.includes(number)) return true
     const advice = 'restore it, or first remove its store from PD and then create an empty directory in its place'
-    for (const number of missing)
-      this.#deps.logger.error(`${storeDirectory(this.#directory, number)} is missing, so its store is down: ${advice}`)
-    return missing
+    this.#deps.logger.error(
+      `${storeDirectory(this.#directory!.path, number)} is missing, so its store is down: ${advice}`,
+    )
+    return false
   }
 
-  /** Finishes or cancels the removals of the last run. Returns the numbers of the extra stores that have data. */
-  async #reconcile(pd: MachinePd): Promise<number[]> {
-    if (this.#directory === undefined) return []
-    for (const [key, store] of Object.entries(this.#state.removing)) {
-      const number = Number(key)
-      const isWanted = number <= this.#options.storeCount
-      if (isWanted) await pd.cancelRemoval(store)
-      if (await pd.isRemoved(store)) await this.#delete(number)
-      else if (isWanted) await this.#forgetRemoval(number)
+  /** Takes back the removals of the last run for the stores that `--stores` includes again. */
+  async #cancelRemovals(pd: MachinePd): Promise<void> {
+    for (const [key, storeId] of Object.entries(this.#directory?.state.removing ?? {})) {
+      if (Number(key) > this.#options.storeCount) continue
+      await pd.cancelRemoval(storeId)
+      await this.#forgetRemoval(Number(key))
     }
-    return listExtraStores(this.#directory)
   }
 
-  #start(number: number, config: Config): Promise<StoreReady> {
+  /**
+   * Starts a store. This is the only place that discards a store's files, and only on the word of the process that has
+   * just read them: PD's region records can be out of date, and so can anything that was saved about a directory.
+   * A discarded store is replaced by an empty one, unless it is surplus: the result is then `undefined`.
+   */
+  async #startOrDiscard(number: number, config: Config): Promise<StoreReady | undefined> {
+    for (;;) {
+      const path = config['storage.data-dir']
+      if (number > this.#options.storeCount && (await isEmptyOrMissing(createNodeFileSystem(), path))) return undefined
+      const store = await this.#start(number, config)
+      if ('address' in store) return store
+      this.#stores.delete(number)
+      await this.#directory!.discard(number, store)
+      this.#deps.logger.info('removed a store', { store: storeName(number), storeId: store.storeId })
+    }
+  }
+
+  #start(number: number, config: Config): Promise<StoreReady | StoreRemoved> {
     this.#deps.signal.throwIfAborted()
     const store = new SupervisedStore(this.#deps, {
       name: storeName(number),
@@ -236,49 +204,44 @@ class Supervisor {
     return Promise.race([store.ready, this.#aborted()])
   }
 
-  async #remove(pd: MachinePd, number: number, { storeId, clusterId }: StoreReady): Promise<void> {
-    const { logger } = this.#deps
-    logger.info('moving the replicas off a store that --stores no longer includes', {
-      store: storeName(number),
-      storeId,
-    })
-    await this.#save({ removing: { ...this.#state.removing, [number]: { storeId, clusterId } } })
-    await pd.remove({ storeId, clusterId })
-    await this.#stores.get(number)!.stop()
-    this.#stores.delete(number)
-    await this.#delete(number)
-    logger.info('removed a store', { store: storeName(number), storeId })
-  }
-
-  async #delete(number: number): Promise<void> {
-    await deleteStore([this.#directory!, this.#config['raft-engine.dir']], number)
+  async #remove(pd: MachinePd, number: number, config: Config, running: StoreReady | undefined): Promise<void> {
+    const directory = this.#directory!
+    // A store whose tombstone was deleted from PD registers again, and is then removed again.
+    for (let store = running; store !== undefined; store = await this.#startOrDiscard(number, config)) {
+      const { storeId } = store
+      const fields = { store: storeName(number), storeId }
+      this.#deps.logger.info('moving the replicas off a store that --stores no longer includes', fields)
+      await directory.save({ removing: { ...directory.state.removing, [number]: storeId } })
+      await pd.remove(storeId)
+      await this.#stores.get(number)!.stop()
+    }
     await this.#forgetRemoval(number)
+    await directory.removeEmpty(number)
   }
 
   #forgetRemoval(number: number): Promise<void> {
-    const { [number]: _, ...removing } = this.#state.removing
-    return this.#save({ removing })
+    const { [number]: _, ...removing } = this.#directory!.state.removing
+    return this.#directory!.save({ removing })
   }
 
-  async #save(changes: Partial<MachineState>): Promise<void> {
-    this.#state = { ...this.#state, ...changes }
-    if (this.#directory !== undefined) await writeMachineState(this.#directory, this.#state)
-  }
-
-  #formatBanner(endpoints: readonly string[], numbers: readonly number[], ready: readonly StoreReady[]): string {
-    const stores = ready.slice(0, numbers.length)
+  #formatBanner(
+    endpoints: readonly string[],
+    numbers: readonly number[],
+    ready: ReadonlyMap<number, StoreReady>,
+  ): string {
+    const stores = numbers.map((number) => ready.get(number)!)
     const scheme = this.#config['security.cert-path'] === '' ? 'http' : 'https'
     const lines = stores.map(({ storeId, address, statusAddress }, index) => {
       const metrics = statusAddress === undefined ? '' : `${scheme}://${statusAddress}/metrics, `
       return `  ${`store ${storeId}`.padEnd(18)} ${address}      ${metrics}process ${this.#stores.get(numbers[index]!)!.pid}`
     })
     return `
-StrataKV is ready (cluster ${stores[0]!.clusterId}, ${stores.length} store${stores.length === 1 ? '' : 's'})
+StrataKV is ready (${stores[0] === undefined ? '' : `cluster ${stores[0].clusterId}, `}${stores.length} store${stores.length === 1 ? '' : 's'})
 
   placement driver   ${endpoints.join(',')}      connect TiKV clients here
 ${lines.join('\n')}
   dashboard          ${this.#pd?.module<Dashboard | undefined>('dashboard')?.url ?? 'off'}
-  data               ${this.#directory ?? 'in memory'}
+  data               ${this.#directory?.path ?? 'in memory'}
 
 Press Ctrl-C to stop.
 `

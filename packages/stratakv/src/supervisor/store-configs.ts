@@ -20,10 +20,7 @@ export function parseStoreCount(flag: string, config: Config, coreCount = availa
 
 export const storeName = (number: number) => `store-${number}`
 
-/** The first store uses the directory itself, so that a node can switch to `--stores` without moving its data. */
-export function storeDirectory(directory: string, number: number): string {
-  return number === 1 ? directory : `${directory}/${storeName(number)}`
-}
+export const storeDirectory = (directory: string, number: number) => `${directory}/${storeName(number)}`
 
 export interface Machine {
   /** The value of the stores' `host` label. */

@@ -11,6 +11,13 @@ export interface StoreReady {
   readonly statusAddress: string | undefined
 }
 
+/** What a store process sends to its supervisor before it exits, if PD has removed the store in its directory. */
+export interface StoreRemoved {
+  readonly storeId: number
+  /** The number of replicas in the store's own engine. */
+  readonly replicaCount: number
+}
+
 /** A store process exited before it was ready, or did not shut down cleanly. */
 class StoreProcessError extends StrataError {
   readonly code = 'STRATAKV_STORE_PROCESS'
@@ -39,8 +46,11 @@ const stableAfterMs = 60_000
 
 /** Runs a store in a child process, and restarts it with exponential backoff. It shares this process's output. */
 export class SupervisedStore {
-  /** Resolves when the store first serves requests. Rejects with StoreProcessError if the process exits before that. */
-  readonly ready: Promise<StoreReady>
+  /**
+   * Resolves when the store first serves requests, or has exited because it was removed. Rejects with
+   * StoreProcessError if the process exits for another reason before that.
+   */
+  readonly ready: Promise<StoreReady | StoreRemoved>
   /** Resolves with the cause if the store has exited on its own and is not restarted. */
   readonly lost: Promise<Error>
   readonly name: string
@@ -50,13 +60,14 @@ export class SupervisedStore {
   readonly #finished: Promise<Error | undefined>
   #child: ChildProcess | undefined
   #wasReady = false
+  #removed: StoreRemoved | undefined
 
   constructor(deps: { readonly clock: Clock; readonly logger: Logger }, options: SupervisedStoreOptions) {
     this.#deps = deps
     this.#options = options
     this.name = options.name
-    let onReady: (ready: StoreReady) => void
-    const ready = new Promise<StoreReady>((resolve) => {
+    let onReady: (ready: StoreReady | StoreRemoved) => void
+    const ready = new Promise<StoreReady | StoreRemoved>((resolve) => {
       onReady = resolve
     })
     this.#finished = this.#supervise(onReady!)
@@ -87,7 +98,7 @@ export class SupervisedStore {
     return child && error
   }
 
-  async #supervise(onReady: (ready: StoreReady) => void): Promise<Error | undefined> {
+  async #supervise(onReady: (ready: StoreReady | StoreRemoved) => void): Promise<Error | undefined> {
     const { clock, logger } = this.#deps
     const { name, isRestartable } = this.#options
     const { signal } = this.#stopping
@@ -97,6 +108,12 @@ export class SupervisedStore {
       // SIGTERM ends a process that has not installed its handlers yet, and so has opened nothing.
       if (signal.aborted)
         return ['0', 'SIGTERM'].includes(status) ? undefined : new StoreProcessError(name, status, 'during shutdown')
+      if (this.#removed !== undefined) {
+        if (this.#wasReady)
+          logger.warn('PD has removed a store; the next start replaces it with an empty one', { store: name })
+        onReady(this.#removed)
+        return undefined
+      }
       if (!this.#wasReady) return new StoreProcessError(name, status, 'before it was ready')
       if (!isRestartable) return new StoreProcessError(name, status, 'and its in-memory data is lost')
       if (clock.now() - startedAt >= stableAfterMs) backoffMs = minBackoffMs
@@ -121,15 +138,24 @@ export class SupervisedStore {
     process.setMaxListeners(process.getMaxListeners() + 1).once('exit', kill)
     // A failure to start the process or to write to it is reported through its exit.
     child.stdin?.on('error', () => {}).end(config)
-    child.on('message', (message: { readonly storeReady?: StoreReady } | null) => {
-      if (message?.storeReady === undefined) return
-      this.#wasReady = true
-      this.#deps.logger.info('store process started', { store: name, pid: child.pid, addr: message.storeReady.address })
-      onReady(message.storeReady)
-    })
+    child.on(
+      'message',
+      (message: { readonly storeReady?: StoreReady; readonly storeRemoved?: StoreRemoved } | null) => {
+        this.#removed ??= message?.storeRemoved
+        if (message?.storeReady === undefined) return
+        this.#wasReady = true
+        this.#deps.logger.info('store process started', {
+          store: name,
+          pid: child.pid,
+          addr: message.storeReady.address,
+        })
+        onReady(message.storeReady)
+      },
+    )
     return new Promise<string>((resolve) => {
       child.on('error', (error) => child.pid === undefined && resolve(error.message))
-      child.once('exit', (code, signal) => resolve(`${code ?? signal}`))
+      // Unlike `exit`, this event follows the last message.
+      child.once('close', (code, signal) => resolve(`${code ?? signal}`))
     }).finally(() => {
       this.#child = undefined
       process.off('exit', kill).setMaxListeners(process.getMaxListeners() - 1)
