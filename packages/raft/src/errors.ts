@@ -29,3 +29,14 @@ export class RaftPeerNotFoundError extends StrataError {
     super('raft: cannot step as peer not found')
   }
 }
+
+/**
+ * The leader's heartbeat shows that this node has acknowledged entries that its log no longer has. The node must stop:
+ * it may have forgotten its vote too.
+ */
+export class RaftLogRegressedError extends StrataError {
+  readonly code = 'RAFT_LOG_REGRESSED'
+  constructor(acknowledged: number, lastIndex: number) {
+    super(`entry ${acknowledged} was acknowledged earlier, but the Raft log now ends at ${lastIndex}`)
+  }
+}

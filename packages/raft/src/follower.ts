@@ -1,7 +1,7 @@
 import { switchToConfig } from './apply-conf-change.ts'
 import { formatConfState, formatId } from './describe.ts'
 import { startElection } from './election.ts'
-import { RaftProposalDroppedError } from './errors.ts'
+import { RaftLogRegressedError, RaftProposalDroppedError } from './errors.ts'
 import { type Message, type MessageType, newMessage, type Snapshot } from './message.ts'
 import { formatSnapshot, type RaftCore } from './raft-core.ts'
 
@@ -41,10 +41,12 @@ export function stepFollower(core: RaftCore, message: Message): void {
   }
 }
 
-/** Handles an append, heartbeat or snapshot from the leader of the current term. */
+/** Handles an append, heartbeat or snapshot from the leader of the current term. @throws RaftLogRegressedError */
 export function handleLeaderMessage(core: RaftCore, message: Message): void {
   if (message.type === 'append') appendEntries(core, message)
   else if (message.type === 'heartbeat') {
+    // A heartbeat's commit index is at most what this node has acknowledged.
+    if (message.commit > core.log.lastIndex) throw new RaftLogRegressedError(message.commit, core.log.lastIndex)
     core.log.commitTo(message.commit)
     respond(core, 'heartbeat-response', message.from, { context: message.context })
   } else restoreSnapshot(core, message)

@@ -29,7 +29,12 @@ export {
 } from './describe.ts'
 export type { Entry, EntryType, Proposal } from './entry.ts'
 export { entriesBytes, entryBytes, limitEntries } from './entry-bytes.ts'
-export { RaftLocalMessageError, RaftPeerNotFoundError, RaftProposalDroppedError } from './errors.ts'
+export {
+  RaftLocalMessageError,
+  RaftLogRegressedError,
+  RaftPeerNotFoundError,
+  RaftProposalDroppedError,
+} from './errors.ts'
 export { Lease } from './lease.ts'
 export { MemoryRaftStorage } from './log/memory-storage.ts'
 export { noopRaftLogger, type RaftLogger, type RaftLogLevel } from './logger.ts'

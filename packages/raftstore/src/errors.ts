@@ -176,6 +176,20 @@ export class RecoveryPlanError extends StrataError {
   }
 }
 
+/** The data directory of this store, or that of PD, has gone back in time while the rest of the cluster has not. */
+export class OutdatedDirectoryError extends StrataError {
+  readonly code = 'RAFTSTORE_OUTDATED_DIRECTORY'
+  constructor(owner: 'this store' | 'PD', evidence: string) {
+    const advice =
+      owner === 'PD'
+        ? 'Put the current directory back, or rebuild PD: see "PD is lost" in docs/guides/recovery.md'
+        : 'Do not restart it, because it could undo committed writes. Remove the store from PD and start it with an empty directory: see "Replace a machine" in docs/guides/three-machines.md'
+    super(
+      `${owner} was started from an old copy of its data directory, or has lost synced writes (${evidence}). ${advice}`,
+    )
+  }
+}
+
 /** PD has removed this store for good. Any replicas that it still has are stale, or their data may have diverged. */
 export class StoreRemovedError extends StrataError {
   readonly code = 'RAFTSTORE_STORE_REMOVED'

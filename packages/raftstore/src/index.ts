@@ -22,6 +22,7 @@ export {
   ClusterIdMismatchError,
   InconsistentReplicaError,
   InvalidWriteError,
+  OutdatedDirectoryError,
   RaftLogLostError,
   RaftLogMismatchError,
   RecoveryPlanError,

@@ -14,7 +14,7 @@ import {
   type StoreMeta,
   storeLabelCheck,
 } from '@stratakv/core'
-import { ClusterIdMismatchError, StoreNotEmptyError, StoreRemovedError } from './errors.ts'
+import { ClusterIdMismatchError, OutdatedDirectoryError, StoreNotEmptyError, StoreRemovedError } from './errors.ts'
 import { applyStateKey, prepareBootstrapKey, regionStateKey, storeIdentKey } from './keys.ts'
 import { loadRegionRecords } from './region-records.ts'
 import {
@@ -60,7 +60,8 @@ const regionsCheck = is.arrayOf(regionCheck)
  * is given, a change of API version is also checked against the unapplied writes in the Raft log (see
  * `checkApiVersionSwitch`). `beforeRegister` runs after step 1, while PD still has the store's previous metadata.
  *
- * @throws ClusterIdMismatchError, StoreNotEmptyError, StoreRemovedError, ApiVersionSwitchError, StateRecordError
+ * @throws ClusterIdMismatchError, StoreNotEmptyError, StoreRemovedError, OutdatedDirectoryError,
+ * ApiVersionSwitchError, StateRecordError
  */
 export async function joinCluster(
   engine: KvEngine,
@@ -95,7 +96,7 @@ async function loadOrCreateIdent(
   if (record !== undefined) {
     const identity = decodeStoreIdent(storeIdentKey, record)
     if (identity.clusterId !== clusterId) throw new ClusterIdMismatchError(identity.clusterId, clusterId)
-    await checkNotRemoved(engine, placementDriver, identity.storeId)
+    await checkMayRejoin(engine, placementDriver, identity.storeId)
     const storedApiVersion = decodeStoreApiVersion(storeIdentKey, record)
     await checkApiVersionSwitch(engine, storedApiVersion, apiVersion, logEngine)
     if (storedApiVersion !== apiVersion) await writeIdent(engine, identity, apiVersion)
@@ -108,10 +109,22 @@ async function loadOrCreateIdent(
   return identity
 }
 
-async function checkNotRemoved(engine: KvEngine, placementDriver: PlacementDriver, storeId: StoreId): Promise<void> {
-  if (!(await placementDriver.isBootstrapped()) || (await placementDriver.store(storeId))?.state !== 'tombstone') return
-  const replicas = (await loadRegionRecords(engine)).filter(({ state }) => state !== 'tombstone')
-  throw new StoreRemovedError(storeId, replicas.length)
+async function checkMayRejoin(engine: KvEngine, placementDriver: PlacementDriver, storeId: StoreId): Promise<void> {
+  if (!(await placementDriver.isBootstrapped())) return
+  const records = await loadRegionRecords(engine)
+  if ((await placementDriver.store(storeId))?.state === 'tombstone')
+    throw new StoreRemovedError(storeId, records.filter(({ state }) => state !== 'tombstone').length)
+  // A PD that has gone back in time would give the ids of existing regions and peers to new ones.
+  const highestId = records.reduce(
+    (id, { region }) => Math.max(id, region.id, ...region.peers.map((peer) => peer.id)),
+    storeId,
+  )
+  const nextId = await placementDriver.allocateIds(1)
+  if (nextId <= highestId)
+    throw new OutdatedDirectoryError(
+      'PD',
+      `it has issued the id ${nextId}, but store ${storeId} already uses ${highestId}`,
+    )
 }
 
 /**

@@ -127,7 +127,7 @@ async function waitForFatalError(node: StorageNode): Promise<string> {
   const isDiskFull = error instanceof NoSpaceError || error.cause instanceof NoSpaceError
   if (isDiskFull) return new Promise(() => {})
   process.exitCode = 1
-  return `disk failure (${error.message})`
+  return `fatal error (${error.message})`
 }
 
 /** Creates the logger from the `log.*` configuration keys. @throws LogFileError */

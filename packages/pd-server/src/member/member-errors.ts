@@ -32,13 +32,18 @@ export class GroupDirectoryError extends StrataError {
   }
 }
 
-/** A member's Raft log and metadata file are inconsistent, or one of them is incomplete. */
+/** A member's Raft log and metadata file are inconsistent, or one of them is incomplete or outdated. */
 export class MemberLogError extends StrataError {
   readonly code = 'PD_MEMBER_LOG'
-  constructor(detail: string) {
+  constructor(detail: string, kind: 'inconsistent' | 'outdated' = 'inconsistent') {
+    const problem =
+      kind === 'outdated'
+        ? 'this PD member was started from an old copy of its data directory, or has lost synced writes'
+        : 'the Raft log of this PD member does not match its metadata'
     super(
-      `the Raft log of this PD member does not match its metadata: ${detail}. The member cannot start, because it may have lost ` +
-        'its vote or acknowledged entries. If the other members are healthy, remove this one and start it with an empty data directory',
+      `${problem}: ${detail}. The member cannot run, because it may have lost its vote or acknowledged entries. If the other ` +
+        'members are healthy, start it with an empty pd/ directory. If the stores of its machine are old copies too, see ' +
+        '"Replace a machine" in docs/guides/three-machines.md',
     )
   }
 }

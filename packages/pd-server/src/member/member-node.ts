@@ -5,6 +5,7 @@ import {
   type Entry,
   type Message,
   type NumberedReady,
+  RaftLogRegressedError,
   RaftMembershipError,
   RaftPeerNotFoundError,
   RaftProposalDroppedError,
@@ -21,7 +22,7 @@ import { encodeDecimal, metadataKeys } from '../persisted-values.ts'
 import { encodeApplyState, groupKeys, type MemberApplyState } from './group-records.ts'
 import { InflightWrites } from './inflight-writes.ts'
 import { LeaderLease } from './leader-lease.ts'
-import { PdNotLeaderError } from './member-errors.ts'
+import { MemberLogError, PdNotLeaderError } from './member-errors.ts'
 import type { MemberId } from './member-info.ts'
 import type { MemberRaftLog } from './member-raft-log.ts'
 import { Proposals } from './proposals.ts'
@@ -111,7 +112,7 @@ export class MemberNode {
     this.#applyState = applyState
     this.#confState = applyState.confState
     this.#lease = new LeaderLease(clock, leaseMs)
-    this.#writes = new InflightWrites(clock, (error) => this.#onWriteFailed(error))
+    this.#writes = new InflightWrites(clock, (error) => this.#fail(error))
     const isSoleVoter = applyState.confState.voters.length === 1 && applyState.confState.voters[0] === id
     this.#voteGuard = new RestartVoteGuard(startup === 'restored' && !isSoleVoter ? electionTicks : 0)
     this.#node = new AsyncReadyNode(
@@ -203,8 +204,9 @@ export class MemberNode {
     try {
       this.#node.step(message)
     } catch (error) {
+      if (error instanceof RaftLogRegressedError) this.#fail(new MemberLogError(error.message, 'outdated'))
       // The sender is unknown because the two members have not yet applied the same membership changes.
-      if (!(error instanceof RaftPeerNotFoundError)) throw error
+      else if (!(error instanceof RaftPeerNotFoundError)) throw error
     }
     const pendingSnapshot = this.#node.pendingSnapshot
     if (
@@ -437,8 +439,8 @@ export class MemberNode {
     this.#schedulePoll()
   }
 
-  /** Stops Raft after a failed write. Otherwise the member could acknowledge data that it has not persisted. */
-  #onWriteFailed(error: Error): void {
+  /** Stops Raft after a failed or lost write. Otherwise the member could vouch for data that it does not have. */
+  #fail(error: Error): void {
     if (this.#isStopped) return
     this.#stopWithError(error)
     this.#deps.onFailed(error)

@@ -20,6 +20,7 @@ import {
   type AsyncReadyNode,
   type HardState,
   type Message,
+  RaftLogRegressedError,
   RaftPeerNotFoundError,
   RaftProposalDroppedError,
   type RaftRole,
@@ -28,6 +29,7 @@ import {
 import type { AppliedEntry, ApplyDelegate } from '../apply/apply-entry.ts'
 import { confStateOfRegion, PeerChangeError } from '../apply/change-peers.ts'
 import type { RegionCommand } from '../command/region-command.ts'
+import { OutdatedDirectoryError } from '../errors.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { ApplyState, LogPosition, MergeState, RegionState } from '../region-state.ts'
 import { isSoleVoter } from '../region-voters.ts'
@@ -275,6 +277,8 @@ export class Replica {
     } catch (error) {
       // Ignore a response from an unknown peer. The sender and this replica have applied different conf changes.
       if (error instanceof RaftPeerNotFoundError) return
+      if (error instanceof RaftLogRegressedError)
+        throw new OutdatedDirectoryError('this store', `region ${this.regionId}: ${error.message}`)
       // Raft dropped a command that a follower forwarded. The follower's store retries.
       if (!(error instanceof RaftProposalDroppedError)) throw error
     }

@@ -22,6 +22,7 @@ import {
   DiskSpaceGuard,
   decodeStoreIdent,
   joinCluster,
+  OutdatedDirectoryError,
   openWriteBackEngine,
   PdWorker,
   RaftKv,
@@ -331,7 +332,8 @@ async function openReplication(
   const failed = raftStore.failed.then((error) => {
     const cause =
       error instanceof RegionObserverError ? 'a region observer that threw' : 'usually a failed, corrupt or full disk'
-    const advice = error instanceof StoreRemovedError ? '' : `: fix the cause, ${cause}, and restart it`
+    const hasOwnAdvice = error instanceof StoreRemovedError || error instanceof OutdatedDirectoryError
+    const advice = hasOwnAdvice ? '' : `: fix the cause, ${cause}, and restart it`
     logger.error(`the store has stopped${advice}`, { error: String(error) })
     return error
   })
