@@ -2,18 +2,19 @@
 export TURBO_TELEMETRY_DISABLED=1
 results=()
 failed=0
+skipped=0
 
-# step NAME COMMAND...: runs a command and records its result. Later steps run even if it fails.
+# step NAME COMMAND...: runs a command and records its result. Later steps run even if it fails. Exit code 77 means skipped.
 step() {
   local name=$1 started=$SECONDS result=ok
   shift
   printf '\n== %s\n' "$name"
-  "$@" || { result=FAILED failed=$((failed + 1)); }
+  "$@" || if [ $? -eq 77 ]; then result=SKIPPED skipped=$((skipped + 1)); else result=FAILED failed=$((failed + 1)); fi
   results+=("$name: $result, $((SECONDS - started)) s")
 }
 
 summary() {
-  printf '%s\n' '' "${results[@]}" "ci: $((${#results[@]} - failed)) passed, $failed failed, $SECONDS s"
+  printf '%s\n' '' "${results[@]}" "ci: $((${#results[@]} - failed - skipped)) passed, $failed failed, $SECONDS s"
   [ "$failed" -eq 0 ]
 }
 

@@ -12,6 +12,8 @@ check_tests() { node scripts/test.mjs --all; }
 check_raft-scenarios() { node conformance/dist/raft-scenarios/main.js; }
 check_sim() { node sim/dist/main.js --kept; }
 check_chaos() { ! command -v go >/dev/null || npm run --silent chaos -- --seconds 60; }
+# Exit code 77 means that the privileges or tools are missing. The program says which.
+check_power() { node conformance/dist/power-failure/main.js --rounds "${POWER_FAILURES:-6}"; }
 check_clients() { node conformance/dist/main.js --fast; }
 check_docs() { DOCS_BASE=/stratakv/ npm run --silent docs && npm run --silent docs:check; }
 
@@ -49,7 +51,7 @@ check_benchmarks() {
 tree_state() { git status --porcelain && git diff HEAD; }
 check_generated() { npm run --silent generate && diff <(echo "$tree_before") <(echo "$(tree_state)"); }
 
-steps=(lint unused tests packages api workflows native release raft-scenarios sim chaos clients docs browser benchmarks generated)
+steps=(lint unused tests packages api workflows native release raft-scenarios sim chaos power clients docs browser benchmarks generated)
 [ $# -gt 0 ] || set -- "${steps[@]}"
 for name in "$@"; do
   declare -F "check_$name" >/dev/null || { echo "unknown step $name; the steps are: ${steps[*]}" >&2; exit 2; }
