@@ -56,6 +56,9 @@ class LongestFirst extends BaseSequencer {
   }
 }
 
+/** How the run ended: `passed`, `failed` or `interrupted`. */
+let endReason
+
 /** Runs the tests that match `filters` and have none of `excludedTags`. */
 function runTests(filters, excludedTags) {
   const moduleTag = new RegExp(`@module-tag (${excludedTags.join('|')})\\b`)
@@ -74,6 +77,11 @@ function runTests(filters, excludedTags) {
     onTestModuleEnd(module) {
       prune(module.task)
       super.onTestModuleEnd(module)
+    }
+
+    onTestRunEnd(modules, errors, reason) {
+      endReason = reason
+      super.onTestRunEnd(modules, errors, reason)
     }
   }
   return startVitest('test', filters, {
@@ -103,8 +111,14 @@ if (process.argv.includes('--all')) {
     `testing ${changed.length === 0 ? 'no package: none has changed' : changed.map(([directory]) => directory).join(', ')}`,
   )
   const vitest = await runTests(filters, ['long', 'tools', 'native'])
-  const failed = vitest.state.getTestModules().filter((module) => !module.ok())
-  for (const [directory, hash] of changed) {
+  const modules = vitest.state.getTestModules()
+  const failed = modules.filter((module) => !['passed', 'skipped'].includes(module.state()))
+  // An unhandled error, a crashed worker or an interruption cannot be attributed to a package, so none counts as passed.
+  const isAttributable =
+    endReason !== 'interrupted' &&
+    vitest.state.getUnhandledErrors().length === 0 &&
+    (failed.length > 0 || !process.exitCode)
+  for (const [directory, hash] of isAttributable ? changed : []) {
     if (!failed.some(({ moduleId }) => moduleId.startsWith(testsOf(directory))))
       passed[directory] = [hash, ...(passed[directory] ?? [])].slice(0, maxHashCount)
   }
