@@ -1,4 +1,5 @@
 import { createCipheriv } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -52,7 +53,7 @@ async function withServer(measure: (server: SingleProcessServer, directory: stri
 }
 
 function backupArguments({ address }: SingleProcessServer, directory: string, ...flags: string[]): string[] {
-  return [commandPath, 'backup', directory, '--pd', address, '--keyspace', 'DEFAULT', ...flags]
+  return [commandPath, 'backup', directory, '--pd', address, ...flags]
 }
 
 /** Runs unthrottled single-row writes, in alternating rounds with and without a follower that has its default settings. */
@@ -67,15 +68,16 @@ async function measureFollower(
     (await runWriter(server, { ...trial, durationMs }, { rowsPerWrite: 1, rate: 0, kind })).writesPerSecond
   const lagsMs: number[] = []
   const writeWithFollower = async (directory: string) => {
-    const since = new Date(clock.unixMs()).toISOString()
     await mkdir(directory)
     const follower = await startServer({
       command: process.execPath,
-      args: backupArguments(server, directory, '--follow', '--since', since, ...(kind === 'raw' ? ['--raw'] : [])),
+      args: backupArguments(server, directory, '--follow', `--${kind}`),
       cwd: directory,
       readyText: 'capturing changes',
     })
     try {
+      // A full backup of raw keys captures changes too, before the follower does.
+      while (!existsSync(join(directory, 'backup.json'))) await sleep(clock, 100)
       // A follower runs for days, so the time in which its code is being compiled is not measured.
       await write(trial.durationMs / 2)
       let endedAtMs = Number.POSITIVE_INFINITY
@@ -155,7 +157,7 @@ async function measureIncremental(
     const seconds = (clock.now() - startedAt) / 1000
     const files = await Promise.all((await readdir(path, { recursive: true })).map((name) => stat(join(path, name))))
     const sizeBytes = files.reduce((sum, file) => sum + (file.isFile() ? file.size : 0), 0)
-    return { impl, seconds, sizeBytes, rowCount: summary.count + (summary.changeCount ?? 0) }
+    return { impl, seconds, sizeBytes, rowCount: summary.count + summary.changeCount }
   }
   const rowCount = dataBytes / rowBytes
   await writeRows(Array.from({ length: rowCount }, (_, row) => row))

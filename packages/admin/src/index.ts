@@ -7,7 +7,6 @@
  */
 export {
   type BackupOptions,
-  type BackupSummary,
   backUpCluster,
   describeBackup,
   type RestoreOptions,
@@ -16,7 +15,8 @@ export {
   verifyBackup,
 } from './backup/backup-api.ts'
 export type { BackupPhase, BackupProgress } from './backup/backup-progress.ts'
-export type { ClusterAccess, KeyspaceOptions, RemoteCluster } from './backup/cluster-connection.ts'
+export type { BackupSummary } from './backup/backup-summary.ts'
+export type { ClusterAccess, RemoteCluster } from './backup/cluster-connection.ts'
 export {
   BackupChainError,
   BackupCorruptedError,
@@ -27,18 +27,18 @@ export {
   ChangesNotCapturedError,
   type ChangesNotCapturedReason,
   FutureTimestampError,
+  HistoryForkedError,
   RangeDeletedError,
-  RestoreApiVersionError,
   RestoreMismatchError,
+  RestoreTargetError,
   RestoreTimeError,
   S3RequestError,
   ScanOrderError,
   SnapshotBelowSafePointError,
   TargetNotEmptyError,
-  TtlDetectionError,
 } from './backup/errors.ts'
-export type { BackupApiVersion, BackupMode, DataFileEntry, Manifest } from './backup/manifest.ts'
-export type { PairChecksum } from './backup/pair-checksum.ts'
+export type { KeyCounts, RestorePlan } from './backup/restore-backup.ts'
+export type { BackupMode, KeySelection } from './backup/scope.ts'
 export { fileBytesLimits } from './backup/take-backup.ts'
 export { inspectCluster } from './doctor/cluster-check.ts'
 export type { DirectoryInfo, DoctorProgress, DoctorReport } from './doctor/directory-inspection.ts'

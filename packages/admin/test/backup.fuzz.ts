@@ -24,15 +24,16 @@ const corrupted = (reason: string) => new BackupCorruptedError('data-000001.skb'
 
 const manifestText = JSON.stringify({
   product: 'stratakv-backup',
-  format: 1,
+  format: 4,
   id: '00',
-  mode: 'txn',
+  apiVersion: 'V2',
   clusterId: '7301584293846253569',
   ts: '462345678901234567',
-  start: '61',
-  end: '',
+  consistent: true,
+  markTs: '462345678901234568',
+  scope: { owner: 1, mode: 'txn', start: '61', end: '' },
+  keyspaces: [{ id: 1, name: 'shop', state: 'enabled', createdAt: 1, config: { a: 'b' }, seenTs: '1' }],
   createdBy: '0.1.0',
-  startedAtMs: 1_790_000_000_000,
   files: [
     {
       name: 'data-000001.skb',
@@ -60,9 +61,9 @@ export const backupManifestTarget: FuzzTarget<Manifest> = {
     if (typeof fields !== 'object' || fields === null) throw new BackupCorruptedError('backup.json', 0, 'not an object')
     return decodeManifest('backup.json', fields)
   },
-  check({ files, range }) {
+  check({ files, keyspaces }) {
     for (const [index, { name }] of files.entries()) assert(name.endsWith(`${index + 1}.skb`), name)
-    assert(range.start.length >= 0, 'a range has a start')
+    for (const { name } of keyspaces) assert(!name.includes('/'), 'a keyspace name is safe in a URL')
   },
 }
 

@@ -64,8 +64,11 @@ export interface ClientOptions {
   /**
    * Uses API V2 and restricts the client to this keyspace (see `findKeyspace`). If omitted, the client uses API V1,
    * which is required for V1 and V1TTL clusters, and for TiDB's keys in any cluster.
+   *
+   * `'*'` is for tools such as backups. It uses API V2 for all keyspaces: every key and range bound must then include its
+   * mode and keyspace prefix, and `changes` needs a `kind`.
    */
-  readonly keyspace?: ClientKeyspace | undefined
+  readonly keyspace?: ClientKeyspace | '*' | undefined
   readonly raw?: Partial<RawClientOptions>
   readonly txn?: Partial<TxnClientOptions>
   readonly regionCache?: Partial<RegionCacheOptions>
@@ -85,7 +88,7 @@ const validDeps = is.having<ClientDeps>({
 
 export const clientOptionsShape: Shape<ClientOptions> = {
   // The keyspace ID occupies three bytes of each key.
-  keyspace: is.having<ClientKeyspace>({ id: is.integer(0, 2 ** 24 - 1), name: is.string }),
+  keyspace: is.anyOf(is.having<ClientKeyspace>({ id: is.integer(0, 2 ** 24 - 1), name: is.string }), is.oneOf('*')),
   raw: validRawClientOptions,
   txn: validTxnClientOptions,
   regionCache: is.options<RegionCacheOptions>({
@@ -191,15 +194,16 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...e
     { name: 'tikv_client_rawkv_cmd_seconds', help: 'End-to-end latency of raw API calls.' },
   )
   const { keyspace } = options
+  const keyspaceId = keyspace === '*' ? keyspace : keyspace?.id
   const dispatcherFor = (mode: 'raw' | 'txn') =>
-    keyspace === undefined ? dispatcher : new KeyspaceDispatcher(dispatcher, new KeyspaceCodec(mode, keyspace.id))
+    keyspaceId === undefined ? dispatcher : new KeyspaceDispatcher(dispatcher, new KeyspaceCodec(mode, keyspaceId))
   const sharesMessages = !rpc.supports.prefersBatching
   const txn = new TxnClient({ ...deps, regions: dispatcherFor('txn'), scopes, sharesMessages }, options.txn)
   const changes = new ChangesClient({
     ...deps,
     scopes,
     sharesMessages,
-    keyspaceId: keyspace?.id,
+    keyspaceId,
     resolveLocks: (maxStartTs, range, signal) => txn.resolveLocksBefore(maxStartTs, range, { signal }),
     timestamp: (callOptions) => txn.timestamp(callOptions),
   })
@@ -263,6 +267,7 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...e
 
 function contextDefaults({ requestSource = '', keyspace }: ClientOptions): ContextDefaults {
   if (keyspace === undefined) return { requestSource }
+  if (keyspace === '*') return { requestSource, apiVersion: APIVersion.V2 }
   return {
     requestSource,
     apiVersion: APIVersion.V2,

@@ -42,6 +42,7 @@ export {
   originKey,
   prepareBootstrapKey,
   regionStateKey,
+  storeGenerationKey,
   storeIdentKey,
 } from './keys.ts'
 export { findLostLogs, type LostLog, type OfflineStore, resetLostLog } from './lost-log.ts'

@@ -136,3 +136,9 @@ export {
   type StorageDeps,
   type StorageOptions,
 } from './storage.ts'
+export {
+  advanceGenerationMethod,
+  readRollbacks,
+  StoreGeneration,
+  type StoreGenerationDeps,
+} from './store-generation.ts'

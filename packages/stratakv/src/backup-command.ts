@@ -4,7 +4,6 @@ import {
   backUpCluster,
   describeBackup,
   fileBytesLimits,
-  type KeyspaceOptions,
   verifyBackup,
 } from '@stratakv/admin'
 import { physicalMs, systemClock } from '@stratakv/core'
@@ -14,22 +13,18 @@ import {
   formatProgress,
   formatTimestamp,
   parseEndpoints,
-  parseRangeFlags,
   parseSecondsFlag,
-  parseSinceFlag,
   parseSizeFlag,
   parseTimestampFlag,
   runInterruptibly,
 } from './backup-flags.ts'
+import { type SelectionFlags, toKeySelection, withSelectionFlags } from './key-selection-flags.ts'
 import { ProgressLine } from './progress-line.ts'
 import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 
-interface BackupFlags extends SecurityFlags, KeyspaceOptions {
+interface BackupFlags extends SecurityFlags, SelectionFlags {
   readonly pd: string
   readonly at?: string
-  readonly raw?: boolean
-  readonly start?: string
-  readonly end?: string
   readonly fileSize?: string
   readonly compress: boolean
   readonly gcTtl?: string
@@ -55,30 +50,25 @@ export function createProgressPrinter(): (progress: BackupProgress) => void {
 
 /** Defines `stratakv backup <dir>` and its subcommands `verify` and `status`. */
 export function backupCommand(): Command {
-  return new Command('backup')
+  const command = new Command('backup')
     .description(
-      'Back up a running StrataKV or TiKV cluster at a consistent timestamp, or resume an interrupted backup.',
+      'Back up all keys and keyspaces of a running StrataKV or TiKV cluster at one timestamp, or resume an interrupted backup.',
     )
     .argument('<dir>', 'a directory or s3://BUCKET/PREFIX that is empty, or contains the backup to resume')
     .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
     .option('--ca-path <file>', 'CA certificate file for TLS')
     .option('--cert-path <file>', 'client certificate file for mutual TLS')
     .option('--key-path <file>', 'private key file of the client certificate')
+  return withSelectionFlags(command)
     .option(
       '--at <timestamp>',
-      'snapshot to back up: a TSO timestamp or a time such as 2026-11-25T22:28:14Z (default: now)',
+      'snapshot of transactional keys: a TSO timestamp or a time such as 2026-11-25T22:28:14Z (default: now)',
     )
-    .option('--since <dir|timestamp>', 'back up only the changes after an earlier backup, or after a timestamp or time')
+    .option('--since <dir>', 'back up only the changes after an earlier backup')
     .option('--follow', 'keep backing up changes until interrupted; takes a full backup first if there is none')
     .option('--flush-interval <duration>', 'time between two writes of captured changes, from 1s to 1m (default: 4s)')
     .option('--retain <duration>', 'keep later changes from GC for this long, so that --since can continue this backup')
-    .option('--raw', 'back up raw keys (a point-in-time snapshot only in API V2)')
     .option('--no-consistent', 'take a full backup without the change feed and despite range deletions: not a snapshot')
-    .option('--keyspace <name>', 'keyspace to back up (API V2 only)')
-    .option('--ttl', 'the cluster has TTL enabled (default: detected from the stores)')
-    .option('--no-ttl', 'do not back up TTLs: faster, but restored values never expire')
-    .option('--start <hex>', 'start key, inclusive (default: unbounded)')
-    .option('--end <hex>', 'end key, exclusive (default: unbounded)')
     .option(
       '--file-size <size>',
       'target size of each data file; an interruption loses at most one file (default: 128MiB)',
@@ -90,6 +80,7 @@ export function backupCommand(): Command {
     )
     .option('--json', 'print the result as one JSON object')
     .action(runBackup)
+    .hook('preSubcommand', rejectBackupFlags)
     .addCommand(
       new Command('verify')
         .description('Verify the integrity of a backup, and of those that it continues. Does not need a cluster.')
@@ -106,15 +97,23 @@ export function backupCommand(): Command {
     )
 }
 
+/** Commander assigns the flags of `backup` to it even if they follow a subcommand, which would then ignore them. */
+function rejectBackupFlags(backup: Command, subcommand: Command): void {
+  const isGiven = (name: string) => name !== 'json' && backup.getOptionValueSource(name) === 'cli'
+  const option = backup.options.find((each) => isGiven(each.attributeName()))
+  if (option !== undefined) backup.error(`error: ${option.long} does not apply to backup ${subcommand.name()}`)
+}
+
 function runBackup(directory: string, flags: BackupFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
-    const { at, fileSize, gcTtl, keyspace, ttl, compress, since, follow, flushInterval, retain, start, end } = flags
+    const { at, fileSize, gcTtl, compress, since, follow, flushInterval, retain } = flags
     const cluster = { endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) }
     const summary = await backUpCluster(cluster, directory, {
-      ...{ keyspace, ttl, compress, follow, signal },
-      mode: flags.raw ? 'raw' : undefined,
-      range: start === undefined && end === undefined ? undefined : parseRangeFlags(start, end),
-      since: since === undefined ? undefined : parseSinceFlag(since),
+      ...toKeySelection(flags),
+      compress,
+      since,
+      follow,
+      signal,
       consistent: flags.consistent ? undefined : false,
       flushIntervalMs:
         flushInterval === undefined ? undefined : 1000 * parseSecondsFlag('--flush-interval', flushInterval),
@@ -141,39 +140,34 @@ function runStatus(directory: string, _flags: object, command: Command): Promise
   return runInterruptibly(async () => {
     const summary = await describeBackup(directory)
     const { json } = command.optsWithGlobals<{ json?: boolean }>()
-    const lagSeconds =
-      (systemClock().unixMs() - (summary.ts === 0n ? summary.startedAtMs : physicalMs(summary.ts))) / 1000
-    if (json) process.stdout.write(`${JSON.stringify({ ...toJson(directory, summary), lagSeconds })}\n`)
-    else
-      process.stdout.write(
-        `${formatBackupSummary('backup', directory, summary, false)}lag: ${lagSeconds.toFixed(1)} s\n`,
-      )
+    const lagSeconds = (systemClock().unixMs() - physicalMs(summary.ts)) / 1000
+    process.stdout.write(
+      json
+        ? formatJson({ directory, ...summary, lagSeconds })
+        : `${formatBackupSummary('backup', directory, summary, false)}lag: ${lagSeconds.toFixed(1)} s\n`,
+    )
   })
 }
 
-function toJson(directory: string, summary: BackupSummary): object {
-  const { mode, apiVersion, keyspace, ts, clusterId, files, createdBy, count, bytes, crc64Xor, changeCount } = summary
-  return {
-    ...{ directory, id: summary.id, mode, apiVersion, keyspace, ts: `${ts}`, clusterId: `${clusterId}`, createdBy },
-    ...{ files: files.length, count, bytes, crc64Xor: `${crc64Xor}` },
-    ...{ since: summary.since?.toString(), earliestTs: summary.earliestTs?.toString(), changeCount },
-  }
+/** Formats one line of JSON. Timestamps and cluster IDs become strings, because they exceed 2^53. */
+export function formatJson(fields: object): string {
+  return `${JSON.stringify(fields, (_, value) => (typeof value === 'bigint' ? `${value}` : value))}\n`
 }
 
-/** Formats a backup summary as one human-readable line or as one JSON object. */
+/** Formats a backup summary for people, or as one JSON object. */
 export function formatBackupSummary(
   action: string,
   directory: string,
   summary: BackupSummary,
   json: boolean | undefined,
 ): string {
-  const { mode, apiVersion, keyspace, ts, clusterId, count, bytes, crc64Xor, earliestTs, changeCount } = summary
-  if (json) return `${JSON.stringify(toJson(directory, summary))}\n`
-  const keyspaceSuffix = apiVersion === 'v2' ? `, keyspace ${keyspace}` : ''
-  const source = `cluster ${clusterId}${keyspaceSuffix}${mode === 'raw' ? ', raw' : ''}${ts === 0n ? '' : ` as of ${ts}`}`
-  const contents =
-    count === 0 && changeCount !== undefined ? [] : [`${count} pairs, ${bytes} bytes, checksum ${crc64Xor}`]
-  if (earliestTs !== undefined)
-    contents.push(`${changeCount} changes, covering ${formatTimestamp(earliestTs)} to ${formatTimestamp(ts)}`)
-  return `${action}: ${directory}, ${source}, ${contents.join(', ')}\n`
+  if (json) return formatJson({ directory, ...summary })
+  const { ts, earliestTs, clusterId, count, bytes, changeCount, keyspaces, omissions, isSnapshot } = summary
+  const time = earliestTs === ts || action === 'restored' ? 'as of' : `covering ${formatTimestamp(earliestTs)} to`
+  const contents = `${count} pairs, ${bytes} bytes${changeCount === 0 ? '' : `, and ${changeCount} changes`}`
+  const lines = [`${action}: ${directory}, cluster ${clusterId}, ${time} ${formatTimestamp(ts)}: ${contents}`]
+  if (keyspaces.length > 0) lines.push(`keyspaces: ${keyspaces.join(', ')}`)
+  if (omissions.length > 0) lines.push(`left out: ${omissions.join(', and ')}`)
+  if (!isSnapshot) lines.push('not a snapshot: some keys have the values that they had when they were read')
+  return `${lines.join('\n')}\n`
 }

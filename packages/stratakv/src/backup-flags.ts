@@ -1,5 +1,5 @@
 import type { BackupProgress } from '@stratakv/admin'
-import { composeTimestamp, fromHex, type KeyRange, physicalMs, StrataError, type Timestamp } from '@stratakv/core'
+import { composeTimestamp, physicalMs, StrataError, type Timestamp } from '@stratakv/core'
 import { parseDuration, parseSize } from '@stratakv/server'
 import { FlagValueError } from './flag-value.ts'
 
@@ -16,35 +16,15 @@ export function parseEndpoints(text: string): string[] {
   return endpoints
 }
 
-/** Parses the hexadecimal --start and --end keys. An omitted key means unbounded. @throws FlagValueError */
-export function parseRangeFlags(start: string | undefined, end: string | undefined): KeyRange {
-  return { start: parseHexFlag('--start', start), end: parseHexFlag('--end', end) }
-}
-
-function parseHexFlag(flag: string, text = ''): Uint8Array {
-  try {
-    return fromHex(text)
-  } catch {
-    throw new FlagValueError(flag, text, 'a key in hex such as 7573657231')
-  }
-}
-
-/** Parses a TSO timestamp or a time such as `2026-11-25T22:28:14Z`. @throws FlagValueError */
+/** Parses a TSO timestamp or a time such as `2026-11-25T22:28:14Z`. Without a zone it is local. @throws FlagValueError */
 export function parseTimestampFlag(text: string, flag = '--at'): Timestamp {
-  if (/^\d{10,20}$/.test(text)) return BigInt(text)
-  // `Date.parse` would also take a short number for a year or a month.
-  const unixMs = /^\d*$/.test(text) ? Number.NaN : Date.parse(text)
-  // It would also read February 30 as March 2.
-  const date = /^\d{4}-\d\d-\d\d/.exec(text)?.[0]
-  if (!(unixMs >= 0) || (date !== undefined && !new Date(date).toISOString().startsWith(date))) {
+  if (/^\d{10,19}$/.test(text)) return BigInt(text)
+  // `Date.parse` would guess what other texts mean, take a date without a time for UTC, and read February 30 as March 2.
+  const date = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)?$/.exec(text)?.[1]
+  const unixMs = Date.parse(text)
+  if (date === undefined || !(unixMs >= 0 && unixMs < 2 ** 46) || !new Date(date).toISOString().startsWith(date))
     throw new FlagValueError(flag, text, 'a TSO timestamp or a time such as 2026-11-25T22:28:14Z')
-  }
   return composeTimestamp(unixMs, 0)
-}
-
-/** Parses the location of a backup, or else a TSO timestamp or a date with a time. @throws FlagValueError */
-export function parseSinceFlag(text: string): string | Timestamp {
-  return /^(\d{17,20}$|\d{4}-\d\d-\d\d[T ]\d\d:\d\d[^/]*$)/.test(text) ? parseTimestampFlag(text, '--since') : text
 }
 
 /** Formats a timestamp with its time in UTC. */
@@ -85,7 +65,7 @@ export function formatProgress({ phase, count, bytes, totalBytes, checkpoint }: 
   if (checkpoint !== undefined) return `${phase}: ${count} changes, checkpoint ${formatTimestamp(checkpoint)}`
   const percent = totalBytes === undefined || totalBytes === 0 ? '' : ` (${Math.floor((100 * bytes) / totalBytes)}%)`
   const total = totalBytes === undefined ? '' : ` of ${formatMebibytes(totalBytes)}${percent}`
-  return `${phase}: ${count} ${phase === 'replaying' ? 'changes' : 'pairs'}, ${formatMebibytes(bytes)}${total}`
+  return `${phase}: ${count} pairs, ${formatMebibytes(bytes)}${total}`
 }
 
 function formatMebibytes(bytes: number): string {
@@ -109,11 +89,16 @@ export async function runInterruptibly(work: (signal: AbortSignal) => Promise<vo
     await work(abortController.signal)
   } catch (error) {
     const isInterrupted = abortController.signal.aborted
-    const text = error instanceof StrataError ? error.message : error instanceof Error ? error.stack : String(error)
-    const message = isInterrupted ? 'interrupted: run the same command again to resume' : text
+    const message = isInterrupted ? 'interrupted: run the same command again to resume' : describeError(error)
     process.stderr.write(`error: ${message}\n`)
     process.exitCode = isInterrupted ? interruptedExitCode : 1
   } finally {
     for (const name of signals) process.off(name, interrupt)
   }
+}
+
+/** The backup guide lists errors by their codes. */
+function describeError(error: unknown): string | undefined {
+  if (!(error instanceof StrataError)) return error instanceof Error ? error.stack : String(error)
+  return /^(BACKUP|RESTORE)_/.test(error.code) ? `${error.message} [${error.code}]` : error.message
 }

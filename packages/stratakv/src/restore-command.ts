@@ -1,25 +1,34 @@
-import { type KeyspaceOptions, restoreCluster } from '@stratakv/admin'
+import { type RestorePlan, restoreCluster } from '@stratakv/admin'
 import { GiB, KiB } from '@stratakv/core'
-import { Command } from 'commander'
-import { createProgressPrinter, formatBackupSummary } from './backup-command.ts'
+import { Command, Option } from 'commander'
+import { createProgressPrinter, formatBackupSummary, formatJson } from './backup-command.ts'
 import {
   defaultPdAddress,
+  formatTimestamp,
   parseCountFlag,
   parseEndpoints,
   parseSizeFlag,
   parseTimestampFlag,
   runInterruptibly,
 } from './backup-flags.ts'
+import { type SelectionFlags, toKeySelection, withSelectionFlags } from './key-selection-flags.ts'
+import {
+  type ConfirmationFlags,
+  confirmPlan,
+  type RecoveryPlan,
+  withConfirmationFlags,
+} from './recover/confirmation.ts'
 import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 
-interface RestoreFlags extends SecurityFlags, KeyspaceOptions {
+interface RestoreFlags extends SecurityFlags, SelectionFlags, ConfirmationFlags {
   readonly pd: string
   readonly to?: string
+  readonly into?: string
   readonly overwrite?: boolean
+  readonly replace?: boolean
   readonly compare: boolean
   readonly rateLimit?: string
   readonly concurrency?: string
-  readonly journal?: string
   readonly json?: boolean
 }
 
@@ -28,7 +37,7 @@ const maxConcurrency = 64
 
 /** Defines `stratakv restore <dir>`. */
 export function restoreCommand(): Command {
-  return new Command('restore')
+  const command = new Command('restore')
     .description(
       'Verify a backup and restore it into a running StrataKV or TiKV cluster, or resume an interrupted restore.',
     )
@@ -41,29 +50,62 @@ export function restoreCommand(): Command {
     .option('--ca-path <file>', 'CA certificate file for TLS')
     .option('--cert-path <file>', 'client certificate file for mutual TLS')
     .option('--key-path <file>', 'private key file of the client certificate')
-    .option('--keyspace <name>', 'keyspace to restore into (API V2 only); the backup may be of any API version')
-    .option('--ttl', 'the cluster has TTL enabled (default: detected from the stores)')
-    .option('--overwrite', 'restore into a non-empty range: overwrite keys that are in the backup, keep the others')
+    .option('--into <name>', 'keyspace to restore into, for one keyspace or an API V1 backup (default: the same names)')
+    .option('--replace', 'make the target equal to the backup: also DELETE the keys that it lacks. Asks first')
+    .addOption(
+      new Option('--overwrite', 'overwrite the keys that are in the backup, and keep the others').conflicts('replace'),
+    )
+  return withConfirmationFlags(withSelectionFlags(command))
     .option('--no-compare', 'do not compare the cluster with the backup at the end')
     .option('--rate-limit <size>', 'maximum bytes per second, such as 20MiB (default: no limit)')
     .option('--concurrency <count>', 'number of concurrent writes (default: 4)')
-    .option('--journal <dir>', 'directory for the progress journal (default: the backup directory)')
-    .option('--json', 'print the result as one JSON object')
+    .option('--json', 'print the result, or the plan of a dry run, as one JSON object')
     .action(runRestore)
 }
 
 function runRestore(directories: string[], flags: RestoreFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
-    const { rateLimit, concurrency, keyspace, ttl, overwrite, compare } = flags
+    const { rateLimit, concurrency, into, overwrite, replace, compare, dryRun, json } = flags
     const cluster = { endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) }
+    const confirm = (plan: RestorePlan) => {
+      if (json && dryRun) process.stdout.write(formatJson(plan))
+      return confirmPlan(flags, describePlan(plan), json ? process.stderr : process.stdout)
+    }
     const summary = await restoreCluster(cluster, directories, {
-      ...{ keyspace, ttl, overwrite, compare, signal },
+      ...toKeySelection(flags),
+      into,
+      overwrite,
+      replace,
+      compare,
+      signal,
+      confirm: replace || dryRun ? confirm : undefined,
       to: flags.to === undefined ? undefined : parseTimestampFlag(flags.to, '--to'),
-      journalDirectory: flags.journal,
       maxBytesPerSecond: rateLimit === undefined ? undefined : parseSizeFlag('--rate-limit', rateLimit, rateLimitRange),
       concurrency: concurrency === undefined ? undefined : parseCountFlag('--concurrency', concurrency, maxConcurrency),
       onProgress: createProgressPrinter(),
     })
-    process.stdout.write(formatBackupSummary('restored', directories.at(-1)!, summary, flags.json))
+    if (summary !== undefined) process.stdout.write(formatBackupSummary('restored', directories.at(-1)!, summary, json))
   })
+}
+
+function describePlan({ backup, clusterId, keys, createdKeyspaces, changedKeyspaces }: RestorePlan): RecoveryPlan {
+  const changes = [
+    `Cluster ${clusterId} gets the keys of the backup as of ${formatTimestamp(backup.ts)}.`,
+    ...createdKeyspaces.map((name) => `Keyspace ${name} is created.`),
+    ...changedKeyspaces.map((name) => `Keyspace ${name} gets the config and state that it has in the backup.`),
+    ...keys.map(
+      (each) =>
+        `The ${each.description}: ${each.addedCount} added, ${each.changedCount} changed, ${each.deletedCount} deleted.`,
+    ),
+    ...(keys.length === 0 ? ['No key differs from the backup.'] : []),
+    ...(backup.omissions.length > 0 ? [`It leaves out ${backup.omissions.join(', and ')}.`] : []),
+  ]
+  const losses = keys
+    .filter(({ changedCount, deletedCount }) => changedCount + deletedCount > 0)
+    .map((each) => `The current values of ${each.changedCount + each.deletedCount} ${each.description}.`)
+  const warnings = [
+    ...(backup.clusterId === clusterId ? [] : [`The backup is of another cluster: ${backup.clusterId}.`]),
+    ...(backup.isSnapshot ? [] : ['The backup is not a snapshot at one timestamp.']),
+  ]
+  return { changes, losses, warnings }
 }

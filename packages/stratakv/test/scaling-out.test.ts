@@ -39,12 +39,9 @@ it('the guide "Scaling out" moves a directory to a server, and to clusters with 
   const move = new Runbook(command, 'Move to another cluster', guide)
   const BACKUP = `${root}/backup`
   await move.run('stratakv backup', { OLD_PD: source.pd, BACKUP })
-  for (const [restore, flags] of [
-    ['# API V1', []],
-    ['# API V2', quickConfigFlags(root, '[storage]\napi-version = 2')],
-  ] as const) {
+  for (const flags of [[], quickConfigFlags(root, '[storage]\napi-version = 2')]) {
     const { pd } = await startNode({ command, flags: [...anyPorts, ...flags, '-s', `${root}/${flags.length}`] })
-    await move.run(restore, { NEW_PD: pd, BACKUP })
+    await move.run('stratakv restore', { NEW_PD: pd, BACKUP })
     await using moved = await open(`tikv://${pd}`)
     const changes = moved.watch(['sessions'])
     expect(await entriesOf(moved)).toEqual(expected)

@@ -3,14 +3,8 @@ import { resolveReference } from './backup-location.ts'
 import type { BackupStorage } from './backup-storage.ts'
 import { type ChangeLog, fullPageFileNames, type LogSpan, logFileName, pageName, readChangeLog } from './change-log.ts'
 import { BackupChainError, BackupCorruptedError, BackupNotFoundError, RestoreTimeError } from './errors.ts'
-import {
-  findSourceDifference,
-  isSnapshot,
-  type Manifest,
-  manifestFileName,
-  progressFileName,
-  readManifest,
-} from './manifest.ts'
+import { isSnapshot, type Manifest, manifestFileName, progressFileName, readManifest } from './manifest.ts'
+import type { Scope } from './scope.ts'
 
 /** The contents of one directory: a full backup, a log of changes, or both. */
 export interface ChainLink {
@@ -27,8 +21,10 @@ export interface BackupChain {
   readonly full: Manifest
   readonly spans: readonly LogSpan[]
   readonly ts: Timestamp
-  /** The latest timestamp that the backups cover. */
-  readonly lastTs: Timestamp
+  /** The keys that the chain has at `ts`. A log may cover fewer than its parent. */
+  readonly scope: Scope
+  /** ID of the newest backup. */
+  readonly lastId: string
 }
 
 /** Reads the manifests in a directory. @throws BackupNotFoundError, BackupCorruptedError, BackupTooNewError */
@@ -43,7 +39,7 @@ export async function readLink(fs: BackupStorage, directory: string): Promise<Ch
     if (full === undefined) throw new BackupNotFoundError(directory, false)
     return { directory, full, log, latest: full }
   }
-  if (full === undefined && log.parent === '.') throw missing(manifestFileName)
+  if (full === undefined && log.parent === undefined) throw missing(manifestFileName)
   if (full !== undefined && full.id !== log.id)
     throw new BackupCorruptedError(`${directory}/${logFileName}`, 0, 'it belongs to another backup')
   if (log.until !== undefined && log.ts < log.until) throw new BackupNotFoundError(directory, true)
@@ -82,8 +78,8 @@ async function hasPages(fs: BackupStorage, directory: string): Promise<boolean> 
 /**
  * Finds the full backup and the changes that lead to `to`. Reads only manifests.
  *
- * @param directories in any order. If the oldest is incremental, its parents are looked up where it recorded them
- * @param to default: the last timestamp of `directories`
+ * @param directories in any order. Parents that are not listed are looked up where their children recorded them
+ * @param to default: the end of the newest backup
  * @throws BackupChainError, RestoreTimeError, and the errors of {@link readLink}
  */
 export async function readChain(
@@ -91,58 +87,57 @@ export async function readChain(
   directories: readonly string[],
   to?: Timestamp,
 ): Promise<BackupChain> {
-  const links: ChainLink[] = []
-  for (const directory of directories) links.push(await readLink(fs, directory))
-  let lastTs = 0n
-  for (const { latest } of links) if (latest.ts > lastTs) lastTs = latest.ts
+  const listed: ChainLink[] = []
+  for (const directory of directories) listed.push(await readLink(fs, directory))
   const startOf = ({ full, log }: ChainLink) => (full === undefined ? log!.since : -1n)
-  links.sort((left, right) => Number(startOf(left) - startOf(right)))
-  while (links[0]!.full === undefined) links.unshift(await readParent(fs, links))
+  const isParent = ({ latest }: ChainLink) => listed.some(({ log }) => log?.parent?.id === latest.id)
+  const childless = listed.filter((link) => !isParent(link))
+  const last = childless.sort((left, right) => Number(startOf(left) - startOf(right))).at(-1) ?? listed[0]!
+  // Each backup has checked that the cluster still had the history of its parent. Other backups may not share it.
+  const links = [last]
+  while (links[0]!.full === undefined) links.unshift(await readParent(fs, links, listed))
+  const stray = listed.find((link) => !links.includes(link))
+  if (stray !== undefined) throw new BackupChainError(stray.directory, `${last.directory} does not continue it`)
   const { directory } = links[0]!
   const full = links[0]!.full!
-  const ts = to ?? lastTs
-  for (const link of links.slice(1)) {
-    if (link.full !== undefined)
-      throw new BackupChainError(link.directory, `it is a full backup, and so is ${directory}`)
-    if (!isSnapshot(full)) throw new BackupChainError(link.directory, `${directory} is not a snapshot at one timestamp`)
-    const difference = findSourceDifference(full, link.latest)
-    if (difference === undefined) continue
-    const { property, expected, found } = difference
-    throw new BackupChainError(link.directory, `it has ${property} ${found}, but ${directory} has ${expected}`)
-  }
-  if (full.ts > links.at(-1)!.latest.ts)
-    throw new BackupChainError(links.at(-1)!.directory, `its parent ${directory} is newer, so it has been replaced`)
-  if (ts < full.ts || ts > lastTs) throw new RestoreTimeError(ts, full.ts, lastTs)
+  const ts = to ?? last.latest.ts
+  if (ts < full.ts || ts > last.latest.ts) throw new RestoreTimeError(ts, full.ts, last.latest.ts)
   const spans: LogSpan[] = []
   let reached = full.since ?? full.ts
-  for (const { directory, log } of links) {
-    if (log === undefined || reached >= ts || log.ts <= reached) continue
+  for (const [index, { directory, log }] of links.entries()) {
+    if (log === undefined || reached >= ts) continue
     if (log.since > reached)
       throw new BackupChainError(directory, `the changes from ${reached} to ${log.since} are missing`)
-    const after = reached
-    reached = log.ts
-    if (reached > ts) reached = ts
-    spans.push({ directory, log, after, to: reached })
+    // A followed parent goes on after its child has started, but maybe in a history that was rolled back later.
+    let end = log.ts
+    for (const limit of [ts, links[index + 1]?.log?.since ?? ts]) if (limit < end) end = limit
+    if (end > reached) spans.push({ directory, log, after: reached, to: end })
+    reached = end
   }
-  if (reached < ts) throw new BackupChainError(directory, `the changes from ${reached} to ${ts} are missing`)
-  return { directory, full, spans, ts, lastTs }
+  const { scope } = spans.at(-1)?.log ?? full
+  if (to !== undefined && !isSnapshot({ ...full, scope })) throw new RestoreTimeError(to)
+  return { directory, full, spans, ts, scope, lastId: last.latest.id }
 }
 
-async function readParent(fs: BackupStorage, links: readonly ChainLink[]): Promise<ChainLink> {
+async function readParent(
+  fs: BackupStorage,
+  links: readonly ChainLink[],
+  listed: readonly ChainLink[],
+): Promise<ChainLink> {
   const { directory, log } = links[0]!
+  const { id, location } = log!.parent!
   const gap = (detail: string, cause?: unknown) =>
     new BackupChainError(
       directory,
-      `it needs a backup that reaches ${log!.since}${detail}. List the directories of all earlier backups too`,
+      `it needs a backup that reaches ${log!.since}, but ${detail}. List the directories of all earlier backups too`,
       { cause },
     )
-  if (log!.parent === '') throw gap('')
-  let parent: ChainLink
-  try {
-    parent = await readLink(fs, resolveReference(directory, log!.parent))
-  } catch (error) {
-    throw error instanceof BackupNotFoundError ? gap(`, but ${error.message}`, error) : error
-  }
-  if (links.some(({ latest }) => latest.id === parent.latest.id)) throw gap(', but its parents form a cycle')
+  if (links.some(({ latest }) => latest.id === id)) throw gap('its parents form a cycle')
+  const parent =
+    listed.find(({ latest }) => latest.id === id) ??
+    (await readLink(fs, resolveReference(directory, location)).catch((error: unknown) => {
+      throw error instanceof BackupNotFoundError ? gap(error.message, error) : error
+    }))
+  if (parent.latest.id !== id) throw gap(`${parent.directory} has been replaced by another backup`)
   return parent
 }

@@ -1,10 +1,10 @@
 import type { Clock, Instant, Timestamp } from '@stratakv/core'
 
 /**
- * A restore verifies, restores, compares, and then replays the changes since the full backup. A resumed backup first
- * verifies the files that it has written. An incremental backup captures changes.
+ * A restore verifies, plans if it needs a confirmation or resumes, restores, and compares. A resumed backup first verifies
+ * the files that it has written. An incremental backup captures changes, and so does a full one with raw keys of API V2.
  */
-export type BackupPhase = 'backing up' | 'verifying' | 'restoring' | 'comparing' | 'capturing changes' | 'replaying'
+export type BackupPhase = 'backing up' | 'capturing changes' | 'verifying' | 'planning' | 'restoring' | 'comparing'
 
 /** The progress of one phase of a backup, verification or restore. */
 export interface BackupProgress {

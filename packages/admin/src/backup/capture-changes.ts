@@ -2,11 +2,14 @@ import { type Clock, maxTimestamp, type Timestamp } from '@stratakv/core'
 import type { ProgressListener } from './backup-progress.ts'
 import type { BackupSafePoint } from './backup-safe-point.ts'
 import type { ChangeLogWriter } from './change-log.ts'
-import type { ClusterHistory, HistoryBatch } from './cluster.ts'
+import type { Cluster, ClusterHistory, HistoryBatch } from './cluster.ts'
+import { recordKeyspaces } from './manifest.ts'
+import { rangesOf } from './scope.ts'
 
 export interface CaptureDeps {
   readonly clock: Clock
-  readonly history: Pick<ClusterHistory, 'changes'>
+  readonly cluster: Pick<Cluster, 'keyspaces'>
+  readonly history: Pick<ClusterHistory, 'changes' | 'mark' | 'disconnectCount'>
   readonly writer: ChangeLogWriter
   readonly safePoint: BackupSafePoint
   /** Throws if the change feed may have missed something after this timestamp. */
@@ -28,16 +31,38 @@ export interface CaptureOptions {
 /**
  * Appends the change feed to a log, from the log's checkpoint on.
  *
- * Each commit is preceded by `check`. A store records a range deletion before it deletes anything, so the check sees
- * every deletion that could have removed changes before the feed read them. The safe point advances only to checkpoints
- * that are durable.
+ * Each commit is preceded by a mark and by `check`. A store records a range deletion before it deletes anything, so the
+ * check sees every deletion that could have removed changes before the feed read them. The safe point advances only to
+ * checkpoints that are durable.
  */
 export async function captureChanges(deps: CaptureDeps, options: CaptureOptions): Promise<void> {
-  const { clock, history, writer, safePoint, check, onProgress } = deps
-  const { until = maxTimestamp, flushIntervalMs, maxFileBytes, signal } = options
+  const { writer, onProgress } = deps
+  const { until = maxTimestamp, signal } = options
   if (writer.log.ts >= until) return
+  const isDone = () => writer.log.ts >= until || signal?.aborted === true
+  const report = () => {
+    const { changeCount: count, ts: checkpoint } = writer.log
+    const bytes = writer.committedBytes
+    onProgress?.({ phase: 'capturing changes', count, bytes, totalBytes: undefined, isDone: isDone(), checkpoint })
+  }
+  report()
+  while (!isDone()) {
+    await captureUntilDisconnect(deps, { ...options, until }, report)
+    await writer.discard()
+  }
+}
+
+/** Reads one subscription. After a disconnect, what it has buffered may belong to a history that was rolled back. */
+async function captureUntilDisconnect(
+  { clock, cluster, history, writer, safePoint, check }: CaptureDeps,
+  { until, flushIntervalMs, maxFileBytes, signal }: CaptureOptions & { readonly until: Timestamp },
+  report: () => void,
+): Promise<void> {
+  const { disconnectCount } = history
+  const isConnected = () => history.disconnectCount === disconnectCount
   const feed = new AbortController()
-  const batches = history.changes(writer.log, writer.log.ts, feed.signal)[Symbol.asyncIterator]()
+  const ranges = rangesOf(writer.log.apiVersion, writer.log.scope)
+  const batches = history.changes(ranges, writer.log.ts, feed.signal)[Symbol.asyncIterator]()
   const requestBatch = () => {
     const batch = batches.next()
     // The feed may fail while nothing waits for it. The next wait then throws.
@@ -46,31 +71,24 @@ export async function captureChanges(deps: CaptureDeps, options: CaptureOptions)
   }
   let nextBatch = requestBatch()
   let checkpoint = writer.log.ts
-  let bytes = 0
-  const report = (isDone: boolean) => {
-    const { changeCount: count, ts } = writer.log
-    onProgress?.({ phase: 'capturing changes', count, bytes, totalBytes: undefined, isDone, checkpoint: ts })
-  }
   try {
-    report(false)
-    while (checkpoint < until && !signal?.aborted) {
+    while (checkpoint < until && !signal?.aborted && isConnected()) {
       using interval = startInterval(clock, Math.min(flushIntervalMs, safePoint.renewalIntervalMs), signal)
-      while (checkpoint < until && writer.uncommittedBytes < maxFileBytes) {
+      while (checkpoint < until && writer.uncommittedBytes < maxFileBytes && isConnected()) {
         const batch: HistoryBatch | undefined = (await Promise.race([interval.ended, nextBatch]))?.value
         if (batch === undefined) break
-        const isPastEnd = batch.checkpoint > until
-        const changes = isPastEnd ? batch.changes.filter((each) => each.timestamp <= until) : batch.changes
-        await writer.add(changes)
-        for (const { key, value } of changes) bytes += key.length + (value?.length ?? 0)
-        checkpoint = isPastEnd ? until : batch.checkpoint
+        await writer.add(batch.changes.filter(({ timestamp }) => timestamp <= until))
+        checkpoint = batch.checkpoint > until ? until : batch.checkpoint
         nextBatch = requestBatch()
       }
       if (checkpoint > writer.log.ts) {
+        const markTs = await history.mark(writer.log)
         await check(writer.log.ts)
-        await writer.commit(checkpoint)
+        const keyspaces = recordKeyspaces(writer.log, await cluster.keyspaces(), checkpoint)
+        if (isConnected()) await writer.commit({ ts: checkpoint, markTs, keyspaces })
       }
-      await safePoint.renewIfDue(checkpoint)
-      report(checkpoint >= until || signal?.aborted === true)
+      await safePoint.renewIfDue(writer.log.ts)
+      report()
     }
   } finally {
     feed.abort()

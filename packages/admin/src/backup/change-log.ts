@@ -1,8 +1,8 @@
-import { compareBytes, type Timestamp } from '@stratakv/core'
+import { type Checksum, compareBytes, type Timestamp } from '@stratakv/core'
 import type { BackupStorage } from './backup-storage.ts'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
 import type { LoggedChange } from './cluster.ts'
-import { type DataFileDeps, DataFileWriter, readDataFile } from './data-file.ts'
+import { DataFileWriter, readDataFile } from './data-file.ts'
 import { BackupCorruptedError } from './errors.ts'
 import { dataFileName, decodeManifest, encodeManifest, FieldReader, type Manifest } from './manifest.ts'
 import type { Pair } from './pair-checksum.ts'
@@ -26,13 +26,18 @@ const timestampBytes = 8
 const deleteTag = 0
 const putTag = 1
 
+export interface ChangeLogDeps {
+  readonly fs: BackupStorage
+  readonly checksum: Checksum
+}
+
 /** All changes after `since`, up to and including the checkpoint `ts`. `files` lists only those of the last page. */
 export interface ChangeLog extends Manifest {
   readonly since: Timestamp
   /** The checkpoint at which an incremental backup is complete. `undefined` if every checkpoint is. */
   readonly until: Timestamp | undefined
-  /** Where the backup that the log continues is: `.` for the same directory, and empty if that is unknown. */
-  readonly parent: string
+  /** The backup that the log continues. `undefined` if that is the full backup in the same directory. */
+  readonly parent: { readonly id: string; readonly location: string } | undefined
   /** Number of pages before the last one. */
   readonly fullPageCount: number
   /** Number of changes in all pages. */
@@ -52,11 +57,12 @@ async function readHead(fs: BackupStorage, path: string): Promise<ChangeLog | un
   const fields = await readChecksummedJson(fs, path)
   if (fields === undefined) return undefined
   const reader = new FieldReader(path, fields)
+  const parent = fields.parent === undefined ? undefined : reader.object('parent')
   return {
     ...decodeManifest(path, fields),
     since: reader.bigint('since'),
     until: fields.until === undefined ? undefined : reader.bigint('until'),
-    parent: reader.string('parent'),
+    parent: parent && { id: parent.string('id'), location: parent.string('location') },
     fullPageCount: reader.unsignedInteger('fullPageCount'),
     changeCount: reader.unsignedInteger('changeCount'),
   }
@@ -70,13 +76,15 @@ function writeHead(fs: BackupStorage, directory: string, name: string, log: Chan
 
 /** Appends to the log in a directory, which the caller has locked. Calls must not overlap. */
 export class ChangeLogWriter implements AsyncDisposable {
-  readonly #deps: DataFileDeps
+  readonly #deps: ChangeLogDeps
   readonly #directory: string
   readonly #compress: boolean
   #log: ChangeLog
   #file: DataFileWriter | undefined
+  /** Size of the changes that this writer has committed. */
+  committedBytes = 0
 
-  private constructor(deps: DataFileDeps, directory: string, log: ChangeLog, compress: boolean) {
+  private constructor(deps: ChangeLogDeps, directory: string, log: ChangeLog, compress: boolean) {
     this.#deps = deps
     this.#directory = directory
     this.#log = log
@@ -85,14 +93,13 @@ export class ChangeLogWriter implements AsyncDisposable {
 
   /** Writes `log` as the head, and removes the file that an earlier process may have been writing. */
   static async open(
-    deps: DataFileDeps,
+    deps: ChangeLogDeps,
     { directory, compress }: { readonly directory: string; readonly compress: boolean },
     log: ChangeLog,
   ): Promise<ChangeLogWriter> {
     const writer = new ChangeLogWriter(deps, directory, log, compress)
     await writeHead(deps.fs, directory, logFileName, log)
-    const unlisted = `${writer.#pageDirectory}/${dataFileName(log.files.length + 1)}`
-    if ((await deps.fs.stat(unlisted)) !== undefined) await deps.fs.remove(unlisted)
+    await writer.discard()
     return writer
   }
 
@@ -114,13 +121,14 @@ export class ChangeLogWriter implements AsyncDisposable {
     for (const pair of pairs) await this.#file.add(pair)
   }
 
-  /** Durably declares that all changes up to `checkpoint` have been added. */
-  async commit(checkpoint: Timestamp): Promise<void> {
+  /** Durably declares that all changes up to `checkpoint.ts` have been added. */
+  async commit(checkpoint: Pick<ChangeLog, 'ts' | 'markTs' | 'keyspaces'>): Promise<void> {
     const { fs } = this.#deps
-    let log: ChangeLog = { ...this.#log, ts: checkpoint }
+    let log: ChangeLog = { ...this.#log, ...checkpoint }
     if (this.#file !== undefined) {
       const entry = await this.#file.finish()
       this.#file = undefined
+      this.committedBytes += entry.sum.bytes
       await fs.syncDirectory(this.#pageDirectory)
       log = { ...log, files: [...log.files, entry], changeCount: log.changeCount + entry.sum.count }
     }
@@ -130,6 +138,14 @@ export class ChangeLogWriter implements AsyncDisposable {
     }
     await writeHead(fs, this.#directory, logFileName, log)
     this.#log = log
+  }
+
+  /** Removes the uncommitted changes, also those of an earlier process. */
+  async discard(): Promise<void> {
+    await this.#file?.close()
+    this.#file = undefined
+    const unlisted = `${this.#pageDirectory}/${dataFileName(this.#log.files.length + 1)}`
+    if ((await this.#deps.fs.stat(unlisted)) !== undefined) await this.#deps.fs.remove(unlisted)
   }
 
   /** Abandons the uncommitted changes. */
@@ -147,10 +163,7 @@ export class ChangeLogWriter implements AsyncDisposable {
       await this.#deps.fs.createDirectory(this.#pageDirectory)
       await this.#deps.fs.syncDirectory(this.#directory)
     }
-    return DataFileWriter.create(this.#deps, this.#pageDirectory, fileNumber, {
-      compress: this.#compress,
-      formatVersion: 2,
-    })
+    return DataFileWriter.create(this.#deps, this.#pageDirectory, fileNumber, { compress: this.#compress })
   }
 }
 
@@ -168,7 +181,7 @@ export interface LogSpan {
  * @throws BackupCorruptedError, BackupTooNewError
  */
 export async function* readChanges(
-  deps: DataFileDeps,
+  deps: ChangeLogDeps,
   { directory, log, after, to }: LogSpan,
 ): AsyncGenerator<readonly LoggedChange[], void, void> {
   for (let pageIndex = 0; pageIndex <= log.fullPageCount; pageIndex++) {
@@ -189,23 +202,27 @@ export async function* readChanges(
 }
 
 /** A change is a pair of a data file. Its key starts with the timestamp, so that key order is commit order. */
-function encodeChange({ timestamp, key, value, expiresAtUnixSeconds: expiresAt }: LoggedChange): Pair {
-  const bytes = Buffer.allocUnsafe(timestampBytes + key.length + 1 + (value?.length ?? 0))
-  const keyEnd = timestampBytes + key.length
+function encodeChange({ timestamp, key, value, expiresAt = 0 }: LoggedChange): Pair {
+  const bytes = Buffer.allocUnsafe(timestampBytes + key.length)
   bytes.writeBigUInt64BE(timestamp)
   bytes.set(key, timestampBytes)
-  bytes[keyEnd] = value === undefined ? deleteTag : putTag
-  if (value !== undefined) bytes.set(value, keyEnd + 1)
-  return { key: bytes.subarray(0, keyEnd), value: bytes.subarray(keyEnd), expiresAt }
+  return { key: bytes, value: encodeValue(value), expiresAt }
 }
 
 function decodeChange({ key, value, expiresAt = 0 }: Pair): LoggedChange {
-  return {
-    timestamp: timestampOf(key),
-    key: key.subarray(timestampBytes),
-    value: value[0] === deleteTag ? undefined : value.subarray(1),
-    expiresAtUnixSeconds: expiresAt,
-  }
+  return { timestamp: timestampOf(key), key: key.subarray(timestampBytes), value: decodeValue(value), expiresAt }
+}
+
+/** Encodes the value of a put, or `undefined` for a deletion. */
+export function encodeValue(value: Uint8Array | undefined): Uint8Array {
+  const bytes = Buffer.allocUnsafe(1 + (value?.length ?? 0))
+  bytes[0] = value === undefined ? deleteTag : putTag
+  if (value !== undefined) bytes.set(value, 1)
+  return bytes
+}
+
+export function decodeValue(bytes: Uint8Array): Uint8Array | undefined {
+  return bytes[0] === deleteTag ? undefined : bytes.subarray(1)
 }
 
 function timestampOf(key: Uint8Array): Timestamp {

@@ -1,28 +1,30 @@
-import { type RawPair, type TikvClient, UndeterminedCommitError, UndeterminedError } from '@stratakv/client'
-import { type ClusterId, type KeyRange, KiB, MiB, type PlacementDriver, type Timestamp } from '@stratakv/core'
-import type { LoggedChange, RestoreCluster, ScanRequest } from './cluster.ts'
-import type { BackupMode } from './manifest.ts'
+import { type RawPair, UndeterminedCommitError, UndeterminedError, WriteTooLargeError } from '@stratakv/client'
+import {
+  type ApiVersionName,
+  type Clock,
+  type ClusterId,
+  type ClusterRecords,
+  KiB,
+  MiB,
+  type PlacementDriver,
+  physicalMs,
+  type Timestamp,
+} from '@stratakv/core'
+import type { Keyspace, Mutation, RestoreCluster, ScanRequest } from './cluster.ts'
+import { nextKey } from './key-ranges.ts'
+import { type Clients, KeyRoute } from './key-router.ts'
+import type { KeyspaceCatalog } from './keyspace-catalog.ts'
 import type { Pair } from './pair-checksum.ts'
-import { unixSeconds, withExpiry } from './raw-expiry.ts'
+import { withExpiry } from './raw-expiry.ts'
 
 export interface ClientClusterDeps {
-  readonly client: TikvClient
+  readonly clusterId: ClusterId
+  readonly apiVersion: ApiVersionName
+  readonly clock: Clock
+  readonly clients: Clients
   readonly placementDriver: PlacementDriver
-  /** Name of the client's keyspace. */
-  readonly keyspace?: string | undefined
-  /**
-   * Reports whether the cluster has TTL enabled. Called at most once. If omitted, TTL is assumed to be enabled only if
-   * `keyspace` is set.
-   */
-  readonly hasTtl?: (() => Promise<boolean>) | undefined
-}
-
-/** A pair, or a deletion if `value` is `undefined`. */
-type Mutation = Omit<Pair, 'value'> & { readonly value: Uint8Array | undefined }
-
-interface ExpiryOptions {
-  /** Whether a value that has expired deletes its key. Otherwise it is skipped. */
-  readonly deletesExpired: boolean
+  readonly records: ClusterRecords | undefined
+  readonly catalog: KeyspaceCatalog
 }
 
 /** Number of pairs per scan request. */
@@ -33,117 +35,125 @@ const maxBatchBytes = MiB(4)
 export const maxRawBatchBytes: number = KiB(512)
 /** Maximum attempts for a write whose outcome is undetermined. Rewriting the same pairs is idempotent. */
 const maxUndeterminedAttempts = 5
+/** Other clients have other limits than ours, so only the stores decide what is too large. */
+const noSizeLimits = { maxEntryBytes: Number.MAX_SAFE_INTEGER, maxTransactionBytes: Number.MAX_SAFE_INTEGER }
 
-/**
- * A {@link RestoreCluster} backed by a client of any TiKV-compatible cluster, over gRPC or in process. The caller closes the
- * client and the PD connection.
- */
+/** A {@link RestoreCluster} backed by clients of any TiKV-compatible cluster. The caller closes its dependencies. */
 export class ClientCluster implements RestoreCluster {
   readonly clusterId: ClusterId
-  readonly #client: TikvClient
-  readonly #placementDriver: PlacementDriver
-  readonly keyspace: string | undefined
-  readonly #detectTtl: () => Promise<boolean>
-  #hasTtl: Promise<boolean> | undefined
+  readonly apiVersion: ApiVersionName
+  readonly records: ClusterRecords | undefined
+  readonly #deps: ClientClusterDeps
 
-  constructor({ client, placementDriver, keyspace, hasTtl }: ClientClusterDeps, clusterId: ClusterId) {
-    this.clusterId = clusterId
-    this.keyspace = keyspace
-    this.#detectTtl = hasTtl ?? (async () => keyspace !== undefined)
-    this.#client = client
-    this.#placementDriver = placementDriver
+  constructor(deps: ClientClusterDeps) {
+    this.clusterId = deps.clusterId
+    this.apiVersion = deps.apiVersion
+    this.records = deps.records
+    this.#deps = deps
   }
 
-  /** Fetches the cluster ID from PD. @throws the PD client's error if PD is unreachable */
-  static async open(deps: ClientClusterDeps): Promise<ClientCluster> {
-    return new ClientCluster(deps, await deps.placementDriver.clusterId())
+  async keyspaces(): Promise<readonly Keyspace[]> {
+    return this.apiVersion === 'V2' ? this.#deps.catalog.list() : []
   }
 
-  hasTtl(): Promise<boolean> {
-    this.#hasTtl ??= this.#detectTtl()
-    return this.#hasTtl
+  putKeyspace(keyspace: Keyspace): Promise<void> {
+    return this.#deps.catalog.put(keyspace)
   }
 
   timestamp(): Promise<Timestamp> {
-    return this.#client.timestamp()
+    return this.#deps.clients.v1.timestamp()
+  }
+
+  /** Stores use their wall clocks. PD's time is ahead of those after a clock correction, and never far behind. */
+  async unixSeconds(): Promise<number> {
+    return Math.floor(Math.min(physicalMs(await this.timestamp()), this.#deps.clock.unixMs()) / 1000)
   }
 
   async updateServiceSafePoint(serviceId: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp> {
-    const { safePoint } = await this.#placementDriver.updateServiceSafePoint(serviceId, ts, ttlSeconds)
+    const { placementDriver } = this.#deps
+    const { safePoint } = await placementDriver.updateServiceSafePoint(serviceId, ts, ttlSeconds)
     // Some clusters ignore service safe points. For those, only the GC safe point shows how far GC has advanced.
-    const gcSafePoint = await this.#placementDriver.gcSafePoint()
+    const gcSafePoint = await placementDriver.gcSafePoint()
     if (gcSafePoint > safePoint) return gcSafePoint
     return safePoint
   }
 
   async *scan(request: ScanRequest): AsyncGenerator<readonly Pair[], void, void> {
-    const canExpire = request.mode === 'raw' && request.withExpiry !== false && (await this.hasTtl())
-    for await (const batch of this.#scanBatches(request))
-      yield canExpire ? await withExpiry(this.#client, batch) : batch
-  }
-
-  async *#scanBatches({ mode, range, ts }: ScanRequest): AsyncGenerator<readonly Pair[], void, void> {
-    let batch: Pair[] = []
-    let batchBytes = 0
-    for await (const pair of await this.#scanPairs(mode, range, ts)) {
-      batch.push(pair)
-      batchBytes += pair.key.length + pair.value.length
-      if (batch.length < scanPageSize && batchBytes < maxBatchBytes) continue
-      yield batch
-      batch = []
-      batchBytes = 0
+    const route = new KeyRoute(this.#deps.clients, this.apiVersion, request.range.start)
+    const canExpire = route.mode === 'raw' && request.withExpiry !== false && this.apiVersion !== 'V1'
+    const expiryClient = { raw: route.client.raw, unixSeconds: () => this.unixSeconds() }
+    for await (const batch of scanBatches(route, request)) {
+      const pairs = canExpire ? await withExpiry(expiryClient, batch) : batch
+      yield pairs.map((pair) => ({ ...pair, key: route.backupKey(pair.key) }))
     }
-    if (batch.length > 0) yield batch
   }
 
-  write(mode: BackupMode, pairs: readonly Pair[]): Promise<void> {
-    return this.#mutate(mode, pairs, { deletesExpired: false })
-  }
-
-  apply(mode: BackupMode, changes: readonly LoggedChange[]): Promise<void> {
-    const mutations = changes.map(({ key, value, expiresAtUnixSeconds: expiresAt }) => ({ key, value, expiresAt }))
-    return this.#mutate(mode, mutations, { deletesExpired: true })
-  }
-
-  async get(mode: BackupMode, keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]> {
-    return mode === 'raw' ? this.#client.raw.batchGet(keys) : (await this.#client.snapshot()).batchGet(keys)
-  }
-
-  async #mutate(mode: BackupMode, mutations: readonly Mutation[], options: ExpiryOptions): Promise<void> {
+  async write(mutations: readonly Mutation[]): Promise<void> {
+    const route = new KeyRoute(this.#deps.clients, this.apiVersion, mutations[0]!.key)
+    let isTwoPhase = false
     for (let attempt = 1; ; attempt++) {
       try {
-        if (mode === 'raw') return await this.#mutateRaw(mutations, options)
-        return await this.#client.txn((txn) => {
-          for (const { key, value } of mutations) {
-            if (value === undefined) txn.delete(key)
-            else txn.put(key, value)
-          }
-        })
+        return await (route.mode === 'raw' ? this.#writeRaw(route, mutations) : writeTxn(route, mutations, isTwoPhase))
       } catch (error) {
-        const isUndetermined = error instanceof UndeterminedCommitError || error instanceof UndeterminedError
-        if (!isUndetermined || attempt >= maxUndeterminedAttempts) throw error
+        const isTooLarge = error instanceof WriteTooLargeError
+        if (isTooLarge && mutations.length > 1) break
+        // Which kind of commit has the smaller Raft entry depends on the key.
+        if (isTooLarge && route.mode === 'txn' && !isTwoPhase) isTwoPhase = true
+        else if (!isUndetermined(error) || attempt >= maxUndeterminedAttempts) throw error
       }
     }
+    const half = mutations.length >> 1
+    await this.write(mutations.slice(0, half))
+    await this.write(mutations.slice(half))
   }
 
   /** Writes each value with its remaining TTL. */
-  async #mutateRaw(mutations: readonly Mutation[], { deletesExpired }: ExpiryOptions): Promise<void> {
-    const nowSeconds = mutations.some(({ expiresAt = 0 }) => expiresAt > 0) ? unixSeconds(await this.timestamp()) : 0
+  async #writeRaw(route: KeyRoute, mutations: readonly Mutation[]): Promise<void> {
+    const nowSeconds = mutations.some(({ expiresAt = 0 }) => expiresAt > 0) ? await this.unixSeconds() : 0
     const puts: RawPair[] = []
     const deletes: Uint8Array[] = []
-    for (const { key, value, expiresAt = 0 } of mutations) {
-      if (value === undefined) deletes.push(key)
-      else if (expiresAt === 0) puts.push({ key, value })
-      else if (expiresAt > nowSeconds) puts.push({ key, value, ttlSeconds: expiresAt - nowSeconds })
-      else if (deletesExpired) deletes.push(key)
+    for (const { value, expiresAt = 0, ...mutation } of mutations) {
+      const key = route.clientKey(mutation.key)
+      if (value === undefined || (expiresAt > 0 && expiresAt <= nowSeconds)) deletes.push(key)
+      else puts.push({ key, value, ttlSeconds: expiresAt && expiresAt - nowSeconds })
     }
-    if (puts.length > 0) await this.#client.raw.batchPut(puts)
-    if (deletes.length > 0) await this.#client.raw.batchDelete(deletes)
+    if (puts.length > 0) await route.client.raw.batchPut(puts)
+    if (deletes.length > 0) await route.client.raw.batchDelete(deletes)
   }
+}
 
-  async #scanPairs(mode: BackupMode, range: KeyRange, ts: Timestamp): Promise<AsyncIterable<Pair>> {
-    if (mode === 'raw') return this.#client.raw.scan(range, { pageSize: scanPageSize })
-    const snapshot = await this.#client.snapshot({ at: ts })
-    return snapshot.scan(range, { pageSize: scanPageSize })
+function writeTxn(route: KeyRoute, mutations: readonly Mutation[], isTwoPhase: boolean): Promise<void> {
+  return route.client.txn(
+    (txn) => {
+      for (const { key, value } of mutations) {
+        if (value === undefined) txn.delete(route.clientKey(key))
+        else txn.put(route.clientKey(key), value)
+      }
+    },
+    { ...noSizeLimits, asyncCommit: !isTwoPhase, onePhaseCommit: !isTwoPhase },
+  )
+}
+
+function isUndetermined(error: unknown): boolean {
+  return error instanceof UndeterminedCommitError || error instanceof UndeterminedError
+}
+
+async function* scanBatches(route: KeyRoute, { range, ts }: ScanRequest): AsyncGenerator<readonly Pair[], void, void> {
+  const { client, mode } = route
+  let remaining = route.clientRange(range)
+  // Without `ts`, each page has a new snapshot, because no safe point would keep GC from overtaking a long scan.
+  const limit = mode === 'txn' && ts === undefined ? scanPageSize : undefined
+  for (let count = limit; count === limit; ) {
+    const reader = mode === 'raw' ? client.raw : await client.snapshot(ts === undefined ? {} : { at: ts })
+    let [batch, batchBytes]: [Pair[], number] = [[], 0]
+    count = 0
+    for await (const pair of reader.scan(remaining, { pageSize: scanPageSize, limit })) {
+      batchBytes += pair.key.length + pair.value.length
+      if (++count === limit) remaining = { ...remaining, start: nextKey(pair.key) }
+      if (batch.push(pair) < scanPageSize && batchBytes < maxBatchBytes) continue
+      yield batch
+      ;[batch, batchBytes] = [[], 0]
+    }
+    if (batch.length > 0) yield batch
   }
 }

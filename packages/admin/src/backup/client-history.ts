@@ -1,62 +1,137 @@
-import { keyspacePrefix, keyspaceRange, migrationStateName, parseMigrationState, rangeModeOf } from '@stratakv/api-v2'
-import { CallRejectedError, ChangesExpiredError, ChangesUnavailableError, type TikvClient } from '@stratakv/client'
+import { migrationStateName, parseMigrationState } from '@stratakv/api-v2'
+import { CallRejectedError, ChangesExpiredError, ChangesUnavailableError } from '@stratakv/client'
 import {
+  type ApiVersionName,
+  type ClusterRecord,
   type ClusterRecords,
-  compareBytes,
-  concatBytes,
   type KeyRange,
   maxTimestamp,
   type PlacementDriver,
+  type StoreMeta,
   type Timestamp,
 } from '@stratakv/core'
-import { readRangeDeletions, readRemovedStores } from '@stratakv/storage'
-import type { ClusterHistory, HistoryBatch, HistoryScope, LoggedChange } from './cluster.ts'
-import { ChangesNotCapturedError, RangeDeletedError, SnapshotBelowSafePointError } from './errors.ts'
+import { readRangeDeletions, readRemovedStores, readRollbacks } from '@stratakv/storage'
+import type { BackupMark, ClusterHistory, HistoryBatch, LoggedChange } from './cluster.ts'
+import {
+  ChangesNotCapturedError,
+  HistoryForkedError,
+  RangeDeletedError,
+  SnapshotBelowSafePointError,
+} from './errors.ts'
+import { clip } from './key-ranges.ts'
+import { type Clients, KeyRoute } from './key-router.ts'
 
 export interface ClientHistoryDeps {
-  readonly client: TikvClient
+  readonly apiVersion: ApiVersionName
+  readonly clients: Clients
   readonly placementDriver: PlacementDriver
   /** `undefined` if a custom PD has none. */
   readonly records: ClusterRecords | undefined
-  /** The client's keyspace; `undefined` for API V1. */
-  readonly keyspaceId: number | undefined
-  /** If false, changes have no expiry times. */
-  readonly withExpiry: boolean
+  /** See `StoreGeneration`. */
+  advanceGeneration(store: StoreMeta): Promise<unknown>
+  disconnectCount(): number
 }
 
+/** The backup's ID follows it. The record is the `markTs`, in decimal. */
+const markPrefix = '/stratakv/backups/'
 const noRecords: ClusterRecords = { read: async () => [], replace: async () => false }
 
-/** A {@link ClusterHistory} made of the change feed and of the stores' records in PD. */
+/** A {@link ClusterHistory} made of the change feed and of records in PD. */
 export class ClientHistory implements ClusterHistory {
   readonly #deps: ClientHistoryDeps
+  readonly #records: ClusterRecords
 
   constructor(deps: ClientHistoryDeps) {
     this.#deps = deps
+    this.#records = deps.records ?? noRecords
   }
 
-  async *changes({ mode, range }: HistoryScope, from: Timestamp, signal: AbortSignal): AsyncGenerator<HistoryBatch> {
-    const options = { ...range, kind: mode, from, signal, lowLatency: false, checkpointIntervalMs: 0 }
-    try {
-      for await (const { changes, checkpoint } of this.#deps.client.changes(options).batches())
-        yield { changes: this.#deps.withExpiry ? changes : changes.map(withoutExpiry), checkpoint }
-    } catch (cause) {
-      if (cause instanceof ChangesExpiredError) throw new SnapshotBelowSafePointError(cause.from, cause.safePoint)
-      if (!(cause instanceof ChangesUnavailableError || cause instanceof CallRejectedError)) throw cause
-      const hint = mode === 'raw' ? '. A full backup with --no-consistent needs no change feed' : ''
-      throw new ChangesNotCapturedError('no-change-feed', `${cause.message}${hint}`, { cause })
+  get disconnectCount(): number {
+    return this.#deps.disconnectCount()
+  }
+
+  /** Merges one feed per range. Only the feeds that lag most are read, so each holds back at most one batch. */
+  async *changes(ranges: readonly KeyRange[], from: Timestamp, signal: AbortSignal): AsyncGenerator<HistoryBatch> {
+    const feeds = ranges.map((range) => ({
+      batches: this.#changesIn(range, from, signal),
+      checkpoint: from,
+      held: [] as readonly LoggedChange[],
+    }))
+    for (let checkpoint = from; ; ) {
+      const lagging = feeds.filter((feed) => feed.checkpoint === checkpoint)
+      await Promise.all(
+        lagging.map(async (feed) => {
+          const batch: HistoryBatch = (await feed.batches.next()).value
+          feed.held = batch.changes
+          feed.checkpoint = batch.checkpoint
+        }),
+      )
+      checkpoint = maxTimestamp
+      for (const feed of feeds) if (feed.checkpoint < checkpoint) checkpoint = feed.checkpoint
+      const changes = feeds.flatMap(({ held }) => held.filter(({ timestamp }) => timestamp <= checkpoint))
+      for (const feed of feeds) feed.held = feed.held.filter(({ timestamp }) => timestamp > checkpoint)
+      yield { changes, checkpoint }
     }
   }
 
-  async checkSnapshot(scope: HistoryScope, ts: Timestamp): Promise<void> {
-    await this.#readDeletions(scope, ts)
+  async *#changesIn(range: KeyRange, from: Timestamp, signal: AbortSignal): AsyncGenerator<HistoryBatch> {
+    const route = new KeyRoute(this.#deps.clients, this.#deps.apiVersion, range.start)
+    const options = { kind: route.mode, from, signal, lowLatency: false, checkpointIntervalMs: 0 }
+    try {
+      for await (const batch of route.client.changes({ ...route.clientRange(range), ...options }).batches()) {
+        const changes = batch.changes.map(({ key, value, timestamp, expiresAtUnixSeconds: expiresAt }) => {
+          return { key: route.backupKey(key), value, timestamp, expiresAt }
+        })
+        yield { changes, checkpoint: batch.checkpoint }
+      }
+    } catch (cause) {
+      if (cause instanceof ChangesExpiredError) throw new SnapshotBelowSafePointError(cause.from, cause.safePoint)
+      if (!(cause instanceof ChangesUnavailableError || cause instanceof CallRejectedError)) throw cause
+      const hint = 'A full backup with --txn or --no-consistent needs no change feed'
+      throw new ChangesNotCapturedError('no-change-feed', `${cause.message}. ${hint}`, { cause })
+    }
   }
 
-  async checkChanges(scope: HistoryScope, since: Timestamp): Promise<void> {
-    const { placementDriver, keyspaceId } = this.#deps
+  async mark(previous: BackupMark): Promise<Timestamp> {
+    const { placementDriver, records, advanceGeneration } = this.#deps
+    if (records === undefined) return 0n
+    if (previous.markTs === 0n) await this.#removeExpiredMarks()
+    // A store may be down, but then the backup has read nothing from it since it last saw its connection break.
+    await Promise.allSettled((await placementDriver.stores({ includeTombstones: false })).map(advanceGeneration))
+    for (;;) {
+      const markTs = await placementDriver.timestamps(1)
+      const record = await this.#readMark(previous)
+      if (await records.replace(`${markPrefix}${previous.id}`, record?.revision ?? 0, `${markTs}`)) return markTs
+    }
+  }
+
+  async checkMark(mark: BackupMark): Promise<void> {
+    await this.#readMark(mark)
+  }
+
+  async #readMark({ id, markTs }: BackupMark): Promise<ClusterRecord | undefined> {
+    const [record] = await this.#records.read(`${markPrefix}${id}`)
+    if (markTsOf(record) < markTs) throw new HistoryForkedError('PD has no record of the last checkpoint')
+    return record
+  }
+
+  /** A backup cannot be continued once GC has passed it, so it needs its mark no longer. */
+  async #removeExpiredMarks(): Promise<void> {
+    const safePoint = await this.#deps.placementDriver.gcSafePoint()
+    for (const record of await this.#records.read(markPrefix))
+      if (markTsOf(record) < safePoint) await this.#records.replace(record.name, record.revision, undefined)
+  }
+
+  async checkSnapshot(ranges: readonly KeyRange[], ts: Timestamp): Promise<void> {
+    await this.#readStoreRecords(ranges, ts)
+  }
+
+  async checkChanges(ranges: readonly KeyRange[], since: Timestamp): Promise<void> {
+    const { placementDriver, apiVersion } = this.#deps
     // A store writes its record before it registers, and PD records a removal before it deletes the tombstone. So the
     // stores are read first.
     const stores = await placementDriver.stores({ includeTombstones: true })
-    const { recorded, removed } = await this.#readDeletions(scope, since)
+    const { recorded, removed } = await this.#readStoreRecords(ranges, since)
     for (const id of new Set([...stores.map((store) => store.id), ...removed.keys(), ...recorded.keys()])) {
       const removal = removed.get(id)
       if (removal !== undefined && removal.removedTs <= since) continue
@@ -68,45 +143,40 @@ export class ClientHistory implements ClusterHistory {
         `store ${id} cannot account for all data since ${since}: it ran an older version, or there was an unsafe recovery or a rebuild of PD. Take a new full backup once all stores are upgraded or removed`,
       )
     }
-    if (keyspaceId !== undefined || rangeModeOf(scope.range) === 'tidb') return
-    const [migration] = (await this.#deps.records?.read(migrationStateName)) ?? []
+    if (apiVersion === 'V2') return
+    const [migration] = await this.#records.read(migrationStateName)
     if (migration === undefined || !['committed', 'finished'].includes(parseMigrationState(migration.text).phase))
       return
-    throw new ChangesNotCapturedError(
-      'api-migration',
-      'the cluster has migrated to API V2, so applications write to keyspaces. Take a new full backup with --keyspace',
-    )
+    throw new ChangesNotCapturedError('api-migration', 'the cluster has migrated to API V2. Take a new full backup')
   }
 
-  /** @throws RangeDeletedError */
-  async #readDeletions(scope: HistoryScope, ts: Timestamp) {
-    const records = this.#deps.records ?? noRecords
-    const [recorded, removed] = await Promise.all([readRangeDeletions(records), readRemovedStores(records)])
-    const range = this.#withKeyspacePrefix(scope)
+  /** @throws RangeDeletedError, HistoryForkedError */
+  async #readStoreRecords(ranges: readonly KeyRange[], ts: Timestamp) {
+    const { clients, apiVersion } = this.#deps
+    const records = this.#records
+    const [recorded, removed, rollbacks] = await Promise.all([
+      readRangeDeletions(records),
+      readRemovedStores(records),
+      readRollbacks(records),
+    ])
+    for (const [storeId, rolledBackTs] of rollbacks)
+      if (rolledBackTs > ts) throw new HistoryForkedError(`store ${storeId} was started from an earlier copy`)
+    // With API V1, only the deletions of transactional keys are recorded.
+    const stored = ranges.flatMap((range) => {
+      const route = new KeyRoute(clients, apiVersion, range.start)
+      return route.mode === 'raw' && apiVersion !== 'V2' ? [] : [route.clientRange(range)]
+    })
     for (const [storeId, { deletions }] of recorded) {
       const removal = removed.get(storeId)
       if (removal !== undefined && removal.removedTs <= ts) continue
-      const deletion = deletions.find((each) => each.beforeTs > ts && overlap(each, range))
+      const deletion = deletions.find((each) => each.beforeTs > ts && clip(stored, each).length > 0)
       if (deletion === undefined) continue
       throw new RangeDeletedError(storeId, deletion, ts, removal === undefined && deletion.beforeTs === maxTimestamp)
     }
     return { recorded, removed }
   }
-
-  #withKeyspacePrefix({ mode, range }: HistoryScope): KeyRange {
-    const { keyspaceId } = this.#deps
-    if (keyspaceId === undefined) return range
-    const prefix = keyspacePrefix(mode, keyspaceId)
-    const end = range.end.length === 0 ? keyspaceRange(mode, keyspaceId).end : concatBytes(prefix, range.end)
-    return { start: concatBytes(prefix, range.start), end }
-  }
 }
 
-function withoutExpiry(change: LoggedChange): LoggedChange {
-  return { ...change, expiresAtUnixSeconds: 0 }
-}
-
-function overlap(left: KeyRange, right: KeyRange): boolean {
-  const isBefore = (start: Uint8Array, end: Uint8Array) => end.length === 0 || compareBytes(start, end) < 0
-  return isBefore(left.start, right.end) && isBefore(right.start, left.end)
+function markTsOf(record: ClusterRecord | undefined): Timestamp {
+  return record !== undefined && /^\d{1,20}$/.test(record.text) ? BigInt(record.text) : 0n
 }

@@ -1,12 +1,24 @@
-import { createClient, findKeyspace, type TikvClient } from '@stratakv/client'
-import { type Check, type Clock, is, noTelemetry, type Random } from '@stratakv/core'
+import { createClient } from '@stratakv/client'
+import { PdHttpClient } from '@stratakv/client/pd-http'
+import {
+  type Check,
+  type Clock,
+  is,
+  noTelemetry,
+  type Random,
+  type Rpc,
+  rpcStatus,
+  type StoreMeta,
+} from '@stratakv/core'
 import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import type { Store } from '@stratakv/server'
+import { advanceGenerationMethod } from '@stratakv/storage'
 import { ClientCluster, maxRawBatchBytes } from './client-cluster.ts'
-import { ClientHistory } from './client-history.ts'
+import { ClientHistory, type ClientHistoryDeps } from './client-history.ts'
 import type { ClusterHistory } from './cluster.ts'
-import { readTtlSetting } from './ttl-setting.ts'
+import { detectApiVersion } from './key-router.ts'
+import { KeyspaceCatalog } from './keyspace-catalog.ts'
 
 /** A StrataKV or TiKV cluster that is reached over the network. */
 export interface RemoteCluster {
@@ -22,21 +34,6 @@ export interface RemoteCluster {
  */
 export type ClusterAccess = RemoteCluster | { readonly store: Store }
 
-/** Options that describe how the cluster stores its data. */
-export interface KeyspaceOptions {
-  /**
-   * Name of an API V2 keyspace. Default: `DEFAULT` for a `StorageNode` with API V2. Otherwise, API V1 requests are sent
-   * if it is omitted.
-   */
-  readonly keyspace?: string | undefined
-  /**
-   * Whether raw values can expire in this cluster. A backup with `false` is faster, but its values never expire once
-   * restored. Default: true with `keyspace`; otherwise `storage.enable-ttl` of the node, or of a remote store that has
-   * a status port.
-   */
-  readonly ttl?: boolean | undefined
-}
-
 const nodeCheck = is.having({ store: is.implementing('Store', 'createClient') })
 const remoteCheck = is.object<RemoteCluster>({
   endpoints: is.arrayOf(is.nonEmptyString),
@@ -44,10 +41,8 @@ const remoteCheck = is.object<RemoteCluster>({
 })
 export const clusterAccessCheck: Check = is.anyOf(remoteCheck, nodeCheck)
 
-/** The keyspace of a node's own `raw` and `txn`; `undefined` for API V1 and for a remote cluster. */
-export function defaultKeyspace(access: ClusterAccess): string | undefined {
-  return 'store' in access && access.store.keyFormat.clients === 'V2' ? 'DEFAULT' : undefined
-}
+/** A store that does not respond delays each checkpoint by this long. */
+const generationTimeoutMs = 2000
 
 export interface ClusterConnection extends AsyncDisposable {
   readonly cluster: ClientCluster
@@ -61,47 +56,37 @@ interface ConnectionDeps {
   readonly waitsForPd?: () => boolean
 }
 
-/** @throws PdUnavailableError if no endpoint responds, KeyspaceNotFoundError, KeyspaceNotEnabledError */
+/** @throws PdUnavailableError if no endpoint responds, or an error of the client */
 export async function connectCluster(
   { clock, random, waitsForPd = () => false }: ConnectionDeps,
   access: ClusterAccess,
-  { keyspace: name, ttl }: KeyspaceOptions = {},
 ): Promise<ClusterConnection> {
   let isConnected = false
   const deps = { clock, random, keepRetrying: () => isConnected && waitsForPd() }
   const connector = 'store' in access ? localConnector(access.store) : remoteConnector(deps, access)
-  const { placementDriver, records } = connector
-  let client: TikvClient | undefined
+  const options = { requestSource: 'stratakv-backup', raw: { maxBatchBytes: maxRawBatchBytes } }
+  const clients = { v1: connector.createClient(options), v2: connector.createClient({ ...options, keyspace: '*' }) }
   const close = async () => {
-    await client?.close()
+    await Promise.all([clients.v1.close(), clients.v2.close()])
     await connector.close()
   }
   try {
-    const keyspace = name === undefined ? undefined : await findKeyspace(placementDriver, name)
-    client = connector.createClient({
-      requestSource: 'stratakv-backup',
-      raw: { maxBatchBytes: maxRawBatchBytes },
-      keyspace,
-    })
-    const hasTtl = async () => ttl ?? (name !== undefined || (await connector.hasTtl()))
-    const cluster = await ClientCluster.open({ client, placementDriver, keyspace: name, hasTtl })
-    const history = new ClientHistory({
-      client,
-      placementDriver,
-      records,
-      keyspaceId: keyspace?.id,
-      withExpiry: ttl !== false,
-    })
+    const clusterId = await connector.placementDriver.clusterId()
+    const shared = { ...connector, clients, apiVersion: await detectApiVersion(clients) }
+    const catalog = new KeyspaceCatalog({ ...deps, pdHttp: connector.pdHttp })
+    const cluster = new ClientCluster({ ...shared, clusterId, clock, catalog })
     isConnected = true
-    return { cluster, history, [Symbol.asyncDispose]: close }
+    return { cluster, history: new ClientHistory(shared), [Symbol.asyncDispose]: close }
   } catch (error) {
     await close()
     throw error
   }
 }
 
-interface ClusterConnector extends Pick<Store, 'placementDriver' | 'records' | 'createClient'> {
-  hasTtl(): Promise<boolean>
+interface ClusterConnector
+  extends Pick<Store, 'placementDriver' | 'records' | 'createClient'>,
+    Pick<ClientHistoryDeps, 'advanceGeneration' | 'disconnectCount'> {
+  readonly pdHttp: PdHttpClient | undefined
   close(): Promise<void>
 }
 
@@ -109,8 +94,12 @@ function localConnector(store: Store): ClusterConnector {
   return {
     placementDriver: store.placementDriver,
     records: store.records,
+    pdHttp: store.records && store.pdHttp,
     createClient: (options) => store.createClient(options),
-    hasTtl: async () => store.keyFormat.committed.hasTtl,
+    advanceGeneration: async (meta) =>
+      meta.id === store.storeId ? store.generation?.advance() : advanceGeneration(store.rpc, meta),
+    // The whole cluster cannot be rolled back while this node runs, and other stores report their own rollbacks.
+    disconnectCount: () => 0,
     close: async () => {},
   }
 }
@@ -121,14 +110,62 @@ function remoteConnector(
 ): ClusterConnector {
   const rpc = grpcRpc(deps, security === undefined ? {} : { security })
   const placementDriver = new PdClient({ ...deps, rpc, keepRetrying }, { endpoints, failFast: true })
+  let disconnectCount = 0
+  const clientDeps = {
+    ...deps,
+    placementDriver,
+    telemetry: noTelemetry(),
+    rpc: onDisconnect(rpc, () => disconnectCount++),
+  }
   return {
     placementDriver,
     records: placementDriver.records,
-    createClient: (options) => createClient({ ...deps, rpc, placementDriver, telemetry: noTelemetry() }, options),
-    hasTtl: () => readTtlSetting(placementDriver),
+    pdHttp: new PdHttpClient({ endpoints, security }),
+    createClient: (options) => createClient(clientDeps, options),
+    advanceGeneration: (meta) => advanceGeneration(rpc, meta),
+    disconnectCount: () => disconnectCount,
     async close() {
       placementDriver.close()
       await rpc.close()
+    },
+  }
+}
+
+async function advanceGeneration(rpc: Rpc, { address }: StoreMeta): Promise<void> {
+  await rpc.unary(address, advanceGenerationMethod, {}, { timeoutMs: generationTimeoutMs, skipBackoff: true })
+}
+
+/** Wraps `rpc` so that it calls `notify` when a stream ends that has delivered data. Scans and feeds both use streams. */
+function onDisconnect(rpc: Rpc, notify: () => void): Rpc {
+  return {
+    supports: rpc.supports,
+    unary: (...args) => rpc.unary(...args),
+    close: () => rpc.close(),
+    stream(...args) {
+      const stream = rpc.stream(...args)
+      let isDelivering = false
+      return {
+        write: (message) => stream.write(message),
+        onDrain: (listener) => stream.onDrain(listener),
+        pause: () => stream.pause(),
+        resume: () => stream.resume(),
+        halfClose: () => stream.halfClose(),
+        cancel() {
+          isDelivering = false
+          stream.cancel()
+        },
+        onMessage: (receive) =>
+          stream.onMessage((message) => {
+            isDelivering = true
+            receive(message)
+          }),
+        onEnd: (listener) =>
+          stream.onEnd((error) => {
+            // A store aborts a feed that was paused for long, which proves that it is still running.
+            if (isDelivering && error?.status !== rpcStatus.aborted) notify()
+            listener(error)
+          }),
+      }
     },
   }
 }

@@ -1,28 +1,40 @@
-import type { Change } from '@stratakv/client'
-import type { ClusterId, KeyRange, Timestamp } from '@stratakv/core'
-import type { BackupMode } from './manifest.ts'
+import type {
+  ApiVersionName,
+  ClusterId,
+  ClusterRecords,
+  KeyRange,
+  KeyspaceInfo,
+  StoreId,
+  Timestamp,
+} from '@stratakv/core'
 import type { Pair } from './pair-checksum.ts'
+
+/* All keys and ranges in this file have the layout that scope.ts describes. The keys of a range have one first byte. */
+
+/** A keyspace with its settings. */
+export interface Keyspace extends KeyspaceInfo {
+  readonly config: Readonly<Record<string, string>>
+  /** Unix seconds. */
+  readonly createdAt: number
+}
 
 /** Arguments of {@link Cluster.scan}. */
 export interface ScanRequest {
-  readonly mode: BackupMode
   readonly range: KeyRange
-  /** Snapshot timestamp of a transactional scan. Ignored for raw keys. */
-  readonly ts: Timestamp
+  /** The snapshot of transactional keys. If omitted, each batch has the latest values, as batches of raw keys always do. */
+  readonly ts?: Timestamp
   /** If false, the scan does not fetch the expiry times of raw values. Fetching them costs one request per key. */
   readonly withExpiry?: boolean
 }
 
-/**
- * The cluster operations that backup and restore need. The client retries failed requests and throws once its retries
- * are exhausted.
- */
+/** The source of a backup. The client retries failed requests and throws once its retries are exhausted. */
 export interface Cluster {
   readonly clusterId: ClusterId
-  /** Name of the keyspace to back up or restore. Omitted for API V1. */
-  readonly keyspace?: string | undefined
-  /** Whether the cluster has TTL enabled for raw values. */
-  hasTtl(): Promise<boolean>
+  /** Set if the source is one stopped store. */
+  readonly storeId?: StoreId
+  readonly apiVersion: ApiVersionName
+  /** Ordered by ID. Empty unless the cluster has API V2. */
+  keyspaces(): Promise<readonly Keyspace[]>
   /** Returns a new timestamp, greater than all earlier ones. */
   timestamp(): Promise<Timestamp>
   /**
@@ -33,23 +45,28 @@ export interface Cluster {
   updateServiceSafePoint(serviceId: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp>
   /** Reads pairs in ascending key order, in batches of any size. The caller may retain the buffers. */
   scan(request: ScanRequest): AsyncIterable<readonly Pair[]>
-  /** Durably writes all pairs that have not expired. Must be idempotent. */
-  write(mode: BackupMode, pairs: readonly Pair[]): Promise<void>
 }
 
 /** A put or, if `value` is `undefined`, a deletion. */
-export type LoggedChange = Pick<Change, 'key' | 'value' | 'timestamp' | 'expiresAtUnixSeconds'>
-
-/** A cluster that changes can be replayed into. */
-export interface RestoreCluster extends Cluster {
-  /** Durably applies changes of distinct keys. A put that has expired deletes its key. Must be idempotent. */
-  apply(mode: BackupMode, changes: readonly LoggedChange[]): Promise<void>
-  /** Returns the current values in the order of `keys`. */
-  get(mode: BackupMode, keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]>
+export interface Mutation extends Omit<Pair, 'value'> {
+  readonly value: Uint8Array | undefined
 }
 
-/** The keys of a backup. */
-export type HistoryScope = Pick<ScanRequest, 'mode' | 'range'>
+export interface LoggedChange extends Mutation {
+  readonly timestamp: Timestamp
+}
+
+/** The target of a restore. */
+export interface RestoreCluster extends Cluster {
+  /** `undefined` if a custom PD has none. */
+  readonly records: ClusterRecords | undefined
+  /** The time by which raw values expire. */
+  unixSeconds(): Promise<number>
+  /** Durably applies mutations of distinct keys of one keyspace and mode. A put that has expired deletes its key. */
+  write(mutations: readonly Mutation[]): Promise<void>
+  /** Creates the keyspace unless its name exists, and gives it this config and state. */
+  putKeyspace(keyspace: Keyspace): Promise<void>
+}
 
 /** The next changes in timestamp order. With them, all changes up to `checkpoint` have been delivered. */
 export interface HistoryBatch {
@@ -57,15 +74,34 @@ export interface HistoryBatch {
   readonly checkpoint: Timestamp
 }
 
-/** What has happened to the keys of a running cluster. */
+/** A backup's last mark in its cluster. */
+export interface BackupMark {
+  readonly id: string
+  /** 0 if the backup has made no mark. */
+  readonly markTs: Timestamp
+}
+
+/**
+ * What has happened to the keys of a running cluster.
+ *
+ * A cluster whose directories are replaced with earlier copies keeps its ID, but loses writes that a backup may have. To
+ * detect this, a backup leaves a mark in the cluster after it has read data and before it commits that data. A copy without
+ * the data lacks the mark too, unless it was put back between the read and the mark. `disconnectCount` shows that case.
+ */
 export interface ClusterHistory {
+  /** Increases when a connection to a store breaks. A backup then reads its uncommitted data again. */
+  readonly disconnectCount: number
   /**
    * The changes after `from`. It ends only with an error, such as after `signal` is aborted.
    * @throws SnapshotBelowSafePointError, ChangesNotCapturedError
    */
-  changes(scope: HistoryScope, from: Timestamp, signal: AbortSignal): AsyncIterable<HistoryBatch>
-  /** @throws RangeDeletedError if a range deletion is known to have altered the snapshot at `ts` */
-  checkSnapshot(scope: HistoryScope, ts: Timestamp): Promise<void>
-  /** @throws RangeDeletedError, ChangesNotCapturedError unless `changes` shows all that happened after `since` */
-  checkChanges(scope: HistoryScope, since: Timestamp): Promise<void>
+  changes(ranges: readonly KeyRange[], from: Timestamp, signal: AbortSignal): AsyncIterable<HistoryBatch>
+  /** Replaces a mark with a new one, and resolves to its `markTs`. @throws HistoryForkedError if the mark is missing */
+  mark(previous: BackupMark): Promise<Timestamp>
+  /** @throws HistoryForkedError unless the cluster has this mark or a later one */
+  checkMark(mark: BackupMark): Promise<void>
+  /** @throws RangeDeletedError, HistoryForkedError if the snapshot at `ts` is known to have been altered */
+  checkSnapshot(ranges: readonly KeyRange[], ts: Timestamp): Promise<void>
+  /** @throws as `checkSnapshot`; ChangesNotCapturedError unless `changes` shows all that happened after `since` */
+  checkChanges(ranges: readonly KeyRange[], since: Timestamp): Promise<void>
 }

@@ -1,6 +1,15 @@
 import { promisify } from 'node:util'
 import { deflateRaw, inflateRaw } from 'node:zlib'
-import { type Checksum, compareBytes, MiB, putVarint, VarintCursor, varintBytes, varintTruncated } from '@stratakv/core'
+import {
+  assert,
+  type Checksum,
+  compareBytes,
+  MiB,
+  putVarint,
+  VarintCursor,
+  varintBytes,
+  varintTruncated,
+} from '@stratakv/core'
 import { BackupCorruptedError, BackupTooNewError } from './errors.ts'
 import type { Pair } from './pair-checksum.ts'
 
@@ -11,7 +20,6 @@ import type { Pair } from './pair-checksum.ts'
 
 /** ASCII "STRATABK". */
 const magic = Uint8Array.of(0x53, 0x54, 0x52, 0x41, 0x54, 0x41, 0x42, 0x4b)
-/** Version 2 adds blocks whose pairs can expire. */
 const dataFormatVersion = 2
 export const fileHeaderBytes = 24
 export const blockHeaderBytes = 18
@@ -45,13 +53,12 @@ const expiryBytes = 8
 /**
  * Encodes the header of a data file.
  * @param fileNumber 1-based position of the file in key order
- * @param version 1, or 2 for a file whose pairs can expire
  */
-export function encodeFileHeader(checksum: Checksum, fileNumber: number, version = 1): Uint8Array {
+export function encodeFileHeader(checksum: Checksum, fileNumber: number): Uint8Array {
   const header = new Uint8Array(fileHeaderBytes)
   const view = new DataView(header.buffer)
   header.set(magic)
-  view.setUint16(8, version, true)
+  view.setUint16(8, dataFormatVersion, true)
   view.setUint32(12, fileNumber, true)
   view.setUint32(20, checksum.crc32c(header.subarray(0, 20)), true)
   return header
@@ -110,6 +117,8 @@ export async function encodeBlock(
 ): Promise<Uint8Array[]> {
   const canExpire = pairs.some(({ expiresAt = 0 }) => expiresAt > 0)
   const uncompressed = encodePairs(pairs, { canExpire })
+  // Stores do not serve values of this size by default. A block that no reader accepts must not be written.
+  assert(uncompressed.length <= maxBlockBytes, 'a backup cannot hold a key and value of more than 127 MiB')
   const compressed = options.compress ? await deflate(uncompressed, { level: deflateLevel }) : uncompressed
   const isCompressed = compressed.length < uncompressed.length
   return frameBlock(checksum, {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { type Checksum, compareBytes, emptyBytes, FileNotFoundError, KiB } from '@stratakv/core'
-import type { BackupFile, BackupStorage } from './backup-storage.ts'
+import type { BackupFile, ObjectStorage } from './backup-storage.ts'
 import {
   blockHeaderBytes,
   checkFileHeader,
@@ -19,8 +19,10 @@ import { equalChecksums, type Pair, PairChecksummer } from './pair-checksum.ts'
 /** Target uncompressed block size: a trade-off between memory use (a block is read whole) and compression ratio. */
 const targetBlockBytes = KiB(256)
 
+export type FileOpener = Pick<ObjectStorage, 'open'>
+
 export interface DataFileDeps {
-  readonly fs: BackupStorage
+  readonly fs: FileOpener
   readonly checksum: Checksum
 }
 
@@ -47,17 +49,17 @@ export class DataFileWriter {
     this.#checksummer = new PairChecksummer(deps.checksum)
   }
 
-  /** Creates the next data file. Pairs that expire need format version 2. @param fileNumber starts at 1 */
+  /** Creates the next data file. @param fileNumber starts at 1 */
   static async create(
     deps: DataFileDeps,
     directory: string,
     fileNumber: number,
-    options: { readonly compress: boolean; readonly formatVersion?: number },
+    options: { readonly compress: boolean },
   ): Promise<DataFileWriter> {
     const name = dataFileName(fileNumber)
     const file = await deps.fs.open(`${directory}/${name}`, 'create-new')
     const writer = new DataFileWriter(deps, file, name, options.compress)
-    await writer.#append([encodeFileHeader(deps.checksum, fileNumber, options.formatVersion)])
+    await writer.#append([encodeFileHeader(deps.checksum, fileNumber)])
     return writer
   }
 

@@ -101,38 +101,21 @@ export class ScanOrderError extends StrataError {
   }
 }
 
-/** The cluster already holds data in the range of the backup. Nothing was written. */
+/** The restore would have to change or delete something that the cluster has. */
 export class TargetNotEmptyError extends StrataError {
   readonly code = 'RESTORE_TARGET_NOT_EMPTY'
-  readonly key: Uint8Array
-  constructor(key: Uint8Array) {
+  constructor(detail: string) {
     super(
-      `the target range is not empty (found key ${toHex(key)}): restore into an empty range, or pass --overwrite, ` +
-        'which overwrites keys that are in the backup and leaves other keys unchanged',
+      `the target is not empty: ${detail}. Pass --replace to make it equal to the backup, or --overwrite to keep the keys that the backup lacks`,
     )
-    this.key = key
   }
 }
 
-/** The backup is incompatible with the cluster's API version. Nothing was written. */
-export class RestoreApiVersionError extends StrataError {
-  readonly code = 'RESTORE_VERSION'
-  /** API version of the backup. */
-  readonly apiVersion: string
-  constructor(apiVersion: string, detail: string) {
+/** The cluster's API version or keyspaces cannot take the backup's keys. Nothing was written. */
+export class RestoreTargetError extends StrataError {
+  readonly code = 'RESTORE_TARGET'
+  constructor(detail: string) {
     super(`cannot restore the backup into this cluster: ${detail}`)
-    this.apiVersion = apiVersion
-  }
-}
-
-/** Failed to detect whether the cluster has TTL enabled. */
-export class TtlDetectionError extends StrataError {
-  readonly code = 'BACKUP_TTL_UNKNOWN'
-  constructor(options?: ErrorOptions) {
-    super(
-      'cannot read storage.enable-ttl from the status port of any store: pass --ttl if TTL is enabled (backup also accepts --no-ttl)',
-      options,
-    )
   }
 }
 
@@ -142,16 +125,14 @@ export class TtlDetectionError extends StrataError {
  */
 export class RestoreMismatchError extends StrataError {
   readonly code = 'RESTORE_MISMATCH'
-  readonly key: Uint8Array
   readonly kind: 'missing' | 'different' | 'extra'
-  constructor(key: Uint8Array, kind: 'missing' | 'different' | 'extra') {
+  constructor(key: string, kind: 'missing' | 'different' | 'extra') {
     const description = { missing: 'is missing', different: 'has a different value', extra: 'is not in the backup' }[
       kind
     ]
     super(
-      `restore verification failed: key ${toHex(key)} ${description}. Check that no client writes to the range, then restore again with --overwrite`,
+      `restore verification failed: ${key} ${description}. Stop the clients that write to the target, then restore again with --replace or --overwrite`,
     )
-    this.key = key
     this.kind = kind
   }
 }
@@ -189,6 +170,16 @@ export class RangeDeletedError extends StrataError {
   }
 }
 
+/** The cluster has lost writes that the backup may have. The checkpoints that were already durable remain valid. */
+export class HistoryForkedError extends StrataError {
+  readonly code = 'BACKUP_HISTORY_FORKED'
+  constructor(detail: string) {
+    super(
+      `the cluster's history has forked from the backup's, as happens when a data directory or VM is put back to an earlier copy: ${detail}. Take a new full backup in an empty directory`,
+    )
+  }
+}
+
 /** Why the change feed may not show all changes. */
 export type ChangesNotCapturedReason = 'raw-v1' | 'no-change-feed' | 'unrecorded-store' | 'api-migration'
 
@@ -206,12 +197,14 @@ export class ChangesNotCapturedError extends StrataError {
 export class RestoreTimeError extends StrataError {
   readonly code = 'RESTORE_TIME'
   readonly ts: Timestamp
-  /** Both bounds are inclusive, and 0 if the backup has no timestamp. */
+  /** Both bounds are inclusive, and 0 if the backup is not a snapshot. */
   readonly earliest: Timestamp
   readonly latest: Timestamp
-  constructor(ts: Timestamp, earliest: Timestamp, latest: Timestamp, subject = 'the backup covers') {
-    const covered = `${subject} ${formatTimestamp(earliest)} to ${formatTimestamp(latest)}`
-    super(`cannot restore to ${formatTimestamp(ts)}: ${latest === 0n ? 'the backup has no timestamp' : covered}`)
+  constructor(ts: Timestamp, earliest: Timestamp = 0n, latest: Timestamp = 0n) {
+    const covered = `the backup covers ${formatTimestamp(earliest)} to ${formatTimestamp(latest)}`
+    super(
+      `cannot restore to ${formatTimestamp(ts)}: ${latest === 0n ? 'the backup is not a snapshot at one timestamp' : covered}`,
+    )
     this.ts = ts
     this.earliest = earliest
     this.latest = latest

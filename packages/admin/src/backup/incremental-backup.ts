@@ -1,4 +1,4 @@
-import type { Timestamp } from '@stratakv/core'
+import { keyModeOf } from '@stratakv/api-v2'
 import { type ChainLink, checkFilesExist, readLink } from './backup-chain.ts'
 import { referenceTo } from './backup-location.ts'
 import { BackupSafePoint } from './backup-safe-point.ts'
@@ -11,9 +11,11 @@ import {
   BackupDirectoryError,
   BackupResumeError,
   ChangesNotCapturedError,
+  HistoryForkedError,
   RangeDeletedError,
 } from './errors.ts'
-import { findSourceDifference, isSnapshot, type Manifest, manifestFileName, progressFileName } from './manifest.ts'
+import { findSourceDifference, type Manifest, manifestFileName, progressFileName } from './manifest.ts'
+import { rangesOf, type Scope } from './scope.ts'
 import { type BackupDeps, type BackupTaskOptions, createManifest, emptyLog, takeBackup } from './take-backup.ts'
 
 export interface IncrementalDeps extends BackupDeps {
@@ -21,8 +23,8 @@ export interface IncrementalDeps extends BackupDeps {
 }
 
 export interface IncrementalTaskOptions extends BackupTaskOptions {
-  /** The backup to continue, or its timestamp. If omitted, that is the backup in `directory`, which may be taken first. */
-  readonly since: ChainLink | Timestamp | undefined
+  /** The backup to continue, which covers `scope`. If omitted, it is the one in `directory`, which may be taken first. */
+  readonly since: ChainLink | undefined
   /** Continues until `signal` is aborted, instead of ending at `at`. */
   readonly follow: boolean
   readonly flushIntervalMs: number
@@ -33,50 +35,67 @@ export interface IncrementalTaskOptions extends BackupTaskOptions {
  *
  * @throws BackupChainError, ChangesNotCapturedError, and the errors of {@link takeBackup}
  */
-export async function takeIncrementalBackup(
-  deps: IncrementalDeps,
-  options: IncrementalTaskOptions,
-): Promise<ChangeLog> {
+export async function takeIncrementalBackup(deps: IncrementalDeps, task: IncrementalTaskOptions): Promise<void> {
   const { fs, cluster, history } = deps
-  const { directory, mode, since, follow, signal } = options
-  if (mode === 'raw' && cluster.keyspace === undefined) {
-    throw new ChangesNotCapturedError(
-      'raw-v1',
-      'raw keys have timestamps only in API V2. Pass --keyspace, or take a full backup',
-    )
-  }
-  if (since === undefined && !(await hasBackup(deps, directory))) {
+  const { directory, since, follow, signal } = task
+  const isNew = since === undefined && !(await hasBackup(deps, directory))
+  const parent = isNew ? undefined : (since ?? (await readLink(fs, directory)))
+  const options = { ...task, scope: await capturedScope(deps, task.scope, parent) }
+  const ranges = rangesOf(cluster.apiVersion, options.scope)
+  if (isNew) {
     // The full backup may take hours, so first find out whether it could be followed.
-    await history.checkChanges(options, await cluster.timestamp())
+    await history.checkChanges(ranges, await cluster.timestamp())
     await takeBackup(deps, { ...options, retainSeconds: options.gcTtlSeconds })
   }
   await createDurableDirectory(fs, directory)
   const lock = await fs.lock(`${directory}/${logLockFileName}`)
   try {
-    const log = await prepareLog(deps, options)
+    let log = await prepareLog(deps, options)
     await checkFilesExist(fs, directory, log)
     const safePoint = new BackupSafePoint(deps, log.id, options.gcTtlSeconds)
-    const check = async (ts: Timestamp) => {
-      try {
-        await history.checkChanges(log, ts)
-      } catch (error) {
-        // The log can never continue, so it must not hold back GC.
-        if (error instanceof RangeDeletedError || error instanceof ChangesNotCapturedError) await safePoint.release(ts)
-        throw error
-      }
+    try {
+      await safePoint.hold(log.ts)
+      const isStarting = log.markTs === 0n
+      log = { ...log, markTs: await history.mark(log) }
+      const check = (ts: bigint) => history.checkChanges(ranges, ts)
+      await check(log.ts)
+      // From here on, the log's own mark stands for that of its parent.
+      if (isStarting && since !== undefined) await history.checkMark(since.latest)
+      await using writer = await ChangeLogWriter.open(deps, options, log)
+      await captureChanges({ ...deps, writer, safePoint, check }, { ...options, until: log.until })
+      log = writer.log
+    } catch (error) {
+      // The log can never continue, so it must not hold back GC.
+      if ([RangeDeletedError, ChangesNotCapturedError, HistoryForkedError].some((type) => error instanceof type))
+        await safePoint.release(log.ts)
+      throw error
     }
-    await safePoint.hold(log.ts)
-    await check(log.ts)
-    await using writer = await ChangeLogWriter.open(deps, options, log)
-    await captureChanges({ ...deps, writer, safePoint, check }, { ...options, until: log.until })
-    const { ts } = writer.log
-    if (log.until !== undefined && ts < log.until) signal?.throwIfAborted()
+    if (log.until !== undefined && log.ts < log.until) signal?.throwIfAborted()
     const retainSeconds = options.retainSeconds ?? (follow ? options.gcTtlSeconds : undefined)
-    await (retainSeconds === undefined ? safePoint.release(ts) : safePoint.hold(ts, retainSeconds))
-    return writer.log
+    await (retainSeconds === undefined ? safePoint.release(log.ts) : safePoint.hold(log.ts, retainSeconds))
   } finally {
     await lock.release()
   }
+}
+
+/**
+ * Raw keys of API V1 have no changes to capture. They are left out without being asked only if there are none.
+ * @throws ChangesNotCapturedError
+ */
+async function capturedScope({ cluster }: IncrementalDeps, scope: Scope, parent?: ChainLink): Promise<Scope> {
+  const { apiVersion } = cluster
+  const [range] = rangesOf(apiVersion, scope).filter(({ start }) => keyModeOf(start) === 'raw')
+  if (apiVersion === 'V2' || range === undefined) return scope
+  const hasRawKeys = async () => {
+    if (parent !== undefined) return parent.full?.files.some(({ firstKey }) => keyModeOf(firstKey) === 'raw')
+    for await (const pairs of cluster.scan({ range })) if (pairs.length > 0) return true
+    return false
+  }
+  if (apiVersion === 'V1' && scope.mode === undefined && !(await hasRawKeys())) return { ...scope, mode: 'txn' }
+  throw new ChangesNotCapturedError(
+    'raw-v1',
+    'raw keys have timestamps only in API V2. Take full backups of them, and pass --txn to leave them out here',
+  )
 }
 
 /** True if the directory has a complete full backup, or a log that is not part of an interrupted one. */
@@ -88,51 +107,51 @@ async function hasBackup({ fs }: IncrementalDeps, directory: string): Promise<bo
 /** Returns the log to append to, which may not be written yet. */
 async function prepareLog(deps: IncrementalDeps, options: IncrementalTaskOptions): Promise<ChangeLog> {
   const { fs } = deps
-  const { directory, since, follow, at } = options
+  const { directory, since, follow, at, scope } = options
   const requested = await createManifest(deps, options)
-  const requireContinuation = ({ directory: parent, latest }: ChainLink) => {
+  const requireContinuation = (parent: string, latest: Manifest) => {
     const difference = findSourceDifference(latest, requested)
     if (difference !== undefined) {
       const { property, expected, found } = difference
       throw new BackupChainError(directory, `it would have ${property} ${found}, but ${parent} has ${expected}`)
     }
-    if (!isSnapshot(latest)) throw new BackupChainError(directory, `${parent} is not a snapshot at one timestamp`)
+    if (latest.consistent === false)
+      throw new BackupChainError(directory, `${parent} is not a snapshot at one timestamp`)
   }
   if (since === undefined) {
-    const link = await readLink(fs, directory)
-    requireContinuation(link)
-    if (at !== undefined && at !== link.full?.ts)
-      throw new BackupResumeError(directory, 'timestamp', `${link.full?.ts}`, `${at}`)
-    return { ...(link.log ?? emptyLog(link.latest, link.latest.ts, '.')), until: undefined }
+    const { full, log, latest } = await readLink(fs, directory)
+    // With API V1, the log has only the transactional keys of the full backup.
+    const isNarrowed = log === undefined && latest.apiVersion === 'V1' && latest.scope.mode === undefined
+    requireContinuation(directory, isNarrowed ? { ...latest, scope: { ...latest.scope, mode: 'txn' } } : latest)
+    if (at !== undefined && at !== full?.ts) throw new BackupResumeError(directory, 'timestamp', `${full?.ts}`, `${at}`)
+    return { ...(log ?? emptyLog({ ...latest, scope }, latest.ts)), until: undefined }
   }
-  if (typeof since !== 'bigint') requireContinuation(since)
-  const parent = typeof since === 'bigint' ? '' : referenceTo(directory, since.directory)
+  requireContinuation(since.directory, { ...since.latest, scope })
   const existing = await readChangeLog(fs, directory)
-  if (existing !== undefined) return checkResumable(existing, requested, parent, options)
+  if (existing !== undefined) return checkResumable(existing, requested, since, options)
   const names = (await fs.list(directory)).map(({ name }) => name)
   const unexpectedName = names.find((name) => name !== logLockFileName && name !== `${logFileName}.new`)
   if (unexpectedName !== undefined) throw new BackupDirectoryError(directory, `it contains ${unexpectedName}`)
-  const sinceTs = typeof since === 'bigint' ? since : since.latest.ts
-  if (sinceTs > requested.ts)
-    throw new BackupChainError(directory, `it would end at ${requested.ts}, before its start at ${sinceTs}`)
-  return { ...emptyLog(requested, sinceTs, parent), until: follow ? undefined : requested.ts }
+  const { id, ts } = since.latest
+  if (at !== undefined && ts > at)
+    throw new BackupChainError(directory, `it would end at ${at}, before its start at ${ts}`)
+  const parent = { id, location: referenceTo(directory, since.directory) }
+  return { ...emptyLog(requested, ts), parent, until: follow ? undefined : requested.ts }
 }
 
 function checkResumable(
   log: ChangeLog,
   requested: Manifest,
-  parent: string,
-  options: IncrementalTaskOptions,
+  since: ChainLink,
+  { directory, follow, at }: IncrementalTaskOptions,
 ): ChangeLog {
-  const { directory, since, follow, at } = options
-  if (log.parent === '.' || (!follow && (log.until === undefined || log.ts >= log.until)))
+  if (log.parent === undefined || (!follow && (log.until === undefined || log.ts >= log.until)))
     throw new BackupDirectoryError(directory, 'it already contains a complete backup')
   const difference = findSourceDifference(log, requested)
   if (difference !== undefined)
     throw new BackupResumeError(directory, difference.property, difference.expected, difference.found)
-  // A parent that is being followed has a later timestamp by now, so it is compared by location.
-  if (typeof since === 'bigint' ? since !== log.since : parent !== log.parent)
-    throw new BackupResumeError(directory, '--since', log.parent || `${log.since}`, parent || `${since}`)
+  if (log.parent.id !== since.latest.id)
+    throw new BackupResumeError(directory, '--since', log.parent.location, `another backup in ${since.directory}`)
   if (at !== undefined && at !== log.until) throw new BackupResumeError(directory, 'timestamp', `${log.until}`, `${at}`)
   return follow ? { ...log, until: undefined } : log
 }

@@ -1,8 +1,20 @@
-import { type ClusterId, fromHex, type KeyRange, type Timestamp, toHex } from '@stratakv/core'
+import { keyModeOf, maxKeyspaceId } from '@stratakv/api-v2'
+import {
+  type ApiVersionName,
+  type ClusterId,
+  fromHex,
+  type Random,
+  type StoreId,
+  type Timestamp,
+  toHex,
+} from '@stratakv/core'
 import type { BackupStorage } from './backup-storage.ts'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
+import type { Keyspace } from './cluster.ts'
 import { BackupCorruptedError, BackupTooNewError } from './errors.ts'
+import { equalConfigs, keyspaceNamePattern, keyspaceStates } from './keyspace-catalog.ts'
 import { combineChecksums, type PairChecksum } from './pair-checksum.ts'
+import { formatScope, modesOf, type Scope } from './scope.ts'
 
 /*
  * <directory>/backup.json       the manifest of a complete backup; written last
@@ -14,20 +26,7 @@ export const manifestFileName = 'backup.json'
 export const progressFileName = 'progress.json'
 export const lockFileName = 'LOCK'
 const product = 'stratakv-backup'
-/**
- * Latest manifest format version. Format 1 has no `apiVersion` field, and format 2 has no `since`. A backup is written
- * in the lowest format that can describe it, so that older releases can read it.
- */
-const manifestFormat = 3
-
-/** The kind of keys in a backup: transactional or raw. */
-export type BackupMode = 'txn' | 'raw'
-
-/**
- * The API version of the source cluster. `v1ttl`: raw values can expire. `v2`: raw values can expire, and all keys
- * belong to one keyspace.
- */
-export type BackupApiVersion = 'v1' | 'v1ttl' | 'v2'
+const manifestFormat = 4
 
 /** One data file of a backup. */
 export interface DataFileEntry {
@@ -40,33 +39,51 @@ export interface DataFileEntry {
   readonly sum: PairChecksum
 }
 
+/** The settings of a keyspace, as the backup found them when it reached `seenTs`. PD keeps no history of them. */
+export interface RecordedKeyspace extends Keyspace {
+  readonly seenTs: Timestamp
+}
+
 /** Describes a backup and lists its files. While the backup is in progress, only finished files are listed. */
 export interface Manifest {
   /** Random backup ID, in hex. */
   readonly id: string
-  readonly mode: BackupMode
-  readonly apiVersion: BackupApiVersion
-  /** Keyspace name for `v2`, otherwise empty. Keys are stored without the keyspace prefix. */
-  readonly keyspace: string
+  readonly apiVersion: ApiVersionName
   readonly clusterId: ClusterId
-  /** Timestamp of the snapshot. 0 if there is none, and each raw key has the value that it had when it was read. */
+  /** Set for the export of a stopped store. */
+  readonly storeId?: StoreId | undefined
   readonly ts: Timestamp
   /** Set if the backup includes the changes after this timestamp, up to `ts`. */
-  readonly since?: Timestamp
-  /** False if the backup has a `ts`, but may differ from the snapshot at that timestamp. */
-  readonly consistent?: false
-  readonly range: KeyRange
+  readonly since?: Timestamp | undefined
+  /** False if transactional keys, or raw keys of API V2, may differ from the snapshot at `ts`. */
+  readonly consistent: boolean
+  /** See `BackupMark`. */
+  readonly markTs: Timestamp
+  readonly scope: Scope
+  /** The keyspaces in `scope`, oldest entry first. A log has another entry for each change of their settings. */
+  readonly keyspaces: readonly RecordedKeyspace[]
   /** Version of the software that took the backup. */
   readonly createdBy: string
-  /** Milliseconds since the Unix epoch. */
-  readonly startedAtMs: number
   /** Data files, in key order. */
   readonly files: readonly DataFileEntry[]
 }
 
-/** Returns the format version of the data files, and of a manifest without `since`. */
-export function formatVersionFor(apiVersion: BackupApiVersion): number {
-  return apiVersion === 'v1' ? 1 : 2
+export function randomId(random: Random): string {
+  return Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join('')
+}
+
+/** Returns `manifest.keyspaces` with an entry for each keyspace in its scope that is new or has changed. */
+export function recordKeyspaces(
+  manifest: Manifest,
+  current: readonly Keyspace[],
+  seenTs: Timestamp,
+): RecordedKeyspace[] {
+  const latest = new Map(manifest.keyspaces.map((keyspace) => [keyspace.id, keyspace]))
+  const changed = current.filter(({ id, state, config }) => {
+    const known = latest.get(id)
+    return (manifest.scope.owner ?? id) === id && !(known?.state === state && equalConfigs(known.config, config))
+  })
+  return [...manifest.keyspaces, ...changed.map((keyspace) => ({ ...keyspace, seenTs }))]
 }
 
 export function dataFileName(fileNumber: number): string {
@@ -81,9 +98,11 @@ export function totalChecksum(manifest: Manifest): PairChecksum {
   return combineChecksums(manifest.files.map(({ sum }) => sum))
 }
 
-/** Whether the backup is the state at `ts`, so that later changes can be applied to it. */
-export function isSnapshot({ ts, consistent }: Manifest): boolean {
-  return ts > 0n && consistent !== false
+/** Whether the keys in the scope are as of `ts`. Raw keys of API V1 have the values that they had when they were read. */
+export function isSnapshot({ consistent, apiVersion, scope, files }: Manifest): boolean {
+  const hasRawKeys =
+    modesOf(apiVersion, scope).includes('raw') && keyModeOf(files[0]?.firstKey ?? Uint8Array.of()) === 'raw'
+  return consistent && (apiVersion === 'V2' || !hasRawKeys)
 }
 
 /** The first difference in the data that two backups cover. */
@@ -93,10 +112,9 @@ export function findSourceDifference(
 ): { readonly property: string; readonly expected: string; readonly found: string } | undefined {
   const properties: Record<string, (manifest: Manifest) => string> = {
     cluster: ({ clusterId }) => `${clusterId}`,
-    mode: ({ mode }) => mode,
+    store: ({ storeId }) => `${storeId ?? 'none'}`,
     'API version': ({ apiVersion }) => apiVersion,
-    keyspace: ({ keyspace }) => keyspace,
-    range: ({ range }) => `[${toHex(range.start)}, ${toHex(range.end)})`,
+    'the scope': ({ scope }) => formatScope(scope),
   }
   return Object.entries(properties)
     .map(([property, format]) => ({ property, expected: format(expected), found: format(found) }))
@@ -108,21 +126,21 @@ export function writeManifest(fs: BackupStorage, directory: string, name: string
 }
 
 export function encodeManifest(manifest: Manifest): object {
-  const format = manifest.since === undefined ? formatVersionFor(manifest.apiVersion) : 3
+  const { owner, mode, range } = manifest.scope
   return {
     product,
-    format,
+    format: manifestFormat,
     id: manifest.id,
-    mode: manifest.mode,
-    ...(format === 1 ? {} : { apiVersion: manifest.apiVersion, keyspace: manifest.keyspace }),
+    apiVersion: manifest.apiVersion,
     clusterId: manifest.clusterId.toString(),
+    storeId: manifest.storeId,
     ts: manifest.ts.toString(),
     since: manifest.since?.toString(),
     consistent: manifest.consistent,
-    start: toHex(manifest.range.start),
-    end: toHex(manifest.range.end),
+    markTs: manifest.markTs.toString(),
+    scope: { owner, mode, start: toHex(range.start), end: toHex(range.end) },
+    keyspaces: manifest.keyspaces.map((keyspace) => ({ ...keyspace, seenTs: keyspace.seenTs.toString() })),
     createdBy: manifest.createdBy,
-    startedAtMs: manifest.startedAtMs,
     sum: checksumToJson(totalChecksum(manifest)),
     files: manifest.files.map(({ name: fileName, sizeBytes, sha256, firstKey, lastKey, sum }) => ({
       name: fileName,
@@ -151,55 +169,64 @@ export function decodeManifest(path: string, fields: Record<string, unknown>): M
   if (fields.product !== product) throw new BackupCorruptedError(path, 0, 'not a backup manifest')
   const format = reader.unsignedInteger('format')
   if (format > manifestFormat) throw new BackupTooNewError(path, format, manifestFormat)
-  const mode = reader.string('mode')
-  if (mode !== 'txn' && mode !== 'raw') throw reader.invalidField('mode')
-  const apiVersion = format === 1 ? 'v1' : reader.string('apiVersion')
-  if (apiVersion !== 'v1' && apiVersion !== 'v1ttl' && apiVersion !== 'v2') throw reader.invalidField('apiVersion')
-  if (!Array.isArray(fields.files)) throw reader.invalidField('files')
+  if (format < manifestFormat)
+    throw new BackupCorruptedError(path, 0, `format version ${format} is no longer supported`)
   return {
     id: reader.string('id'),
-    mode,
-    apiVersion,
-    keyspace: format === 1 ? '' : reader.string('keyspace'),
+    apiVersion: reader.oneOf('apiVersion', ['V1', 'V1ttl', 'V2']),
     clusterId: reader.bigint('clusterId'),
+    storeId: fields.storeId === undefined ? undefined : reader.unsignedInteger('storeId'),
     ts: reader.bigint('ts'),
-    ...(format < 3 ? {} : { since: reader.bigint('since') }),
-    ...(fields.consistent === false ? { consistent: false } : {}),
-    range: { start: reader.hex('start'), end: reader.hex('end') },
+    since: fields.since === undefined ? undefined : reader.bigint('since'),
+    consistent: reader.oneOf('consistent', [true, false]),
+    markTs: reader.bigint('markTs'),
+    scope: decodeScope(reader.object('scope')),
+    keyspaces: reader.objects('keyspaces').map(decodeKeyspace),
     createdBy: reader.string('createdBy'),
-    startedAtMs: reader.unsignedInteger('startedAtMs'),
-    files: fields.files.map((file: unknown, index) => decodeFile(path, file, index)),
+    files: reader.objects('files').map(decodeFile),
   }
 }
 
-function decodeFile(path: string, file: unknown, index: number): DataFileEntry {
-  const reader = new FieldReader(path, asObject(path, file))
+function decodeScope(reader: FieldReader): Scope {
+  const isKeyspace = typeof reader.fields.owner === 'number'
+  return {
+    owner: isKeyspace ? reader.unsignedInteger('owner', maxKeyspaceId) : reader.oneOf('owner', ['tidb', undefined]),
+    mode: reader.oneOf('mode', ['txn', 'raw', undefined]),
+    range: { start: reader.hex('start'), end: reader.hex('end') },
+  }
+}
+
+function decodeKeyspace(reader: FieldReader): RecordedKeyspace {
+  const config = reader.object('config')
+  const name = reader.string('name')
+  if (!keyspaceNamePattern.test(name)) throw reader.invalidField('name')
+  return {
+    id: reader.unsignedInteger('id', maxKeyspaceId),
+    name,
+    state: reader.oneOf('state', keyspaceStates),
+    createdAt: reader.unsignedInteger('createdAt'),
+    config: Object.fromEntries(Object.keys(config.fields).map((key) => [key, config.string(key)])),
+    seenTs: reader.bigint('seenTs'),
+  }
+}
+
+function decodeFile(reader: FieldReader, index: number): DataFileEntry {
   const name = reader.string('name')
   // The name becomes part of a file path, so accept only the name that is expected at this index.
   if (name !== dataFileName(index + 1)) throw reader.invalidField('name')
-  const sumReader = new FieldReader(path, asObject(path, reader.fields.sum))
+  const sum = reader.object('sum')
   return {
     name,
     sizeBytes: reader.unsignedInteger('sizeBytes'),
     sha256: reader.string('sha256'),
     firstKey: reader.hex('firstKey'),
     lastKey: reader.hex('lastKey'),
-    sum: {
-      count: sumReader.unsignedInteger('count'),
-      bytes: sumReader.unsignedInteger('bytes'),
-      crc64Xor: sumReader.bigint('crc64Xor'),
-    },
+    sum: { count: sum.unsignedInteger('count'), bytes: sum.unsignedInteger('bytes'), crc64Xor: sum.bigint('crc64Xor') },
   }
 }
 
 function checksumToJson({ count, bytes, crc64Xor }: PairChecksum): object {
   return { count, bytes, crc64Xor: crc64Xor.toString() }
-}
-
-function asObject(path: string, value: unknown): Record<string, unknown> {
-  if (typeof value !== 'object' || value === null)
-    throw new BackupCorruptedError(path, 0, 'a file entry is not an object')
-  return value as Record<string, unknown>
 }
 
 /** Reads typed fields from a JSON object and throws `BackupCorruptedError` for a missing or invalid field. */
@@ -218,9 +245,9 @@ export class FieldReader {
     return value
   }
 
-  unsignedInteger(name: string): number {
+  unsignedInteger(name: string, max = Number.MAX_SAFE_INTEGER): number {
     const value = this.fields[name]
-    if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) throw this.invalidField(name)
+    if (typeof value !== 'number' || !Number.isInteger(value) || value < 0 || value > max) throw this.invalidField(name)
     return value
   }
 
@@ -236,6 +263,22 @@ export class FieldReader {
     } catch {
       throw this.invalidField(name)
     }
+  }
+
+  oneOf<const T>(name: string, values: readonly T[]): T {
+    if (!values.includes(this.fields[name] as T)) throw this.invalidField(name)
+    return this.fields[name] as T
+  }
+
+  object(name: string, value = this.fields[name]): FieldReader {
+    if (typeof value !== 'object' || value === null) throw this.invalidField(name)
+    return new FieldReader(this.#path, value as Record<string, unknown>)
+  }
+
+  objects(name: string): FieldReader[] {
+    const values = this.fields[name]
+    if (!Array.isArray(values)) throw this.invalidField(name)
+    return values.map((value) => this.object(name, value))
   }
 
   invalidField(name: string): BackupCorruptedError {

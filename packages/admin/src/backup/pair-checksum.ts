@@ -8,10 +8,7 @@ export interface Pair {
   readonly expiresAt?: number
 }
 
-/**
- * Order-independent count, size and checksum of a set of pairs. Matches TiKV's `RawChecksum` and TiDB's
- * `ADMIN CHECKSUM`.
- */
+/** Order-independent count, size and checksum of a set of pairs, computed as in TiKV's `RawChecksum`. */
 export interface PairChecksum {
   readonly count: number
   /** Size of all keys and values. */

@@ -1,10 +1,10 @@
 import type { RawClient } from '@stratakv/client'
-import { equalBytes, physicalMs, type Timestamp } from '@stratakv/core'
+import { equalBytes } from '@stratakv/core'
 import type { Pair } from './pair-checksum.ts'
 
 export interface ExpiryClient {
   readonly raw: Pick<RawClient, 'getKeyTtl' | 'batchGet'>
-  timestamp(): Promise<Timestamp>
+  unixSeconds(): Promise<number>
 }
 
 /** Maximum number of concurrent TTL requests. */
@@ -22,11 +22,11 @@ const maxAttempts = 4
  * TTL. The values are therefore read again after the TTLs, and if a value has changed, its TTL is fetched again.
  * Expired or deleted pairs are omitted.
  */
-export async function withExpiry({ raw, timestamp }: ExpiryClient, pairs: readonly Pair[]): Promise<Pair[]> {
+export async function withExpiry({ raw, unixSeconds }: ExpiryClient, pairs: readonly Pair[]): Promise<Pair[]> {
   const results: (Pair | undefined)[] = [...pairs]
   let pending = [...pairs.keys()]
   for (let attempt = 1; pending.length > 0; attempt++) {
-    const nowSeconds = unixSeconds(await timestamp())
+    const nowSeconds = await unixSeconds()
     await forEachConcurrently(pending, async (index) => {
       const { key, value } = results[index]!
       const ttlSeconds = await raw.getKeyTtl(key)
@@ -47,10 +47,6 @@ export async function withExpiry({ raw, timestamp }: ExpiryClient, pairs: readon
     pending = changed
   }
   return results.filter((pair) => pair !== undefined)
-}
-
-export function unixSeconds(timestamp: Timestamp): number {
-  return Math.floor(physicalMs(timestamp) / 1000)
 }
 
 async function forEachConcurrently(indexes: readonly number[], work: (index: number) => Promise<void>): Promise<void> {

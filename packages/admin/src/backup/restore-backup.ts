@@ -1,364 +1,192 @@
-import {
-  type Checksum,
-  type Clock,
-  compareBytes,
-  emptyBytes,
-  type KeyRange,
-  MiB,
-  physicalMs,
-  sleep,
-  type Timestamp,
-  toHex,
-} from '@stratakv/core'
+import { keyModeOf, splitKeyspaceKey } from '@stratakv/api-v2'
+import { type Clock, type ClusterId, MiB, type Timestamp, toHex } from '@stratakv/core'
 import { readChain } from './backup-chain.ts'
-import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
-import { type BackupStorage, createDurableDirectory } from './backup-storage.ts'
-import { readChanges } from './change-log.ts'
-import { changeOverheadBytes, toWindows } from './change-window.ts'
-import type { LoggedChange, RestoreCluster } from './cluster.ts'
-import { RestoreMismatchError, RestoreTimeError, TargetNotEmptyError } from './errors.ts'
-import { lockFileName, type Manifest, totalChecksum } from './manifest.ts'
-import type { Pair } from './pair-checksum.ts'
-import { RateLimiter } from './rate-limiter.ts'
-import { RestoreJournal } from './restore-journal.ts'
-import { checkRestoreTarget } from './restore-target.ts'
-import { readPairs, type VerifiedChain, verifyChain } from './verify-backup.ts'
+import { type BackupPhase, type ProgressListener, ProgressMeter } from './backup-progress.ts'
+import { BackupState, type BackupStateDeps } from './backup-state.ts'
+import { type BackupSummary, summarizeChain } from './backup-summary.ts'
+import type { Keyspace, RestoreCluster } from './cluster.ts'
+import { RestoreMismatchError, TargetNotEmptyError } from './errors.ts'
+import { allKeys, contains } from './key-ranges.ts'
+import { totalChecksum } from './manifest.ts'
+import { type Difference, findDifferences } from './restore-differences.ts'
+import { type ConflictPolicy, planKeyspaces } from './restore-keyspaces.ts'
+import { RestoreRecord } from './restore-record.ts'
+import { placeKeys, type Segment } from './restore-target.ts'
+import { RestoreWriter, type RestoreWriterOptions } from './restore-writer.ts'
+import { covers, type KeySelection, rangesOf, selectScope } from './scope.ts'
+import { groupIdOf, verifyChain } from './verify-backup.ts'
 
-export interface RestoreDeps {
-  readonly fs: BackupStorage
+export interface RestoreDeps extends BackupStateDeps {
   readonly clock: Clock
-  readonly checksum: Checksum
   readonly cluster: RestoreCluster
   readonly onProgress?: ProgressListener | undefined
 }
 
-export interface RestoreTaskOptions {
+/** How many keys of one kind a restore will write. */
+export interface KeyCounts {
+  /** Such as `raw keys of keyspace shop`, or `keys of TiDB`. */
+  readonly description: string
+  readonly addedCount: number
+  readonly changedCount: number
+  readonly deletedCount: number
+}
+
+/** What a restore is about to do, if the cluster does not change meanwhile. */
+export interface RestorePlan {
+  /** What is restored. Its `ts` is the point in time. */
+  readonly backup: BackupSummary
+  /** The target. */
+  readonly clusterId: ClusterId
+  /** Empty if the target has all keys and values already. */
+  readonly keys: readonly KeyCounts[]
+  /** Names of the keyspaces that will be created, and of those whose config or state will change. */
+  readonly createdKeyspaces: readonly string[]
+  readonly changedKeyspaces: readonly string[]
+}
+
+export interface RestoreTaskOptions extends RestoreWriterOptions {
   /** Directories of a backup and of the incremental backups that continue it. */
   readonly directories: readonly string[]
   /** The point in time to restore. Default: the latest. */
   readonly to?: Timestamp | undefined
-  /** Directory for the journal, which records restore progress. It must be writable. */
-  readonly journalDirectory: string
-  /** Allows restoring into a non-empty range. Keys in the backup are overwritten; other keys are kept. */
-  readonly overwrite: boolean
+  readonly selection: KeySelection
+  readonly into?: string | undefined
+  readonly policy: ConflictPolicy
   /** Reads everything back at the end and compares it with the backup. */
   readonly compare: boolean
-  /** Maximum size of the keys and values in one write. */
-  readonly maxBatchBytes: number
-  /** Maximum number of pairs in one write. */
-  readonly maxBatchCount: number
-  /** Maximum number of concurrent writes. */
-  readonly concurrency: number
-  /** Bytes written between journal checkpoints. After an interruption, at most this much is written twice. */
-  readonly checkpointIntervalBytes: number
-  /** Rate limit, or Infinity for none. */
-  readonly maxBytesPerSecond: number
-  readonly signal?: AbortSignal
+  readonly sortBufferBytes: number
+  readonly confirm?: ((plan: RestorePlan) => boolean | Promise<boolean>) | undefined
 }
 
 export const defaultRestoreOptions = {
-  overwrite: false,
+  selection: {},
+  policy: 'keep',
   compare: true,
-  maxBatchBytes: MiB(1),
   maxBatchCount: 1000,
   concurrency: 4,
-  checkpointIntervalBytes: MiB(32),
+  sortBufferBytes: MiB(128),
   maxBytesPerSecond: Number.POSITIVE_INFINITY,
 } as const satisfies Partial<RestoreTaskOptions>
 
 /**
- * Restores a backup into any cluster, not necessarily the one that was backed up. The whole backup is verified before
- * the first write. After an interruption, call this again with the same options to resume from the last checkpoint.
+ * Restores a backup into any cluster, not necessarily the one that was backed up. It writes only the keys that differ from
+ * the backup, so repeating it resumes it. Resolves to `undefined` if `confirm` has declined.
  *
  * @throws BackupNotFoundError, BackupCorruptedError, BackupTooNewError, BackupChainError, RestoreTimeError,
- * RestoreApiVersionError, TargetNotEmptyError, RestoreMismatchError, FileLockedError, and any error from the cluster
+ * RestoreTargetError, TargetNotEmptyError, RestoreMismatchError, and any error from the cluster
  */
-export async function restoreBackup(deps: RestoreDeps, options: RestoreTaskOptions): Promise<VerifiedChain> {
-  const chain = await verifyChain(deps, await readChain(deps.fs, options.directories, options.to), options.signal)
-  await checkRestoreTarget(chain.full, deps.cluster)
-  await createDurableDirectory(deps.fs, options.journalDirectory)
-  const lock = await deps.fs.lock(`${options.journalDirectory}/${lockFileName}`)
-  try {
-    await new RestoreTask(deps, options, chain).run()
-  } finally {
-    await lock.release()
+export async function restoreBackup(
+  deps: RestoreDeps,
+  options: RestoreTaskOptions,
+): Promise<BackupSummary | undefined> {
+  const { fs, cluster } = deps
+  const { directories, to, selection, into, policy, signal } = options
+  const requested = await readChain(fs, directories, to)
+  const { keyspace, tidb = false, mode, range: { start, end } = {} } = selection
+  const identity = [requested.lastId, keyspace, tidb, mode, start && toHex(start), end && toHex(end), into]
+  const record = new RestoreRecord(cluster.records, JSON.stringify(identity))
+  const unfinished = await record.read()
+  // A followed backup has grown meanwhile. If it follows the target, its end even has the half-restored state.
+  const resumesEarlier = to === undefined && unfinished?.isLatest === true && unfinished.ts < requested.ts
+  const whole = await verifyChain(
+    deps,
+    resumesEarlier ? await readChain(fs, directories, unfinished.ts) : requested,
+    signal,
+  )
+  const { apiVersion } = whole.full
+  const scope = selectScope({ ...whole, name: 'the backup', apiVersion }, selection)
+  const keyspaces = whole.keyspaces.filter(({ id }) => (scope.owner ?? id) === id)
+  const chain = { ...whole, scope, keyspaces }
+  const existing = await cluster.keyspaces()
+  const placement = placeKeys({ ...chain, apiVersion }, { apiVersion: cluster.apiVersion, keyspaces: existing, into })
+  const { segments } = placement
+  const describeKeys = (key: Uint8Array) => describeGroup(key, [...placement.keyspaces, ...existing])
+  const notEmpty = (key: Uint8Array) => new TargetNotEmptyError(`the ${describeKeys(key)} include ${userKeyOf(key)}`)
+
+  const firstKey = policy === 'keep' || resumesEarlier ? await firstKeyIn(cluster, segments) : undefined
+  if (resumesEarlier && firstKey === undefined) {
+    // The operator has abandoned the restore by emptying the target.
+    return restoreBackup(deps, { ...options, to: requested.ts })
   }
-  return chain
+  if (policy === 'keep' && firstKey !== undefined && unfinished === undefined) throw notEmpty(firstKey)
+  const updates = planKeyspaces(placement.keyspaces, existing, {
+    policy,
+    restoresSettings: into === undefined && scope.mode === undefined && contains(scope.range, allKeys),
+    isResumed: unfinished !== undefined,
+  })
+  await using state = await BackupState.open(deps, chain, { ...options, ranges: rangesOf(apiVersion, scope) })
+  const totalBytes =
+    chain.changeCount === 0 && covers(scope, chain.full.scope) ? totalChecksum(chain.full).bytes : undefined
+  async function* differences(phase: BackupPhase): AsyncGenerator<readonly Difference[]> {
+    const meter = new ProgressMeter(deps, phase, totalBytes)
+    const isFinalCheck = phase === 'comparing'
+    for await (const batch of findDifferences({ cluster, meter }, state.read(), { segments, isFinalCheck, signal })) {
+      const conflict = policy === 'keep' && !isFinalCheck ? batch.find(({ kind }) => kind !== 'missing') : undefined
+      if (conflict !== undefined) throw notEmpty(conflict.key)
+      yield policy === 'overwrite' ? batch.filter(({ kind }) => kind !== 'extra') : batch
+    }
+  }
+
+  const backup = summarizeChain(chain)
+  // Since an interruption, applications may have written to the target. This pass finds that before anything is written.
+  if (options.confirm !== undefined || (policy === 'keep' && firstKey !== undefined)) {
+    const keys = await countKeys(differences('planning'), describeKeys)
+    const names = (isNew: boolean) => updates.flatMap((each) => (each.isNew === isNew ? [each.keyspace.name] : []))
+    const plan = {
+      backup,
+      clusterId: cluster.clusterId,
+      keys,
+      createdKeyspaces: names(true),
+      changedKeyspaces: names(false),
+    }
+    if (options.confirm !== undefined && !(await options.confirm(plan))) return undefined
+  }
+  await record.write({ ts: chain.ts, isLatest: to === undefined })
+  for (const update of updates) await cluster.putKeyspace(update.keyspace)
+  await using writer = new RestoreWriter(deps, options)
+  for await (const batch of differences('restoring')) await writer.add(batch)
+  await writer.flush()
+  for await (const [first] of options.compare ? differences('comparing') : []) {
+    if (first !== undefined)
+      throw new RestoreMismatchError(`${userKeyOf(first.key)} of the ${describeKeys(first.key)}`, first.kind)
+  }
+  await record.write(undefined)
+  return backup
 }
 
-/**
- * Maximum assumed clock skew between PD and the stores. A pair that is due to expire within this many seconds by PD's
- * clock may already have expired on its store.
- */
-const maxClockSkewSeconds = 60
-const maxComparePassBytes = MiB(512)
-
-class RestoreTask {
-  readonly #deps: RestoreDeps
-  readonly #options: RestoreTaskOptions
-  readonly #chain: VerifiedChain
-  readonly #manifest: Manifest
-  readonly #rateLimiter: RateLimiter
-  readonly #journal: RestoreJournal
-  readonly #inFlight = new Set<Promise<void>>()
-  #failure: { readonly error: unknown } | undefined
-
-  constructor(deps: RestoreDeps, options: RestoreTaskOptions, chain: VerifiedChain) {
-    this.#deps = deps
-    this.#options = options
-    this.#chain = chain
-    this.#manifest = chain.full
-    this.#rateLimiter = new RateLimiter(options.maxBytesPerSecond)
-    this.#journal = new RestoreJournal(deps.fs, options.journalDirectory, chain.full, deps.cluster)
-  }
-
-  async run(): Promise<void> {
-    const { full, spans, ts } = this.#chain
-    const firstKey = await this.#firstTargetKey()
-    // An operator abandons an interrupted restore by emptying the target.
-    const checkpoint = firstKey && (await this.#journal.read())
-    if (checkpoint === undefined) {
-      if (!this.#options.overwrite && firstKey !== undefined) throw new TargetNotEmptyError(firstKey)
-      // The journal is created before the first write. A resumed restore finds the journal and skips the check above,
-      // because the range may already hold data from the interrupted run.
-      await this.#journal.write({ written: emptyBytes })
-    }
-    const { written = emptyBytes, replay } = checkpoint ?? {}
-    if (replay !== undefined && ts < replay.to)
-      throw new RestoreTimeError(
-        ts,
-        replay.to,
-        this.#chain.lastTs,
-        'unless you empty the target first, the interrupted restore into it must end in the range',
-      )
-    try {
-      if (replay === undefined) {
-        await this.#writeAll(written)
-        if (this.#options.compare) await this.#compare()
-      }
-      if (spans.length > 0) await this.#replay(replay?.done ?? full.since ?? full.ts)
-      if (replay !== undefined && this.#options.compare) await this.#compareFinalState()
-    } catch (error) {
-      // The cluster lacks data that the journal records as written, so the next restore must start over.
-      if (error instanceof RestoreMismatchError) await this.#journal.remove()
-      throw error
-    }
-    await this.#journal.remove()
-  }
-
-  async #firstTargetKey(): Promise<Uint8Array | undefined> {
-    for await (const [pair] of this.#scanTarget()) if (pair !== undefined) return pair.key
-    return undefined
-  }
-
-  /** Writes all pairs of the backup after the key `from`. Earlier pairs have already been restored. */
-  async #writeAll(from: Uint8Array): Promise<void> {
-    const { directory } = this.#chain
-    const submit = (pairs: readonly Pair[], bytes: number) =>
-      this.#submit(bytes, () => this.#deps.cluster.write(this.#manifest.mode, pairs))
-    const meter = new ProgressMeter(this.#deps, 'restoring', totalChecksum(this.#manifest).bytes)
-    let batch: Pair[] = []
-    let batchBytes = 0
-    let bytesSinceCheckpoint = 0
-    for await (const pairs of readPairs(this.#deps, directory, this.#manifest, from)) {
-      this.#options.signal?.throwIfAborted()
-      for (const pair of pairs) {
-        if (compareBytes(pair.key, from) <= 0 && from.length > 0) continue
-        batch.push(pair)
-        batchBytes += pair.key.length + pair.value.length
-        if (batchBytes < this.#options.maxBatchBytes && batch.length < this.#options.maxBatchCount) continue
-        await submit(batch, batchBytes)
-        meter.add(batch.length, batchBytes)
-        bytesSinceCheckpoint += batchBytes
-        const lastKey = pair.key
-        batch = []
-        batchBytes = 0
-        if (bytesSinceCheckpoint < this.#options.checkpointIntervalBytes) continue
-        // Writes are concurrent, so a key can only be checkpointed once all writes up to it have completed.
-        await this.#drain()
-        await this.#journal.write({ written: lastKey })
-        bytesSinceCheckpoint = 0
-      }
-    }
-    if (batch.length > 0) {
-      await submit(batch, batchBytes)
-      meter.add(batch.length, batchBytes)
-    }
-    await this.#drain()
-    const lastKey = this.#manifest.files.at(-1)?.lastKey
-    if (lastKey !== undefined) await this.#journal.write({ written: lastKey })
-    meter.finish()
-  }
-
-  /** Applies the changes after `from`, one window at a time. Applying a window again has no further effect. */
-  async #replay(from: Timestamp): Promise<void> {
-    const { spans, ts: to, changeBytes } = this.#chain
-    const meter = new ProgressMeter(this.#deps, 'replaying', changeBytes)
-    await this.#journal.write({ written: emptyBytes, replay: { done: from, to } })
-    const deps = this.#deps
-    async function* changes() {
-      for (const span of spans)
-        if (span.to > from) yield* readChanges(deps, span.after > from ? span : { ...span, after: from })
-    }
-    for await (const window of toWindows(changes(), this.#options.checkpointIntervalBytes)) {
-      for (const { batch, bytes } of this.#toBatches(window.changes)) {
-        this.#options.signal?.throwIfAborted()
-        await this.#submit(bytes, () => this.#applyAndCompare(batch))
-      }
-      await this.#drain()
-      await this.#journal.write({ written: emptyBytes, replay: { done: window.ts, to } })
-      meter.add(window.count, window.bytes)
-    }
-    meter.finish()
-  }
-
-  *#toBatches(changes: readonly LoggedChange[]): Generator<{ batch: readonly LoggedChange[]; bytes: number }> {
-    const { maxBatchBytes, maxBatchCount } = this.#options
-    for (let start = 0, end = 0; start < changes.length; start = end) {
-      let bytes = 0
-      for (; end < changes.length && bytes < maxBatchBytes && end - start < maxBatchCount; end++)
-        bytes += changes[end]!.key.length + (changes[end]!.value?.length ?? 0)
-      yield { batch: changes.slice(start, end), bytes }
-    }
-  }
-
-  async #applyAndCompare(changes: readonly LoggedChange[]): Promise<void> {
-    await this.#deps.cluster.apply(this.#manifest.mode, changes)
-    if (this.#options.compare) await this.#compareChanges(changes)
-  }
-
-  /**
-   * Compares every key of the chain with its last change, or else with the full backup. A resumed replay needs this,
-   * because the target may have been modified since the earlier run compared its part. To bound the memory, the keys are
-   * divided by hash among several passes.
-   */
-  async #compareFinalState(): Promise<void> {
-    const { directory, spans, changeBytes, changeCount } = this.#chain
-    const passCount = Math.max(1, Math.ceil((changeBytes + changeCount * changeOverheadBytes) / maxComparePassBytes))
-    const compare = async (changes: readonly LoggedChange[]) => {
-      this.#options.signal?.throwIfAborted()
-      for (const { batch } of this.#toBatches(changes)) await this.#compareChanges(batch)
-    }
-    for (let pass = 0; pass < passCount; pass++) {
-      const isInPass = ({ key }: { key: Uint8Array }) =>
-        passCount === 1 || this.#deps.checksum.crc32(key) % passCount === pass
-      const latest = new Map<string, LoggedChange>()
-      for (const span of spans) {
-        for await (const changes of readChanges(this.#deps, span)) {
-          // Copies, because a view would keep its whole block in memory.
-          for (const { key, value, ...rest } of changes.filter(isInPass))
-            latest.set(toHex(key), { ...rest, key: Uint8Array.from(key), value: value && Uint8Array.from(value) })
-        }
-      }
-      await compare([...latest.values()])
-      for await (const pairs of readPairs(this.#deps, directory, this.#manifest)) {
-        const unchanged = pairs.filter((pair) => isInPass(pair) && !latest.has(toHex(pair.key)))
-        await compare(
-          unchanged.map(({ key, value, expiresAt = 0 }) => ({
-            key,
-            value,
-            timestamp: 0n,
-            expiresAtUnixSeconds: expiresAt,
-          })),
-        )
-      }
-    }
-  }
-
-  /** @throws RestoreMismatchError */
-  async #compareChanges(changes: readonly LoggedChange[]): Promise<void> {
-    const { cluster } = this.#deps
-    const { mode } = this.#manifest
-    const values = await cluster.get(
-      mode,
-      changes.map(({ key }) => key),
-    )
-    let nowSeconds: number | undefined
-    for (const [index, { key, value, expiresAtUnixSeconds: expiresAt }] of changes.entries()) {
-      const actual = values[index]
-      if (actual !== undefined) {
-        if (value === undefined) throw new RestoreMismatchError(key, 'extra')
-        if (compareBytes(actual, value) !== 0) throw new RestoreMismatchError(key, 'different')
-      } else if (value !== undefined) {
-        nowSeconds ??= physicalMs(await cluster.timestamp()) / 1000
-        if (expiresAt === 0 || expiresAt > nowSeconds + maxClockSkewSeconds)
-          throw new RestoreMismatchError(key, 'missing')
-      }
-    }
-  }
-
-  /** Starts a write once the rate limit and the concurrency limit allow it. */
-  async #submit(bytes: number, send: () => Promise<void>): Promise<void> {
-    const { clock } = this.#deps
-    const waitMs = this.#rateLimiter.consume(bytes, clock.now())
-    if (waitMs > 0) await sleep(clock, waitMs)
-    while (this.#inFlight.size >= this.#options.concurrency) await Promise.race(this.#inFlight)
-    this.#throwIfFailed()
-    const write = send().then(
-      () => void this.#inFlight.delete(write),
-      (error: unknown) => {
-        this.#inFlight.delete(write)
-        this.#failure ??= { error }
-      },
-    )
-    this.#inFlight.add(write)
-  }
-
-  async #drain(): Promise<void> {
-    await Promise.all(this.#inFlight)
-    this.#throwIfFailed()
-  }
-
-  #throwIfFailed(): void {
-    if (this.#failure !== undefined) throw this.#failure.error
-  }
-
-  /** Compares the cluster's data with the backup. @throws RestoreMismatchError at the first difference */
-  async #compare(): Promise<void> {
-    const meter = new ProgressMeter(this.#deps, 'comparing', totalChecksum(this.#manifest).bytes)
-    const actual = flattenBatches(this.#scanTarget())
-    try {
-      let current = await actual.next()
-      for await (const pairs of readPairs(this.#deps, this.#chain.directory, this.#manifest)) {
-        this.#options.signal?.throwIfAborted()
-        for (const expected of pairs) {
-          while (!current.done && compareBytes(current.value.key, expected.key) < 0) {
-            if (!this.#options.overwrite) throw new RestoreMismatchError(current.value.key, 'extra')
-            current = await actual.next()
-          }
-          if (current.done || compareBytes(current.value.key, expected.key) > 0) {
-            if (await this.#mayHaveExpired(expected)) continue
-            throw new RestoreMismatchError(expected.key, 'missing')
-          }
-          if (compareBytes(current.value.value, expected.value) !== 0) {
-            throw new RestoreMismatchError(expected.key, 'different')
-          }
-          meter.add(1, expected.key.length + expected.value.length)
-          current = await actual.next()
-        }
-      }
-      if (!current.done && !this.#options.overwrite) throw new RestoreMismatchError(current.value.key, 'extra')
-    } finally {
-      await actual.return()
-    }
-    meter.finish()
-  }
-
-  /** Whether the pair may have expired already. Expiry depends on the stores' clocks, which may be ahead of PD's. */
-  async #mayHaveExpired({ expiresAt = 0 }: Pair): Promise<boolean> {
-    if (expiresAt === 0) return false
-    const nowSeconds = physicalMs(await this.#deps.cluster.timestamp()) / 1000
-    return expiresAt <= nowSeconds + maxClockSkewSeconds
-  }
-
-  async *#scanTarget(): AsyncGenerator<readonly Pair[], void, void> {
-    const { cluster } = this.#deps
-    const { mode } = this.#manifest
-    const range: KeyRange = this.#manifest.range
-    yield* cluster.scan({ mode, range, withExpiry: false, ts: mode === 'raw' ? 0n : await cluster.timestamp() })
-  }
+function userKeyOf(key: Uint8Array): string {
+  return `key ${toHex(splitKeyspaceKey(key)?.userKey ?? key)}`
 }
 
-async function* flattenBatches(batches: AsyncIterable<readonly Pair[]>): AsyncGenerator<Pair, void, void> {
-  for await (const batch of batches) yield* batch
+async function firstKeyIn(cluster: RestoreCluster, segments: readonly Segment[]): Promise<Uint8Array | undefined> {
+  for (const { target } of segments)
+    for await (const [pair] of cluster.scan({ range: target, withExpiry: false }))
+      if (pair !== undefined) return pair.key
+  return undefined
+}
+
+async function countKeys(
+  differences: AsyncIterable<readonly Difference[]>,
+  describe: (key: Uint8Array) => string,
+): Promise<KeyCounts[]> {
+  const counters = { missing: 'addedCount', different: 'changedCount', extra: 'deletedCount' } as const
+  const groups = new Map<number, { -readonly [Name in keyof KeyCounts]: KeyCounts[Name] }>()
+  for await (const batch of differences) {
+    for (const { key, kind } of batch) {
+      const id = groupIdOf(key)
+      const counts = groups.get(id) ?? { description: describe(key), addedCount: 0, changedCount: 0, deletedCount: 0 }
+      groups.set(id, counts)
+      counts[counters[kind]]++
+    }
+  }
+  return [...groups.values()]
+}
+
+/** @param keyspaces empty for API V1 */
+function describeGroup(key: Uint8Array, keyspaces: readonly Keyspace[]): string {
+  const mode = keyModeOf(key)
+  if (mode === 'tidb') return 'keys of TiDB'
+  const id = splitKeyspaceKey(key)?.keyspaceId
+  const name = keyspaces.find((each) => each.id === id)?.name ?? id
+  return `${mode === 'raw' ? 'raw' : 'transactional'} keys${keyspaces.length === 0 ? '' : ` of keyspace ${name}`}`
 }

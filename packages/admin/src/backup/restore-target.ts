@@ -1,48 +1,137 @@
-import { isTidbKey, rangeModeOf } from '@stratakv/api-v2'
-import { ApiVersionMismatchError } from '@stratakv/client'
-import type { RestoreCluster } from './cluster.ts'
-import { RestoreApiVersionError } from './errors.ts'
-import type { Manifest } from './manifest.ts'
+import { keyspacePrefix } from '@stratakv/api-v2'
+import { type ApiVersionName, compareBytes, emptyBytes, InvalidArgumentError, type KeyRange } from '@stratakv/core'
+import type { Keyspace } from './cluster.ts'
+import { RestoreTargetError } from './errors.ts'
+import { clip, gapsOf, withPrefix } from './key-ranges.ts'
+import { modesOf, rangesOf, type Scope, tidbPrefix, tidbRanges } from './scope.ts'
+import type { KeyGroup } from './verify-backup.ts'
 
-/**
- * Checks that the backup is compatible with the cluster. As with TiKV's tools, raw API V1 data can be restored into V2,
- * but not the reverse. A backup has transactional keys without their keyspace, so they fit either version.
- *
- * @throws RestoreApiVersionError
- */
-export async function checkRestoreTarget(manifest: Manifest, cluster: RestoreCluster): Promise<void> {
-  const { mode, apiVersion, keyspace, range, files } = manifest
-  // API V2 accepts backups of every API version.
-  if (cluster.keyspace !== undefined) return
-  if (mode === 'raw' && apiVersion === 'v2') {
-    throw new RestoreApiVersionError(
-      apiVersion,
-      `it contains raw keys of API V2 keyspace "${keyspace}", which cannot be restored into API V1. Pass --keyspace with the target keyspace`,
-    )
-  }
-  // API V2 rejects other ranges, but would store a key such as `todo/1` among TiDB's, where no keyspace sees it.
-  const isTidbData = files.every(({ firstKey, lastKey }) => isTidbKey(firstKey) && isTidbKey(lastKey))
-  if (mode === 'txn' && rangeModeOf(range) === 'tidb' && !isTidbData && (await usesApiV2(cluster))) {
-    throw new RestoreApiVersionError(
-      apiVersion,
-      "its keys are not TiDB's, and the cluster uses API V2. Pass --keyspace with the target keyspace",
-    )
-  }
-  if (mode === 'raw' && apiVersion === 'v1ttl' && !(await cluster.hasTtl())) {
-    throw new RestoreApiVersionError(
-      apiVersion,
-      'it contains values with TTLs, but the cluster has TTL disabled. Restore into a cluster with storage.enable-ttl, or with API V2 and --keyspace',
-    )
-  }
+/** A key range of the target, and the keys of the backup that it gets. */
+export interface Segment {
+  /** `undefined` if it gets none. */
+  readonly source: KeyRange | undefined
+  readonly target: KeyRange
+  /** A key loses this many bytes at its start, and gets `targetPrefix` in their place. */
+  readonly sourcePrefixBytes: number
+  readonly targetPrefix: Uint8Array
 }
 
-/** API V2 rejects an API V1 read of a key outside TiDB's ranges. */
-async function usesApiV2(cluster: RestoreCluster): Promise<boolean> {
-  try {
-    await cluster.get('txn', [Uint8Array.of(0)])
-    return false
-  } catch (error) {
-    if (error instanceof ApiVersionMismatchError && error.storageVersion === 'V2') return true
-    throw error
+/** Where the keys of a backup go. */
+export interface Placement {
+  /** Ordered by `source`. */
+  readonly segments: readonly Segment[]
+  /** The keyspaces that get keys, with their IDs and names in the target, and their settings in the backup. */
+  readonly keyspaces: readonly Keyspace[]
+}
+
+export interface RestoreSource {
+  readonly apiVersion: ApiVersionName
+  /** The keys to restore. */
+  readonly scope: Scope
+  readonly keyspaces: readonly Keyspace[]
+  /** The groups that have data. */
+  readonly groups: readonly KeyGroup[]
+}
+
+export interface RestoreTarget {
+  readonly apiVersion: ApiVersionName
+  readonly keyspaces: readonly Keyspace[]
+  /** Name of the keyspace that gets all keys. */
+  readonly into: string | undefined
+}
+
+/**
+ * Decides where the keys of a backup go. Keyspaces are matched by name. A new one keeps its ID if that is free.
+ * @throws RestoreTargetError, InvalidArgumentError
+ */
+export function placeKeys(source: RestoreSource, target: RestoreTarget): Placement {
+  const { apiVersion, scope } = source
+  const { into } = target
+  const ranges = rangesOf(apiVersion, scope)
+  const groups = source.groups.filter(({ range }) => clip(ranges, range).length > 0)
+  if (into !== undefined && target.apiVersion !== 'V2')
+    throw new InvalidArgumentError('options.into', `does not apply: the cluster has API ${target.apiVersion}`)
+  if (target.apiVersion === 'V1' && groups.some(({ canExpire }) => canExpire))
+    throw new RestoreTargetError('it has values with TTLs, which need storage.enable-ttl or API V2')
+  if (target.apiVersion === 'V1ttl' && groups.some(({ mode }) => mode === 'txn'))
+    throw new RestoreTargetError('it has transactional keys, which API V1TTL does not support. Pass --raw')
+  const isWhole = apiVersion === 'V2' && scope.owner === undefined
+  if (isWhole && target.apiVersion === 'V2' && into === undefined) return placeCluster(source, target)
+
+  const owners = new Set(groups.map(({ owner }) => owner))
+  if (isWhole && owners.size > 1)
+    throw new RestoreTargetError('its keys are in several keyspaces. Select one with --keyspace, or pass --tidb')
+  const owner = scope.owner ?? [...owners][0] ?? 0
+  if (owner === 'tidb') {
+    if (into !== undefined) throw new InvalidArgumentError('options.into', "does not apply to TiDB's keys")
+    const prefixes = [tidbPrefix(apiVersion), tidbPrefix(target.apiVersion)] as const
+    const tidb = target.apiVersion === 'V1ttl' ? [] : clip(tidbRanges, scope.range)
+    return { segments: tidb.map((range) => segmentOf(...prefixes, range)), keyspaces: [] }
+  }
+  const keyspaces = target.apiVersion === 'V2' ? assignIds([targetKeyspace(source, owner, into)], target) : []
+  const segments = modesOf(apiVersion, scope)
+    .filter((mode) => mode === 'raw' || target.apiVersion !== 'V1ttl')
+    .map((mode) => segmentOf(keyspacePrefix(mode, owner), keyspacePrefix(mode, keyspaces[0]?.id ?? 0), scope.range))
+  return { segments, keyspaces }
+}
+
+function targetKeyspace({ keyspaces }: RestoreSource, id: number, into: string | undefined): Keyspace {
+  const keyspace = keyspaces.find((each) => each.id === id)
+  if (into !== undefined) return { id, createdAt: 0, config: keyspace?.config ?? {}, name: into, state: 'enabled' }
+  if (keyspace !== undefined) return keyspace
+  throw new RestoreTargetError(
+    "its keys are in no keyspace, and the cluster uses API V2. Name a keyspace with --into, or pass --tidb for TiDB's keys",
+  )
+}
+
+/** Keys stay as they are, except in the keyspaces that have another ID in the target. */
+function placeCluster(source: RestoreSource, target: RestoreTarget): Placement {
+  const { scope, groups } = source
+  const keyspaces = assignIds(source.keyspaces, target)
+  const moves = keyspaces
+    .map(({ id }, index) => ({ from: source.keyspaces[index]!.id, to: id }))
+    .filter(({ from, to }) => from !== to)
+  const [vacated, taken] = [new Set(moves.map(({ from }) => from)), new Set(moves.map(({ to }) => to))]
+  const unnamed = groups.find(({ owner }) => owner !== 'tidb' && taken.has(owner) && !vacated.has(owner))
+  if (unnamed !== undefined)
+    throw new RestoreTargetError(`it has keys under the unnamed keyspace ID ${unnamed.owner}, which is in use`)
+  const segments: Segment[] = []
+  const moved: KeyRange[] = []
+  for (const mode of modesOf('V2', scope)) {
+    const prefix = (id: number) => keyspacePrefix(mode, id)
+    for (const { from, to } of moves) segments.push(segmentOf(prefix(from), prefix(to), scope.range))
+    for (const id of vacated)
+      if (!taken.has(id)) segments.push({ ...segmentOf(emptyBytes, prefix(id), scope.range), source: undefined })
+    for (const id of new Set([...vacated, ...taken])) moved.push(withPrefix(prefix(id)))
+  }
+  const unmoved = gapsOf(moved.sort((left, right) => compareBytes(left.start, right.start)))
+  for (const range of rangesOf('V2', scope))
+    segments.push(...clip(unmoved, range).map((each) => segmentOf(emptyBytes, emptyBytes, each)))
+  segments.sort((left, right) => compareBytes(left.source?.start ?? emptyBytes, right.source?.start ?? emptyBytes))
+  return { segments, keyspaces }
+}
+
+function assignIds(keyspaces: readonly Keyspace[], target: RestoreTarget): Keyspace[] {
+  const idByName = new Map(target.keyspaces.map(({ name, id }) => [name, id]))
+  const inUse = new Set(idByName.values())
+  const reserved = new Set([...inUse, ...keyspaces.map(({ id }) => id)])
+  let freeId = 0
+  const nextFreeId = () => {
+    do freeId++
+    while (reserved.has(freeId))
+    return freeId
+  }
+  return keyspaces.map((keyspace) => ({
+    ...keyspace,
+    id: idByName.get(keyspace.name) ?? (inUse.has(keyspace.id) ? nextFreeId() : keyspace.id),
+  }))
+}
+
+function segmentOf(sourcePrefix: Uint8Array, targetPrefix: Uint8Array, range: KeyRange): Segment {
+  return {
+    source: withPrefix(sourcePrefix, range),
+    target: withPrefix(targetPrefix, range),
+    sourcePrefixBytes: sourcePrefix.length,
+    targetPrefix,
   }
 }

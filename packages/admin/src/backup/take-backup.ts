@@ -1,13 +1,5 @@
-import {
-  type Checksum,
-  type Clock,
-  compareBytes,
-  GiB,
-  type KeyRange,
-  MiB,
-  type Random,
-  type Timestamp,
-} from '@stratakv/core'
+import { keyModeOf } from '@stratakv/api-v2'
+import { type Checksum, type Clock, emptyBytes, GiB, MiB, type Random, type Timestamp } from '@stratakv/core'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { BackupSafePoint } from './backup-safe-point.ts'
 import { type BackupStorage, createDurableDirectory } from './backup-storage.ts'
@@ -16,20 +8,22 @@ import { type ChangeLog, ChangeLogWriter, readChangeLog } from './change-log.ts'
 import type { Cluster, ClusterHistory } from './cluster.ts'
 import { DataFileWriter, readDataFile } from './data-file.ts'
 import { BackupCorruptedError, BackupDirectoryError, BackupResumeError, FutureTimestampError } from './errors.ts'
+import { clip, nextKey } from './key-ranges.ts'
 import {
-  type BackupMode,
   type DataFileEntry,
   findSourceDifference,
-  formatVersionFor,
   isDataFileName,
   lockFileName,
   type Manifest,
   manifestFileName,
   progressFileName,
+  randomId,
   readManifest,
+  recordKeyspaces,
   writeManifest,
 } from './manifest.ts'
 import type { Pair } from './pair-checksum.ts'
+import { modesOf, rangesOf, type Scope } from './scope.ts'
 
 export interface BackupDeps {
   readonly fs: BackupStorage
@@ -37,7 +31,7 @@ export interface BackupDeps {
   readonly random: Random
   readonly checksum: Checksum
   readonly cluster: Cluster
-  /** Omitted if the source cannot change. Without it, a raw backup has no timestamp. */
+  /** Omitted if the source cannot change. */
   readonly history?: ClusterHistory
   readonly onProgress?: ProgressListener | undefined
 }
@@ -45,10 +39,9 @@ export interface BackupDeps {
 export interface BackupTaskOptions {
   /** The backup directory. It must be new, empty, or contain an interrupted run of the same backup. */
   readonly directory: string
-  readonly mode: BackupMode
-  readonly range: KeyRange
-  /** Timestamp of a transactional backup. Must not be older than the GC safe point. Default: now. */
-  readonly at?: Timestamp
+  readonly scope: Scope
+  /** Timestamp of the transactional keys. Must not be older than the GC safe point. Default: now. */
+  readonly at?: Timestamp | undefined
   /** StrataKV version to record in the manifest. */
   readonly version: string
   readonly compress: boolean
@@ -59,11 +52,11 @@ export interface BackupTaskOptions {
    * time.
    */
   readonly gcTtlSeconds: number
-  /** Keeps the service safe point for this long after the backup is complete. Only for a backup with a timestamp. */
+  /** Keeps the service safe point for this long after the backup is complete. */
   readonly retainSeconds?: number | undefined
   /** If false, the backup uses neither the change feed nor the records of range deletions. */
   readonly consistent?: boolean | undefined
-  readonly signal?: AbortSignal
+  readonly signal?: AbortSignal | undefined
 }
 
 export const defaultBackupOptions = {
@@ -87,7 +80,7 @@ export const fileBytesLimits = { min: MiB(1), max: GiB(4) } as const
  * After a crash at any point, the directory therefore records the progress and lists only durable files.
  *
  * @throws BackupDirectoryError, BackupResumeError, FutureTimestampError, SnapshotBelowSafePointError, ScanOrderError,
- * RangeDeletedError, ChangesNotCapturedError, BackupCorruptedError, FileLockedError, and any error from the cluster
+ * RangeDeletedError, HistoryForkedError, ChangesNotCapturedError, BackupCorruptedError, FileLockedError, and any error from the cluster
  */
 export async function takeBackup(deps: BackupDeps, options: BackupTaskOptions): Promise<Manifest> {
   const { fs } = deps
@@ -126,11 +119,10 @@ async function findInterruptedBackup(deps: BackupDeps, options: BackupTaskOption
     throw new BackupResumeError(directory, difference.property, difference.expected, difference.found)
   if (at !== undefined && at !== interrupted.ts)
     throw new BackupResumeError(directory, 'timestamp', `${interrupted.ts}`, `${at}`)
-  if (options.consistent === false && interrupted.since !== undefined)
-    throw new BackupResumeError(directory, 'consistency', 'on', 'off')
-  if (isRawSnapshot(deps, options) && interrupted.since === undefined)
-    throw new BackupResumeError(directory, 'consistency', 'off', 'on')
-  return { ...interrupted, files: await findIntactFiles(deps, directory, interrupted.files) }
+  const { consistent } = requested
+  if (consistent ? !interrupted.consistent : interrupted.since !== undefined)
+    throw new BackupResumeError(directory, 'consistency', consistent ? 'off' : 'on', consistent ? 'on' : 'off')
+  return { ...interrupted, consistent, files: await findIntactFiles(deps, directory, interrupted.files) }
 }
 
 /**
@@ -157,55 +149,28 @@ async function findIntactFiles(
   return intact
 }
 
-function isRawSnapshot({ cluster, history }: BackupDeps, { mode, consistent }: BackupTaskOptions): boolean {
-  return mode === 'raw' && cluster.keyspace !== undefined && history !== undefined && consistent !== false
-}
-
 async function createFullManifest(deps: BackupDeps, options: BackupTaskOptions): Promise<Manifest> {
   const manifest = await createManifest(deps, options)
-  if (isRawSnapshot(deps, options)) return { ...manifest, since: manifest.ts }
-  return options.mode === 'raw' ? { ...manifest, ts: 0n } : manifest
+  const { apiVersion, scope, consistent, ts } = manifest
+  const needsLog = apiVersion === 'V2' && modesOf(apiVersion, scope).includes('raw') && deps.history !== undefined
+  return needsLog && consistent ? { ...manifest, since: ts } : manifest
 }
 
-/** A log of the changes after `since` to the data of `manifest`. */
-export function emptyLog(manifest: Manifest, since: Timestamp, parent: string): ChangeLog {
-  return { ...manifest, since, ts: since, until: undefined, parent, files: [], fullPageCount: 0, changeCount: 0 }
+/** A log of the changes after `since` to the data of `manifest`, in the same directory. */
+export function emptyLog(manifest: Manifest, since: Timestamp): ChangeLog {
+  const empty = { files: [], keyspaces: [], fullPageCount: 0, changeCount: 0 }
+  return { ...manifest, ...empty, since, ts: since, until: undefined, parent: undefined }
 }
 
 /** Describes a new backup at `options.at` or now, without files. @throws FutureTimestampError */
-export async function createManifest(
-  { cluster, clock, random }: BackupDeps,
-  options: BackupTaskOptions,
-): Promise<Manifest> {
-  const { mode, range, at, version } = options
+export async function createManifest({ cluster, random }: BackupDeps, options: BackupTaskOptions): Promise<Manifest> {
+  const { scope, at, version: createdBy, consistent = true } = options
+  const { clusterId, storeId, apiVersion } = cluster
   const now = await cluster.timestamp()
   const ts = at ?? now
   if (ts > now) throw new FutureTimestampError(ts, now)
-  return {
-    id: Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join(''),
-    mode,
-    ...(await describeSource(cluster, mode)),
-    clusterId: cluster.clusterId,
-    ts,
-    range,
-    createdBy: version,
-    startedAtMs: clock.unixMs(),
-    files: [],
-  }
-}
-
-async function describeSource(cluster: Cluster, mode: BackupMode): Promise<Pick<Manifest, 'apiVersion' | 'keyspace'>> {
-  if (cluster.keyspace !== undefined) return { apiVersion: 'v2', keyspace: cluster.keyspace }
-  // Only raw values can expire.
-  const canExpire = mode === 'raw' && (await cluster.hasTtl())
-  return { apiVersion: canExpire ? 'v1ttl' : 'v1', keyspace: '' }
-}
-
-/** The smallest key greater than `key`. */
-function nextKey(key: Uint8Array): Uint8Array {
-  const next = new Uint8Array(key.length + 1)
-  next.set(key)
-  return next
+  const source = { clusterId, storeId, apiVersion }
+  return { id: randomId(random), ...source, ts, consistent, markTs: 0n, scope, createdBy, keyspaces: [], files: [] }
 }
 
 class BackupTask {
@@ -225,38 +190,58 @@ class BackupTask {
   }
 
   /**
-   * Raw keys cannot be read as of a timestamp. A raw snapshot is therefore a scan of the current values, plus the log of
-   * all changes from before the scan until after it. Replaying the log corrects every key that changed meanwhile.
+   * Raw keys cannot be read as of a timestamp. A snapshot that has them is therefore a scan, plus the log of all changes from
+   * before the scan until after it. Applying the log corrects every key that changed meanwhile.
    */
   async run(isResumed: boolean): Promise<Manifest> {
-    const { fs, cluster, history } = this.#deps
-    const { directory, consistent, retainSeconds } = this.#options
+    const { fs, cluster } = this.#deps
+    const { directory, retainSeconds } = this.#options
     const { since } = this.#manifest
-    const log =
-      since === undefined ? undefined : ((await readChangeLog(fs, directory)) ?? emptyLog(this.#manifest, since, '.'))
-    if (log !== undefined) this.#manifest = { ...this.#manifest, ts: log.ts }
-    await this.#holdSafePoint()
+    const existingLog = since === undefined ? undefined : await readChangeLog(fs, directory)
+    if (existingLog !== undefined) {
+      const { ts, markTs } = existingLog
+      this.#manifest = { ...this.#manifest, ts, ...(markTs > this.#manifest.markTs && { markTs }) }
+    }
+    await this.#safePoint.hold(this.#manifest.ts)
+    await this.#mark()
     // A resumed backup also rewrites the progress file here: the progress file must stop listing corrupted data files
     // before those data files are written again.
     await writeManifest(fs, directory, progressFileName, this.#manifest)
     if (isResumed) await this.#removeUnlistedFiles()
+    const log = since === undefined ? undefined : (existingLog ?? emptyLog(this.#manifest, since))
     await using writer = log && (await ChangeLogWriter.open(this.#deps, this.#options, log))
     // Stores prefetch the timestamps of raw writes. Only when the feed has passed `since` have all earlier writes landed.
     if (writer !== undefined) await this.#captureChanges(writer, writer.log.since + 1n)
-    await this.#writeDataFiles()
+    while (!(await this.#writeDataFiles())) await this.#removeUnlistedFiles()
     if (writer !== undefined) await this.#captureChanges(writer, await cluster.timestamp())
     const { ts } = this.#manifest
-    // Check that neither GC nor a range deletion has altered the snapshot during the scan.
-    await this.#holdSafePoint()
-    if (ts > 0n && consistent !== false) await history?.checkSnapshot(this.#manifest, since ?? ts)
-    if (ts > 0n && consistent === false) this.#manifest = { ...this.#manifest, consistent }
+    // Check that neither GC, a rollback nor a range deletion has altered the snapshot during the scan.
+    await this.#safePoint.hold(ts)
+    this.#manifest = { ...this.#manifest, keyspaces: recordKeyspaces(this.#manifest, await cluster.keyspaces(), ts) }
+    await this.#mark()
+    await this.#checkSnapshot()
     if (retainSeconds !== undefined) await this.#safePoint.hold(ts, retainSeconds)
     await writeManifest(fs, directory, manifestFileName, this.#manifest)
     await fs.remove(`${directory}/${progressFileName}`)
     await fs.syncDirectory(directory)
     this.#meter.finish()
-    if (ts > 0n && retainSeconds === undefined) await this.#safePoint.release(ts)
+    if (retainSeconds === undefined) await this.#safePoint.release(ts)
     return this.#manifest
+  }
+
+  /** `undefined` unless the backup is to be a snapshot of a running cluster. */
+  get #history(): ClusterHistory | undefined {
+    return this.#manifest.consistent ? this.#deps.history : undefined
+  }
+
+  async #mark(): Promise<void> {
+    if (this.#history === undefined) return
+    this.#manifest = { ...this.#manifest, markTs: await this.#history.mark(this.#manifest) }
+  }
+
+  async #checkSnapshot(): Promise<void> {
+    const { apiVersion, scope, since, ts } = this.#manifest
+    await this.#history?.checkSnapshot(rangesOf(apiVersion, scope), since ?? ts)
   }
 
   /** Removes data files, partial or complete, that an interruption left behind and the progress file does not list. */
@@ -269,35 +254,49 @@ class BackupTask {
     }
   }
 
-  async #writeDataFiles(): Promise<void> {
+  /** Scans the keys after the last file. Returns false if the keys of the unfinished file must be read again. */
+  async #writeDataFiles(): Promise<boolean> {
     const { cluster } = this.#deps
-    const { maxFileBytes, signal } = this.#options
-    const { mode, range, ts, files } = this.#manifest
-    const last = files.at(-1)
-    const start = last === undefined ? range.start : nextKey(last.lastKey)
-    if (range.end.length > 0 && compareBytes(start, range.end) >= 0) return
+    const { directory, maxFileBytes, signal } = this.#options
+    const { apiVersion, scope, ts, since, files } = this.#manifest
+    const start = files.length === 0 ? emptyBytes : nextKey(files.at(-1)!.lastKey)
+    const disconnectCount = this.#history?.disconnectCount
     let writer: DataFileWriter | undefined
-    try {
-      for await (const pairs of cluster.scan({ mode, range: { start, end: range.end }, ts })) {
-        signal?.throwIfAborted()
-        if (ts > 0n) await this.#safePoint.renewIfDue(ts)
-        for (const pair of pairs) {
-          writer ??= await DataFileWriter.create(this.#deps, this.#options.directory, this.#manifest.files.length + 1, {
-            ...this.#options,
-            formatVersion: formatVersionFor(this.#manifest.apiVersion),
-          })
-          await writer.add(pair)
-          if (writer.sizeBytes < maxFileBytes) continue
-          await this.#recordFile(await writer.finish())
-          writer = undefined
-        }
-        this.#meter.add(pairs.length, totalPairBytes(pairs))
-      }
+    let hasRawKeys = false
+    const finishFile = async () => {
+      await this.#mark()
+      // Unlike a snapshot read, a raw read may have returned a write that a rollback has undone before the mark.
+      if (hasRawKeys && this.#history?.disconnectCount !== disconnectCount) return false
       if (writer !== undefined) await this.#recordFile(await writer.finish())
-    } catch (error) {
-      // Leave the incomplete file for the next run to remove.
+      writer = undefined
+      return true
+    }
+    try {
+      for (const range of clip(rangesOf(apiVersion, scope), { start, end: emptyBytes })) {
+        const isRaw = since !== undefined && keyModeOf(range.start) === 'raw'
+        hasRawKeys ||= isRaw
+        for await (const pairs of cluster.scan({ range, ts })) {
+          signal?.throwIfAborted()
+          await this.#safePoint.renewIfDue(ts)
+          for (const pair of pairs) {
+            writer ??= await DataFileWriter.create(
+              this.#deps,
+              directory,
+              this.#manifest.files.length + 1,
+              this.#options,
+            )
+            await writer.add(pair)
+            if (writer.sizeBytes < maxFileBytes) continue
+            if (!(await finishFile())) return false
+            hasRawKeys = isRaw
+          }
+          this.#meter.add(pairs.length, totalPairBytes(pairs))
+        }
+      }
+      return await finishFile()
+    } finally {
+      // An incomplete file is removed before the next attempt.
       await writer?.close()
-      throw error
     }
   }
 
@@ -312,17 +311,12 @@ class BackupTask {
 
   /** Appends the changes up to `until` to the log of a raw snapshot. */
   async #captureChanges(writer: ChangeLogWriter, until: Timestamp): Promise<void> {
-    const history = this.#deps.history!
-    const check = () => history.checkSnapshot(this.#manifest, this.#manifest.since!)
-    const deps = { clock: this.#deps.clock, history, writer, safePoint: this.#safePoint, check }
+    const { clock, cluster } = this.#deps
+    const check = () => this.#checkSnapshot()
+    const deps = { clock, cluster, history: this.#history!, writer, safePoint: this.#safePoint, check }
     await captureChanges(deps, { ...this.#options, flushIntervalMs: defaultBackupOptions.flushIntervalMs, until })
     this.#options.signal?.throwIfAborted()
     this.#manifest = { ...this.#manifest, ts: writer.log.ts }
-  }
-
-  /** Keeps what the backup has yet to read from GC. Raw keys that are not read as a snapshot need no old versions. */
-  async #holdSafePoint(): Promise<void> {
-    if (this.#manifest.ts > 0n) await this.#safePoint.hold(this.#manifest.ts)
   }
 }
 

@@ -1,13 +1,16 @@
-import type { Checksum, Clock } from '@stratakv/core'
-import { compareBytes } from '@stratakv/core'
+import { keyModeOf, keyspacePrefix } from '@stratakv/api-v2'
+import { type Checksum, type Clock, compareBytes, type KeyRange, physicalMs } from '@stratakv/core'
 import type { BackupChain } from './backup-chain.ts'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import type { BackupStorage } from './backup-storage.ts'
 import { readChanges } from './change-log.ts'
+import type { Mutation } from './cluster.ts'
 import { readDataFile } from './data-file.ts'
 import { BackupCorruptedError } from './errors.ts'
-import { type Manifest, manifestFileName, totalChecksum } from './manifest.ts'
+import { allKeys, clip, nextKey, withPrefix } from './key-ranges.ts'
+import { type Manifest, manifestFileName, type RecordedKeyspace, totalChecksum } from './manifest.ts'
 import type { Pair } from './pair-checksum.ts'
+import type { BackupMode } from './scope.ts'
 
 export interface VerifyDeps {
   readonly fs: BackupStorage
@@ -16,11 +19,37 @@ export interface VerifyDeps {
   readonly onProgress?: ProgressListener | undefined
 }
 
+/** The raw or the transactional keys of one keyspace, or TiDB's keys. */
+export interface KeyGroup {
+  readonly owner: number | 'tidb'
+  readonly mode: BackupMode
+  readonly range: KeyRange
+  /** True if a value has an expiry time. */
+  canExpire: boolean
+}
+
 /** A chain whose files are all intact. */
 export interface VerifiedChain extends BackupChain {
-  /** Number of changes in `spans`, and the size of their keys and values. */
+  /** Number of changes in `spans`. */
   readonly changeCount: number
-  readonly changeBytes: number
+  /** The groups that have had a value. */
+  readonly groups: readonly KeyGroup[]
+  /** The keyspaces at `ts`. */
+  readonly keyspaces: readonly RecordedKeyspace[]
+}
+
+/** Returns the same number for all keys of one {@link KeyGroup}. */
+export function groupIdOf(key: Uint8Array): number {
+  const mode = key[0]!
+  return mode === 0x6d || mode === 0x74 ? 0 : (mode << 24) | (key[1]! << 16) | (key[2]! << 8) | key[3]!
+}
+
+function groupOf(key: Uint8Array): KeyGroup {
+  const mode = keyModeOf(key)
+  if (mode !== 'raw' && mode !== 'txn')
+    return { owner: 'tidb', mode: 'txn', range: withPrefix(key.subarray(0, 1)), canExpire: false }
+  const owner = groupIdOf(key) & 0xff_ffff
+  return { owner, mode, range: withPrefix(keyspacePrefix(mode, owner)), canExpire: false }
 }
 
 /**
@@ -31,22 +60,40 @@ export interface VerifiedChain extends BackupChain {
 export async function verifyChain(deps: VerifyDeps, chain: BackupChain, signal?: AbortSignal): Promise<VerifiedChain> {
   const { directory, full, spans } = chain
   const meter = new ProgressMeter(deps, 'verifying', spans.length === 0 ? totalChecksum(full).bytes : undefined)
-  for await (const pairs of readPairs(deps, directory, full)) {
+  const groups = new Map<number, KeyGroup>()
+  const count = (mutations: readonly Mutation[]) => {
     signal?.throwIfAborted()
-    for (const { key, value } of pairs) meter.add(1, key.length + value.length)
-  }
-  let [changeCount, changeBytes] = [0, 0]
-  for (const span of spans) {
-    for await (const changes of readChanges(deps, span)) {
-      signal?.throwIfAborted()
-      const bytes = changes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0)
-      meter.add(changes.length, bytes)
-      changeCount += changes.length
-      changeBytes += bytes
+    let bytes = 0
+    for (const { key, value, expiresAt = 0 } of mutations) {
+      bytes += key.length + (value?.length ?? 0)
+      if (value === undefined) continue
+      const id = groupIdOf(key)
+      if (!groups.has(id)) groups.set(id, groupOf(key))
+      if (expiresAt > 0) groups.get(id)!.canExpire = true
     }
+    meter.add(mutations.length, bytes)
+    return mutations.length
   }
+  for await (const pairs of readPairs(deps, directory, full)) count(pairs)
+  let changeCount = 0
+  for (const span of spans) for await (const changes of readChanges(deps, span)) changeCount += count(changes)
   meter.finish()
-  return { ...chain, changeCount, changeBytes }
+  return { ...chain, changeCount, groups: [...groups.values()], keyspaces: keyspacesOf(chain, [...groups.values()]) }
+}
+
+/** Each keyspace that existed at the chain's timestamp, with the settings of the last checkpoint up to then. */
+function keyspacesOf({ full, spans, ts, scope }: BackupChain, groups: readonly KeyGroup[]): RecordedKeyspace[] {
+  const known = [full.keyspaces, ...spans.map(({ log, to }) => log.keyspaces.filter(({ seenTs }) => seenTs <= to))]
+  // A keyspace that was created since that checkpoint has its first settings.
+  const later = spans.at(-1)?.log.keyspaces.toReversed() ?? []
+  const byId = new Map([...later, ...known.flat()].map((keyspace) => [keyspace.id, keyspace]))
+  const withData = new Set(groups.map(({ owner }) => owner))
+  // Stores prefetch the timestamps of raw writes, so a keyspace can have keys from before its creation.
+  const exists = ({ id, createdAt }: RecordedKeyspace) =>
+    id === 0 || id === scope.owner || createdAt * 1000 <= physicalMs(ts) || withData.has(id)
+  return [...byId.values()]
+    .filter((keyspace) => (scope.owner ?? keyspace.id) === keyspace.id && exists(keyspace))
+    .sort((left, right) => left.id - right.id)
 }
 
 /**
@@ -54,14 +101,14 @@ export async function verifyChain(deps: VerifyDeps, chain: BackupChain, signal?:
  * is only detected at the end of a file. Call {@link verifyChain} first if pairs from a corrupted backup must
  * never be used.
  *
- * @param from files that end before this key are skipped
+ * @param ranges files without keys in them are skipped
  * @throws BackupCorruptedError, BackupTooNewError
  */
 export async function* readPairs(
   deps: Pick<VerifyDeps, 'fs' | 'checksum'>,
   directory: string,
   manifest: Manifest,
-  from?: Uint8Array,
+  ranges: readonly KeyRange[] = [allKeys],
 ): AsyncGenerator<readonly Pair[], void, void> {
   let previousLastKey: Uint8Array | undefined
   for (const [index, entry] of manifest.files.entries()) {
@@ -71,7 +118,7 @@ export async function* readPairs(
       throw new BackupCorruptedError(`${directory}/${manifestFileName}`, 0, `${entry.name} overlaps the previous file`)
     }
     previousLastKey = entry.lastKey
-    if (from !== undefined && compareBytes(entry.lastKey, from) < 0) continue
+    if (clip(ranges, { start: entry.firstKey, end: nextKey(entry.lastKey) }).length === 0) continue
     yield* readDataFile(deps, directory, entry, index + 1)
   }
 }

@@ -1,48 +1,21 @@
-import { maxKeyspaceId } from '@stratakv/api-v2'
-import {
-  type ApiVersionName,
-  type ClusterId,
-  checkArgument,
-  type EngineReader,
-  emptyBytes,
-  is,
-  type KeyRange,
-  type StoreId,
-} from '@stratakv/core'
+import { type ApiVersionName, type ClusterId, checkArgument, is, type KeyRange, type StoreId } from '@stratakv/core'
 import { dataSnapshot, loadRegions } from '@stratakv/raftstore'
 import { productVersion } from '@stratakv/server'
 import { normalizeDirectoryPath } from '@stratakv/server/internal'
-import type { BackupSummary, VerifyOptions } from '../backup/backup-api.ts'
+import type { VerifyOptions } from '../backup/backup-api.ts'
 import { openStorage } from '../backup/backup-location.ts'
-import { type BackupMode, totalChecksum } from '../backup/manifest.ts'
+import { type BackupSummary, summarizeLink } from '../backup/backup-summary.ts'
+import { gapsOf } from '../backup/key-ranges.ts'
+import { wholeCluster } from '../backup/scope.ts'
 import { defaultBackupOptions, fileBytesLimits, takeBackup } from '../backup/take-backup.ts'
 import { systemDeps } from '../system-deps.ts'
 import { RecoveryError } from './errors.ts'
-import {
-  type StoppedStore,
-  type StoppedStoreOptions,
-  stoppedStoreOptionChecks,
-  withStoppedStore,
-} from './stopped-store.ts'
-import {
-  clip,
-  decideLocks,
-  firstKeyIn,
-  gapsOf,
-  keyspacesWithData,
-  rangesOf,
-  storedKeyspaceRange,
-  storeSource,
-  tidbRanges,
-} from './store-source.ts'
+import { type StoppedStoreOptions, stoppedStoreOptionChecks, withStoppedStore } from './stopped-store.ts'
+import { decideLocks, keyspacesWithData, rangesOf, storeSource } from './store-source.ts'
 import { lockMachine, storeSuffixes } from './survey.ts'
 
 /** Options of {@link exportStore}. */
 export interface ExportOptions extends StoppedStoreOptions, VerifyOptions {
-  /** The one kind of data that the backup holds. Default: `txn`. */
-  readonly mode?: BackupMode | undefined
-  /** The keyspace of an API V2 store. If omitted, TiDB's keys are exported, which have none. */
-  readonly keyspaceId?: number | undefined
   /** Target size of a data file, from 1 MiB to 4 GiB. Default: 128 MiB. */
   readonly maxFileBytes?: number | undefined
   /** Decides whether the backup is written. Return false for a dry run. */
@@ -55,14 +28,14 @@ export interface ExportPlan {
   readonly storeId: StoreId
   readonly apiVersion: ApiVersionName
   readonly regionCount: number
-  /** The ranges of the exported keys of which the store has no replica. The bounds are encoded as in PD's regions. */
+  /** The ranges of which the store has no replica. The bounds are encoded as in PD's regions. */
   readonly missingRanges: readonly KeyRange[]
   /** Raft log entries that had not been applied, and are included. `undecided` ones may never have been committed. */
   readonly entryCounts: { readonly committed: number; readonly undecided: number }
   /** Transactions that still hold locks. Only the writes of the `committed` ones are included. */
   readonly transactionCounts: { readonly committed: number; readonly rolledBack: number; readonly undecided: number }
-  /** With API V2, the other data in the store, which needs exports of its own. */
-  readonly otherData: readonly { readonly mode: BackupMode; readonly keyspaceId: number | undefined }[]
+  /** With API V2, the keyspaces that have data. Only PD has their names, so all but `DEFAULT` are named `recovered-ID`. */
+  readonly keyspaces: readonly string[]
   /** What could not be read, as sentences for the operator. */
   readonly warnings: readonly string[]
 }
@@ -71,13 +44,9 @@ const optionsCheck = is.options<ExportOptions>({
   ...stoppedStoreOptionChecks,
   onProgress: is.function,
   signal: is.abortSignal,
-  mode: is.keyOf<BackupMode>({ txn: true, raw: true }),
-  keyspaceId: is.integer(0, maxKeyspaceId),
   maxFileBytes: is.integer(fileBytesLimits.min, fileBytesLimits.max),
   confirm: is.function,
 })
-
-const allKeys: KeyRange = { start: emptyBytes, end: emptyBytes }
 
 /**
  * Writes the newest values in a stopped store as a backup that `restoreCluster` reads. It needs neither PD nor other
@@ -99,7 +68,7 @@ export async function exportStore(
   checkArgument('target', target, is.nonEmptyString)
   checkArgument('options', options, optionsCheck)
   checkArgument('options.confirm', options.confirm, is.function)
-  const { mode = 'txn', keyspaceId, onProgress, signal, maxFileBytes = defaultBackupOptions.maxFileBytes } = options
+  const { onProgress, signal, maxFileBytes = defaultBackupOptions.maxFileBytes } = options
   const deps = systemDeps()
   using storage = openStorage(deps)
   const targetPath = storage.pathOf('target', target)
@@ -112,62 +81,34 @@ export async function exportStore(
     const held = rangesOf(regions)
     const reader = dataSnapshot(engine)
     try {
-      const { scope, otherData } = await chooseScope(store, reader, mode, keyspaceId)
-      const ranges = scope.flatMap((bounds) => clip(held, bounds))
-      const locks = mode === 'txn' ? await decideLocks(reader, ranges) : undefined
+      const keyspaces = apiVersion === 'V2' ? await keyspacesWithData(reader) : []
+      const locks = await decideLocks(reader, held)
       const isConfirmed = await options.confirm({
-        ...{ clusterId, storeId, apiVersion, otherData, regionCount: regions.length },
-        missingRanges: scope.flatMap((bounds) => clip(gapsOf(held), bounds)),
+        ...{ clusterId, storeId, apiVersion, regionCount: regions.length },
+        keyspaces: keyspaces.map(({ name }) => name),
+        missingRanges: gapsOf(held),
         entryCounts: { committed: replay?.committedCount ?? 0, undecided: replay?.undecidedCount ?? 0 },
         transactionCounts: {
-          committed: locks?.committed.size ?? 0,
-          rolledBack: locks?.rolledBack.size ?? 0,
-          undecided: locks?.undecided.size ?? 0,
+          committed: locks.committed.size,
+          rolledBack: locks.rolledBack.size,
+          undecided: locks.undecided.size,
         },
         warnings: [...store.warnings, ...otherStores.map((it) => `${path}${it} is another store: export it too.`)],
       })
       if (!isConfirmed) return { summary: undefined }
       const nowUnixSeconds = Math.floor(deps.clock.unixMs() / 1000)
-      const cluster = storeSource(store, { reader, ranges, keyspaceId, locks, nowUnixSeconds })
-      const task = {
-        directory: targetPath,
-        consistent: false,
-        mode,
-        range: allKeys,
-        version: productVersion,
-        maxFileBytes,
-      }
-      const manifest = await takeBackup(
+      const cluster = storeSource(store, { reader, ranges: held, keyspaces, locks, nowUnixSeconds })
+      // With `at`, an export is not resumed after the store has committed more transactions.
+      const task = { directory: targetPath, consistent: false, scope: wholeCluster, at: locks.highestTs }
+      const full = await takeBackup(
         { ...deps, fs: storage.fs, cluster, onProgress },
-        { ...defaultBackupOptions, ...task, ...(signal && { signal }) },
+        { ...defaultBackupOptions, ...task, version: productVersion, maxFileBytes, signal },
       )
-      return { summary: { ...manifest, ...totalChecksum(manifest) } }
+      return { summary: summarizeLink({ directory: targetPath, full, log: undefined, latest: full }) }
     } finally {
       reader.release()
     }
   })
   if (result === undefined) throw new RecoveryError(`${path} is not the data directory of a store`)
   return result.summary
-}
-
-/** Returns the stored key ranges that the options select. @throws RecoveryError if the store cannot have such data */
-async function chooseScope({ apiVersion }: StoppedStore, reader: EngineReader, mode: BackupMode, keyspaceId?: number) {
-  if (apiVersion !== 'V2') {
-    if (keyspaceId !== undefined) throw new RecoveryError(`the store uses API ${apiVersion}, which has no keyspaces`)
-    if (apiVersion === 'V1ttl' && mode === 'txn')
-      throw new RecoveryError('the store has TTL enabled, so it has only raw keys: pass --raw')
-    return { scope: [allKeys], otherData: [] }
-  }
-  const data: ExportPlan['otherData'][number][] = []
-  if ((await firstKeyIn(reader, 'txn', tidbRanges)) !== undefined) data.push({ mode: 'txn', keyspaceId: undefined })
-  for (const each of ['txn', 'raw'] as const)
-    for (const id of await keyspacesWithData(reader, each)) data.push({ mode: each, keyspaceId: id })
-  const otherData = data.filter((it) => it.mode !== mode || it.keyspaceId !== keyspaceId)
-  if (keyspaceId !== undefined && data.some((it) => it.keyspaceId === keyspaceId))
-    return { scope: [storedKeyspaceRange(mode, keyspaceId)], otherData }
-  if (otherData.length < data.length) return { scope: tidbRanges, otherData }
-  const found = data.flatMap((it) => (it.keyspaceId === undefined ? [] : [`${it.keyspaceId} (${it.mode})`]))
-  throw new RecoveryError(
-    `${keyspaceId === undefined ? 'the store uses API V2: pass --keyspace-id' : `keyspace ${keyspaceId} has no data`}. Keyspaces with data: ${found.join(', ') || 'none'}`,
-  )
 }

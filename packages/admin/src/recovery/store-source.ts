@@ -1,7 +1,17 @@
-import { type KeyspaceMode, keyspaceKey, keyspaceRange, splitKeyspaceKey, v1, v1Ttl, v2 } from '@stratakv/api-v2'
+import {
+  keyModeOf,
+  keyspacePrefix,
+  keyspaceRange,
+  maxKeyspaceId,
+  splitKeyspaceKey,
+  v1,
+  v1Ttl,
+  v2,
+} from '@stratakv/api-v2'
 import {
   type ColumnFamily,
   compareBytes,
+  concatBytes,
   type EngineReader,
   emptyBytes,
   equalBytes,
@@ -24,7 +34,9 @@ import {
   timestampBytes,
   tsOf,
 } from '@stratakv/mvcc'
-import type { Cluster, ScanRequest } from '../backup/cluster.ts'
+import type { Cluster, Keyspace } from '../backup/cluster.ts'
+import { clip, isBelow } from '../backup/key-ranges.ts'
+import { defaultKeyspace } from '../backup/keyspace-catalog.ts'
 import type { Pair } from '../backup/pair-checksum.ts'
 import type { StoppedStore } from './stopped-store.ts'
 
@@ -42,31 +54,6 @@ export function rangesOf(regions: readonly Region[]): KeyRange[] {
   return ranges
 }
 
-/** The ranges between sorted, disjoint `ranges`. */
-export function gapsOf(ranges: readonly KeyRange[]): KeyRange[] {
-  const gaps: KeyRange[] = []
-  let start: Uint8Array = emptyBytes
-  for (const range of ranges) {
-    if (range.start.length > 0) gaps.push({ start, end: range.start })
-    if (range.end.length === 0) return gaps
-    start = range.end
-  }
-  return [...gaps, { start, end: emptyBytes }]
-}
-
-/** The non-empty parts of `ranges` that lie within `bounds`. */
-export function clip(ranges: readonly KeyRange[], bounds: KeyRange): KeyRange[] {
-  return ranges
-    .map(({ start, end }) => ({
-      start: compareBytes(start, bounds.start) > 0 ? start : bounds.start,
-      end: bounds.end.length === 0 || isBelow(end, bounds.end) ? end : bounds.end,
-    }))
-    .filter(({ start, end }) => end.length === 0 || compareBytes(start, end) < 0)
-}
-
-/** Compares an end key, where empty means unbounded, with a key. */
-const isBelow = (end: Uint8Array, key: Uint8Array) => end.length > 0 && compareBytes(end, key) < 0
-
 /** Yields views that are valid until the next entry. */
 async function* entriesIn(reader: EngineReader, cf: ColumnFamily, ranges: readonly KeyRange[]) {
   for (const { start, end } of ranges) {
@@ -79,34 +66,32 @@ async function* entriesIn(reader: EngineReader, cf: ColumnFamily, ranges: readon
   }
 }
 
-/** The range in which an API V2 store keeps a keyspace's keys. */
-export function storedKeyspaceRange(mode: KeyspaceMode, id: number): KeyRange {
-  const { start, end } = keyspaceRange(mode, id)
-  return { start: encodeKey(start), end: encodeKey(end) }
-}
-
-/** The ranges of TiDB's keys, which have no keyspace in API V2. They begin with `m` or `t`. */
-export const tidbRanges = [0x6d, 0x74].map((byte) => ({ start: Uint8Array.of(byte), end: Uint8Array.of(byte + 1) }))
-
-/** The first key in `ranges` that has a record in `mode`. */
-export async function firstKeyIn(reader: EngineReader, mode: KeyspaceMode, ranges: readonly KeyRange[]) {
-  for await (const { key } of entriesIn(reader, mode === 'raw' ? 'default' : 'write', ranges)) return key.slice()
-  return undefined
-}
-
-/** The ids of the keyspaces that have data of `mode` in an API V2 store. */
-export async function keyspacesWithData(reader: EngineReader, mode: KeyspaceMode): Promise<number[]> {
-  const ids: number[] = []
-  let { start } = storedKeyspaceRange(mode, 0)
-  const end = Uint8Array.of(start[0]! + 1)
-  for (;;) {
-    const key = await firstKeyIn(reader, mode, clip([{ start, end }], { start: emptyBytes, end }))
-    if (key === undefined) return ids
-    // The first group of the encoding has the prefix unchanged.
-    const { keyspaceId } = splitKeyspaceKey(key)!
-    ids.push(keyspaceId)
-    start = storedKeyspaceRange(mode, keyspaceId).end
+/** The keyspaces that have data in an API V2 store. Only PD has their names, so they are named after their IDs. */
+export async function keyspacesWithData(reader: EngineReader): Promise<Keyspace[]> {
+  const ids = new Set<number>()
+  for (const [mode, cf] of [
+    ['raw', 'default'],
+    ['txn', 'write'],
+    ['txn', 'lock'],
+  ] as const) {
+    const cursor = reader.iterate(cf, {
+      lowerBound: keyspacePrefix(mode, 0),
+      upperBound: keyspaceRange(mode, maxKeyspaceId).end.subarray(0, 1),
+    })
+    try {
+      for (let found = await cursor.seekToFirst(); found; ) {
+        // The first group of the encoding has the prefix unchanged.
+        const { keyspaceId } = splitKeyspaceKey(cursor.key)!
+        ids.add(keyspaceId)
+        found = await cursor.seek(keyspaceRange(mode, keyspaceId).end)
+      }
+    } finally {
+      cursor.close()
+    }
   }
+  return [...ids]
+    .sort((left, right) => left - right)
+    .map((id) => (id === 0 ? defaultKeyspace : { ...defaultKeyspace, id, name: `recovered-${id}` }))
 }
 
 /** The outcome of the transactions that have locks, by start timestamp. */
@@ -171,19 +156,15 @@ export interface StoreSourceOptions {
   readonly reader: EngineReader
   /** The stored keys to read. */
   readonly ranges: readonly KeyRange[]
-  readonly keyspaceId: number | undefined
-  /** `undefined` for raw data. */
-  readonly locks: LockOutcomes | undefined
+  readonly keyspaces: readonly Keyspace[]
+  readonly locks: LockOutcomes
   readonly nowUnixSeconds: number
 }
 
 /** Presents a stopped store to the backup writer as a cluster that never changes. */
-export function storeSource({ clusterId, apiVersion }: StoppedStore, options: StoreSourceOptions): Cluster {
-  const { reader, keyspaceId, locks, nowUnixSeconds } = options
+export function storeSource({ clusterId, storeId, apiVersion }: StoppedStore, options: StoreSourceOptions): Cluster {
+  const { reader, keyspaces, locks, nowUnixSeconds } = options
   const version = { V1: v1, V1ttl: v1Ttl, V2: v2 }[apiVersion]()
-  const withPrefix = ({ mode }: ScanRequest, key: Uint8Array) =>
-    keyspaceId === undefined ? key : keyspaceKey(mode, keyspaceId, key)
-  const withoutPrefix = (key: Uint8Array) => (keyspaceId === undefined ? key : splitKeyspaceKey(key)!.userKey)
 
   async function* rawPairs(ranges: readonly KeyRange[]): AsyncGenerator<Pair> {
     let previousKey: Uint8Array | undefined
@@ -195,7 +176,7 @@ export function storeSource({ clusterId, apiVersion }: StoppedStore, options: St
       if (apiVersion === 'V1' && (await isTxnValue(reader, previousKey))) continue
       const found = version.decodeRawValue(Uint8Array.from(entry.value), nowUnixSeconds)
       if (found === undefined) continue
-      const userKey = withoutPrefix(version.rawVersions ? decodeKey(previousKey) : previousKey)
+      const userKey = version.rawVersions ? decodeKey(previousKey) : previousKey
       yield { key: userKey, value: found.value, expiresAt: found.expiresAtUnixSeconds }
     }
   }
@@ -213,7 +194,7 @@ export function storeSource({ clusterId, apiVersion }: StoppedStore, options: St
       try {
         for (let entry = await scanner.next(); entry !== undefined; entry = await scanner.next()) {
           if (entry.error !== undefined) throw entry.error
-          yield { key: withoutPrefix(entry.key), value: Uint8Array.from(entry.value) }
+          yield { key: entry.key, value: Uint8Array.from(entry.value) }
         }
       } finally {
         scanner.close()
@@ -223,18 +204,22 @@ export function storeSource({ clusterId, apiVersion }: StoppedStore, options: St
 
   return {
     clusterId,
-    keyspace: keyspaceId === undefined ? undefined : keyspaceId === 0 ? 'DEFAULT' : `recovered-${keyspaceId}`,
-    hasTtl: async () => version.hasTtl,
-    timestamp: async () => locks?.highestTs ?? 0n,
+    storeId,
+    apiVersion,
+    keyspaces: async () => keyspaces,
+    timestamp: async () => locks.highestTs,
     updateServiceSafePoint: async () => 0n,
-    write: () => Promise.reject(new TypeError('a stopped store is read-only')),
-    async *scan(request) {
-      // An export has no end key. It has a start key when it resumes.
-      const userStart = withPrefix(request, request.range.start)
-      const isEncoded = userStart.length > 0 && (locks !== undefined || version.rawVersions !== undefined)
-      const ranges = clip(options.ranges, { start: isEncoded ? encodeKey(userStart) : userStart, end: emptyBytes })
+    async *scan({ range }) {
+      const isRaw = keyModeOf(range.start) === 'raw'
+      const prefix = apiVersion === 'V2' ? emptyBytes : keyspacePrefix(isRaw ? 'raw' : 'txn', 0)
+      const toStored = (bound: Uint8Array) => {
+        const key = bound.subarray(prefix.length)
+        return key.length > 0 && (!isRaw || version.rawVersions !== undefined) ? encodeKey(key) : key
+      }
+      const ranges = clip(options.ranges, { start: toStored(range.start), end: toStored(range.end) })
       let [batch, batchBytes]: [Pair[], number] = [[], 0]
-      for await (const pair of locks === undefined ? rawPairs(ranges) : txnPairs(ranges, locks)) {
+      for await (const found of isRaw ? rawPairs(ranges) : txnPairs(ranges, locks)) {
+        const pair = { ...found, key: concatBytes(prefix, found.key) }
         batchBytes += pair.key.length + pair.value.length
         if (batch.push(pair) < maxBatchPairs && batchBytes < maxBatchBytes) continue
         yield batch

@@ -24,17 +24,22 @@ it('backs up and restores nodes that have no ports, and takes the TTL setting fr
   await using source = await open({ 'storage.enable-ttl': true })
   await source.raw.put('a', '1', { ttlSeconds: 600 })
   await source.raw.put('z', '2')
-  const summary = await backUpCluster(source, directory, { mode: 'raw', range: { end: Uint8Array.of(0x6d) } })
-  expect(summary).toMatchObject({ apiVersion: 'v1ttl', count: 1, bytes: 2 })
+  const summary = await backUpCluster(source, directory, { range: { end: Uint8Array.of(0x6d) } })
+  expect(summary).toMatchObject({
+    apiVersion: 'V1ttl',
+    count: 1,
+    isSnapshot: false,
+    omissions: ['keys outside [, 6D)'],
+  })
   expect(await verifyBackup(directory)).toEqual(summary)
 
   await using target = await open({ 'storage.api-version': 2 })
   const phases = new Set<string>()
-  await restoreCluster(target, directory, { keyspace: 'DEFAULT', onProgress: ({ phase }) => phases.add(phase) })
+  await restoreCluster(target, directory, { into: 'DEFAULT', onProgress: ({ phase }) => phases.add(phase) })
   expect([...phases]).toEqual(['verifying', 'restoring', 'comparing'])
   expect(await target.raw.getKeyTtl('a')).toBeGreaterThan(0)
-  await expect(restoreCluster(target, directory, { keyspace: 'DEFAULT' })).rejects.toThrow(TargetNotEmptyError)
-  await restoreCluster(target, directory, { keyspace: 'DEFAULT', overwrite: true })
+  await expect(restoreCluster(target, directory, { into: 'DEFAULT' })).rejects.toThrow(TargetNotEmptyError)
+  await restoreCluster(target, directory, { into: 'DEFAULT', overwrite: true })
 })
 
 it('stops when the signal aborts, and resumes at the same timestamp', async () => {
@@ -52,7 +57,9 @@ it.each<[string, () => Promise<unknown>]>([
   ['cluster', () => backUpCluster('127.0.0.1:1' as never, directory)],
   ['cluster.tls', () => backUpCluster({ ...cluster, tls: {} } as never, directory)],
   ['directory', () => restoreCluster(cluster, '')],
-  ['options.at', () => backUpCluster(cluster, directory, { mode: 'raw', at: 1n })],
+  ['options.keyspace', () => backUpCluster(cluster, directory, { tidb: true, keyspace: 'a' })],
+  ['options.overwrite', () => restoreCluster(cluster, directory, { replace: true, overwrite: true })],
+  ['options.into', () => restoreCluster(cluster, directory, { into: 'a/b' })],
   ['options.range', () => backUpCluster(cluster, directory, { range: { start: key, end: key } })],
   ['options.maxFileBytes', () => backUpCluster(cluster, directory, { maxFileBytes: 1 })],
   ['options.concurrency', () => restoreCluster(cluster, directory, { concurrency: 0 })],

@@ -3,7 +3,7 @@ import type { MemoryDisk } from '@stratakv/memory'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { ChangeLogWriter, readChangeLog } from '../../src/backup/change-log.ts'
-import { BackupCorruptedError, RestoreMismatchError, RestoreTimeError } from '../../src/backup/errors.ts'
+import { BackupCorruptedError, RestoreTimeError } from '../../src/backup/errors.ts'
 import { defaultRestoreOptions, restoreBackup } from '../../src/backup/restore-backup.ts'
 import { emptyLog, takeBackup } from '../../src/backup/take-backup.ts'
 import {
@@ -15,7 +15,7 @@ import {
   replaceFile,
   smallBackup,
 } from '../support/backup-disk.ts'
-import { ClusterGoneError, MemoryCluster, writeAtRandom } from '../support/memory-cluster.ts'
+import { ClusterGoneError, MemoryCluster, txnKey, writeAtRandom } from '../support/memory-cluster.ts'
 
 const location = { directory: '/backup', compress: false }
 
@@ -25,26 +25,26 @@ async function createHistory(changeCount: number) {
   writeAtRandom(source, random, 10)
   const full = await takeBackup(backupDeps(disk, source), smallBackup)
   const changes = Array.from({ length: changeCount }, (_, index) => {
-    const key = Uint8Array.of(1 + (random.uint32() % 9), 0)
+    const key = txnKey(1 + (random.uint32() % 9), 0)
     const value = index % 4 === 0 ? undefined : new Uint8Array(index % 3).fill(index)
     source.put(key, value)
-    return { key, value, timestamp: source.now() - 1n, expiresAtUnixSeconds: 0 }
+    return { key, value, timestamp: source.now() - 1n }
   })
   /** Appends what the log lacks, one file per change. */
   const append = async (fs: FileSystem) => {
-    const log = (await readChangeLog(fs, '/backup')) ?? emptyLog(full, full.ts, '.')
+    const log = (await readChangeLog(fs, '/backup')) ?? emptyLog(full, full.ts)
     await using writer = await ChangeLogWriter.open({ fs, checksum }, location, log)
     for (const change of changes.filter(({ timestamp }) => timestamp > log.ts)) {
       await writer.add([change])
-      await writer.commit(change.timestamp)
+      await writer.commit({ ...writer.log, ts: change.timestamp })
     }
   }
   return { source, disk, full, changes, append }
 }
 
-function restore(fs: FileSystem, target: MemoryCluster, options: object = {}) {
-  const task = { ...defaultRestoreOptions, directories: ['/backup'], journalDirectory: '/journal', ...options }
-  return restoreBackup(backupDeps(fs, target), task)
+async function restore(fs: FileSystem, target: MemoryCluster, options: object = {}) {
+  const task = { ...defaultRestoreOptions, directories: ['/backup'], ...options }
+  return (await restoreBackup(backupDeps(fs, target), task))!
 }
 const contentOf = (cluster: MemoryCluster, ts = cluster.now()) => linesOf(cluster.pairsAt(ts))
 
@@ -100,67 +100,48 @@ describe('a log of changes', () => {
     expect(target.writeCount).toBe(0)
   })
 
-  it('is replayed correctly by a restore that keeps being interrupted, but never backward', async () => {
-    const { source, disk, changes, append } = await createHistory(40)
+  it('is sorted in temporary files if it exceeds the memory, and leaves none behind', async () => {
+    const { source, disk, changes, append } = await createHistory(300)
     await append(disk)
-    const target = new MemoryCluster(8n)
-    const options = { checkpointIntervalBytes: 1500, maxBatchCount: 2, concurrency: 1 }
-    let runCount = 0
-    for (let isDone = false; !isDone; runCount++) {
-      target.breaksAfter = 9
-      isDone = await restore(disk, target, options).then(
-        () => true,
-        (error: unknown) => (error instanceof ClusterGoneError ? false : Promise.reject(error)),
-      )
-      target.breaksAfter = Number.POSITIVE_INFINITY
-      if (runCount === 1)
-        await expect(restore(disk, target, { to: changes[0]!.timestamp })).rejects.toThrow(RestoreTimeError)
+    const names = await disk.list('/backup')
+    // With one run per change, runs are merged twice.
+    for (const sortBufferBytes of [1, 5000]) {
+      for (const index of [15, 16, 255, 256, 299]) {
+        const [target, to] = [new MemoryCluster(8n), changes[index]!.timestamp]
+        await restore(disk, target, { to, sortBufferBytes })
+        expect(contentOf(target)).toBe(contentOf(source, to))
+      }
     }
-    expect(runCount).toBeGreaterThan(2)
-    expect(contentOf(target)).toBe(contentOf(source))
+    expect(await disk.list('/backup')).toEqual(names)
   })
 
-  it('does not trust the journal if the target has changed since the interruption', async () => {
-    const { source, disk, full, changes, append } = await createHistory(40)
-    await append(disk)
+  it('that has grown during an interrupted restore is restored to the original end, unless the target was emptied', async () => {
+    const { source, disk, full, append } = await createHistory(40)
     const interrupted = async (clusterId: bigint) => {
       const target = new MemoryCluster(clusterId)
-      target.breaksAfter = 9
-      const options = { checkpointIntervalBytes: 1500, maxBatchCount: 2, concurrency: 1 }
-      await expect(restore(disk, target, options)).rejects.toThrow(ClusterGoneError)
+      target.breaksAfter = 2
+      await expect(restore(disk, target, { maxBatchCount: 1, concurrency: 1 })).rejects.toThrow(ClusterGoneError)
       target.breaksAfter = Number.POSITIVE_INFINITY
       return target
     }
-    const emptied = await interrupted(8n)
-    for (const { key } of emptied.pairsAt(emptied.now())) emptied.put(key, undefined)
-    await restore(disk, emptied, { to: changes[0]!.timestamp })
-    expect(contentOf(emptied)).toBe(contentOf(source, changes[0]!.timestamp))
-
-    const damaged = await interrupted(9n)
-    const unchanged = source
-      .pairsAt(full.ts)
-      .find(({ key }) => !changes.some((each) => toHex(each.key) === toHex(key)))!
-    damaged.put(unchanged.key, undefined)
-    await expect(restore(disk, damaged)).rejects.toThrow(RestoreMismatchError)
-  })
-
-  it('is compared with the cluster after it is replayed', async () => {
-    const { disk, append } = await createHistory(10)
+    const [resumed, emptied] = [await interrupted(8n), await interrupted(9n)]
     await append(disk)
-    const target = new MemoryCluster(8n)
-    target.apply = async () => {}
-    await expect(restore(disk, target)).rejects.toThrow(RestoreMismatchError)
+    expect((await restore(disk, resumed)).ts).toBe(full.ts)
+    expect(contentOf(resumed)).toBe(contentOf(source, full.ts))
+    for (const { key } of emptied.pairsAt(emptied.now())) emptied.put(key, undefined)
+    await restore(disk, emptied)
+    expect(contentOf(emptied)).toBe(contentOf(source))
   })
 
   it('has the file that FORMAT.md shows', async () => {
     const { disk, full } = await createHistory(0)
-    await using writer = await ChangeLogWriter.open({ fs: disk, checksum }, location, emptyLog(full, 1n, '.'))
+    await using writer = await ChangeLogWriter.open({ fs: disk, checksum }, location, emptyLog(full, 1n))
     const [key, value] = [Buffer.from('city'), Buffer.from('Ulm')]
     await writer.add([
-      { timestamp: 2n, key, value, expiresAtUnixSeconds: 0 },
-      { timestamp: 3n, key, value: undefined, expiresAtUnixSeconds: 0 },
+      { timestamp: 2n, key, value },
+      { timestamp: 3n, key, value: undefined },
     ])
-    await writer.commit(3n)
+    await writer.commit({ ...writer.log, ts: 3n })
     const pairs = (await bytesOfFile(disk, '/backup/log-000001/data-000001.skb')).subarray(24 + 18, -18)
     expect(toHex(pairs)).toBe(
       '0C04' + '0000000000000002' + '63697479' + '01556C6D' + '0C01' + '0000000000000003' + '63697479' + '00',

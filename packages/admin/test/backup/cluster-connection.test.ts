@@ -3,6 +3,7 @@ import { StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
 import { certificateDirectory, createAuthority } from '../../../grpc/test/certificates.ts'
 import { connectCluster } from '../../src/backup/cluster-connection.ts'
+import { txnKey } from '../support/memory-cluster.ts'
 
 it('connects to a cluster with mutual TLS', async () => {
   const directory = await certificateDirectory()
@@ -14,7 +15,6 @@ it('connects to a cluster with mutual TLS', async () => {
   }
   const own = await files('node')
   await using node = await StorageNode.open({
-    defaultApiVersion: 1,
     config: {
       'storage.engine': 'memory',
       'server.addr': '127.0.0.1:0',
@@ -30,6 +30,7 @@ it('connects to a cluster with mutual TLS', async () => {
   const security = { caPath, ...(await files('operator')) }
   await using connection = await connectCluster(deps, { endpoints: [pd], security })
   expect(connection.cluster.clusterId).toBe(node.clusterId)
-  await connection.cluster.write('raw', [{ key: Uint8Array.of(1), value: Uint8Array.of(2) }])
+  await connection.cluster.write([{ key: txnKey(1), value: Uint8Array.of(2) }])
+  expect(await connection.cluster.keyspaces()).toMatchObject([{ name: 'DEFAULT' }])
   await directory.remove()
 })

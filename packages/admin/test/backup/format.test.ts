@@ -11,12 +11,12 @@ const bytes = (text: string) => new TextEncoder().encode(text)
 
 /** FORMAT.md shows these bytes. */
 const goldenFile = `
-53 54 52 41 54 41 42 4B 01 00 00 00 01 00 00 00 00 00 00 00 B5 FF 77 09
+53 54 52 41 54 41 42 4B 02 00 00 00 01 00 00 00 00 00 00 00 E5 83 E5 5A
 01 00 02 00 00 00 0E 00 00 00 0E 00 00 00 FB 83 12 36
 04 03 63 69 74 79 55 6C 6D 03 00 6F 6C 64
 FF 00 01 00 00 00 00 00 00 00 00 00 00 00 20 C7 A9 64`
 const goldenManifest =
-  '{"product":"stratakv-backup","format":1,"id":"00112233445566778899aabbccddeeff","mode":"txn","clusterId":"7301584293846253569","ts":"462345678901234567","start":"61","end":"","createdBy":"0.1.0","startedAtMs":1790000000000,"sum":{"count":2,"bytes":10,"crc64Xor":"10837468621912722342"},"files":[{"name":"data-000001.skb","sizeBytes":74,"sha256":"acb511be20782b64f129eb8fe22083117ab68cec8b67d972c1630e449d651ab0","firstKey":"63697479","lastKey":"6F6C64","sum":{"count":2,"bytes":10,"crc64Xor":"10837468621912722342"}}],"sha256":"176b9ed48132a382624a6815a2bde3446f7da19292cb955c5bab95332e2067b5"}\n'
+  '{"product":"stratakv-backup","format":4,"id":"00112233445566778899aabbccddeeff","apiVersion":"V2","clusterId":"7301584293846253569","ts":"462345678901234567","consistent":true,"markTs":"462345678901234999","scope":{"owner":1,"start":"61","end":""},"keyspaces":[{"id":1,"name":"shop","state":"enabled","createdAt":1790000000,"config":{"team":"a"},"seenTs":"462345678901234567"}],"createdBy":"0.1.0","sum":{"count":2,"bytes":10,"crc64Xor":"10837468621912722342"},"files":[{"name":"data-000001.skb","sizeBytes":74,"sha256":"83092d3e6cdf8bb20fd8268857d374979fcf0365a1bd37d34f2477522a1da433","firstKey":"63697479","lastKey":"6F6C64","sum":{"count":2,"bytes":10,"crc64Xor":"10837468621912722342"}}],"sha256":"7621fe8beec6d0452cf016efd996f23d7d511fa329ef7a7fcf9b265619bfe928"}\n'
 
 /** FORMAT.md shows these bytes too. "city" expires 600 seconds after 1,790,000,000. */
 const goldenExpiringFile = `
@@ -28,14 +28,23 @@ FF 00 01 00 00 00 00 00 00 00 00 00 00 00 20 C7 A9 64`
 const golden = Uint8Array.from(Buffer.from(goldenFile.replaceAll(/\s/g, ''), 'hex'))
 const manifest = {
   id: '00112233445566778899aabbccddeeff',
-  mode: 'txn',
-  apiVersion: 'v1',
-  keyspace: '',
+  apiVersion: 'V2',
   clusterId: 7301584293846253569n,
   ts: 462345678901234567n,
-  range: { start: bytes('a'), end: new Uint8Array() },
+  consistent: true,
+  markTs: 462345678901234999n,
+  scope: { owner: 1, range: { start: bytes('a'), end: new Uint8Array() } },
+  keyspaces: [
+    {
+      id: 1,
+      name: 'shop',
+      state: 'enabled',
+      createdAt: 1_790_000_000,
+      config: { team: 'a' },
+      seenTs: 462345678901234567n,
+    },
+  ],
   createdBy: '0.1.0',
-  startedAtMs: 1_790_000_000_000,
   files: [
     {
       name: dataFileName(1),
@@ -90,7 +99,7 @@ describe('a data file with TTLs', () => {
   it('matches the golden bytes and round-trips', async () => {
     const disk = newDisk()
     await disk.createDirectory('/b')
-    const options = { compress: false, formatVersion: 2 }
+    const options = { compress: false }
     const writer = await DataFileWriter.create({ fs: disk, checksum }, '/b', 1, options)
     for (const pair of pairs) await writer.add(pair)
     const entry = await writer.finish()
@@ -112,41 +121,30 @@ describe('the manifest', () => {
     expect(await readManifest(disk, '/b', 'backup.json')).toEqual(manifest)
   })
 
-  it('of an API V2 backup records the keyspace', async () => {
-    const disk = newDisk()
-    await disk.createDirectory('/b')
-    const ofShop = { ...manifest, apiVersion: 'v2', keyspace: 'shop' } as const
-    await writeManifest(disk, '/b', 'backup.json', ofShop)
-    const text = new TextDecoder().decode(await bytesOfFile(disk, '/b/backup.json'))
-    expect(text).toContain('"format":2')
-    expect(text).toContain('"apiVersion":"v2","keyspace":"shop"')
-    expect(await readManifest(disk, '/b', 'backup.json')).toEqual(ofShop)
-  })
-
   const fieldsOf = (changed: object) => {
     const { sha256: _, ...fields } = JSON.parse(goldenManifest)
     return decodeChecksummedJson('/b/backup.json', bytes(encodeChecksummedJson({ ...fields, ...changed })))
   }
 
   it('of a newer version is rejected with the version number', () => {
-    expect(() => decodeManifest('/b/backup.json', fieldsOf({ format: 4 }))).toThrow(BackupTooNewError)
+    expect(() => decodeManifest('/b/backup.json', fieldsOf({ format: 5 }))).toThrow(BackupTooNewError)
   })
 
   it('with a valid checksum but an invalid field is rejected with the field name', () => {
     const invalid: [object, RegExp][] = [
       [{ product: 'other' }, /not a backup manifest/],
-      [{ mode: 'both' }, /invalid field mode/],
+      [{ scope: { mode: 'both' } }, /invalid field mode/],
       [{ ts: 5 }, /invalid field ts/],
       [{ clusterId: '-1' }, /invalid field clusterId/],
-      [{ start: 'XY' }, /invalid field start/],
-      [{ startedAtMs: 1.5 }, /invalid field startedAtMs/],
+      [{ scope: { start: 'XY' } }, /invalid field start/],
+      [{ scope: { owner: 2 ** 24 } }, /invalid field owner/],
       [{ files: {} }, /invalid field files/],
-      [{ format: 2 }, /invalid field apiVersion/],
-      [{ format: 2, apiVersion: 'v3' }, /invalid field apiVersion/],
-      [{ format: 2, apiVersion: 'v2' }, /invalid field keyspace/],
-      [{ files: [null] }, /a file entry is not an object/],
+      [{ format: 3 }, /no longer supported/],
+      [{ apiVersion: 'V3' }, /invalid field apiVersion/],
+      [{ keyspaces: [{ config: {}, name: '../x' }] }, /invalid field name/],
+      [{ files: [null] }, /invalid field files/],
       [{ files: [{ name: '../../etc/passwd' }] }, /invalid field name/],
-      [{ files: [{ ...JSON.parse(goldenManifest).files[0], sum: 5 }] }, /a file entry is not an object/],
+      [{ files: [{ ...JSON.parse(goldenManifest).files[0], sum: 5 }] }, /invalid field sum/],
     ]
     for (const [changed, message] of invalid) {
       const decode = () => decodeManifest('/b/backup.json', fieldsOf(changed))

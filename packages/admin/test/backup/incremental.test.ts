@@ -36,8 +36,7 @@ afterEach(async () => {
 })
 
 const at = (name: string) => join(root, name)
-const backUp = (name: string, options: BackupOptions = {}) =>
-  backUpCluster(source, at(name), { keyspace: 'DEFAULT', ...options })
+const backUp = (name: string, options: BackupOptions = {}) => backUpCluster(source, at(name), options)
 const put = (key: string, value: string) => source.txn((txn) => txn.put(key, value))
 const txnKey = (text: string, keyspaceId = 0) => keyspaceKey('txn', keyspaceId, Buffer.from(text))
 /** Advances GC as far as the service safe points allow. */
@@ -88,20 +87,26 @@ describe('an incremental backup', () => {
     await takeChain()
     await rename(at('first'), at('elsewhere'))
     await expect(verifyBackup(at('second'))).rejects.toThrow(BackupChainError)
-    await expect(restored([at('full'), at('second')])).rejects.toThrow(/the changes from \d+ to \d+ are missing/)
+    await expect(restored([at('full'), at('second')])).rejects.toThrow(/needs a backup that reaches/)
     expect(await verifyBackup([at('second'), at('full'), at('elsewhere')])).toMatchObject({ count: 2, changeCount: 3 })
   })
 
-  it('can start at a timestamp, and is rejected after the backup of another cluster', async () => {
-    const { ts } = await backUp('full')
-    await put('key', 'value')
-    await backUp('changes', { since: ts })
-    await expect(restored(at('changes'))).rejects.toThrow(BackupChainError)
-    expect(await restored([at('full'), at('changes')])).toEqual({ key: 'value' })
+  it('is rejected for another cluster, and is not combined with a backup that it does not continue', async () => {
+    await takeChain()
     await using other = await openNode()
     await expect(backUpCluster(other, at('other'), { since: at('full') })).rejects.toThrow(/would have cluster/)
-    await backUpCluster(other, at('other'), { since: ts, keyspace: 'DEFAULT' })
-    await expect(verifyBackup([at('full'), at('other')])).rejects.toThrow(/it has cluster/)
+    await backUp('sibling', { since: at('full') })
+    await expect(verifyBackup([at('second'), at('sibling')])).rejects.toThrow(/does not continue it/)
+  })
+
+  it('may cover fewer keys than its parent, but not more', async () => {
+    await source.raw.put('raw', '1')
+    await backUp('full')
+    await put('txn', '1')
+    expect((await backUp('narrow', { since: at('full'), mode: 'txn' })).omissions).toEqual(['raw keys'])
+    expect(await restored(at('narrow'))).toEqual({ txn: '1' })
+    await expect(backUp('wide', { since: at('narrow'), mode: 'raw' })).rejects.toThrow('does not have')
+    await expect(follow(source, at('full'), { mode: 'txn' }).done).rejects.toThrow(BackupChainError)
   })
 
   it('is not restorable until it is complete, and resumes', async () => {
@@ -216,7 +221,7 @@ describe('an operation that the change feed cannot see', () => {
     it(`${name} ends a chain, whether or not it is being followed`, async () => {
       await (mode === 'raw' ? source.raw.put('a1', 'value') : put('a1', 'value'))
       await backUp('full', { mode })
-      await backUp('outside', { mode, range: { start: Buffer.from('b') } })
+      await backUp('outside', { mode, keyspace: 'DEFAULT', range: { start: Buffer.from('b') } })
       const follower = follow(source, at('log'), { mode })
       await follower.catchUp()
       await deleteRange()
@@ -231,12 +236,12 @@ describe('an operation that the change feed cannot see', () => {
   }
 
   it('fails a full backup whose snapshot it has altered, unless it is in another keyspace', async () => {
-    const ts = await now(source)
+    const past = { at: await now(source), keyspace: 'DEFAULT', mode: 'txn' } as const
     await source.store.storage.unsafeDestroyRange({ startKey: txnKey('a', 1), endKey: txnKey('b', 1) })
-    await backUp('intact', { at: ts })
+    await backUp('intact', past)
     await source.store.storage.unsafeDestroyRange(range)
-    await expect(backUp('altered', { at: ts })).rejects.toThrow(RangeDeletedError)
-    await backUp('altered', { at: ts, consistent: false })
+    await expect(backUp('altered', past)).rejects.toThrow(RangeDeletedError)
+    await backUp('altered', { ...past, consistent: false })
     await expect(backUp('changes', { since: at('altered') })).rejects.toThrow(/is not a snapshot/)
   })
 
@@ -284,7 +289,10 @@ describe('an operation that the change feed cannot see', () => {
     const ts = await now(source)
     await expect(backUp('blocked')).rejects.toMatchObject({ code: 'BACKUP_RANGE_DELETED', isOpen: true })
     await remove()
-    await expect(backUp('early', { at: ts })).rejects.toMatchObject({ code: 'BACKUP_RANGE_DELETED', isOpen: false })
+    await expect(backUp('early', { at: ts, mode: 'txn' })).rejects.toMatchObject({
+      code: 'BACKUP_RANGE_DELETED',
+      isOpen: false,
+    })
     await backUp('full')
     await backUp('changes', { since: at('full') })
   })
@@ -304,6 +312,7 @@ describe('an operation that the change feed cannot see', () => {
         })
         return raftKv.write(...args)
       }
+      await backUp('before', { mode })
       const context = { kv: { regionId }, apiVersion: 2, maxExecutionDurationMs: 500 } as const
       const request = { context, startKey: key('a'), endKey: key('b') }
       const deletion =
@@ -312,20 +321,24 @@ describe('an operation that the change feed cannot see', () => {
       const readEnd = async () =>
         (await readRangeDeletions(source.store.records!)).get(source.store.storeId)!.deletions[0]!.beforeTs
       expect(await readEnd()).toBe(maxTimestamp)
-      const ts = await now(source)
       commit()
       await expect.poll(readEnd).toBeLessThan(maxTimestamp)
-      await expect(backUp('changes', { since: ts, mode })).rejects.toThrow(RangeDeletedError)
+      await expect(backUp('changes', { since: at('before') })).rejects.toThrow(RangeDeletedError)
       await backUp('full', { mode })
     },
   )
 
   it('includes raw writes in API V1, and the migration to API V2', async () => {
     await using v1 = await openNode({ 'storage.api-version': 1 })
-    await backUpCluster(v1, at('raw'), { mode: 'raw' })
-    await expect(backUpCluster(v1, at('changes'), { since: at('raw') })).rejects.toMatchObject({ reason: 'raw-v1' })
-    await backUpCluster(v1, at('txn'))
-    await backUpCluster(v1, at('first'), { since: at('txn') })
+    await backUpCluster(v1, at('empty'))
+    expect((await backUpCluster(v1, at('first'), { since: at('empty') })).omissions).toEqual(['raw keys'])
+    await v1.raw.put('key', 'value')
+    expect(await backUpCluster(v1, at('both'))).toMatchObject({ isSnapshot: false, omissions: [] })
+    for (const options of [{ since: at('both') }, { follow: true }, { since: at('empty'), mode: 'raw' } as const])
+      await expect(backUpCluster(v1, at('changes'), options)).rejects.toMatchObject({ reason: 'raw-v1' })
+    expect(await backUpCluster(v1, at('changes'), { since: at('both'), mode: 'txn' })).toMatchObject({
+      isSnapshot: true,
+    })
     await v1.store.records!.replace(migrationStateName, 0, JSON.stringify({ phase: 'committed', step: 4, move: 1 }))
     await expect(backUpCluster(v1, at('second'), { since: at('first') })).rejects.toMatchObject({
       reason: 'api-migration',
@@ -339,16 +352,18 @@ describe('an operation that the change feed cannot see', () => {
     })
     const options = { keyspace: 'DEFAULT', mode: 'raw' } as const
     await expect(backUpCluster(bare, at('snapshot'), options)).rejects.toMatchObject({ reason: 'no-change-feed' })
-    expect((await backUpCluster(bare, at('scan'), { ...options, consistent: false })).ts).toBe(0n)
+    expect((await backUpCluster(bare, at('scan'), { ...options, consistent: false })).isSnapshot).toBe(false)
     await expect(backUpCluster(bare, at('changes'), { since: at('scan') })).rejects.toThrow(/is not a snapshot/)
   })
 })
 
 it.each([
   ['options.flushIntervalMs', () => backUp('b', { flushIntervalMs: 100 })],
-  ['options.at', () => backUp('b', { follow: true, since: 1n, at: 2n })],
+  ['options.at', () => backUp('b', { follow: true, since: 'a', at: 2n })],
   ['options.consistent', () => backUp('b', { follow: true, consistent: false })],
-  ['options.since', () => backUp('b', { since: new Date(Number.NaN) })],
+  ['options.at', () => backUp('b', { at: 1n })],
+  ['options.range', () => backUp('b', { range: { start: Uint8Array.of(1) } })],
+  ['options.keyspace', () => backUp('b', { keyspace: 'missing' })],
   ['options.since', () => backUp('b', { since: 'gs://bucket' })],
   ['directory', () => verifyBackup('s3://bucket/prefix?secret-access-key=x')],
   ['directory', () => verifyBackup(['s3://bucket/a?region=x', 's3://bucket/b?region=y'])],

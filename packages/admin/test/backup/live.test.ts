@@ -1,22 +1,22 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createClient, type TikvClient } from '@stratakv/client'
-import { noTelemetry, randomBelow, systemClock, systemRandom } from '@stratakv/core'
+import type { TikvClient } from '@stratakv/client'
+import { connect } from '@stratakv/client/grpc'
+import { type PlacementDriver, randomBelow, systemClock, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import { grpcRpc } from '@stratakv/grpc/channel'
-import { PdClient } from '@stratakv/grpc/pd-client'
 import { StorageNode } from '@stratakv/server'
 import { seededRandom } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { readChain } from '../../src/backup/backup-chain.ts'
-import { ClientCluster } from '../../src/backup/client-cluster.ts'
-import { totalChecksum } from '../../src/backup/manifest.ts'
+import type { ClientCluster } from '../../src/backup/client-cluster.ts'
+import { connectCluster } from '../../src/backup/cluster-connection.ts'
 import type { Pair } from '../../src/backup/pair-checksum.ts'
 import { defaultRestoreOptions, restoreBackup } from '../../src/backup/restore-backup.ts'
+import { wholeCluster } from '../../src/backup/scope.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
 import { readPairs, verifyChain } from '../../src/backup/verify-backup.ts'
-import { checksum, fullRange, linesOf } from '../support/backup-disk.ts'
+import { checksum, linesOf } from '../support/backup-disk.ts'
 
 const [clock, random, fs] = [systemClock(), systemRandom(), createNodeFileSystem()]
 
@@ -24,7 +24,7 @@ const [clock, random, fs] = [systemClock(), systemRandom(), createNodeFileSystem
 interface Served extends AsyncDisposable {
   readonly client: TikvClient
   readonly cluster: ClientCluster
-  readonly placementDriver: PdClient
+  readonly placementDriver: PlacementDriver
 }
 
 async function serve(): Promise<Served> {
@@ -38,17 +38,17 @@ async function serve(): Promise<Served> {
     },
   })
   const { pd } = await node.serve()
-  const rpc = grpcRpc({ clock, random })
-  const placementDriver = new PdClient({ rpc, clock, random }, { endpoints: [pd] })
-  const client = createClient({ rpc, placementDriver, clock, random, telemetry: noTelemetry() })
+  const [client, connection] = [
+    await connect({ pd: [pd] }),
+    await connectCluster({ clock, random }, { endpoints: [pd] }),
+  ]
   return {
     client,
-    placementDriver,
-    cluster: await ClientCluster.open({ client, placementDriver }),
+    placementDriver: node.placementDriver,
+    cluster: connection.cluster,
     async [Symbol.asyncDispose]() {
       await client.close()
-      placementDriver.close()
-      await rpc.close()
+      await connection[Symbol.asyncDispose]()
       await node.close()
     },
   }
@@ -62,14 +62,17 @@ afterEach(() => rm(directory, { recursive: true }))
 
 const backupOptions = () => ({
   directory,
-  mode: 'txn' as const,
-  range: fullRange,
+  scope: wholeCluster,
   version: '1.2.3',
   compress: true,
   maxFileBytes: 40_000,
   gcTtlSeconds: 600,
 })
-const restoreOptions = () => ({ ...defaultRestoreOptions, directories: [directory], journalDirectory: directory })
+const restore = ({ cluster }: Served) =>
+  restoreBackup(
+    { fs, clock, random, checksum, cluster, temporary: { fs, directory } },
+    { ...defaultRestoreOptions, directories: [directory] },
+  )
 
 async function all(pairs: AsyncIterable<Pair>): Promise<Pair[]> {
   const found: Pair[] = []
@@ -82,7 +85,7 @@ async function backedUp(): Promise<string> {
   const pairs: Pair[] = []
   const { full } = await verifyChain(deps, await readChain(fs, [directory]))
   for await (const batch of readPairs(deps, directory, full)) pairs.push(...batch)
-  return linesOf(pairs)
+  return linesOf(pairs.map(({ key, value }) => ({ key: key.subarray(4), value })))
 }
 
 describe('a live cluster', () => {
@@ -130,7 +133,7 @@ describe('a live cluster', () => {
     expect(now).not.toBe(atTimestamp)
 
     await using target = await serve()
-    await restoreBackup({ fs, clock, checksum, cluster: target.cluster }, restoreOptions())
+    await restore(target)
     const restored = await all((await target.client.snapshot()).scan())
     expect(linesOf(restored)).toBe(atTimestamp)
     const amounts = restored
@@ -191,14 +194,8 @@ describe('a live cluster', () => {
       value: `value ${index}`.repeat(1 + (index % 7)),
     }))
     await source.client.raw.batchPut(pairs)
-    const manifest = await takeBackup(
-      { fs, clock, random, checksum, cluster: source.cluster },
-      { ...backupOptions(), mode: 'raw' },
-    )
-    const { count, bytes, crc64Xor } = totalChecksum(manifest)
-    expect(await source.client.raw.checksum({})).toEqual({ pairCount: count, totalBytes: bytes, crc64Xor })
-    await restoreBackup({ fs, clock, checksum, cluster: target.cluster }, restoreOptions())
-    expect(await target.client.raw.checksum({})).toEqual({ pairCount: count, totalBytes: bytes, crc64Xor })
-    expect(count).toBe(3000)
+    await takeBackup({ fs, clock, random, checksum, cluster: source.cluster }, backupOptions())
+    await restore(target)
+    expect(await target.client.raw.checksum({})).toEqual({ ...(await source.client.raw.checksum({})), pairCount: 3000 })
   })
 })

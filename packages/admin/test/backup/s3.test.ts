@@ -6,7 +6,6 @@ import { contentOf, follow, openNode, restored } from '../support/live-backup.ts
 import { canRunS3Server, credentials, type S3Server, startS3Server } from '../support/s3-server.ts'
 
 const Bucket = 'backups'
-const keyspace = 'DEFAULT'
 
 describe.skipIf(!canRunS3Server)('backups in S3 (skipped without micromamba)', { tags: 'long' }, () => {
   let s3: S3Server
@@ -25,14 +24,15 @@ describe.skipIf(!canRunS3Server)('backups in S3 (skipped without micromamba)', {
     await using source = await openNode()
     for (let index = 0; index < 20; index++)
       await source.txn((txn) => txn.put(`key ${index}`, randomBytes(512 * 1024).toString('base64')))
-    const { files } = await backUpCluster(source, url('chain/full/'), { keyspace })
-    expect(files[0]!.sizeBytes).toBeGreaterThan(8 * 1024 ** 2)
+    await backUpCluster(source, url('chain/full/'))
+    const { ContentLength } = await s3.client.headObject({ Bucket, Key: 'chain/full/data-000001.skb' })
+    expect(ContentLength).toBeGreaterThan(8 * 1024 ** 2)
     await source.txn((txn) => txn.delete('key 1'))
     await backUpCluster(source, url('chain/monday'), { since: `s3://${Bucket}/chain/full` })
     expect(await restored(url('chain/monday'))).toEqual(await contentOf(source, 'txn'))
 
     await using target = await openNode()
-    const restore = () => restoreCluster(target, url('chain/monday'), { keyspace })
+    const restore = () => restoreCluster(target, url('chain/monday'))
     const object = { Bucket, Key: 'chain/monday/log-000001/data-000001.skb' }
     const bytes = await (await s3.client.getObject(object)).Body!.transformToByteArray()
     for (const Body of [bytes.with(45, bytes[45]! ^ 1), new Uint8Array()]) {

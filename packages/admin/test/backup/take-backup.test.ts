@@ -23,7 +23,7 @@ import {
   replaceFile,
   smallBackup,
 } from '../support/backup-disk.ts'
-import { ClusterGoneError, MemoryCluster, writeAtRandom } from '../support/memory-cluster.ts'
+import { ClusterGoneError, MemoryCluster, txnKey, writeAtRandom } from '../support/memory-cluster.ts'
 
 function filled(seed = 1): MemoryCluster {
   const cluster = new MemoryCluster()
@@ -54,9 +54,9 @@ describe('a backup', () => {
     writeAtRandom(cluster, seededRandom(9), 100)
     const disk = newDisk()
     const range = { start: Uint8Array.of(10), end: Uint8Array.of(20) }
-    const manifest = await takeBackup(backupDeps(disk, cluster), { ...smallBackup, range, at })
-    expect(manifest).toMatchObject({ ts: at, range, clusterId: 7n, createdBy: '1.2.3' })
-    expect(await pairsInBackup(disk)).toEqual(cluster.pairsAt(at).filter(({ key }) => key[0]! >= 10 && key[0]! < 20))
+    const manifest = await takeBackup(backupDeps(disk, cluster), { ...smallBackup, scope: { range }, at })
+    expect(manifest).toMatchObject({ ts: at, scope: { range }, clusterId: 7n, createdBy: '1.2.3' })
+    expect(await pairsInBackup(disk)).toEqual(cluster.pairsAt(at).filter(({ key }) => key[4]! >= 10 && key[4]! < 20))
   })
 
   it('at a future timestamp is rejected before it starts', async () => {
@@ -73,18 +73,10 @@ describe('a backup', () => {
     expect(await pairsInBackup(disk)).toEqual([])
   })
 
-  it('of raw keys has no timestamp and sets no service safe point', async () => {
-    const cluster = filled()
-    const disk = newDisk()
-    const manifest = await takeBackup(backupDeps(disk, cluster), { ...smallBackup, mode: 'raw' })
-    expect(manifest).toMatchObject({ mode: 'raw', ts: 0n })
-    expect(cluster.protectCalls).toEqual([])
-  })
-
   it('keeps a single pair that is larger than a file', async () => {
     const cluster = new MemoryCluster()
-    cluster.put(Uint8Array.of(1), new Uint8Array(700_000).fill(5))
-    cluster.put(Uint8Array.of(2), new Uint8Array(0))
+    cluster.put(txnKey(1), new Uint8Array(700_000).fill(5))
+    cluster.put(txnKey(2), new Uint8Array(0))
     const disk = newDisk()
     await takeBackup(backupDeps(disk, cluster), smallBackup)
     expect((await pairsInBackup(disk)).map(({ value }) => value.length)).toEqual([700_000, 0])
@@ -171,13 +163,12 @@ describe('an interrupted backup', () => {
     const { cluster, disk } = await interruptedBackup()
     const rejected = (options: object, message: RegExp, other = cluster) =>
       expect(takeBackup(backupDeps(disk, other), { ...smallBackup, ...options })).rejects.toThrow(message)
-    await rejected({ mode: 'raw' }, /has mode txn, but raw was requested/)
+    const scope = { ...smallBackup.scope, mode: 'raw' } as const
+    await rejected({ scope }, /has the scope all keys, but raw keys was requested/)
     await rejected({ at: 3n }, /has timestamp \d+, but 3 was requested/)
-    await rejected({ range: { start: Uint8Array.of(1), end: Uint8Array.of(2) } }, /has range \[, \), but \[01, 02\)/)
+    await rejected({ scope: { range: { start: Uint8Array.of(1), end: Uint8Array.of(2) } } }, /in \[01, 02\) was/)
     await rejected({}, /has cluster 7, but 8 was requested/, new MemoryCluster(8n))
-    await expect(takeBackup(backupDeps(disk, cluster), { ...smallBackup, mode: 'raw' })).rejects.toThrow(
-      BackupResumeError,
-    )
+    await expect(takeBackup(backupDeps(disk, cluster), { ...smallBackup, scope })).rejects.toThrow(BackupResumeError)
   })
 
   it('cannot be resumed once garbage collection has passed its timestamp', async () => {

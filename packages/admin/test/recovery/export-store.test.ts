@@ -6,7 +6,7 @@ import { dataKey, regionStateKey } from '@stratakv/raftstore'
 import { type ConfigInput, DataDirectoryInUseError, StorageNode } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
 import { anyPorts, bytes } from '../../../server/test/support/test-node.ts'
-import { type ExportOptions, type ExportPlan, exportStore, restoreCluster } from '../../src/index.ts'
+import { type ExportPlan, exportStore, type RestoreOptions, restoreCluster } from '../../src/index.ts'
 import { pdOf, StoppedNode, splitAt } from '../support/stopped-node.ts'
 
 const text = (value: Uint8Array) => new TextDecoder().decode(value)
@@ -14,21 +14,22 @@ const long = 'x'.repeat(300)
 let exportCount = 0
 
 /** Exports the node, and returns what a new node holds after the restore. */
-async function exportAndRestore(stopped: StoppedNode, options: Partial<ExportOptions> = {}, config: ConfigInput = {}) {
+async function exportAndRestore(stopped: StoppedNode, options: RestoreOptions = {}, config: ConfigInput = {}) {
   const target = `${stopped.root}/export-${exportCount++}`
   let plan!: ExportPlan
   const confirm = (given: ExportPlan) => {
     plan = given
     return true
   }
-  await exportStore(stopped.dataDir, target, { confirm, ...options })
+  await exportStore(stopped.dataDir, target, { confirm })
   await using node = await StorageNode.open({ defaultApiVersion: 1, config: { 'storage.engine': 'memory', ...config } })
-  await restoreCluster(node, target, options.keyspaceId === undefined ? {} : { keyspace: 'DEFAULT' })
+  await restoreCluster(node, target, options)
   const pairs: Record<string, string> = {}
   const collect = async (scan: AsyncIterable<{ key: Uint8Array; value: Uint8Array }>) => {
     for await (const { key, value } of scan) pairs[text(key)] = text(value)
   }
-  await (options.mode === 'raw' ? collect(node.raw.scan({})) : node.txn((txn) => collect(txn.scan({}))))
+  await collect(node.raw.scan({}))
+  if (!config['storage.enable-ttl']) await node.txn((txn) => collect(txn.scan({})))
   const ttl = 'session' in pairs ? await node.raw.getKeyTtl('session') : undefined
   return { plan, pairs, ttl }
 }
@@ -44,10 +45,9 @@ describe('an export of a stopped store', () => {
       await node.raw.deleteRange({ start: 'raw 2', end: 'raw 3' })
     })
     const { plan, pairs } = await exportAndRestore(stopped)
-    expect(pairs).toEqual({ a: long, z: 'new' })
+    expect(pairs).toEqual({ a: long, z: 'new', 'raw 1': 'value' })
     expect(plan).toMatchObject({ regionCount: 2, missingRanges: [], warnings: [] })
     expect(plan.entryCounts.committed + plan.entryCounts.undecided).toBeGreaterThan(5)
-    expect((await exportAndRestore(stopped, { mode: 'raw' })).pairs).toEqual({ 'raw 1': 'value' })
   })
 
   it('includes a merge that is only in the Raft log', { tags: 'long' }, async () => {
@@ -108,13 +108,12 @@ describe('an export of a stopped store', () => {
     const config = { 'storage.enable-ttl': true }
     const stopped = await StoppedNode.create({ ...config, 'storage.engine': 'level', 'raft-engine.enable': false })
     await stopped.runUnapplied((node) => node.raw.put('session', 'value', { ttlSeconds: 6000 }))
-    await expect(exportAndRestore(stopped)).rejects.toThrow('--raw')
-    const { pairs, ttl } = await exportAndRestore(stopped, { mode: 'raw' }, config)
+    const { pairs, ttl } = await exportAndRestore(stopped, {}, config)
     expect(pairs).toEqual({ session: 'value' })
     expect(ttl).toBeGreaterThan(0)
   })
 
-  it('holds the newest versions of one API V2 keyspace, and names the others', { tags: 'long' }, async () => {
+  it('holds the newest versions of all API V2 keyspaces', { tags: 'long' }, async () => {
     const config = { 'storage.api-version': 2 } as const
     const stopped = await StoppedNode.create(config)
     await stopped.run(async (node) => {
@@ -126,16 +125,11 @@ describe('an export of a stopped store', () => {
       await orders.raw.put('session', 'new', { ttlSeconds: 6000 })
       await orders.raw.delete('deleted')
     })
-    await expect(exportAndRestore(stopped)).rejects.toThrow('1 (txn), 0 (raw), 1 (raw)')
-    expect((await exportAndRestore(stopped, { keyspaceId: 1 }, config)).pairs).toEqual({ txn: long })
-    await expect(exportAndRestore(stopped, { keyspaceId: 9 }, config)).rejects.toThrow('keyspace 9 has no data')
-    const { plan, pairs, ttl } = await exportAndRestore(stopped, { mode: 'raw', keyspaceId: 1 }, config)
-    expect(pairs).toEqual({ session: 'new' })
+    expect((await exportAndRestore(stopped, {}, config)).pairs).toEqual({ other: 'value' })
+    const { plan, pairs, ttl } = await exportAndRestore(stopped, { keyspace: 'recovered-1', into: 'DEFAULT' }, config)
+    expect(pairs).toEqual({ txn: long, session: 'new' })
     expect(ttl).toBeGreaterThan(0)
-    expect(plan.otherData).toEqual([
-      { mode: 'txn', keyspaceId: 1 },
-      { mode: 'raw', keyspaceId: 0 },
-    ])
+    expect(plan.keyspaces).toEqual(['DEFAULT', 'recovered-1'])
   })
 
   it('refuses a running store, and resumes after an interruption', { tags: 'long' }, async () => {
@@ -155,7 +149,7 @@ describe('an export of a stopped store', () => {
     await expect(exportStore(stopped.dataDir, target, { ...options, signal })).rejects.toThrow('interrupted')
     expect(await readdir(target)).toContain('data-000002.skb')
     const resumed = await exportStore(stopped.dataDir, target, options)
-    const { crc64Xor } = (await exportStore(stopped.dataDir, `${target}-whole`, options))!
-    expect(resumed).toMatchObject({ count: 24, crc64Xor })
+    const { bytes } = (await exportStore(stopped.dataDir, `${target}-whole`, options))!
+    expect(resumed).toMatchObject({ count: 24, bytes })
   })
 })

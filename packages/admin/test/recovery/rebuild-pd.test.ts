@@ -71,6 +71,7 @@ describe('a rebuild of PD', () => {
       await pdOf(node).records.replace('setting', 0, 'kept')
       return pdOf(node).etcd.revision
     })
+    await stopped.run((node) => backUpCluster(node, `${stopped.root}/full`))
     await cp(`${stopped.dataDir}/pd`, `${stopped.root}/member/pd`, { recursive: true })
     const last = await stopped.run(async (node) => {
       await jumpAhead(node)
@@ -89,7 +90,9 @@ describe('a rebuild of PD', () => {
       expect(record!.text).toBe('kept')
       expect(await pdOf(node).records.replace('setting', record!.revision, 'changed')).toBe(true)
       expect(pdOf(node).etcd.revision).toBeGreaterThan(oldRevision + 1_000_000)
-      await expect(backUpCluster(node, `${stopped.root}/changes`, { since: last.timestamp })).rejects.toMatchObject({
+      await expect(
+        backUpCluster(node, `${stopped.root}/changes`, { since: `${stopped.root}/full` }),
+      ).rejects.toMatchObject({
         reason: 'unrecorded-store',
       })
     })

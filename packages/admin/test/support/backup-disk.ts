@@ -1,25 +1,25 @@
-import { emptyBytes, type FileSystem, systemRandom, toHex } from '@stratakv/core'
+import { type FileSystem, systemRandom, toHex } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { createChecksum, createKernels } from '@stratakv/wasm'
 import { readChain } from '../../src/backup/backup-chain.ts'
 import type { Cluster } from '../../src/backup/cluster.ts'
 import type { Pair } from '../../src/backup/pair-checksum.ts'
+import { wholeCluster } from '../../src/backup/scope.ts'
 import { readPairs, verifyChain } from '../../src/backup/verify-backup.ts'
 
 export const checksum = createChecksum({ kernels: createKernels() })
-export const fullRange = { start: emptyBytes, end: emptyBytes }
 
 /** Dependencies for backup and restore. */
 export function backupDeps<Source extends Cluster>(fs: FileSystem, cluster: Source, seed = 1) {
-  return { fs, cluster, checksum, clock: simulatedClock(), random: seededRandom(seed) }
+  const temporary = { fs, directory: '/backup' }
+  return { fs, cluster, checksum, temporary, clock: simulatedClock(), random: seededRandom(seed) }
 }
 
 /** Options of a backup with very small files, so that a few pairs fill several. */
 export const smallBackup = {
   directory: '/backup',
-  mode: 'txn',
-  range: fullRange,
+  scope: wholeCluster,
   version: '1.2.3',
   compress: false,
   maxFileBytes: 1500,

@@ -28,14 +28,14 @@ export async function contentOf(
   return content
 }
 
-/** Restores into a new node, and returns its keys and values. */
+/** Restores into a new node, and returns the raw and transactional keys and values of its default keyspace. */
 export async function restored(
   directory: string | string[],
   options: RestoreOptions = {},
 ): Promise<Record<string, string>> {
   await using target = await openNode()
-  const { mode } = await restoreCluster(target, directory, { keyspace: 'DEFAULT', ...options })
-  return await contentOf(target, mode)
+  await restoreCluster(target, directory, options)
+  return { ...(await contentOf(target, 'txn')), ...(await contentOf(target, 'raw')) }
 }
 
 export async function now(node: StorageNode): Promise<Timestamp> {
@@ -48,7 +48,7 @@ export function follow(node: StorageNode, directory: string, options: BackupOpti
   let checkpoint = 0n
   let failure: unknown
   const done = backUpCluster(node, directory, {
-    ...{ keyspace: 'DEFAULT', follow: true, flushIntervalMs: 10, signal: controller.signal, ...options },
+    ...{ follow: true, flushIntervalMs: 10, signal: controller.signal, ...options },
     onProgress: (progress) => {
       checkpoint = progress.checkpoint ?? checkpoint
     },

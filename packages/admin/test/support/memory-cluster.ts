@@ -1,6 +1,8 @@
-import { compareBytes, type Random, type Timestamp, toHex } from '@stratakv/core'
-import type { LoggedChange, RestoreCluster, ScanRequest } from '../../src/backup/cluster.ts'
-import type { BackupMode } from '../../src/backup/manifest.ts'
+import { keyspaceKey } from '@stratakv/api-v2'
+import { type ApiVersionName, compareBytes, keyInRange, type Random, type Timestamp, toHex } from '@stratakv/core'
+import { createMemoryClusterRecords } from '@stratakv/memory'
+import type { Keyspace, Mutation, RestoreCluster, ScanRequest } from '../../src/backup/cluster.ts'
+import { defaultKeyspace } from '../../src/backup/keyspace-catalog.ts'
 import type { Pair } from '../../src/backup/pair-checksum.ts'
 
 interface Version {
@@ -10,14 +12,19 @@ interface Version {
   readonly expiresAt: number
 }
 
+/** A transactional key of API V1 or of the default keyspace, as a backup has it. */
+export const txnKey = (...bytes: number[]) => keyspaceKey('txn', 0, Uint8Array.from(bytes))
+
 /** Thrown by scans and writes after {@link MemoryCluster.breaksAfter} batches. */
 export class ClusterGoneError extends Error {}
 
 /** An in-memory cluster: a map from keys to their versions. It is the model that tests compare backups with. */
 export class MemoryCluster implements RestoreCluster {
   readonly clusterId: bigint
-  keyspace: string | undefined
-  canExpire = false
+  apiVersion: ApiVersionName = 'V1'
+  readonly records = createMemoryClusterRecords()
+  readonly keyspacesByName = new Map([[defaultKeyspace.name, defaultKeyspace]])
+  nowSeconds = 1_790_000_000
   readonly #versions = new Map<string, { readonly key: Uint8Array; readonly versions: Version[] }>()
   readonly protections = new Map<string, Timestamp>()
   readonly protectCalls: { ts: Timestamp; ttlSeconds: number }[] = []
@@ -58,8 +65,16 @@ export class MemoryCluster implements RestoreCluster {
     return pairs.sort((left, right) => compareBytes(left.key, right.key))
   }
 
-  hasTtl(): Promise<boolean> {
-    return Promise.resolve(this.canExpire)
+  async keyspaces(): Promise<Keyspace[]> {
+    return this.apiVersion === 'V2' ? [...this.keyspacesByName.values()] : []
+  }
+
+  async putKeyspace(keyspace: Keyspace): Promise<void> {
+    this.keyspacesByName.set(keyspace.name, keyspace)
+  }
+
+  async unixSeconds(): Promise<number> {
+    return this.nowSeconds
   }
 
   timestamp(): Promise<Timestamp> {
@@ -73,11 +88,8 @@ export class MemoryCluster implements RestoreCluster {
     return Promise.resolve(ts >= this.safePoint ? ts : this.safePoint)
   }
 
-  async *scan({ mode, range, ts }: ScanRequest): AsyncGenerator<readonly Pair[], void, void> {
-    const seesAll = mode === 'raw'
-    const pairs = this.pairsAt(seesAll ? this.#clock : ts).filter(
-      ({ key }) => compareBytes(key, range.start) >= 0 && (range.end.length === 0 || compareBytes(key, range.end) < 0),
-    )
+  async *scan({ range, ts = this.#clock }: ScanRequest): AsyncGenerator<readonly Pair[], void, void> {
+    const pairs = this.pairsAt(ts).filter(({ key }) => keyInRange(key, range.start, range.end))
     for (let at = 0; at < pairs.length; at += this.scanBatchCount) {
       this.#step()
       yield pairs.slice(at, at + this.scanBatchCount)
@@ -85,21 +97,11 @@ export class MemoryCluster implements RestoreCluster {
     }
   }
 
-  async write(_mode: BackupMode, pairs: readonly Pair[]): Promise<void> {
+  async write(mutations: readonly Mutation[]): Promise<void> {
     this.#step()
     this.writeCount++
-    for (const { key, value, expiresAt } of pairs) this.put(Uint8Array.from(key), Uint8Array.from(value), expiresAt)
-  }
-
-  async apply(_mode: BackupMode, changes: readonly LoggedChange[]): Promise<void> {
-    this.#step()
-    this.writeCount++
-    for (const { key, value, expiresAtUnixSeconds } of changes)
-      this.put(Uint8Array.from(key), value && Uint8Array.from(value), expiresAtUnixSeconds)
-  }
-
-  async get(_mode: BackupMode, keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    return keys.map((key) => this.#versions.get(toHex(key))?.versions[0]?.value)
+    for (const { key, value, expiresAt } of mutations)
+      this.put(Uint8Array.from(key), value && Uint8Array.from(value), expiresAt)
   }
 
   #step(): void {
@@ -114,7 +116,7 @@ function randomBytes(random: Random, maxLength: number): Uint8Array {
 /** Repeatedly writes and deletes a few keys, so that they have many versions. */
 export function writeAtRandom(cluster: MemoryCluster, random: Random, count: number): void {
   for (let index = 0; index < count; index++) {
-    const key = Uint8Array.of(1 + (random.uint32() % 40), random.uint32() % 8)
+    const key = txnKey(1 + (random.uint32() % 40), random.uint32() % 8)
     cluster.put(key, random.uint32() % 5 === 0 ? undefined : randomBytes(random, 300))
   }
 }

@@ -1,7 +1,7 @@
-import { keyspacePrefix, keyspacePrefixBytes, keyspaceRange } from '@stratakv/api-v2'
 import { compareBytes, concatBytes, emptyBytes, type KeyRange, keyInRange } from '@stratakv/core'
 import { ChangeDataRequest_KvAPI as KvApi } from '@stratakv/proto/cdcpb'
 import { InvalidArgumentError } from '../errors.ts'
+import { type KeyspaceId, keyspaceBounds } from '../keyspace/keyspace-codec.ts'
 import { encodeTxnRange, firstKeyFrom } from '../txn/region-boundary.ts'
 import type { ChangeKind } from './change.ts'
 
@@ -27,7 +27,7 @@ export interface ChangeSource {
 export function changeSources(
   range: KeyRange,
   kind: ChangeKind | undefined,
-  keyspaceId: number | undefined,
+  keyspaceId: KeyspaceId | undefined,
 ): readonly ChangeSource[] {
   if (keyspaceId !== undefined) {
     const kinds: readonly ChangeKind[] = kind === undefined ? ['txn', 'raw'] : [kind]
@@ -46,26 +46,23 @@ export function changeSources(
 }
 
 /** Creates the source for a keyspace. Stored keys carry the keyspace prefix, which is stripped from user keys. */
-function keyspaceSource(kind: ChangeKind, keyspaceId: number, { start, end }: KeyRange): ChangeSource {
-  const prefix = keyspacePrefix(kind, keyspaceId)
+function keyspaceSource(kind: ChangeKind, keyspaceId: KeyspaceId, { start, end }: KeyRange): ChangeSource {
+  const { prefix, end: keyspaceEnd } = keyspaceBounds(kind, keyspaceId)
   const prefixedRange: KeyRange = {
     start: concatBytes(prefix, start),
-    end: end.length === 0 ? keyspaceRange(kind, keyspaceId).end : concatBytes(prefix, end),
+    end: end.length === 0 ? keyspaceEnd : concatBytes(prefix, end),
   }
   return {
     kind,
     api: kind === 'raw' ? KvApi.RawKV : KvApi.TxnKV,
     encodedRange: encodeTxnRange(prefixedRange),
-    userKey: (key) => keyIfInRange(key, prefixedRange)?.subarray(keyspacePrefixBytes),
+    userKey: (key) => keyIfInRange(key, prefixedRange)?.subarray(prefix.length),
     userRange(encodedRange) {
       const endKey = firstKeyFrom(encodedRange.end)
       return {
-        start: firstKeyFrom(encodedRange.start).subarray(keyspacePrefixBytes),
+        start: firstKeyFrom(encodedRange.start).subarray(prefix.length),
         // A range that extends to the end of the keyspace has an empty (unbounded) end in user keys.
-        end:
-          compareBytes(endKey, keyspaceRange(kind, keyspaceId).end) < 0
-            ? endKey.subarray(keyspacePrefixBytes)
-            : emptyBytes,
+        end: compareBytes(endKey, keyspaceEnd) < 0 ? endKey.subarray(prefix.length) : emptyBytes,
       }
     },
   }

@@ -10,6 +10,7 @@ import {
 import { ByteSlab, toByteRange } from '../bytes.ts'
 import { type CallScopeFactory, retryPdRequest } from '../call-scope.ts'
 import { InvalidArgumentError, RouteUnknownError } from '../errors.ts'
+import type { KeyspaceId } from '../keyspace/keyspace-codec.ts'
 import { StoreCache } from '../store-cache.ts'
 import { SafePointCache } from '../txn/safe-point-cache.ts'
 import type { ResolveLocks } from './abandoned-lock-resolver.ts'
@@ -36,7 +37,7 @@ export interface ChangesClientDeps {
    */
   readonly sharesMessages: boolean
   /** Undefined for API V1. */
-  readonly keyspaceId: number | undefined
+  readonly keyspaceId: KeyspaceId | undefined
   readonly resolveLocks: ResolveLocks
   readonly timestamp: (options: { readonly signal: AbortSignal | undefined }) => Promise<Timestamp>
 }

@@ -1,8 +1,17 @@
-import { type KeyspaceMode, keyspacePrefix, keyspacePrefixBytes, keyspaceRange } from '@stratakv/api-v2'
+import { type KeyspaceMode, keyspacePrefix, keyspaceRange, maxKeyspaceId } from '@stratakv/api-v2'
 import { assert, compareBytes, emptyBytes, type Region } from '@stratakv/core'
 import { decodeBytes, encodeBytes } from '@stratakv/wasm'
 import { ProtocolViolationError } from '../txn/errors.ts'
 import { firstKeyFrom } from '../txn/region-boundary.ts'
+
+/** The ID of a client's keyspace, or `*` if its keys include their keyspace prefix. */
+export type KeyspaceId = number | '*'
+
+/** Returns the prefix that a client adds to its keys, and the first stored key after them. */
+export function keyspaceBounds(mode: KeyspaceMode, id: KeyspaceId): { prefix: Uint8Array; end: Uint8Array } {
+  if (id === '*') return { prefix: emptyBytes, end: keyspaceRange(mode, maxKeyspaceId).end }
+  return { prefix: keyspacePrefix(mode, id), end: keyspaceRange(mode, id).end }
+}
 
 /**
  * Translates between user keys and API V2 keys, which start with a four-byte prefix that holds the key mode (raw or
@@ -18,18 +27,19 @@ export class KeyspaceCodec {
   /** The first key after the keyspace. */
   readonly #end: Uint8Array
 
-  constructor(mode: KeyspaceMode, keyspaceId: number) {
+  constructor(mode: KeyspaceMode, keyspaceId: KeyspaceId) {
+    const { prefix, end } = keyspaceBounds(mode, keyspaceId)
     this.#mode = mode
-    this.#prefix = keyspacePrefix(mode, keyspaceId)
-    this.#end = keyspaceRange(mode, keyspaceId).end
+    this.#prefix = prefix
+    this.#end = end
   }
 
   /** Prefixes a user key. Returns a new array. */
   addPrefix(key: Uint8Array): Uint8Array {
-    const prefixedKey = new Uint8Array(keyspacePrefixBytes + key.length)
+    const prefixedKey = new Uint8Array(this.#prefix.length + key.length)
     // Copy byte by byte: for short arrays, the call overhead of TypedArray.prototype.set exceeds the cost of copying.
-    for (let index = 0; index < keyspacePrefixBytes; index++) prefixedKey[index] = this.#prefix[index]!
-    for (let index = 0; index < key.length; index++) prefixedKey[index + keyspacePrefixBytes] = key[index]!
+    for (let index = 0; index < this.#prefix.length; index++) prefixedKey[index] = this.#prefix[index]!
+    for (let index = 0; index < key.length; index++) prefixedKey[index + this.#prefix.length] = key[index]!
     return prefixedKey
   }
 
@@ -44,11 +54,11 @@ export class KeyspaceCodec {
    */
   stripPrefix(key: Uint8Array): Uint8Array {
     if (key.length === 0) return key
-    for (let index = 0; index < keyspacePrefixBytes; index++) {
+    for (let index = 0; index < this.#prefix.length; index++) {
       if (key[index] !== this.#prefix[index])
         throw new ProtocolViolationError('a store returned a key from another keyspace')
     }
-    return key.subarray(keyspacePrefixBytes)
+    return key.subarray(this.#prefix.length)
   }
 
   /** Converts a user key (memcomparable-encoded if transactional) to the encoding of region boundaries. */
@@ -76,7 +86,7 @@ export class KeyspaceCodec {
   }
 
   #toUserBoundary(key: Uint8Array): Uint8Array {
-    const userKey = key.subarray(keyspacePrefixBytes)
+    const userKey = key.subarray(this.#prefix.length)
     return this.#mode === 'raw' ? userKey : encodeBytes(userKey)
   }
 

@@ -203,10 +203,7 @@ export function setUpModules(runtime: NodeRuntime, node: Pick<ModuleContext, 'da
     ...(context as Pick<ModuleContext, keyof NodeContext>),
     ...node,
     closing,
-    pdHttp:
-      config['pd.endpoints'].length > 0
-        ? new PdHttpClient({ endpoints: config['pd.endpoints'], security })
-        : new PdHttpClient({ endpoints: ['the embedded PD'] }, (request) => callEmbeddedPd(pd, request)),
+    pdHttp: createPdHttpClient(runtime),
     pdLeader: () => pd.leader?.(),
     auth: {
       tls: security,
@@ -218,6 +215,14 @@ export function setUpModules(runtime: NodeRuntime, node: Pick<ModuleContext, 'da
       },
     },
   })
+}
+
+/** A client for the HTTP API of the node's PD, whether that is embedded or external. */
+export function createPdHttpClient({ context, pd }: NodeRuntime): PdHttpClient {
+  const config = context.config.current
+  return config['pd.endpoints'].length > 0
+    ? new PdHttpClient({ endpoints: config['pd.endpoints'], security: clientTlsOptions(config).security })
+    : new PdHttpClient({ endpoints: ['the embedded PD'] }, (request) => callEmbeddedPd(pd, request))
 }
 
 /** Calls the HTTP API of the PD in this process without a socket. */

@@ -33,9 +33,10 @@ import {
   StoreRemovedError,
   StoreTransport,
   setStoreApiVersion,
+  storeGenerationKey,
   storeIdentKey,
 } from '@stratakv/raftstore'
-import { RangeDeletionLog, SafePointGuard, Storage } from '@stratakv/storage'
+import { RangeDeletionLog, SafePointGuard, Storage, StoreGeneration } from '@stratakv/storage'
 import { createLoopDelayMonitor } from '@stratakv/telemetry'
 import { openLockManager, SlowCommandLog, type TikvServiceDeps, tikvService } from '@stratakv/tikv-service'
 import type { Config } from '../config/keys.ts'
@@ -44,7 +45,7 @@ import { loadSplitOptions } from '../config/split-keys.ts'
 import type { DataDirectory } from '../data-directory/data-directory.ts'
 import type { DestroyRange, NodeContext, SafeTsLookup, StoreStatsSource } from '../modules/module.ts'
 import { createUnexpectedErrorLogger } from '../node/ports.ts'
-import type { NodeRuntime } from '../node/runtime.ts'
+import { createPdHttpClient, type NodeRuntime } from '../node/runtime.ts'
 import { diskShare } from '../parts/disk-share.ts'
 import type { Engines } from '../parts/engines.ts'
 import { type FlowManager, openFlowControl } from '../parts/flow-manager.ts'
@@ -137,6 +138,8 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
     ...{ raftStore, raftKv, checksum, placementDriver, records, pdLog, rpc },
     startTimestamp: joined.description.startTimestamp,
     apiVersion: joined.apiVersion,
+    generation: joined.generation,
+    pdHttp: createPdHttpClient(runtime),
     engine: replication.engine,
     lockTable: replication.lockTable,
     get regions() {
@@ -160,6 +163,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   }
   await modules.run('beforeStart', store)
   const methods = [...clientMethods(runtime, store, { isInProcess: false }), ...replication.methods]
+  if (joined.generation) methods.push(joined.generation.method)
   client.enable()
   // Once the regions are reported, PD can route clients to them.
   await ensurePdWorker().reportAll()
@@ -227,12 +231,14 @@ async function join(
   // store.
   if (!migrationDeps.canMigrate) await checkMigration(migrationDeps, apiVersion)
   if (records) await publishClusterApiVersion(records, apiVersion.name)
+  const generationDeps = { engine, placementDriver, logger: context.logger, key: storeGenerationKey, storeId }
+  const generation = records && (await StoreGeneration.open({ ...generationDeps, records }))
   // TiKV's clients and tools read these from `/config`.
   context.config.resolve({
     'storage.api-version': apiVersion.name === 'V2' ? 2 : 1,
     'storage.enable-ttl': apiVersion.hasTtl,
   })
-  return { identity: { clusterId, storeId }, description, apiVersion, workerOptions, rangeDeletionLog }
+  return { identity: { clusterId, storeId }, description, apiVersion, workerOptions, rangeDeletionLog, generation }
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { ClientOptions, TikvClient } from '@stratakv/client'
+import type { PdHttpClient } from '@stratakv/client/pd-http'
 import type {
   ApiVersion,
   ApiVersionName,
@@ -18,7 +19,7 @@ import type {
 import type { FlowController } from '@stratakv/flow-control'
 import type { PdErrorLog } from '@stratakv/grpc'
 import type { RaftKv, RaftStore } from '@stratakv/raftstore'
-import type { Storage } from '@stratakv/storage'
+import type { Storage, StoreGeneration } from '@stratakv/storage'
 import type { LockManager, SlowCommandLog } from '@stratakv/tikv-service'
 
 /** The in-process RawKV and transaction API. After the node has closed, calls fail with ClosedError. */
@@ -92,6 +93,10 @@ export interface Store {
   readonly placementDriver: PlacementDriver
   /** Small key-value records that the stores share through PD. `undefined` if a custom PD does not support them. */
   readonly records: ClusterRecords | undefined
+  /** Shows backups that the data directory was replaced with an earlier copy. `undefined` if `records` is. */
+  readonly generation: Pick<StoreGeneration, 'advance'> | undefined
+  /** PD's HTTP API. Its calls fail if a custom part has replaced PD. */
+  readonly pdHttp: PdHttpClient
   /** Logs failed PD requests, once per outage. */
   readonly pdLog: PdErrorLog
   /** Calls other stores. */

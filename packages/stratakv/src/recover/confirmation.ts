@@ -31,15 +31,19 @@ export function withConfirmationFlags(command: Command): Command {
  *
  * @throws a StrataError if the plan is not confirmed, so that a script does not take that for success
  */
-export async function confirmPlan(flags: ConfirmationFlags, plan: RecoveryPlan): Promise<boolean> {
+export async function confirmPlan(
+  flags: ConfirmationFlags,
+  plan: RecoveryPlan,
+  output: NodeJS.WritableStream = process.stdout,
+): Promise<boolean> {
   const section = (title: string, items: readonly string[] = []) =>
     items.length === 0 ? '' : `${title}:\n${items.map((item) => `  - ${item}\n`).join('')}\n`
-  process.stdout.write(
+  output.write(
     section('What will change', plan.changes) +
       section('What may be lost', plan.losses.length === 0 ? ['Nothing.'] : plan.losses) +
       section('Warnings', plan.warnings),
   )
-  if (flags.dryRun) process.stdout.write('This was a dry run: nothing was changed.\n')
+  if (flags.dryRun) output.write('This was a dry run: nothing was changed.\n')
   if (flags.dryRun || flags.yes) return !flags.dryRun
   if (!process.stdin.isTTY) throw new NotConfirmedError('nothing was changed: pass --yes to go ahead')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })

@@ -1,0 +1,193 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { WriteTooLargeError } from '@stratakv/client'
+import { KiB, MiB } from '@stratakv/core'
+import type { StorageNode } from '@stratakv/server'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { anyPorts } from '../../../server/test/support/test-node.ts'
+import { backUpCluster, type RestorePlan, restoreCluster } from '../../src/index.ts'
+import { contentOf, follow, openNode } from '../support/live-backup.ts'
+import { pdOf } from '../support/stopped-node.ts'
+
+let root: string
+beforeEach(async () => {
+  root = await mkdtemp(join(tmpdir(), 'stratakv-whole-cluster-'))
+})
+afterEach(() => rm(root, { recursive: true }))
+
+const at = (name: string) => join(root, name)
+const remote = async (node: StorageNode) => ({ endpoints: [(await node.serve()).pd] })
+const tidbRanges = [{ prefix: 'm' }, { prefix: 't' }]
+
+/** Writes `key` as a raw and as a transactional key of a keyspace, which is created if necessary. */
+async function write(node: StorageNode, name: string, key: string, value = 'v'): Promise<void> {
+  if (pdOf(node).keyspaces.byName(name) === undefined) await pdOf(node).keyspaces.create({ name })
+  const keyspace = await node.keyspace(name)
+  await keyspace.raw.put(key, `raw ${value}`)
+  await keyspace.txn((txn) => txn.put(key, `txn ${value}`))
+}
+
+async function writeTidb(node: StorageNode, suffix: string): Promise<void> {
+  await using client = node.store.createClient()
+  await client.txn((txn) => tidbRanges.map(({ prefix }) => txn.put(prefix + suffix, 'row')))
+}
+
+/** All keyspaces, keys and values, one per line. */
+async function dump(node: StorageNode): Promise<string[]> {
+  const lines: string[] = []
+  const add = async (owner: string, pairs: AsyncIterable<{ key: Uint8Array; value: Uint8Array }>) => {
+    for await (const { key, value } of pairs) lines.push(`${owner} ${Buffer.from(key)} = ${Buffer.from(value)}`)
+  }
+  await using tidb = node.store.createClient()
+  for (const range of tidbRanges) await add('TiDB', (await tidb.snapshot()).scan(range))
+  for (const { id, name, state, config } of pdOf(node).keyspaces.all()) {
+    lines.push(`${name}: ${state} ${JSON.stringify(config)}`)
+    await using client = node.store.createClient({ keyspace: { id, name } })
+    await add(name, client.raw.scan({}))
+    await add(name, (await client.snapshot()).scan({}))
+  }
+  return lines.sort()
+}
+
+describe('a backup of a whole cluster', () => {
+  it('has all keyspaces with their settings, and TiDB’s keys, and restores them under other IDs', async () => {
+    await using source = await openNode(anyPorts)
+    const { keyspaces } = pdOf(source)
+    for (const name of ['DEFAULT', 'shop', 'closed', 'gone']) await write(source, name, name)
+    await writeTidb(source, '1')
+    await (await source.keyspace('shop')).raw.put('session', 'v', { ttlSeconds: 600 })
+    for (const id of [0, 1, 3]) await keyspaces.changeConfig(id, new Map([['team', `${id}`]]))
+    await keyspaces.setState(2, 'disabled')
+    for (const state of ['disabled', 'archived', 'tombstone'] as const) await keyspaces.setState(3, state)
+    const summary = await backUpCluster(await remote(source), at('full'))
+    expect(summary).toMatchObject({ keyspaces: ['DEFAULT', 'shop', 'closed', 'gone'], omissions: [], isSnapshot: true })
+
+    await using target = await openNode(anyPorts)
+    await pdOf(target).keyspaces.create({ name: 'other' })
+    await restoreCluster(await remote(target), at('full'))
+    expect(await dump(target)).toEqual([...(await dump(source)), 'other: enabled {}'].sort())
+    expect(await (await target.keyspace('shop')).raw.getKeyTtl('session')).toBeCloseTo(560, -2)
+  })
+
+  it('is continued with the keyspaces that are created later', async () => {
+    await using source = await openNode()
+    await backUpCluster(source, at('full'))
+    const follower = follow(source, at('live'))
+    const [earlier, earlierTs] = [await dump(source), await follower.catchUp()]
+    // PD has the creation time of a keyspace in whole seconds.
+    await expect.poll(() => Date.now() - (Date.now() % 1000)).toBeGreaterThan(Number(earlierTs >> 18n))
+    await write(source, 'later', 'key')
+    await writeTidb(source, '1')
+    await pdOf(source).keyspaces.changeConfig(1, new Map([['team', 'a']]))
+    await follower.catchUp()
+    await follower.stop()
+    await backUpCluster(source, at('changes'), { since: at('full') })
+    for (const name of ['live', 'changes']) {
+      for (const to of [undefined, earlierTs]) {
+        await using target = await openNode()
+        await restoreCluster(target, at(name), { to })
+        expect(await dump(target)).toEqual(to === undefined ? await dump(source) : earlier)
+      }
+    }
+  })
+
+  it('undoes a bad deployment in place, while its follower keeps running', async () => {
+    await using node = await openNode()
+    for (const key of ['changed', 'deleted', 'kept']) await write(node, 'shop', key)
+    await writeTidb(node, '1')
+    const follower = follow(node, at('live'))
+    const [good, goodTs] = [await dump(node), await follower.catchUp()]
+    const shop = await node.keyspace('shop')
+    await write(node, 'shop', 'changed', 'bad')
+    await write(node, 'shop', 'created')
+    await write(node, 'new', 'created')
+    await shop.txn((txn) => txn.delete('deleted'))
+    await shop.raw.put('kept', 'raw v', { ttlSeconds: 600 })
+    await writeTidb(node, '2')
+    await pdOf(node).keyspaces.changeConfig(1, new Map([['flag', 'bad']]))
+    const [bad, badTs] = [await dump(node), await follower.catchUp()]
+
+    const plans: RestorePlan[] = []
+    await restoreCluster(node, at('live'), { to: goodTs, replace: true, confirm: (plan) => plans.push(plan) > 0 })
+    expect(plans[0]!.changedKeyspaces).toEqual(['shop'])
+    expect(plans[0]!.keys.map((counts) => Object.values(counts).join(' ')).sort()).toEqual([
+      'keys of TiDB 0 0 2',
+      'raw keys of keyspace new 0 0 1',
+      'raw keys of keyspace shop 0 2 1',
+      'transactional keys of keyspace new 0 0 1',
+      'transactional keys of keyspace shop 1 1 1',
+    ])
+    expect(await dump(node)).toEqual([...good, 'new: enabled {}'].sort())
+    expect(await shop.raw.getKeyTtl('kept')).toBe(0)
+    await follower.catchUp()
+    await restoreCluster(node, at('live'), { to: badTs, replace: true })
+    expect(await dump(node)).toEqual(bad)
+    await follower.stop()
+  })
+
+  it('restores one keyspace beside the original', async () => {
+    await using node = await openNode()
+    for (const name of ['DEFAULT', 'shop']) await write(node, name, name)
+    await backUpCluster(node, at('full'))
+    const before = await dump(node)
+    const summary = await restoreCluster(node, at('full'), { keyspace: 'shop', into: 'copy' })
+    expect(summary!.omissions).toEqual(['all keyspaces other than shop', "TiDB's keys"])
+    const copy = ['copy shop = raw v', 'copy shop = txn v', 'copy: enabled {}']
+    expect(await dump(node)).toEqual([...before, ...copy].sort())
+  })
+
+  it('with API V1 keeps raw keys and the long values of transactions apart', async () => {
+    const config = { 'storage.api-version': 1 } as const
+    await using source = await openNode(config)
+    await source.txn((txn) => txn.put('profile', 'p'.repeat(300)))
+    await source.raw.put('cache', 'c')
+    expect(await backUpCluster(source, at('full'))).toMatchObject({ count: 2 })
+    await using target = await openNode(config)
+    await restoreCluster(target, at('full'))
+    for (const mode of ['raw', 'txn'] as const)
+      expect(await contentOf(target, mode)).toEqual(await contentOf(source, mode))
+  })
+})
+
+describe('whatever a cluster accepts', () => {
+  const unlimited = { maxEntryBytes: MiB(100) }
+  const longKey = (letter: string) => letter.repeat(7000)
+
+  /** Writes the largest value that `put` accepts. */
+  async function putLargest(limitBytes: number, put: (value: string) => Promise<unknown>): Promise<void> {
+    let bytes = limitBytes - KiB(32)
+    for (let step = KiB(16); step >= 1; step /= 2) {
+      await put('v'.repeat(bytes + step)).then(
+        () => (bytes += step),
+        (error: unknown) => expect(error).toBeInstanceOf(WriteTooLargeError),
+      )
+    }
+  }
+
+  async function expectRestorable(limitBytes: number): Promise<void> {
+    const config = { 'raftstore.raft-entry-max-size': limitBytes }
+    await using source = await openNode(config)
+    await backUpCluster(source, at('empty'))
+    for (const key of ['k', longKey('k')]) {
+      await putLargest(limitBytes, (value) => source.raw.put(key, value))
+      for (const isFast of [true, false]) {
+        const options = { ...unlimited, onePhaseCommit: isFast, asyncCommit: isFast }
+        await putLargest(limitBytes, (value) => source.txn((txn) => txn.put(`${key}${isFast}`, value), options))
+      }
+    }
+    // In one transaction, each of these keys would have a lock with the long key as its primary.
+    await source.txn((txn) => txn.put(longKey('a'), ''))
+    await source.txn((txn) => Array.from({ length: 999 }, (_, index) => txn.put(`b${index}`, '')))
+    await backUpCluster(source, at('full'))
+    await backUpCluster(source, at('changes'), { since: at('empty') })
+    for (const name of ['full', 'changes']) {
+      await using target = await openNode(config)
+      await restoreCluster(target, at(name))
+      expect(String(await dump(target)) === String(await dump(source))).toBe(true)
+    }
+  }
+
+  it('can be restored, up to the last byte of a Raft entry', () => expectRestorable(KiB(128)))
+  it('can be restored with the default limits', { tags: 'long' }, () => expectRestorable(MiB(8)))
+})
