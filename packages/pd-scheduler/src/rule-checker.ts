@@ -7,7 +7,7 @@ import { matchesLabelConstraints, type PlacementRule } from './placement/placeme
 import { fitRegion, isRuleSatisfied, type RegionFit, type RuleFit } from './placement/region-fit.ts'
 import { isHealthyAndReplicated, placementOf, storeIds } from './region-health.ts'
 import type { RegionState } from './regions/region-state.ts'
-import { distinctScore, leaderCandidates, selectTargetStore, storesOf } from './store-filters.ts'
+import { countLocations, distinctScore, leaderCandidates, selectTargetStore, storesOf } from './store-filters.ts'
 
 /**
  * The rule checker: plans a repair for a region that does not satisfy its placement rules. Only the most urgent repair
@@ -31,6 +31,7 @@ export function checkRules(
     check.addMissingPeer() ??
     check.replaceFailedPeer('down') ??
     check.replaceFailedPeer('offline') ??
+    check.removeColocatedPeer() ??
     check.fixPeerRole() ??
     check.improveLocation()
   )
@@ -103,6 +104,31 @@ class RuleCheck {
         const peerKind = peer.id === this.#state.leader?.id ? 'leader-peer' : 'peer'
         if (add !== undefined) return this.#plan(`replace-rule-${failure}-${peerKind}`, { remove: peer, add })
       }
+    }
+    return undefined
+  }
+
+  /**
+   * Removes a learner, or a peer on an offline store, that shares its location with a healthy voter although the
+   * isolation level forbids that. An interrupted move within a host leaves such a peer. With fewer locations than the
+   * rule wants replicas, it is no orphan and has no replacement, so it would otherwise stay for good.
+   */
+  removeColocatedPeer(): OperatorPlan | undefined {
+    for (const { rule, peers } of this.#fit.fits) {
+      if (rule.role === 'learner') continue
+      const isColocated = (peer: Peer) =>
+        without(peers, peer)
+          .filter((other) => isVoter(other) && this.#isHealthy(other) && this.#failureOf(other) === undefined)
+          .some((other) => {
+            const stores = storesOf(this.#view, [peer.storeId, other.storeId])
+            return countLocations(stores, rule) < stores.length
+          })
+      const surplus = peers.find(
+        (peer) =>
+          (!isVoter(peer) || (this.#failureOf(peer) === 'offline' && this.#hasQuorumWithout(peer))) &&
+          isColocated(peer),
+      )
+      if (surplus !== undefined) return this.#plan('remove-colocated-peer', { remove: surplus })
     }
     return undefined
   }

@@ -157,6 +157,16 @@ describe('rule checker', () => {
       expect(check(view, '1 3', { confVer: 2 })).toMatch(/^add-rule-peer: 1 3 [456]$/)
     })
 
+    it('removes what an interrupted move within a location has left, although the rule wants more peers', () => {
+      const view = zoned('voter 3')
+      view.rules = new RuleIndex(ruleSet([rule('voter 5', { location_labels: ['zone'], isolation_level: 'zone' })]))
+      expect(check(view, '1 2L 3 5')).toBe('remove-colocated-peer: 1 3 5')
+      expect(check(view, '1 2 3 5', { confVer: 2 })).toBe('nothing')
+      view.table.set(2, { ...view.table.get(2)!, state: 'Offline' })
+      expect(check(view, '1 2 3 5', { confVer: 3 })).toBe('remove-colocated-peer: 1 3 5')
+      expect(check(view, '1L 2 3 5', { confVer: 4 })).toBe('fix-peer-role: 2 3 5 1')
+    })
+
     it('keeps two peers out of one location if the isolation level forbids it', () => {
       const view = zoned('voter 3')
       const isolated = { location_labels: ['zone'], isolation_level: 'zone' }

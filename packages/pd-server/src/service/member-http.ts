@@ -151,7 +151,7 @@ function membersJson(member: PlacementDriverMember): Json {
   }
 }
 
-function memberJson({ id, name, clientUrls }: GroupMember, version: string): Json {
+function memberJson({ id, name, clientUrls, isVoter }: GroupMember, version: string): Json {
   // Members communicate over their client URLs, so those are also reported as the peer URLs.
   return {
     name,
@@ -159,6 +159,8 @@ function memberJson({ id, name, clientUrls }: GroupMember, version: string): Jso
     peer_urls: [...clientUrls],
     client_urls: [...clientUrls],
     binary_version: `v${version}`,
+    // An extension. A new member counts toward the quorum only once it has caught up.
+    is_learner: isVoter ? undefined : true,
   }
 }
 
