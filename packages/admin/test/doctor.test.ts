@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { openLevelEngine } from '@stratakv/level-engine'
 import { appendTs, createLock, createWrite, encodeKey, encodeLock, encodeWrite } from '@stratakv/mvcc'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
-import { dataKey } from '@stratakv/raftstore'
+import { dataKey, regionStateKey } from '@stratakv/raftstore'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import {
   DataDirectoryInUseError,
@@ -447,6 +447,14 @@ describe('corrupted records', () => {
       'info VALUE_ORPHANED',
     ])
     expect(findings[0]!.detail).toContain('with start_ts 10')
+  })
+
+  it('are no errors if a crash has interrupted the deletion of their replica', async () => {
+    await writeRecords([{ cf: 'default', key: appendTs(txnKey('b'), 10n) }])
+    const engine = await openRocksdbEngine({ path: join(dataDir, 'kv') })
+    await engine.write([{ type: 'delete', cf: 'raft', key: regionStateKey(2) }], { sync: true })
+    await engine.close()
+    expect(await codes()).toEqual([])
   })
 
   it('are counted instead of listed when there are many', async () => {

@@ -275,7 +275,7 @@ export class DirectoryInspection {
   async #checkRecords(engine: KvEngine, tempPath: string): Promise<EngineContents> {
     const store = await checkStoreRecords(engine, this.#findings)
     const onRecords = (done: number) => this.#deps.onProgress?.({ phase: 'records', done, total: undefined })
-    const records = await new MvccRecordChecker(engine, store.apiVersion, this.#findings, onRecords).run()
+    const records = await new MvccRecordChecker(engine, store, this.#findings, onRecords).run()
     await checkLostLogs(this.#deps, this.#path, engine, join(tempPath, 'log'), this.#findings)
     return { store, records }
   }

@@ -1,5 +1,13 @@
 import { keyModeOf } from '@stratakv/api-v2'
-import { type ApiVersionName, compareBytes, type EngineIterator, type KvEngine, toHex } from '@stratakv/core'
+import {
+  type ApiVersionName,
+  compareBytes,
+  type EngineIterator,
+  type KvEngine,
+  keyInRange,
+  type Region,
+  toHex,
+} from '@stratakv/core'
 import {
   appendTs,
   decodeKey,
@@ -40,6 +48,7 @@ const progressInterval = 10_000
 export class MvccRecordChecker {
   readonly #engine: KvEngine
   readonly #apiVersion: ApiVersionName
+  readonly #regions: readonly Region[]
   readonly #findings: FindingList
   readonly #onProgress: (recordCount: number) => void
   #lockCount = 0
@@ -49,12 +58,13 @@ export class MvccRecordChecker {
 
   constructor(
     engine: KvEngine,
-    apiVersion: ApiVersionName,
+    { apiVersion, regions }: { readonly apiVersion: ApiVersionName; readonly regions: readonly Region[] },
     findings: FindingList,
     onProgress: (recordCount: number) => void,
   ) {
     this.#engine = engine
     this.#apiVersion = apiVersion
+    this.#regions = regions
     this.#findings = findings
     this.#onProgress = onProgress
   }
@@ -89,6 +99,10 @@ export class MvccRecordChecker {
       for (; hasKey(value.value, key); value = await values.next()) {
         if (!expectedValues.delete(value.value.ts)) this.#orphanCount++
       }
+      // A crash can interrupt the deletion of a removed replica, or the application of a snapshot, between two column
+      // families. Such keys are in none of the store's regions, and the next start deletes or replaces them.
+      if (expectedValues.size > 0 && !this.#regions.some(({ startKey, endKey }) => keyInRange(key, startKey, endKey)))
+        continue
       for (const [startTs, referrer] of expectedValues) this.#findings.add(missingValueFinding(key, startTs, referrer))
     }
     if (this.#orphanCount > 0) this.#findings.add(orphanedValuesFinding(this.#orphanCount))
