@@ -71,6 +71,19 @@ describe('coordinator', () => {
     await pd.close()
   })
 
+  it('cancels an operator that waits for a store which was declared destroyed', async () => {
+    const { pd, clock, heartbeats } = await sample({ regionScheduleLimit: 0 })
+    await heartbeats.report(report(region(2, wholeRange, { stores: [1, 2, 3], confVer: 5 })))
+    await pd.coordinator.relocate(2, 'move', [1, 2, 4])
+    await pd.removeStore(4, { force: true })
+    // The store might still get the peer, so it is no tombstone yet.
+    expect(pd.storeRecord(4)?.meta.state).toBe('offline')
+    await clock.advance(1000)
+    await pd.storeHeartbeat(stats(1))
+    expect([pd.coordinator.operators.runningCount, pd.storeRecord(4)?.meta.state]).toEqual([0, 'tombstone'])
+    await pd.close()
+  })
+
   it('respects the schedule limits', async () => {
     const { pd, heartbeats } = await sample({ replicaScheduleLimit: 2 })
     const bounds = ['', 'b', 'c', 'd', 'e', '']

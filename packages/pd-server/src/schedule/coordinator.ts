@@ -369,7 +369,7 @@ export class Coordinator {
     const isStoreAvailable = (id: number) => {
       const record = stores.get(id)
       const state = record && stores.stateName(record)
-      return state === 'Up' || state === 'Disconnected' || state === 'Offline'
+      return state === 'Up' || state === 'Disconnected' || (state === 'Offline' && !record!.isDestroyed)
     }
     for (const command of this.operators.poll(clock.now(), isStoreAvailable)) this.streams.send(command)
     if (!this.#canSchedule()) return
