@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { PdStores } from '@stratakv/client/pd-http'
 import { type Clock, systemClock } from '@stratakv/core'
 import { ProgramFailedError } from './child-program.ts'
 import type { ClusterUnderTest } from './cluster-load.ts'
@@ -17,6 +18,7 @@ const machineCount = 3
 export interface Machine {
   readonly process: ClusterProcess
   readonly pdAddress: string
+  readonly dataDir: string
   readonly storeAddresses: readonly string[]
 }
 
@@ -36,6 +38,7 @@ export class MachineCluster implements ClusterUnderTest {
     this.pdAddress = pdAddresses[0]!
     this.machines = pdAddresses.map((pdAddress, index) => ({
       pdAddress,
+      dataDir: join(directory, `machine-${index + 1}`),
       storeAddresses: addresses.slice(index * storeCount, (index + 1) * storeCount),
       process: new ClusterProcess(`machine ${index + 1}`, [
         ...['server', '--join', pdAddresses.join(','), '--pd-addr', pdAddress],
@@ -109,11 +112,12 @@ export class MachineCluster implements ClusterUnderTest {
     return regions ?? []
   }
 
-  async storeIdsOf(machine: Machine): Promise<number[]> {
-    const { stores } = (await this.request('stores', machine)) as {
-      stores: { store: { id: number; address: string } }[]
-    }
-    return stores.filter(({ store }) => machine.storeAddresses.includes(store.address)).map(({ store }) => store.id)
+  /** The stores of a machine that are not being removed, according to the PD member of `asked`. */
+  async storeIdsOf(machine: Machine, asked: Machine = machine): Promise<number[]> {
+    const { stores } = (await this.request('stores', asked)) as PdStores
+    return (stores ?? [])
+      .filter(({ store }) => machine.storeAddresses.includes(store.address) && store.state_name !== 'Offline')
+      .map(({ store }) => store.id)
   }
 
   /** Calls PD's HTTP API on a machine: a GET, or a POST of `body`. */

@@ -34,15 +34,22 @@ export class ClusterProcess {
     return this.#program
   }
 
-  async start(clock: Clock): Promise<void> {
+  /** @param extraArgs arguments for this start only */
+  async start(clock: Clock, extraArgs: readonly string[] = []): Promise<void> {
     const { nodeArgs = [], onUnexpectedExit, ...options } = this.options
     const log = new LogTail()
-    const program = await startAndWaitForReady(this.name, [...nodeArgs, commandPath(), ...this.#args], log, clock, {
-      ...options,
-      onSpawn: (spawned) => {
-        this.#program = spawned
+    const program = await startAndWaitForReady(
+      this.name,
+      [...nodeArgs, commandPath(), ...this.#args, ...extraArgs],
+      log,
+      clock,
+      {
+        ...options,
+        onSpawn: (spawned) => {
+          this.#program = spawned
+        },
       },
-    })
+    )
     void program.exited.then(({ code, signal }) => {
       if (this.#stoppedProgram === program) return
       onUnexpectedExit?.(new ProgramFailedError(this.name, `exited unexpectedly (${signal ?? code})\n${log.text}`))

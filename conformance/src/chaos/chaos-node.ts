@@ -1,10 +1,21 @@
 import assert from 'node:assert/strict'
-import { appendFileSync, renameSync, writeFileSync } from 'node:fs'
+import { appendFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { constants } from 'node:os'
 import { join } from 'node:path'
 import { type Clock, sleep } from '@stratakv/core'
+import { ProgramFailedError } from '../child-program.ts'
 import type { Machine } from '../machine-cluster.ts'
 import { poll } from '../poll.ts'
 import { LinkProxy } from './link-proxy.ts'
+
+export interface ChaosNodeDeps {
+  readonly directory: string
+  readonly clock: Clock
+  /** Called if the process exits unexpectedly. */
+  readonly fail: (error: Error) => void
+  /** The compiled `faulty-sync.c`, if this machine can build it. */
+  readonly syncLibrary: string | undefined
+}
 
 /** Wraps a machine with fault injection. Create the wrapper and call `setUpProxies` before the machine starts. */
 export class ChaosNode {
@@ -13,25 +24,32 @@ export class ChaosNode {
    * For each other node, the proxies that carry this node's connections to it: one per store and one for its PD.
    */
   readonly outboundProxies = new Map<ChaosNode, LinkProxy[]>()
+  /** The value of `--stores` at the next start. */
+  storeCount: number
   readonly #clock: Clock
-  readonly #env = { CHAOS_CLOCK_OFFSET_MS: '0', CHAOS_CLOCK_FILE: '', CHAOS_ROUTES: '{}' }
+  readonly #env = { CHAOS_CLOCK_OFFSET_MS: '0', CHAOS_CLOCK_FILE: '', CHAOS_ROUTES: '{}', CHAOS_SYNC_FILE: '' }
   /** The pid of each store process, by the store's name. Empty if the machine is a single process. */
   readonly #storePids = new Map<string, number>()
   #storeStartCount = 0
   #confirmedOffsetMs: number | undefined
+  #isExitExpected = false
+  /** The output since the start, while it is being collected. */
+  #lines: string[] | undefined
 
-  /** @param fail called if the process exits unexpectedly */
-  constructor(machine: Machine, directory: string, clock: Clock, fail: (error: Error) => void) {
+  constructor(machine: Machine, { directory, clock, fail, syncLibrary }: ChaosNodeDeps) {
     this.machine = machine
+    this.storeCount = machine.storeAddresses.length
     this.#clock = clock
     const logPath = join(directory, `${this.name.replace(' ', '-')}.log`)
     this.#env.CHAOS_CLOCK_FILE = logPath.replace(/log$/, 'clock')
+    this.#env.CHAOS_SYNC_FILE = logPath.replace(/log$/, 'sync')
+    if (syncLibrary !== undefined) Object.assign(this.#env, { LD_PRELOAD: syncLibrary })
     this.#setOffset(0)
     machine.process.options = {
       nodeArgs: ['--import', new URL('preload.js', import.meta.url).href],
       env: this.#env,
       hasStdin: true,
-      onUnexpectedExit: fail,
+      onUnexpectedExit: (error) => this.#isExitExpected || fail(error),
       onLine: (line) => {
         // Prefix each line with the runner's time, because clock jumps distort the node's own timestamps.
         appendFileSync(logPath, `${(clock.now() / 1000).toFixed(3)} ${line}\n`)
@@ -40,6 +58,9 @@ export class ChaosNode {
           this.#storePids.set(started[1]!, Number(started[2]))
           this.#storeStartCount++
         }
+        const exited = /(?:store process exited|removed a store).*store=([\w-]+)/.exec(line)
+        if (exited) this.#storePids.delete(exited[1]!)
+        this.#lines?.push(line)
         const confirmed = /^chaos: clock offset (.+)/.exec(line)
         if (confirmed) this.#confirmedOffsetMs = Number(confirmed[1])
       },
@@ -72,12 +93,65 @@ export class ChaosNode {
    * @throws ProgramFailedError if the restart fails
    */
   async kill(durationMs: number): Promise<boolean> {
-    // This waits until the output is closed, and so fails if a store process outlives its supervisor.
-    const exitStatus = await this.machine.process.stop('SIGKILL')
-    this.#storePids.clear()
+    const exitStatus = await this.stop('SIGKILL')
     await sleep(this.#clock, durationMs)
-    await this.machine.process.start(this.#clock)
+    await this.start()
     return exitStatus === 'SIGKILL'
+  }
+
+  /** @returns the exit code or signal */
+  async stop(signal: 'SIGKILL' | 'SIGTERM'): Promise<string> {
+    // This waits until the output is closed, and so fails if a store process outlives its supervisor.
+    const exitStatus = await this.machine.process.stop(signal)
+    this.#storePids.clear()
+    return exitStatus
+  }
+
+  start(): Promise<void> {
+    this.#isExitExpected = false
+    const hasSupervisor = this.machine.storeAddresses.length > 1
+    return this.machine.process.start(this.#clock, hasSupervisor ? ['--stores', `${this.storeCount}`] : [])
+  }
+
+  /** Allows the machine to exit by itself, until its next start. */
+  expectExit(): void {
+    this.#isExitExpected = true
+  }
+
+  /** Starts a machine that is expected to fail, and kills it `durationMs` after it is ready. @returns its output */
+  async runUntilFailure(durationMs: number): Promise<string[]> {
+    const lines: string[] = []
+    this.#lines = lines
+    const started = this.start()
+    this.expectExit()
+    try {
+      await started
+      await sleep(this.#clock, durationMs)
+    } catch (error) {
+      if (!(error instanceof ProgramFailedError)) throw error
+    }
+    await this.stop('SIGKILL')
+    this.#lines = undefined
+    return lines
+  }
+
+  /**
+   * For `durationMs`, delays every sync of the machine by `delayMs`, or makes it fail with EIO. A failed sync stops a
+   * store or a PD member for good, so the machine is then restarted.
+   *
+   * @returns whether a sync was affected
+   */
+  async disturbSyncs(fault: { readonly delayMs: number } | 'fail', durationMs: number): Promise<boolean> {
+    const path = this.#env.CHAOS_SYNC_FILE
+    const text = fault === 'fail' ? `0 ${constants.errno.EIO} ` : `${fault.delayMs} 0 `
+    if (fault === 'fail') this.expectExit()
+    writeFileSync(`${path}.new`, text)
+    renameSync(`${path}.new`, path)
+    await sleep(this.#clock, durationMs)
+    const tookEffect = statSync(path).size > text.length
+    rmSync(path)
+    if (fault === 'fail') await this.kill(0)
+    return tookEffect
   }
 
   /**
@@ -94,7 +168,8 @@ export class ChaosNode {
     })
   }
 
-  #signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
+  /** Signals all processes of the machine. */
+  signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.machine.process.program?.signal(signal)
     for (const pid of this.#storePids.values()) process.kill(pid, signal)
   }
@@ -106,11 +181,11 @@ export class ChaosNode {
    * @returns whether the process was unresponsive during the pause
    */
   async pause(durationMs: number): Promise<boolean> {
-    this.#signal('SIGSTOP')
+    this.signal('SIGSTOP')
     await sleep(this.#clock, durationMs / 2)
     this.#setOffset(Number(this.#env.CHAOS_CLOCK_OFFSET_MS))
     await sleep(this.#clock, durationMs / 2)
-    this.#signal('SIGCONT')
+    this.signal('SIGCONT')
     return this.#confirmedOffsetMs === undefined
   }
 

@@ -7,8 +7,10 @@ import {
   type ChaosHistory,
   type FinalState,
   generationOf,
+  type HistoryMark,
   type RecordedTxn,
   type RegisterOperation,
+  type State,
   writeRecords,
 } from './history.ts'
 
@@ -118,6 +120,38 @@ export function* findChangeAnomalies(history: ChaosHistory, final: FinalState): 
     const commitTs = commitTsByTxnId.get(id) ?? timestamp
     commitTsByTxnId.set(id, commitTs)
     if (timestamp !== commitTs) yield `${key} changed at ${timestamp}, but transaction ${id} committed at ${commitTs}`
+  }
+}
+
+export function* findDifferences(expected: State, found: State): Iterable<string> {
+  for (const key of new Set([...expected.keys(), ...found.keys()]))
+    if (expected.get(key) !== found.get(key))
+      yield `${key}: expected ${expected.get(key) ?? 'nothing'}, got ${found.get(key) ?? 'nothing'}`
+}
+
+/**
+ * Checks the data of a cluster that was put back to a copy from `mark`. It has every write that was acknowledged by
+ * then, none that began later, and each transaction completely or not at all.
+ * @param base the data with which the history began
+ */
+export function* findRollbackAnomalies(
+  { registers, txns }: ChaosHistory,
+  mark: HistoryMark,
+  base: State,
+  state: State,
+): Iterable<string> {
+  yield* findDifferences(base, new Map([...state].filter(([key]) => base.has(key))))
+  for (const { key, outcome, found, written } of registers.slice(0, mark.registerCount))
+    if (outcome === 'swapped' && found === (state.get(key) ?? '')) yield `${key} has lost the write of ${written}`
+  const idsOf = (key: string) => state.get(key)?.replace('v', '').split(',').map(Number) ?? []
+  for (const [index, { id, commitTs, appends }] of txns.entries()) {
+    const missing = [...appends.keys()].filter((key) => !idsOf(key).includes(id))
+    const mustBeThere = (index < mark.txnCount && commitTs !== undefined) || missing.length < appends.size
+    if (mustBeThere && missing.length > 0) yield `${missing[0]} has lost the write of transaction ${id}`
+  }
+  for (const key of state.keys()) {
+    const lastId = key.startsWith('raw') ? mark.lastRegisterId : mark.lastTxnId
+    if (!base.has(key) && idsOf(key).some((id) => id > lastId)) yield `${key} has a write from after the copy`
   }
 }
 

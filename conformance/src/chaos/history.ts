@@ -38,6 +38,19 @@ export interface ChaosHistory {
   readonly batches: RecordedBatch[]
 }
 
+/** All raw and transactional keys with their values. The two kinds have different prefixes. */
+export type State = ReadonlyMap<string, string>
+
+/** A point in a history. */
+export interface HistoryMark {
+  /** The numbers of register operations and of transactions that had been recorded. */
+  readonly registerCount: number
+  readonly txnCount: number
+  /** The highest ids of those that had begun. */
+  readonly lastRegisterId: number
+  readonly lastTxnId: number
+}
+
 /** The data after the workloads have stopped. */
 export interface FinalState {
   readonly timestamp: Timestamp

@@ -2,16 +2,22 @@ import assert from 'node:assert/strict'
 import { type Clock, type Random, randomBelow, type SeededRandom, sleep, toHex } from '@stratakv/core'
 import { regionKey } from '../api-mode.ts'
 import type { MachineCluster } from '../machine-cluster.ts'
+import { pick } from '../pick.ts'
 import { poll } from '../poll.ts'
+import type { Backups } from './backups.ts'
 import type { ChaosNode } from './chaos-node.ts'
+import type { Epoch } from './epoch.ts'
 import { keyOf, slotCount } from './history.ts'
+import { type Operator, type OperatorAction, operatorActions } from './operator.ts'
 
-const outageKinds = ['kill', 'kill-all', 'kill-store', 'pause', 'partition'] as const
+const syncFaults = ['slow-sync', 'hung-sync', 'failed-sync'] as const
+const outageKinds = ['kill', 'kill-all', 'kill-store', 'pause', 'partition', ...syncFaults] as const
 type OutageKind = (typeof outageKinds)[number]
-type FaultKind = OutageKind | 'clock-jump' | 'split' | 'merge' | 'move'
+const faultKinds = [...outageKinds, 'clock-jump', 'split', 'merge', 'move'] as const
+type Kind = (typeof faultKinds)[number] | OperatorAction
 
-/** Maximum time by which a run is extended so that every kind of fault occurs at least once. */
-const maxOvertimeMs = 180_000
+/** Maximum time by which a run is extended so that every kind of fault and action occurs at least once. */
+const maxOvertimeMs = 600_000
 /** The supervisor's longest backoff, and a slow start. */
 const maxStoreRestartMs = 90_000
 const maxOperatorMs = 10_000
@@ -19,93 +25,114 @@ const maxOperatorMs = 10_000
 export interface NemesisDeps {
   readonly cluster: MachineCluster
   readonly nodes: readonly ChaosNode[]
+  readonly operator: Operator
   readonly clock: Clock
   readonly random: SeededRandom
   readonly log: (line: string) => void
-  /** Resolves when the cluster serves requests again, and rejects if it does not recover in time. */
-  readonly waitForRecovery: () => Promise<void>
+  readonly epoch: () => Epoch
+  readonly hasSyncFaults: boolean
 }
 
-/** Injects outages, clock jumps, region splits and merges, and replica moves, in concurrent loops. */
+/**
+ * Runs concurrent loops: outages and operator actions, clock jumps, region splits and merges, replica moves, and
+ * backups.
+ */
 export class Nemesis {
-  /** Number of faults of each kind whose effect was observed. */
-  readonly counts: Record<FaultKind, number> = {
-    kill: 0,
-    'kill-all': 0,
-    'kill-store': 0,
-    pause: 0,
-    partition: 0,
-    'clock-jump': 0,
-    split: 0,
-    merge: 0,
-    move: 0,
-  }
   readonly #deps: NemesisDeps
-  /** Outages are drawn without replacement, so that even a short run includes every kind. */
-  #remainingOutages: OutageKind[] = [...outageKinds]
+  /** For each kind that this run can have, how often its effect was observed. */
+  readonly #counts: Map<Kind, number>
+  /** Drawn without replacement, so that even a short run includes every kind. */
+  #remaining: (OutageKind | OperatorAction)[] = []
+  #runCount = 0
 
   constructor(deps: NemesisDeps) {
     this.#deps = deps
+    const impossible: Kind[] = [
+      ...(deps.hasSyncFaults ? [] : syncFaults),
+      ...(deps.cluster.machines[0]!.storeAddresses.length > 1
+        ? []
+        : (['kill-store', 'move', 'change-stores'] as const)),
+    ]
+    const kinds = [...faultKinds, ...operatorActions].filter((kind) => !impossible.includes(kind))
+    this.#counts = new Map(kinds.map((kind) => [kind, 0]))
   }
 
-  get #storesPerMachine(): number {
-    return this.#deps.cluster.machines[0]!.storeAddresses.length
+  get faultCounts(): Record<string, number> {
+    return Object.fromEntries([...this.#counts].filter(([kind]) => !isAction(kind)))
   }
 
-  get missingKinds(): string[] {
-    const isRequired = (kind: string) => this.#storesPerMachine > 1 || (kind !== 'kill-store' && kind !== 'move')
-    return Object.entries(this.counts).flatMap(([kind, count]) => (count === 0 && isRequired(kind) ? [kind] : []))
+  get actionCounts(): Record<string, number> {
+    return Object.fromEntries([...this.#counts].filter(([kind]) => isAction(kind)))
   }
 
   /**
-   * Injects faults for `durationMs`, or longer if some kind of fault has not taken effect yet. All faults are healed
-   * when it resolves.
+   * Injects faults for `durationMs`. All faults are healed when it resolves.
+   * @param options.mustCoverAll continues until every kind of fault and action has taken effect
    */
-  async run(durationMs: number): Promise<void> {
+  async run(durationMs: number, options: { readonly backups: Backups; readonly mustCoverAll: boolean }): Promise<void> {
     const { clock } = this.#deps
+    const { backups, mustCoverAll } = options
     const deadline = clock.now() + durationMs
+    const runNumber = this.#runCount++
+    const isIncomplete = () => mustCoverAll && [...this.#counts.values(), ...Object.values(backups.counts)].includes(0)
+    const isDue = () => clock.now() < deadline + (isIncomplete() ? maxOvertimeMs : 0)
     const repeat = async (name: string, step: (random: Random) => Promise<void>) => {
-      const random = this.#deps.random.fork(name)
-      while (clock.now() < deadline + (this.missingKinds.length > 0 ? maxOvertimeMs : 0)) {
+      const random = this.#deps.random.fork(`${name} ${runNumber}`)
+      do {
         await sleep(clock, 500 + randomBelow(random, 3000))
         await step(random)
-      }
+      } while (isDue())
     }
     await Promise.all([
       repeat('outages', (random) => this.#injectOutage(random)),
       repeat('clocks', (random) => this.#jumpClock(random)),
       repeat('regions', (random) => this.#changeRegion(random)),
-      this.#storesPerMachine > 1 && repeat('moves', (random) => this.#movePeer(random)),
+      repeat('backups', (random) => backups.step(random)),
+      this.#counts.has('move') && repeat('moves', (random) => this.#movePeer(random)),
     ])
   }
 
-  async #inject(kind: FaultKind, detail: string, fault: () => Promise<boolean>): Promise<void> {
+  async #inject(kind: Kind, detail: string, fault: () => Promise<boolean>): Promise<void> {
     this.#deps.log(`${kind} ${detail}`)
     const tookEffect = await fault()
-    if (tookEffect) this.counts[kind]++
+    if (tookEffect) this.#counts.set(kind, this.#counts.get(kind)! + 1)
     this.#deps.log(`${kind} ${detail}: ${tookEffect ? 'done' : 'no effect observed'}`)
   }
 
+  #draw(random: Random): OutageKind | OperatorAction {
+    if (this.#remaining.length === 0) {
+      const all = [...outageKinds, ...operatorActions].filter((kind) => this.#counts.has(kind))
+      const missing = all.filter((kind) => this.#counts.get(kind) === 0)
+      const frequent = ['kill', 'kill', 'pause', 'partition', 'partition', 'change-stores'] as const
+      this.#remaining = missing.length > 0 ? missing : [...all, ...frequent.filter((kind) => this.#counts.has(kind))]
+    }
+    return this.#remaining.splice(randomBelow(random, this.#remaining.length), 1)[0]!
+  }
+
   async #injectOutage(random: Random): Promise<void> {
-    const { nodes, waitForRecovery } = this.#deps
-    if (this.#remainingOutages.length === 0)
-      this.#remainingOutages = [...outageKinds, 'kill', 'kill', 'pause', 'pause', 'partition', 'partition']
-    const kind = this.#remainingOutages.splice(randomBelow(random, this.#remainingOutages.length), 1)[0]!
+    const { nodes, operator, epoch } = this.#deps
+    const kind = this.#draw(random)
     const node = pick(random, nodes)
     const durationMs = 500 + randomBelow(random, 6000)
-    const killAll = async () => (await Promise.all(nodes.map((target) => target.kill(durationMs / 4)))).every(Boolean)
+    const outages = {
+      kill: () => node.kill(durationMs),
+      'kill-all': async () => (await Promise.all(nodes.map((target) => target.kill(durationMs / 4)))).every(Boolean),
+      'kill-store': () => node.killStore(randomBelow(random, node.storeCount), maxStoreRestartMs),
+      pause: () => node.pause(durationMs),
+      'slow-sync': () => node.disturbSyncs({ delayMs: 50 + randomBelow(random, 500) }, 2000 + durationMs),
+      'hung-sync': () => node.disturbSyncs({ delayMs: 60_000 }, 5000 + durationMs),
+      'failed-sync': () => node.disturbSyncs('fail', durationMs),
+    }
+    const isPartitioned = kind === 'partition' || randomBelow(random, 4) === 0
     await Promise.all([
-      kind === 'kill-all' && this.#inject(kind, 'machines', killAll),
-      kind === 'kill-store' &&
-        this.#storesPerMachine > 1 &&
-        this.#inject(kind, node.name, () =>
-          node.killStore(randomBelow(random, this.#storesPerMachine), maxStoreRestartMs),
+      kind !== 'partition' &&
+        this.#inject(kind, kind === 'kill-all' || kind === 'copy-cluster' ? 'machines' : node.name, () =>
+          isAction(kind) ? operator.run(kind, node, random) : outages[kind](),
         ),
-      (kind === 'kill' || kind === 'pause') && this.#inject(kind, node.name, () => node[kind](durationMs)),
-      (kind === 'partition' || randomBelow(random, 4) === 0) && this.#partition(random),
+      isPartitioned && this.#partition(random),
     ])
     // Occasionally the next outage hits a cluster that is still recovering.
-    if (randomBelow(random, 4) !== 0) await waitForRecovery()
+    if (randomBelow(random, 4) !== 0) await epoch().waitForRecovery()
   }
 
   #partition(random: Random): Promise<void> {
@@ -142,6 +169,7 @@ export class Nemesis {
     const machine = pick(random, cluster.machines)
     try {
       const storeIds = await cluster.storeIdsOf(machine)
+      if (storeIds.length < 2) return
       const { id, peers } = pick(random, await cluster.regions(machine))
       const source = storeIds.find((storeId) => peers.some(({ store_id }) => store_id === storeId))
       const target = pick(
@@ -204,13 +232,12 @@ export class Nemesis {
         })
       })
     } catch (error) {
-      // Failures are expected during outages. If no split or no merge ever succeeds, `missingKinds` reports that and
-      // the run fails.
+      // Failures are expected during outages. If no split or no merge ever succeeds, the run fails.
       log(`no split or merge at ${key}: ${String(error).trim()}`)
     }
   }
 }
 
-function pick<T>(random: Random, items: readonly T[]): T {
-  return items[randomBelow(random, items.length)]!
+function isAction(kind: Kind): kind is OperatorAction {
+  return (operatorActions as readonly Kind[]).includes(kind)
 }

@@ -24,9 +24,11 @@ import {
 import {
   type ChaosHistory,
   type FinalState,
+  type HistoryMark,
   keyOf,
   type RecordedTxn,
   type RegisterOperation,
+  type State,
   slotCount,
 } from './history.ts'
 
@@ -64,6 +66,7 @@ export class Workloads {
   readonly unexpectedErrors: string[] = []
   readonly #clock: Clock
   readonly #random: SeededRandom
+  readonly #firstGeneration: number
   /** Start time of the latest acknowledged write to each key slot (see `slotCount`), by its key in generation 0. */
   readonly #lastWriteStartedAt = new Map<string, number>()
   /** The last value that any caller observed in each register. It is the expected value of the next CAS. */
@@ -74,13 +77,20 @@ export class Workloads {
   #isStopped = false
   #running: Promise<unknown> | undefined
 
-  constructor(clock: Clock, random: SeededRandom) {
+  constructor(clock: Clock, random: SeededRandom, firstGeneration = 0) {
+    this.#firstGeneration = firstGeneration
     this.#clock = clock
     this.#random = random
   }
 
   get lastCommitTs(): Timestamp {
     return this.#lastCommitTs
+  }
+
+  mark(): HistoryMark {
+    const { registers, txns } = this.history
+    const [lastRegisterId, lastTxnId] = [this.#operationCount, this.#txnCount]
+    return { registerCount: registers.length, txnCount: txns.length, lastRegisterId, lastTxnId }
   }
 
   /** Starts one caller of each workload on each client. */
@@ -136,19 +146,21 @@ export class Workloads {
   }
 
   /**
-   * Scans all keys. The register reads are added to the history, so that a lost final write shows up as a
+   * Scans all keys that are not in `base`. The register reads are added to the history, so that a lost final write shows up as a
    * linearizability violation.
    */
-  async readFinalState(client: TikvClient): Promise<FinalState> {
+  async readFinalState(client: TikvClient, base: State): Promise<FinalState> {
     const invokedUs = this.#nowUs()
     const registers = new Map(this.history.registers.map(({ key }) => [key, '']))
-    for await (const { key, value } of client.raw.scan({ prefix: 'raw' })) registers.set(textOf(key), textOf(value))
+    for await (const { key, value } of client.raw.scan({ prefix: 'raw' }))
+      if (!base.has(textOf(key))) registers.set(textOf(key), textOf(value))
     for (const [key, found] of registers) {
       this.history.registers.push({ client: 0, key, outcome: 'read', found, invokedUs, returnedUs: this.#nowUs() })
     }
     const snapshot = await client.snapshot()
     const lists = new Map<string, number[]>()
-    for await (const { key, value } of snapshot.scan({ prefix: 'txn' })) lists.set(textOf(key), parseList(value))
+    for await (const { key, value } of snapshot.scan({ prefix: 'txn' }))
+      if (!base.has(textOf(key))) lists.set(textOf(key), parseList(value))
     return { timestamp: snapshot.timestamp, registers, lists }
   }
 
@@ -195,7 +207,7 @@ export class Workloads {
   ): Promise<void> {
     const id = ++this.#operationCount
     const slot = randomBelow(random, slotCount)
-    const key = keyOf('raw', slot, Math.floor(id / operationsPerGeneration))
+    const key = keyOf('raw', slot, this.#firstGeneration + Math.floor(id / operationsPerGeneration))
     const invokedUs = this.#nowUs()
     const record = (result: Pick<RegisterOperation, 'outcome' | 'found' | 'written'>) => {
       this.history.registers.push({ client: clientIndex, key, ...result, invokedUs, returnedUs: this.#nowUs() })
@@ -279,7 +291,7 @@ export class Workloads {
 
   #nextTxn(): { readonly id: number; readonly keys: readonly string[] } {
     const id = ++this.#txnCount
-    const generation = Math.floor(id / txnsPerGeneration)
+    const generation = this.#firstGeneration + Math.floor(id / txnsPerGeneration)
     return { id, keys: Array.from({ length: slotCount }, (_, slot) => keyOf('txn', slot, generation)) }
   }
 

@@ -6,6 +6,7 @@ import {
   buildPorcupine,
   findChangeAnomalies,
   findRegisterAnomalies,
+  findRollbackAnomalies,
   findTxnAnomalies,
 } from '../../src/chaos/checkers.ts'
 import type { RecordedBatch, RecordedTxn, RegisterOperation } from '../../src/chaos/history.ts'
@@ -112,5 +113,40 @@ describe('the change stream checker', () => {
     ['a stream that stalls', [batch(29n, a, b, first, second)], 'inconclusive'],
   ])('reports %s', (_, batches, anomaly) => {
     expect(check(batches)).toContain(anomaly)
+  })
+})
+
+describe('the rollback checker', () => {
+  const appends = new Map([
+    [list, 1],
+    ['txn1/0', 1],
+  ])
+  const history = {
+    registers: [swap(1, '', 'v1'), swap(2, 'v1', 'v2'), swap(3, 'v2', 'v3')],
+    txns: [append(1, []), append(2, [1], { appends }), append(3, [1, 2])],
+    batches: [],
+  }
+  // The first write of each kind was acknowledged before the copy, and the second was in flight.
+  const mark = { registerCount: 1, txnCount: 1, lastRegisterId: 2, lastTxnId: 2 }
+  const check = (changes: Record<string, string | undefined>) => {
+    const entries = Object.entries({ old: 'a', [register]: 'v1', [list]: '1', ...changes })
+    const state = new Map(entries.filter((entry): entry is [string, string] => entry[1] !== undefined))
+    return [...findRollbackAnomalies(history, mark, new Map([['old', 'a']]), state)]
+  }
+
+  it('accepts either outcome of a write in flight', () => {
+    expect(check({})).toEqual([])
+    expect(check({ [register]: 'v2', [list]: '1,2', 'txn1/0': '2' })).toEqual([])
+  })
+
+  it.each([
+    [{ [register]: undefined }, 'lost the write of v1'],
+    [{ [list]: undefined }, 'lost the write of transaction 1'],
+    [{ [list]: '1,2' }, 'lost the write of transaction 2'],
+    [{ [register]: 'v3' }, 'after the copy'],
+    [{ [list]: '1,3' }, 'after the copy'],
+    [{ old: 'b' }, 'expected a, got b'],
+  ])('rejects %o', (changes, anomaly) => {
+    expect(check(changes)).toEqual([expect.stringContaining(anomaly)])
   })
 })
