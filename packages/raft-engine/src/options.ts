@@ -40,13 +40,13 @@ export interface RaftEngineOptions {
   /** Append queue size above which `purge` removes old files. Default 10 GiB, at least `targetFileSize`. */
   readonly purgeThreshold?: number
   /**
-   * Append queue size above which `purge` removes the old files that it can free without forced log compaction. This
-   * bounds the recovery time, which grows with the size of the log. Default 1 GiB. TiKV has no such option.
+   * Append queue size above which `purge` removes the old files that it can free without forced log compaction,
+   * without waiting until they are 30 seconds old. This bounds the recovery time, which grows with the size of the log. Default 1 GiB. TiKV has no such option.
    */
   readonly earlyPurgeThreshold?: number
   /**
    * Rewrite queue size above which `purge` may rewrite that queue. Default: a tenth of `purgeThreshold`, at least
-   * `targetFileSize`.
+   * `targetFileSize`, and at most 16 MiB. (TiKV has no such upper limit.)
    */
   readonly purgeRewriteThreshold?: number
   /** Garbage ratio of the rewrite queue, from 0 to 1, above which `purge` may rewrite that queue. Default 0.6. */
@@ -180,7 +180,7 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
     earlyPurgeThreshold: options.earlyPurgeThreshold ?? GiB(1),
     purgeRewriteThreshold: checkSize(
       'purge-rewrite-threshold',
-      options.purgeRewriteThreshold ?? Math.max(Math.floor(purgeThreshold / 10), targetFileSize),
+      options.purgeRewriteThreshold ?? Math.min(MiB(16), Math.max(Math.floor(purgeThreshold / 10), targetFileSize)),
       0,
       'a number of bytes',
     ),

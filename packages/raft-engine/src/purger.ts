@@ -30,8 +30,13 @@ export interface PurgerDeps {
 /** The log is idle if it has grown by less than `maxIdleGrowthBytes` for this long. */
 const idleAfterMs = 20_000
 const maxIdleGrowthBytes = MiB(1)
-/** An idle log is purged regardless of `purgeThreshold`, unless it is smaller than this. */
-const minIdlePurgeBytes = MiB(16)
+/** A log is purged regardless of `purgeThreshold`, unless it is smaller than this. */
+const minPurgeBytes = MiB(16)
+/**
+ * Interval at which a growing log is purged. Raft log GC truncates even a quiet region's log within about 20 seconds, so
+ * hardly anything is left to rewrite in a file that was closed an interval ago.
+ */
+const steadyPurgeIntervalMs = 30_000
 
 /** Purges old files after moving their live data to the rewrite queue (Raft Engine's `PurgeManager`). */
 export class Purger {
@@ -41,6 +46,8 @@ export class Purger {
   #running: Promise<RegionId[]> | undefined
   /** The end of the append queue when it was last seen growing fast. */
   #lastGrowth: { readonly at: Instant; readonly seq: number; readonly offset: number } | undefined
+  /** The end of the append queue after the last steady purge. */
+  #lastSteadyPurge: { readonly at: Instant; readonly seq: number; readonly offset: number } | undefined
 
   constructor(deps: PurgerDeps, options: SanitizedOptions) {
     this.#deps = deps
@@ -74,6 +81,7 @@ export class Purger {
     else if (this.#needsAppendQueuePurge()) await this.#purgeAppendQueue(regionsToCompact, purgeWatermarks)
     else if (this.#deps.append.usedBytes > this.#options.earlyPurgeThreshold)
       await this.#purgeAppendQueue(undefined, purgeWatermarks)
+    else await this.#purgeSteadily()
     this.#forceCompactForMemoryLimit(regionsToCompact)
     metrics.observePurge(clock.now() - started)
     metrics.setEntryCount('append', this.#deps.counts.live('append'))
@@ -86,8 +94,7 @@ export class Purger {
   #needsRewriteQueuePurge(): boolean {
     const { rewrite, counts } = this.#deps
     return (
-      rewrite.fileCount > 1 &&
-      rewrite.sizeBytes > this.#options.purgeRewriteThreshold &&
+      (rewrite.fileCount > 1 ? rewrite.sizeBytes : rewrite.usedBytes) > this.#options.purgeRewriteThreshold &&
       counts.garbageRatio > this.#options.purgeRewriteGarbageRatio
     )
   }
@@ -114,13 +121,38 @@ export class Purger {
     const { append, recycled, rotateAppendQueue } = this.#deps
     // Trimmed first, so that the next file is not a recycled one.
     await recycled?.trim()
-    if (append.activeFileBytes >= minIdlePurgeBytes && !this.#options.prefillForRecycle) await rotateAppendQueue()
-    if (append.fileCount === 1 || (append.usedBytes < minIdlePurgeBytes && !this.#needsAppendQueuePurge())) return
+    if (append.activeFileBytes >= minPurgeBytes && !this.#options.prefillForRecycle) await rotateAppendQueue()
+    if (append.fileCount === 1 || (append.usedBytes < minPurgeBytes && !this.#needsAppendQueuePurge())) return
     await this.#purgeAppendQueue(regionsToCompact, (_, activeSeq) => ({
       compactSeq: activeSeq,
       rewriteSeq: activeSeq - 1,
     }))
     await recycled?.trim()
+  }
+
+  /**
+   * Keeps the size of a growing log proportional to the write rate: purges the files that were closed an interval ago,
+   * closes a file that fills slowly, and keeps only as many recycled files as the next intervals need.
+   */
+  async #purgeSteadily(): Promise<void> {
+    const { append, recycled, clock, rotateAppendQueue } = this.#deps
+    const last = this.#lastSteadyPurge
+    if (last !== undefined) {
+      if (clock.now() - last.at < steadyPurgeIntervalMs) return
+      const { seq, endOffset } = append.active
+      const writtenBytes = (seq - last.seq) * this.#options.targetFileSize + endOffset - last.offset
+      if (append.firstSeq < last.seq && append.usedBytes >= minPurgeBytes)
+        await this.#purgeAppendQueue(undefined, () => ({ compactSeq: last.seq, rewriteSeq: last.seq - 1 }))
+      await recycled?.trim(2 * Math.max(writtenBytes, minPurgeBytes))
+      // While an older file is still needed, closing this one would free nothing.
+      const isOnlyFile = append.firstSeq === last.seq && append.fileCount === 1
+      if (isOnlyFile && endOffset >= minPurgeBytes && !this.#options.prefillForRecycle) {
+        await rotateAppendQueue()
+        // This rotation is not a sign of growth.
+        this.#lastGrowth &&= { at: this.#lastGrowth.at, seq: append.active.seq, offset: 0 }
+      }
+    }
+    this.#lastSteadyPurge = { at: clock.now(), seq: append.active.seq, offset: append.active.endOffset }
   }
 
   /** Rewrites all live data of the rewrite queue to new files at its end, and purges the old files. */

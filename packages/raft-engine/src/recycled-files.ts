@@ -68,13 +68,17 @@ export class RecycledFiles {
     this.#metrics.setRecycledCount(this.#pool.length)
   }
 
-  /** Removes all pooled files, unless they are meant to be kept ready. Must not run concurrently with `recycle`. */
-  async trim(): Promise<void> {
+  /**
+   * Removes the oldest pooled files until at most `keepBytes` are left, unless they are meant to be kept ready. Must not
+   * run concurrently with `recycle`.
+   */
+  async trim(keepBytes = 0): Promise<void> {
     if (this.#options.prefillForRecycle) return
     while (this.#renaming !== undefined) await this.#renaming
-    this.#pendingRemoval.push(...this.#pool.splice(0))
+    while (this.#pool.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > keepBytes)
+      this.#pendingRemoval.push(this.#pool.shift()!)
     await this.#removePending()
-    this.#metrics.setRecycledCount(0)
+    this.#metrics.setRecycledCount(this.#pool.length)
   }
 
   async #removePending(): Promise<void> {

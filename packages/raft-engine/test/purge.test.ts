@@ -259,3 +259,53 @@ it('keeps a growing log short below the purge threshold, without forcing a regio
   expect(reopened.firstIndex(3)).toBe(1)
   await reopened.close()
 })
+
+describe('under steady load, with the default options', () => {
+  const options = { directory: '/log', batchCompressionThreshold: 0 } as const
+
+  it('frees obsolete files, and keeps the entries of a lagging region', async () => {
+    const [disk, time] = [newDisk(), simulatedClock()]
+    const engine = await openRaftEngine({ fileSystem: disk, clock: time }, options)
+    const [busy, idle, lagging] = [new Region(1), new Region(2), new Region(3)]
+    const writeForMinutes = async (minutes: number) => {
+      let peakBytes = 0
+      for (let round = 0; round < 6 * minutes; round++) {
+        for (let count = 0; count < 10; count++) await engine.write(busy.next(KiB(150), 1), { sync: true })
+        expect(await engine.purge()).toEqual([])
+        peakBytes = Math.max(peakBytes, await diskBytes(disk))
+        await time.advance(10_000)
+      }
+      return peakBytes
+    }
+    await engine.write(idle.next(10, 2), { sync: true })
+    expect(await writeForMinutes(8)).toBeLessThan(MiB(48))
+    for (let count = 0; count < 100; count++) await engine.write(lagging.next(10, count), { sync: true })
+    await writeForMinutes(3)
+    await engine.close()
+    const reopened = await openRaftEngine({ fileSystem: disk, clock: time }, options)
+    expect([1, 2, 3].map((regionId) => reopened.lastIndex(regionId))).toEqual([660, 1, 100])
+    expect(reopened.firstIndex(3)).toBe(1)
+    await reopened.close()
+  })
+
+  it('frees the obsolete part of the rewrite queue', async () => {
+    const [disk, time] = [newDisk(), simulatedClock()]
+    const engine = await openRaftEngine({ fileSystem: disk, clock: time }, options)
+    // Each region is written so rarely that its last entry is rewritten.
+    for (let round = 0; round < 240; round++) {
+      const [regionId, index] = [1 + (round % 8), 1 + Math.floor(round / 8)]
+      const entries = [new Uint8Array(MiB(1))]
+      const changes: RaftLogChange[] = [
+        { type: 'append', regionId, firstIndex: index, entries },
+        { type: 'compact', regionId, index },
+      ]
+      await engine.write(changes, { sync: true })
+      await engine.purge()
+      await time.advance(15_000)
+    }
+    const rewriteFiles = (await disk.list('/log')).filter(({ name }) => name.endsWith('.rewrite'))
+    expect(rewriteFiles).toHaveLength(1)
+    expect((await disk.stat(`/log/${rewriteFiles[0]!.name}`))!.sizeBytes).toBeLessThan(MiB(28))
+    await engine.close()
+  })
+})

@@ -1,10 +1,15 @@
 import {
   type Clock,
   type Counter,
-  compareBytes,
+  EpochNotMatchError,
+  emptyBytes,
+  KeyNotInRegionError,
+  type KeyRange,
   KiB,
   type Kv,
+  MergingModeError,
   NotLeaderError,
+  ReadIndexNotReadyError,
   type Region,
   RegionNotFoundError,
   StaleCommandError,
@@ -15,6 +20,7 @@ import { readSnapshot } from '../region-snapshot.ts'
 import type { Storage } from '../storage.ts'
 import { startTimeSlice, type TimeSlice } from '../time-slice.ts'
 import type { GcStrategy } from './gc-strategy.ts'
+import { isBefore, type ScannedRanges } from './scanned-ranges.ts'
 
 export interface GarbageCollectorDeps {
   readonly storage: Pick<Storage, 'execute'>
@@ -50,6 +56,17 @@ export const defaultGarbageCollectorOptions: GarbageCollectorOptions = {
  */
 const scanKeyCount = 128
 
+/** The errors that a split, a merge or a leader change causes. */
+const regionChangeErrors = [
+  EpochNotMatchError,
+  KeyNotInRegionError,
+  MergingModeError,
+  NotLeaderError,
+  ReadIndexNotReadyError,
+  RegionNotFoundError,
+  StaleCommandError,
+]
+
 /** The result of one GC batch. */
 export interface GcBatchResult {
   /** Encoded key at which the next batch starts; `undefined` if the range is finished. */
@@ -81,19 +98,27 @@ export class GarbageCollector {
     })
   }
 
-  /** Runs GC on the first batch of keys in `[start, end)`. The bounds are encoded keys; an empty `end` is unbounded. */
-  async collect(strategy: GcStrategy, start: Uint8Array, end: Uint8Array): Promise<GcBatchResult> {
-    const region = firstRegionAtOrAfter(start, this.#deps.leaderRegions())
-    if (region === undefined || !isBefore(region.startKey, end)) return { next: undefined, deletedCount: 0 }
-    const scanStart = compareBytes(region.startKey, start) > 0 ? region.startKey : start
-    const scanEnd = isBefore(region.endKey, end) && region.endKey.length > 0 ? region.endKey : end
+  /** True if this store leads keys that are not in `scanned`. */
+  hasUnscannedKeys(scanned: ScannedRanges): boolean {
+    return scanned.firstGap(this.#deps.leaderRegions(), { start: emptyBytes, end: emptyBytes }) !== undefined
+  }
+
+  /**
+   * Runs GC on the first batch of encoded keys in `range` that are not in `scanned`, and adds them to it. A region that
+   * splits, merges or changes its leader meanwhile is skipped and not added, so that a later pass returns to it.
+   */
+  async collect(strategy: GcStrategy, range: KeyRange, scanned: ScannedRanges): Promise<GcBatchResult> {
+    const gap = scanned.firstGap(this.#deps.leaderRegions(), range)
+    if (gap === undefined) return { next: undefined, deletedCount: 0 }
+    const { region, start, end } = gap
     try {
-      const { keys, next } = await this.#findGarbage(strategy, region, scanStart, scanEnd)
+      const { keys, next } = await this.#findGarbage(strategy, region, start, end)
       const deletedCount = await this.#deleteGarbage(strategy, region, keys)
-      return { next: next ?? resumeKey(scanEnd, end), deletedCount }
+      scanned.add({ start, end: next ?? end })
+      return { next: next ?? resumeKey(end, range.end), deletedCount }
     } catch (error) {
-      if (!isLeadershipLost(error)) throw error
-      return { next: resumeKey(scanEnd, end), deletedCount: 0 }
+      if (!regionChangeErrors.some((type) => error instanceof type)) throw error
+      return { next: resumeKey(end, range.end), deletedCount: 0 }
     }
   }
 
@@ -104,9 +129,12 @@ export class GarbageCollector {
     while (next !== undefined && keys.length < this.#options.batchKeyCount) {
       const maxKeyCount = Math.min(scanKeyCount, this.#options.batchKeyCount - keys.length)
       const range = { start: next, end, maxKeyCount }
-      const page: GarbagePage = await readSnapshot(this.#deps, { kv: { regionId: region.id } }, (snapshot) =>
-        strategy.find(snapshot, range),
-      )
+      const page: GarbagePage = await readSnapshot(this.#deps, { kv: { regionId: region.id } }, (snapshot) => {
+        // After a split, the snapshot lacks some keys of the range, which must not count as scanned.
+        if (snapshot.region.epoch.version !== region.epoch.version)
+          throw new KeyNotInRegionError(start, snapshot.region)
+        return strategy.find(snapshot, range)
+      })
       keys.push(...page.keys)
       next = page.next
       if (this.#slice.isExhausted()) await this.#slice.pause()
@@ -135,24 +163,4 @@ export class GarbageCollector {
  */
 function resumeKey(processedEnd: Uint8Array, end: Uint8Array): Uint8Array | undefined {
   return processedEnd.length === 0 || !isBefore(processedEnd, end) ? undefined : processedEnd
-}
-
-/** True when `key` is below `end`, which is unbounded when empty. */
-export function isBefore(key: Uint8Array, end: Uint8Array): boolean {
-  return end.length === 0 || compareBytes(key, end) < 0
-}
-
-/** True when this store no longer leads the region, so that another store has to collect its garbage. */
-function isLeadershipLost(error: unknown): boolean {
-  return error instanceof NotLeaderError || error instanceof RegionNotFoundError || error instanceof StaleCommandError
-}
-
-/** The region that contains `start`, or else the next one. */
-function firstRegionAtOrAfter(start: Uint8Array, regions: readonly Region[]): Region | undefined {
-  let first: Region | undefined
-  for (const region of regions) {
-    if (!isBefore(start, region.endKey)) continue
-    if (first === undefined || compareBytes(region.startKey, first.startKey) < 0) first = region
-  }
-  return first
 }

@@ -15,11 +15,11 @@ import {
   GarbageCollector,
   type GarbageCollectorDeps,
   type GarbageCollectorOptions,
-  isBefore,
 } from './garbage-collector.ts'
 import { GcRound } from './gc-round.ts'
 import type { GcStrategy } from './gc-strategy.ts'
 import { rawGcStrategy } from './raw-gc-strategy.ts'
+import { isBefore, ScannedRanges } from './scanned-ranges.ts'
 import { txnGcStrategy } from './txn-gc-strategy.ts'
 
 export interface GcWorkerDeps extends GarbageCollectorDeps {
@@ -84,7 +84,7 @@ const gcWorkerOptionsCheck = is.object<GcWorkerOptions>({
  *
  * The safe point found at startup does not trigger GC; every later advance does. After a crash, the next round restarts
  * from the first key. That is safe because a version that is obsolete at one safe point is also obsolete at every later
- * safe point.
+ * safe point. Keys that a round has missed because of a split, a merge or a leader change are collected at the next poll.
  */
 export class GcWorker {
   readonly #deps: GcWorkerDeps
@@ -98,6 +98,8 @@ export class GcWorker {
   /** The safe point that GC runs with. It was first seen at least one poll interval ago. */
   #targetSafePoint: Timestamp | undefined
   #round: GcRound | undefined
+  /** The keys that have been collected at the target safe point; `undefined` before the first round. */
+  #scanned: ScannedRanges | undefined
   #timer: Timer | undefined
   #isStarted = false
   #runningRound: Promise<void> | undefined
@@ -163,12 +165,17 @@ export class GcWorker {
 
   /** @param safePoint a safe point that was first seen at least one poll interval ago */
   #scheduleRound(safePoint: Timestamp): void {
-    if (this.#targetSafePoint !== undefined && safePoint <= this.#targetSafePoint) return
+    if (this.#targetSafePoint !== undefined && safePoint <= this.#targetSafePoint) {
+      if (this.#scanned !== undefined && this.#collector.hasUnscannedKeys(this.#scanned))
+        this.#round ??= new GcRound(this.#targetSafePoint)
+      return
+    }
     // The first safe point does not trigger GC: its garbage was collected before the store started, or will be when
     // the safe point advances.
     const isBaseline = this.#targetSafePoint === undefined
     this.#targetSafePoint = safePoint
     if (isBaseline) return
+    this.#scanned = new ScannedRanges()
     this.#round ??= new GcRound(safePoint)
   }
 
@@ -205,7 +212,8 @@ export class GcWorker {
     const { start, end } = round.remaining
     const { strategy, limit: strategyEnd } = this.#strategyAt(start, round.safePoint)
     const strategyEndsFirst = strategyEnd.length > 0 && isBefore(strategyEnd, end)
-    const { next, deletedCount } = await this.#collector.collect(strategy, start, strategyEndsFirst ? strategyEnd : end)
+    const range = { start, end: strategyEndsFirst ? strategyEnd : end }
+    const { next, deletedCount } = await this.#collector.collect(strategy, range, this.#scanned!)
     if (next !== undefined) round.moveTo(next)
     else if (strategyEndsFirst) round.moveTo(strategyEnd)
     else round.finishPass()

@@ -9,6 +9,7 @@ import {
   type Timer,
 } from '@stratakv/core'
 import { defaultGarbageCollectorOptions, GarbageCollector, type GarbageCollectorDeps } from './garbage-collector.ts'
+import { ScannedRanges } from './scanned-ranges.ts'
 import { ttlGcStrategy } from './ttl-gc-strategy.ts'
 
 export interface TtlCheckerDeps extends GarbageCollectorDeps {
@@ -20,7 +21,7 @@ export interface TtlCheckerDeps extends GarbageCollectorDeps {
 
 export type TtlCheckEvent =
   | { readonly type: 'finished'; readonly deletedCount: number; readonly durationMs: number }
-  /** The TTL check stopped because of an error. The next check restarts from the first key. */
+  /** The TTL check stopped because of an error. It continues at the next poll. */
   | { readonly type: 'interrupted'; readonly error: unknown }
 
 /**
@@ -28,6 +29,9 @@ export type TtlCheckEvent =
  * would never run a check.
  */
 const maxInitialDelayMs = 10 * 60 * 1000
+
+/** Interval at which the checker looks for keys that the last check has missed. */
+const pollIntervalMs = 10_000
 
 const ttlCheckerDepsCheck = is.object<TtlCheckerDeps>({
   apiVersion: is.implementing('ApiVersion', 'checkKeys', 'checkRanges'),
@@ -42,6 +46,9 @@ const ttlCheckerDepsCheck = is.object<TtlCheckerDeps>({
 /**
  * Deletes expired raw values from the regions that this store leads. If raw keys are versioned, {@link GcWorker} does
  * this instead. (TiKV's `src/server/ttl/ttl_checker.rs` compacts the files that contain expired values.)
+ *
+ * Between two checks, it catches up on the keys that the last one has missed because of an error, a split or a merge,
+ * and on regions whose leader has moved here: their previous leader may not have checked them.
  */
 export class TtlChecker {
   readonly #deps: TtlCheckerDeps
@@ -49,8 +56,11 @@ export class TtlChecker {
   readonly #collector: GarbageCollector
   readonly #expiredCounter: Counter
   #intervalMs: number
-  /** When the wait for the next check began. */
+  /** The progress of the last check in each column family. */
+  #progress: { readonly cf: 'default' | 'lock' | 'write'; readonly scanned: ScannedRanges }[] = []
+  /** When the wait for the next check began, and how long it is. */
   #waitStartedAt: Instant = 0
+  #waitMs = 0
   #timer: Timer | undefined
   #runningCheck: Promise<void> | undefined
 
@@ -72,7 +82,9 @@ export class TtlChecker {
   }
 
   start(): void {
-    this.#scheduleCheck(Math.min(maxInitialDelayMs, this.#intervalMs))
+    this.#waitStartedAt = this.#deps.clock.now()
+    this.#waitMs = Math.min(maxInitialDelayMs, this.#intervalMs)
+    this.#schedulePoll()
   }
 
   /** Changes the interval, including for the check that is already scheduled. */
@@ -80,9 +92,10 @@ export class TtlChecker {
     checkArgument('intervalMs', intervalMs, is.anyNumber)
     if (intervalMs === this.#intervalMs) return
     this.#intervalMs = intervalMs
+    this.#waitMs = intervalMs
     if (this.#timer === undefined) return
     this.#timer.cancel()
-    this.#scheduleCheck(Math.max(0, this.#waitStartedAt + intervalMs - this.#deps.clock.now()))
+    this.#schedulePoll()
   }
 
   /** Stops checking. Resolves when a running check has completed its last write. Idempotent. */
@@ -93,12 +106,23 @@ export class TtlChecker {
     await this.#runningCheck
   }
 
-  #scheduleCheck(delayMs: number): void {
-    this.#waitStartedAt = this.#deps.clock.now()
-    this.#timer = this.#deps.clock.after(delayMs, () => {
+  #schedulePoll(): void {
+    const { clock } = this.#deps
+    const remainingMs = Math.max(0, this.#waitStartedAt + this.#waitMs - clock.now())
+    this.#timer = clock.after(Math.min(remainingMs, pollIntervalMs), () => {
       this.#timer = undefined
-      this.#runningCheck = this.#check()
+      this.#runningCheck = this.#poll(remainingMs <= pollIntervalMs)
     })
+  }
+
+  async #poll(isCheckDue: boolean): Promise<void> {
+    if (isCheckDue) {
+      this.#progress = (['default', 'lock', 'write'] as const).map((cf) => ({ cf, scanned: new ScannedRanges() }))
+      await this.#check()
+      this.#waitStartedAt = this.#deps.clock.now()
+      this.#waitMs = this.#intervalMs
+    } else if (this.#progress.some(({ scanned }) => this.#collector.hasUnscannedKeys(scanned))) await this.#check()
+    if (!this.#abortController.signal.aborted) this.#schedulePoll()
   }
 
   async #check(): Promise<void> {
@@ -106,10 +130,10 @@ export class TtlChecker {
     const startedAt = clock.now()
     let deletedCount = 0
     try {
-      for (const cf of ['default', 'lock', 'write'] as const) {
+      for (const { cf, scanned } of this.#progress) {
         const strategy = ttlGcStrategy(apiVersion, clock, cf)
         for (let from: Uint8Array | undefined = emptyBytes; from !== undefined; ) {
-          const batch = await this.#collector.collect(strategy, from, emptyBytes)
+          const batch = await this.#collector.collect(strategy, { start: from, end: emptyBytes }, scanned)
           deletedCount += batch.deletedCount
           this.#expiredCounter.add(batch.deletedCount)
           from = batch.next
@@ -119,6 +143,5 @@ export class TtlChecker {
     } catch (error) {
       if (!this.#abortController.signal.aborted) onEvent({ type: 'interrupted', error })
     }
-    if (!this.#abortController.signal.aborted) this.#scheduleCheck(this.#intervalMs)
   }
 }

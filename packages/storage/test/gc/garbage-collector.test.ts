@@ -2,6 +2,7 @@ import { emptyBytes, noTelemetry } from '@stratakv/core'
 import { expect, it } from 'vitest'
 import { defaultGarbageCollectorOptions, GarbageCollector } from '../../src/gc/garbage-collector.ts'
 import type { GcStrategy } from '../../src/gc/gc-strategy.ts'
+import { ScannedRanges } from '../../src/gc/scanned-ranges.ts'
 import { bytes, text, wholeRegion } from '../memory-kv.ts'
 import { rawFixture, rawModes } from '../raw-modes.ts'
 
@@ -26,6 +27,7 @@ it('scans every region for garbage, in whatever order the store lists them', asy
   const deps = { storage, kv, clock, telemetry: noTelemetry(), leaderRegions: () => [right, left] }
   const collector = new GarbageCollector(deps, defaultGarbageCollectorOptions, new AbortController().signal)
   let next: Uint8Array | undefined = emptyBytes
-  while (next !== undefined) next = (await collector.collect(kind, next, emptyBytes)).next
+  const scanned = new ScannedRanges()
+  while (next !== undefined) next = (await collector.collect(kind, { start: next, end: emptyBytes }, scanned)).next
   expect(searched).toEqual([' to m', 'm to '])
 })
