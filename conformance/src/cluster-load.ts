@@ -7,7 +7,10 @@ import { WriteGapMonitor, waitForFirstAck } from './write-gap-monitor.ts'
 import type { Api } from './ycsb.ts'
 
 /** TOML configuration that shortens the election timeout to between one and two seconds. */
-export const fastElectionConfig = `[raftstore]
+export const fastElectionConfig = `tick-interval = "200ms"
+election-interval = "1s"
+lease = 1
+[raftstore]
 raft-base-tick-interval = "100ms"
 pd-heartbeat-tick-interval = "1s"
 pd-store-heartbeat-tick-interval = "1s"

@@ -156,8 +156,7 @@ export class Nemesis {
 
   #jumpClock(random: Random): Promise<void> {
     const node = pick(random, this.#deps.nodes)
-    // Forward jumps are kept small. Timestamps never decrease, so after the clock is restored their physical part
-    // stands still until real time catches up, and no lock TTL expires in the meantime.
+    // Forward jumps are kept well below the GC life time, because PD's time follows them.
     const offsetMs = pick(random, [-3_600_000, -20_000, -2000, 500, 4000, 15_000])
     const durationMs = 2000 + randomBelow(random, 8000)
     return this.#inject('clock-jump', `${node.name} by ${offsetMs} ms`, () => node.jumpClock(offsetMs, durationMs))

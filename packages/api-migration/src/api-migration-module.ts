@@ -52,7 +52,7 @@ export function apiMigration(): Module<void> {
           const [record] = await records.read(migrationStateName)
           if (record === undefined || parseMigrationState(record.text).phase !== 'committed') return
         }
-        const opened = openApiMigration(store, { records, clock: node.clock, logger: node.logger })
+        const opened = openApiMigration(store, { records, clock: store.clock, logger: node.logger })
         migration = opened
         node.defer(() => opened.close())
         await opened.start()

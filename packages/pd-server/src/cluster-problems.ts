@@ -1,8 +1,9 @@
 import { emptyBytes, formsQuorum, type StoreId } from '@stratakv/core'
 import { formatGoDuration } from '@stratakv/pd-scheduler/internal'
 import type { EmbeddedPlacementDriver } from './placement-driver.ts'
+import { maxQuietOffsetMs } from './tso-clock.ts'
 
-export const problemTypes = ['quorum-lost', 'resolved-ts-stalled', 'gc-blocked'] as const
+export const problemTypes = ['quorum-lost', 'resolved-ts-stalled', 'gc-blocked', 'clock-offset'] as const
 
 /** A condition that the cluster cannot resolve by itself. */
 interface ClusterProblem {
@@ -23,7 +24,7 @@ const runbook = (anchor: string) => `docs/guides/recovery.md#${anchor}`
 
 /** Finds the problems of the cluster, most severe first. Scans all regions if a store with replicas is unreachable. */
 export function findClusterProblems(pd: EmbeddedPlacementDriver): ClusterProblem[] {
-  return [...lostQuorum(pd), ...stalledResolvedTs(pd), ...blockedGc(pd)]
+  return [...lostQuorum(pd), ...stalledResolvedTs(pd), ...blockedGc(pd), ...clockOffset(pd)]
 }
 
 function lostQuorum(pd: EmbeddedPlacementDriver): ClusterProblem[] {
@@ -75,4 +76,12 @@ function blockedGc(pd: EmbeddedPlacementDriver): ClusterProblem[] {
       : `the service safe point of "${lowest.serviceId}"`
   const message = `GC is ${duration} behind gc.life-time, so old versions accumulate. It is blocked by ${cause}.`
   return [{ type: 'gc-blocked', severity: 'warning', message, runbook: runbook('gc-is-blocked'), storeIds }]
+}
+
+function clockOffset({ clockOffsetMs, name }: EmbeddedPlacementDriver): ClusterProblem[] {
+  if (clockOffsetMs <= maxQuietOffsetMs) return []
+  const offset = formatGoDuration(1000 * Math.round(clockOffsetMs / 1000))
+  const message = `Timestamps are ${offset} ahead of the wall clock of the PD leader ${name}. Either that clock is behind, or a clock was ahead earlier.`
+  const link = runbook('timestamps-are-ahead-of-the-clock')
+  return [{ type: 'clock-offset', severity: 'warning', message, runbook: link, storeIds: [] }]
 }

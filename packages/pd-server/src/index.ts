@@ -109,6 +109,7 @@ export {
   PdNotLeaderError,
 } from './member/member-errors.ts'
 export type { GroupMember, MemberId, MemberInfo } from './member/member-info.ts'
+export type { MemberTimingOptions } from './member/member-timing.ts'
 export { PdMemberLogger, type PdMemberLoggerDeps } from './member/pd-member-logger.ts'
 export {
   PlacementDriverMember,

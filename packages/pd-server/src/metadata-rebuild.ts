@@ -139,6 +139,7 @@ export function rebuildMetadata(rebuild: MetadataRebuild, random: Random): Rebui
   state.set(metadataKeys.memberId, encodeDecimal(createMemberId(random)))
   state.set(metadataKeys.idWindowEnd, encodeDecimal(idFloor))
   state.set(metadataKeys.tsoWindowEnd, encodeDecimal(timestampFloorMs))
+  state.delete(metadataKeys.tsoClock)
   state.set(metadataKeys.rebuildTime, encodeDecimal(timestampFloorMs))
   // Programs use revisions as fencing tokens, so they must not repeat either.
   const revision = values.safeInteger(metadataKeys.etcdRevision) ?? 0

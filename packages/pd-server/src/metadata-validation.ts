@@ -21,6 +21,7 @@ import {
   parseDecimal,
 } from './persisted-values.ts'
 import { decodeRule } from './schedule/rule-manager.ts'
+import { decodeClockReading } from './tso-clock.ts'
 
 /** Throws if the value cannot be loaded. `keySuffix` is the part of the key after its prefix. */
 type Decoder = (value: Uint8Array, keySuffix: string) => unknown
@@ -45,6 +46,7 @@ const decoders = Object.entries<Decoder>({
   [metadataKeys.regionPrefix]: json(decodeRegion),
   [metadataKeys.idWindowEnd]: safeInteger,
   [metadataKeys.tsoWindowEnd]: safeInteger,
+  [metadataKeys.tsoClock]: json(decodeClockReading),
   [metadataKeys.bootstrapTime]: safeInteger,
   [metadataKeys.clusterVersion]: opaque,
   [metadataKeys.storePrefix]: json(decodeStore),

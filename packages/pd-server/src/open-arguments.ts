@@ -11,6 +11,7 @@ export const placementDriverDepsShape: Shape<PlacementDriverDeps> = {
   random: is.random,
   telemetry: is.telemetry,
   onSchedulerFailed: is.optional(is.function),
+  onClockOffset: is.optional(is.function),
 }
 
 export const placementDriverOptionsShape: Shape<PlacementDriverOptions> = {

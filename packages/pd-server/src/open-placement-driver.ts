@@ -50,10 +50,11 @@ export async function openPlacementDriver(
       ])
     }
     const store = metadata
-    const driver = new EmbeddedPlacementDriver(deps, options, withValidation(store), async () => {
+    const releaseStorage = async () => {
       await store.close()
       await lock.release()
-    })
+    }
+    const driver = new EmbeddedPlacementDriver(deps, options, withValidation(store), { releaseStorage })
     await driver.timestamps(1)
     return driver
   } catch (error) {

@@ -14,6 +14,8 @@ export const metadataKeys = {
   idWindowEnd: 'alloc_id',
   /** Upper bound of the persisted TSO window, in Unix ms. */
   tsoWindowEnd: 'timestamp',
+  /** PD's time and the wall clock when that window was persisted. */
+  tsoClock: 'timestamp_clock',
   /** Present once the cluster is bootstrapped. */
   bootstrapTime: 'raft/status/raft_bootstrap_time',
   /** Present if PD was rebuilt after a disaster: the lower bound of timestamps that the last rebuild chose, in Unix ms. */

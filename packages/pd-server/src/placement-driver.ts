@@ -93,8 +93,7 @@ import { type ReplicationProgress, replicationProgress } from './schedule/replic
 import { RuleManager } from './schedule/rule-manager.ts'
 import { SerialQueue } from './serial-queue.ts'
 import { isStoreReachable, type StoreHeartbeatStats, type StoreRecord, storeLimit, storeStateName } from './stores.ts'
-import { defaultTsoOptions, TsoAllocator } from './tso.ts'
-import { TsoService } from './tso-service.ts'
+import { openTso, type TsoService } from './tso-service.ts'
 import { UnsafeRecoveryController } from './unsafe-recovery/recovery-controller.ts'
 
 const isStoreFilter = isExactObject({ includeTombstones: is.boolean })
@@ -106,6 +105,11 @@ export interface PlacementDriverDeps {
   readonly telemetry: Telemetry
   /** Called when the status of a custom scheduler becomes `failed`, with the status summary. Must not throw. */
   readonly onSchedulerFailed?: (name: string, summary: string) => void
+  /**
+   * Called with {@link EmbeddedPlacementDriver.clockOffsetMs} when that exceeds 5 seconds, and again when it is back at
+   * 0. Must not throw.
+   */
+  readonly onClockOffset?: (offsetMs: number) => void
 }
 
 export interface PlacementDriverOptions {
@@ -191,14 +195,14 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /**
    * Use {@link openPlacementDriver} instead of calling this constructor.
-   * @param releaseStorage closes the storage behind `metadata`; called once, at the end of `close`. A member of a
-   * PD cluster omits it, because its storage outlives its term as the leader.
+   * `releaseStorage` closes the storage behind `metadata`; called once, at the end of `close`. A member of a PD cluster
+   * omits it, because its storage outlives its term as the leader. It sets `isFailover` if it has seen an earlier leader.
    */
   constructor(
     deps: PlacementDriverDeps,
     options: PlacementDriverOptions,
     metadata: Metadata,
-    releaseStorage?: () => Promise<void>,
+    { releaseStorage, isFailover = false }: { releaseStorage?: () => Promise<void>; isFailover?: boolean } = {},
   ) {
     const { clock, telemetry } = deps
     this.clock = clock
@@ -213,16 +217,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.id = values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId))
     this.memberId = values.required(metadataKeys.memberId, values.decimal(metadataKeys.memberId))
     const savedIdEnd = values.required(metadataKeys.idWindowEnd, values.safeInteger(metadataKeys.idWindowEnd))
-    const savedTsoEnd = values.required(metadataKeys.tsoWindowEnd, values.safeInteger(metadataKeys.tsoWindowEnd))
     this.#ids = new IdAllocator(savedIdEnd, (end) =>
       metadata.commit([{ key: metadataKeys.idWindowEnd, value: encodeDecimal(end) }]),
     )
-    this.#tso = new TsoService(new TsoAllocator(defaultTsoOptions, savedTsoEnd, clock.unixMs(), clock.now()), {
-      clock,
-      telemetry,
-      saveWindow: (endMs) => metadata.commit([{ key: metadataKeys.tsoWindowEnd, value: encodeDecimal(endMs) }]),
-      checkLeadership: () => metadata.checkLeadership(),
-    })
+    this.#tso = openTso(deps, metadata, isFailover)
     this.#regionSaver = new RegionSaver(metadata, clock)
     this.etcd = new EtcdKv({ clock, random: deps.random, metadata, values, queue: this.#queue })
     this.records = etcdRecords(this.etcd)
@@ -686,6 +684,14 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     })
     this.coordinator.onSplitRequested([region.id, ...splitIds.map(({ regionId }) => regionId)])
     return splitIds
+  }
+
+  /**
+   * How far PD's time, which is the physical part of timestamps, is ahead of the wall clock, in ms. The offset arises
+   * when the wall clock is set back, and shrinks by 1% of the elapsed time.
+   */
+  get clockOffsetMs(): number {
+    return this.#tso.clockOffsetMs
   }
 
   timestamps(count: number): Promise<Timestamp> {

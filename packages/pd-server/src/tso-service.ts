@@ -12,13 +12,18 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { InvalidCountError, PdBusyError } from './errors.ts'
-import type { TsoAllocator, TsoResult } from './tso.ts'
+import type { Metadata } from './metadata.ts'
+import { encodeDecimal, encodeJson, metadataKeys, PersistedValues } from './persisted-values.ts'
+import { defaultTsoOptions, TsoAllocator, type TsoResult } from './tso.ts'
+import { type ClockReading, decodeClockReading, maxQuietOffsetMs, resumedTimeMs, TsoClock } from './tso-clock.ts'
 
 export interface TsoServiceDeps {
   readonly clock: Clock
   readonly telemetry: Telemetry
-  /** Persists the upper bound of a TSO window, in Unix ms. */
-  saveWindow(endMs: number): Promise<void>
+  /** Persists the upper bound of a TSO window, in Unix ms, and the time from which a restart continues. */
+  saveWindow(endMs: number, reading: ClockReading): Promise<void>
+  /** Called with the offset when PD's time gets far ahead of the wall clock, and with 0 when that has caught up. */
+  readonly onClockOffset?: ((offsetMs: number) => void) | undefined
   /**
    * Called right before timestamps are allocated. @throws PdNotLeaderError if another member may be issuing timestamps
    */
@@ -37,21 +42,53 @@ interface Waiter {
   reject(error: unknown): void
 }
 
+/** Resumes the TSO after the window and the time in `metadata`. @throws MetadataValueError */
+export function openTso(
+  { clock, telemetry, onClockOffset }: Pick<TsoServiceDeps, 'clock' | 'telemetry' | 'onClockOffset'>,
+  metadata: Metadata,
+  isFailover: boolean,
+): TsoService {
+  const values = new PersistedValues(metadata)
+  const { tsoWindowEnd, tsoClock } = metadataKeys
+  const savedEndMs = values.required(tsoWindowEnd, values.safeInteger(tsoWindowEnd))
+  const unixMs = clock.unixMs()
+  // A new or rebuilt PD has no reading.
+  const [saved = { timeMs: savedEndMs - defaultTsoOptions.windowMs, unixMs }] = values.decodeAll(
+    tsoClock,
+    decodeClockReading,
+  )
+  const timeMs = resumedTimeMs(saved, unixMs, isFailover)
+  const saveWindow = (endMs: number, reading: ClockReading) =>
+    metadata.commit([
+      { key: tsoWindowEnd, value: encodeDecimal(endMs) },
+      { key: tsoClock, value: encodeJson(reading) },
+    ])
+  return new TsoService(
+    new TsoAllocator(defaultTsoOptions, savedEndMs, timeMs, clock.now()),
+    { clock, telemetry, onClockOffset, saveWindow, checkLeadership: () => metadata.checkLeadership() },
+    timeMs,
+  )
+}
+
 /** Drives a {@link TsoAllocator}: reads the clock, persists TSO windows, and queues callers while they have to wait. */
 export class TsoService {
   readonly #allocator: TsoAllocator
   readonly #deps: TsoServiceDeps
+  readonly #time: TsoClock
   readonly #events: Counter
   readonly #windowEndGauge: Gauge
   readonly #gapGauge: Gauge
   readonly #waiters: Waiter[] = []
   /** The wall clock at the last allocation, to detect that it has stepped backward. */
   #lastUnixMs = 0
+  #isOffsetReported = false
   #serving = false
   #saving: Promise<void> | undefined
   #closed = false
 
-  constructor(allocator: TsoAllocator, deps: TsoServiceDeps) {
+  /** @param timeMs PD's time now: see {@link TsoClock} */
+  constructor(allocator: TsoAllocator, deps: TsoServiceDeps, timeMs = deps.clock.unixMs()) {
+    this.#time = new TsoClock(timeMs, deps.clock.now())
     this.#allocator = allocator
     this.#deps = deps
     const { telemetry } = deps
@@ -70,7 +107,13 @@ export class TsoService {
 
   /** The current time in Unix ms. Never behind an issued timestamp, even if the clock has stepped backward. */
   unixMs(): number {
-    return Math.max(this.#deps.clock.unixMs(), this.#allocator.physicalMs)
+    return Math.max(this.#readClock().timeMs, this.#allocator.physicalMs)
+  }
+
+  /** How far PD's time is ahead of the wall clock, in ms. */
+  get clockOffsetMs(): number {
+    const { timeMs, unixMs } = this.#readClock()
+    return timeMs - unixMs
   }
 
   /**
@@ -108,7 +151,7 @@ export class TsoService {
    * is durable. @throws the same errors as {@link TsoService.allocate}
    */
   async skipTo(physicalMs: number): Promise<void> {
-    this.#allocator.skipTo(physicalMs, this.#deps.clock.now())
+    this.#time.read(physicalMs, this.#deps.clock.now())
     // The allocation waits until a persisted window covers the new physical time. After a restart, timestamps resume
     // past the end of that window.
     await this.allocate(1)
@@ -129,7 +172,8 @@ export class TsoService {
   async releaseWindow(): Promise<void> {
     assert(this.#closed && this.#saving === undefined, 'the service must be closed')
     const endMs = this.#allocator.usedWindowEnd()
-    if (endMs !== undefined) await this.#deps.saveWindow(endMs).catch(() => this.#events.add(1, 'err_save'))
+    if (endMs !== undefined)
+      await this.#deps.saveWindow(endMs, this.#readClock()).catch(() => this.#events.add(1, 'err_save'))
   }
 
   /** Synchronous, so that nothing can happen between the lease check and the allocation. */
@@ -139,7 +183,20 @@ export class TsoService {
     const unixMs = clock.unixMs()
     if (unixMs < this.#lastUnixMs) this.#events.add(1, 'system_time_slow')
     this.#lastUnixMs = unixMs
-    return this.#allocator.allocate(unixMs, clock.now(), count)
+    const now = clock.now()
+    return this.#allocator.allocate(this.#time.read(unixMs, now), now, count)
+  }
+
+  #readClock(): ClockReading {
+    const { clock } = this.#deps
+    const unixMs = clock.unixMs()
+    return { timeMs: this.#time.read(unixMs, clock.now()), unixMs }
+  }
+
+  #reportOffset(offsetMs: number): void {
+    if (this.#isOffsetReported ? offsetMs > 0 : offsetMs <= maxQuietOffsetMs) return
+    this.#isOffsetReported = !this.#isOffsetReported
+    this.#deps.onClockOffset?.(offsetMs)
   }
 
   async #serveWaiters(): Promise<void> {
@@ -178,7 +235,9 @@ export class TsoService {
   }
 
   #save(endMs: number): Promise<void> {
-    const saving = this.#deps.saveWindow(endMs).then(
+    const reading = this.#readClock()
+    this.#reportOffset(reading.timeMs - reading.unixMs)
+    const saving = this.#deps.saveWindow(endMs, reading).then(
       () => {
         this.#saving = undefined
         this.#allocator.onWindowSaved(endMs)

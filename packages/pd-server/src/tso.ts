@@ -14,7 +14,7 @@ export interface TsoOptions {
   /**
    * Minimum interval between two forced increments of the physical part. A forced increment adds 1 ms when the logical
    * part is exhausted and the clock has not advanced. The interval limits how fast timestamps drift ahead of a clock
-   * that has stopped or stepped backward.
+   * that is behind them.
    */
   readonly forcedStepMs: number
 }
@@ -42,8 +42,8 @@ export type TsoResult =
   | { readonly kind: 'wait'; readonly delayMs: number }
 
 /**
- * The TSO allocation logic. It does no I/O and reads no clock. `unixMs` may step in either direction; `now` is
- * monotonic.
+ * The TSO allocation logic. It does no I/O and reads no clock. `unixMs` is PD's time (see `TsoClock`), which
+ * after a crash may be behind the timestamps; `now` is monotonic.
  *
  * Invariants: every timestamp is greater than all earlier ones. Its physical part is below the end of an already
  * persisted window (`physicalMs < windowEndMs`), and a restart resumes above that end. So no timestamp is issued twice,
@@ -57,7 +57,7 @@ export class TsoAllocator {
   #physicalMs: number
   /** The next unused logical value at `#physicalMs`. */
   #logicalNext = 0
-  /** The wall clock at the last allocation. */
+  /** PD's time at the last allocation. */
   #unixMs: number
   /** When `#physicalMs` was last updated. */
   #physicalUpdatedAt: Instant
@@ -83,11 +83,6 @@ export class TsoAllocator {
     return this.#physicalMs
   }
 
-  /** Advances the physical part to `physicalMs`. Does nothing if it is already at least that large. */
-  skipTo(physicalMs: number, now: Instant): void {
-    if (physicalMs > this.#physicalMs) this.#setPhysical(physicalMs, now)
-  }
-
   /** @param count an integer from 1 to 2^18 */
   allocate(unixMs: number, now: Instant, count: number): TsoResult {
     this.#unixMs = unixMs
@@ -97,9 +92,8 @@ export class TsoAllocator {
     if (this.#physicalMs >= this.#windowEndMs) return this.#requestWindow()
     if (this.#logicalNext + count > logicalCount) {
       const sinceUpdateMs = now - this.#physicalUpdatedAt
-      // Usually the clock is about to advance, and the caller retries within a millisecond. If the clock has stepped
-      // backward, waiting for it to catch up could take a long time, so the physical part is incremented after
-      // `forcedStepMs`.
+      // Usually the clock is about to advance, and the caller retries within a millisecond. After a crash, waiting
+      // for it to catch up could take a whole window, so the physical part is incremented after `forcedStepMs`.
       if (sinceUpdateMs < this.#options.forcedStepMs) {
         const remainingMs = this.#options.forcedStepMs - sinceUpdateMs
         return { kind: 'wait', delayMs: this.#physicalMs - unixMs < 1 ? Math.min(1, remainingMs) : remainingMs }

@@ -16,7 +16,7 @@ import {
   type Timer,
 } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
-import { PlacementDriverMember, type PlacementDriverMemberOptions } from '@stratakv/pd-server'
+import { type MemberTimingOptions, PlacementDriverMember, type PlacementDriverMemberOptions } from '@stratakv/pd-server'
 import { memberServices } from '@stratakv/pd-server/service'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { InterceptedFileSystem, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
@@ -115,7 +115,14 @@ export class GroupMachine {
     const logEngine = await openRaftEngine({ fileSystem: fs, clock }, { directory: 'pd/raft', ...smallLog })
     const member = await PlacementDriverMember.open(
       { ...deps, logEngine },
-      { directory: 'pd', clientUrls: [`http://${this.address}`], name: this.address.split(':')[0]!, join, ...options },
+      {
+        directory: 'pd',
+        clientUrls: [`http://${this.address}`],
+        name: this.address.split(':')[0]!,
+        join,
+        ...this.#group.timing,
+        ...options,
+      },
     )
     this.member = member
     const server = servers.serve(this.address, memberServices(member, deps))
@@ -168,6 +175,8 @@ export class MemberGroup {
   readonly machines: readonly GroupMachine[]
   /** Pairs `from>to` whose messages are lost. */
   readonly cut = new Set<string>()
+  /** Applies to the members that start later. Short timeouts need fewer simulated ticks. */
+  timing: MemberTimingOptions = { tickIntervalMs: 200, electionIntervalMs: 1000, leaseMs: 1000 }
   latencyMs = 0.5
   dropping = 0
 

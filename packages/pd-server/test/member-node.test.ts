@@ -31,7 +31,7 @@ async function soleVoterNode() {
       onChange: () => {},
       onFailed: (error) => failures.push(error),
     },
-    { id, electionTicks: 10, leaseMs: 800, startup: 'creator' },
+    { id, tickMs: 100, heartbeatTicks: 8, electionTicks: 10, leaseMs: 800, startup: 'creator' },
   )
   await clock.advance(1)
   expect(node.activeLeaderTerm).toBeDefined()

@@ -6,6 +6,7 @@
  */
 
 export type { BatchTsoProviderOptions } from './batch-tso-provider.ts'
+export { ClusterClock } from './cluster-clock.ts'
 export type { CommandEnv, ReleasedLocks, WriteCommand, WriteResult } from './command.ts'
 export type { CommandCounter } from './command-counter.ts'
 export { CommandScheduler } from './command-scheduler.ts'

@@ -167,6 +167,15 @@ groups:
           action: >-
             `stratakv pd status` shows what blocks it. Follow docs/guides/recovery.md#gc-is-blocked.
 
+      - alert: StrataKVClockOffset
+        expr: stratakv_pd_clock_offset_seconds > 5
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Timestamps are ahead of the PD leader's wall clock"
+          action: >-
+            Check the clocks of all PD members. Follow docs/guides/recovery.md#timestamps-are-ahead-of-the-clock.
+
       - alert: StrataKVManyLockWaits
         expr: tikv_lock_manager_wait_table_status{type="txns"} > 100
         for: 5m

@@ -9,7 +9,7 @@ const unusedSections = `rocksdb raftdb readpool quota import backup log-backup b
 /** The other keys of TiKV 6.1 and PD 6.1 that have no effect here, by section. `*` matches any rest of a name. */
 const unusedNames: Readonly<Record<string, string>> = {
   '': `log-level log-file log-format log-rotation-* slow-log-* enable-io-snoop abort-on-panic memory-usage-high-water
-    panic-when-unexpected-key-or-data initial-cluster-state initial-cluster-token lease tso-* enable-prevote`,
+    panic-when-unexpected-key-or-data initial-cluster-state initial-cluster-token tso-* enable-prevote`,
   log: 'enable-timestamp disable-timestamp',
   server: `status-thread-pool-size background-thread-count max-grpc-send-msg-len grpc-compression-type grpc-concurrency
     grpc-raft-conn-num grpc-memory-pool-quota grpc-stream-initial-window-size grpc-keepalive-* end-point-*

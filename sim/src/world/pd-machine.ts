@@ -140,9 +140,11 @@ export class PdMachine {
       { fileSystem: deps.fs, clock },
       { directory: `/pd-raft-${this.#wipeCount}`, targetFileSize: 64 * 1024, purgeThreshold: 256 * 1024 },
     )
+    // Short timeouts fit more elections into a run.
+    const timing = { tickIntervalMs: 200, electionIntervalMs: 1000, leaseMs: 1000 }
     const member = await PlacementDriverMember.open(
       { ...deps, rpc, logEngine },
-      { ...this.#driverOptions, name: this.host, join: this.group!.map(pdAddressOf) },
+      { ...this.#driverOptions, ...timing, name: this.host, join: this.group!.map(pdAddressOf) },
     )
     void member.failed.then((error) => this.#onFailure(clock, error))
     const stopServing = this.#serve(clock, memberServices(member, { ...deps, rpc }))

@@ -18,6 +18,7 @@ const codes: Readonly<Record<string, FindingCode>> = {
   'quorum-lost': 'QUORUM_LOST',
   'resolved-ts-stalled': 'RESOLVED_TS_STALLED',
   'gc-blocked': 'GC_BLOCKED',
+  'clock-offset': 'CLOCK_OFFSET',
 }
 
 /** Longer than the longest default election timeout, so that an election in progress is not reported. */

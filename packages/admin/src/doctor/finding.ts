@@ -53,6 +53,7 @@ export type FindingCode =
   | 'QUORUM_LOST'
   | 'RESOLVED_TS_STALLED'
   | 'GC_BLOCKED'
+  | 'CLOCK_OFFSET'
 
 /** Maximum number of findings that are listed per code. Further findings with that code are only counted. */
 const maxListedPerCode = 20

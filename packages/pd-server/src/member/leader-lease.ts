@@ -1,5 +1,6 @@
 import type { Clock, Instant, Term } from '@stratakv/core'
 import { Lease } from '@stratakv/raft'
+import type { MemberId } from './member-info.ts'
 
 /**
  * Maximum number of unconfirmed renewals. Beyond it, the oldest are dropped: confirming a newer renewal extends the
@@ -23,16 +24,30 @@ interface Renewal {
  */
 export class LeaderLease {
   readonly #clock: Clock
-  readonly #durationMs: number
+  readonly #ownDurationMs: number
+  /** The longest lease that each other member allows. It may vote for another leader soon after that time. */
+  readonly #limitsMs = new Map<MemberId, number>()
+  #durationMs: number
   readonly #lease: Lease
   #renewals: Renewal[] = []
   #lastSequence = 0
+  #confirmedAt: Instant = Number.NEGATIVE_INFINITY
   #confirmedAtUnixMs = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, durationMs: number) {
     this.#clock = clock
+    this.#ownDurationMs = durationMs
     this.#durationMs = durationMs
     this.#lease = new Lease(durationMs)
+  }
+
+  get durationMs(): number {
+    return this.#durationMs
+  }
+
+  limit(id: MemberId, durationMs: number): void {
+    this.#limitsMs.set(id, durationMs)
+    this.#durationMs = Math.min(this.#ownDurationMs, ...this.#limitsMs.values())
   }
 
   /** Returns the context for a new ReadIndex request. */
@@ -52,6 +67,7 @@ export class LeaderLease {
     this.#renewals = this.#renewals.filter((pending) => pending.sequence > sequence)
     if (renewal === undefined) return
     this.#lease.renew(term, renewal.startedAt)
+    this.#confirmedAt = renewal.startedAt
     this.#confirmedAtUnixMs = renewal.startedAtUnixMs
   }
 
@@ -66,7 +82,8 @@ export class LeaderLease {
   }
 
   isValid(term: Term): boolean {
-    if (!this.#lease.isValid(term, this.#clock.now())) return false
+    const now = this.#clock.now()
+    if (!this.#lease.isValid(term, now) || now - this.#confirmedAt >= this.#durationMs) return false
     return this.#clock.unixMs() - this.#confirmedAtUnixMs < this.#durationMs
   }
 }

@@ -8,9 +8,14 @@ export class LeaderTerm {
   readonly driver: EmbeddedPlacementDriver
 
   /** @throws MetadataValueError when the metadata is invalid */
-  constructor(deps: PlacementDriverDeps, options: PlacementDriverOptions, metadata: Metadata, term: Term) {
+  constructor(
+    deps: PlacementDriverDeps,
+    options: PlacementDriverOptions,
+    metadata: Metadata,
+    { term, isFailover }: { readonly term: Term; readonly isFailover: boolean },
+  ) {
     this.term = term
-    this.driver = new EmbeddedPlacementDriver(deps, options, metadata)
+    this.driver = new EmbeddedPlacementDriver(deps, options, metadata, { isFailover })
     // Persist the first TSO window before the first TSO request arrives. If the write fails, that request gets the
     // error.
     this.driver.timestamps(1).catch(rethrowUnexpected)

@@ -8,6 +8,8 @@ export interface MemberRequestHeader {
   /** The metadata's `rebuild_time`, if any. A rebuilt PD has the same cluster id, but is another Raft group. */
   readonly rebuiltAtMs?: number | undefined
   readonly from: MemberInfo
+  /** How long the receiver may rely on the sender's confirmation of its leadership, in ms. */
+  readonly leaseMs?: number | undefined
   /** The intended receiver. The receiver checks this id, because another member may have taken over the address. */
   readonly to: MemberId
 }

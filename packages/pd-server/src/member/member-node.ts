@@ -25,6 +25,7 @@ import { LeaderLease } from './leader-lease.ts'
 import { MemberLogError, PdNotLeaderError } from './member-errors.ts'
 import type { MemberId } from './member-info.ts'
 import type { MemberRaftLog } from './member-raft-log.ts'
+import { type MemberTiming, maxLeaseMs } from './member-timing.ts'
 import { Proposals } from './proposals.ts'
 import type { MetadataEntries } from './snapshot-transfer.ts'
 
@@ -46,12 +47,8 @@ export interface MemberNodeDeps {
   readonly onFailed: (error: Error) => void
 }
 
-export interface MemberNodeOptions {
+export interface MemberNodeOptions extends MemberTiming {
   readonly id: MemberId
-  /** The election timeout is randomized between this many ticks and twice as many. */
-  readonly electionTicks: number
-  /** Leader lease duration. It must be shorter than `electionTicks - 1` ticks by more than the maximum clock drift. */
-  readonly leaseMs: number
   /**
    * - `new`: this member has never had a leader.
    * - `creator`: this member has just created the group, so there can be no other leader yet.
@@ -69,7 +66,8 @@ const maxUncommittedBytes = 64 * 1024 * 1024
  * of entries, which keeps the metadata store's commit queue from overflowing.
  */
 const maxApplyingBytes = 1024 * 1024
-const heartbeatTicks = 8
+/** The leader renews its lease at least this often per lease, so that a few slow responses do not interrupt it. */
+const minRenewalsPerLease = 4
 
 interface PendingReady {
   readonly ready: NumberedReady
@@ -101,12 +99,15 @@ export class MemberNode {
   #isRestoring = false
   /** The last term in which this member sent MsgTimeoutNow. */
   #transferTerm: Term = 0
+  /** Before its restart, this member may have confirmed a longer lease. Its timers start once that has expired. */
+  #heldTicks: number
+  #ticksSinceRenewal = 0
   #isPollScheduled = false
   #isStopped = false
 
   constructor(deps: MemberNodeDeps, options: MemberNodeOptions) {
     const { log, clock, random, applyState } = deps
-    const { id, electionTicks, leaseMs, startup } = options
+    const { id, tickMs, heartbeatTicks, electionTicks, leaseMs, startup } = options
     this.#deps = deps
     this.#options = options
     this.#applyState = applyState
@@ -115,6 +116,7 @@ export class MemberNode {
     this.#writes = new InflightWrites(clock, (error) => this.#fail(error))
     const isSoleVoter = applyState.confState.voters.length === 1 && applyState.confState.voters[0] === id
     this.#voteGuard = new RestartVoteGuard(startup === 'restored' && !isSoleVoter ? electionTicks : 0)
+    this.#heldTicks = startup === 'restored' && !isSoleVoter ? Math.ceil((maxLeaseMs - leaseMs) / tickMs) : 0
     this.#node = new AsyncReadyNode(
       { storage: log.storage, confChangeCodec: eraftConfChangeCodec, random },
       {
@@ -174,14 +176,20 @@ export class MemberNode {
 
   tick(): void {
     if (this.#isStopped) return
-    this.#voteGuard.tick()
-    this.#node.tick()
+    if (this.#node.role !== 'follower') this.#heldTicks = 0
+    if (this.#heldTicks > 0) this.#heldTicks--
+    else {
+      this.#voteGuard.tick()
+      this.#node.tick()
+    }
     const { role, term } = this.#node
     // The leader transfer was aborted, but its MsgTimeoutNow may still reach the target. This leader can therefore
     // never hold a lease again in this term, so it steps down.
     const hasTransferFailed = role === 'leader' && this.#transferTerm === term && this.#node.status.transferee === 0
     if (hasTransferFailed) this.#node.stepDown()
-    this.#renewLease()
+    const { tickMs, heartbeatTicks } = this.#options
+    const renewalTicks = Math.min(heartbeatTicks, this.#lease.durationMs / minRenewalsPerLease / tickMs)
+    if (++this.#ticksSinceRenewal >= renewalTicks || !this.#lease.isValid(term)) this.#renewLease()
     if (!this.#isRestoring) this.#writes.add(this.#deps.log.maybeCompact(this.#applyState.index))
     this.#schedulePoll()
     this.#deps.onChange()
@@ -218,6 +226,11 @@ export class MemberNode {
       this.#receivedSnapshot = { index: pendingSnapshot.index, entries }
     }
     this.#schedulePoll()
+  }
+
+  /** Must be called before the messages of another member are stepped. See {@link MemberTiming.leaseMs}. */
+  limitLease(id: MemberId, leaseMs: number): void {
+    this.#lease.limit(id, leaseMs)
   }
 
   reportUnreachable(id: MemberId): void {
@@ -299,6 +312,7 @@ export class MemberNode {
   }
 
   #renewLease(): void {
+    this.#ticksSinceRenewal = 0
     if (this.activeLeaderTerm !== undefined) this.#node.readIndex(this.#lease.beginRenewal())
   }
 

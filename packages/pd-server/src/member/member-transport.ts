@@ -36,6 +36,8 @@ export interface MemberTransportDeps {
 export interface MemberTransportOptions {
   /** Timeout per request. */
   readonly timeoutMs: number
+  /** See {@link MemberRequestHeader.leaseMs}. */
+  readonly leaseMs: number
 }
 
 /** The Raft transport between PD members: batched messages, and chunked snapshots. */
@@ -80,6 +82,8 @@ export class MemberTransport {
       unary(memberMethods.step, (request) =>
         this.#admit(request, (isSenderRemoved) => {
           let isRejected = false
+          const { from, leaseMs = 0 } = request
+          if (leaseMs > 0) this.#deps.node().limitLease(from.id, leaseMs)
           for (const record of request.messages) {
             const message = decodeOrReject(record)
             // Reject only the vote requests of a removed member. Its other messages are accepted, because a leader that
@@ -148,7 +152,13 @@ export class MemberTransport {
   #createHeader(to: MemberId): MemberRequestHeader | undefined {
     // A new member responds to its leader before it knows the cluster id.
     const clusterId = this.#clusterId ?? ''
-    return { cluster: clusterId, rebuiltAtMs: this.#rebuiltAtMs, from: this.#deps.self, to }
+    return {
+      cluster: clusterId,
+      rebuiltAtMs: this.#rebuiltAtMs,
+      from: this.#deps.self,
+      to,
+      leaseMs: this.#options.leaseMs,
+    }
   }
 
   get #clusterId(): string | undefined {

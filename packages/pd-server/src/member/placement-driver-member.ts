@@ -51,6 +51,7 @@ import {
 import { type DescribeResponse, type MemberResponse, memberMethods } from './member-methods.ts'
 import { MemberNode, type MemberNodeOptions } from './member-node.ts'
 import { MemberRaftLog } from './member-raft-log.ts'
+import { type MemberTiming, type MemberTimingOptions, memberTiming } from './member-timing.ts'
 import { MemberTransport } from './member-transport.ts'
 import { MembershipChanges } from './membership-changes.ts'
 import { ReplicatedMetadata } from './replicated-metadata.ts'
@@ -66,7 +67,9 @@ const isMemberOptions = is.object<PlacementDriverMemberOptions>({
   clientUrls: isClientUrls,
   join: is.optional(is.arrayOf(is.nonEmptyString)),
   peerAddress: is.optional(is.nonEmptyString),
-  tickMs: is.optional(is.number(1, 60_000)),
+  tickIntervalMs: is.optional(is.number(1, 3_600_000)),
+  electionIntervalMs: is.optional(is.number(1, 3_600_000)),
+  leaseMs: is.optional(is.number(1, 3_600_000)),
 })
 
 export interface PlacementDriverMemberDeps extends PlacementDriverDeps {
@@ -76,7 +79,7 @@ export interface PlacementDriverMemberDeps extends PlacementDriverDeps {
   readonly logEngine: RaftLogEngine
 }
 
-export interface PlacementDriverMemberOptions extends PlacementDriverOptions {
+export interface PlacementDriverMemberOptions extends PlacementDriverOptions, MemberTimingOptions {
   /**
    * Addresses (`host:port`) of all members of a new cluster, including this one, in any order. All members must get the
    * same list. A member that belongs to a cluster uses it only after its own address has changed, to find the others.
@@ -88,31 +91,16 @@ export interface PlacementDriverMemberOptions extends PlacementDriverOptions {
    * instead of the client address, as PD's `initial-cluster` does.
    */
   readonly peerAddress?: string
-  /** Raft tick interval. The election timeout is 40 to 80 ticks. Default: 25 ms. */
-  readonly tickMs?: number
 }
 
-const defaultTickMs = 25
+/** Interval between group discovery attempts. */
+const discoveryIntervalMs = 300
 /**
- * Election timeout in ticks. Two members that campaign in the same tick split the vote, which costs another election
- * timeout. Dividing the timeout into many short ticks makes split votes rare; with 100 ms ticks, one election in eight
- * took more than two seconds.
+ * Disk stall duration, in election timeouts, after which the leader transfers leadership. A stalled disk on the leader
+ * blocks every PD write.
  */
-const electionTicks = 40
-/**
- * Leader lease duration in ticks. It is 8 ticks shorter than the election timeout: one tick allows for tick
- * granularity, and the other 7 tolerate a clock drift of up to 12.5%.
- */
-const leaseTicks = 32
-/** Interval between group discovery attempts, in ticks. */
-const discoveryTicks = 12
-/**
- * Disk stall duration, in ticks, after which the leader transfers leadership. A stalled disk on the leader blocks every
- * PD write.
- */
-const maxStalledTicks = 80
-/** Interval between log engine purges, in ticks. */
-const purgeTicks = 400
+const maxStalledTimeouts = 2
+const purgeIntervalMs = 10_000
 
 /**
  * One member of a Raft-replicated PD. Every change is durable on a majority before it is acknowledged, so any minority
@@ -135,7 +123,8 @@ export class PlacementDriverMember {
   readonly #options: PlacementDriverMemberOptions
   readonly #directory: MemberDirectory
   readonly #joinList: readonly string[]
-  readonly #tickMs: number
+  readonly #timing: MemberTiming
+  readonly #electionTimeoutMs: number
   readonly #addresses: MemberAddresses
   readonly #transport: MemberTransport
   readonly #discovery: GroupDiscovery
@@ -146,6 +135,7 @@ export class PlacementDriverMember {
   #leaderTransfer!: LeaderTransfer
   #members: readonly GroupMember[] = []
   #leaderTerm: LeaderTerm | undefined
+  #hasSeenLeader = false
   #ticker: Timer | undefined
   #tickCount = 0
   #isRefreshScheduled = false
@@ -163,13 +153,14 @@ export class PlacementDriverMember {
     this.#options = options
     this.#directory = directory
     this.#joinList = join
-    this.#tickMs = options.tickMs ?? defaultTickMs
+    this.#timing = memberTiming(options)
+    this.#electionTimeoutMs = this.#timing.electionTicks * this.#timing.tickMs
     this.self = createMemberInfo(directory.id, options)
     this.version = options.version ?? defaultVersion
     this.failed = new Promise((resolve) => {
       this.#resolveFailed = resolve
     })
-    const timeoutMs = electionTicks * this.#tickMs
+    const timeoutMs = this.#electionTimeoutMs
     const clusterId = () => this.clusterId?.toString()
     const onRejected = ({ activeAt }: MemberResponse) =>
       this.#fail(
@@ -192,7 +183,7 @@ export class PlacementDriverMember {
         addresses: this.#addresses,
         onRejected,
       },
-      { timeoutMs },
+      { timeoutMs, leaseMs: this.#timing.leaseMs },
     )
     this.#discovery = new GroupDiscovery(
       {
@@ -210,7 +201,7 @@ export class PlacementDriverMember {
         onConflict: (reason) => this.#fail(new JoinListError(reason)),
         onChange: () => this.#notify(),
       },
-      { join, ownEntry: ownJoinEntry(options), intervalMs: discoveryTicks * this.#tickMs, timeoutMs },
+      { join, ownEntry: ownJoinEntry(options), intervalMs: discoveryIntervalMs, timeoutMs },
     )
   }
 
@@ -415,7 +406,7 @@ export class PlacementDriverMember {
         onChange: () => this.#scheduleRefresh(),
         onFailed: (error) => this.#fail(error),
       },
-      { id: this.self.id, electionTicks, leaseMs: leaseTicks * this.#tickMs, startup },
+      { id: this.self.id, ...this.#timing, startup },
     )
     this.#membershipChanges = new MembershipChanges({
       node: this.#node,
@@ -432,7 +423,7 @@ export class PlacementDriverMember {
         pickTransferee: () => this.#membershipChanges.pickTransferee(),
         subscribe: (listener) => this.subscribe(listener),
       },
-      { timeoutMs: 2 * electionTicks * this.#tickMs },
+      { timeoutMs: 2 * this.#electionTimeoutMs },
     )
     this.#refresh()
   }
@@ -478,17 +469,18 @@ export class PlacementDriverMember {
   }
 
   #scheduleTick(): void {
-    this.#ticker = this.#deps.clock.after(this.#tickMs, () => {
+    this.#ticker = this.#deps.clock.after(this.#timing.tickMs, () => {
       if (this.#isStopped) return
       this.#scheduleTick()
       this.#node.tick()
       // A leader that has removed itself transfers leadership on a tick rather than immediately: the other members
       // cannot take over until they have applied the removal.
-      if (this.#isRemoved || this.#node.oldestWriteAgeMs > maxStalledTicks * this.#tickMs)
+      if (this.#isRemoved || this.#node.oldestWriteAgeMs > maxStalledTimeouts * this.#electionTimeoutMs)
         this.#leaderTransfer.tryStart()
       // Failures are retried on the next tick.
       this.#membershipChanges.promote().catch(rethrowUnexpected)
-      if (++this.#tickCount % purgeTicks === 0) this.#node.purge().catch((error: Error) => this.#onPurgeFailed(error))
+      if (++this.#tickCount % Math.ceil(purgeIntervalMs / this.#timing.tickMs) === 0)
+        this.#node.purge().catch((error: Error) => this.#onPurgeFailed(error))
     })
   }
 
@@ -519,6 +511,7 @@ export class PlacementDriverMember {
     if (this.#leaderTerm === undefined && this.#closing === undefined && term !== undefined && node.holdsLease(term)) {
       this.#beginLeaderTerm(term)
     }
+    this.#hasSeenLeader ||= this.#leaderTerm !== undefined || (node.leader !== 0 && node.leader !== this.self.id)
     if (this.#isRemoved && node.status.role !== 'leader') this.#fail(new MemberRemovedError(this.self.id))
     this.#notify()
   }
@@ -527,7 +520,10 @@ export class PlacementDriverMember {
     const deps = { store: this.#directory.store, node: this.#node, leader: () => this.leader }
     const options = { ...this.#options, name: this.self.name }
     try {
-      this.#leaderTerm = new LeaderTerm(this.#deps, options, new ReplicatedMetadata(deps, term), term)
+      this.#leaderTerm = new LeaderTerm(this.#deps, options, new ReplicatedMetadata(deps, term), {
+        term,
+        isFailover: this.#hasSeenLeader,
+      })
     } catch (error) {
       this.#fail(error as Error)
     }

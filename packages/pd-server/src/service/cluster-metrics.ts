@@ -45,6 +45,7 @@ export async function updateClusterMetrics(pd: EmbeddedPlacementDriver, telemetr
   const problems = gauge('stratakv_cluster_problem', '1 while the cluster has this problem, otherwise 0', 'type')
   const found = findClusterProblems(pd)
   for (const type of problemTypes) problems.set(Number(found.some((problem) => problem.type === type)), type)
+  gauge('stratakv_pd_clock_offset_seconds', "How far PD's time is ahead of its wall clock").set(pd.clockOffsetMs / 1000)
   const records = pd.storeRecords({ includeTombstones: true })
   for (const [type, value] of Object.entries(clusterStatus(pd, records))) cluster.set(value, type)
   for (const [type, value] of Object.entries(await regionsStatus(pd))) regions.set(value, type)

@@ -281,6 +281,21 @@ export const configKeys = {
     'Time span of one column of the Key Visualizer heatmap. Older columns are merged; with one-minute columns the history covers 5 weeks. Regions must send heartbeats at least this often: see raftstore.pd-heartbeat-tick-interval.',
   ),
 
+  'tick-interval': duration(
+    '500ms',
+    '10ms',
+    'For a PD with several members: interval between the heartbeats of the leader. It sends them more often if its lease requires that, at least every 600ms.',
+  ),
+  'election-interval': duration(
+    '3s',
+    '50ms',
+    'For a PD with several members: a follower starts an election after one to two times this long without a heartbeat. Raise it on slow or busy machines. Must be at least five times tick-interval.',
+  ),
+  lease: integer(
+    3,
+    { min: 1, max: 3600 },
+    'For a PD with several members: seconds for which a leader that does not respond keeps its leadership. The longer of this and election-interval applies.',
+  ),
   ...pdKeys,
 } as const
 

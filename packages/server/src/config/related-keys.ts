@@ -1,6 +1,6 @@
 import { ConfigValueError } from './errors.ts'
 import type { Config } from './keys.ts'
-import { formatSize } from './quantities.ts'
+import { formatDuration, formatSize } from './quantities.ts'
 
 const softLimitKey = 'storage.flow-control.soft-pending-compaction-bytes-limit'
 const hardLimitKey = 'storage.flow-control.hard-pending-compaction-bytes-limit'
@@ -25,6 +25,10 @@ export function checkRelatedKeys(config: Config, given: ReadonlyMap<string, unkn
   }
   if (config['embedded-pd.peer-addr'] !== '' && config['embedded-pd.join'].length === 0)
     throw new ConfigValueError('embedded-pd.join', [], 'a list of members, because embedded-pd.peer-addr is set')
+  if (config['election-interval'] < 5 * config['tick-interval'] || config['election-interval'] > 3_600_000) {
+    const expected = `from five times tick-interval, ${formatDuration(5 * config['tick-interval'])}, to 1h`
+    throw new ConfigValueError('election-interval', formatDuration(config['election-interval']), expected)
+  }
   if (config[softLimitKey] > config[hardLimitKey]) {
     throw new ConfigValueError(
       softLimitKey,

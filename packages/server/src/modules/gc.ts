@@ -58,9 +58,9 @@ export function gc(): Module<void> {
 
 type GcContext = ModuleContext<typeof gcKeys>
 
-function startWorker({ clock, telemetry, logger, defer }: GcContext, store: Store): void {
+function startWorker({ telemetry, logger, defer }: GcContext, store: Store): void {
   const worker = new GcWorker({
-    ...{ clock, telemetry, storage: store.storage, kv: store.kv },
+    ...{ clock: store.clock, telemetry, storage: store.storage, kv: store.kv },
     placementDriver: { gcSafePoint: store.gcSafePoint },
     get apiVersion() {
       return store.keyFormat.gc
@@ -72,10 +72,10 @@ function startWorker({ clock, telemetry, logger, defer }: GcContext, store: Stor
   worker.start()
 }
 
-function startTtlChecker({ clock, telemetry, logger, config, defer }: GcContext, store: Store): void {
+function startTtlChecker({ telemetry, logger, config, defer }: GcContext, store: Store): void {
   const checker = new TtlChecker(
     {
-      ...{ clock, telemetry, storage: store.storage, kv: store.kv, apiVersion: store.apiVersion },
+      ...{ clock: store.clock, telemetry, storage: store.storage, kv: store.kv, apiVersion: store.apiVersion },
       leaderRegions: () => (store.keyFormat.isMixed ? [] : store.leaderRegions),
       onEvent(event) {
         if (event.type !== 'finished') return logger.warn('TTL check was interrupted', { error: String(event.error) })

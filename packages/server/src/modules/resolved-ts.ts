@@ -53,12 +53,12 @@ export function resolvedTs(): Module<ResolvedTs> {
         },
       })
       node.beforeStart((store) => {
-        const { storage, placementDriver, storeId, rpc } = store
+        const { clock, storage, placementDriver, storeId, rpc } = store
         // The client is created on first use, because most nodes never have an abandoned lock.
         let client: TikvClient | undefined
         node.defer(() => client?.close())
         const manager = new ResolvedTsManager({
-          ...{ ...node, storage, placementDriver, storeId, rpc, store: store.raftStore, kv: store.raftKv },
+          ...{ ...node, clock, storage, placementDriver, storeId, rpc, store: store.raftStore, kv: store.raftKv },
           isEnabled: config['resolved-ts.enable'],
           advanceIntervalMs: config['resolved-ts.advance-ts-interval'],
           reportIntervalMs: config['raftstore.report-min-resolved-ts-interval'],

@@ -127,7 +127,12 @@ async function openMember(runtime: NodeRuntime, ports: Ports, directory: string)
   const config = runtime.context.config.current
   const [join, endpoints] = [config['embedded-pd.join'], memberEndpoints(config)]
   const peerAddress = config['embedded-pd.advertise-peer-addr'] || config['embedded-pd.peer-addr']
-  const memberOptions = { ...options, join, ...(peerAddress && { peerAddress }) }
+  const memberOptions = {
+    ...{ ...options, join, ...(peerAddress && { peerAddress }) },
+    tickIntervalMs: config['tick-interval'],
+    electionIntervalMs: config['election-interval'],
+    leaseMs: 1000 * config.lease,
+  }
   // Rejects a newer format before the log is opened, which writes to it.
   await readPlacementDriverRecords(deps.fs, directory)
   const logEngine = stack.use(await openMemberLog(runtime, `${directory}/raft`))
@@ -166,7 +171,11 @@ function pdArguments(runtime: NodeRuntime, directory: string) {
   const pdLogger = withComponent(logger, 'pd')
   const onSchedulerFailed = (scheduler: string, error: string) =>
     pdLogger.warn('scheduler failed', { scheduler, error })
-  return { deps: { fs, clock, random, telemetry, onSchedulerFailed }, options, logger: pdLogger }
+  const onClockOffset = (offsetMs: number) =>
+    offsetMs > 0
+      ? pdLogger.warn('timestamps are ahead of the wall clock, which is behind or was ahead earlier', { offsetMs })
+      : pdLogger.info('the wall clock has caught up with the timestamps')
+  return { deps: { fs, clock, random, telemetry, onSchedulerFailed, onClockOffset }, options, logger: pdLogger }
 }
 
 function clientUrl({ context: { config } }: NodeRuntime, address: string): string {

@@ -36,7 +36,7 @@ import {
   storeGenerationKey,
   storeIdentKey,
 } from '@stratakv/raftstore'
-import { RangeDeletionLog, SafePointGuard, Storage, StoreGeneration } from '@stratakv/storage'
+import { ClusterClock, RangeDeletionLog, SafePointGuard, Storage, StoreGeneration } from '@stratakv/storage'
 import { createLoopDelayMonitor } from '@stratakv/telemetry'
 import { openLockManager, SlowCommandLog, type TikvServiceDeps, tikvService } from '@stratakv/tikv-service'
 import type { Config } from '../config/keys.ts'
@@ -403,8 +403,10 @@ async function openCommands(
   raft: Replication,
 ) {
   const { parts, context, modules, stack, responseQuota, rpc } = runtime
-  const { clock, telemetry, config } = context
+  const { telemetry, config } = context
   const { placementDriver, checksum } = deps
+  const clock = stack.use(new ClusterClock({ clock: context.clock, placementDriver }))
+  await clock.start()
   // `storage.close` does not cancel the commands that wait for a lock or for flow control, so the lock manager and
   // the flow controller close first.
   let storage: Storage | undefined
@@ -441,7 +443,7 @@ async function openCommands(
     storageOptions(config),
   )
   raft.raftStore.setReadGuard(storage.replicaReadGuard)
-  return { storage, kv, keyFormat, lockManager, slowCommands, safePointGuard, flowController: flow?.controller }
+  return { clock, storage, kv, keyFormat, lockManager, slowCommands, safePointGuard, flowController: flow?.controller }
 }
 
 function fixedKeyFormat(version: ApiVersion): KeyFormat {

@@ -4,6 +4,7 @@ import type {
   ApiVersion,
   ApiVersionName,
   Checksum,
+  Clock,
   ClusterId,
   ClusterRecords,
   DiskSpace,
@@ -48,6 +49,8 @@ export interface Store {
   readonly storeId: StoreId
   /** The store's start time in Unix seconds, as reported to PD. */
   readonly startTimestamp: number
+  /** The node's clock, except that `unixMs` stays within 3 seconds of PD's time. Raw values expire by it. */
+  readonly clock: Clock
   /** Regions with a replica on this store. A new replica is included once it has received its first snapshot. */
   readonly regions: readonly Region[]
   /** The regions that this store leads. */
