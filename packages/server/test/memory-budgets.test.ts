@@ -25,6 +25,7 @@ describe('the budgets of memory-usage-limit', () => {
   it('include a record cache, except with the memory engine', () => {
     expect(budgetsOf({}, GiB(16)).maxRecordCacheBytes).toBe(MiB(512))
     expect(budgetsOf({}, MiB(256)).maxRecordCacheBytes).toBe(MiB(32))
+    expect(budgetsOf({ config: { 'storage.record-cache.capacity': MiB(4) } }, GiB(16)).maxRecordCacheBytes).toBe(MiB(4))
     expect(budgetsOf({ config: { 'storage.engine': 'memory' } }, GiB(16)).maxRecordCacheBytes).toBe(0)
   })
 

@@ -186,6 +186,11 @@ export const configKeys = {
     { min: '0B' },
     "Size of the engine's cache for uncompressed blocks. 0 = 45% of memory-usage-limit beyond its first GiB, and at least 32MiB; with LevelDB at most 128MiB.",
   ),
+  'storage.record-cache.capacity': size(
+    '0B',
+    { min: '0B' },
+    'Upper limit for the cache of recently used records, which fills as keys come and go. It never exceeds an eighth of what memory-usage-limit leaves, or 512MiB. 0 = no other limit. TiKV has no such cache.',
+  ),
   ...rocksdbKeys,
 
   ...raftKeys,

@@ -82,6 +82,7 @@ export function memoryBudgets(config: Config, machineBytes = machineMemoryBytes(
   // start.
   const limitBytes = Math.max(minLimitBytes, machineLimitBytes)
   const remainingBytes = limitBytes - fixedBytes
+  const recordCacheLimitBytes = config['storage.record-cache.capacity'] || Number.POSITIVE_INFINITY
   return {
     limitBytes,
     blockCacheBytes,
@@ -91,7 +92,9 @@ export function memoryBudgets(config: Config, machineBytes = machineMemoryBytes(
       maxResponseBudgetBytes,
     ),
     maxMemoryEngineBytes: isMemoryEngine ? Math.floor(remainingBytes / 2) : 0,
-    maxRecordCacheBytes: isMemoryEngine ? 0 : Math.min(Math.floor(remainingBytes / 8), maxRecordCacheBudgetBytes),
+    maxRecordCacheBytes: isMemoryEngine
+      ? 0
+      : Math.min(Math.floor(remainingBytes / 8), maxRecordCacheBudgetBytes, recordCacheLimitBytes),
   }
 }
 
