@@ -44,6 +44,8 @@ export interface LoadOptions {
   /** Name of the suite. */
   readonly name: string
   readonly api: Api
+  /** Additional flags for the writer. */
+  readonly writerArgs?: readonly string[]
 }
 
 /**
@@ -69,7 +71,7 @@ export function runUnderClusterLoad(
  */
 export async function runUnderLoad<Cluster extends ClusterUnderTest>(
   { programs, reporter }: SuiteContext,
-  { name, api }: LoadOptions,
+  { name, api, writerArgs = [] }: LoadOptions,
   start: () => Promise<Cluster>,
   injectFaults: (load: ClusterLoad<Cluster>) => Promise<void>,
 ): Promise<void> {
@@ -80,7 +82,7 @@ export async function runUnderLoad<Cluster extends ClusterUnderTest>(
     const journal = join(cluster.directory, 'journal')
     const targetArgs = ['--pd', cluster.pdAddress, '--mode', api, '--journal', journal]
     const { command, args } = programs.get('clientsHead')
-    const writer = new ChildProgram(command, [...args, 'journal-write', ...targetArgs], {
+    const writer = new ChildProgram(command, [...args, 'journal-write', ...targetArgs, ...writerArgs], {
       onLine: (line) => reporter.recordLine(name, line),
     })
     try {

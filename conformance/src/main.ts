@@ -7,6 +7,7 @@ import { type BuiltPrograms, ClientPrograms, type Language, type Toolchain } fro
 import { clientSuites, type Suite } from './client-suites.ts'
 import { etcdClientSuite } from './etcd/clients.ts'
 import { etcdDifferentialSuite } from './etcd/differential.ts'
+import { forwardingSuites } from './forwarding.ts'
 import { etcdToolchain, goToolchain } from './go-toolchain.ts'
 import { javaToolchain } from './java-toolchain.ts'
 import { killSuites } from './kill-loop.ts'
@@ -33,6 +34,7 @@ const suites: readonly Suite[] = [
   ...ycsbSuites,
   ...killSuites,
   ...leaderKillSuites,
+  ...forwardingSuites,
   ...machineKillSuites,
   ...rollingRestartSuites,
   ...plannedRestartSuites,

@@ -2,6 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Clock, sleep, systemClock } from '@stratakv/core'
+import { LinkProxy } from './chaos/link-proxy.ts'
 import { type ChildProgram, ProgramFailedError, type ProgramOptions } from './child-program.ts'
 import { freePorts } from './free-ports.ts'
 import { commandPath, LogTail, maxStartMs, maxStopMs, startAndWaitForReady } from './process-startup.ts'
@@ -83,6 +84,8 @@ export interface StrataClusterOptions {
   readonly storeCount: number
   /** Lines of TOML for every store. */
   readonly config?: string
+  /** Puts a proxy between the clients and each store: see {@link StrataCluster.clientLinkOf}. */
+  readonly hasClientLinks?: boolean
 }
 
 /** PD and stores, one process each, as in a real deployment. */
@@ -91,22 +94,34 @@ export class StrataCluster {
   readonly directory: string
   readonly stores: readonly ClusterProcess[]
   readonly #storeAddresses: readonly string[]
+  readonly #clientLinks = new Map<ClusterProcess, LinkProxy>()
   readonly #pd: ClusterProcess
   readonly #clock: Clock
 
-  private constructor(directory: string, ports: readonly number[], clock: Clock) {
+  private constructor(directory: string, ports: readonly number[], clock: Clock, linkPorts: readonly number[]) {
     this.directory = directory
     this.#clock = clock
     const [pd, ...stores] = ports.map((port) => `127.0.0.1:${port}`)
     this.pdAddress = pd!
-    this.#storeAddresses = stores
+    this.#storeAddresses = stores.map((address, index) =>
+      index in linkPorts ? `127.0.0.1:${linkPorts[index]}` : address,
+    )
     const config = ['--config', configPathIn(directory)]
     this.#pd = new ClusterProcess('pd', ['pd', '--addr', pd!, '--data-dir', join(directory, 'pd'), ...config])
     this.stores = stores.map(
       (address, index) =>
         new ClusterProcess(`store ${index + 1}`, [
           'server',
-          ...['--addr', address, '--status-addr', '', '--pd-endpoints', pd!],
+          ...[
+            '--addr',
+            address,
+            '--advertise-addr',
+            this.#storeAddresses[index]!,
+            '--status-addr',
+            '',
+            '--pd-endpoints',
+            pd!,
+          ],
           ...['--data-dir', join(directory, `store-${index + 1}`), ...config],
         ]),
     )
@@ -115,7 +130,20 @@ export class StrataCluster {
   /** Resolves when the first region has a voter on every store. */
   static async start(options: StrataClusterOptions, clock: Clock = systemClock()): Promise<StrataCluster> {
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-cluster-'))
-    const cluster = new StrataCluster(directory, await freePorts(1 + options.storeCount), clock)
+    const ports = await freePorts(1 + options.storeCount)
+    const links = options.hasClientLinks ? ports.slice(1).map((port) => new LinkProxy(port)) : []
+    const linkPorts = await Promise.all(links.map((link) => link.listen()))
+    const cluster = new StrataCluster(directory, ports, clock, linkPorts)
+    // The stores advertise their proxies, and bypass them when they connect to each other.
+    const routes = JSON.stringify(Object.fromEntries(linkPorts.map((port, index) => [port, ports[1 + index]])))
+    for (const [index, link] of links.entries()) {
+      cluster.#clientLinks.set(cluster.stores[index]!, link)
+      cluster.stores[index]!.options = {
+        nodeArgs: ['--import', new URL('chaos/preload.js', import.meta.url).href],
+        env: { CHAOS_CLOCK_OFFSET_MS: '0', CHAOS_ROUTES: routes },
+        hasStdin: true,
+      }
+    }
     try {
       await writeFile(configPathIn(directory), options.config ?? '')
       await cluster.#pd.start(clock)
@@ -147,6 +175,11 @@ export class StrataCluster {
     return this.#storeAddresses[this.stores.indexOf(store)]!
   }
 
+  /** The proxy that carries the connections of clients to `store`, but not those of other stores. */
+  clientLinkOf(store: ClusterProcess): LinkProxy {
+    return this.#clientLinks.get(store)!
+  }
+
   restart(store: ClusterProcess): Promise<void> {
     return store.start(this.#clock)
   }
@@ -166,6 +199,7 @@ export class StrataCluster {
   /** Kills the remaining processes and deletes the data. */
   async remove(): Promise<void> {
     for (const clusterProcess of [...this.stores, this.#pd]) await clusterProcess.stop('SIGKILL').catch(() => {})
+    for (const link of this.#clientLinks.values()) link.close()
     await rm(this.directory, { recursive: true, force: true })
   }
 

@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"github.com/pingcap/log"
+	"github.com/tikv/client-go/v2/config"
 	"go.uber.org/zap"
 	"stratakv/conformance/go-suite/bank"
 	"stratakv/conformance/go-suite/counters"
@@ -56,6 +57,8 @@ func Main(rev revision.Revision) {
 	flags.IntVar(&shape.RecordCount, "records", 1000, "how many records were loaded")
 	flags.IntVar(&shape.FieldCount, "fields", 10, "fields in a record")
 	flags.IntVar(&shape.FieldBytes, "field-bytes", 100, "length of each field")
+	forwarding := flags.Bool("enable-forwarding", false, "reach an unreachable leader through another store")
+	unary := flags.Bool("unary", false, "send unary calls instead of BatchCommands")
 	quiet := flags.Bool("quiet", true, "do not show the client's own log")
 	if err := flags.Parse(os.Args[2:]); err != nil {
 		os.Exit(2)
@@ -63,6 +66,12 @@ func Main(rev revision.Revision) {
 	if *quiet {
 		log.ReplaceGlobals(zap.NewNop(), &log.ZapProperties{})
 	}
+	config.UpdateGlobal(func(conf *config.Config) {
+		conf.EnableForwarding = *forwarding
+		if *unary {
+			conf.TiKVClient.MaxBatchSize = 0
+		}
+	})
 
 	api, err := revision.ParseAPI(*version, *keyspace)
 	orExit(err)

@@ -19,7 +19,13 @@ import {
   type BatchCommandsResponse,
   type BatchCommandsResponse_Response,
 } from '@stratakv/proto/tikvpb'
-import { type CommandTransport, directTransport, NotSentError, type TransportCommand } from './command-transport.ts'
+import {
+  type CommandTransport,
+  directTransport,
+  forwardTo,
+  NotSentError,
+  type TransportCommand,
+} from './command-transport.ts'
 
 export interface BatchTransportDeps {
   readonly rpc: Rpc
@@ -77,15 +83,16 @@ export function batchTransport(deps: BatchTransportDeps, options: BatchTransport
     help: 'Number of commands per BatchCommands message.',
     buckets: sizeBuckets,
   })
-  /** Keyed by address. Bounded by the number of distinct store addresses seen during the client's lifetime. */
+  /** Keyed by address and forwarded host. Bounded by the store addresses seen during the client's lifetime. */
   const connections = new Map<string, BatchConnection>()
   let isClosed = false
 
-  function getConnection(address: string): BatchConnection {
-    let connection = connections.get(address)
+  function getConnection(address: string, forwardedHost: string | undefined): BatchConnection {
+    const key = forwardedHost === undefined ? address : `${address} ${forwardedHost}`
+    let connection = connections.get(key)
     if (connection === undefined) {
-      connection = new BatchConnection({ ...deps, direct, batchRequests }, options, address)
-      connections.set(address, connection)
+      connection = new BatchConnection({ ...deps, direct, batchRequests }, options, address, forwardedHost)
+      connections.set(key, connection)
     }
     return connection
   }
@@ -99,10 +106,11 @@ export function batchTransport(deps: BatchTransportDeps, options: BatchTransport
       command: TransportCommand<Req, Res>,
       request: Req,
       signal: AbortSignal | undefined,
+      forwardedHost?: string,
     ): MaybePromise<Res> {
       if (isClosed) throw new ClosedError('client')
-      if (command.batchName === undefined) return direct.send(address, command, request, signal)
-      return getConnection(address).send(
+      if (command.batchName === undefined) return direct.send(address, command, request, signal, forwardedHost)
+      return getConnection(address, forwardedHost).send(
         command as TransportCommand<unknown, unknown>,
         request,
         signal,
@@ -137,6 +145,7 @@ class BatchConnection {
   readonly #deps: BatchConnectionDeps
   readonly #options: BatchTransportOptions
   readonly #address: string
+  readonly #forwardedHost: string | undefined
   #stream: BatchStream | undefined
   /** No new stream is opened before this time. */
   #reopenAt: Instant = 0
@@ -150,7 +159,13 @@ class BatchConnection {
   #timer: Timer | undefined
   #timerDeadline: Instant = Number.POSITIVE_INFINITY
 
-  constructor(deps: BatchConnectionDeps, options: BatchTransportOptions, address: string) {
+  constructor(
+    deps: BatchConnectionDeps,
+    options: BatchTransportOptions,
+    address: string,
+    forwardedHost: string | undefined,
+  ) {
+    this.#forwardedHost = forwardedHost
     this.#deps = deps
     this.#options = options
     this.#address = address
@@ -164,7 +179,7 @@ class BatchConnection {
     const now = this.#deps.clock.now()
     const isInReconnectBackoff = this.#stream === undefined && now < this.#reopenAt
     if (isInReconnectBackoff || this.#queue.length >= this.#options.maxQueueSize) {
-      return this.#deps.direct.send(this.#address, command, request, signal)
+      return this.#deps.direct.send(this.#address, command, request, signal, this.#forwardedHost)
     }
     return new Promise((resolve, reject) => {
       const deadline = now + command.timeoutMs
@@ -256,7 +271,8 @@ class BatchConnection {
   #open(): BatchStream | undefined {
     let stream: BatchStream
     try {
-      stream = this.#deps.rpc.stream(this.#address, tikvMethods.batchCommands)
+      const options = this.#forwardedHost === undefined ? undefined : forwardTo(this.#forwardedHost)
+      stream = this.#deps.rpc.stream(this.#address, tikvMethods.batchCommands, options)
     } catch (error) {
       const entries = this.#queue
       this.#queue = []
@@ -334,7 +350,9 @@ class BatchConnection {
   #sendUnary(entry: PendingCommand): void {
     this.#removeAbortListener(entry)
     try {
-      entry.resolve(this.#deps.direct.send(this.#address, entry.command, entry.request, entry.signal))
+      entry.resolve(
+        this.#deps.direct.send(this.#address, entry.command, entry.request, entry.signal, this.#forwardedHost),
+      )
     } catch (error) {
       entry.reject(error as Error)
     }

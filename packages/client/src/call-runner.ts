@@ -1,6 +1,7 @@
 import { type Clock, ClosedError, type Histogram, isPromise, type MaybePromise, type Telemetry } from '@stratakv/core'
 import type { CallScope, CallScopeFactory } from './call-scope.ts'
 import { UndeterminedError } from './errors.ts'
+import { WriteOrder, type WriteTarget } from './write-order.ts'
 
 /** One kind of API call, e.g. `raw_get`. */
 export interface CallKind {
@@ -22,6 +23,7 @@ export interface CallRunnerDeps {
 export class CallRunner {
   readonly #deps: CallRunnerDeps
   readonly #durationSeconds: Histogram
+  readonly #writeOrder = new WriteOrder()
   #isClosed = false
 
   /** `metric` is the histogram of the calls' durations. */
@@ -33,6 +35,15 @@ export class CallRunner {
   /** Calls from now on fail with ClosedError. */
   close(): void {
     this.#isClosed = true
+  }
+
+  /**
+   * Queues the call of `scope` behind the earlier calls that write to `target`. Must be called before the call's first
+   * `await`. Returns `undefined` if there are none. The promise also resolves if the call is aborted.
+   */
+  awaitWriteTurn(scope: CallScope, target: WriteTarget): Promise<void> | undefined {
+    scope.writeTurn = this.#writeOrder.enter(target)
+    return scope.writeTurn.wait(scope.signal)
   }
 
   /** Never throws: errors of `body` become rejections. */
@@ -48,11 +59,13 @@ export class CallRunner {
     const startedAt = clock.now()
     const scope = scopes.open({ maxBackoffMs, signal })
     const succeed = (value: T): T => {
+      if (scope.writeTurn !== undefined) this.#writeOrder.leave(scope.writeTurn)
       this.#durationSeconds.observe((clock.now() - startedAt) / 1000, kind.name)
       span.end()
       return value
     }
     const fail = (error: unknown): never => {
+      if (scope.writeTurn !== undefined) this.#writeOrder.leave(scope.writeTurn)
       this.#durationSeconds.observe((clock.now() - startedAt) / 1000, kind.name)
       const reported = kind.isWrite && scope.undeterminedCount > 0 ? asUndetermined(kind, error) : error
       span.end(reported)

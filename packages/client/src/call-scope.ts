@@ -1,6 +1,7 @@
 import { type Clock, ClosedError, type Histogram, type Random, type Telemetry } from '@stratakv/core'
 import { type BackoffKind, backoffConfigs, backoffMs, requestedBackoffMs } from './backoff-config.ts'
 import { BackoffExhaustedError, type BackoffStep, CallAbortedError, CallTimeoutError } from './errors.ts'
+import type { WriteTurn } from './write-order.ts'
 
 /**
  * The state of one API call across all its attempts: its abort signal and its remaining backoff budget. Similar to
@@ -11,6 +12,8 @@ export interface CallScope {
   readonly telemetry: Telemetry
   /** Number of attempts so far that got no response but may have been executed. */
   readonly undeterminedCount: number
+  /** Set by a raw write. `CallRunner` ends the turn when the call ends. */
+  writeTurn?: WriteTurn | undefined
   /**
    * Backs off before the next attempt. Normally the delay follows the backoff curve for `kind`. If `retryAfterMs` is
    * positive, the delay is at least `retryAfterMs` instead, and the call fails immediately if `retryAfterMs` exceeds
@@ -45,6 +48,8 @@ export interface CallScopeOptions {
   /** Maximum total backoff time of one call, in milliseconds. The call fails once it is used up. */
   readonly maxBackoffMs: number
   readonly signal?: AbortSignal | undefined
+  /** Called with the cause of each backoff. It ends the call by throwing. */
+  readonly checkRetryable?: (cause: Error) => void
 }
 
 /** Maximum number of backoffs listed in a BackoffExhaustedError. Older backoffs are only counted. */
@@ -75,7 +80,7 @@ export class CallScopeFactory {
   open(options: CallScopeOptions): CallScope {
     // Many calls may share one signal. That is not a listener leak: each call removes its listener when it ends.
     if (options.signal !== undefined) nodeEvents?.setMaxListeners(0, options.signal)
-    return new CallScopeImpl(this, options.maxBackoffMs, options.signal, undefined, undefined)
+    return new CallScopeImpl(this, options, undefined, undefined)
   }
 }
 
@@ -89,22 +94,22 @@ interface BackoffState {
 class CallScopeImpl implements CallScope {
   readonly signal: AbortSignal | undefined
   undeterminedCount = 0
+  writeTurn: WriteTurn | undefined
   readonly #factory: CallScopeFactory
-  readonly #maxBackoffMs: number
+  readonly #options: CallScopeOptions
   readonly #parent: CallScopeImpl | undefined
   #state: BackoffState | undefined
 
   constructor(
     factory: CallScopeFactory,
-    maxBackoffMs: number,
-    signal: AbortSignal | undefined,
+    options: CallScopeOptions,
     parent: CallScopeImpl | undefined,
     state: BackoffState | undefined,
   ) {
     this.#factory = factory
     this.#parent = parent
-    this.#maxBackoffMs = maxBackoffMs
-    this.signal = signal
+    this.#options = options
+    this.signal = options.signal
     this.#state = state
   }
 
@@ -124,7 +129,7 @@ class CallScopeImpl implements CallScope {
   fork(): CallScope {
     const state = this.#state
     const copy = state && { usedMs: state.usedMs, counts: new Map(state.counts), history: [...state.history] }
-    return new CallScopeImpl(this.#factory, this.#maxBackoffMs, this.signal, this, copy)
+    return new CallScopeImpl(this.#factory, this.#options, this, copy)
   }
 
   withinBudget<T>(response: Promise<T>): Promise<T> {
@@ -160,7 +165,9 @@ class CallScopeImpl implements CallScope {
     const state = this.#getBackoffState()
     const startedAt = clock.now()
     const abort = () => fail(new CallAbortedError(signal?.reason))
-    const timer = clock.after(Math.max(0, this.#maxBackoffMs - state.usedMs), () => fail(new CallTimeoutError()))
+    const timer = clock.after(Math.max(0, this.#options.maxBackoffMs - state.usedMs), () =>
+      fail(new CallTimeoutError()),
+    )
     signal?.addEventListener('abort', abort)
     return () => {
       timer.cancel()
@@ -171,10 +178,11 @@ class CallScopeImpl implements CallScope {
 
   async backoff(kind: BackoffKind, cause: Error, retryAfterMs = 0): Promise<void> {
     this.throwIfAborted()
+    this.#options.checkRetryable?.(cause)
     const state = this.#getBackoffState()
-    const remainingMs = this.#maxBackoffMs - state.usedMs
+    const remainingMs = this.#options.maxBackoffMs - state.usedMs
     if (remainingMs <= 0 || remainingMs < retryAfterMs) {
-      throw new BackoffExhaustedError(this.#maxBackoffMs, state.counts, state.history, cause, retryAfterMs)
+      throw new BackoffExhaustedError(this.#options.maxBackoffMs, state.counts, state.history, cause, retryAfterMs)
     }
     const count = state.counts.get(kind) ?? 0
     const { random } = this.#factory.deps

@@ -135,6 +135,8 @@ export interface TikvClient extends AsyncDisposable {
   /**
    * Returns a read-only snapshot of the keyspace (or of the cluster, without a keyspace), at the current or an earlier
    * timestamp.
+   *
+   * @throws InvalidArgumentError if `at` is in the future
    */
   snapshot(options?: SnapshotAtOptions): Promise<Snapshot>
   /**
@@ -149,8 +151,9 @@ export interface TikvClient extends AsyncDisposable {
    * regions. The iteration survives splits, merges, leader changes and store restarts without duplicating changes, and
    * retries indefinitely.
    *
-   * The iteration may throw ChangesExpiredError, ChangesUnavailableError, ChangesSpillError, CallAbortedError,
-   * CallRejectedError or ClosedError.
+   * The iteration may throw ChangesExpiredError, ChangesUnavailableError (also if another cluster has taken over PD's
+   * addresses), ChangesSpillError, CallAbortedError, CallRejectedError, ClosedError, or InvalidArgumentError if `from` is
+   * in the future.
    */
   changes(options?: ChangesOptions): Changes
   /** Fetches a timestamp from PD. It is greater than all timestamps allocated before, to any client. */
@@ -206,11 +209,13 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...e
     keyspaceId,
     resolveLocks: (maxStartTs, range, signal) => txn.resolveLocksBefore(maxStartTs, range, { signal }),
     timestamp: (callOptions) => txn.timestamp(callOptions),
+    checkNotInFuture: (name, timestamp, signal) => txn.checkNotInFuture(name, timestamp, signal),
   })
   const close = async () => {
     callRunner.close()
     changes.close()
     await txn.close()
+    dispatcher.close()
     transport.close()
   }
   return {

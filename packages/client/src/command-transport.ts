@@ -1,4 +1,11 @@
-import { ClosedError, type MaybePromise, type MethodDefinition, type Rpc, type RpcStatusError } from '@stratakv/core'
+import {
+  ClosedError,
+  type MaybePromise,
+  type MethodDefinition,
+  type Rpc,
+  type RpcCallOptions,
+  type RpcStatusError,
+} from '@stratakv/core'
 import type { BatchCommandsRequest_Request_Cmd } from '@stratakv/proto/tikvpb'
 import { ClientError } from './errors.ts'
 
@@ -21,6 +28,8 @@ export interface CommandTransport {
     command: TransportCommand<Req, Res>,
     request: Req,
     signal: AbortSignal | undefined,
+    /** The store to which the one at `address` forwards the command. */
+    forwardedHost?: string,
   ): MaybePromise<Res>
   readonly isClosed: boolean
   /** Makes new commands fail with ClosedError. In-flight commands may fail too. The underlying `Rpc` stays open. */
@@ -37,14 +46,20 @@ export function directTransport(rpc: Rpc): CommandTransport {
     get isClosed() {
       return isClosed
     },
-    send: (address, { method, timeoutMs }, request, signal) => {
+    send: (address, { method, timeoutMs }, request, signal, forwardedHost) => {
       if (isClosed) throw new ClosedError('client')
-      return rpc.unary(address, method, request, signal === undefined ? { timeoutMs } : { timeoutMs, signal })
+      const options = signal === undefined ? { timeoutMs } : { timeoutMs, signal }
+      return rpc.unary(address, method, request, forwardedHost ? { ...options, ...forwardTo(forwardedHost) } : options)
     },
     close() {
       isClosed = true
     },
   }
+}
+
+/** The call options that make a store forward the call to `address`. */
+export function forwardTo(address: string): RpcCallOptions {
+  return { metadata: { 'tikv-forwarded-host': address } }
 }
 
 /** The command failed before it was sent, so no store has seen it. */

@@ -1,3 +1,4 @@
+import { toHex } from '@stratakv/core'
 import type { RegionGroup } from './region-requests.ts'
 
 /** One request of a batch call. `indexes` are the positions, in the caller's list, of the keys to send to `region`. */
@@ -32,6 +33,12 @@ export function splitIntoChunks(
     if (chunk.length > 0) chunks.push({ region, indexes: chunk })
   }
   return chunks
+}
+
+/** The position of each distinct key's last occurrence. Equal keys must have equal `hashes`. */
+export function lastPositions(keys: readonly Uint8Array[], hashes: readonly number[]): number[] {
+  if (new Set(hashes).size === keys.length) return keys.map((_, index) => index)
+  return [...new Map(keys.map((key, index) => [toHex(key), index])).values()]
 }
 
 /**

@@ -20,7 +20,7 @@ import type { CallScope } from './call-scope.ts'
 import { UndeterminedError } from './errors.ts'
 import { rawReadContext } from './follower-reader.ts'
 import { rangeToDelete, validCount, validOptions, validPairs, validRanges, validSwap } from './raw-arguments.ts'
-import { forEachConcurrently, type RawChunk, splitIntoChunks } from './raw-batches.ts'
+import { forEachConcurrently, lastPositions, type RawChunk, splitIntoChunks } from './raw-batches.ts'
 import {
   type CompareAndSwap,
   type CompareAndSwapResult,
@@ -95,6 +95,10 @@ function checkOptions(kind: RawCallKind, options: unknown, extraArgs: []): void 
  *
  * **Buffers.** Arguments are copied before the call returns, so the caller may reuse them immediately. The caller owns
  * the results, but several results may share one ArrayBuffer, so do not transfer that buffer (e.g. to a worker).
+ *
+ * **Order.** The writes of one client to one key take effect in call order, even if the caller does not await them: each
+ * is sent once the earlier ones have ended. That includes batches, compare-and-swaps and range deletions. Reads do not
+ * wait. The exception is an attempt that got no response: a store may still execute it after a later write.
  *
  * **Errors.** Any call may fail with InvalidArgumentError, BackoffExhaustedError, CallAbortedError, CallRejectedError,
  * RegionRejectedError, ServerError or ClosedError, and a write or checksum with MixedDataError. A failed write that may
@@ -231,7 +235,7 @@ export class RawClient {
 
   /**
    * Writes all pairs. Large batches and pairs in different regions are sent as several requests; each request is
-   * atomic, but the call as a whole is not. If a key appears twice, either value may win.
+   * atomic, but the call as a whole is not. If a key appears twice, the last value wins.
    */
   batchPut(pairs: readonly RawPair[], options: RawWriteOptions = noOptions, ...extraArgs: []): Promise<void> {
     return this.#run(kinds.batchPut, options, extraArgs, async (scope) => {
@@ -245,9 +249,12 @@ export class RawClient {
       const ttls = pairs.some(({ ttlSeconds }) => ttlSeconds) ? pairs.map((pair) => pair.ttlSeconds ?? 0) : []
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
       const keys = copies.map(({ key }) => key)
+      await this.#deps.calls.awaitWriteTurn(scope, keys)
+      // The requests of a batch are concurrent, so only the last pair of each key is sent.
+      const positions = lastPositions(keys, scope.writeTurn!.hashes)
       if (this.#isSuspect(cf, keys, options)) await this.#guard(options).checkKeys(kinds.batchPut.name, cf, keys)
       const bytesOf = (index: number) => copies[index]!.key.length + copies[index]!.value.length
-      await this.#sendInChunks(scope, keys, bytesOf, async (childScope, { region, indexes }) => {
+      const send = async (childScope: CallScope, { region, indexes }: RawChunk) => {
         const request: kvrpcpb.RawBatchPutRequest = {
           context: undefined,
           pairs: indexes.map((index) => copies[index]!),
@@ -261,7 +268,8 @@ export class RawClient {
         const response = await this.#deps.requests.callRegion(childScope, this.#batchPut, region, request)
         if (response !== 'stale-route') throwIfServerError(kinds.batchPut, response)
         return response
-      })
+      }
+      await this.#sendInChunks(scope, keys, bytesOf, send, positions)
     })
   }
 
@@ -270,6 +278,7 @@ export class RawClient {
     return this.#run(kinds.batchDelete, options, extraArgs, async (scope) => {
       const keyBytes = this.#writeSlab.copyKeys(keys)
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
+      await this.#deps.calls.awaitWriteTurn(scope, keyBytes)
       if (this.#isSuspect(cf, keyBytes, options))
         await this.#guard(options).checkKeys(kinds.batchDelete.name, cf, keyBytes)
       await this.#sendInChunks(scope, keyBytes, zeroSize, async (childScope, { region, indexes }) => {
@@ -339,6 +348,7 @@ export class RawClient {
     checkArgument('range', range, keyRangeInputCheck)
     return this.#run(kinds.deleteRange, options, extraArgs, async (scope) => {
       const [byteRange, cf] = [rangeToDelete(this.#callSlab, range, options), this.#cf(options)]
+      await this.#deps.calls.awaitWriteTurn(scope, byteRange)
       if (this.#isGuarded(options)) await this.#guard(options).checkRange(kinds.deleteRange.name, byteRange)
       return this.#rangeExecutor.deleteRange(scope, kinds.deleteRange, byteRange, cf)
     })
@@ -469,11 +479,11 @@ export class RawClient {
     options: RawCallOptions,
   ): MaybePromise<Response> {
     const { key, cf } = request
-    if (!this.#isGuarded(options) || !hasTxnLayout(cf, key))
-      return this.#deps.requests.callKey(scope, command, key, request)
-    return this.#guard(options)
-      .checkKeys(kind.name, cf, [key])
-      .then(() => this.#deps.requests.callKey(scope, command, key, request))
+    let ready = this.#deps.calls.awaitWriteTurn(scope, [key])
+    if (this.#isGuarded(options) && hasTxnLayout(cf, key))
+      ready = Promise.resolve(ready).then(() => this.#guard(options).checkKeys(kind.name, cf, [key]))
+    if (ready === undefined) return this.#deps.requests.callKey(scope, command, key, request)
+    return ready.then(() => this.#deps.requests.callKey(scope, command, key, request))
   }
 
   /**

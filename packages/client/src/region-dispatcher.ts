@@ -8,6 +8,7 @@ import {
   type PlacementDriver,
   type Random,
   type Region,
+  type Rpc,
   type RpcStatusCode,
   RpcStatusError,
   rpcStatus,
@@ -31,10 +32,12 @@ import type {
   StaleRoute,
 } from './region-requests.ts'
 import { type ContextDefaults, RegionRoute } from './region-route.ts'
+import { RouteSender } from './route-sender.ts'
 import { StoreCache, type StoreEntry } from './store-cache.ts'
 
 export interface RegionDispatcherDeps {
   readonly placementDriver: PlacementDriver
+  readonly rpc: Rpc
   readonly transport: CommandTransport
   readonly clock: Clock
   readonly random: Random
@@ -90,6 +93,7 @@ interface RetryState {
  */
 export class RegionDispatcher implements RegionRequests {
   readonly #transport: CommandTransport
+  readonly #sender: RouteSender
   readonly #stores: StoreCache
   readonly #cache: RegionCache
   readonly #lookup: RegionLookup
@@ -101,6 +105,7 @@ export class RegionDispatcher implements RegionRequests {
   constructor(deps: RegionDispatcherDeps, options: RegionDispatcherOptions) {
     this.#transport = deps.transport
     this.#stores = new StoreCache(deps.placementDriver)
+    this.#sender = new RouteSender({ ...deps, stores: this.#stores })
     this.#createRoute = (region, leader) => new RegionRoute(region, leader, this.#stores, options.context)
     this.#cache = new RegionCache({ ...deps, createRoute: this.#createRoute }, options.cache)
     this.#lookup = new RegionLookup(this.#cache)
@@ -170,6 +175,10 @@ export class RegionDispatcher implements RegionRequests {
     return this.#lookup.groupByRegion(scope, keys)
   }
 
+  close(): void {
+    this.#sender.close()
+  }
+
   async #callKeyOnFollower<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
@@ -204,7 +213,7 @@ export class RegionDispatcher implements RegionRequests {
     const { store } = route
     let result: MaybePromise<Res>
     try {
-      result = this.#transport.send(store.address!, command, request, scope.signal)
+      result = this.#sender.send(route, store.address!, command, request, scope.signal)
     } catch (error) {
       return recover({ store, error })
     }
@@ -305,7 +314,7 @@ export class RegionDispatcher implements RegionRequests {
     const { method, timeoutMs } = command
     const commandToSend = retryState.hadNoResponse ? { method, timeoutMs } : command
     try {
-      const response = await this.#transport.send(address, commandToSend, { ...request, context }, scope.signal)
+      const response = await this.#sender.send(route, address, commandToSend, { ...request, context }, scope.signal)
       return { store, response }
     } catch (error) {
       return { store, error }

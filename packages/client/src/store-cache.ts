@@ -7,6 +7,10 @@ export interface StoreEntry {
   readonly id: StoreId
   /** `host:port`. Undefined until it is looked up, and again after `invalidate`. */
   address: string | undefined
+  /** True from a failed connection or health check until the next successful health check. */
+  isUnreachable: boolean
+  /** How often forwarding to this store has failed. */
+  proxyFailureCount: number
 }
 
 /** Caches store addresses. Bounded by the number of stores seen during the client's lifetime. */
@@ -22,7 +26,7 @@ export class StoreCache {
   entry(id: StoreId): StoreEntry {
     let entry = this.#entries.get(id)
     if (entry === undefined) {
-      entry = { id, address: undefined }
+      entry = { id, address: undefined, isUnreachable: false, proxyFailureCount: 0 }
       this.#entries.set(id, entry)
     }
     return entry
@@ -40,10 +44,11 @@ export class StoreCache {
    */
   load(scope: CallScope, entry: StoreEntry): Promise<string | undefined> {
     const wrapError = (cause: unknown) => new RouteUnknownError(`address of store ${entry.id}`, { cause })
-    return retryPdRequest(scope, () => this.#fetch(entry), wrapError)
+    return retryPdRequest(scope, () => this.fetch(entry), wrapError)
   }
 
-  #fetch(entry: StoreEntry): Promise<string | undefined> {
+  /** Like `load`, without retries. @throws the errors of PD */
+  fetch(entry: StoreEntry): Promise<string | undefined> {
     const pendingLoad = this.#loads.get(entry.id)
     if (pendingLoad !== undefined) return pendingLoad
     const load = this.#placementDriver

@@ -32,7 +32,7 @@ function start(storeCount = 1) {
   const { rpc, placementDriver } = cluster
   const transport = directTransport(rpc)
   const requests = new RegionDispatcher(
-    { placementDriver, transport, clock, random, telemetry },
+    { rpc, placementDriver, transport, clock, random, telemetry },
     {
       cache: defaultRegionCacheOptions,
       context: { requestSource: 'test' },

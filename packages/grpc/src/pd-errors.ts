@@ -26,7 +26,10 @@ export class NoPdLeaderError extends RpcStatusError {
     const message = isRefused
       ? `cannot connect to PD at ${addresses.join(', ')}: connection refused`
       : reasons.join('; ')
-    super(rpcStatus.unavailable, message, { cause: errors.at(-1) })
+    // If no member of this cluster has responded, a response from another cluster is the likely explanation.
+    const mismatch =
+      errors.length === addresses.length && errors.find((error) => error instanceof PdClusterMismatchError)
+    super(rpcStatus.unavailable, message, { cause: mismatch || errors.at(-1) })
     this.isConnectionRefused = isRefused
   }
 }

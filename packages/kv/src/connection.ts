@@ -3,8 +3,10 @@ import {
   type Transaction as ClientTransaction,
   type TikvClient,
   WriteConflictError,
+  type WriteTarget,
 } from '@stratakv/client'
 import { type Clock, ClosedError, physicalMs } from '@stratakv/core'
+import { CallOrder } from './call-order.ts'
 import { indexExpiry } from './expiry.ts'
 import type { ReadView } from './reader.ts'
 import { encodeRecord } from './record.ts'
@@ -21,7 +23,7 @@ export class Attempt implements ReadView {
   readonly readKeys: Uint8Array[] = []
   /** The keys whose last write has a TTL, by their bytes as a string. */
   #expiring: Map<string, { readonly key: Buffer; readonly expiresAtMs: number }> | undefined
-  #hasWrites = false
+  readonly writtenKeys: Uint8Array[] = []
 
   constructor(txn: ClientTransaction) {
     this.source = txn
@@ -40,7 +42,7 @@ export class Attempt implements ReadView {
   }
 
   #onWrite(key: Buffer, expiresAtMs: number | undefined): void {
-    this.#hasWrites = true
+    this.writtenKeys.push(key)
     if (expiresAtMs === undefined) {
       this.#expiring?.delete(key.toString('latin1'))
     } else {
@@ -61,10 +63,13 @@ export class Attempt implements ReadView {
       for (const { key, expiresAtMs } of this.#expiring.values()) indexExpiry(txn, key, expiresAtMs, previous.get(key))
     }
     // A read-only transaction takes effect at its snapshot, so it has nothing to check.
-    if (this.#hasWrites) for (const key of this.readKeys) txn.lock(key)
+    if (this.writtenKeys.length > 0) for (const key of this.readKeys) txn.lock(key)
     await txn.commit({ signal })
   }
 }
+
+/** Runs `work` in a transaction, again after each conflict, and commits it. */
+export type Transact = <T>(work: (attempt: Attempt) => T | Promise<T>) => Promise<T>
 
 /** How long `close` waits for the transactions in flight. */
 const closeTimeoutMs = 5000
@@ -74,6 +79,7 @@ export class Connection {
   readonly #backend: Backend
   readonly #clock: Clock
   readonly #retryQueues: RetryQueues
+  readonly #order = new CallOrder()
   /** Snapshots that have no timestamp yet. Later transactions wait for them, so that they do not see those writes. */
   readonly #pendingSnapshots = new Set<Promise<unknown>>()
   /** Ends each watch that is being iterated. */
@@ -113,18 +119,58 @@ export class Connection {
     return snapshot
   }
 
+  /**
+   * Runs `body` after the earlier writes to `target`, and before the later ones. Its transactions must write nothing
+   * else. `body` must not wait for other calls on the database.
+   */
+  async write<T>(
+    target: WriteTarget,
+    signal: AbortSignal | undefined,
+    body: (transact: Transact) => Promise<T>,
+  ): Promise<T> {
+    const { backend } = this
+    const ticket = this.#order.enter(target)
+    this.#transactionCount++
+    try {
+      if (this.#pendingSnapshots.size > 0) await Promise.all(this.#pendingSnapshots)
+      const earlier = ticket.wait(signal)
+      if (earlier !== undefined) await earlier
+      return await body((work) =>
+        backend.txn(async (txn) => {
+          const attempt = new Attempt(txn)
+          const result = await work(attempt)
+          await this.#commit(attempt, signal)
+          return result
+        }, signal && { signal }),
+      )
+    } finally {
+      ticket.leave()
+      if (--this.#transactionCount === 0) this.#onIdle?.()
+    }
+  }
+
+  /**
+   * Runs an application's transaction, whose keys are unknown until `work` has run. It commits after the earlier writes
+   * to them. Later writes wait for it only if `work` is synchronous, because otherwise it may be waiting for them.
+   */
   async transaction<T>(work: (attempt: Attempt) => T | Promise<T>, signal: AbortSignal | undefined): Promise<T> {
     const { backend } = this
+    const ticket = this.#order.reserve()
     let leaveQueue: (() => void) | undefined
     const runAttempt = async (txn: ClientTransaction) => {
       const attempt = new Attempt(txn)
-      const result = await work(attempt)
-      if (!this.#mayCommit) throw new ClosedError('database')
+      const returned = work(attempt)
+      const isBatch = typeof (returned as Partial<Promise<T>> | undefined)?.then !== 'function'
+      ticket.declare(isBatch ? attempt.writtenKeys : [])
+      const result = await returned
+      if (attempt.writtenKeys.length > 0) await ticket.wait(signal, attempt.writtenKeys)
       try {
-        await attempt.commit(backend, signal)
+        await this.#commit(attempt, signal)
       } catch (error) {
         leaveQueue?.()
-        if (error instanceof WriteConflictError) leaveQueue = await this.#retryQueues.enter(error.key, signal)
+        // A batch already has its keys to itself, and the transactions in the queue may be waiting for it.
+        if (error instanceof WriteConflictError && !isBatch)
+          leaveQueue = await this.#retryQueues.enter(error.key, signal)
         throw error
       }
       return result
@@ -134,9 +180,15 @@ export class Connection {
       if (this.#pendingSnapshots.size > 0) await Promise.all(this.#pendingSnapshots)
       return await backend.txn(runAttempt, signal && { signal })
     } finally {
+      ticket.leave()
       leaveQueue?.()
       if (--this.#transactionCount === 0) this.#onIdle?.()
     }
+  }
+
+  #commit(attempt: Attempt, signal: AbortSignal | undefined): Promise<void> {
+    if (!this.#mayCommit) throw new ClosedError('database')
+    return attempt.commit(this.#backend, signal)
   }
 
   async close(): Promise<void> {

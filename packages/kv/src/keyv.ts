@@ -8,7 +8,7 @@
 import { EventEmitter } from 'node:events'
 import { checkArgument, checkNoExtraArguments, is } from '@stratakv/core'
 import type { Key } from './key.ts'
-import type { Subspace } from './subspace.ts'
+import type { Subspace, Transaction } from './subspace.ts'
 
 /**
  * Stores Keyv's entries under the keys `[namespace, key]` of a subspace, which nothing else should use. Give each Keyv
@@ -50,13 +50,18 @@ export class KeyvStore extends EventEmitter {
 
   /** Sets all entries atomically. */
   async setMany(entries: readonly { key: string; value: unknown; ttl?: number | undefined }[]): Promise<boolean[]> {
-    await this.#subspace.transaction((tx) => {
-      for (const { key, value, ttl } of entries) {
-        if (ttl === undefined || ttl === Number.POSITIVE_INFINITY) tx.set(this.#key(key), value)
-        else if (ttl <= 0) tx.delete(this.#key(key))
-        else tx.set(this.#key(key), value, { ttlMs: Math.ceil(ttl) })
+    const writes = entries.map(({ key, value, ttl }) => ({ key: this.#key(key), value, ttl }))
+    const write = (tx: Transaction) => {
+      for (const { key, value, ttl } of writes) {
+        if (ttl === undefined || ttl === Number.POSITIVE_INFINITY) tx.set(key, value)
+        else if (ttl <= 0) tx.delete(key)
+        else tx.set(key, value, { ttlMs: Math.ceil(ttl) })
       }
-    })
+    }
+    await this.#subspace.inOrder(
+      writes.map(({ key }) => key),
+      (transaction) => transaction(write),
+    )
     return entries.map(() => true)
   }
 
@@ -66,13 +71,15 @@ export class KeyvStore extends EventEmitter {
   }
 
   /** Deletes the keys atomically. Returns true if all of them existed. */
-  deleteMany(keys: readonly string[]): Promise<boolean> {
-    return this.#subspace.transaction(async (tx) => {
-      const tuples = keys.map((key) => this.#key(key))
-      const values = await tx.getMany(tuples)
-      for (const tuple of tuples) tx.delete(tuple)
-      return !values.includes(undefined)
-    })
+  async deleteMany(keys: readonly string[]): Promise<boolean> {
+    const tuples = keys.map((key) => this.#key(key))
+    return await this.#subspace.inOrder(tuples, (transaction) =>
+      transaction(async (tx) => {
+        const values = await tx.getMany(tuples)
+        for (const tuple of tuples) tx.delete(tuple)
+        return !values.includes(undefined)
+      }),
+    )
   }
 
   /** Deletes the keys of this namespace. It is not atomic. */

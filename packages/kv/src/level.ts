@@ -158,12 +158,20 @@ export class KvLevel<KDefault = string, VDefault = string> extends AbstractLevel
   async _clear(options: RangeOptions): Promise<void> {
     const { start, end } = toBounds(options)
     let remaining = options.limit < 0 ? Number.POSITIVE_INFINITY : options.limit
-    const batch: Operation[] = []
-    for await (const { key } of scan(this.#snapshotOf(options), start, end, options.reverse)) {
-      if (remaining-- === 0) break
-      if (batch.push({ type: 'del', key: key[0] }) === clearBatchSize) await this._batch(batch.splice(0))
-    }
-    await this._batch(batch)
+    await this.#entries.inOrder({ start: [start], end: [end ?? ''] }, async (transaction) => {
+      const batch: LevelKey[] = []
+      const deleteBatch = async () => {
+        await transaction((tx) => {
+          for (const key of batch) tx.delete(key)
+        })
+        batch.length = 0
+      }
+      for await (const { key } of scan(this.#snapshotOf(options), start, end, options.reverse)) {
+        if (remaining-- === 0) break
+        if (batch.push(key) === clearBatchSize) await deleteBatch()
+      }
+      await deleteBatch()
+    })
   }
 
   /** @internal */

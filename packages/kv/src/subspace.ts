@@ -58,7 +58,11 @@ let layoutOf: <Value, K extends Key>(subspace: Subspace<Value, K>, connection: C
  * that prefix. `K` and, without a schema, `Value` are checked only by the compiler.
  *
  * Reads see every write that was acknowledged before the call, by any process. A write is durable when its promise
- * resolves. Calls that overlap may take effect in any order.
+ * resolves.
+ *
+ * **Order.** The writes of one database and its subspaces to one key take effect in call order, even if the caller does
+ * not await them. That includes `clear`, and transactions with a synchronous callback. A transaction with an
+ * asynchronous callback commits after earlier writes of those kinds, but later calls may overtake it. Reads do not wait.
  *
  * **Errors.** Besides those of {@link Reader}, a write may fail with EntryTooLargeError or
  * TransactionTooLargeError. After UndeterminedCommitError it may or may not have been committed. After any other error
@@ -92,7 +96,9 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
     checkArgument('options', options, setCallOptionsCheck)
     checkNoExtraArguments(3, extraArgs)
     const ttlMs = options?.ttlMs
-    await this.#connection.transaction((attempt) => attempt.set(bytes, payload, ttlMs), options?.signal)
+    await this.#connection.write([bytes], options?.signal, (transact) =>
+      transact((attempt) => attempt.set(bytes, payload, ttlMs)),
+    )
   }
 
   /** Deletes `key`, but not the keys that extend it. A missing key is not an error. */
@@ -100,12 +106,12 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
     const bytes = this.layout.encodeKey('key', key)
     checkArgument('options', options, callOptionsCheck)
     checkNoExtraArguments(2, extraArgs)
-    await this.#connection.transaction((attempt) => attempt.delete(bytes), options?.signal)
+    await this.#connection.write([bytes], options?.signal, (transact) => transact((attempt) => attempt.delete(bytes)))
   }
 
   /**
    * Deletes all keys that start with `prefix`; pass `[]` for the whole subspace. It uses one transaction per 256 keys, so
-   * it is not atomic, and keys that are written meanwhile may remain. After an error, call it again.
+   * it is not atomic, and keys that other processes write meanwhile may remain. After an error, call it again.
    */
   async clear(prefix: KeyPrefix<K>, options?: CallOptions, ...extraArgs: []): Promise<void> {
     checkArgument('prefix', prefix, is.array)
@@ -120,10 +126,31 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
       for (const key of keys) attempt.delete(key)
       return keys[clearBatchSize - 1]
     }
-    for (let position: Buffer | undefined = start; position !== undefined; ) {
-      const from: Buffer = position
-      position = await this.#connection.transaction((attempt) => deleteBatch(attempt, from), signal)
-    }
+    await this.#connection.write({ start, end }, signal, async (transact) => {
+      for (let position: Buffer | undefined = start; position !== undefined; ) {
+        const from: Buffer = position
+        position = await transact((attempt) => deleteBatch(attempt, from))
+      }
+    })
+  }
+
+  /**
+   * Runs `body` in call order with the other writes to these keys, or to `[start, end)`. It must write only to them,
+   * and only through its argument.
+   * @internal
+   */
+  async inOrder<T>(
+    target: readonly K[] | { readonly start: Key; readonly end: Key },
+    body: (transaction: <R>(work: (tx: Transaction<Value, K>) => R | Promise<R>) => Promise<R>) => Promise<T>,
+  ): Promise<T> {
+    const [connection, layout] = [this.#connection, this.layout]
+    const encoded =
+      'start' in target
+        ? { start: layout.prefixed('start', target.start), end: layout.prefixed('end', target.end) }
+        : target.map((key) => layout.encodeKey('key', key))
+    return await connection.write(encoded, undefined, (transact) =>
+      body((work) => transact((attempt) => work(new Transaction(connection, layout, attempt)))),
+    )
   }
 
   /**

@@ -1,5 +1,5 @@
 import type { ChangeRetention, Change as ClientChange } from '@stratakv/client'
-import { checkNoExtraArguments, InvalidArgumentError, is, type Timestamp } from '@stratakv/core'
+import { checkNoExtraArguments, is, type Timestamp } from '@stratakv/core'
 import type { Connection } from './connection.ts'
 import type { Key } from './key.ts'
 import type { Entry, Layout } from './layout.ts'
@@ -33,8 +33,9 @@ export interface WatchOptions extends CallOptions {
  * The changes of a prefix, in commit order and without gaps or duplicates. Each iteration starts at the same point. It
  * ends when the loop is left or the database is closed.
  *
- * It may throw ChangesExpiredError if GC has removed changes that it has not delivered, CallAbortedError, DecodeError,
- * SchemaValidationError, or InvalidArgumentError if `from` is in the future.
+ * It may throw ChangesExpiredError if GC has removed changes that it has not delivered, ChangesUnavailableError if another
+ * cluster has taken over the address, CallAbortedError, DecodeError, SchemaValidationError, or InvalidArgumentError if
+ * `from` is in the future.
  */
 export interface Watch<Value = unknown, K extends Key = Key> extends AsyncIterable<Change<Value, K>> {
   /** Yields the same changes in batches, each with a checkpoint. */
@@ -55,9 +56,6 @@ export function watch<Value, K extends Key>(
   const start = connection.snapshot(rest.signal)
   const subscribe = async () => {
     const { timestamp } = await start
-    if (from !== undefined && from > timestamp) {
-      throw new InvalidArgumentError('options.from', 'is in the future; it may be a checkpoint of another cluster')
-    }
     return connection.backend.changes({ ...options, from: from ?? timestamp })
   }
   const toChange = ({ key, value, timestamp }: ClientChange): Change<Value, K> =>

@@ -1,4 +1,4 @@
-import type { Change, ChangeBatch, Changes, TikvClient } from '@stratakv/client'
+import { type Change, type ChangeBatch, type Changes, ChangesUnavailableError, type TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
 import { afterEach, describe, expect, it } from 'vitest'
 import { type Config, StorageNode } from '../src/index.ts'
@@ -55,12 +55,6 @@ describe('the change feed of a node', () => {
     expect(await take(node.changes({ from }), written.length)).toEqual(written)
   })
 
-  it('waits without failing when it starts at the largest timestamp', async () => {
-    const node = await openNode()
-    const changes = node.changes({ from: 2n ** 64n - 1n, signal: AbortSignal.timeout(500) })
-    await expect(take(changes, 1)).rejects.toMatchObject({ code: 'CLIENT_CALL_ABORTED' })
-  })
-
   it('works over gRPC', async () => {
     const { pd } = await (await openNode()).serve()
     const client = await connect({ pd: [pd] })
@@ -96,4 +90,25 @@ describe('the change feed of a node', () => {
     await node.close()
     await ended
   })
+})
+
+it('rejects a snapshot or a feed at a future timestamp', async () => {
+  const node = await openNode()
+  const future = (await node.snapshot()).timestamp + (60_000n << 18n)
+  await expect(node.snapshot({ at: future })).rejects.toThrow(/options.at is in the future/)
+  await expect(take(node.changes({ from: future }), 1)).rejects.toThrow(/options.from is in the future/)
+})
+
+it('fails when another cluster takes over its address', async () => {
+  const node = await openNode()
+  const { pd, store } = await node.serve()
+  await using client = await connect({ pd: [pd!] })
+  const batches = client.changes().batches()[Symbol.asyncIterator]()
+  await batches.next()
+  await node.close()
+  await (await openNode({ 'embedded-pd.addr': pd!, 'server.addr': store })).serve()
+  const drain = async () => {
+    while (!(await batches.next()).done);
+  }
+  await expect(drain()).rejects.toThrow(ChangesUnavailableError)
 })

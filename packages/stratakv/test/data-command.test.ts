@@ -52,6 +52,8 @@ it('reports conflicting flags and writes nothing', async () => {
     [['put', 'rejected/a', 'b', '--ttl', '1h'], 'only supported for raw keys'],
     [['scan', 'a', '--start', 'b'], 'a prefix cannot be combined'],
     [['scan', '--raw', '--at', '2027-01-01T00:00:00Z'], 'only supported for transactional keys'],
+    [['get', 'a', '--at', '2999-01-01T00:00:00Z'], 'not in the future'],
+    [['scan', '--at', '2999-01-01T00:00:00Z'], 'not in the future'],
     [['put', 'rejected/a', '\\q'], 'invalid escape sequence'],
   ] as const) {
     expect(await run(args)).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(reason) })

@@ -19,6 +19,7 @@ export {
   type RecentDeadlock,
 } from './lock-manager.ts'
 export type { ReadIndex } from './read-index.ts'
+export { RequestForwarder, type RequestForwarderDeps } from './request-forwarder.ts'
 export { ResolvedTsManager, type ResolvedTsManagerDeps } from './resolved-ts-manager.ts'
 export { type SlowCommand, SlowCommandLog } from './slow-command-log.ts'
 export type { SplitRegion } from './split-region.ts'

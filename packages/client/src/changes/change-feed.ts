@@ -24,7 +24,7 @@ import type { ChangeSource } from './change-source.ts'
 import { ConsumerSafePoint } from './consumer-safe-point.ts'
 import { ChangesExpiredError } from './errors.ts'
 import { EventStream } from './event-stream.ts'
-import { classifyFeedError, isFatal, type RetryPlan, regionMissRetry } from './feed-error.ts'
+import { classifyFeedError, isFatal, type RetryPlan, regionMissRetry, throwIfOtherCluster } from './feed-error.ts'
 import { RegionSubscription, type SubscriptionOwner } from './region-subscription.ts'
 import type { RowReaderDeps } from './row-reader.ts'
 import { isWithinRegion, mergeAdjacentSpans, type Span, splitRangeByRegion } from './span.ts'
@@ -342,7 +342,12 @@ export class ChangeFeed implements SubscriptionOwner {
 
   #openScope(): CallScope {
     // A feed retries indefinitely, until the caller stops it.
-    return this.#deps.scopes.open({ maxBackoffMs: Number.POSITIVE_INFINITY, signal: this.#abortController.signal })
+    const { signal } = this.#abortController
+    return this.#deps.scopes.open({
+      maxBackoffMs: Number.POSITIVE_INFINITY,
+      signal,
+      checkRetryable: throwIfOtherCluster,
+    })
   }
 
   /** Delivers the next batch if the consumer is waiting. `sender` is the stream that sent a message, if any. */

@@ -9,7 +9,7 @@ import {
 } from '@stratakv/core'
 import { ByteSlab, toByteRange } from '../bytes.ts'
 import { type CallScopeFactory, retryPdRequest } from '../call-scope.ts'
-import { InvalidArgumentError, RouteUnknownError } from '../errors.ts'
+import { BackoffExhaustedError, InvalidArgumentError, RouteUnknownError } from '../errors.ts'
 import type { KeyspaceId } from '../keyspace/keyspace-codec.ts'
 import { StoreCache } from '../store-cache.ts'
 import { SafePointCache } from '../txn/safe-point-cache.ts'
@@ -25,6 +25,7 @@ import {
 import { ChangeFeed } from './change-feed.ts'
 import { iterateBatches, iterateChanges } from './change-iterator.ts'
 import { type ChangeSource, changeSources } from './change-source.ts'
+import { throwIfOtherCluster } from './feed-error.ts'
 
 export interface ChangesClientDeps {
   readonly rpc: Rpc
@@ -40,6 +41,7 @@ export interface ChangesClientDeps {
   readonly keyspaceId: KeyspaceId | undefined
   readonly resolveLocks: ResolveLocks
   readonly timestamp: (options: { readonly signal: AbortSignal | undefined }) => Promise<Timestamp>
+  readonly checkNotInFuture: (name: string, timestamp: Timestamp, signal: AbortSignal) => Promise<void>
 }
 
 /** Implements `TikvClient.changes`, and ends all feeds when the client is closed. */
@@ -82,12 +84,25 @@ export class ChangesClient {
     for (const feed of this.#feeds) feed.close(new ClosedError('client'))
   }
 
+  /** A feed that resumes waits for PD however long that takes, as a running one does. */
+  async #checkFrom(from: Timestamp, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      try {
+        return await this.#deps.checkNotInFuture('options.from', from, signal)
+      } catch (error) {
+        if (!(error instanceof BackoffExhaustedError)) throw error
+        throwIfOtherCluster(error)
+      }
+    }
+  }
+
   async #open(sources: readonly ChangeSource[], options: ChangesOptions, signal: AbortSignal): Promise<ChangeFeed> {
     if (this.#isClosed) throw new ClosedError('client')
     const { placementDriver, scopes } = this.#deps
-    const scope = scopes.open({ maxBackoffMs: Number.POSITIVE_INFINITY, signal })
+    const scope = scopes.open({ maxBackoffMs: Number.POSITIVE_INFINITY, signal, checkRetryable: throwIfOtherCluster })
     const wrapError = (cause: unknown) => new RouteUnknownError('cluster ID', { cause })
     const clusterId = await retryPdRequest(scope, () => placementDriver.clusterId(), wrapError)
+    if (options.from !== undefined) await this.#checkFrom(options.from, signal)
     const from = options.from ?? (await this.#deps.timestamp({ signal }))
     if (this.#isClosed) throw new ClosedError('client')
     const feed = new ChangeFeed(

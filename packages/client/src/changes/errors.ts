@@ -21,7 +21,10 @@ export class ChangesExpiredError extends ClientError {
   }
 }
 
-/** The cluster does not support change feeds, or not for the requested key kind (raw or transactional). */
+/**
+ * The cluster does not support change feeds, or not for the requested key kind (raw or transactional), or another
+ * cluster has taken over its addresses.
+ */
 export class ChangesUnavailableError extends ClientError {
   readonly code = 'CLIENT_CHANGES_UNAVAILABLE'
 }

@@ -23,6 +23,14 @@ export function isFatal({ status }: RpcStatusError): boolean {
   return status === rpcStatus.dataLoss || nonRetryableStatuses.has(status)
 }
 
+/** @throws ChangesUnavailableError if `error` arose because another cluster has taken over PD's addresses */
+export function throwIfOtherCluster(error: Error): void {
+  for (let cause: unknown = error; cause instanceof Error; cause = cause.cause) {
+    if ('code' in cause && cause.code === 'PD_CLIENT_CLUSTER_MISMATCH')
+      throw new ChangesUnavailableError(`the cluster of this change feed is gone: ${cause.message}`, { cause })
+  }
+}
+
 /** Returns a {@link RetryPlan} that backs off and then reloads the routes from PD. */
 export function regionMissRetry(): RetryPlan {
   const cause = new RouteUnknownError('region of the subscribed range')

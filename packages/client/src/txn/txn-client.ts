@@ -60,8 +60,8 @@ export const defaultTxnClientOptions: TxnClientOptions = {
 
 export interface SnapshotAtOptions extends SnapshotOptions, TxnCallOptions {
   /**
-   * The read timestamp. Default: a new timestamp from PD, so reads see everything committed before this call. Reads at
-   * a future timestamp are not repeatable.
+   * The read timestamp. Default: a new timestamp from PD, so reads see everything committed before this call. A future
+   * timestamp is rejected, because reads at it would not be repeatable.
    */
   readonly at?: Timestamp
   /**
@@ -94,6 +94,8 @@ const timestampKind = { name: 'txn_timestamp', isWrite: false }
 export class TxnClient {
   readonly #env: TxnEnv
   readonly #calls: CallRunner
+  /** A timestamp that PD has issued. No earlier one is in the future. */
+  #issuedTs: Timestamp = 0n
 
   constructor(deps: TxnClientDeps, overrides: Partial<TxnClientOptions> = {}) {
     const options = withDefaults(defaultTxnClientOptions, overrides)
@@ -126,6 +128,20 @@ export class TxnClient {
     return this.#env.call(timestampKind, signal, (scope) => fetchTimestamp(this.#env, scope))
   }
 
+  /** @throws InvalidArgumentError for the argument `name`, and the errors of `timestamp` */
+  async checkNotInFuture(name: string, timestamp: Timestamp, signal: AbortSignal | undefined): Promise<void> {
+    if (timestamp <= this.#issuedTs) return
+    const now = this.#noteIssued(await this.timestamp({ signal }))
+    if (timestamp <= now) return
+    const aheadMs = physicalMs(timestamp) - physicalMs(now)
+    throw new InvalidArgumentError(name, `is in the future: it is ${aheadMs} ms after PD's current timestamp ${now}`)
+  }
+
+  #noteIssued(timestamp: Timestamp): Timestamp {
+    if (timestamp > this.#issuedTs) this.#issuedTs = timestamp
+    return timestamp
+  }
+
   /**
    * See `TikvClient.snapshot`. If `at` is below the safe point, this call succeeds but the snapshot's reads fail.
    * @throws the errors of `timestamp`
@@ -134,7 +150,8 @@ export class TxnClient {
     if (at !== undefined && ageMs !== undefined) {
       throw new InvalidArgumentError('options.ageMs', 'cannot be combined with options.at')
     }
-    let timestamp = at ?? (await this.timestamp({ signal }))
+    if (at !== undefined) await this.checkNotInFuture('options.at', at, signal)
+    let timestamp = at ?? this.#noteIssued(await this.timestamp({ signal }))
     if (ageMs !== undefined) timestamp = composeTimestamp(Math.max(0, physicalMs(timestamp) - Math.ceil(ageMs)), 0)
     return new Snapshot(
       this.#env,
@@ -152,7 +169,7 @@ export class TxnClient {
       throw new InvalidArgumentError('options.lockWaitTimeoutMs', "requires mode: 'pessimistic'")
     }
     const beganAt = this.#env.clock.now()
-    const startTs = await this.timestamp({ signal })
+    const startTs = this.#noteIssued(await this.timestamp({ signal }))
     const txn = { startTs, beganAt }
     const transaction =
       mode === 'pessimistic'

@@ -15,6 +15,7 @@ import {
   withComponent,
 } from '@stratakv/core'
 import { healthService, PdErrorLog } from '@stratakv/grpc'
+import { grpcRpc } from '@stratakv/grpc/channel'
 import { checkStoreIsStopped } from '@stratakv/grpc/transport'
 import { openRecordCache } from '@stratakv/mvcc'
 import { createLockTable } from '@stratakv/pessimistic-lock'
@@ -38,9 +39,16 @@ import {
 } from '@stratakv/raftstore'
 import { ClusterClock, RangeDeletionLog, SafePointGuard, Storage, StoreGeneration } from '@stratakv/storage'
 import { createLoopDelayMonitor } from '@stratakv/telemetry'
-import { openLockManager, SlowCommandLog, type TikvServiceDeps, tikvService } from '@stratakv/tikv-service'
+import {
+  openLockManager,
+  RequestForwarder,
+  SlowCommandLog,
+  type TikvServiceDeps,
+  tikvService,
+} from '@stratakv/tikv-service'
 import type { Config } from '../config/keys.ts'
 import { pdWorkerOptions, raftStoreOptions } from '../config/raft-options.ts'
+import { clientTlsOptions } from '../config/security.ts'
 import { loadSplitOptions } from '../config/split-keys.ts'
 import type { DataDirectory } from '../data-directory/data-directory.ts'
 import type { DestroyRange, NodeContext, SafeTsLookup, StoreStatsSource } from '../modules/module.ts'
@@ -458,7 +466,8 @@ function rangeDestroyer({ raftStore, lockTable }: { raftStore: RaftStore; lockTa
 }
 
 /** The gRPC methods that clients call, with the modules' services and interceptors. */
-function clientMethods({ context, modules }: NodeRuntime, store: Store, { isInProcess }: { isInProcess: boolean }) {
+function clientMethods(runtime: NodeRuntime, store: Store, { isInProcess }: { isInProcess: boolean }) {
+  const { context, modules } = runtime
   const deps: TikvServiceDeps = {
     ...context,
     clusterId: store.clusterId,
@@ -482,7 +491,15 @@ function clientMethods({ context, modules }: NodeRuntime, store: Store, { isInPr
     ...store.lockManager.methods,
   ]
   if (!isInProcess) modules.claimMethods('the store', builtInMethods)
-  return [...builtInMethods, ...modules.methods].map((method) => modules.intercept('storeMethod', method))
+  const forwarder = isInProcess ? undefined : createForwarder(runtime, store)
+  return [...builtInMethods, ...modules.methods].map((method) =>
+    modules.intercept('storeMethod', forwarder?.wrap(method) ?? method),
+  )
+}
+
+function createForwarder({ context, parts, stack, rpc }: NodeRuntime, { placementDriver }: Store): RequestForwarder {
+  const ownRpc = parts.rpc === undefined ? stack.use(grpcRpc(context, clientTlsOptions(context.config.current))) : rpc
+  return new RequestForwarder({ ...context, placementDriver, rpc: ownRpc })
 }
 
 /** Reports a memory engine's usage as disk space: `capacityBytes` minus the size of its keys and values is available. */

@@ -1,6 +1,7 @@
 import type { ChangeBatch, KeyRangeInput, KeyValue, TikvClient, Transaction } from '@stratakv/client'
 import { physicalMs, type Timestamp } from '@stratakv/core'
 import { putRecord, type StoredRecord } from '@stratakv/dashboard/internal'
+import { FlagValueError } from '../flag-value.ts'
 import { FlagConflictError } from './errors.ts'
 
 /** `txn` for transactional keys, `raw` for raw keys. Each API reads only its own kind. */
@@ -34,6 +35,13 @@ export class DataClient {
     if (at === undefined) return this.mode === 'raw' ? undefined : (this.#txn?.startTs ?? this.#client.timestamp())
     if (this.mode === 'raw') throw new FlagConflictError('--at is only supported for transactional keys')
     if (this.#txn !== undefined) throw new FlagConflictError('--at cannot be used in a transaction')
+    const now = await this.#client.timestamp()
+    if (at > now)
+      throw new FlagValueError(
+        '--at',
+        String(at),
+        `a time that is not in the future; PD's time is ${new Date(physicalMs(now)).toISOString()}`,
+      )
     return at
   }
 

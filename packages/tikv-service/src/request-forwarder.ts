@@ -1,0 +1,160 @@
+import {
+  type Clock,
+  type Counter,
+  checkArgument,
+  type Instant,
+  is,
+  type MethodBinding,
+  type MethodDefinition,
+  type PlacementDriver,
+  type Rpc,
+  type RpcCall,
+  RpcStatusError,
+  type RpcStream,
+  rpcStatus,
+  type Telemetry,
+} from '@stratakv/core'
+import { tikvMethods } from '@stratakv/proto'
+
+const forwardedHostHeader = 'tikv-forwarded-host'
+/** The list of stores is read again after this long, or after the shorter time if it lacks the requested address. */
+const maxStoreListAgeMs = 60_000
+const minStoreListAgeMs = 1000
+
+export interface RequestForwarderDeps {
+  /** Connects to the other stores. It should not carry Raft messages, which a slow client could otherwise delay. */
+  readonly rpc: Rpc
+  readonly placementDriver: Pick<PlacementDriver, 'stores'>
+  readonly clock: Clock
+  readonly telemetry: Telemetry
+}
+
+/**
+ * Forwards the calls that have the header `tikv-forwarded-host` to the store at that address, for a client that cannot
+ * reach it (TiKV's `src/server/proxy.rs`). The header is not passed on, so a call is forwarded at most once. Only the
+ * addresses of this cluster's stores are accepted: a client must not reach other hosts with this store's certificate.
+ */
+export class RequestForwarder {
+  readonly #deps: RequestForwarderDeps
+  readonly #counter: Counter
+  #stores: { readonly addresses: Promise<ReadonlySet<string>>; readonly readAt: Instant } | undefined
+  /** The result of the last successful read, which stays in use while PD is unavailable. */
+  #knownAddresses: ReadonlySet<string> = new Set()
+
+  constructor(deps: RequestForwarderDeps) {
+    checkArgument('deps', deps, is.having({ rpc: is.rpc, clock: is.clock, telemetry: is.telemetry }))
+    this.#deps = deps
+    this.#counter = deps.telemetry.counter({
+      name: 'tikv_grpc_proxy_msg_total',
+      help: 'Calls that were forwarded to another store, by method and outcome',
+      labels: ['type', 'success'],
+    })
+  }
+
+  /** Adds forwarding to a unary method of `tikvpb.Tikv` or to BatchCommands. Returns other methods unchanged. */
+  wrap(binding: MethodBinding): MethodBinding {
+    checkArgument('binding', binding, is.anyObject)
+    const { method } = binding
+    if (binding.style === 'unary') {
+      if (!method.path.startsWith('/tikvpb.Tikv/')) return binding
+      return {
+        ...binding,
+        handle: (request, call) => {
+          const address = call.metadata(forwardedHostHeader)
+          return address ? this.#forwardUnary(address, method, request, call) : binding.handle(request, call)
+        },
+      }
+    }
+    if (method.path !== tikvMethods.batchCommands.path) return binding
+    return {
+      ...binding,
+      handle: (stream: RpcStream<unknown, unknown>) => {
+        const address = stream.metadata(forwardedHostHeader)
+        if (address) this.#forwardStream(address, method, stream)
+        else binding.handle(stream)
+      },
+    }
+  }
+
+  async #forwardUnary<Req, Res>(
+    address: string,
+    method: MethodDefinition<Req, Res>,
+    request: Req,
+    { signal }: RpcCall,
+  ): Promise<Res> {
+    try {
+      await this.#checkAddress(address)
+      const response = await this.#deps.rpc.unary(address, method, request, { signal })
+      this.#count(method.path, true)
+      return response
+    } catch (error) {
+      this.#count(method.path, false)
+      throw error
+    }
+  }
+
+  /** Connects the stream to the target, with backpressure in both directions. */
+  #forwardStream<Req, Res>(address: string, method: MethodDefinition<Req, Res>, client: RpcStream<Req, Res>): void {
+    // Messages that the server has already read may arrive despite the pause.
+    const early: Req[] = []
+    let isHalfClosed = false
+    let send = (request: Req) => void early.push(request)
+    let halfClose = () => {
+      isHalfClosed = true
+    }
+    client.onMessage((request) => send(request))
+    client.onHalfClose(() => halfClose())
+    client.pause()
+    const end = (error: RpcStatusError | undefined) => {
+      this.#count(method.path, error === undefined || client.signal.aborted)
+      if (error === undefined) client.end()
+      else client.fail(error)
+    }
+    const connect = () => {
+      const target = this.#deps.rpc.stream(address, method, { signal: client.signal })
+      send = (request) => {
+        if (!target.write(request)) client.pause()
+      }
+      halfClose = () => target.halfClose()
+      target.onDrain(() => client.resume())
+      target.onMessage((response) => {
+        if (!client.write(response)) target.pause()
+      })
+      client.onDrain(() => target.resume())
+      target.onEnd(end)
+      for (const request of early.splice(0)) target.write(request)
+      if (isHalfClosed) halfClose()
+      client.resume()
+    }
+    this.#checkAddress(address)
+      .then(connect)
+      .catch((cause) => end(cause instanceof RpcStatusError ? cause : unavailable(String(cause), cause)))
+  }
+
+  /** @throws RpcStatusError UNAVAILABLE, so that a client with an outdated address looks it up again */
+  async #checkAddress(address: string): Promise<void> {
+    const { clock, placementDriver } = this.#deps
+    const isKnown = this.#knownAddresses.has(address)
+    const maxAgeMs = isKnown ? maxStoreListAgeMs : minStoreListAgeMs
+    if (this.#stores === undefined || clock.now() - this.#stores.readAt >= maxAgeMs) {
+      const addresses = placementDriver.stores({ includeTombstones: false }).then(
+        (stores) => {
+          this.#knownAddresses = new Set(stores.map((store) => store.address))
+          return this.#knownAddresses
+        },
+        () => this.#knownAddresses,
+      )
+      this.#stores = { addresses, readAt: clock.now() }
+    }
+    if (!isKnown && !(await this.#stores.addresses).has(address))
+      throw unavailable(`cannot forward to ${address}: it is not known as a store of this cluster`)
+  }
+
+  #count(path: string, isSuccess: boolean): void {
+    this.#counter.add(1, path.slice(path.lastIndexOf('/') + 1), isSuccess ? 'success' : 'fail')
+  }
+}
+
+function unavailable(message: string, cause?: unknown): RpcStatusError {
+  return new RpcStatusError(rpcStatus.unavailable, message, { cause })
+}
