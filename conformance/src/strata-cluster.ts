@@ -12,6 +12,8 @@ const pollIntervalMs = 50
 export interface ClusterProcessOptions extends ProgramOptions {
   /** Arguments for the Node.js runtime. */
   readonly nodeArgs?: readonly string[]
+  /** Further flags for every start, which override those of the cluster. */
+  readonly flags?: readonly string[]
   /** Called if the process exits after it became ready, other than through `stop`. */
   readonly onUnexpectedExit?: (error: ProgramFailedError) => void
 }
@@ -37,11 +39,11 @@ export class ClusterProcess {
 
   /** @param extraArgs arguments for this start only */
   async start(clock: Clock, extraArgs: readonly string[] = []): Promise<void> {
-    const { nodeArgs = [], onUnexpectedExit, ...options } = this.options
+    const { nodeArgs = [], flags = [], onUnexpectedExit, ...options } = this.options
     const log = new LogTail()
     const program = await startAndWaitForReady(
       this.name,
-      [...nodeArgs, commandPath(), ...this.#args, ...extraArgs],
+      [...nodeArgs, commandPath(), ...this.#args, ...flags, ...extraArgs],
       log,
       clock,
       {
