@@ -113,13 +113,14 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
       const fixture = await options.create()
       const { clock, advance } = fixture
       const fired: string[] = []
-      const toCancel = clock.after(20, () => fired.push('doomed'))
       clock.after(1, () => {
         fired.push('outer')
         toCancel.cancel()
         clock.after(1, () => fired.push('inner'))
         expect(fired).toEqual(['outer'])
       })
+      // Started second, so that it is due later even if the process is descheduled in between.
+      const toCancel = clock.after(20, () => fired.push('doomed'))
       await advanceUntil(fixture, () => fired.length > 1)
       await advance(25)
       expect(fired).toEqual(['outer', 'inner'])
