@@ -102,4 +102,3 @@ export {
   type TxnClientOptions,
 } from './txn/txn-client.ts'
 export type { TxnCallOptions } from './txn/txn-env.ts'
-export { WriteOrder, type WriteTarget, type WriteTurn } from './write-order.ts'

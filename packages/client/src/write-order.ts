@@ -1,9 +1,9 @@
 import { compareBytes, type KeyRange, keyInRange } from '@stratakv/core'
 
-/** What a write changes: some keys, or a range, whose end is unbounded if it is empty. @internal */
+/** What a write changes: some keys, or a range, whose end is unbounded if it is empty. */
 export type WriteTarget = readonly Uint8Array[] | KeyRange
 
-/** A write's place in a {@link WriteOrder}. @internal */
+/** A write's place in a {@link WriteOrder}. */
 export class WriteTurn {
   readonly target: WriteTarget
   /** The hash of each key. Empty for a range. */
@@ -44,7 +44,6 @@ export class WriteTurn {
  * Makes a write wait for the earlier writes to the same keys, including their retries. Other writes stay concurrent.
  *
  * Like TiKV's latches, it compares hashes of keys, which are much cheaper than strings. A collision only adds a wait.
- * @internal
  */
 export class WriteOrder {
   /** The last turn for each hash. */

@@ -2,7 +2,8 @@ import { keyInRange, noTelemetry } from '@stratakv/core'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { CallAbortedError, createClient, type RawClient, WriteOrder, type WriteTarget } from '../src/index.ts'
+import { CallAbortedError, createClient, type RawClient } from '../src/index.ts'
+import { WriteOrder, type WriteTarget } from '../src/write-order.ts'
 import { ScriptedCluster } from './support/scripted-cluster.ts'
 
 const busy = { serverIsBusy: { reason: 'busy', backoffMs: 0, estimatedWaitMs: 0, appliedIndex: 0 } }

@@ -1,4 +1,4 @@
-import { WriteOrder, type WriteTarget, type WriteTurn } from '@stratakv/client'
+import { WriteOrder, type WriteTarget, type WriteTurn } from '@stratakv/client/internal'
 
 /**
  * Orders the writes of one database by the time of their call. A transaction names its keys only when it has a timestamp

@@ -3,8 +3,8 @@ import {
   type Transaction as ClientTransaction,
   type TikvClient,
   WriteConflictError,
-  type WriteTarget,
 } from '@stratakv/client'
+import type { WriteTarget } from '@stratakv/client/internal'
 import { type Clock, ClosedError, physicalMs } from '@stratakv/core'
 import { CallOrder } from './call-order.ts'
 import { indexExpiry } from './expiry.ts'
