@@ -3,7 +3,8 @@ import { once } from 'node:events'
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import type { TikvClient } from '@stratakv/client'
+import { keyspaceKey } from '@stratakv/api-v2'
+import { type Change, KeyspaceNotFoundError, type TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
 import {
   composeTimestamp,
@@ -20,42 +21,62 @@ import { type PdRegion, StrataCluster } from '../../conformance/src/strata-clust
 import { bundleCli } from '../../packages/stratakv/test/support/command-bundle.ts'
 import { anyPorts, NodeProcess } from '../../packages/stratakv/test/support/node-process.ts'
 
-const accountCount = 100
+const accountCount = 50
 const openingBalance = 100
-const restoreCount = 20
+const [restoreCount, inPlaceCount] = [20, 5]
+/** The last one is created while the backup is being followed. */
+const keyspaces = ['DEFAULT', 'shop', 'later']
+const apiV2 = '[storage]\napi-version = 2\n'
 const decoder = new TextDecoder()
 const account = (index: number) => `account/${String(index).padStart(3, '0')}`
 
-async function balancesOf(client: TikvClient, at?: Timestamp): Promise<Record<string, number>> {
-  const balances: Record<string, number> = {}
-  for await (const { key, value } of (await client.snapshot(at === undefined ? {} : { at })).scan({}))
-    balances[decoder.decode(key)] = Number(decoder.decode(value))
-  return balances
+type Content = Record<string, string>
+
+async function collect(pairs: AsyncIterable<{ key: Uint8Array; value: Uint8Array }>): Promise<Content> {
+  const content: Content = {}
+  for await (const { key, value } of pairs) content[decoder.decode(key)] = decoder.decode(value)
+  return content
 }
 
-it('restores to random timestamps equal the source, despite splits, merges and kills', { tags: 'long' }, async () => {
+/** The current keys of each keyspace. One that does not exist counts as empty. */
+async function contentOf(pd: string): Promise<{ txn: Content; raw: Content }[]> {
+  const contents = []
+  for (const keyspace of keyspaces) {
+    await using client = await connect({ pd: [pd], keyspace }).catch((error: unknown) =>
+      error instanceof KeyspaceNotFoundError ? undefined : Promise.reject(error),
+    )
+    const [txn, raw] = client
+      ? [await collect((await client.snapshot()).scan({})), await collect(client.raw.scan({}))]
+      : [{}, {}]
+    contents.push({ txn, raw })
+  }
+  return contents
+}
+
+it('restores to random timestamps equal the source, despite splits, merges and kills', {
+  tags: 'long',
+  timeout: 900_000,
+}, async () => {
   const seed = systemRandom().uint32()
   console.log(`seed ${seed}`)
   const random = seededRandom(seed)
   const command = await bundleCli()
   const run = async (...args: string[]) => (await promisify(execFile)(process.execPath, [command, ...args])).stdout
-  const cluster = await StrataCluster.start({ storeCount: 3 })
+  const cluster = await StrataCluster.start({ storeCount: 3, config: `${apiV2}[gc]\nlife-time = "1h"\n` })
   onTestFinished(() => cluster.remove())
   const pd = cluster.pdAddress
   const [log, incremental] = [join(cluster.directory, 'log'), join(cluster.directory, 'incremental')]
   await using client = await connect({ pd: [pd] })
-  await client.txn((txn) => {
-    for (let index = 0; index < accountCount; index++) txn.put(account(index), `${openingBalance}`)
-  })
+  const beforeWrites = (await client.timestamp()) - composeTimestamp(10_000, 0)
 
-  let transferCount = 0
+  let [transferCount, rawWriteCount] = [0, 0]
   let isRunning = true
   onTestFinished(() => {
     isRunning = false
   })
   /** An account that becomes empty is deleted. */
-  const transfer = () =>
-    client.txn(async (txn) => {
+  const transfer = (keyspace: TikvClient) =>
+    keyspace.txn(async (txn) => {
       const first = randomBelow(random, accountCount)
       const keys = [first, (first + 1 + randomBelow(random, accountCount - 1)) % accountCount].map(account)
       const [from, to] = (await txn.batchGet(keys)).map((value) => Number(decoder.decode(value))) as [number, number]
@@ -64,16 +85,34 @@ it('restores to random timestamps equal the source, despite splits, merges and k
       else txn.put(keys[0]!, `${from - amount}`)
       txn.put(keys[1]!, `${to + amount}`)
     })
-  const tellers = Array.from({ length: 4 }, async () => {
-    // A transfer may fail, or end with an unknown outcome, when a store is killed.
-    while (isRunning)
-      await transfer().then(
-        () => transferCount++,
-        () => {},
-      )
-  })
+  const acknowledgedValues = new Set<string>()
+  const writeRaw = async (keyspace: TikvClient) => {
+    const [key, value] = [account(randomBelow(random, accountCount)), `${++rawWriteCount}`]
+    if (randomBelow(random, 4) === 0) return keyspace.raw.delete(key)
+    await keyspace.raw.put(key, value)
+    acknowledgedValues.add(value)
+  }
+  const [clients, writers] = [[] as TikvClient[], [] as Promise<void>[]]
+  const startWriters = async (name: string) => {
+    if (name !== 'DEFAULT') await run('keyspace', 'create', name, `team=${name}`, '--pd', pd)
+    const keyspace = await connect({ pd: [pd], keyspace: name })
+    onTestFinished(() => keyspace.close())
+    clients.push(keyspace)
+    await keyspace.txn((txn) => {
+      for (let index = 0; index < accountCount; index++) txn.put(account(index), `${openingBalance}`)
+    })
+    // A write may fail, or end with an unknown outcome, when a store is killed.
+    const repeat = async (write: () => Promise<unknown>) => {
+      while (isRunning) await write().catch(() => {})
+    }
+    writers.push(
+      repeat(() => transfer(keyspace).then(() => transferCount++)),
+      repeat(() => writeRaw(keyspace)),
+    )
+  }
+  for (const name of keyspaces.slice(0, -1)) await startWriters(name)
   const awaitTransfers = async () => {
-    const target = transferCount + 150
+    const target = transferCount + 100
     await expect.poll(() => transferCount).toBeGreaterThan(target)
   }
 
@@ -94,10 +133,13 @@ it('restores to random timestamps equal the source, despite splits, merges and k
   const awaitFollower = async () => {
     const ts = await client.timestamp()
     const checkpoint = () =>
-      readFile(join(log, 'log.json'), 'utf8').then(
-        (text) => BigInt(JSON.parse(text).ts),
-        () => 0n,
-      )
+      // Until `backup.json` exists, the log belongs to the full backup.
+      readFile(join(log, 'backup.json'))
+        .then(() => readFile(join(log, 'log.json'), 'utf8'))
+        .then(
+          (text) => BigInt(JSON.parse(text).ts),
+          () => 0n,
+        )
     await expect.poll(async () => follower.exitCode !== null || (await checkpoint()) >= ts).toBe(true)
     expect(follower.exitCode, followerErrors).toBeNull()
   }
@@ -122,9 +164,10 @@ it('restores to random timestamps equal the source, despite splits, merges and k
         { interval: 200 },
       )
       .toBe(true)
-  const split = () => {
-    const key = toHex(encodeKey(Buffer.from(`${account(randomBelow(random, accountCount - 1))}/${transferCount}`)))
-    return operate(
+  const split = async (mode: 'raw' | 'txn') => {
+    const userKey = Buffer.from(`${account(randomBelow(random, accountCount - 1))}/${transferCount}`)
+    const key = toHex(encodeKey(keyspaceKey(mode, randomBelow(random, clients.length), userKey)))
+    await operate(
       (all) => ({
         name: 'split-region',
         region_id: all.findLast((each) => each.start_key <= key)?.id,
@@ -133,23 +176,26 @@ it('restores to random timestamps equal the source, despite splits, merges and k
       }),
       (all) => all.some((each) => each.start_key === key),
     )
+    return key
   }
-  const merge = async () => {
-    const sourceId = (await regions()).find((each) => each.start_key === '')?.id
-    if (sourceId === undefined) return merge()
-    await operate(
-      (all) => ({ name: 'merge-region', source_region_id: sourceId, target_region_id: all[1]?.id }),
-      (all) => all[0]!.start_key === '' && all[0]!.id !== sourceId,
+  /** Merges the regions on both sides of a split key. */
+  const merge = (key: string) =>
+    operate(
+      (all) => ({
+        name: 'merge-region',
+        source_region_id: all.find((each) => each.start_key === key)?.id,
+        target_region_id: all.find((each) => each.end_key === key)?.id,
+      }),
+      (all) => !all.some((each) => each.start_key === key),
     )
-  }
   for (let round = 0; round < 3; round++) {
-    await split()
-    await split()
+    const splitKeys = [await split('raw'), await split('txn')]
+    if (round === 0) await startWriters(keyspaces.at(-1)!)
     await awaitTransfers()
     // The follower sees some of the faults live, and must catch up on the others.
     if (round === 1) await stopFollower('SIGKILL')
-    await merge()
-    const store = await cluster.leader()
+    await merge(splitKeys[round % 2]!)
+    const store = cluster.stores[round]!
     await store.stop('SIGKILL')
     await awaitTransfers()
     await cluster.restart(store)
@@ -159,51 +205,72 @@ it('restores to random timestamps equal the source, despite splits, merges and k
     await awaitFollower()
   }
   expect(await stopFollower('SIGTERM')).toBe(0)
-  await split()
+  await split('txn')
   await awaitTransfers()
   await run('backup', incremental, '--since', log, '--pd', pd)
   isRunning = false
-  await Promise.all(tellers)
+  await Promise.all(writers)
 
   const verified = JSON.parse(await run('backup', 'verify', incremental, '--json'))
   const [earliest, latest] = [BigInt(verified.earliestTs), BigInt(verified.ts)]
   expect(JSON.parse(await run('backup', 'status', log, '--json')).earliestTs).toBe(verified.earliestTs)
-  const commits: Timestamp[] = []
-  for await (const { changes, checkpoint } of client.changes({ from: earliest }).batches()) {
-    for (const { timestamp } of changes) if (timestamp <= latest) commits.push(timestamp)
-    if (checkpoint >= latest) break
+  // Raw keys cannot be read in the past, so their states are computed from all the versions that the stores have.
+  const [end, versions] = [await client.timestamp(), clients.map((): Change[] => [])]
+  for (const [index, keyspace] of clients.entries()) {
+    for await (const { changes, checkpoint } of keyspace.changes({ from: beforeWrites }).batches()) {
+      versions[index]!.push(...changes)
+      if (checkpoint >= end) break
+    }
   }
-  const startTarget = () => NodeProcess.start({ command, flags: [...anyPorts, '--memory'] })
+  const rawVersions = versions.map((changes) => changes.filter(({ kind }) => kind === 'raw'))
+  for (const { value } of rawVersions.flat()) acknowledgedValues.delete(decoder.decode(value))
+  expect([...acknowledgedValues]).toEqual([])
+  const sourceAt = (at: Timestamp) =>
+    Promise.all(
+      clients.map(async (keyspace, index) => {
+        const raw: Content = {}
+        for (const { key, value } of rawVersions[index]!.filter(({ timestamp }) => timestamp <= at)) {
+          if (value === undefined) delete raw[decoder.decode(key)]
+          else raw[decoder.decode(key)] = decoder.decode(value)
+        }
+        return { txn: await collect((await keyspace.snapshot({ at })).scan({})), raw }
+      }),
+    )
+  expect(await sourceAt(end)).toEqual(await contentOf(pd))
+
+  const commits = versions
+    .flat()
+    .flatMap(({ timestamp }) => (timestamp > earliest && timestamp <= latest ? [timestamp] : []))
+  const targetConfig = join(cluster.directory, 'target.toml')
+  await writeFile(targetConfig, apiV2)
+  const startTarget = () => NodeProcess.start({ command, flags: [...anyPorts, '--memory', '--config', targetConfig] })
   const states = new Set<string>()
   for (let index = 0; index < restoreCount; index++) {
     // A third each: a time, the timestamp of a commit, and the timestamp just before a commit.
     const timeMs = physicalMs(earliest) + 1 + randomBelow(random, physicalMs(latest) - physicalMs(earliest))
     const commitTs = commits[randomBelow(random, commits.length)]!
     const ts = [composeTimestamp(timeMs, 0), commitTs, commitTs - 1n][index % 3]!
-    await using target = await startTarget()
-    await run(
-      'restore',
-      incremental,
-      '--pd',
-      target.pd,
-      '--to',
-      index % 3 === 0 ? new Date(timeMs).toISOString() : `${ts}`,
-    )
-    await using restored = await connect({ pd: [target.pd] })
-    const balances = await balancesOf(restored)
-    expect(balances, `at ${ts}`).toEqual(await balancesOf(client, ts))
-    expect(Object.values(balances).reduce((sum, each) => sum + each)).toBe(accountCount * openingBalance)
-    states.add(JSON.stringify(balances))
+    const to = index % 3 === 0 ? new Date(timeMs).toISOString() : `${ts}`
+    await using target = index < inPlaceCount ? undefined : await startTarget()
+    await run('restore', incremental, '--to', to, '--pd', ...(target ? [target.pd] : [pd, '--replace', '--yes']))
+    const restored = await contentOf(target?.pd ?? pd)
+    expect(restored, `at ${ts}`).toEqual(await sourceAt(ts))
+    for (const { txn } of restored)
+      expect([0, accountCount * openingBalance]).toContain(
+        Object.values(txn).reduce((sum, each) => sum + Number(each), 0),
+      )
+    states.add(JSON.stringify(restored))
   }
   expect(states.size).toBeGreaterThan(restoreCount / 2)
-  console.log(`${transferCount} transfers, ${verified.changeCount} changes, ${states.size} distinct states restored`)
+  console.log(
+    `${transferCount} transfers, ${rawWriteCount} raw writes, ${verified.changeCount} changes, ${states.size} distinct states restored`,
+  )
 
   await using target = await startTarget()
-  await using untouched = await connect({ pd: [target.pd] })
   const expectReported = async (reason: RegExp) => {
     const failure = { code: 1, stderr: expect.stringMatching(reason) }
     await expect(run('restore', incremental, '--pd', target.pd)).rejects.toMatchObject(failure)
-    expect(await balancesOf(untouched)).toEqual({})
+    expect(await contentOf(target.pd)).toEqual(keyspaces.map(() => ({ txn: {}, raw: {} })))
   }
   const path = join(incremental, 'log-000001', 'data-000001.skb')
   const bytes = await readFile(path)
