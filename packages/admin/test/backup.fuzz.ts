@@ -31,6 +31,7 @@ const manifestText = JSON.stringify({
   ts: '462345678901234567',
   consistent: true,
   markTs: '462345678901234568',
+  clockOffsetMs: 0,
   scope: { owner: 1, mode: 'txn', start: '61', end: '' },
   keyspaces: [{ id: 1, name: 'shop', state: 'enabled', createdAt: 1, config: { a: 'b' }, seenTs: '1' }],
   createdBy: '0.1.0',

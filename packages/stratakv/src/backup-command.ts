@@ -140,7 +140,7 @@ function runStatus(directory: string, _flags: object, command: Command): Promise
   return runInterruptibly(async () => {
     const summary = await describeBackup(directory)
     const { json } = command.optsWithGlobals<{ json?: boolean }>()
-    const lagSeconds = (systemClock().unixMs() - physicalMs(summary.ts)) / 1000
+    const lagSeconds = (systemClock().unixMs() + summary.clockOffsetMs - physicalMs(summary.ts)) / 1000
     process.stdout.write(
       json
         ? formatJson({ directory, ...summary, lagSeconds })

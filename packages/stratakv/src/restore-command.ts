@@ -1,5 +1,5 @@
 import { type RestorePlan, restoreCluster } from '@stratakv/admin'
-import { GiB, KiB } from '@stratakv/core'
+import { GiB, KiB, physicalMs, type Timestamp } from '@stratakv/core'
 import { Command, Option } from 'commander'
 import { createProgressPrinter, formatBackupSummary, formatJson } from './backup-command.ts'
 import {
@@ -79,13 +79,19 @@ function runRestore(directories: string[], flags: RestoreFlags): Promise<void> {
       compare,
       signal,
       confirm: replace || dryRun ? confirm : undefined,
-      to: flags.to === undefined ? undefined : parseTimestampFlag(flags.to, '--to'),
+      to: flags.to === undefined ? undefined : parseToFlag(flags.to),
       maxBytesPerSecond: rateLimit === undefined ? undefined : parseSizeFlag('--rate-limit', rateLimit, rateLimitRange),
       concurrency: concurrency === undefined ? undefined : parseCountFlag('--concurrency', concurrency, maxConcurrency),
       onProgress: createProgressPrinter(),
     })
     if (summary !== undefined) process.stdout.write(formatBackupSummary('restored', directories.at(-1)!, summary, json))
   })
+}
+
+/** A time stays a time, because a restore rejects it if the cluster's clock was wrong. */
+function parseToFlag(text: string): Timestamp | Date {
+  const ts = parseTimestampFlag(text, '--to')
+  return /^\d+$/.test(text) ? ts : new Date(physicalMs(ts))
 }
 
 function describePlan({ backup, clusterId, keys, createdKeyspaces, changedKeyspaces }: RestorePlan): RecoveryPlan {

@@ -3,7 +3,6 @@ import {
   type ApiVersionName,
   checkArgument,
   compareBytes,
-  composeTimestamp,
   emptyBytes,
   InvalidArgumentError,
   is,
@@ -69,7 +68,7 @@ export interface BackupOptions extends VerifyOptions, KeySelection {
 
 /** Options of {@link restoreCluster}. */
 export interface RestoreOptions extends VerifyOptions, KeySelection {
-  /** The point in time to restore, as a TSO timestamp or a time on PD's clock. Default: the latest in the backup. */
+  /** The point in time to restore, as a TSO timestamp or a time. Default: the latest in the backup. */
   readonly to?: Timestamp | Date | undefined
   /**
    * The API V2 keyspace to restore into, which is created if it does not exist. The selected keys must be in one keyspace,
@@ -233,7 +232,7 @@ export async function restoreCluster(
   checkArgument('directory', directory, directoriesCheck)
   checkArgument('options', options, restoreOptionsCheck)
   checkSelection(options)
-  const { overwrite = false, replace = false, to, onProgress } = options
+  const { overwrite = false, replace = false, onProgress } = options
   rejectOptions(options, overwrite && replace, ['overwrite'], 'a restore that replaces')
   const system = systemDeps()
   using storage = openStorage(system)
@@ -247,7 +246,6 @@ export async function restoreCluster(
       directories,
       selection: options,
       policy: replace ? 'replace' : overwrite ? 'overwrite' : 'keep',
-      to: to instanceof Date ? composeTimestamp(to.getTime(), 0) : to,
     },
   )
 }

@@ -1,8 +1,14 @@
-import { FileNotFoundError, type Timestamp } from '@stratakv/core'
+import { composeTimestamp, FileNotFoundError, type Timestamp } from '@stratakv/core'
 import { resolveReference } from './backup-location.ts'
 import type { BackupStorage } from './backup-storage.ts'
 import { type ChangeLog, fullPageFileNames, type LogSpan, logFileName, pageName, readChangeLog } from './change-log.ts'
-import { BackupChainError, BackupCorruptedError, BackupNotFoundError, RestoreTimeError } from './errors.ts'
+import {
+  BackupChainError,
+  BackupCorruptedError,
+  BackupNotFoundError,
+  formatTimestamp,
+  RestoreTimeError,
+} from './errors.ts'
 import { isSnapshot, type Manifest, manifestFileName, progressFileName, readManifest } from './manifest.ts'
 import type { Scope } from './scope.ts'
 
@@ -26,6 +32,9 @@ export interface BackupChain {
   /** ID of the newest backup. */
   readonly lastId: string
 }
+
+/** PD's clock can be 3 s ahead after a change of its leader, and the clocks of two machines differ a little. */
+export const maxClockOffsetMs = 10_000
 
 /** Reads the manifests in a directory. @throws BackupNotFoundError, BackupCorruptedError, BackupTooNewError */
 export async function readLink(fs: BackupStorage, directory: string): Promise<ChainLink> {
@@ -85,7 +94,7 @@ async function hasPages(fs: BackupStorage, directory: string): Promise<boolean> 
 export async function readChain(
   fs: BackupStorage,
   directories: readonly string[],
-  to?: Timestamp,
+  to?: Timestamp | Date,
 ): Promise<BackupChain> {
   const listed: ChainLink[] = []
   for (const directory of directories) listed.push(await readLink(fs, directory))
@@ -100,8 +109,12 @@ export async function readChain(
   if (stray !== undefined) throw new BackupChainError(stray.directory, `${last.directory} does not continue it`)
   const { directory } = links[0]!
   const full = links[0]!.full!
-  const ts = to ?? last.latest.ts
-  if (ts < full.ts || ts > last.latest.ts) throw new RestoreTimeError(ts, full.ts, last.latest.ts)
+  const ts = typeof to === 'object' ? timestampAt(to, links) : (to ?? last.latest.ts)
+  if (ts < full.ts || ts > last.latest.ts)
+    throw new RestoreTimeError(
+      ts,
+      `the backup covers ${formatTimestamp(full.ts)} to ${formatTimestamp(last.latest.ts)}`,
+    )
   const spans: LogSpan[] = []
   let reached = full.since ?? full.ts
   for (const [index, { directory, log }] of links.entries()) {
@@ -115,8 +128,21 @@ export async function readChain(
     reached = end
   }
   const { scope } = spans.at(-1)?.log ?? full
-  if (to !== undefined && !isSnapshot({ ...full, scope })) throw new RestoreTimeError(to)
+  if (to !== undefined && !isSnapshot({ ...full, scope }))
+    throw new RestoreTimeError(ts, 'the backup is not a snapshot at one timestamp')
   return { directory, full, spans, ts, scope, lastId: last.latest.id }
+}
+
+/** @throws RestoreTimeError if PD's clock was ahead, because `time` could then mean either clock */
+function timestampAt(time: Date, links: readonly ChainLink[]): Timestamp {
+  const ts = composeTimestamp(time.getTime(), 0)
+  const offsetMs = Math.max(...links.flatMap(({ full, log }) => [full?.clockOffsetMs ?? 0, log?.clockOffsetMs ?? 0]))
+  if (offsetMs <= maxClockOffsetMs) return ts
+  const shifted = composeTimestamp(time.getTime() + offsetMs, 0)
+  throw new RestoreTimeError(
+    ts,
+    `PD's clock was up to ${Math.round(offsetMs / 1000)} s ahead during the backup, so pass a TSO timestamp instead of a time. With that offset, it is ${shifted}`,
+  )
 }
 
 async function readParent(

@@ -14,6 +14,8 @@ export interface BackupSummary {
   readonly ts: Timestamp
   /** The earliest timestamp that the backup can restore. An incremental backup needs its parents for that. */
   readonly earliestTs: Timestamp
+  /** How far the cluster's clock was ahead of the machine that took the backup, at the last checkpoint. Usually 0. */
+  readonly clockOffsetMs: number
   /** False if the data may differ from the state at `ts`: with `consistent: false`, raw keys of API V1, or an export. */
   readonly isSnapshot: boolean
   /** Names of the keyspaces in the backup. Empty for API V1. */
@@ -35,14 +37,15 @@ export function summarizeLink({ full, log, latest }: ChainLink): BackupSummary {
   return summarize(described, { earliestTs: full?.ts ?? log!.since, changeCount: log?.changeCount ?? 0 })
 }
 
-export function summarizeChain({ full, ts, scope, keyspaces, changeCount }: VerifiedChain): BackupSummary {
-  return summarize({ ...full, ts, scope, keyspaces }, { earliestTs: full.ts, changeCount })
+export function summarizeChain({ full, spans, ts, scope, keyspaces, changeCount }: VerifiedChain): BackupSummary {
+  const { clockOffsetMs } = spans.at(-1)?.log ?? full
+  return summarize({ ...full, clockOffsetMs, ts, scope, keyspaces }, { earliestTs: full.ts, changeCount })
 }
 
 function summarize(manifest: Manifest, changes: Pick<BackupSummary, 'earliestTs' | 'changeCount'>): BackupSummary {
-  const { id, clusterId, apiVersion, ts, createdBy } = manifest
+  const { id, clusterId, apiVersion, ts, clockOffsetMs, createdBy } = manifest
   const { count, bytes } = totalChecksum(manifest)
   const keyspaces = [...new Set(manifest.keyspaces.map(({ name }) => name))]
   const coverage = { isSnapshot: isSnapshot(manifest), keyspaces, omissions: omissionsOf(manifest) }
-  return { id, clusterId, apiVersion, ts, ...changes, ...coverage, count, bytes, createdBy }
+  return { id, clusterId, apiVersion, ts, ...changes, clockOffsetMs, ...coverage, count, bytes, createdBy }
 }

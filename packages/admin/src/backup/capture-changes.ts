@@ -82,10 +82,10 @@ async function captureUntilDisconnect(
         nextBatch = requestBatch()
       }
       if (checkpoint > writer.log.ts) {
-        const markTs = await history.mark(writer.log)
+        const mark = await history.mark(writer.log)
         await check(writer.log.ts)
         const keyspaces = recordKeyspaces(writer.log, await cluster.keyspaces(), checkpoint)
-        if (isConnected()) await writer.commit({ ts: checkpoint, markTs, keyspaces })
+        if (isConnected()) await writer.commit({ ...mark, ts: checkpoint, keyspaces })
       }
       await safePoint.renewIfDue(writer.log.ts)
       report()

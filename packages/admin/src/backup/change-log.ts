@@ -122,7 +122,7 @@ export class ChangeLogWriter implements AsyncDisposable {
   }
 
   /** Durably declares that all changes up to `checkpoint.ts` have been added. */
-  async commit(checkpoint: Pick<ChangeLog, 'ts' | 'markTs' | 'keyspaces'>): Promise<void> {
+  async commit(checkpoint: Pick<ChangeLog, 'ts' | 'markTs' | 'clockOffsetMs' | 'keyspaces'>): Promise<void> {
     const { fs } = this.#deps
     let log: ChangeLog = { ...this.#log, ...checkpoint }
     if (this.#file !== undefined) {

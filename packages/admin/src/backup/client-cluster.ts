@@ -1,7 +1,6 @@
 import { type RawPair, UndeterminedCommitError, UndeterminedError, WriteTooLargeError } from '@stratakv/client'
 import {
   type ApiVersionName,
-  type Clock,
   type ClusterId,
   type ClusterRecords,
   KiB,
@@ -20,7 +19,6 @@ import { withExpiry } from './raw-expiry.ts'
 export interface ClientClusterDeps {
   readonly clusterId: ClusterId
   readonly apiVersion: ApiVersionName
-  readonly clock: Clock
   readonly clients: Clients
   readonly placementDriver: PlacementDriver
   readonly records: ClusterRecords | undefined
@@ -64,9 +62,8 @@ export class ClientCluster implements RestoreCluster {
     return this.#deps.clients.v1.timestamp()
   }
 
-  /** Stores use their wall clocks. PD's time is ahead of those after a clock correction, and never far behind. */
   async unixSeconds(): Promise<number> {
-    return Math.floor(Math.min(physicalMs(await this.timestamp()), this.#deps.clock.unixMs()) / 1000)
+    return Math.floor(physicalMs(await this.timestamp()) / 1000)
   }
 
   async updateServiceSafePoint(serviceId: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp> {

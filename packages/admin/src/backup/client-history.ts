@@ -2,16 +2,18 @@ import { migrationStateName, parseMigrationState } from '@stratakv/api-v2'
 import { CallRejectedError, ChangesExpiredError, ChangesUnavailableError } from '@stratakv/client'
 import {
   type ApiVersionName,
+  type Clock,
   type ClusterRecord,
   type ClusterRecords,
   type KeyRange,
   maxTimestamp,
   type PlacementDriver,
+  physicalMs,
   type StoreMeta,
   type Timestamp,
 } from '@stratakv/core'
 import { readRangeDeletions, readRemovedStores, readRollbacks } from '@stratakv/storage'
-import type { BackupMark, ClusterHistory, HistoryBatch, LoggedChange } from './cluster.ts'
+import type { BackupMark, ClusterHistory, HistoryBatch, LoggedChange, MarkTime } from './cluster.ts'
 import {
   ChangesNotCapturedError,
   HistoryForkedError,
@@ -23,6 +25,7 @@ import { type Clients, KeyRoute } from './key-router.ts'
 
 export interface ClientHistoryDeps {
   readonly apiVersion: ApiVersionName
+  readonly clock: Clock
   readonly clients: Clients
   readonly placementDriver: PlacementDriver
   /** `undefined` if a custom PD has none. */
@@ -92,16 +95,17 @@ export class ClientHistory implements ClusterHistory {
     }
   }
 
-  async mark(previous: BackupMark): Promise<Timestamp> {
-    const { placementDriver, records, advanceGeneration } = this.#deps
-    if (records === undefined) return 0n
+  async mark(previous: BackupMark): Promise<MarkTime> {
+    const { clock, placementDriver, records, advanceGeneration } = this.#deps
+    if (records === undefined) return { markTs: 0n, clockOffsetMs: 0 }
     if (previous.markTs === 0n) await this.#removeExpiredMarks()
     // A store may be down, but then the backup has read nothing from it since it last saw its connection break.
     await Promise.allSettled((await placementDriver.stores({ includeTombstones: false })).map(advanceGeneration))
     for (;;) {
       const markTs = await placementDriver.timestamps(1)
+      const mark = { markTs, clockOffsetMs: Math.max(0, Math.floor(physicalMs(markTs) - clock.unixMs())) }
       const record = await this.#readMark(previous)
-      if (await records.replace(`${markPrefix}${previous.id}`, record?.revision ?? 0, `${markTs}`)) return markTs
+      if (await records.replace(`${markPrefix}${previous.id}`, record?.revision ?? 0, `${markTs}`)) return mark
     }
   }
 

@@ -72,9 +72,9 @@ export async function connectCluster(
   }
   try {
     const clusterId = await connector.placementDriver.clusterId()
-    const shared = { ...connector, clients, apiVersion: await detectApiVersion(clients) }
+    const shared = { ...connector, clock, clients, apiVersion: await detectApiVersion(clients) }
     const catalog = new KeyspaceCatalog({ ...deps, pdHttp: connector.pdHttp })
-    const cluster = new ClientCluster({ ...shared, clusterId, clock, catalog })
+    const cluster = new ClientCluster({ ...shared, clusterId, catalog })
     isConnected = true
     return { cluster, history: new ClientHistory(shared), [Symbol.asyncDispose]: close }
   } catch (error) {

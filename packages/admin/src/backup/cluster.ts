@@ -81,6 +81,12 @@ export interface BackupMark {
   readonly markTs: Timestamp
 }
 
+/** A new mark. */
+export interface MarkTime extends Pick<BackupMark, 'markTs'> {
+  /** How far PD's clock was ahead of the backup's machine, or 0. It stays ahead for long after a clock correction. */
+  readonly clockOffsetMs: number
+}
+
 /**
  * What has happened to the keys of a running cluster.
  *
@@ -96,8 +102,8 @@ export interface ClusterHistory {
    * @throws SnapshotBelowSafePointError, ChangesNotCapturedError
    */
   changes(ranges: readonly KeyRange[], from: Timestamp, signal: AbortSignal): AsyncIterable<HistoryBatch>
-  /** Replaces a mark with a new one, and resolves to its `markTs`. @throws HistoryForkedError if the mark is missing */
-  mark(previous: BackupMark): Promise<Timestamp>
+  /** Replaces a mark with a new one. @throws HistoryForkedError if the mark is missing */
+  mark(previous: BackupMark): Promise<MarkTime>
   /** @throws HistoryForkedError unless the cluster has this mark or a later one */
   checkMark(mark: BackupMark): Promise<void>
   /** @throws RangeDeletedError, HistoryForkedError if the snapshot at `ts` is known to have been altered */

@@ -197,17 +197,9 @@ export class ChangesNotCapturedError extends StrataError {
 export class RestoreTimeError extends StrataError {
   readonly code = 'RESTORE_TIME'
   readonly ts: Timestamp
-  /** Both bounds are inclusive, and 0 if the backup is not a snapshot. */
-  readonly earliest: Timestamp
-  readonly latest: Timestamp
-  constructor(ts: Timestamp, earliest: Timestamp = 0n, latest: Timestamp = 0n) {
-    const covered = `the backup covers ${formatTimestamp(earliest)} to ${formatTimestamp(latest)}`
-    super(
-      `cannot restore to ${formatTimestamp(ts)}: ${latest === 0n ? 'the backup is not a snapshot at one timestamp' : covered}`,
-    )
+  constructor(ts: Timestamp, reason: string) {
+    super(`cannot restore to ${formatTimestamp(ts)}: ${reason}`)
     this.ts = ts
-    this.earliest = earliest
-    this.latest = latest
   }
 }
 
@@ -224,6 +216,6 @@ export class S3RequestError extends StrataError {
   }
 }
 
-function formatTimestamp(ts: Timestamp): string {
+export function formatTimestamp(ts: Timestamp): string {
   return `${ts} (${new Date(physicalMs(ts)).toISOString()})`
 }

@@ -56,7 +56,7 @@ export async function takeIncrementalBackup(deps: IncrementalDeps, task: Increme
     try {
       await safePoint.hold(log.ts)
       const isStarting = log.markTs === 0n
-      log = { ...log, markTs: await history.mark(log) }
+      log = { ...log, ...(await history.mark(log)) }
       const check = (ts: bigint) => history.checkChanges(ranges, ts)
       await check(log.ts)
       // From here on, the log's own mark stands for that of its parent.

@@ -10,7 +10,7 @@ import {
 } from '@stratakv/core'
 import type { BackupStorage } from './backup-storage.ts'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
-import type { Keyspace } from './cluster.ts'
+import type { Keyspace, MarkTime } from './cluster.ts'
 import { BackupCorruptedError, BackupTooNewError } from './errors.ts'
 import { equalConfigs, keyspaceNamePattern, keyspaceStates } from './keyspace-catalog.ts'
 import { combineChecksums, type PairChecksum } from './pair-checksum.ts'
@@ -45,7 +45,7 @@ export interface RecordedKeyspace extends Keyspace {
 }
 
 /** Describes a backup and lists its files. While the backup is in progress, only finished files are listed. */
-export interface Manifest {
+export interface Manifest extends MarkTime {
   /** Random backup ID, in hex. */
   readonly id: string
   readonly apiVersion: ApiVersionName
@@ -57,8 +57,6 @@ export interface Manifest {
   readonly since?: Timestamp | undefined
   /** False if transactional keys, or raw keys of API V2, may differ from the snapshot at `ts`. */
   readonly consistent: boolean
-  /** See `BackupMark`. */
-  readonly markTs: Timestamp
   readonly scope: Scope
   /** The keyspaces in `scope`, oldest entry first. A log has another entry for each change of their settings. */
   readonly keyspaces: readonly RecordedKeyspace[]
@@ -138,6 +136,7 @@ export function encodeManifest(manifest: Manifest): object {
     since: manifest.since?.toString(),
     consistent: manifest.consistent,
     markTs: manifest.markTs.toString(),
+    clockOffsetMs: manifest.clockOffsetMs,
     scope: { owner, mode, start: toHex(range.start), end: toHex(range.end) },
     keyspaces: manifest.keyspaces.map((keyspace) => ({ ...keyspace, seenTs: keyspace.seenTs.toString() })),
     createdBy: manifest.createdBy,
@@ -180,6 +179,7 @@ export function decodeManifest(path: string, fields: Record<string, unknown>): M
     since: fields.since === undefined ? undefined : reader.bigint('since'),
     consistent: reader.oneOf('consistent', [true, false]),
     markTs: reader.bigint('markTs'),
+    clockOffsetMs: reader.unsignedInteger('clockOffsetMs'),
     scope: decodeScope(reader.object('scope')),
     keyspaces: reader.objects('keyspaces').map(decodeKeyspace),
     createdBy: reader.string('createdBy'),

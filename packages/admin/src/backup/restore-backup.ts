@@ -1,6 +1,6 @@
 import { keyModeOf, splitKeyspaceKey } from '@stratakv/api-v2'
 import { type Clock, type ClusterId, MiB, type Timestamp, toHex } from '@stratakv/core'
-import { readChain } from './backup-chain.ts'
+import { maxClockOffsetMs, readChain } from './backup-chain.ts'
 import { type BackupPhase, type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { BackupState, type BackupStateDeps } from './backup-state.ts'
 import { type BackupSummary, summarizeChain } from './backup-summary.ts'
@@ -48,7 +48,7 @@ export interface RestoreTaskOptions extends RestoreWriterOptions {
   /** Directories of a backup and of the incremental backups that continue it. */
   readonly directories: readonly string[]
   /** The point in time to restore. Default: the latest. */
-  readonly to?: Timestamp | undefined
+  readonly to?: Timestamp | Date | undefined
   readonly selection: KeySelection
   readonly into?: string | undefined
   readonly policy: ConflictPolicy
@@ -117,17 +117,26 @@ export async function restoreBackup(
   await using state = await BackupState.open(deps, chain, { ...options, ranges: rangesOf(apiVersion, scope) })
   const totalBytes =
     chain.changeCount === 0 && covers(scope, chain.full.scope) ? totalChecksum(chain.full).bytes : undefined
+  const backup = summarizeChain(chain)
+  const expiryShiftSeconds = await expiryShiftOf(deps, backup)
   async function* differences(phase: BackupPhase): AsyncGenerator<readonly Difference[]> {
     const meter = new ProgressMeter(deps, phase, totalBytes)
     const isFinalCheck = phase === 'comparing'
-    for await (const batch of findDifferences({ cluster, meter }, state.read(), { segments, isFinalCheck, signal })) {
-      const conflict = policy === 'keep' && !isFinalCheck ? batch.find(({ kind }) => kind !== 'missing') : undefined
+    for await (const batch of findDifferences({ cluster, meter }, state.read(), {
+      segments,
+      expiryShiftSeconds,
+      isFinalCheck,
+      signal,
+    })) {
+      const conflict =
+        policy === 'keep' && !isFinalCheck
+          ? batch.find(({ kind }) => kind === 'different' || kind === 'extra')
+          : undefined
       if (conflict !== undefined) throw notEmpty(conflict.key)
       yield policy === 'overwrite' ? batch.filter(({ kind }) => kind !== 'extra') : batch
     }
   }
 
-  const backup = summarizeChain(chain)
   // Since an interruption, applications may have written to the target. This pass finds that before anything is written.
   if (options.confirm !== undefined || (policy === 'keep' && firstKey !== undefined)) {
     const keys = await countKeys(differences('planning'), describeKeys)
@@ -148,7 +157,10 @@ export async function restoreBackup(
   await writer.flush()
   for await (const [first] of options.compare ? differences('comparing') : []) {
     if (first !== undefined)
-      throw new RestoreMismatchError(`${userKeyOf(first.key)} of the ${describeKeys(first.key)}`, first.kind)
+      throw new RestoreMismatchError(
+        `${userKeyOf(first.key)} of the ${describeKeys(first.key)}`,
+        first.kind === 'expiry' ? 'different' : first.kind,
+      )
   }
   await record.write(undefined)
   return backup
@@ -156,6 +168,13 @@ export async function restoreBackup(
 
 function userKeyOf(key: Uint8Array): string {
   return `key ${toHex(splitKeyspaceKey(key)?.userKey ?? key)}`
+}
+
+/** Expiry times are on PD's clock, which can be ahead of the real time by different amounts in two clusters. */
+async function expiryShiftOf({ cluster, clock }: RestoreDeps, backup: BackupSummary): Promise<number> {
+  if (cluster.clusterId === backup.clusterId) return 0
+  const shiftMs = Math.max(0, (await cluster.unixSeconds()) * 1000 - clock.unixMs()) - backup.clockOffsetMs
+  return Math.abs(shiftMs) > maxClockOffsetMs ? Math.round(shiftMs / 1000) : 0
 }
 
 async function firstKeyIn(cluster: RestoreCluster, segments: readonly Segment[]): Promise<Uint8Array | undefined> {
@@ -169,7 +188,12 @@ async function countKeys(
   differences: AsyncIterable<readonly Difference[]>,
   describe: (key: Uint8Array) => string,
 ): Promise<KeyCounts[]> {
-  const counters = { missing: 'addedCount', different: 'changedCount', extra: 'deletedCount' } as const
+  const counters = {
+    missing: 'addedCount',
+    different: 'changedCount',
+    expiry: 'changedCount',
+    extra: 'deletedCount',
+  } as const
   const groups = new Map<number, { -readonly [Name in keyof KeyCounts]: KeyCounts[Name] }>()
   for await (const batch of differences) {
     for (const { key, kind } of batch) {

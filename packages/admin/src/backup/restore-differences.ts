@@ -6,12 +6,14 @@ import { compareKeys, MutationCursor, type SortedMutations } from './sorted-muta
 
 /** The mutation that makes a key of the target equal to the backup. */
 export interface Difference extends Mutation {
-  /** `missing`: only the backup has the key. `extra`: only the target has it. */
-  readonly kind: 'missing' | 'different' | 'extra'
+  /** `missing`: only the backup has the key. `extra`: only the target has it. `expiry`: it only expires at another time. */
+  readonly kind: 'missing' | 'different' | 'extra' | 'expiry'
 }
 
 export interface DifferenceOptions {
   readonly segments: readonly Segment[]
+  /** Added to the backup's expiry times. */
+  readonly expiryShiftSeconds: number
   /**
    * True after the keys have been written. Expiry times are then not compared, which would cost a request per key, and
    * values may be missing that are about to expire.
@@ -32,7 +34,7 @@ const expiryToleranceSeconds = 2
 export async function* findDifferences(
   { cluster, meter }: { readonly cluster: RestoreCluster; readonly meter: ProgressMeter },
   state: SortedMutations,
-  { segments, isFinalCheck, signal }: DifferenceOptions,
+  { segments, expiryShiftSeconds, isFinalCheck, signal }: DifferenceOptions,
 ): AsyncGenerator<readonly Difference[], void, void> {
   await using backup = new MutationCursor(state)
   for (const segment of segments) {
@@ -48,7 +50,8 @@ export async function* findDifferences(
       while (!expected.needsFill && !actual.needsFill && (expected.current ?? actual.current) !== undefined) {
         const order = compareKeys(expected.current, actual.current)
         const [wanted, found] = [order > 0 ? undefined : expected.current, order < 0 ? undefined : actual.current]
-        const difference = differenceOf(wanted, found, nowSeconds, isFinalCheck)
+        const shifted = wanted?.expiresAt ? { ...wanted, expiresAt: wanted.expiresAt + expiryShiftSeconds } : wanted
+        const difference = differenceOf(shifted, found, nowSeconds, isFinalCheck)
         if (difference !== undefined) differences.push(difference)
         if (order <= 0) expected.advance()
         if (order >= 0) actual.advance()
@@ -74,6 +77,7 @@ function differenceOf(
     const foundExpiresAt = found.expiresAt || Number.POSITIVE_INFINITY
     const hasSameExpiry = expiresAt === foundExpiresAt || Math.abs(expiresAt - foundExpiresAt) <= expiryToleranceSeconds
     if (isFinalCheck || hasSameExpiry) return undefined
+    if (wanted.expiresAt && found.expiresAt) return { ...wanted, kind: 'expiry' }
   }
   if (wanted === undefined || expiresAt <= nowSeconds) return { key: found.key, value: undefined, kind: 'extra' }
   return { ...wanted, kind: 'different' }

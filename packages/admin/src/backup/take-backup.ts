@@ -169,8 +169,8 @@ export async function createManifest({ cluster, random }: BackupDeps, options: B
   const now = await cluster.timestamp()
   const ts = at ?? now
   if (ts > now) throw new FutureTimestampError(ts, now)
-  const source = { clusterId, storeId, apiVersion }
-  return { id: randomId(random), ...source, ts, consistent, markTs: 0n, scope, createdBy, keyspaces: [], files: [] }
+  const empty = { markTs: 0n, clockOffsetMs: 0, keyspaces: [], files: [] }
+  return { ...empty, id: randomId(random), clusterId, storeId, apiVersion, ts, consistent, scope, createdBy }
 }
 
 class BackupTask {
@@ -236,7 +236,7 @@ class BackupTask {
 
   async #mark(): Promise<void> {
     if (this.#history === undefined) return
-    this.#manifest = { ...this.#manifest, markTs: await this.#history.mark(this.#manifest) }
+    this.#manifest = { ...this.#manifest, ...(await this.#history.mark(this.#manifest)) }
   }
 
   async #checkSnapshot(): Promise<void> {

@@ -148,6 +148,21 @@ describe('a restore of values that expire', () => {
     }
     expect(await restore(withoutTtls(), { policy: 'overwrite' })).toHaveLength(2)
   })
+
+  it('is resumed although a slow write has delayed an expiry', async () => {
+    const [source, target] = [clusterOf('V1ttl'), clusterOf('V1ttl')]
+    source.put(raw(0), bytes('v'), hourFromNow)
+    const restore = await backupOf(source)
+    const { write } = target
+    target.write = async () => {
+      target.put(raw(0), bytes('v'), hourFromNow + 10)
+      throw new ClusterGoneError()
+    }
+    await expect(restore(target)).rejects.toThrow(ClusterGoneError)
+    target.write = write
+    await restore(target)
+    expect(target.pairsAt(target.now())).toEqual(source.pairsAt(source.now()))
+  })
 })
 
 describe('the expiry time of a value', () => {

@@ -2,8 +2,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { WriteTooLargeError } from '@stratakv/client'
-import { KiB, MiB } from '@stratakv/core'
-import type { StorageNode } from '@stratakv/server'
+import { composeTimestamp, KiB, MiB, physicalMs } from '@stratakv/core'
+import { StorageNode } from '@stratakv/server'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { anyPorts } from '../../../server/test/support/test-node.ts'
 import { backUpCluster, type RestorePlan, restoreCluster } from '../../src/index.ts'
@@ -76,7 +76,7 @@ describe('a backup of a whole cluster', () => {
     const follower = follow(source, at('live'))
     const [earlier, earlierTs] = [await dump(source), await follower.catchUp()]
     // PD has the creation time of a keyspace in whole seconds.
-    await expect.poll(() => Date.now() - (Date.now() % 1000)).toBeGreaterThan(Number(earlierTs >> 18n))
+    await expect.poll(() => Date.now() - (Date.now() % 1000)).toBeGreaterThan(physicalMs(earlierTs))
     await write(source, 'later', 'key')
     await writeTidb(source, '1')
     await pdOf(source).keyspaces.changeConfig(1, new Map([['team', 'a']]))
@@ -106,6 +106,8 @@ describe('a backup of a whole cluster', () => {
     await shop.raw.put('kept', 'raw v', { ttlSeconds: 600 })
     await writeTidb(node, '2')
     await pdOf(node).keyspaces.changeConfig(1, new Map([['flag', 'bad']]))
+    // The settings of a keyspace count from the checkpoint at which the backup sees them.
+    await follower.catchUp()
     const [bad, badTs] = [await dump(node), await follower.catchUp()]
 
     const plans: RestorePlan[] = []
@@ -124,6 +126,28 @@ describe('a backup of a whole cluster', () => {
     await restoreCluster(node, at('live'), { to: badTs, replace: true })
     expect(await dump(node)).toEqual(bad)
     await follower.stop()
+  })
+
+  it('keeps expiry times and rejects a time of day while PD’s clock is ahead', { tags: 'long' }, async () => {
+    const dataDir = at('data')
+    {
+      await using node = await StorageNode.open({ dataDir })
+      await node.store.pdHttp.change('POST', '/admin/reset-ts', {
+        tso: `${composeTimestamp(Date.now() + 3_600_000, 0)}`,
+      })
+    }
+    await using source = await StorageNode.open({ dataDir, config: { 'cdc.min-ts-interval': 10 } })
+    await source.raw.put('scanned', 'v', { ttlSeconds: 600 })
+    await backUpCluster(source, at('full'))
+    await source.raw.put('logged', 'v', { ttlSeconds: 600 })
+    const { ts, clockOffsetMs } = await backUpCluster(source, at('changes'), { since: at('full') })
+    expect(clockOffsetMs / 60_000).toBeCloseTo(60, -1)
+    await using target = await openNode()
+    await expect(restoreCluster(target, at('changes'), { to: new Date(physicalMs(ts)) })).rejects.toThrow('s ahead')
+    await restoreCluster(target, at('changes'), { to: ts })
+    await restoreCluster(source, at('changes'), { into: 'copy' })
+    for (const { raw } of [target, await source.keyspace('copy')])
+      for (const key of ['scanned', 'logged']) expect(await raw.getKeyTtl(key)).toBeCloseTo(560, -2)
   })
 
   it('restores one keyspace beside the original', async () => {
@@ -176,6 +200,8 @@ describe('whatever a cluster accepts', () => {
         await putLargest(limitBytes, (value) => source.txn((txn) => txn.put(`${key}${isFast}`, value), options))
       }
     }
+    await source.raw.put('', 'empty key')
+    await source.txn((txn) => txn.put('', 'empty key'))
     // In one transaction, each of these keys would have a lock with the long key as its primary.
     await source.txn((txn) => txn.put(longKey('a'), ''))
     await source.txn((txn) => Array.from({ length: 999 }, (_, index) => txn.put(`b${index}`, '')))
@@ -188,6 +214,6 @@ describe('whatever a cluster accepts', () => {
     }
   }
 
-  it('can be restored, up to the last byte of a Raft entry', () => expectRestorable(KiB(128)))
+  it('can be restored, up to the last byte of a Raft entry', { tags: 'long' }, () => expectRestorable(KiB(128)))
   it('can be restored with the default limits', { tags: 'long' }, () => expectRestorable(MiB(8)))
 })

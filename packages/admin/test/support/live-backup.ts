@@ -1,6 +1,6 @@
 import type { Timestamp } from '@stratakv/core'
 import { type Config, StorageNode } from '@stratakv/server'
-import { expect } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import { type BackupOptions, backUpCluster, type RestoreOptions, restoreCluster } from '../../src/index.ts'
 
 const decoder = new TextDecoder()
@@ -53,8 +53,15 @@ export function follow(node: StorageNode, directory: string, options: BackupOpti
       checkpoint = progress.checkpoint ?? checkpoint
     },
   })
-  done.catch((error: unknown) => {
-    failure = error
+  const ended = done.then(
+    () => {},
+    (error: unknown) => {
+      failure = error
+    },
+  )
+  onTestFinished(() => {
+    controller.abort()
+    return ended
   })
   return {
     done,
