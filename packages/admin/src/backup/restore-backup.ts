@@ -1,13 +1,12 @@
 import { keyModeOf, splitKeyspaceKey } from '@stratakv/api-v2'
 import { type Clock, type ClusterId, MiB, type Timestamp, toHex } from '@stratakv/core'
-import { maxClockOffsetMs, readChain } from './backup-chain.ts'
+import { type BackupChain, maxClockOffsetMs, readChain } from './backup-chain.ts'
 import { type BackupPhase, type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { BackupState, type BackupStateDeps } from './backup-state.ts'
 import { type BackupSummary, summarizeChain } from './backup-summary.ts'
 import type { Keyspace, RestoreCluster } from './cluster.ts'
 import { RestoreMismatchError, TargetNotEmptyError } from './errors.ts'
 import { allKeys, contains } from './key-ranges.ts'
-import { totalChecksum } from './manifest.ts'
 import { type Difference, findDifferences } from './restore-differences.ts'
 import { type ConflictPolicy, planKeyspaces } from './restore-keyspaces.ts'
 import { RestoreRecord } from './restore-record.ts'
@@ -79,66 +78,32 @@ export async function restoreBackup(
   deps: RestoreDeps,
   options: RestoreTaskOptions,
 ): Promise<BackupSummary | undefined> {
-  const { fs, cluster } = deps
-  const { directories, to, selection, into, policy, signal } = options
-  const requested = await readChain(fs, directories, to)
-  const { keyspace, tidb = false, mode, range: { start, end } = {} } = selection
-  const identity = [requested.lastId, keyspace, tidb, mode, start && toHex(start), end && toHex(end), into]
-  const record = new RestoreRecord(cluster.records, JSON.stringify(identity))
-  const unfinished = await record.read()
-  // A followed backup has grown meanwhile. If it follows the target, its end even has the half-restored state.
-  const resumesEarlier = to === undefined && unfinished?.isLatest === true && unfinished.ts < requested.ts
-  const whole = await verifyChain(
-    deps,
-    resumesEarlier ? await readChain(fs, directories, unfinished.ts) : requested,
-    signal,
-  )
-  const { apiVersion } = whole.full
-  const scope = selectScope({ ...whole, name: 'the backup', apiVersion }, selection)
-  const keyspaces = whole.keyspaces.filter(({ id }) => (scope.owner ?? id) === id)
-  const chain = { ...whole, scope, keyspaces }
-  const existing = await cluster.keyspaces()
-  const placement = placeKeys({ ...chain, apiVersion }, { apiVersion: cluster.apiVersion, keyspaces: existing, into })
-  const { segments } = placement
+  const { cluster } = deps
+  const { to, into, policy, confirm, signal } = options
+  const { chain, placement, existing, record, isResumed, firstKey } = await prepareRestore(deps, options)
+  const { scope, full } = chain
   const describeKeys = (key: Uint8Array) => describeGroup(key, [...placement.keyspaces, ...existing])
   const notEmpty = (key: Uint8Array) => new TargetNotEmptyError(`the ${describeKeys(key)} include ${userKeyOf(key)}`)
+  if (policy === 'keep' && firstKey !== undefined && !isResumed) throw notEmpty(firstKey)
+  const restoresSettings = into === undefined && scope.mode === undefined && contains(scope.range, allKeys)
+  const updates = planKeyspaces(placement.keyspaces, existing, { policy, restoresSettings, isResumed })
 
-  const firstKey = policy === 'keep' || resumesEarlier ? await firstKeyIn(cluster, segments) : undefined
-  if (resumesEarlier && firstKey === undefined) {
-    // The operator has abandoned the restore by emptying the target.
-    return restoreBackup(deps, { ...options, to: requested.ts })
-  }
-  if (policy === 'keep' && firstKey !== undefined && unfinished === undefined) throw notEmpty(firstKey)
-  const updates = planKeyspaces(placement.keyspaces, existing, {
-    policy,
-    restoresSettings: into === undefined && scope.mode === undefined && contains(scope.range, allKeys),
-    isResumed: unfinished !== undefined,
-  })
-  await using state = await BackupState.open(deps, chain, { ...options, ranges: rangesOf(apiVersion, scope) })
-  const totalBytes =
-    chain.changeCount === 0 && covers(scope, chain.full.scope) ? totalChecksum(chain.full).bytes : undefined
+  await using state = await BackupState.open(deps, chain, { ...options, ranges: rangesOf(full.apiVersion, scope) })
   const backup = summarizeChain(chain)
-  const expiryShiftSeconds = await expiryShiftOf(deps, backup)
+  const totalBytes = chain.changeCount === 0 && covers(scope, full.scope) ? backup.bytes : undefined
+  const comparison = { segments: placement.segments, expiryShiftSeconds: await expiryShiftOf(deps, backup), signal }
   async function* differences(phase: BackupPhase): AsyncGenerator<readonly Difference[]> {
     const meter = new ProgressMeter(deps, phase, totalBytes)
     const isFinalCheck = phase === 'comparing'
-    for await (const batch of findDifferences({ cluster, meter }, state.read(), {
-      segments,
-      expiryShiftSeconds,
-      isFinalCheck,
-      signal,
-    })) {
-      const conflict =
-        policy === 'keep' && !isFinalCheck
-          ? batch.find(({ kind }) => kind === 'different' || kind === 'extra')
-          : undefined
-      if (conflict !== undefined) throw notEmpty(conflict.key)
+    for await (const batch of findDifferences({ cluster, meter }, state.read(), { ...comparison, isFinalCheck })) {
+      const conflict = batch.find(({ kind }) => kind === 'different' || kind === 'extra')
+      if (conflict !== undefined && policy === 'keep' && !isFinalCheck) throw notEmpty(conflict.key)
       yield policy === 'overwrite' ? batch.filter(({ kind }) => kind !== 'extra') : batch
     }
   }
 
   // Since an interruption, applications may have written to the target. This pass finds that before anything is written.
-  if (options.confirm !== undefined || (policy === 'keep' && firstKey !== undefined)) {
+  if (confirm !== undefined || (policy === 'keep' && firstKey !== undefined)) {
     const keys = await countKeys(differences('planning'), describeKeys)
     const names = (isNew: boolean) => updates.flatMap((each) => (each.isNew === isNew ? [each.keyspace.name] : []))
     const plan = {
@@ -148,22 +113,50 @@ export async function restoreBackup(
       createdKeyspaces: names(true),
       changedKeyspaces: names(false),
     }
-    if (options.confirm !== undefined && !(await options.confirm(plan))) return undefined
+    if (confirm !== undefined && !(await confirm(plan))) return undefined
   }
   await record.write({ ts: chain.ts, isLatest: to === undefined })
-  for (const update of updates) await cluster.putKeyspace(update.keyspace)
+  for (const { keyspace } of updates) await cluster.putKeyspace(keyspace)
   await using writer = new RestoreWriter(deps, options)
   for await (const batch of differences('restoring')) await writer.add(batch)
   await writer.flush()
   for await (const [first] of options.compare ? differences('comparing') : []) {
-    if (first !== undefined)
-      throw new RestoreMismatchError(
-        `${userKeyOf(first.key)} of the ${describeKeys(first.key)}`,
-        first.kind === 'expiry' ? 'different' : first.kind,
-      )
+    if (first === undefined) continue
+    const { key, kind } = first
+    throw new RestoreMismatchError(
+      `${userKeyOf(key)} of the ${describeKeys(key)}`,
+      kind === 'expiry' ? 'different' : kind,
+    )
   }
   await record.write(undefined)
   return backup
+}
+
+/** Chooses the point in time, verifies the backup up to it, and decides where its keys go. It writes nothing. */
+async function prepareRestore(deps: RestoreDeps, options: RestoreTaskOptions) {
+  const { fs, cluster } = deps
+  const { directories, to, selection, into, signal } = options
+  const requested = await readChain(fs, directories, to)
+  const { keyspace, tidb = false, mode, range: { start, end } = {} } = selection
+  const identity = [requested.lastId, keyspace, tidb, mode, start && toHex(start), end && toHex(end), into]
+  const record = new RestoreRecord(cluster.records, JSON.stringify(identity))
+  const [unfinished, existing] = [await record.read(), await cluster.keyspaces()]
+  const prepare = async (unverified: BackupChain) => {
+    const whole = await verifyChain(deps, unverified, signal)
+    const { apiVersion } = whole.full
+    const scope = selectScope({ ...whole, name: 'the backup', apiVersion }, selection)
+    const chain = { ...whole, scope, keyspaces: whole.keyspaces.filter(({ id }) => (scope.owner ?? id) === id) }
+    const placement = placeKeys({ ...chain, apiVersion }, { apiVersion: cluster.apiVersion, keyspaces: existing, into })
+    const firstKey = await firstKeyIn(cluster, placement.segments)
+    return { chain, placement, existing, record, isResumed: unfinished !== undefined, firstKey }
+  }
+  // A followed backup has grown since the interruption. If it follows the target, its end even has the half-restored state.
+  if (to === undefined && unfinished?.isLatest && unfinished.ts < requested.ts) {
+    const resumed = await prepare(await readChain(fs, directories, unfinished.ts))
+    // An operator abandons a restore by emptying the target.
+    if (resumed.firstKey !== undefined) return resumed
+  }
+  return prepare(requested)
 }
 
 function userKeyOf(key: Uint8Array): string {
