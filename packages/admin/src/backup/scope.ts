@@ -123,6 +123,6 @@ export function omissionsOf({ apiVersion, scope, keyspaces }: Omit<ScopeSource, 
   return omissions
 }
 
-export function formatRange({ start, end }: KeyRange): string {
+function formatRange({ start, end }: KeyRange): string {
   return `[${toHex(start)}, ${toHex(end)})`
 }
