@@ -183,7 +183,7 @@ export class OutdatedDirectoryError extends StrataError {
     const advice =
       owner === 'PD'
         ? 'Put the current directory back, or rebuild PD: see "PD is lost" in docs/guides/recovery.md'
-        : 'Do not restart it, because it could undo committed writes. Remove the store from PD and start it with an empty directory: see "Replace a machine" in docs/guides/three-machines.md'
+        : 'It cannot run again, because it could undo committed writes. Remove the store from PD and start it with an empty directory: see "Replace a machine" in docs/guides/three-machines.md'
     super(
       `${owner} was started from an old copy of its data directory, or has lost synced writes (${evidence}). ${advice}`,
     )

@@ -26,6 +26,8 @@ export const storeIdentKey: Uint8Array = Uint8Array.of(localPrefix, 0x01)
  * Key that holds the first region's metadata during bootstrap, in CF default. Deleted when PD confirms the bootstrap.
  */
 export const prepareBootstrapKey: Uint8Array = Uint8Array.of(localPrefix, 0x02)
+/** Key that exists once the store has found that it runs from an old copy, in CF default. TiKV does not have it. */
+export const outdatedStoreKey: Uint8Array = Uint8Array.of(localPrefix, 0x7e)
 /** Key of the store's generation, in CF default. TiKV does not have it. */
 export const storeGenerationKey: Uint8Array = Uint8Array.of(localPrefix, 0x7f)
 /** Inclusive lower bound of all data keys, in any data column family. */

@@ -15,7 +15,7 @@ import {
   storeLabelCheck,
 } from '@stratakv/core'
 import { ClusterIdMismatchError, OutdatedDirectoryError, StoreNotEmptyError, StoreRemovedError } from './errors.ts'
-import { applyStateKey, prepareBootstrapKey, regionStateKey, storeIdentKey } from './keys.ts'
+import { applyStateKey, outdatedStoreKey, prepareBootstrapKey, regionStateKey, storeIdentKey } from './keys.ts'
 import { loadRegionRecords } from './region-records.ts'
 import {
   decodePreparedRegion,
@@ -114,6 +114,8 @@ async function checkMayRejoin(engine: KvEngine, placementDriver: PlacementDriver
   const records = await loadRegionRecords(engine)
   if ((await placementDriver.store(storeId))?.state === 'tombstone')
     throw new StoreRemovedError(storeId, records.filter(({ state }) => state !== 'tombstone').length)
+  if ((await engine.get('default', outdatedStoreKey)) !== undefined)
+    throw new OutdatedDirectoryError('this store', 'an earlier run has found that')
   // A PD that has gone back in time would give the ids of existing regions and peers to new ones.
   const highestId = records.reduce(
     (id, { region }) => Math.max(id, region.id, ...region.peers.map((peer) => peer.id)),

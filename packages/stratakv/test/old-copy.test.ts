@@ -22,7 +22,7 @@ describe('a start from an old copy of a directory', { tags: 'long' }, () => {
   it.each([
     ['store-1', 'this store'],
     ['pd', 'this PD member'],
-  ])('of %s in a cluster ends with advice', async (name, subject) => {
+  ])('of %s in a cluster ends with advice, for good', async (name, subject) => {
     const root = await testDirectory()
     const pds = await freeAddresses(3)
     const machines = pds.map((pd, index) => ({
@@ -62,7 +62,7 @@ describe('a start from an old copy of a directory', { tags: 'long' }, () => {
     await using client = await connect({ pd: [pds[0]!] })
     await client.raw.put('key', 'value')
     await withPd([pds[0]!], (pd) => pd.allocateIds(5000))
-    await startNode(machines[1]!)
+    const second = await startNode(machines[1]!)
     await third.stop('SIGKILL')
 
     await putBack(`${root}/copy`, `${root}/2/${name}`)
@@ -70,13 +70,21 @@ describe('a start from an old copy of a directory', { tags: 'long' }, () => {
     const stderr = await startNode(machines[2]!).then(
       async (node) => {
         await node.logged(advice)
-        // The supervisor exits with its PD member, but restarts a store.
+        // The supervisor exits with its PD member, but not with a store.
         return (await (name === 'pd' ? node.exited : node.stop('SIGKILL'))).stderr
       },
       (error) => error.exit.stderr,
     )
     expect(stderr).toContain(advice)
     expect(stderr).not.toMatch(/disk failure|full disk|\bat .*\.js:\d/)
+
+    // New leaders do not know what the machine has forgotten, so it must remember that itself.
+    await Promise.all([nodes[0]!.stop('SIGKILL'), second.stop('SIGKILL')])
+    await Promise.all(machines.slice(0, 2).map(startNode))
+    expect(await NodeProcess.run(machines[2]!)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('earlier run'),
+    })
   })
 
   it('of the only PD is refused, because it would issue ids again', async () => {

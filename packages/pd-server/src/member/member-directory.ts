@@ -14,6 +14,7 @@ import {
   groupKeys,
   type MemberApplyState,
 } from './group-records.ts'
+import { MemberLogError } from './member-errors.ts'
 import type { GroupMember, MemberId, MemberInfo } from './member-info.ts'
 import { MemberRaftLog } from './member-raft-log.ts'
 import { putMember } from './membership-changes.ts'
@@ -39,7 +40,19 @@ export function isMemberStore(store: Pick<MetadataStore, 'get'>): boolean {
   return store.get(groupKeys.applyState) !== undefined
 }
 
-/** @throws FileLockedError, MetadataCorruptionError, MetadataValueError, MetadataVersionError */
+const outdatedFileName = 'OUTDATED'
+
+/**
+ * Keeps a member that runs from an old copy from starting again. Only the current leader knows of the entries that it has
+ * lost, so it could vote under the next one.
+ */
+export async function markOutdated(fs: FileSystem, directory: string): Promise<void> {
+  const file = await fs.open(`${directory}/${outdatedFileName}`, 'create')
+  await file.sync('all').finally(() => file.close())
+  await fs.syncDirectory(directory)
+}
+
+/** @throws FileLockedError, MemberLogError, MetadataCorruptionError, MetadataValueError, MetadataVersionError */
 export async function openMemberDirectory(
   { fs, random }: { readonly fs: FileSystem; readonly random: Random },
   options: { readonly directory: string; readonly rewriteAfterBytes: number },
@@ -49,6 +62,8 @@ export async function openMemberDirectory(
   const lock = await fs.lock(`${directory}/LOCK`)
   let store: MetadataStore | undefined
   try {
+    if ((await fs.stat(`${directory}/${outdatedFileName}`)) !== undefined)
+      throw new MemberLogError('an earlier run has found that', 'outdated')
     store = await MetadataStore.open(fs, options)
     const isNew = store.entries('').length === 0
     if (isNew) {

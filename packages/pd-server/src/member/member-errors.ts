@@ -35,6 +35,7 @@ export class GroupDirectoryError extends StrataError {
 /** A member's Raft log and metadata file are inconsistent, or one of them is incomplete or outdated. */
 export class MemberLogError extends StrataError {
   readonly code = 'PD_MEMBER_LOG'
+  readonly kind: 'inconsistent' | 'outdated'
   constructor(detail: string, kind: 'inconsistent' | 'outdated' = 'inconsistent') {
     const problem =
       kind === 'outdated'
@@ -45,6 +46,7 @@ export class MemberLogError extends StrataError {
         'members are healthy, start it with an empty pd/ directory. If the stores of its machine are old copies too, see ' +
         '"Replace a machine" in docs/guides/three-machines.md',
     )
+    this.kind = kind
   }
 }
 

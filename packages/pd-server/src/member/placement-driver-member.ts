@@ -34,11 +34,12 @@ import { MemberAddresses } from './member-addresses.ts'
 import {
   createGroup,
   type MemberDirectory,
+  markOutdated,
   openMemberDirectory,
   readApplyState,
   readMembers,
 } from './member-directory.ts'
-import { DuplicateMemberError, JoinListError, MemberRemovedError } from './member-errors.ts'
+import { DuplicateMemberError, JoinListError, MemberLogError, MemberRemovedError } from './member-errors.ts'
 import {
   type GroupMember,
   isClientUrls,
@@ -380,7 +381,10 @@ export class PlacementDriverMember {
     if (this.#isStopped) return
     this.#stop()
     void this.#endLeaderTerm()
-    this.#resolveFailed(error)
+    const report = () => this.#resolveFailed(error)
+    if (error instanceof MemberLogError && error.kind === 'outdated')
+      markOutdated(this.#deps.fs, this.#options.directory).then(report, report)
+    else report()
     this.#notify()
   }
 

@@ -22,8 +22,8 @@ import {
   StoreStoppedError,
 } from '@stratakv/core'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
-import { RegionObserverError, SnapshotRejectedError, StoreRemovedError } from '../errors.ts'
-import { dataEndKey, dataKey } from '../keys.ts'
+import { OutdatedDirectoryError, RegionObserverError, SnapshotRejectedError, StoreRemovedError } from '../errors.ts'
+import { dataEndKey, dataKey, outdatedStoreKey } from '../keys.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import { loadRegionRecords } from '../region-records.ts'
 import { isSoleVoter } from '../region-voters.ts'
@@ -584,7 +584,13 @@ export class RaftStore {
     this.#failure = error
     this.#stopReplicas()
     this.#applyLoop.flush()
-    this.#reportFailure(error)
+    if (error instanceof OutdatedDirectoryError) {
+      // Only the current leader knows of the lost entries. After a restart, the store could vote under the next one.
+      const report = () => this.#reportFailure(error)
+      this.engine
+        .write([{ type: 'put', cf: 'default', key: outdatedStoreKey, value: Uint8Array.of(1) }], { sync: true })
+        .then(report, report)
+    } else this.#reportFailure(error)
   }
 
   /**
