@@ -1,5 +1,6 @@
 import {
   type Clock,
+  type ClusterId,
   checkArgument,
   checkNoExtraArguments,
   is,
@@ -52,6 +53,8 @@ export interface ClientDeps {
   /** RPC transport to the stores. Owned by the caller: closing the client leaves it open. */
   readonly rpc: Rpc
   readonly placementDriver: PlacementDriver
+  /** If set, a store of another cluster rejects this client's requests. That matters if it takes over an address. */
+  readonly clusterId?: ClusterId | undefined
   readonly clock: Clock
   readonly random: Random
   readonly telemetry: Telemetry
@@ -81,6 +84,7 @@ export interface ClientOptions {
 const validDeps = is.having<ClientDeps>({
   rpc: is.rpc,
   placementDriver: is.placementDriver,
+  clusterId: is.optional(is.uint64),
   clock: is.clock,
   random: is.random,
   telemetry: is.telemetry,
@@ -189,7 +193,7 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...e
     { ...deps, transport },
     {
       cache: withDefaults(defaultRegionCacheOptions, options.regionCache),
-      context: contextDefaults(options),
+      context: { ...contextDefaults(options), clusterId: deps.clusterId ?? 0n },
     },
   )
   const callRunner = new CallRunner(

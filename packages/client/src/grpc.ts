@@ -7,6 +7,7 @@
  * await client.raw.put('key', 'value')
  */
 import {
+  type ClusterId,
   checkArgument,
   checkNoExtraArguments,
   InvalidArgumentError,
@@ -65,14 +66,18 @@ export async function connect(options: ConnectOptions, ...extraArgs: []): Promis
     await rpc.close()
   }
   let keyspace: KeyspaceInfo | undefined
+  let clusterId: ClusterId
   try {
-    await placementDriver.clusterId()
+    clusterId = await placementDriver.clusterId()
     if (keyspaceName !== undefined) keyspace = await findKeyspace(placementDriver, keyspaceName)
   } catch (error) {
     await disconnect()
     throw error
   }
-  const client = createClient({ rpc, placementDriver, clock, random, telemetry }, { ...clientOptions, keyspace })
+  const client = createClient(
+    { rpc, placementDriver, clusterId, clock, random, telemetry },
+    { ...clientOptions, keyspace },
+  )
   let closing: Promise<void> | undefined
   const close = () => {
     closing ??= client.close().finally(disconnect)

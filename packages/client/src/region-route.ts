@@ -4,10 +4,12 @@ import { Context } from '@stratakv/proto/kvrpcpb'
 import type { StoreCache, StoreEntry } from './store-cache.ts'
 
 /**
- * Context fields that are the same in all requests of a client: the request source, for the server's metrics, and the
- * keyspace. Without a keyspace, requests use API V1.
+ * Context fields that are the same in all requests of a client: the cluster ID, the request source, for the
+ * server's metrics, and the keyspace. Without a keyspace, requests use API V1.
  */
-export type ContextDefaults = Partial<Pick<Context, 'requestSource' | 'apiVersion' | 'keyspaceName' | 'keyspace'>>
+export type ContextDefaults = Partial<
+  Pick<Context, 'clusterId' | 'requestSource' | 'apiVersion' | 'keyspaceName' | 'keyspace'>
+>
 
 /** A cached region and the peer that its requests are sent to. */
 export class RegionRoute implements Region {

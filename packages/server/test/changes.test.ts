@@ -112,3 +112,15 @@ it('fails when another cluster takes over its address', async () => {
   }
   await expect(drain()).rejects.toThrow(ChangesUnavailableError)
 })
+
+it('a client does not write to another cluster that has taken over its addresses', async () => {
+  const node = await openNode()
+  const { pd, store } = await node.serve()
+  await using client = await connect({ pd: [pd!], raw: { maxBackoffMs: 1000 } })
+  await client.raw.put('key', 'value')
+  await node.close()
+  const other = await openNode({ 'embedded-pd.addr': pd!, 'server.addr': store })
+  await other.serve()
+  await expect(client.raw.put('key', 'value')).rejects.toThrow()
+  expect(await other.raw.get('key')).toBe(undefined)
+})
