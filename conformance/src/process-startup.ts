@@ -4,7 +4,7 @@ import { type Clock, systemClock } from '@stratakv/core'
 import { ChildProgram, ProgramFailedError, type ProgramOptions } from './child-program.ts'
 
 /** Startup timeout. Startup normally takes under a second; the margin is for slow machines and long recoveries. */
-export const maxStartMs = 60_000
+export const maxStartMs = 180_000
 /**
  * Timeout of a graceful shutdown, which includes flushing. A process that exceeds it is killed, which fails the
  * caller's check.

@@ -22,6 +22,8 @@ import { LoopDisk } from './loop-disk.ts'
 import { keyCount, keyPrefix, Writer } from './writer.ts'
 
 const maxRecoveryMs = 120_000
+/** `doctor` reads all versions, and their number grows with every round. */
+const maxDoctorMs = 600_000
 /** For each writer. On a slow machine, a round is longer. */
 const minWritesPerRound = 50
 /** Small files and memtables, so that a few seconds of writes include rotations, purges and flushes. */
@@ -178,6 +180,7 @@ async function changeRegions(storeCount: number, signal: AbortSignal): Promise<v
 /** A torn last write is a warning. Anything that `doctor` calls an error is damage. */
 async function checkFiles(): Promise<void> {
   const args = [commandPath(), 'doctor', '--data-dir', dataDir]
-  const { code, lines } = await runProgram(process.execPath, args, maxRecoveryMs)
+  const { code, lines, timedOut } = await runProgram(process.execPath, args, maxDoctorMs)
+  assert(!timedOut, 'doctor did not end')
   assert((code === 0 || code === 1) && !lines.some((line) => line.startsWith('error')), `doctor: ${lines.join('\n')}`)
 }
