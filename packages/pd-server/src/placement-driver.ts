@@ -126,7 +126,7 @@ export interface PlacementDriverOptions {
   readonly version?: string
   /**
    * Log size that triggers a rewrite of the metadata file, provided that the log is also more than twice the size of
-   * the snapshot. Default: 4 MiB.
+   * the snapshot. Default: 256 KiB.
    */
   readonly rewriteAfterBytes?: number
   /** Scheduling and replication options. Omitted options have PD's defaults. */
@@ -146,7 +146,7 @@ const maxSplitCount = 10_000
 const maxPendingChanges = 10_000
 /** The first version that supports joint consensus. */
 const minJointConsensusVersion = '5.0.0'
-export const defaultRewriteAfterBytes = 4 * 1024 * 1024
+export const defaultRewriteAfterBytes = 256 * 1024
 
 /**
  * An in-process PD. Stores and clients in the same process use it as a {@link PlacementDriver}; its other properties

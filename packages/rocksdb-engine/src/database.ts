@@ -251,6 +251,7 @@ function nativeOptions(settings: Settings): NonNullable<Parameters<NativeColumnF
     parallelismThreads: settings.maxBackgroundJobs,
     maxOpenFiles: settings.maxOpenFiles,
     bloomFilterBitsPerKey: settings.bloomFilterBitsPerKey,
-    maxLogFileSize: MiB(2),
+    // RocksDB keeps five info logs.
+    maxLogFileSize: KiB(128),
   }
 }

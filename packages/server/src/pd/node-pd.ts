@@ -2,9 +2,9 @@ import {
   type ClusterId,
   type ClusterRecords,
   type HttpHandler,
+  KiB,
   type Logger,
   type MethodBinding,
-  MiB,
   type PlacementDriver,
   type RaftLogEngine,
   RpcStatusError,
@@ -199,7 +199,10 @@ async function openMemberLog({ context }: NodeRuntime, directory: string): Promi
   const { openRaftEngine } = await import('@stratakv/raft-engine')
   await fileSystem.createDirectory(directory)
   // The files are small, because PD's log grows by only a few entries per minute.
-  return openRaftEngine({ fileSystem, clock, telemetry }, { directory, targetFileSize: MiB(1), purgeThreshold: MiB(4) })
+  return openRaftEngine(
+    { fileSystem, clock, telemetry },
+    { directory, targetFileSize: KiB(128), purgeThreshold: KiB(512) },
+  )
 }
 
 async function waitUntilJoined(member: PlacementDriverMember, signal: AbortSignal): Promise<ClusterId> {
