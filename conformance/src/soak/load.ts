@@ -6,8 +6,8 @@ import type { Database } from '@stratakv/kv'
 /** Number of permanent keys, both raw and transactional. */
 export const keyCount = 400
 const operationsPerSecond = 30
-/** Operations that are due while this many are in flight are dropped, so that an outage builds no backlog. */
-const maxInFlight = 64
+/** Operations that are due while this many are in flight are dropped, which takes an outage of 17 seconds. */
+const maxInFlight = 512
 const ttlSeconds = 30
 /** A second watch is replaced at this interval, because a leak per subscription shows only if they come and go. */
 const shortWatchMs = 20_000
