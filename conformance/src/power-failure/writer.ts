@@ -1,4 +1,4 @@
-import type { TikvClient } from '@stratakv/client'
+import { type TikvClient, TransactionRolledBackError, WriteConflictError } from '@stratakv/client'
 import { type Random, randomBelow, type Timestamp } from '@stratakv/core'
 
 export const keyCount = 100
@@ -28,14 +28,19 @@ export class Writer {
     this.#random = random
   }
 
-  /** Writes until a call fails. */
+  /** Writes until a call fails for another reason than a rollback. */
   async run(client: TikvClient, signal: AbortSignal): Promise<never> {
     for (;;) {
       this.#pending = new Map(Array.from({ length: this.mode === 'raw' ? 1 : 3 }, () => this.#nextWrite()))
-      await this.#write(client, signal)
-      for (const [key, value] of this.#pending) this.#acknowledged.set(key, value)
+      try {
+        await this.#write(client, signal)
+        for (const [key, value] of this.#pending) this.#acknowledged.set(key, value)
+        this.acknowledgedCount++
+      } catch (error) {
+        // On a busy machine, a transaction can outlive its locks and be rolled back. It must then have no effect.
+        if (!(error instanceof WriteConflictError || error instanceof TransactionRolledBackError)) throw error
+      }
       this.#pending = new Map()
-      this.acknowledgedCount++
     }
   }
 
