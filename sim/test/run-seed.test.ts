@@ -35,7 +35,7 @@ describe('a seed', { tags: 'long' }, () => {
 
   it.each([
     ['a loop of microtasks', 'void (async () => { for (;;) await undefined })()', /^livelock/],
-    ['a loop of timers without delay', 'const spin = () => clock.after(0, spin); spin()', /^livelock/],
+    ['a loop of timers without delay', 'const spin = () => store.clock.after(0, spin); spin()', /^livelock/],
     ['an unhandled rejection', 'void Promise.reject(new Error("planted"))', /unhandled rejection.*planted/],
   ])('fails on %s', async (_, code, violation) => {
     const runner = openRunner({ bug: atStartup(code), livelockCpuSeconds: 2 })
