@@ -151,7 +151,6 @@ export class Operator {
     const { cluster, clock, nodes } = this.#deps
     const { pdAddress, dataDir } = node.machine
     await this.waitForReplication()
-    node.expectExit()
     await poll(clock, maxRecoveryMs, 'the PD member was not removed', async () => {
       await this.#command('pd', 'members', 'remove', pdAddress)
       const other = nodes.find((each) => each !== node)!.machine

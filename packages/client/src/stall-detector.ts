@@ -37,7 +37,7 @@ export interface Attempt {
 
 /**
  * Abandons the attempts that would otherwise wait for their whole timeout: those to a store that has stopped responding,
- * and those to a deposed leader, which cannot learn the fate of its proposals while it is partitioned. A request that is
+ * and those to a deposed leader, which cannot learn the outcome of its proposals while it is partitioned. A request that is
  * merely slow, such as one that waits for a lock, is left alone.
  */
 export class StallDetector {

@@ -85,6 +85,18 @@ describe('stratakv doctor', { tags: 'long' }, () => {
     expect(doctor().status).toBe(0)
   })
 
+  it('shows how far the timestamps of a cluster are ahead of the wall clock', async () => {
+    const flags = [...anyPorts, '--data-dir', join(directory, 'clock')]
+    const preload = join(directory, 'one-hour-ahead.cjs')
+    await writeFile(preload, 'const now = Date.now; Date.now = () => now() + 3_600_000')
+    const ahead = await NodeProcess.start({ command, flags, launcher: ['env', `NODE_OPTIONS=--require ${preload}`] })
+    await ahead.stop('SIGTERM')
+    await using node = await NodeProcess.start({ command, flags })
+    await node.logged('timestamps are ahead of the wall clock')
+    const { stdout } = spawnSync(process.execPath, [command, 'doctor', '--pd', node.pd], { encoding: 'utf8' })
+    expect(stdout).toMatch(/warning: CLOCK_OFFSET.*(1h|59m)\w* ahead/s)
+  })
+
   it('exits with 2 when the directory cannot be checked', async () => {
     const missing = spawnSync(process.execPath, [command, 'doctor', '-s', join(directory, 'none')], {
       encoding: 'utf8',

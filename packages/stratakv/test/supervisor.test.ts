@@ -8,6 +8,8 @@ import { toHex } from '@stratakv/core'
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
+import { freeAddresses } from './support/runbook.ts'
+import { waitForReplicas } from './support/test-cluster.ts'
 
 let command: string
 let directory: string
@@ -185,6 +187,27 @@ describe('stratakv server --stores', () => {
     expect(storesOf(again).map(({ id }) => [first!.id, second!.id].indexOf(id))).toEqual([-1, 1])
     expect(await storeDirectories()).toEqual(['store-1', 'store-2'])
     await expectValues(again, 'a')
+  })
+
+  it('keeps its stores running after its PD member was removed', { tags: ['long'] }, async () => {
+    const pds = await freeAddresses(3)
+    const startMachine = (index: number) => {
+      const flags = ['--pd-addr', pds[index]!, '--join', pds.join(), '--data-dir', `${dataDir}-${index}`]
+      return start(...flags, '--stores', '1')
+    }
+    const machines = await Promise.all([0, 1, 2].map(startMachine))
+    await using _first = machines[0]!
+    await using _second = machines[1]!
+    await using removed = machines[2]!
+    await waitForReplicas(pds, 3)
+    const pd = new PdHttpClient({ endpoints: pds })
+    await eventually(async () => void (await pd.change('DELETE', `/members/name/pd-${pds[2]}`)))
+    await removed.logged('was removed from the PD cluster')
+    expect(await removed.stop('SIGTERM')).toMatchObject({ code: 0 })
+    await using again = await startMachine(2)
+    await using client = await connect({ pd: pds })
+    await client.raw.put('key', 'value')
+    expect(await again.stop('SIGTERM')).toMatchObject({ code: 0 })
   })
 
   it('spreads a small, hot data set over the stores, with one copy of each region', { tags: ['long'] }, async () => {

@@ -1,5 +1,5 @@
 import { PdHttpClient } from '@stratakv/client/pd-http'
-import { type Logger, systemClock } from '@stratakv/core'
+import { type Logger, type StrataError, systemClock } from '@stratakv/core'
 import type { Dashboard } from '@stratakv/dashboard'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { type CheckedConfig, type Config, ConfigValueError, configSchema, PlacementDriverNode } from '@stratakv/server'
@@ -104,7 +104,7 @@ class Supervisor {
     await Promise.all(storeNumbers.slice(1).map(start))
     await this.#directory?.save({ storeCount, port: advertisedPort(this.#config), hasPd: this.#pd !== undefined })
     printBanner(this.#formatBanner(endpoints, kept, ready), this.#deps.logger)
-    const failed = [...this.#stores.values()].map(({ lost }) => lost).concat(this.#pd?.failed ?? [])
+    const failed = [...this.#stores.values()].map(({ lost }) => lost).concat(this.#pd ? this.#pdFailure(this.#pd) : [])
     const removeSurplus = async () => {
       for (const number of surplus) await this.#remove(pd, number, configOf(number), ready.get(number))
       return this.#aborted()
@@ -121,6 +121,14 @@ class Supervisor {
     await this.#directory?.release()
     const error = errors.find((each) => each !== undefined)
     if (error !== undefined) throw error
+  }
+
+  /** A member that was removed from PD is not a failure of the machine, because the stores use the remaining members. */
+  async #pdFailure(pd: PlacementDriverNode): Promise<Error> {
+    const error = await pd.failed
+    if ((error as StrataError).code !== 'PD_MEMBER_REMOVED') return error
+    this.#deps.logger.warn(error.message)
+    return new Promise(() => {})
   }
 
   #aborted(): Promise<never> {
