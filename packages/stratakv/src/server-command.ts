@@ -5,7 +5,7 @@ import { addFlagAliases, appendToList, checkDataDirFlag, checkMetricsAddrFlag, p
 import { nodeConfig } from './node-flags.ts'
 import { loadPlugins, PluginError, pluginOption } from './node-modules.ts'
 import { runAndExit, runNode } from './run-node.ts'
-import { readMachineState } from './supervisor/machine-directory.ts'
+import { lastStoreCount } from './supervisor/machine-directory.ts'
 import { runMachine } from './supervisor/run-machine.ts'
 import { parseStoreCount } from './supervisor/store-configs.ts'
 import { exitWithSupervisor } from './supervisor/supervised-store.ts'
@@ -169,9 +169,7 @@ function runServer(flags: ServerFlags): Promise<void> {
       })
     }
     const lastCount =
-      flags.stores !== undefined || isMemory
-        ? undefined
-        : (await readMachineState(config['storage.data-dir']))?.storeCount
+      flags.stores !== undefined || isMemory ? undefined : await lastStoreCount(config['storage.data-dir'])
     const storeCount = flags.stores === undefined ? lastCount : parseStoreCount(flags.stores, config)
     if (storeCount === undefined) return runNode({ checkedConfig, composition, configFile, dataLocation, faults })
     if (config['pd.endpoints'].length > 0 && composition.schedulers.length > 0)

@@ -98,6 +98,7 @@ describe('stratakv server --stores', () => {
     expect(await again.stop('SIGTERM')).toMatchObject({ code: 0 })
 
     await rename(join(dataDir, 'store-2'), join(directory, 'elsewhere'))
+    await expect(start('--stores', '1')).rejects.toThrow('store-2 is missing, so --stores cannot remove its store')
     await using degraded = await start()
     await degraded.logged('store-2 is missing')
     expect([storesOf(degraded).length, existsSync(join(dataDir, 'store-2'))]).toEqual([1, false])
@@ -141,6 +142,7 @@ describe('stratakv server --stores', () => {
       expect([2, 3].filter((number) => existsSync(join(dataDir, `store-${number}`)))).toEqual([]),
     )
     await one.stop('SIGKILL')
+    await rm(join(dataDir, 'STORES'))
     await using last = await start()
     await expectValues(last, 'c')
   })

@@ -83,6 +83,11 @@ export async function listStores(directory: string): Promise<number[]> {
   return numbers.filter((number) => number > 0).sort((left, right) => left - right)
 }
 
+/** The last value of `--stores`, also if the file that records it is lost. `undefined` for a single node. */
+export async function lastStoreCount(directory: string): Promise<number | undefined> {
+  return (await readMachineState(directory))?.storeCount ?? (await listStores(directory)).at(-1)
+}
+
 /** The locked data directory of `stratakv server --stores`. PD and each store have a subdirectory of their own. */
 export class MachineDirectory {
   readonly path: string
@@ -152,6 +157,21 @@ export class MachineDirectory {
   /** Removes the empty directory that {@link MachineDirectory.discard} has left. */
   removeEmpty(number: number): Promise<void> {
     return rmdir(storeDirectory(this.path, number))
+  }
+
+  /**
+   * Checks that the stores beyond `storeCount` have their directories, without which their regions cannot be moved.
+   * @throws MachineStateError
+   */
+  async checkSurplusExists(storeCount: number): Promise<void> {
+    const existing = await listStores(this.path)
+    for (let number = storeCount + 1; number <= this.#state.storeCount; number++) {
+      if (existing.includes(number)) continue
+      throw new MachineStateError(
+        `${storeDirectory(this.path, number)} is missing, so --stores cannot remove its store: restore it, or start with ` +
+          `--stores ${this.#state.storeCount}, remove the store from PD, and create an empty directory in its place`,
+      )
+    }
   }
 
   release(): Promise<void> {

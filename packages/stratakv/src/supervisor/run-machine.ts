@@ -81,6 +81,7 @@ class Supervisor {
     storeConfigs(this.#config, { host: 'host', storeNumbers: wanted })
     if (this.#config['storage.engine'] !== 'memory')
       this.#directory = await MachineDirectory.open(this.#config, this.#options.configFile, this.#deps.logger)
+    await this.#directory?.checkSurplusExists(storeCount)
     const last = this.#directory?.state ?? { host: newHostLabel(), storeCount: 0 }
     checkPortChange(this.#config, Math.max(storeCount, last.storeCount), last)
     const endpoints = await this.#openPd()
