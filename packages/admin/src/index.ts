@@ -37,7 +37,7 @@ export {
   SnapshotBelowSafePointError,
   TargetNotEmptyError,
 } from './backup/errors.ts'
-export type { KeyCounts, RestorePlan } from './backup/restore-backup.ts'
+export type { KeyCounts, RestorePlan, RestoreSummary } from './backup/restore-backup.ts'
 export type { BackupMode, KeySelection } from './backup/scope.ts'
 export { fileBytesLimits } from './backup/take-backup.ts'
 export { inspectCluster } from './doctor/cluster-check.ts'

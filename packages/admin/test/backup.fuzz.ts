@@ -32,6 +32,7 @@ const manifestText = JSON.stringify({
   consistent: true,
   markTs: '462345678901234568',
   clockOffsetMs: 0,
+  maxClockOffsetMs: 0,
   scope: { owner: 1, mode: 'txn', start: '61', end: '' },
   keyspaces: [{ id: 1, name: 'shop', state: 'enabled', createdAt: 1, config: { a: 'b' }, seenTs: '1' }],
   createdBy: '0.1.0',

@@ -20,6 +20,8 @@ export interface PlacementDriverRecords {
   readonly stores: readonly StoreMeta[]
   readonly regions: readonly Region[]
   readonly gcSafePoint: Timestamp
+  /** Unix time that no issued timestamp exceeds. */
+  readonly timestampLimitMs: number
   /** Size of a torn record that a crash has left at the end of the file. It is truncated at the next startup. */
   readonly tornBytes: number
 }
@@ -51,6 +53,7 @@ export async function readPlacementDriverRecords(
     stores: values.decodeAll(metadataKeys.storePrefix, decodeStore),
     regions: values.decodeAll(metadataKeys.regionPrefix, decodeRegion),
     gcSafePoint: values.decimal(metadataKeys.gcSafePoint) ?? 0n,
+    timestampLimitMs: Number(values.decimal(metadataKeys.tsoWindowEnd)),
     tornBytes: file.tornBytes,
   }
 }

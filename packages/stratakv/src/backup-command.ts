@@ -18,6 +18,7 @@ import {
   parseTimestampFlag,
   runInterruptibly,
 } from './backup-flags.ts'
+import { rejectRepeatedFlags } from './flag-value.ts'
 import { type SelectionFlags, toKeySelection, withSelectionFlags } from './key-selection-flags.ts'
 import { ProgressLine } from './progress-line.ts'
 import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
@@ -59,12 +60,13 @@ export function backupCommand(): Command {
     .option('--ca-path <file>', 'CA certificate file for TLS')
     .option('--cert-path <file>', 'client certificate file for mutual TLS')
     .option('--key-path <file>', 'private key file of the client certificate')
-  return withSelectionFlags(command)
+  withSelectionFlags(command)
     .option(
       '--at <timestamp>',
       'snapshot of transactional keys: a TSO timestamp or a time such as 2026-11-25T22:28:14Z (default: now)',
     )
     .option('--since <dir>', 'back up only the changes after an earlier backup')
+  return rejectRepeatedFlags(command)
     .option('--follow', 'keep backing up changes until interrupted; takes a full backup first if there is none')
     .option('--flush-interval <duration>', 'time between two writes of captured changes, from 1s to 1m (default: 4s)')
     .option('--retain <duration>', 'keep later changes from GC for this long, so that --since can continue this backup')
@@ -164,7 +166,7 @@ export function formatBackupSummary(
   if (json) return formatJson({ directory, ...summary })
   const { ts, earliestTs, clusterId, count, bytes, changeCount, keyspaces, omissions, isSnapshot } = summary
   const time = earliestTs === ts || action === 'restored' ? 'as of' : `covering ${formatTimestamp(earliestTs)} to`
-  const contents = `${count} pairs, ${bytes} bytes${changeCount === 0 ? '' : `, and ${changeCount} changes`}`
+  const contents = `${action === 'restored' ? 'from a backup of ' : ''}${count} pairs, ${bytes} bytes${changeCount === 0 ? '' : `, and ${changeCount} changes`}`
   const lines = [`${action}: ${directory}, cluster ${clusterId}, ${time} ${formatTimestamp(ts)}: ${contents}`]
   if (keyspaces.length > 0) lines.push(`keyspaces: ${keyspaces.join(', ')}`)
   if (omissions.length > 0) lines.push(`left out: ${omissions.join(', and ')}`)

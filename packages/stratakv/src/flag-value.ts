@@ -67,3 +67,15 @@ export function addFlagAliases(command: Command, flagByAlias: Readonly<Record<st
   }
   return command
 }
+
+/** Applies to the flags that `command` has so far. Commander would keep only the last value of a repeated flag. */
+export function rejectRepeatedFlags(command: Command): Command {
+  for (const option of command.options.filter(({ required }) => required)) {
+    let count = 0
+    command.on(
+      `option:${option.name()}`,
+      () => ++count > 1 && command.error(`error: ${option.long} can be given only once`),
+    )
+  }
+  return command
+}

@@ -11,6 +11,7 @@ import {
   parseTimestampFlag,
   runInterruptibly,
 } from './backup-flags.ts'
+import { rejectRepeatedFlags } from './flag-value.ts'
 import { type SelectionFlags, toKeySelection, withSelectionFlags } from './key-selection-flags.ts'
 import {
   type ConfirmationFlags,
@@ -55,7 +56,7 @@ export function restoreCommand(): Command {
     .addOption(
       new Option('--overwrite', 'overwrite the keys that are in the backup, and keep the others').conflicts('replace'),
     )
-  return withConfirmationFlags(withSelectionFlags(command))
+  return rejectRepeatedFlags(withConfirmationFlags(withSelectionFlags(command)))
     .option('--no-compare', 'do not compare the cluster with the backup at the end')
     .option('--rate-limit <size>', 'maximum bytes per second, such as 20MiB (default: no limit)')
     .option('--concurrency <count>', 'number of concurrent writes (default: 4)')
@@ -84,7 +85,9 @@ function runRestore(directories: string[], flags: RestoreFlags): Promise<void> {
       concurrency: concurrency === undefined ? undefined : parseCountFlag('--concurrency', concurrency, maxConcurrency),
       onProgress: createProgressPrinter(),
     })
-    if (summary !== undefined) process.stdout.write(formatBackupSummary('restored', directories.at(-1)!, summary, json))
+    if (summary === undefined) return
+    process.stdout.write(formatBackupSummary('restored', directories.at(-1)!, summary, json))
+    if (!json) process.stdout.write(`${describeWrites(summary).join('\n')}\n`)
   })
 }
 
@@ -94,16 +97,24 @@ function parseToFlag(text: string): Timestamp | Date {
   return /^\d+$/.test(text) ? ts : new Date(physicalMs(ts))
 }
 
-function describePlan({ backup, clusterId, keys, createdKeyspaces, changedKeyspaces }: RestorePlan): RecoveryPlan {
-  const changes = [
-    `Cluster ${clusterId} gets the keys of the backup as of ${formatTimestamp(backup.ts)}.`,
-    ...createdKeyspaces.map((name) => `Keyspace ${name} is created.`),
-    ...changedKeyspaces.map((name) => `Keyspace ${name} gets the config and state that it has in the backup.`),
+function describeWrites({ isResumed, keys }: Pick<RestorePlan, 'isResumed' | 'keys'>): string[] {
+  return [
+    ...(isResumed ? ['This resumes an interrupted restore, at its point in time. --to selects another one.'] : []),
     ...keys.map(
       (each) =>
         `The ${each.description}: ${each.addedCount} added, ${each.changedCount} changed, ${each.deletedCount} deleted.`,
     ),
     ...(keys.length === 0 ? ['No key differs from the backup.'] : []),
+  ]
+}
+
+function describePlan(plan: RestorePlan): RecoveryPlan {
+  const { backup, clusterId, keys, createdKeyspaces, changedKeyspaces } = plan
+  const changes = [
+    `Cluster ${clusterId} gets the keys of the backup as of ${formatTimestamp(backup.ts)}.`,
+    ...createdKeyspaces.map((name) => `Keyspace ${name} is created.`),
+    ...changedKeyspaces.map((name) => `Keyspace ${name} gets the config and state that it has in the backup.`),
+    ...describeWrites(plan),
     ...(backup.omissions.length > 0 ? [`It leaves out ${backup.omissions.join(', and ')}.`] : []),
   ]
   const losses = keys

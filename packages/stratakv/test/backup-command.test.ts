@@ -60,7 +60,12 @@ describe('stratakv backup and restore', { tags: 'long' }, () => {
     )
     await using target = await startNode()
     const restored = run('restore', backup, '--pd', target.pd, '--rate-limit', '100MiB')
-    expect(restored).toMatchObject({ status: 0, stdout: expect.stringMatching(/^restored: /) })
+    expect(restored).toMatchObject({
+      status: 0,
+      stdout: expect.stringMatching(/^restored: .*: 2000 added, 0 changed/s),
+    })
+    for (const command of ['backup', 'restore'])
+      expect(run(command, backup, '--start', '61', '--start', '62').stderr).toContain('--start can be given only once')
     await using original = await connect({ pd: [source.pd] })
     await using copy = await connect({ pd: [target.pd] })
     expect(await copy.raw.checksum({})).toEqual(await original.raw.checksum({}))

@@ -91,6 +91,7 @@ describe('stratakv doctor', { tags: 'long' }, () => {
     await writeFile(preload, 'const now = Date.now; Date.now = () => now() + 3_600_000')
     const ahead = await NodeProcess.start({ command, flags, launcher: ['env', `NODE_OPTIONS=--require ${preload}`] })
     await ahead.stop('SIGTERM')
+    expect(doctor('--data-dir', join(directory, 'clock')).stdout).toMatch(/CLOCK_OFFSET.*about 3\d{3} s ahead/s)
     await using node = await NodeProcess.start({ command, flags })
     await node.logged('timestamps are ahead of the wall clock')
     const { stdout } = spawnSync(process.execPath, [command, 'doctor', '--pd', node.pd], { encoding: 'utf8' })

@@ -19,7 +19,7 @@ import { type BackupSummary, summarizeChain, summarizeLink } from './backup-summ
 import { type ClusterAccess, clusterAccessCheck, connectCluster } from './cluster-connection.ts'
 import { takeIncrementalBackup } from './incremental-backup.ts'
 import { keyspaceNamePattern } from './keyspace-catalog.ts'
-import { defaultRestoreOptions, type RestorePlan, restoreBackup } from './restore-backup.ts'
+import { defaultRestoreOptions, type RestorePlan, type RestoreSummary, restoreBackup } from './restore-backup.ts'
 import { type BackupMode, type KeySelection, modesOf, type Scope, selectScope, wholeCluster } from './scope.ts'
 import { defaultBackupOptions, fileBytesLimits, takeBackup } from './take-backup.ts'
 import { verifyChain } from './verify-backup.ts'
@@ -227,7 +227,7 @@ export async function restoreCluster(
   cluster: ClusterAccess,
   directory: string | readonly string[],
   options: RestoreOptions = {},
-): Promise<BackupSummary | undefined> {
+): Promise<RestoreSummary | undefined> {
   checkArgument('cluster', cluster, clusterAccessCheck)
   checkArgument('directory', directory, directoriesCheck)
   checkArgument('options', options, restoreOptionsCheck)

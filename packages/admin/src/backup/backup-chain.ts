@@ -33,8 +33,8 @@ export interface BackupChain {
   readonly lastId: string
 }
 
-/** PD's clock can be 3 s ahead after a change of its leader, and the clocks of two machines differ a little. */
-export const maxClockOffsetMs = 10_000
+/** PD's time can be 3 s ahead after a crash or a change of its leader. */
+export const negligibleOffsetMs = 5000
 
 /** Reads the manifests in a directory. @throws BackupNotFoundError, BackupCorruptedError, BackupTooNewError */
 export async function readLink(fs: BackupStorage, directory: string): Promise<ChainLink> {
@@ -136,12 +136,13 @@ export async function readChain(
 /** @throws RestoreTimeError if PD's clock was ahead, because `time` could then mean either clock */
 function timestampAt(time: Date, links: readonly ChainLink[]): Timestamp {
   const ts = composeTimestamp(time.getTime(), 0)
-  const offsetMs = Math.max(...links.flatMap(({ full, log }) => [full?.clockOffsetMs ?? 0, log?.clockOffsetMs ?? 0]))
-  if (offsetMs <= maxClockOffsetMs) return ts
-  const shifted = composeTimestamp(time.getTime() + offsetMs, 0)
+  const offsetMs = Math.max(...links.flatMap(({ full, log }) => [full, log].map((each) => each?.maxClockOffsetMs ?? 0)))
+  if (offsetMs <= negligibleOffsetMs) return ts
   throw new RestoreTimeError(
     ts,
-    `PD's clock was up to ${Math.round(offsetMs / 1000)} s ahead during the backup, so pass a TSO timestamp instead of a time. With that offset, it is ${shifted}`,
+    `PD's clock was up to ${Math.round(offsetMs / 1000)} s ahead during the backup, so pass a TSO timestamp instead of a time. ` +
+      `That time is ${ts} if the offset arose later, and at most ${composeTimestamp(time.getTime() + offsetMs, 0)}. ` +
+      'A restore with --into lets you look at the data first',
   )
 }
 

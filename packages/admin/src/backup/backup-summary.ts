@@ -14,7 +14,7 @@ export interface BackupSummary {
   readonly ts: Timestamp
   /** The earliest timestamp that the backup can restore. An incremental backup needs its parents for that. */
   readonly earliestTs: Timestamp
-  /** How far the cluster's clock was ahead of the machine that took the backup, at the last checkpoint. Usually 0. */
+  /** How far the cluster's clock was ahead of PD's wall clock, at the last checkpoint. Usually 0. */
   readonly clockOffsetMs: number
   /** False if the data may differ from the state at `ts`: with `consistent: false`, raw keys of API V1, or an export. */
   readonly isSnapshot: boolean

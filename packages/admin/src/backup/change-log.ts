@@ -1,7 +1,7 @@
 import { type Checksum, compareBytes, type Timestamp } from '@stratakv/core'
 import type { BackupStorage } from './backup-storage.ts'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
-import type { LoggedChange } from './cluster.ts'
+import type { LoggedChange, MarkTime } from './cluster.ts'
 import { DataFileWriter, readDataFile } from './data-file.ts'
 import { BackupCorruptedError } from './errors.ts'
 import { dataFileName, decodeManifest, encodeManifest, FieldReader, type Manifest } from './manifest.ts'
@@ -122,7 +122,7 @@ export class ChangeLogWriter implements AsyncDisposable {
   }
 
   /** Durably declares that all changes up to `checkpoint.ts` have been added. */
-  async commit(checkpoint: Pick<ChangeLog, 'ts' | 'markTs' | 'clockOffsetMs' | 'keyspaces'>): Promise<void> {
+  async commit(checkpoint: MarkTime & Pick<ChangeLog, 'ts' | 'keyspaces'>): Promise<void> {
     const { fs } = this.#deps
     let log: ChangeLog = { ...this.#log, ...checkpoint }
     if (this.#file !== undefined) {

@@ -23,6 +23,7 @@ export interface ClientClusterDeps {
   readonly placementDriver: PlacementDriver
   readonly records: ClusterRecords | undefined
   readonly catalog: KeyspaceCatalog
+  clockOffsetMs(): Promise<number>
 }
 
 /** Number of pairs per scan request. */
@@ -60,6 +61,10 @@ export class ClientCluster implements RestoreCluster {
 
   timestamp(): Promise<Timestamp> {
     return this.#deps.clients.v1.timestamp()
+  }
+
+  clockOffsetMs(): Promise<number> {
+    return this.#deps.clockOffsetMs()
   }
 
   async unixSeconds(): Promise<number> {

@@ -2,13 +2,11 @@ import { migrationStateName, parseMigrationState } from '@stratakv/api-v2'
 import { CallRejectedError, ChangesExpiredError, ChangesUnavailableError } from '@stratakv/client'
 import {
   type ApiVersionName,
-  type Clock,
   type ClusterRecord,
   type ClusterRecords,
   type KeyRange,
   maxTimestamp,
   type PlacementDriver,
-  physicalMs,
   type StoreMeta,
   type Timestamp,
 } from '@stratakv/core'
@@ -25,7 +23,6 @@ import { type Clients, KeyRoute } from './key-router.ts'
 
 export interface ClientHistoryDeps {
   readonly apiVersion: ApiVersionName
-  readonly clock: Clock
   readonly clients: Clients
   readonly placementDriver: PlacementDriver
   /** `undefined` if a custom PD has none. */
@@ -33,16 +30,21 @@ export interface ClientHistoryDeps {
   /** See `StoreGeneration`. */
   advanceGeneration(store: StoreMeta): Promise<unknown>
   disconnectCount(): number
+  clockOffsetMs(): Promise<number>
 }
 
-/** The backup's ID follows it. The record is the `markTs`, in decimal. */
+/** The backup's ID follows it. The record lists the newest marks, oldest first. */
 const markPrefix = '/stratakv/backups/'
+/** Enough for a reader of a followed backup, whose mark is a few checkpoints old by the time that it is checked. */
+const maxMarkCount = 64
 const noRecords: ClusterRecords = { read: async () => [], replace: async () => false }
 
 /** A {@link ClusterHistory} made of the change feed and of records in PD. */
 export class ClientHistory implements ClusterHistory {
   readonly #deps: ClientHistoryDeps
   readonly #records: ClusterRecords
+  /** The last mark that this object has made for each backup. It vouches for those that came before it. */
+  readonly #lastMarks = new Map<string, Timestamp>()
 
   constructor(deps: ClientHistoryDeps) {
     this.#deps = deps
@@ -96,16 +98,20 @@ export class ClientHistory implements ClusterHistory {
   }
 
   async mark(previous: BackupMark): Promise<MarkTime> {
-    const { clock, placementDriver, records, advanceGeneration } = this.#deps
-    if (records === undefined) return { markTs: 0n, clockOffsetMs: 0 }
+    const { placementDriver, records, advanceGeneration } = this.#deps
+    const clockOffsetMs = await this.#deps.clockOffsetMs()
+    const offsets = { clockOffsetMs, maxClockOffsetMs: Math.max(clockOffsetMs, previous.maxClockOffsetMs) }
+    if (records === undefined) return { ...offsets, markTs: 0n }
     if (previous.markTs === 0n) await this.#removeExpiredMarks()
     // A store may be down, but then the backup has read nothing from it since it last saw its connection break.
     await Promise.allSettled((await placementDriver.stores({ includeTombstones: false })).map(advanceGeneration))
     for (;;) {
       const markTs = await placementDriver.timestamps(1)
-      const mark = { markTs, clockOffsetMs: Math.max(0, Math.floor(physicalMs(markTs) - clock.unixMs())) }
       const record = await this.#readMark(previous)
-      if (await records.replace(`${markPrefix}${previous.id}`, record?.revision ?? 0, `${markTs}`)) return mark
+      const text = [...marksOf(record), markTs].slice(-maxMarkCount).join(' ')
+      if (!(await records.replace(`${markPrefix}${previous.id}`, record?.revision ?? 0, text))) continue
+      this.#lastMarks.set(previous.id, markTs)
+      return { ...offsets, markTs }
     }
   }
 
@@ -113,9 +119,11 @@ export class ClientHistory implements ClusterHistory {
     await this.#readMark(mark)
   }
 
+  /** A later mark is no substitute: copies of a backup share its ID, so one from before a rollback may have made it. */
   async #readMark({ id, markTs }: BackupMark): Promise<ClusterRecord | undefined> {
     const [record] = await this.#records.read(`${markPrefix}${id}`)
-    if (markTsOf(record) < markTs) throw new HistoryForkedError('PD has no record of the last checkpoint')
+    const isKnown = markTs === 0n || marksOf(record).some((each) => each === markTs || each === this.#lastMarks.get(id))
+    if (!isKnown) throw new HistoryForkedError('PD has no record of the last checkpoint')
     return record
   }
 
@@ -123,7 +131,8 @@ export class ClientHistory implements ClusterHistory {
   async #removeExpiredMarks(): Promise<void> {
     const safePoint = await this.#deps.placementDriver.gcSafePoint()
     for (const record of await this.#records.read(markPrefix))
-      if (markTsOf(record) < safePoint) await this.#records.replace(record.name, record.revision, undefined)
+      if (marksOf(record).every((markTs) => markTs < safePoint))
+        await this.#records.replace(record.name, record.revision, undefined)
   }
 
   async checkSnapshot(ranges: readonly KeyRange[], ts: Timestamp): Promise<void> {
@@ -181,6 +190,6 @@ export class ClientHistory implements ClusterHistory {
   }
 }
 
-function markTsOf(record: ClusterRecord | undefined): Timestamp {
-  return record !== undefined && /^\d{1,20}$/.test(record.text) ? BigInt(record.text) : 0n
+function marksOf(record: ClusterRecord | undefined): Timestamp[] {
+  return record?.text.match(/\d{1,20}/g)?.map(BigInt) ?? []
 }

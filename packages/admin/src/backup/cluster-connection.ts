@@ -19,6 +19,7 @@ import { ClientHistory, type ClientHistoryDeps } from './client-history.ts'
 import type { ClusterHistory } from './cluster.ts'
 import { detectApiVersion } from './key-router.ts'
 import { KeyspaceCatalog } from './keyspace-catalog.ts'
+import { fetchClockOffsetMs } from './pd-http-calls.ts'
 
 /** A StrataKV or TiKV cluster that is reached over the network. */
 export interface RemoteCluster {
@@ -72,8 +73,10 @@ export async function connectCluster(
   }
   try {
     const clusterId = await connector.placementDriver.clusterId()
-    const shared = { ...connector, clock, clients, apiVersion: await detectApiVersion(clients) }
-    const catalog = new KeyspaceCatalog({ ...deps, pdHttp: connector.pdHttp })
+    const pdHttpDeps = { ...deps, pdHttp: connector.pdHttp }
+    const clockOffsetMs = () => fetchClockOffsetMs(pdHttpDeps)
+    const shared = { ...connector, clients, clockOffsetMs, apiVersion: await detectApiVersion(clients) }
+    const catalog = new KeyspaceCatalog(pdHttpDeps)
     const cluster = new ClientCluster({ ...shared, clusterId, catalog })
     isConnected = true
     return { cluster, history: new ClientHistory(shared), [Symbol.asyncDispose]: close }

@@ -62,6 +62,8 @@ export interface RestoreCluster extends Cluster {
   readonly records: ClusterRecords | undefined
   /** The time by which raw values expire. */
   unixSeconds(): Promise<number>
+  /** How far that time is ahead of PD's wall clock. */
+  clockOffsetMs(): Promise<number>
   /** Durably applies mutations of distinct keys of one keyspace and mode. A put that has expired deletes its key. */
   write(mutations: readonly Mutation[]): Promise<void>
   /** Creates the keyspace unless its name exists, and gives it this config and state. */
@@ -75,16 +77,17 @@ export interface HistoryBatch {
 }
 
 /** A backup's last mark in its cluster. */
-export interface BackupMark {
-  readonly id: string
+export interface MarkTime {
   /** 0 if the backup has made no mark. */
   readonly markTs: Timestamp
+  /** How far PD's time was ahead of its wall clock. It stays ahead for long after a clock correction. */
+  readonly clockOffsetMs: number
+  /** The greatest such offset at any mark of the backup. */
+  readonly maxClockOffsetMs: number
 }
 
-/** A new mark. */
-export interface MarkTime extends Pick<BackupMark, 'markTs'> {
-  /** How far PD's clock was ahead of the backup's machine, or 0. It stays ahead for long after a clock correction. */
-  readonly clockOffsetMs: number
+export interface BackupMark extends MarkTime {
+  readonly id: string
 }
 
 /**
@@ -102,9 +105,9 @@ export interface ClusterHistory {
    * @throws SnapshotBelowSafePointError, ChangesNotCapturedError
    */
   changes(ranges: readonly KeyRange[], from: Timestamp, signal: AbortSignal): AsyncIterable<HistoryBatch>
-  /** Replaces a mark with a new one. @throws HistoryForkedError if the mark is missing */
+  /** Adds a mark after `previous`. @throws HistoryForkedError if the mark is missing */
   mark(previous: BackupMark): Promise<MarkTime>
-  /** @throws HistoryForkedError unless the cluster has this mark or a later one */
+  /** @throws HistoryForkedError if the mark is missing */
   checkMark(mark: BackupMark): Promise<void>
   /** @throws RangeDeletedError, HistoryForkedError if the snapshot at `ts` is known to have been altered */
   checkSnapshot(ranges: readonly KeyRange[], ts: Timestamp): Promise<void>

@@ -1,14 +1,6 @@
-import { type PdHttpClient, PdHttpStatusError, PdHttpUnreachableError } from '@stratakv/client/pd-http'
-import { type Clock, sleep } from '@stratakv/core'
+import { type PdHttpClient, PdHttpStatusError } from '@stratakv/client/pd-http'
 import type { Keyspace } from './cluster.ts'
-
-export interface KeyspaceCatalogDeps {
-  readonly clock: Clock
-  /** `undefined` if a custom PD has no HTTP API. */
-  readonly pdHttp: PdHttpClient | undefined
-  /** While it returns true, calls wait for PD beyond `retryTimeoutMs`. */
-  readonly keepRetrying: () => boolean
-}
+import { type PdHttpDeps, withPdRetries } from './pd-http-calls.ts'
 
 interface KeyspacePage {
   readonly keyspaces:
@@ -23,26 +15,23 @@ export const keyspaceNamePattern = /^[-\w]{1,20}$/
 export const defaultKeyspace: Keyspace = { id: 0, name: 'DEFAULT', state: 'enabled', config: {}, createdAt: 0 }
 
 const pageSize = 1000
-/** Longer than an election of PD's leader. */
-const retryTimeoutMs = 30_000
-const retryIntervalMs = 500
 
 /** Reads and changes keyspaces through PD's HTTP API, because its gRPC API cannot create them. */
 export class KeyspaceCatalog {
-  readonly #deps: KeyspaceCatalogDeps
+  readonly #deps: PdHttpDeps
 
-  constructor(deps: KeyspaceCatalogDeps) {
+  constructor(deps: PdHttpDeps) {
     this.#deps = deps
   }
 
   list(): Promise<readonly Keyspace[]> {
-    return this.#retry(() => this.#list())
+    return withPdRetries(this.#deps, () => this.#list())
   }
 
   /** See `RestoreCluster.putKeyspace`. Each attempt starts from PD's state, so it is safe to retry. */
   put({ id, name, config, state }: Keyspace): Promise<void> {
     const { pdHttp } = this.#deps
-    return this.#retry(async () => {
+    return withPdRetries(this.#deps, async () => {
       const current = (await this.#list()).find((each) => each.name === name)
       const call = async (...args: Parameters<PdHttpClient['callV2']>) => {
         if (pdHttp === undefined) throw new PdHttpStatusError(args[1], 404, 'the custom PD has no HTTP API')
@@ -76,21 +65,6 @@ export class KeyspaceCatalog {
       throw error
     }
     return all
-  }
-
-  async #retry<T>(attempt: () => Promise<T>): Promise<T> {
-    const { clock, keepRetrying } = this.#deps
-    const deadline = clock.now() + retryTimeoutMs
-    for (;;) {
-      try {
-        return await attempt()
-      } catch (error) {
-        const isTransient =
-          error instanceof PdHttpUnreachableError || (error instanceof PdHttpStatusError && error.status >= 500)
-        if (!isTransient || (clock.now() >= deadline && !keepRetrying())) throw error
-      }
-      await sleep(clock, retryIntervalMs)
-    }
   }
 }
 

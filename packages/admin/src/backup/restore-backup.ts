@@ -1,6 +1,6 @@
 import { keyModeOf, splitKeyspaceKey } from '@stratakv/api-v2'
 import { type Clock, type ClusterId, MiB, type Timestamp, toHex } from '@stratakv/core'
-import { type BackupChain, maxClockOffsetMs, readChain } from './backup-chain.ts'
+import { type BackupChain, negligibleOffsetMs, readChain } from './backup-chain.ts'
 import { type BackupPhase, type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { BackupState, type BackupStateDeps } from './backup-state.ts'
 import { type BackupSummary, summarizeChain } from './backup-summary.ts'
@@ -36,12 +36,17 @@ export interface RestorePlan {
   readonly backup: BackupSummary
   /** The target. */
   readonly clusterId: ClusterId
+  /** True if it continues an interrupted restore, and therefore keeps that one's point in time. */
+  readonly isResumed: boolean
   /** Empty if the target has all keys and values already. */
   readonly keys: readonly KeyCounts[]
   /** Names of the keyspaces that will be created, and of those whose config or state will change. */
   readonly createdKeyspaces: readonly string[]
   readonly changedKeyspaces: readonly string[]
 }
+
+/** What a restore has done. `keys` counts the writes of this run, and `count`, `bytes` and `changeCount` the whole backup. */
+export interface RestoreSummary extends BackupSummary, Pick<RestorePlan, 'isResumed' | 'keys'> {}
 
 export interface RestoreTaskOptions extends RestoreWriterOptions {
   /** Directories of a backup and of the incremental backups that continue it. */
@@ -77,7 +82,7 @@ export const defaultRestoreOptions = {
 export async function restoreBackup(
   deps: RestoreDeps,
   options: RestoreTaskOptions,
-): Promise<BackupSummary | undefined> {
+): Promise<RestoreSummary | undefined> {
   const { cluster } = deps
   const { to, into, policy, confirm, signal } = options
   const { chain, placement, existing, record, isResumed, firstKey } = await prepareRestore(deps, options)
@@ -91,7 +96,7 @@ export async function restoreBackup(
   await using state = await BackupState.open(deps, chain, { ...options, ranges: rangesOf(full.apiVersion, scope) })
   const backup = summarizeChain(chain)
   const totalBytes = chain.changeCount === 0 && covers(scope, full.scope) ? backup.bytes : undefined
-  const comparison = { segments: placement.segments, expiryShiftSeconds: await expiryShiftOf(deps, backup), signal }
+  const comparison = { segments: placement.segments, expiryShiftSeconds: await expiryShiftOf(cluster, backup), signal }
   async function* differences(phase: BackupPhase): AsyncGenerator<readonly Difference[]> {
     const meter = new ProgressMeter(deps, phase, totalBytes)
     const isFinalCheck = phase === 'comparing'
@@ -109,16 +114,21 @@ export async function restoreBackup(
     const plan = {
       backup,
       clusterId: cluster.clusterId,
+      isResumed,
       keys,
       createdKeyspaces: names(true),
       changedKeyspaces: names(false),
     }
     if (confirm !== undefined && !(await confirm(plan))) return undefined
   }
-  await record.write({ ts: chain.ts, isLatest: to === undefined })
+  await record.begin({
+    ts: chain.ts,
+    isLatest: to === undefined,
+    ranges: placement.segments.map(({ target }) => target),
+  })
   for (const { keyspace } of updates) await cluster.putKeyspace(keyspace)
   await using writer = new RestoreWriter(deps, options)
-  for await (const batch of differences('restoring')) await writer.add(batch)
+  const written = await countKeys(differences('restoring'), describeKeys, (batch) => writer.add(batch))
   await writer.flush()
   for await (const [first] of options.compare ? differences('comparing') : []) {
     if (first === undefined) continue
@@ -128,8 +138,8 @@ export async function restoreBackup(
       kind === 'expiry' ? 'different' : kind,
     )
   }
-  await record.write(undefined)
-  return backup
+  await record.finish()
+  return { ...backup, isResumed, keys: written }
 }
 
 /** Chooses the point in time, verifies the backup up to it, and decides where its keys go. It writes nothing. */
@@ -148,7 +158,7 @@ async function prepareRestore(deps: RestoreDeps, options: RestoreTaskOptions) {
     const chain = { ...whole, scope, keyspaces: whole.keyspaces.filter(({ id }) => (scope.owner ?? id) === id) }
     const placement = placeKeys({ ...chain, apiVersion }, { apiVersion: cluster.apiVersion, keyspaces: existing, into })
     const firstKey = await firstKeyIn(cluster, placement.segments)
-    return { chain, placement, existing, record, isResumed: unfinished !== undefined, firstKey }
+    return { chain, placement, existing, record, isResumed: unfinished?.ts === chain.ts, firstKey }
   }
   // A followed backup has grown since the interruption. If it follows the target, its end even has the half-restored state.
   if (to === undefined && unfinished?.isLatest && unfinished.ts < requested.ts) {
@@ -164,10 +174,10 @@ function userKeyOf(key: Uint8Array): string {
 }
 
 /** Expiry times are on PD's clock, which can be ahead of the real time by different amounts in two clusters. */
-async function expiryShiftOf({ cluster, clock }: RestoreDeps, backup: BackupSummary): Promise<number> {
+async function expiryShiftOf(cluster: RestoreCluster, backup: BackupSummary): Promise<number> {
   if (cluster.clusterId === backup.clusterId) return 0
-  const shiftMs = Math.max(0, (await cluster.unixSeconds()) * 1000 - clock.unixMs()) - backup.clockOffsetMs
-  return Math.abs(shiftMs) > maxClockOffsetMs ? Math.round(shiftMs / 1000) : 0
+  const shiftMs = (await cluster.clockOffsetMs()) - backup.clockOffsetMs
+  return Math.abs(shiftMs) > negligibleOffsetMs ? Math.round(shiftMs / 1000) : 0
 }
 
 async function firstKeyIn(cluster: RestoreCluster, segments: readonly Segment[]): Promise<Uint8Array | undefined> {
@@ -180,6 +190,7 @@ async function firstKeyIn(cluster: RestoreCluster, segments: readonly Segment[])
 async function countKeys(
   differences: AsyncIterable<readonly Difference[]>,
   describe: (key: Uint8Array) => string,
+  onBatch?: (batch: readonly Difference[]) => Promise<void>,
 ): Promise<KeyCounts[]> {
   const counters = {
     missing: 'addedCount',
@@ -195,6 +206,7 @@ async function countKeys(
       groups.set(id, counts)
       counts[counters[kind]]++
     }
+    await onBatch?.(batch)
   }
   return [...groups.values()]
 }

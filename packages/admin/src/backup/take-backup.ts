@@ -169,7 +169,7 @@ export async function createManifest({ cluster, random }: BackupDeps, options: B
   const now = await cluster.timestamp()
   const ts = at ?? now
   if (ts > now) throw new FutureTimestampError(ts, now)
-  const empty = { markTs: 0n, clockOffsetMs: 0, keyspaces: [], files: [] }
+  const empty = { markTs: 0n, clockOffsetMs: 0, maxClockOffsetMs: 0, keyspaces: [], files: [] }
   return { ...empty, id: randomId(random), clusterId, storeId, apiVersion, ts, consistent, scope, createdBy }
 }
 

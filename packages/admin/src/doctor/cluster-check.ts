@@ -9,6 +9,8 @@ import {
 import { checkArgument, is, StrataError } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
+import { formatTimestamp } from '../backup/errors.ts'
+import { readUnfinishedRestores, type UnfinishedRestore } from '../backup/restore-record.ts'
 import { systemDeps } from '../system-deps.ts'
 import type { DirectoryInfo } from './directory-inspection.ts'
 import type { Finding, FindingCode } from './finding.ts'
@@ -54,7 +56,7 @@ export async function inspectCluster(options: PdHttpOptions, facts?: DirectoryIn
         ...{ code: codes[type] ?? 'NOT_CHECKED', location: 'cluster', detail: message, advice: `see ${runbook}` },
       }),
     )
-    if (!findings.some(({ code }) => code === 'QUORUM_LOST')) findings.unshift(...(await probeRegions(options)))
+    findings.unshift(...(await probeCluster(options, !findings.some(({ code }) => code === 'QUORUM_LOST'))))
     if (facts?.storeId === undefined || !(await isTombstone(pd, facts.storeId))) return findings
     const advice = 'start the node with an empty data directory. `stratakv recover export` can still read this one'
     return [...error('STORE_REMOVED', `store ${facts.storeId} was removed from the cluster`, advice), ...findings]
@@ -64,22 +66,32 @@ export async function inspectCluster(options: PdHttpOptions, facts?: DirectoryIn
   }
 }
 
-async function probeRegions({ endpoints, security }: PdHttpOptions): Promise<Finding[]> {
+async function probeCluster({ endpoints, security }: PdHttpOptions, readsRegions: boolean): Promise<Finding[]> {
   const { clock, random } = systemDeps()
   const rpc = grpcRpc({ clock, random }, security === undefined ? {} : { security })
   const placementDriver = new PdClient({ clock, random, rpc }, { endpoints, failFast: true })
   try {
-    const ranges = await findUnavailableRanges({ clock, rpc, placementDriver }, probePatienceMs)
-    if (ranges.length === 0) return []
-    const more = ranges.length > maxListedRangeCount ? `, and ${ranges.length - maxListedRangeCount} more` : ''
-    const detail = `No leader has served a read of ${ranges.slice(0, maxListedRangeCount).join(', ')}${more}.`
-    const advice =
-      'check that this machine reaches the stores, and see docs/guides/recovery.md#a-majority-of-stores-is-lost'
-    return [{ severity: 'error', code: 'QUORUM_LOST', location: 'cluster', detail, advice }]
+    const ranges = readsRegions ? await findUnavailableRanges({ clock, rpc, placementDriver }, probePatienceMs) : []
+    const restores = await readUnfinishedRestores(placementDriver.records)
+    return [...(ranges.length > 0 ? [quorumLost(ranges)] : []), ...restores.map(restoreUnfinished)]
   } finally {
     placementDriver.close()
     await rpc.close()
   }
+}
+
+function quorumLost(ranges: readonly string[]): Finding {
+  const more = ranges.length > maxListedRangeCount ? `, and ${ranges.length - maxListedRangeCount} more` : ''
+  const detail = `No leader has served a read of ${ranges.slice(0, maxListedRangeCount).join(', ')}${more}.`
+  const advice =
+    'check that this machine reaches the stores, and see docs/guides/recovery.md#a-majority-of-stores-is-lost'
+  return { severity: 'error', code: 'QUORUM_LOST', location: 'cluster', detail, advice }
+}
+
+function restoreUnfinished({ ts }: UnfinishedRestore): Finding {
+  const detail = `A restore to ${formatTimestamp(ts)} is running or was interrupted, so its keys may be inconsistent.`
+  const advice = 'wait for it, rerun it, or restore another backup over it: see docs/guides/backup.md#restore'
+  return { severity: 'warning', code: 'RESTORE_UNFINISHED', location: 'cluster', detail, advice }
 }
 
 async function isTombstone(pd: PdHttpClient, storeId: number): Promise<boolean> {

@@ -216,6 +216,16 @@ export class DirectoryInspection {
         advice: 'no action needed: it was never acknowledged, and the next start removes it',
       })
     }
+    const aheadMs = (records?.timestampLimitMs ?? 0) - this.#deps.clock.unixMs()
+    if (aheadMs > maxTimestampWindowMs) {
+      this.#findings.add({
+        severity: 'warning',
+        code: 'CLOCK_OFFSET',
+        location,
+        detail: `timestamps are about ${Math.round(aheadMs / 1000)} s ahead of this machine's clock`,
+        advice: 'see docs/guides/recovery.md#timestamps-are-ahead-of-the-clock',
+      })
+    }
     return records
   }
 
@@ -370,6 +380,8 @@ export class DirectoryInspection {
   }
 }
 
+/** PD persists a limit for its timestamps that is 3 s ahead, and more after several crashes. */
+const maxTimestampWindowMs = 10_000
 const restorePdAdvice =
   'if a majority of PD members has survived, start this node with an empty pd/. Otherwise rebuild PD with `stratakv recover pd`: see "PD is lost" in docs/guides/recovery.md'
 /**

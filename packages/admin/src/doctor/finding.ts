@@ -54,6 +54,7 @@ export type FindingCode =
   | 'RESOLVED_TS_STALLED'
   | 'GC_BLOCKED'
   | 'CLOCK_OFFSET'
+  | 'RESTORE_UNFINISHED'
 
 /** Maximum number of findings that are listed per code. Further findings with that code are only counted. */
 const maxListedPerCode = 20

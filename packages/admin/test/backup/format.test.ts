@@ -16,7 +16,7 @@ const goldenFile = `
 04 03 63 69 74 79 55 6C 6D 03 00 6F 6C 64
 FF 00 01 00 00 00 00 00 00 00 00 00 00 00 20 C7 A9 64`
 const goldenManifest =
-  '{"product":"stratakv-backup","format":4,"id":"00112233445566778899aabbccddeeff","apiVersion":"V2","clusterId":"7301584293846253569","ts":"462345678901234567","consistent":true,"markTs":"462345678901234999","clockOffsetMs":0,"scope":{"owner":1,"start":"61","end":""},"keyspaces":[{"id":1,"name":"shop","state":"enabled","createdAt":1790000000,"config":{"team":"a"},"seenTs":"462345678901234567"}],"createdBy":"0.1.0","sum":{"count":2,"bytes":10,"crc64Xor":"10837468621912722342"},"files":[{"name":"data-000001.skb","sizeBytes":74,"sha256":"83092d3e6cdf8bb20fd8268857d374979fcf0365a1bd37d34f2477522a1da433","firstKey":"63697479","lastKey":"6F6C64","sum":{"count":2,"bytes":10,"crc64Xor":"10837468621912722342"}}],"sha256":"5035b01b32c188eab08c075598b60cb033fcc4cbd21ac31ba1e72c1416345f0f"}\n'
+  '{"product":"stratakv-backup","format":4,"id":"00112233445566778899aabbccddeeff","apiVersion":"V2","clusterId":"7301584293846253569","ts":"462345678901234567","consistent":true,"markTs":"462345678901234999","clockOffsetMs":0,"maxClockOffsetMs":0,"scope":{"owner":1,"start":"61","end":""},"keyspaces":[{"id":1,"name":"shop","state":"enabled","createdAt":1790000000,"config":{"team":"a"},"seenTs":"462345678901234567"}],"createdBy":"0.1.0","sum":{"count":2,"bytes":10,"crc64Xor":"10837468621912722342"},"files":[{"name":"data-000001.skb","sizeBytes":74,"sha256":"83092d3e6cdf8bb20fd8268857d374979fcf0365a1bd37d34f2477522a1da433","firstKey":"63697479","lastKey":"6F6C64","sum":{"count":2,"bytes":10,"crc64Xor":"10837468621912722342"}}],"sha256":"aa5a631ada0d9f8a11a6734850031ffa07349de8b61afee5ff65dcfeb99a0253"}\n'
 
 /** FORMAT.md shows these bytes too. "city" expires 600 seconds after 1,790,000,000. */
 const goldenExpiringFile = `
@@ -34,6 +34,7 @@ const manifest = {
   consistent: true,
   markTs: 462345678901234999n,
   clockOffsetMs: 0,
+  maxClockOffsetMs: 0,
   scope: { owner: 1, range: { start: bytes('a'), end: new Uint8Array() } },
   keyspaces: [
     {

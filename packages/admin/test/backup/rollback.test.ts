@@ -1,5 +1,5 @@
 // @module-tag long
-import { cp, mkdtemp, rm } from 'node:fs/promises'
+import { cp, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { StorageNode } from '@stratakv/server'
@@ -103,6 +103,26 @@ describe.each([
     await backUp('next', { since: at('new') })
     expect(await restored(at('next'))).toEqual(await contentOf(node, 'txn'))
   })
+})
+
+it('a copy of a backup from the lost history is not continued after its older copy was', async () => {
+  await put('kept')
+  await backUp('live')
+  await takeCopy()
+  await cp(at('live'), at('older'), { recursive: true })
+  const lost = await startFollower(10)
+  await put('lost')
+  await awaitCheckpoint()
+  await lost.stop()
+  await rename(at('live'), at('offsite'))
+  await rename(at('older'), at('live'))
+  await putBack()
+  const follower = await startFollower(10)
+  await awaitCheckpoint()
+  await follower.stop()
+  await expect(backUp('mixed', { since: at('offsite') })).rejects.toThrow(HistoryForkedError)
+  await backUp('next', { since: at('live') })
+  expect(await restored(at('next'))).toEqual({ kept: 'v' })
 })
 
 describe('a copy that is newer than the last checkpoint', () => {

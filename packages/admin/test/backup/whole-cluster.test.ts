@@ -2,12 +2,18 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { WriteTooLargeError } from '@stratakv/client'
-import { composeTimestamp, KiB, MiB, physicalMs } from '@stratakv/core'
+import { composeTimestamp, KiB, MiB, physicalMs, systemClock } from '@stratakv/core'
 import { StorageNode } from '@stratakv/server'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { anyPorts } from '../../../server/test/support/test-node.ts'
-import { backUpCluster, type RestorePlan, restoreCluster } from '../../src/index.ts'
-import { contentOf, follow, openNode } from '../support/live-backup.ts'
+import {
+  type BackupProgress,
+  backUpCluster,
+  inspectCluster,
+  type RestorePlan,
+  restoreCluster,
+} from '../../src/index.ts'
+import { contentOf, follow, openNode, restored } from '../support/live-backup.ts'
 import { pdOf } from '../support/stopped-node.ts'
 
 let root: string
@@ -148,6 +154,55 @@ describe('a backup of a whole cluster', () => {
     await restoreCluster(source, at('changes'), { into: 'copy' })
     for (const { raw } of [target, await source.keyspace('copy')])
       for (const key of ['scanned', 'logged']) expect(await raw.getKeyTtl(key)).toBeCloseTo(560, -2)
+  })
+
+  it('rejects a time of day also after PD’s offset has shrunk', async () => {
+    await using node = await openNode()
+    const offset = vi.spyOn(pdOf(node), 'clockOffsetMs', 'get').mockReturnValue(60_000)
+    const follower = follow(node, at('live'))
+    const ts = await follower.catchUp()
+    offset.mockReturnValue(0)
+    await follower.catchUp()
+    expect(await follower.stop()).toMatchObject({ clockOffsetMs: 0 })
+    await expect(restored(at('live'), { to: new Date(physicalMs(ts)) })).rejects.toThrow('up to 60 s ahead')
+  })
+
+  it('keeps expiry times although the machine that backs up or restores has a wrong clock', async () => {
+    const clock = { ...systemClock(), unixMs: () => Date.now() + 3_600_000 }
+    const config = { 'storage.engine': 'memory', 'cdc.min-ts-interval': 10 } as const
+    await using source = await StorageNode.open({ config, parts: { clock: () => clock } })
+    await using target = await StorageNode.open({ config, parts: { clock: () => clock } })
+    await source.raw.put('session', 'v', { ttlSeconds: 600 })
+    expect(await backUpCluster(source, at('full'))).toMatchObject({ clockOffsetMs: 0 })
+    await restoreCluster(target, at('full'))
+    expect(await target.raw.getKeyTtl('session')).toBeCloseTo(560, -2)
+  })
+
+  it('does not return to the time of an interrupted restore that another one has superseded', async () => {
+    await using node = await openNode({ ...anyPorts })
+    await write(node, 'shop', 'key', 'old')
+    await backUpCluster(node, at('other'))
+    const follower = follow(node, at('live'))
+    await follower.catchUp()
+    const options = { keyspace: 'shop', into: 'copy', replace: true }
+    const interrupt = ({ phase }: BackupProgress) => phase === 'comparing' && expect.fail('interrupted')
+    await expect(restoreCluster(node, at('live'), { ...options, onProgress: interrupt })).rejects.toThrow('interrupted')
+    const pd = await remote(node)
+    expect(await inspectCluster(pd)).toMatchObject([{ code: 'RESTORE_UNFINISHED' }])
+    await write(node, 'shop', 'key', 'new')
+    await follower.catchUp()
+    // A restore of other keys does not supersede it.
+    await restoreCluster(node, at('other'), { ...options, into: 'elsewhere' })
+    expect(await inspectCluster(pd)).toHaveLength(1)
+    await restoreCluster(node, at('other'), options)
+    expect(await inspectCluster(pd)).toEqual([])
+    const changed = { addedCount: 0, changedCount: 1, deletedCount: 0 }
+    expect(await restoreCluster(node, at('live'), options)).toMatchObject({
+      isResumed: false,
+      keys: [changed, changed],
+    })
+    expect(await dump(node)).toContain('copy key = txn new')
+    await follower.stop()
   })
 
   it('restores one keyspace beside the original', async () => {

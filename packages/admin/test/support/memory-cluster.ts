@@ -77,6 +77,10 @@ export class MemoryCluster implements RestoreCluster {
     return this.nowSeconds
   }
 
+  async clockOffsetMs(): Promise<number> {
+    return 0
+  }
+
   timestamp(): Promise<Timestamp> {
     return Promise.resolve(this.now())
   }

@@ -13,6 +13,8 @@ export function clusterStatusRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     { method: 'GET', path: '/cluster/status', handle: () => clusterStatusJson(pd) },
     { method: 'GET', path: '/cluster/problems', handle: () => problemsJson(pd) },
+    // A StrataKV extension, with which backups convert between PD's time and real time.
+    { method: 'GET', path: '/cluster/clock', handle: () => ({ offset_ms: pd.clockOffsetMs }) },
     {
       method: 'GET',
       path: '/gc/safepoint',
