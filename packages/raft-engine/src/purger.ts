@@ -143,7 +143,7 @@ export class Purger {
       const writtenBytes = (seq - last.seq) * this.#options.targetFileSize + endOffset - last.offset
       if (append.firstSeq < last.seq && append.usedBytes >= minPurgeBytes)
         await this.#purgeAppendQueue(undefined, () => ({ compactSeq: last.seq, rewriteSeq: last.seq - 1 }))
-      await recycled?.trim(2 * Math.max(writtenBytes, minPurgeBytes))
+      await recycled?.trim(2 * writtenBytes)
       // While an older file is still needed, closing this one would free nothing.
       const isOnlyFile = append.firstSeq === last.seq && append.fileCount === 1
       if (isOnlyFile && endOffset >= minPurgeBytes && !this.#options.prefillForRecycle) {

@@ -211,13 +211,13 @@ it.each([MiB(4), MiB(64)])(
     } as const
     const engine = await openRaftEngine({ fileSystem: disk, clock: time }, options)
     const region = new Region(1)
-    // A log that keeps growing is left alone, however long that goes on.
+    // A log that keeps growing keeps its recent files, however long that goes on.
     for (let round = 0; round < 10; round++) {
       for (let count = 0; count < 20; count++) await engine.write(region.next(KiB(100), 2), { sync: true })
       await engine.purge()
       await time.advance(10_000)
     }
-    expect(await diskBytes(disk)).toBeGreaterThan(MiB(19))
+    expect(await diskBytes(disk)).toBeGreaterThan(MiB(10))
     await time.advance(10_000)
     await engine.purge()
     expect(await diskBytes(disk)).toBeLessThan(MiB(5))
@@ -278,7 +278,7 @@ describe('under steady load, with the default options', () => {
       return peakBytes
     }
     await engine.write(idle.next(10, 2), { sync: true })
-    expect(await writeForMinutes(8)).toBeLessThan(MiB(48))
+    expect(await writeForMinutes(8)).toBeLessThan(MiB(28))
     for (let count = 0; count < 100; count++) await engine.write(lagging.next(10, count), { sync: true })
     await writeForMinutes(3)
     await engine.close()
