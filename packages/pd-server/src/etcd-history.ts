@@ -20,7 +20,7 @@ export interface EtcdEvent {
 }
 
 /** The history keeps at most this many revisions, and at most this many bytes of stored records. */
-const maxRevisionCount = 10_000
+const maxRevisionCount = 1000
 const maxHistoryBytes = MiB(16)
 /**
  * A larger record is kept only in memory, so that any deletion fits in one metadata commit. The next leader then has no

@@ -63,11 +63,11 @@ describe('the etcd history', () => {
     await sample.pd.close()
   })
 
-  it('keeps 10,000 revisions', { tags: 'long' }, async () => {
+  it('keeps 1,000 revisions', async () => {
     const sample = await sampleDriver()
-    for (let count = 0; count < 10_005; count++) await sample.pd.etcd.put(key('a'), key(''))
+    for (let count = 0; count < 1005; count++) await sample.pd.etcd.put(key('a'), key(''))
     expect(sample.pd.etcd.compactRevision).toBe(7)
-    expect(await storedRevisions(sample)).toEqual(Array.from({ length: 10_000 }, (_, index) => index + 7))
+    expect(await storedRevisions(sample)).toEqual(Array.from({ length: 1000 }, (_, index) => index + 7))
     await sample.pd.close()
   })
 
