@@ -123,7 +123,8 @@ describe('stratakv backup and restore', { tags: 'long' }, () => {
       ['--gc-ttl', 'soon'],
       ['--pd', ','],
     ] as const) {
-      const rejected = run('backup', join(directory, 'other'), '--pd', source.pd, flag, value)
+      const pd = flag === '--pd' ? [] : ['--pd', source.pd]
+      const rejected = run('backup', join(directory, 'other'), ...pd, flag, value)
       expect(rejected, flag).toMatchObject({
         status: 1,
         stderr: expect.stringMatching(new RegExp(`^error: invalid value ".*" for ${flag}: expected `)),
