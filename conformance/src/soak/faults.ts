@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { type Clock, sleep, toHex } from '@stratakv/core'
 import { regionKey, splitRegions } from '../api-mode.ts'
-import type { MachineCluster } from '../machine-cluster.ts'
+import type { Machine, MachineCluster } from '../machine-cluster.ts'
 import { poll } from '../poll.ts'
 import { keyCount, rawKey } from './load.ts'
 
@@ -13,13 +13,28 @@ export interface Fault {
   inject(): Promise<void>
 }
 
+/** Makes one machine the leader of all regions. A leader needs more memory than a follower, and keeps it afterwards. */
+export function moveLeaders(cluster: MachineCluster, machine: Machine, clock: Clock): Promise<void> {
+  return poll(clock, maxOperatorMs, `the leaders did not move to ${machine.process.name}`, async () => {
+    const [storeId] = await cluster.storeIdsOf(machine)
+    const elsewhere = (await cluster.regions()).filter(({ leader }) => leader.store_id !== storeId)
+    for (const { id } of elsewhere)
+      await cluster.request('operators', undefined, { name: 'transfer-leader', region_id: id, to_store_id: storeId })
+    assert(elsewhere.length === 0, 'the transfers have only begun')
+  })
+}
+
 /** The faults of a soak, to be injected in turn. Only the last machine is killed, because a restart hides a leak. */
 export function soakFaults(cluster: MachineCluster, clock: Clock): Fault[] {
   const boundary = regionKey({ version: 'v2' }, 'raw', 0, rawKey(keyCount / 2))
   const hex = toHex(boundary).toUpperCase()
   let pauseCount = 0
   return [
-    { name: 'split', inject: () => splitRegions(cluster.pdAddress, [boundary]) },
+    {
+      name: 'split',
+      inject: () =>
+        poll(clock, maxOperatorMs, 'the region did not split', () => splitRegions(cluster.pdAddress, [boundary])),
+    },
     {
       name: 'pause',
       async inject() {
@@ -51,6 +66,12 @@ export function soakFaults(cluster: MachineCluster, clock: Clock): Fault[] {
         await cluster.restart(machine)
       },
     },
-    { name: 'PD leader change', inject: async () => void (await cluster.request('leader/resign', undefined, {})) },
+    {
+      name: 'PD leader change',
+      inject: () =>
+        poll(clock, maxOperatorMs, 'the PD leader did not resign', async () => {
+          await cluster.request('leader/resign', undefined, {})
+        }),
+    },
   ]
 }

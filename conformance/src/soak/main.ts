@@ -11,7 +11,7 @@ import { MachineCluster } from '../machine-cluster.ts'
 import { poll, withTimeout } from '../poll.ts'
 import { commandPath, maxStartMs } from '../process-startup.ts'
 import { TestReporter } from '../test-reporter.ts'
-import { soakFaults } from './faults.ts'
+import { moveLeaders, soakFaults } from './faults.ts'
 import { findTrends } from './growth.ts'
 import { SoakLoad } from './load.ts'
 import { drawPlot } from './plot.ts'
@@ -115,6 +115,8 @@ async function injectFaults(elapsedMinutes: () => number): Promise<void> {
     faultMinutes.push(elapsedMinutes())
     console.log(`minute ${Math.round(elapsedMinutes())}: ${name}`)
     await inject()
+    // Otherwise a machine may become a leader for the first time long after the warm-up.
+    await moveLeaders(cluster, cluster.machines[count % cluster.machines.length]!, clock)
   }
 }
 
