@@ -2,7 +2,6 @@
 // bundling.test.ts from the sources and by `npm run lint:packages` from the installed packages.
 import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
-import { apiMigration } from '@stratakv/api-migration'
 import { systemClock } from '@stratakv/core'
 import { dashboard } from '@stratakv/dashboard'
 import { defaultModules, StorageNode } from '@stratakv/server'
@@ -16,7 +15,7 @@ async function main(name) {
     dataDir: `${name}-data`,
     configFile: `${name}.toml`,
     config: { 'server.addr': anyPort, 'server.status-addr': anyPort, 'embedded-pd.addr': anyPort },
-    modules: [apiMigration(), ...defaultModules(), statusServer(), profiler(), dashboard()],
+    modules: [...defaultModules(), statusServer(), profiler(), dashboard()],
     logger: pinoLogger({ clock: systemClock() }, { level: 'info', format: 'text', output: log }),
     processMetrics: true,
   }

@@ -16,8 +16,6 @@ export interface SuiteContext {
   readonly checksLatency: boolean
   /** Seed for randomized suites, used to reproduce a failure. */
   readonly seed?: number
-  /** Number of keys, for suites that support `--records`. Each suite has its own default. */
-  readonly recordCount?: number
 }
 
 /** A group of checks that runs on its own node or cluster. `name` is the argument of `--only`. */

@@ -13,7 +13,6 @@ import { javaToolchain } from './java-toolchain.ts'
 import { killSuites } from './kill-loop.ts'
 import { leaderKillSuites } from './leader-kills.ts'
 import { machineKillSuites } from './machine-kills.ts'
-import { onlineMigrationSuites } from './online-migration.ts'
 import { opendalSuite } from './opendal-suite.ts'
 import { pessimisticClusterSuites } from './pessimistic-cluster-suites.ts'
 import { plannedRestartSuites } from './planned-restarts.ts'
@@ -38,7 +37,6 @@ const suites: readonly Suite[] = [
   ...machineKillSuites,
   ...rollingRestartSuites,
   ...plannedRestartSuites,
-  ...onlineMigrationSuites,
   ...raftEngineSuites,
   etcdClientSuite,
   etcdDifferentialSuite,
@@ -53,12 +51,11 @@ const toolchains: readonly Toolchain[] = [goToolchain, rustToolchain, javaToolch
  */
 const fastConcurrency = 2
 
-const usage = `npm run test:clients -- [--fast | --long] [--only NAME]... [--seed N] [--records N]
+const usage = `npm run test:clients -- [--fast | --long] [--only NAME]... [--seed N]
   --fast   the mode that test:all uses: skips slow suites, such as the SIGKILL tests of the Rust and Java clients
            (which run by default), runs two suites at a time, and does not check latencies
   --long   100,000 records, a transactional run of more than 150 s, ten kills and ten rounds of restarts
   --seed   random seed of the raft-engine and etcd-differential suites; a failure prints it
-  --records  number of keys in online-migration-commit and online-migration-rollback, by default 10,000, or 1,000,000 with --long
   --only   ${suites.map((suite) => suite.name).join(', ')}`
 
 async function main(args: string[]): Promise<number> {
@@ -69,7 +66,6 @@ async function main(args: string[]): Promise<number> {
       long: { type: 'boolean' },
       only: { type: 'string', multiple: true },
       seed: { type: 'string' },
-      records: { type: 'string' },
       help: { type: 'boolean' },
     },
   })
@@ -79,8 +75,7 @@ async function main(args: string[]): Promise<number> {
   }
   const only = values.only ?? []
   const seed = values.seed === undefined ? undefined : Number(values.seed)
-  const recordCount = values.records === undefined ? undefined : Number(values.records)
-  const usageError = validateArguments(only, { seed, recordCount }, values.fast === true && values.long === true)
+  const usageError = validateArguments(only, seed, values.fast === true && values.long === true)
   if (usageError !== undefined) {
     console.error(usageError)
     console.error(usage)
@@ -103,7 +98,6 @@ async function main(args: string[]): Promise<number> {
         long: values.long === true,
         checksLatency: values.fast !== true,
         ...(seed === undefined ? {} : { seed }),
-        ...(recordCount === undefined ? {} : { recordCount }),
       })
       console.log(`     ${suite.name}: ${((clock.now() - startedAt) / 1000).toFixed(1)} s`)
     }
@@ -119,16 +113,13 @@ async function main(args: string[]): Promise<number> {
 
 function validateArguments(
   only: readonly string[],
-  { seed, recordCount }: { readonly seed: number | undefined; readonly recordCount: number | undefined },
+  seed: number | undefined,
   fastAndLong: boolean,
 ): string | undefined {
   const unknown = only.find((name) => suites.every((suite) => suite.name !== name))
   if (unknown !== undefined) return `unknown suite ${unknown}`
   if (fastAndLong) return '--fast and --long are mutually exclusive'
   if (seed !== undefined && !(Number.isSafeInteger(seed) && seed >= 0)) return '--seed must be a non-negative integer'
-  if (recordCount !== undefined && !(Number.isSafeInteger(recordCount) && recordCount >= 100)) {
-    return '--records must be an integer of at least 100'
-  }
   return undefined
 }
 

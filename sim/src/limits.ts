@@ -41,7 +41,6 @@ export const tinyRaftLogOptions = {
  * set it explicitly.
  */
 const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly number[]>>>> = {
-  'api-migration/src/migration-steps.ts': { minV1IdleSeconds: [] },
   'change-feed/src/change-queue.ts': { scanHighWaterBytes: tinyByteSizes, maxBatchBytes: tinyByteSizes },
   'change-feed/src/change-scan.ts': { maxPageRecords: tinyCounts, maxPageBytes: tinyByteSizes, seekBound: tinyCounts },
   'change-feed/src/resolved-timestamps.ts': { locksPerYield: tinyCounts },
@@ -103,13 +102,6 @@ const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly numbe
   },
   'raftstore/src/store/replica-table.ts': { maxPendingVotes: tinyCounts },
   'raftstore/src/store/tick-slots.ts': { replicasPerSlot: [2, 5] },
-  'api-migration/src/copy-tracker.ts': { maxDirtyKeys: [10, 20] },
-  'api-migration/src/key-copier.ts': { dirtyBatchSize: [5], copiesPageSize: [5, 20] },
-  'api-migration/src/migration-runner.ts': { idlePollIntervalMs: [], reportIntervalMs: [] },
-  'api-migration/src/open-api-migration.ts': { maxCopyBatchBytes: tinyByteSizes },
-  'api-migration/src/raw-request-router.ts': { maxWaitingRequests: tinyCounts },
-  'api-migration/src/region-scan.ts': { maxPageSize: [2, 5], maxPageBytes: [50, 200] },
-  'api-migration/src/v2-on-v1.ts': { maxPageSize: [2, 5] },
   'tikv-service/src/change-data/event-feed.ts': { pauseThresholdEventCount: tinyCounts },
   'tikv-service/src/change-data/event-message.ts': { maxMessageBytes: tinyByteSizes },
   'storage/src/gc-coordinator.ts': { safePointCacheIntervalMs: [] },

@@ -1,4 +1,3 @@
-import { apiMigration } from '@stratakv/api-migration'
 import { noTelemetry, unlimitedAdmission } from '@stratakv/core'
 import { dashboard } from '@stratakv/dashboard'
 import { faultInjection } from '@stratakv/fault-injection'
@@ -20,7 +19,6 @@ import {
 const allModules = () => [
   faultInjection(),
   ...defaultModules(),
-  apiMigration(),
   profiler(),
   statusServer(),
   dashboard(),

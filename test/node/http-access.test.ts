@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { Agent, request } from 'node:http'
 import { join } from 'node:path'
-import { apiMigration } from '@stratakv/api-migration'
 import { type HttpAccess, textResponse } from '@stratakv/core'
 import { dashboard } from '@stratakv/dashboard'
 import { faultInjection } from '@stratakv/fault-injection'
@@ -68,7 +67,7 @@ const agent = new Agent({ keepAlive: true })
 let node: StorageNode
 let endpoints: Endpoints
 beforeAll(async () => {
-  const modules = [faultInjection(), ...defaultModules(), apiMigration(), statusServer(), profiler(), dashboard()]
+  const modules = [faultInjection(), ...defaultModules(), statusServer(), profiler(), dashboard()]
   node = await StorageNode.open({
     defaultApiVersion: 1,
     config: {

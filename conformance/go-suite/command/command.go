@@ -13,7 +13,6 @@ import (
 	"stratakv/conformance/go-suite/counters"
 	"stratakv/conformance/go-suite/isolation"
 	"stratakv/conformance/go-suite/journal"
-	"stratakv/conformance/go-suite/migration"
 	"stratakv/conformance/go-suite/rawapi"
 	"stratakv/conformance/go-suite/revision"
 	"stratakv/conformance/go-suite/txnapi"
@@ -32,8 +31,7 @@ const usage = `usage: PROGRAM COMMAND --pd HOST:PORT [flags]
   counters-worker  one of these processes
   verify           scan go-ycsb's table: count and contents
   journal-write    write until SIGTERM, and keep a journal of what was acknowledged
-  journal-check    find every acknowledged write
-  migration-load   read and write while a cluster migrates to API V2, controlled by standard input`
+  journal-check    find every acknowledged write`
 
 // Main runs the command in os.Args and exits.
 func Main(rev revision.Revision) {
@@ -51,7 +49,6 @@ func Main(rev revision.Revision) {
 	worker := flags.String("other-worker", "", "the second process of counters; by default this program again")
 	journalPath := flags.String("journal", "", "the file of acknowledged writes")
 	callers := flags.Int("callers", 16, "number of concurrent writers")
-	opsPerSecond := flags.Int("ops-per-second", 1000, "request rate of migration-load")
 	var shape ycsbtable.Shape
 	flags.StringVar(&shape.Table, "table", "usertable", "go-ycsb's table")
 	flags.IntVar(&shape.RecordCount, "records", 1000, "how many records were loaded")
@@ -106,10 +103,6 @@ func Main(rev revision.Revision) {
 		orExit(journal.Write(*pd, *mode, *journalPath, *callers))
 	case "journal-check":
 		os.Exit(journal.Check(*pd, *mode, *journalPath))
-	case "migration-load":
-		orExit(migration.Run(migration.Options{
-			PD: *pd, RecordCount: shape.RecordCount, OpsPerSecond: *opsPerSecond, Callers: *callers, Seed: *seed,
-		}))
 	default:
 		fmt.Fprintf(os.Stderr, "unknown command %q\n%s\n", os.Args[1], usage)
 		os.Exit(2)

@@ -19,13 +19,6 @@ export {
   maxKeyspaceId,
   splitKeyspaceKey,
 } from './keyspace.ts'
-export {
-  type MigrationPhase,
-  MigrationRecordError,
-  type MigrationState,
-  migrationStateName,
-  parseMigrationState,
-} from './migration-state.ts'
 export { requestVersionName } from './request-version.ts'
 export { isTidbKey, isVersionedKey } from './txn-key-layout.ts'
 export { v1 } from './v1.ts'

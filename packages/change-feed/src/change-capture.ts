@@ -163,7 +163,7 @@ export class ChangeCapture {
       try {
         let rows = rowsByKind.get(kind)
         if (rows === undefined) {
-          rows = kind === 'raw' ? rawRows(changes, this.#deps.apiVersion()) : transactionRows(changes)
+          rows = kind === 'raw' ? rawRows(changes, this.#deps.apiVersion) : transactionRows(changes)
           rowsByKind.set(kind, rows)
         }
         if (subscription.onWrite(index, rows) && subscription.request.lowLatency !== false) isResolvedTsDue = true

@@ -30,8 +30,7 @@ export interface IndexedSnapshot {
 /** The store operations that change capture depends on. */
 export interface CaptureSource {
   readonly clock: Clock
-  /** The API version of the store, which may be migrated to V2 at run time. */
-  apiVersion(): ApiVersion
+  readonly apiVersion: ApiVersion
   /** Like `Kv.snapshot`: throws or rejects with a RegionError. */
   snapshot(context: KvContext): MaybePromise<IndexedSnapshot>
   /**
@@ -154,7 +153,7 @@ export class IncrementalScanRunner {
     { range: requested, checkpoint, mode, includeOldValues }: SubscriptionRequest,
     snapshot: KvSnapshot,
   ): ChangeScan | undefined {
-    const apiVersion = this.#deps.apiVersion()
+    const apiVersion = this.#deps.apiVersion
     const { startKey, endKey } = snapshot.region
     const encoded = { start: encodedBound(requested.start), end: encodedBound(requested.end) }
     const range = intersectRanges(encoded, { start: startKey, end: endKey })

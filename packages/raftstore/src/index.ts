@@ -77,7 +77,6 @@ export {
   joinCluster,
   prepareRegions,
   type StoreDescription,
-  setStoreApiVersion,
 } from './store-bootstrap.ts'
 export { CommandDecodeError } from './wire/command-decode-error.ts'
 export { PeerMessageError } from './wire/peer-message-codec.ts'

@@ -129,20 +129,6 @@ async function checkMayRejoin(engine: KvEngine, placementDriver: PlacementDriver
     )
 }
 
-/**
- * Records this API version in the store ident without checking the data. Use it only after migrating the data online;
- * {@link joinCluster} would otherwise reject the changed encoding. Does nothing if the store was never started.
- *
- * @throws StateRecordError
- */
-export async function setStoreApiVersion(engine: KvEngine, apiVersion: ApiVersionName): Promise<void> {
-  checkArgument('engine', engine, is.kvEngine)
-  checkArgument('apiVersion', apiVersion, apiVersionNameCheck)
-  const record = await engine.get('default', storeIdentKey)
-  if (record === undefined || decodeStoreApiVersion(storeIdentKey, record) === apiVersion) return
-  await writeIdent(engine, decodeStoreIdent(storeIdentKey, record), apiVersion)
-}
-
 function writeIdent(engine: KvEngine, identity: StoreIdentity, apiVersion: ApiVersionName): Promise<void> {
   const value = encodeStoreIdent(identity, apiVersion)
   return engine.write([{ type: 'put', cf: 'default', key: storeIdentKey, value }], { sync: true })

@@ -353,9 +353,7 @@ const interceptorNames = [
   'storeMethod',
   'pdMethod',
   'pdHttp',
-  'raw',
   'kv',
-  'keyFormat',
   'safeTs',
   'destroyRange',
 ]

@@ -359,13 +359,11 @@ describe('interceptors', () => {
     expect((await fetch(`http://${served.endpoints.pd}/pd/api/v1/stores`)).status).toBe(200)
   })
 
-  it('wrap raw requests, the replicated writes, the key format and range destruction', async () => {
-    const calls = { raw: new Set<PropertyKey>(), kv: new Set<PropertyKey>(), requests: new Set<PropertyKey>() }
+  it('wrap the replicated writes and range destruction', async () => {
+    const calls = new Set<PropertyKey>()
     const destroyed: string[] = []
     const interceptors = intercepting('interceptors', {
-      raw: (next) => recording(next, calls.raw),
-      kv: (next) => recording(next, calls.kv),
-      keyFormat: (next) => ({ ...next, requests: recording(next.requests, calls.requests) }),
+      kv: (next) => recording(next, calls),
       destroyRange: (next) => (cf, start, end) => {
         destroyed.push(cf)
         return next(cf, start, end)
@@ -373,7 +371,7 @@ describe('interceptors', () => {
     })
     await using served = await serveTestNode({}, { modules: [interceptors] })
     await served.node.raw.put('b', 'v')
-    expect([calls.raw.has('put'), calls.kv.has('write'), calls.requests.has('checkKeys')]).toEqual([true, true, true])
+    expect(calls).toContain('write')
     const range = { context: served.route.context, startKey: bytes('a'), endKey: bytes('c') }
     await served.store.call(tikvMethods.unsafeDestroyRange, kvrpcpb.UnsafeDestroyRangeRequest.create(range))
     expect(destroyed.sort()).toEqual(['default', 'lock', 'write'])
@@ -383,7 +381,7 @@ describe('interceptors', () => {
   it('keep `this` if they are a class instance', async () => {
     class Counter {
       #count = 0
-      raw<T>(next: T): T {
+      kv<T>(next: T): T {
         this.#count++
         return next
       }

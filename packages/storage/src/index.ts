@@ -114,7 +114,6 @@ export type {
   RawRequest,
   RawScanRequest,
 } from './raw-request.ts'
-export type { RawRequestHandler } from './raw-request-handler.ts'
 export { ReadPool, type ReadPoolTask } from './read-pool.ts'
 export type {
   BatchGetRequest,

@@ -9,7 +9,6 @@ import { doctorCommand } from './doctor-command.ts'
 import { drainCommand } from './drain-command.ts'
 import { keyspaceCommand } from './keyspace-command.ts'
 import { locksCommand } from './locks-command.ts'
-import { migrateCommand } from './migrate-command.ts'
 import { pdCommand } from './pd-command.ts'
 import { playgroundCommand } from './playground-command.ts'
 import { raftEngineCommand } from './raft-engine-command.ts'
@@ -40,7 +39,6 @@ const program = new Command('stratakv')
   .addCommand(dashboardCommand())
   .addCommand(drainCommand())
   .addCommand(keyspaceCommand())
-  .addCommand(migrateCommand())
   .addCommand(raftEngineCommand())
   .addCommand(configCommand())
   .hook('preAction', (_, command) => {

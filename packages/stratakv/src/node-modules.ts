@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { apiMigration } from '@stratakv/api-migration'
 import { checkArgument, is, StrataError } from '@stratakv/core'
 import { dashboard } from '@stratakv/dashboard'
 import { defaultModules, type Module, type StorageNodeOptions } from '@stratakv/server'
@@ -23,7 +22,7 @@ export class PluginError extends StrataError {
 
 /** The modules of every node that the `stratakv` CLI starts. */
 export function standardModules(profilerOptions?: ProfilerOptions): Module[] {
-  return [apiMigration(), ...defaultModules(), statusServer(), profiler(profilerOptions), dashboard()]
+  return [...defaultModules(), statusServer(), profiler(profilerOptions), dashboard()]
 }
 
 /** The repeatable option `--plugin`. */

@@ -1,7 +1,7 @@
 import { chain, type MaybePromise } from '@stratakv/core'
 import type * as errorpb from '@stratakv/proto/errorpb'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import type { RawPair, RawRequestHandler } from '@stratakv/storage'
+import type { RawPair, RawStore } from '@stratakv/storage'
 import {
   createCommandRunner,
   type ErrorResponses,
@@ -41,7 +41,7 @@ function pairsToMessages(pairs: readonly RawPair[]): kvrpcpb.KvPair[] {
 }
 
 /** Creates the handlers of the raw commands of tikvpb.Tikv. Each maps a request message to a response message. */
-export function createRawCommands(raw: RawRequestHandler, onInternalError: InternalErrorHandler) {
+export function createRawCommands(raw: RawStore, onInternalError: InternalErrorHandler) {
   const runCommand = createCommandRunner(onInternalError)
   return {
     rawGet: (request: kvrpcpb.RawGetRequest): MaybePromise<kvrpcpb.RawGetResponse> =>

@@ -19,7 +19,7 @@ import {
 import { tikvMethods } from '@stratakv/proto'
 import type { Context } from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsEmptyResponse } from '@stratakv/proto/tikvpb'
-import type { RawRequestHandler, Storage } from '@stratakv/storage'
+import type { Storage } from '@stratakv/storage'
 import { createBatchCommandsHandler } from './batch-commands.ts'
 import type { BatchedCommand, Command } from './commands.ts'
 import { GrpcMetrics } from './grpc-metrics.ts'
@@ -53,8 +53,6 @@ export interface TikvServiceDeps {
   /** Splits a region that this store leads. */
   readonly splitRegion: SplitRegion
   readonly readIndex: ReadIndex
-  /** Executes raw commands. Default: `storage.raw`. */
-  readonly raw?: RawRequestHandler
   /**
    * Wraps the handlers of unary calls and of the commands of BatchCommands. If the resulting handler throws a
    * `RegionError`, the client receives it as the response's region error.
@@ -84,7 +82,6 @@ const depsCheck = is.having<TikvServiceDeps>({
   logger: loggerCheck,
   splitRegion: is.function,
   readIndex: is.function,
-  raw: is.optional(is.implementing('RawRequestHandler', 'get', 'put')),
   intercept: is.optional(is.function),
   recordQuery: is.optional(is.function),
   slowCommands: is.optional(is.implementing('SlowCommandLog', 'recordCommand')),
@@ -138,7 +135,7 @@ export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions):
   }
 
   const onInternalError = (error: unknown) => logger.error('request failed: internal error', { error: String(error) })
-  const raw = createRawCommands(deps.raw ?? storage.raw, onInternalError)
+  const raw = createRawCommands(storage.raw, onInternalError)
   const txn = createTxnCommands(storage, onInternalError)
   const commands = {
     ...txn,

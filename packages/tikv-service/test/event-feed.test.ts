@@ -102,7 +102,7 @@ function opened({ apiVersion = v1(), isMultiplexed = false, memoryBytes = 1 << 2
     {
       clock,
       clusterId,
-      apiVersion: () => apiVersion,
+      apiVersion,
       capture,
       memoryQuota,
       feeds,
@@ -112,10 +112,7 @@ function opened({ apiVersion = v1(), isMultiplexed = false, memoryBytes = 1 << 2
     stream,
     isMultiplexed,
   )
-  const migrate = () => {
-    apiVersion = v2()
-  }
-  return { migrate, stream, clock, requests, subscriptions, memory: memoryQuota, feed, feeds, problems }
+  return { stream, clock, requests, subscriptions, memory: memoryQuota, feed, feeds, problems }
 }
 
 const row = (key: string, value = 'v'): ChangeRow => ({
@@ -259,15 +256,7 @@ describe('a CDC stream', () => {
     expect(current.stream.received()).toMatchObject([{ value: { compatibility: {} } }])
   })
 
-  it('fails when the store migrates to API V2, and then rejects API V1 ranges without TiDB keys', async () => {
-    const { stream, subscriptions, migrate } = opened()
-    await stream.send({})
-    migrate()
-    subscriptions[0]!.onScanEnd()
-    subscriptions[0]!.resolve(20n)
-    await flushPromises()
-    expect(stream).toMatchObject({ sent: [], ended: { status: rpcStatus.failedPrecondition } })
-
+  it('with API V2, rejects API V1 ranges without TiDB keys', async () => {
     const after = opened({ apiVersion: v2() })
     for (const [requestId, [start, end]] of ['am', 'nt', 'uz', 'mn', 'sz'].entries()) {
       await after.stream.send({ requestId, startKey: encodeKey(bytes(start!)), endKey: encodeKey(bytes(end!)) })

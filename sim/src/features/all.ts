@@ -1,4 +1,3 @@
-import { apiMigrationFeature } from './api-migration.ts'
 import { configurationFeatures } from './configuration.ts'
 import { delayFeatures } from './delays.ts'
 import { diskSpaceFeature } from './disk-space.ts'
@@ -18,7 +17,6 @@ export const allFeatures: readonly Feature[] = [
   ...workloadFeatures,
   learnersFeature,
   gcFeature,
-  apiMigrationFeature,
   ...schedulingFeatures,
   ...delayFeatures,
   diskSpaceFeature,

@@ -1,4 +1,3 @@
-import { apiMigration } from '@stratakv/api-migration'
 import {
   type Checksum,
   type Clock,
@@ -114,7 +113,7 @@ export class StoreMachine {
         defaultApiVersion: 1,
         config: { ...config, 'server.addr': this.address, 'pd.endpoints': pdEndpoints },
         // The default module `drain-watcher` is left out, because it calls PD over real HTTP.
-        modules: [apiMigration(), resolvedTs(), cdc(), gc()],
+        modules: [resolvedTs(), cdc(), gc()],
         logger: this.#createLogger(),
         parts: {
           ...this.#createParts(clock),

@@ -1,4 +1,3 @@
-import { migrationStateName, parseMigrationState } from '@stratakv/api-v2'
 import { CallRejectedError, ChangesExpiredError, ChangesUnavailableError } from '@stratakv/client'
 import {
   type ApiVersionName,
@@ -140,7 +139,7 @@ export class ClientHistory implements ClusterHistory {
   }
 
   async checkChanges(ranges: readonly KeyRange[], since: Timestamp): Promise<void> {
-    const { placementDriver, apiVersion } = this.#deps
+    const { placementDriver } = this.#deps
     // A store writes its record before it registers, and PD records a removal before it deletes the tombstone. So the
     // stores are read first.
     const stores = await placementDriver.stores({ includeTombstones: true })
@@ -153,14 +152,9 @@ export class ClientHistory implements ClusterHistory {
       if (record !== undefined && record.startTimestamp >= startTimestamp && record.sinceTs <= since) continue
       throw new ChangesNotCapturedError(
         'unrecorded-store',
-        `store ${id} cannot account for all data since ${since}: it ran an older version, or there was an unsafe recovery or a rebuild of PD. Take a new full backup once all stores are upgraded or removed`,
+        `store ${id} cannot account for all data since ${since}: there was an unsafe recovery or a rebuild of PD. Take a new full backup once all stores are running or removed`,
       )
     }
-    if (apiVersion === 'V2') return
-    const [migration] = await this.#records.read(migrationStateName)
-    if (migration === undefined || !['committed', 'finished'].includes(parseMigrationState(migration.text).phase))
-      return
-    throw new ChangesNotCapturedError('api-migration', 'the cluster has migrated to API V2. Take a new full backup')
   }
 
   /** @throws RangeDeletedError, HistoryForkedError */

@@ -181,7 +181,7 @@ export class HistoryForkedError extends StrataError {
 }
 
 /** Why the change feed may not show all changes. */
-export type ChangesNotCapturedReason = 'raw-v1' | 'no-change-feed' | 'unrecorded-store' | 'api-migration'
+export type ChangesNotCapturedReason = 'raw-v1' | 'no-change-feed' | 'unrecorded-store'
 
 /** The change feed may not show all changes of the keys. The checkpoints that were already durable remain valid. */
 export class ChangesNotCapturedError extends StrataError {

@@ -1,7 +1,7 @@
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { keyspaceKey, migrationStateName } from '@stratakv/api-v2'
+import { keyspaceKey } from '@stratakv/api-v2'
 import { FileLockedError, maxTimestamp, physicalMs, systemClock, WriteOutcomeUnknownError } from '@stratakv/core'
 import { encodeKey } from '@stratakv/mvcc'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
@@ -328,7 +328,7 @@ describe('an operation that the change feed cannot see', () => {
     },
   )
 
-  it('includes raw writes in API V1, and the migration to API V2', async () => {
+  it('includes raw writes in API V1', async () => {
     await using v1 = await openNode({ 'storage.api-version': 1 })
     await backUpCluster(v1, at('empty'))
     expect((await backUpCluster(v1, at('first'), { since: at('empty') })).omissions).toEqual(['raw keys'])
@@ -338,10 +338,6 @@ describe('an operation that the change feed cannot see', () => {
       await expect(backUpCluster(v1, at('changes'), options)).rejects.toMatchObject({ reason: 'raw-v1' })
     expect(await backUpCluster(v1, at('changes'), { since: at('both'), mode: 'txn' })).toMatchObject({
       isSnapshot: true,
-    })
-    await v1.store.records!.replace(migrationStateName, 0, JSON.stringify({ phase: 'committed', step: 4, move: 1 }))
-    await expect(backUpCluster(v1, at('second'), { since: at('first') })).rejects.toMatchObject({
-      reason: 'api-migration',
     })
   })
 

@@ -58,7 +58,7 @@ export class CapturedStore {
       {
         clock: options.clock ?? simulatedClock(),
         telemetry: noTelemetry(),
-        apiVersion: () => options.apiVersion ?? v1(),
+        apiVersion: options.apiVersion ?? v1(),
         snapshot: (context) => this.#snapshot(context),
         safePoint: async () => {
           if (this.safePoint instanceof Error) throw this.safePoint

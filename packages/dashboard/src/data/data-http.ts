@@ -59,7 +59,7 @@ export function dataRoutes(deps: DataDeps): HttpRoute[] {
   })
   const withCapabilities = (result: object) => {
     const capabilities: DataCapabilities = {
-      api_version: deps.store.keyFormat.committed.name,
+      api_version: deps.store.apiVersion.name,
       can_change: deps.canChange(),
     }
     return jsonResponse(200, { ...capabilities, ...result })

@@ -45,7 +45,7 @@ export function cdc(): Module<void> {
         const service = openCdcService(
           {
             ...{ ...node, clusterId, placementDriver, pdLog, store: store.raftStore, kv: store.raftKv },
-            apiVersion: () => store.keyFormat.committed,
+            apiVersion: store.apiVersion,
             resolvedTimestamps: manager.timestamps,
             trackRegions: () => manager.trackRegions(),
           },

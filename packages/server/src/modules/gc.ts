@@ -62,9 +62,7 @@ function startWorker({ telemetry, logger, defer }: GcContext, store: Store): voi
   const worker = new GcWorker({
     ...{ clock: store.clock, telemetry, storage: store.storage, kv: store.kv },
     placementDriver: { gcSafePoint: store.gcSafePoint },
-    get apiVersion() {
-      return store.keyFormat.gc
-    },
+    apiVersion: store.apiVersion,
     leaderRegions: () => store.leaderRegions,
     onEvent: (event) => logGcEvent({ logger, pdLog: store.pdLog }, event),
   })
@@ -76,7 +74,7 @@ function startTtlChecker({ telemetry, logger, config, defer }: GcContext, store:
   const checker = new TtlChecker(
     {
       ...{ clock: store.clock, telemetry, storage: store.storage, kv: store.kv, apiVersion: store.apiVersion },
-      leaderRegions: () => (store.keyFormat.isMixed ? [] : store.leaderRegions),
+      leaderRegions: () => store.leaderRegions,
       onEvent(event) {
         if (event.type !== 'finished') return logger.warn('TTL check was interrupted', { error: String(event.error) })
         logger.info('deleted expired values', { count: event.deletedCount, durationMs: Math.round(event.durationMs) })

@@ -20,14 +20,13 @@ import type {
 import { checkArgument, is } from '@stratakv/core'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
-import type { RawRequestHandler } from '@stratakv/storage'
 import type { PrometheusTelemetry } from '@stratakv/telemetry'
 import type { CommandInterceptor } from '@stratakv/tikv-service'
 import type { ConfigKeys, ConfigValues } from '../config/key-types.ts'
 import type { Config } from '../config/keys.ts'
 import type { LiveConfig } from '../config/live-config.ts'
 import type { HttpPort } from '../http/port-access.ts'
-import type { KeyFormat, Store } from '../store/store.ts'
+import type { Store } from '../store/store.ts'
 
 /**
  * An optional feature of a node. A module keeps its state inside `setup`, so one module object can be used by several
@@ -77,12 +76,8 @@ export interface Interceptors {
   readonly pdMethod?: (next: MethodBinding) => MethodBinding
   /** Wraps the HTTP API of the embedded PD. */
   readonly pdHttp?: (next: HttpHandler) => HttpHandler
-  /** Wraps the execution of decoded raw requests. Called after the `beforeStart` hooks. */
-  readonly raw?: (next: RawRequestHandler) => RawRequestHandler
   /** Wraps the `Kv` through which all commands take snapshots and write. */
   readonly kv?: (next: Kv, storeId: StoreId) => Kv
-  /** Wraps the store's `KeyFormat`: the API version that each of its components uses. */
-  readonly keyFormat?: (next: KeyFormat) => KeyFormat
   /** Wraps the lookup of the highest timestamp at which a replica can serve stale reads. By default it returns 0. */
   readonly safeTs?: (next: SafeTsLookup) => SafeTsLookup
   /** Wraps UnsafeDestroyRange. That command bypasses Raft, so region observers are not notified of it. */

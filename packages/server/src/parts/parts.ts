@@ -99,7 +99,7 @@ export interface Parts {
   >
   /**
    * The store's access to PD. Default: the embedded PD, or a client for `pd.endpoints`. If the factory does not call
-   * `createDefault`, the node runs no PD and opens no PD port. API V2 migration and the cluster token need `records`.
+   * `createDefault`, the node runs no PD and opens no PD port. Incremental backups and the cluster token need `records`.
    */
   readonly placementDriver?: PartFactory<PlacementDriver & { readonly records?: ClusterRecords }>
   /** The client for calls to PD and to other stores. Default: gRPC, with the TLS settings of `security.*`. */

@@ -1,16 +1,12 @@
-import { migrationStateName, parseMigrationState, v2 } from '@stratakv/api-v2'
 import {
-  type ApiVersion,
   type ApiVersionName,
   type ClusterRecords,
   type KvEngine,
-  type Logger,
   type PlacementDriver,
   StrataError,
 } from '@stratakv/core'
-import { decodeStoreApiVersion, decodeStoreIdent, setStoreApiVersion, storeIdentKey } from '@stratakv/raftstore'
+import { decodeStoreApiVersion, decodeStoreIdent, storeIdentKey } from '@stratakv/raftstore'
 import { ConfigValueError } from '../config/errors.ts'
-import { CompositionError } from '../node/errors.ts'
 
 /** PD record that holds the cluster's API version, written by the most recently started store. */
 const recordName = 'stratakv/api-version'
@@ -90,49 +86,10 @@ export async function claimClusterApiVersion(
 
 /**
  * Publishes the API version that new stores must use. Every store calls this on startup, after joining, and overwrites
- * the recorded version, which is outdated after a migration or a switch, and missing after a rebuild of PD.
+ * the recorded version, which is outdated after a switch, and missing after a rebuild of PD.
  */
 export async function publishClusterApiVersion(records: ClusterRecords, localVersion: ApiVersionName): Promise<void> {
   const [record] = await records.read(recordName)
   // If two stores write concurrently, either value is acceptable.
   if (record?.text !== localVersion) await records.replace(recordName, record?.revision ?? 0, localVersion)
-}
-
-export interface MigrationCheckDeps {
-  readonly engine: KvEngine
-  /** If `undefined`, the cluster cannot have migrated. */
-  readonly records: ClusterRecords | undefined
-  readonly logger: Logger
-  /** True if the node has the `api-migration` module. */
-  readonly canMigrate: boolean
-  /** True if the config names no API version, so that there is nothing to correct in it. */
-  readonly isAuto?: boolean
-}
-
-/**
- * Returns API V2 if the cluster has migrated to it, and otherwise `undefined`. Without this override, a store restarted
- * with its old config after the migration would misread its data.
- *
- * @throws CompositionError if a migration is in progress and the node lacks the `api-migration` module
- */
-export async function checkMigration(
-  { engine, records, logger, canMigrate, isAuto }: MigrationCheckDeps,
-  configured: ApiVersion,
-): Promise<ApiVersion | undefined> {
-  const [record] = (await records?.read(migrationStateName)) ?? []
-  const phase = record === undefined ? 'none' : parseMigrationState(record.text).phase
-  if (phase !== 'none' && phase !== 'finished' && !canMigrate) {
-    const reason = 'the cluster is migrating to API V2, so the node needs apiMigration() of @stratakv/api-migration'
-    throw new CompositionError('module api-migration', reason)
-  }
-  if (phase !== 'committed' && phase !== 'finished') return undefined
-  await setStoreApiVersion(engine, 'V2')
-  if (configured.name === 'V2') return configured
-  if (isAuto) return v2()
-  const fields = { component: 'api-migration', configured: configured.name }
-  logger.warn(
-    'the cluster has migrated to API V2, overriding the configured version: set storage.api-version = 2',
-    fields,
-  )
-  return v2()
 }

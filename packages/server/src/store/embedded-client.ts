@@ -14,14 +14,13 @@ import {
   type Telemetry,
 } from '@stratakv/core'
 import { CompositionError } from '../node/errors.ts'
-import type { KeyFormat } from './store.ts'
 
 export interface EmbeddedClientDeps {
   readonly clock: Clock
   readonly random: Random
   readonly telemetry: Telemetry
   readonly placementDriver: PlacementDriver
-  readonly keyFormat: KeyFormat
+  readonly apiVersion: ApiVersionName
   /** Creates the store's gRPC methods for in-process calls. */
   readonly methods: () => readonly MethodBinding[]
   /** The RPC client for other stores. */
@@ -57,15 +56,15 @@ export class EmbeddedClient {
     this.#isEnabled = true
   }
 
-  /** Returns the client for the node's current API version. With API V2, it uses the `DEFAULT` keyspace. */
+  /** Returns the client for the node's API version. With API V2, it uses the `DEFAULT` keyspace. */
   get(): TikvClient {
-    return this.#getClient(this.#deps.keyFormat.clients === 'V2' ? defaultKeyspace : undefined)
+    return this.#getClient(this.#deps.apiVersion === 'V2' ? defaultKeyspace : undefined)
   }
 
   /** @throws KeyspacesDisabledError, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client */
   async keyspace(name: string): Promise<TikvClient> {
     checkArgument('name', name, is.nonEmptyString)
-    const apiVersion = this.#deps.keyFormat.clients
+    const { apiVersion } = this.#deps
     if (apiVersion !== 'V2') throw new KeyspacesDisabledError(apiVersion)
     return this.#getClient(await findKeyspace(this.#deps.placementDriver, name))
   }
@@ -135,7 +134,7 @@ export class KeyspacesDisabledError extends StrataError {
   readonly apiVersion: ApiVersionName
   constructor(apiVersion: ApiVersionName) {
     super(
-      `API ${apiVersion} has no keyspaces: set storage.api-version to 2 in a new cluster, or migrate this one with \`stratakv migrate api-v2\``,
+      `API ${apiVersion} has no keyspaces: set storage.api-version to 2 in a new cluster, and restore a backup into it (docs/guides/api-v2-migration.md)`,
     )
     this.apiVersion = apiVersion
   }

@@ -1,5 +1,4 @@
 import {
-  type ApiVersion,
   type ClusterRecords,
   columnFamilies,
   type DiskSpace,
@@ -33,7 +32,6 @@ import {
   StoreHeartbeater,
   StoreRemovedError,
   StoreTransport,
-  setStoreApiVersion,
   storeGenerationKey,
   storeIdentKey,
 } from '@stratakv/raftstore'
@@ -62,13 +60,12 @@ import { createStoreTransport } from '../parts/store-transport.ts'
 import { apiVersionFromConfig, enableRawWriteCaching, rawVersionKeyRange, storageOptions } from './api-version.ts'
 import {
   checkClusterAllowsSwitch,
-  checkMigration,
   claimClusterApiVersion,
   existingApiVersion,
   publishClusterApiVersion,
 } from './cluster-api-version.ts'
 import { EmbeddedClient } from './embedded-client.ts'
-import type { KeyFormat, Store } from './store.ts'
+import type { Store } from './store.ts'
 
 /** Maximum size of one write that persists in-memory locks before a leader transfer or merge. */
 const maxHandoverWriteBytes = KiB(512)
@@ -111,7 +108,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   stack.defer(deps.closePorts)
   limitShutdownTime(runtime, raftStore)
   const { safePointGuard, ...commands } = await openCommands(runtime, deps, joined, replication)
-  const { storage, keyFormat } = commands
+  const { storage } = commands
 
   await raftStore.waitForSoleVoterLeaders()
   // The observer is registered only after the single-voter regions have elected their leaders, so that all current
@@ -135,7 +132,10 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   let { address } = joined.description
   const client = stack.use(
     new EmbeddedClient({
-      ...{ ...context, placementDriver, keyFormat, remoteRpc: rpc },
+      ...context,
+      placementDriver,
+      apiVersion: joined.apiVersion.name,
+      remoteRpc: rpc,
       ownAddress: () => address,
       methods: () => clientMethods(runtime, store, { isInProcess: true }),
     }),
@@ -167,7 +167,6 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
     observe: (observer) => raftStore.observe(observer),
     split: (region, keys) => ensurePdWorker().split(region, keys),
     gcSafePoint: () => safePointGuard.gcSafePoint(),
-    recordApiVersion: (name) => setStoreApiVersion(replication.engine, name),
   }
   await modules.run('beforeStart', store)
   const methods = [...clientMethods(runtime, store, { isInProcess: false }), ...replication.methods]
@@ -205,11 +204,7 @@ async function join(
   const workerOptions = pdWorkerOptions(config)
   const versionDeps = { engine, placementDriver, records }
   const current = async () => (await existingApiVersion(versionDeps)) ?? `V${options.defaultApiVersion ?? 2}`
-  const configured = await createPart(parts, 'apiVersion', context, () => apiVersionFromConfig(config, current))
-  const isAuto = config['storage.api-version'] === 'auto' && config['storage.enable-ttl'] !== false
-  const migrationDeps = { engine, records, logger: context.logger, canMigrate: modules.has('api-migration'), isAuto }
-  const migrated = await checkMigration(migrationDeps, configured)
-  const apiVersion = migrated ?? configured
+  const apiVersion = await createPart(parts, 'apiVersion', context, () => apiVersionFromConfig(config, current))
   const description: StoreDescription = {
     address: config['server.advertise-addr'] || config['server.addr'],
     peerAddress: '',
@@ -226,7 +221,7 @@ async function join(
   if (ident !== undefined)
     await checkStoreIsStopped({ rpc, placementDriver }, { ...decodeStoreIdent(storeIdentKey, ident), ...description })
   await checkClusterAllowsSwitch(versionDeps, apiVersion.name)
-  if (records && !migrated) await claimClusterApiVersion(engine, records, apiVersion.name)
+  if (records) await claimClusterApiVersion(engine, records, apiVersion.name)
   let rangeDeletionLog = undefined as RangeDeletionLog | undefined
   const register = () =>
     joinCluster(engine, placementDriver, description, apiVersion.name, raftLog, async (store) => {
@@ -235,9 +230,6 @@ async function join(
     })
   stack.defer(() => rangeDeletionLog?.close())
   const { clusterId, storeId } = await (isPdShared ? waitForAddress(register, context, startupSignal) : register())
-  // Check again: a migration that began between the first check and the store's registration does not wait for this
-  // store.
-  if (!migrationDeps.canMigrate) await checkMigration(migrationDeps, apiVersion)
   if (records) await publishClusterApiVersion(records, apiVersion.name)
   const generationDeps = { engine, placementDriver, logger: context.logger, key: storeGenerationKey, storeId }
   const generation = records && (await StoreGeneration.open({ ...generationDeps, records }))
@@ -439,11 +431,10 @@ async function openCommands(
   const safePointGuard = stack.use(new SafePointGuard({ clock, placementDriver }, config.current['gc.life-time']))
   const slowCommands = new SlowCommandLog(clock, () => config.current['dashboard.slow-command-threshold'])
   const kv = modules.intercept<'kv', Store['kv']>('kv', raft.raftKv, identity.storeId)
-  const keyFormat = modules.intercept('keyFormat', fixedKeyFormat(apiVersion))
   storage = new Storage(
     {
       ...{ kv, clock, telemetry, placementDriver, admission, checksum, responseQuota, waiterManager, rangeDeletionLog },
-      apiVersion: keyFormat.requests,
+      apiVersion,
       slowWrites: slowCommands,
       checkSafePoint: (timestamp) => safePointGuard.check(timestamp),
       destroyRange: modules.intercept('destroyRange', rangeDestroyer(raft)),
@@ -451,11 +442,7 @@ async function openCommands(
     storageOptions(config),
   )
   raft.raftStore.setReadGuard(storage.replicaReadGuard)
-  return { clock, storage, kv, keyFormat, lockManager, slowCommands, safePointGuard, flowController: flow?.controller }
-}
-
-function fixedKeyFormat(version: ApiVersion): KeyFormat {
-  return { requests: version, committed: version, gc: version, clients: version.name, isMixed: false }
+  return { clock, storage, kv, lockManager, slowCommands, safePointGuard, flowController: flow?.controller }
 }
 
 function rangeDestroyer({ raftStore, lockTable }: { raftStore: RaftStore; lockTable: MemoryLockTable }): DestroyRange {
@@ -473,7 +460,6 @@ function clientMethods(runtime: NodeRuntime, store: Store, { isInProcess }: { is
     clusterId: store.clusterId,
     storage: store.storage,
     slowCommands: store.slowCommands,
-    raw: modules.intercept('raw', store.storage.raw),
     intercept: (next, method) => modules.intercept('command', next as never, method as never),
     onUnexpectedError: createUnexpectedErrorLogger(context.logger),
     recordQuery: (regionId, kind) => store.raftKv.recordQuery(regionId, kind),

@@ -2,7 +2,6 @@ import type { ClientOptions, TikvClient } from '@stratakv/client'
 import type { PdHttpClient } from '@stratakv/client/pd-http'
 import type {
   ApiVersion,
-  ApiVersionName,
   Checksum,
   Clock,
   ClusterId,
@@ -26,23 +25,6 @@ import type { LockManager, SlowCommandLog } from '@stratakv/tikv-service'
 /** The in-process RawKV and transaction API. After the node has closed, calls fail with ClosedError. */
 export type EmbeddedClientApi = Pick<TikvClient, 'raw' | 'txn' | 'begin' | 'snapshot' | 'changes' | 'versions'>
 
-/**
- * The API version of a store's data, for each component that uses it. All are the configured version, except during
- * a migration to API V2. Read a property on each use, because it changes while the node runs.
- */
-export interface KeyFormat {
-  /** The version against which the keys of requests are validated. */
-  readonly requests: ApiVersion
-  /** The cluster's version. A migration changes it when it reaches the `committed` phase. */
-  readonly committed: ApiVersion
-  /** The version with which GC may interpret stored keys. */
-  readonly gc: ApiVersion
-  /** The version that in-process clients send. */
-  readonly clients: ApiVersionName
-  /** True while raw keys of two API versions may be stored side by side. */
-  readonly isMixed: boolean
-}
-
 /** The store of a node, as modules and advanced applications see it. The node owns and closes all its components. */
 export interface Store {
   readonly clusterId: ClusterId
@@ -57,9 +39,8 @@ export interface Store {
   readonly leaderRegions: readonly Region[]
   /** Disk capacity and free space, refreshed at least once per second. Zero if unknown. */
   readonly diskSpace: DiskSpace
-  /** The API version with which the store was opened. */
+  /** The format of the store's keys and values. */
   readonly apiVersion: ApiVersion
-  readonly keyFormat: KeyFormat
   /** Reads and writes the data of the whole cluster. Do not use it before the store has started. */
   readonly client: EmbeddedClientApi
   /** Like `client`, for a keyspace other than `DEFAULT`. @throws the same errors as `StorageNode.keyspace` */
@@ -75,8 +56,6 @@ export interface Store {
   split(region: Region, keys: readonly Uint8Array[]): Promise<readonly Region[]>
   /** Reads the GC safe point from PD. The store rejects reads below it from then on. */
   gcSafePoint(): Promise<bigint>
-  /** Durably records that a migration has converted the data. The store then refuses to start with another version. */
-  recordApiVersion(name: ApiVersionName): Promise<void>
 
   /** The low-level storage API beneath `client`. It does not retry, and the caller specifies the region. */
   readonly storage: Storage

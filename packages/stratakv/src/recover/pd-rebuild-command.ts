@@ -87,7 +87,7 @@ function describePlan(plan: PdRebuildPlan): RecoveryPlan {
         'Store weights and limits, labels that were set through PD, and which stores were removed.',
         'The GC safe point and service safe points. Built-in GC resumes, and until then old snapshots may be incomplete.',
         'Keyspace names, states and settings. Name keyspaces with --keyspace.',
-        'The state of an unfinished migration to API V2, etcd keys and leases, and the dashboard token.',
+        'etcd keys and leases, and the dashboard token.',
       ]
   const warnings = [...plan.warnings]
   if (missingStores.length > 0)

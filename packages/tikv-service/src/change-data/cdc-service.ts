@@ -31,7 +31,7 @@ export interface CdcServiceDeps {
   readonly logger: Logger
   readonly clusterId: ClusterId
   /** The store's API version, which can change to V2 at runtime. */
-  apiVersion(): ApiVersion
+  readonly apiVersion: ApiVersion
   readonly placementDriver: Pick<PlacementDriver, 'gcSafePoint'>
   readonly store: Pick<RaftStore, 'observe'>
   readonly kv: Pick<RaftKv, 'snapshotWithIndex' | 'leaderOf'>

@@ -37,7 +37,7 @@ import { describeSubscriber, mergeRanges } from './subscriber-description.ts'
 export interface EventFeedDeps {
   readonly clock: Clock
   readonly clusterId: ClusterId
-  apiVersion(): ApiVersion
+  readonly apiVersion: ApiVersion
   readonly capture: Pick<ChangeCapture, 'subscribe'>
   /** `cdc.sink-memory-quota`, shared by all streams of the store. */
   readonly memoryQuota: ByteQuota
@@ -83,7 +83,6 @@ export class EventFeed {
   readonly #deps: EventFeedDeps
   readonly #stream: ChangeDataStream
   readonly #isMultiplexed: boolean
-  readonly #wasOpenedBeforeApiV2: boolean
   readonly #lowLatency: boolean
   readonly #queue: ChangeQueue
   /** Keyed by {@link subscriptionKey}. An ended subscription stays until its last event is sent. */
@@ -104,7 +103,6 @@ export class EventFeed {
     this.#deps = deps
     this.#stream = stream
     this.#isMultiplexed = isMultiplexed
-    this.#wasOpenedBeforeApiV2 = deps.apiVersion().name !== 'V2'
     this.#lowLatency = stream.metadata('stratakv-low-latency') !== 'false'
     this.#queue = new ChangeQueue({
       sharedQuota: deps.memoryQuota,
@@ -177,7 +175,7 @@ export class EventFeed {
         requestId,
         epoch: { confVer: regionEpoch?.confVer ?? 0, version: regionEpoch?.version ?? 0 },
         checkpoint: request.checkpointTs,
-        mode: this.#deps.apiVersion().name === 'V2' ? toKeyMode(request.kvApi) : 'transactional',
+        mode: this.#deps.apiVersion.name === 'V2' ? toKeyMode(request.kvApi) : 'transactional',
         range: requestedRange(request),
         includeOldValues: request.extraOp === ExtraOp.ReadOldValue,
         lowLatency: this.#lowLatency,
@@ -194,10 +192,10 @@ export class EventFeed {
     const requestClusterId = header?.clusterId ?? 0n
     if (this.#features?.sendsClusterId && requestClusterId !== clusterId)
       return new WrongClusterError(clusterId, requestClusterId)
-    if (kvApi !== KvApi.TiDB && (apiVersion().name !== 'V2' || kvApiNames[kvApi] === undefined)) {
+    if (kvApi !== KvApi.TiDB && (apiVersion.name !== 'V2' || kvApiNames[kvApi] === undefined)) {
       return new UnsupportedKvApiError(kvApiNames[kvApi] ?? `API ${kvApi}`)
     }
-    if (kvApi === KvApi.TiDB && apiVersion().name === 'V2' && !overlapsTidbKeys(requestedRange(request))) {
+    if (kvApi === KvApi.TiDB && apiVersion.name === 'V2' && !overlapsTidbKeys(requestedRange(request))) {
       return new UnsupportedKvApiError("API V1 keys outside TiDB's key ranges")
     }
     const existing = this.#subscriptions.get(subscriptionKey(request))
@@ -247,11 +245,6 @@ export class EventFeed {
   #flush(): void {
     this.#batchTimer?.cancel()
     this.#batchTimer = undefined
-    if (this.#wasOpenedBeforeApiV2 && this.#deps.apiVersion().name === 'V2') {
-      // After the migration to API V2, applications write to keyspaces, which this stream does not cover. Its resolved
-      // timestamp would keep advancing while it misses those writes.
-      this.#fail(new RpcStatusError(rpcStatus.failedPrecondition, 'the store has migrated to API V2: subscribe again'))
-    }
     while (!this.#isClosed && !this.#isBlocked && this.#queue.eventCount > 0) {
       const events = this.#queue.shift(maxMessageBytes)
       for (const event of events) if (event.type === 'ended') this.#onSubscriptionEnded(event.subscription, event.error)
