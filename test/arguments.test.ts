@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { emptyBytes, InvalidArgumentError, type KvEngine, seededRandom, systemClock } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import { openLevelEngine } from '@stratakv/level-engine'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
@@ -75,7 +74,6 @@ describe('exported functions and constructors', async () => {
 
 const engines: Record<string, (path: string) => Promise<KvEngine>> = {
   memory: async () => createMemoryEngine(),
-  level: (path) => openLevelEngine({ path }),
   rocksdb: async (path) => (await import('@stratakv/rocksdb-engine')).openRocksdbEngine({ path }),
 }
 for (const [name, open] of Object.entries(engines)) {

@@ -39,17 +39,16 @@ describe.each([
       import { StorageNode } from '@stratakv/server'
       StorageNode.open({ config: { 'storage.engine': 'memory' } })
         .then((node) => node.raw.put('city', 'Ulm').then(() => node.close()))
-        .then(() => StorageNode.open({ dataDir: 'data', config: { 'storage.engine': 'level' } }).catch((error) => console.log(error.message)))`
+        .then(() => StorageNode.open({ dataDir: 'data' }).catch((error) => console.log(error.message)))`
     const stdin = { contents, resolveDir: root }
     expect(await run(outsideTree, { stdin })).toContain('cannot load the package fs-native-extensions: install it')
-    expect(await run(insideTree, { stdin })).toContain('classic-level: install it, and mark it as external')
   })
 
   it('serves from disk with all modules, if only the native addons are external', { tags: ['long'] }, async () => {
     const entryPoints = [join(import.meta.dirname, 'bundled-app.mjs')]
     const output = await run(insideTree, {
       entryPoints,
-      external: ['classic-level', '@datadog/pprof'],
+      external: ['@datadog/pprof'],
       plugins: [builtPages],
     })
     expect(output).toBe('the bundled node works\n')

@@ -38,8 +38,8 @@ const rules: readonly Rule[] = [
   {
     title: 'errors are distinguished by class or code',
     banned: /\bmessage\.includes\(/,
-    // LevelDB reports no errno, and RocksDB not always: a full disk or exceeded quota appears only in the message.
-    except: ['packages/level-engine/src/level-errors.ts', 'packages/rocksdb-engine/src/rocksdb-errors.ts'],
+    // RocksDB does not always report an errno: a full disk or exceeded quota appears only in the message.
+    except: ['packages/rocksdb-engine/src/rocksdb-errors.ts'],
   },
   { title: 'exports are named one by one', banned: /^export \* from/m, except: [] },
   {
@@ -53,7 +53,6 @@ const rules: readonly Rule[] = [
       'file-io-native',
       'grpc',
       'kv',
-      'level-engine',
       'profiler',
       'rocksdb-engine',
       'server',

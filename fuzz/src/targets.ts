@@ -6,7 +6,6 @@ import {
   backupManifestTarget,
   backupPairsTarget,
 } from '../../packages/admin/test/backup.fuzz.ts'
-import { logCheckTarget, snappyTarget, tableCheckTarget } from '../../packages/level-engine/test/files.fuzz.ts'
 import { keyTarget, lockTarget, writeTarget } from '../../packages/mvcc/test/records.fuzz.ts'
 import {
   decimalTarget,
@@ -59,9 +58,6 @@ export const targets: readonly FuzzTarget[] = [
   percentTarget,
   configFileTarget,
   markerTarget,
-  snappyTarget,
-  tableCheckTarget,
-  logCheckTarget,
   batchTarget,
   sealedBatchTarget,
   entriesBlockTarget,

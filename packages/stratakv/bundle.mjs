@@ -13,7 +13,7 @@ const output = join(packageDirectory, 'dist', 'main.js')
 const inputsFile = join(root, 'node_modules', '.cache', 'stratakv-bundle.json')
 
 /** Packages that stay outside the bundle, because they have native code or would slow down every start. */
-const external = ['@aws-sdk/client-s3', 'classic-level', '@datadog/pprof']
+const external = ['@aws-sdk/client-s3', '@datadog/pprof']
 
 /** Defines `require`, which ES modules lack. CommonJS dependencies use it to load Node's built-in modules. */
 const banner = `import { createRequire as bundleCreateRequire } from 'node:module'

@@ -41,7 +41,7 @@ export async function bundleWorker(outfile: string, bug: PlantedBug | undefined)
     target: 'node20.19',
     conditions: ['stratakv-source'],
     // These packages contain native code, which cannot be bundled.
-    external: ['classic-level', '@datadog/pprof', 'fs-native-extensions'],
+    external: ['@datadog/pprof', 'fs-native-extensions'],
     banner: { js: "const require = (await import('node:module')).createRequire(import.meta.url);" },
     plugins: [rewrite],
     logLevel: 'silent',

@@ -192,7 +192,7 @@ try {
     ),
     check(`the tests of ${composingExamples.join(', ')}`, () => consumer.runExampleTests(tested).then(() => [])),
     check('an application, bundled with esbuild', () =>
-      consumer.runBundled(join(root, 'test', 'bundled-app.mjs'), ['classic-level', '@datadog/pprof']).then(() => []),
+      consumer.runBundled(join(root, 'test', 'bundled-app.mjs'), ['@datadog/pprof']).then(() => []),
     ),
     checkAll(archives, (archive) =>
       check(`${archive.name}, alone and with its first example`, () =>

@@ -7,8 +7,6 @@ import { pinned } from '../runtimes.mjs'
 import { Project } from './project.mjs'
 import { readPublished, root } from './workspace.mjs'
 
-const fallbackWarning = 'STRATAKV_LEVELDB_FALLBACK'
-
 /** A program that counts its runs in a transaction, and prints the count. */
 const counter = (location) => `
   import { open } from '@stratakv/kv'
@@ -51,31 +49,46 @@ export async function firstUseChecks({ directory, env, published }) {
     return project
   }
 
+  /** On Node 20, npm skips RocksDB's binary. If `use` needs it, its error must name the package to install. */
+  async function withRocksdb(project, major, use) {
+    try {
+      return await use()
+    } catch (error) {
+      const [, binary] = /run "npm install (\S+)"/.exec(String(error)) ?? []
+      if (major !== '20' || binary === undefined) throw error
+      await project.install([binary])
+      return use()
+    }
+  }
+
   async function checkPlayground(major) {
-    const [host, user] = [await emptyProject(major), await projectWith(major, ['@stratakv/kv'])]
+    // npx alone cannot see a binary that is installed in the project.
+    const host = await (major === '20' ? projectWith(major, ['stratakv']) : emptyProject(major))
+    const user = await projectWith(major, ['@stratakv/kv'])
     assert(!user.has('node_modules/@stratakv/server'), 'installing @stratakv/kv also installs the server')
-    await host.withPlayground(async (pd, output) => {
-      assert.equal(output.includes(fallbackWarning), major === '20', `only Node 20 falls back to LevelDB:\n${output}`)
+    const usePlayground = async (pd) => {
       const script = `npx stratakv put city Ulm --pd ${pd}; npx stratakv get city --pd ${pd}; npx stratakv --version`
       const lines = (await host.runScript(script)).trim().split('\n')
       assert.match(lines.at(-2), /Ulm/)
       assert.equal(lines.at(-1), published.get('stratakv').version)
       for (const [index, runtime] of [['node'], ...(major === '24' ? Object.values(others) : [])].entries())
         assert.match(await user.runProgram(counter(`tikv://${pd}`), runtime), new RegExp(`^runs: ${index + 1}$`, 'm'))
-    })
+    }
+    await withRocksdb(host, major, () => host.withPlayground(usePlayground))
     await assert.rejects(user.runProgram(counter('./data')), /npm install @stratakv\/server/)
   }
 
   async function checkServer(major) {
     const project = await projectWith(major, ['@stratakv/server'])
-    await project.runProgram(`
+    const program = `
       import assert from 'node:assert/strict'
       import { productVersion, StorageNode } from '@stratakv/server'
       assert.equal(productVersion, '${published.get('@stratakv/server').version}')
       const node = await StorageNode.open({ dataDir: './data', config: { 'storage.io-backend': 'native' } })
       await node.close()
-    `)
-    assert.equal((await project.readJson('data/STRATAKV')).engine, major === '20' ? 'level' : 'rocksdb')
+    `
+    await withRocksdb(project, major, () => project.runProgram(program))
+    assert.equal((await project.readJson('data/STRATAKV')).engine, 'rocksdb')
   }
 
   /** Installing takes most of the time, and npm's result depends on the version of Node only through `engines`. */
@@ -84,12 +97,7 @@ export async function firstUseChecks({ directory, env, published }) {
     for (const major of ['24', '22', '20']) {
       project = (await project?.moveTo(nodes[major])) ?? (await projectWith(major, install))
       const runExample = () => (language === 'sh' ? project.runScript(code) : project.runProgram(code))
-      if (major === '20' && install.includes('@stratakv/rocksdb-engine') && !install.includes('@stratakv/server')) {
-        // This package has no other engine to fall back to. Its README and its error name the binary that npm skips on Node 20.
-        const error = await runExample().then(() => assert.fail('Node 20 no longer needs an extra step'), String)
-        await project.install([(/run "npm install (\S+)"/.exec(error) ?? assert.fail(error))[1]])
-      }
-      await runExample().catch((error) => assert.fail(`on Node ${major}: ${error.message}`))
+      await withRocksdb(project, major, runExample).catch((error) => assert.fail(`on Node ${major}: ${error.message}`))
     }
   }
 

@@ -73,11 +73,11 @@ export class Project {
     return run('sh', ['-e', '-c', code], { ...this.#options, timeoutMs })
   }
 
-  /** Runs `npx stratakv playground` on free ports, passes PD's address and the output so far to `use`, and then presses Ctrl-C. */
+  /** Runs `npx stratakv playground` on free ports, passes PD's address to `use`, and then presses Ctrl-C. */
   async withPlayground(use) {
     const playground = await start('npx', ['stratakv', 'playground', '--base-port', '0'], this.#options, /Press Ctrl-C/)
     try {
-      return await use(/placement driver +(\S+)/.exec(playground.output)[1], playground.output)
+      return await use(/placement driver +(\S+)/.exec(playground.output)[1])
     } finally {
       await playground.stop('SIGINT')
     }

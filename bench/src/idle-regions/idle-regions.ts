@@ -26,7 +26,7 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
   const idleSeconds = quick ? 2 : 60
   // With three replicas, the election timeout is at least ten ticks, so a quick run uses a shorter tick.
   const tickMs = quick ? 100 : 1000
-  report.begin({ regions: regionCount, idleSeconds, engine: 'leveldb', log: 'raft-engine', tickMs })
+  report.begin({ regions: regionCount, idleSeconds, engine: 'rocksdb', log: 'raft-engine', tickMs })
   for (const [name, replicaCount] of Object.entries(cases)) {
     if (!isSelected(name)) continue
     const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-idle-'))

@@ -9,9 +9,9 @@ import {
   type Transport,
 } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import { openLevelEngine } from '@stratakv/level-engine'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { joinCluster, RaftStore, StoreTransport } from '@stratakv/raftstore'
+import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { configSchema, raftStoreOptions } from '@stratakv/server'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { describeStore } from '../placement-driver.ts'
@@ -43,7 +43,7 @@ export async function openIdleStore(deps: IdleStoreDeps, address: string): Promi
   mkdirSync(directory, { recursive: true })
   const fileSystem = createNodeFileSystem()
   const startedAt = performance.now()
-  const engine: KvEngine = await openLevelEngine({ path: `${directory}/kv` })
+  const engine: KvEngine = await openRocksdbEngine({ path: `${directory}/kv` })
   const logEngine: RaftLogEngine = await openRaftEngine({ fileSystem, clock }, { directory: `${directory}/log` })
   const { storeId } = await joinCluster(engine, placementDriver, describeStore(address))
   const transport: Transport = network.connect(storeId)

@@ -2,7 +2,7 @@ import type { Better, Report } from '../report.ts'
 
 /** Targets for the ratio of our Raft Engine's measured value to a baseline's value. */
 export interface Goals {
-  /** Target ratio against the better of LevelDB and RocksDB. */
+  /** Target ratio against the Raft log on RocksDB. */
   readonly kvEngine?: number
   /** Target ratio against the Rust raft-engine crate. */
   readonly crate?: number

@@ -1,8 +1,7 @@
 import { mkdirSync } from 'node:fs'
-import type { Clock, FileSystem, KvEngine, RaftLogEngine } from '@stratakv/core'
+import type { Clock, FileSystem, RaftLogEngine } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { findNativeFileSystem, type NativeBackend, openNativeFileSystem } from '@stratakv/file-io-native'
-import { openLevelEngine } from '@stratakv/level-engine'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
@@ -10,7 +9,7 @@ import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 /**
  * The engines that run in a Node process: our Raft Engine, and the KV engines that could store the Raft log instead.
  */
-export type VariantName = 'raft-engine' | 'leveldb' | 'rocksdb'
+export type VariantName = 'raft-engine' | 'rocksdb'
 
 export interface EngineOptions {
   readonly directory: string
@@ -19,9 +18,6 @@ export interface EngineOptions {
   /** 0 disables compression. Default: the engine's default. */
   readonly compressionThreshold?: number
 }
-
-/** The recommended `maxPointDeletes` for RocksDB. To delete more entries than this, a range delete is cheaper. */
-const rocksdbMaxPointDeletes = 100
 
 /**
  * Opens the file system for our Raft Engine, with the backend named by `STRATA_BENCH_IO` (`node`, `native`,
@@ -59,13 +55,7 @@ export async function openEngine(name: VariantName, clock: Clock, options: Engin
           ...(compressionThreshold === undefined ? {} : { batchCompressionThreshold: compressionThreshold }),
         },
       )
-    case 'leveldb':
-      return openLogOnKvEngine(await openLevelEngine({ path: directory }))
     case 'rocksdb':
-      return openLogOnKvEngine(await openRocksdbEngine({ path: directory }), rocksdbMaxPointDeletes)
+      return openKvRaftLog({ engine: await openRocksdbEngine({ path: directory }) })
   }
-}
-
-function openLogOnKvEngine(engine: KvEngine, maxPointDeletes?: number): Promise<RaftLogEngine> {
-  return openKvRaftLog({ engine }, maxPointDeletes === undefined ? {} : { maxPointDeletes })
 }

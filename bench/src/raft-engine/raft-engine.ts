@@ -13,13 +13,12 @@ import { createCrateVariant, createNodeVariant, runTrial, type Variant } from '.
 import { compareWrites, type Disk, workloadName } from './write-cases.ts'
 
 /**
- * Compares our Raft Engine with Raft logs on LevelDB and RocksDB, and with the Rust raft-engine crate, whose file
+ * Compares our Raft Engine with a Raft log on RocksDB, and with the Rust raft-engine crate, whose file
  * format it shares.
  */
 export const raftEngineBench: Bench = {
   name: 'raft-engine',
-  summary:
-    'the multi-Raft log against LevelDB and RocksDB behind the same interface, and against the raft-engine crate',
+  summary: 'the multi-Raft log against RocksDB behind the same interface, and against the raft-engine crate',
   hasSelectableCases: true,
   run,
 }
@@ -63,12 +62,7 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
     if ('missing' in crate) report.note(`Skipped raft-engine-rs: ${crate.missing}.`)
     const ourVariant = createNodeVariant('raft-engine')
     const crateVariants = 'missing' in crate ? [] : [crate]
-    const variants: readonly Variant[] = [
-      ourVariant,
-      createNodeVariant('leveldb'),
-      createNodeVariant('rocksdb'),
-      ...crateVariants,
-    ]
+    const variants: readonly Variant[] = [ourVariant, createNodeVariant('rocksdb'), ...crateVariants]
     const slowDisk = await buildSlowDisk(directory)
     if (slowDisk === undefined) report.note('Skipped the slow disk: it needs Linux and a C compiler (`cc`).')
 

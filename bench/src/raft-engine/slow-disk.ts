@@ -12,7 +12,7 @@ export interface SyncMonitor {
   count(): number
 }
 
-/** Simulates a slow disk through `LD_PRELOAD`, so that it applies equally to LevelDB, RocksDB, Rust and Node. */
+/** Simulates a slow disk through `LD_PRELOAD`, so that it applies equally to RocksDB, Rust and Node. */
 export interface SlowDisk {
   /** Returns a monitor whose environment delays each sync by `delayUs` and counts the syncs. */
   delaySyncs(delayUs: number): SyncMonitor

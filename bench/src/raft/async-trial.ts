@@ -15,9 +15,9 @@ import {
   systemRandom,
 } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import { openLevelEngine } from '@stratakv/level-engine'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { DiskSpaceGuard, prepareRegions, RaftKv, RaftStore, StoreTransport } from '@stratakv/raftstore'
+import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { configSchema, raftStoreOptions } from '@stratakv/server'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import type { AsyncTrialResult } from './async-io.ts'
@@ -57,7 +57,7 @@ async function openStore(
   poolSize: number,
 ): Promise<Store> {
   const [clock, fileSystem] = [systemClock(), createNodeFileSystem()]
-  const engine = await openLevelEngine({ path: join(directory, `kv-${storeId}`) })
+  const engine = await openRocksdbEngine({ path: join(directory, `kv-${storeId}`) })
   await prepareRegions(engine, regions)
   const logEngine = await openRaftEngine({ fileSystem, clock }, { directory: join(directory, `log-${storeId}`) })
   const config = configSchema().complete({

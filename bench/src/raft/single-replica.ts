@@ -13,9 +13,9 @@ import {
 } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { findNativeFileSystem } from '@stratakv/file-io-native'
-import { openLevelEngine } from '@stratakv/level-engine'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { DiskSpaceGuard, joinCluster, loadRegions, RaftKv, RaftStore } from '@stratakv/raftstore'
+import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { configSchema, raftStoreOptions } from '@stratakv/server'
 import { LocalKv } from '@stratakv/testkit'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
@@ -43,7 +43,7 @@ interface Variant {
 
 /**
  * Measures the overhead of Raft with a single replica. Compares writes through Raft and Raft Engine with synced writes
- * directly to LevelDB, on the same disk.
+ * directly to RocksDB, on the same disk.
  */
 export async function measureOverhead({ report, quick, seed }: BenchContext): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-bench-single-'))
@@ -114,7 +114,7 @@ const createDiskSpaceGuard = () => new DiskSpaceGuard({ reserveBytes: 0 })
 const raftEntryMaxBytes = 8 * 1024 * 1024
 
 async function bootstrapEngine(path: string): Promise<{ engine: KvEngine; region: Region; storeId: StoreId }> {
-  const engine = await openLevelEngine({ path })
+  const engine = await openRocksdbEngine({ path })
   const { storeId } = await joinCluster(
     engine,
     await openMemoryPlacementDriver(systemRandom()),

@@ -10,8 +10,7 @@ const panels = [
   { name: 'update-cpu', title: 'Update' },
 ]
 const series = [
-  { impl: 'rocksdb', label: 'StrataKV on RocksDB', color: '#1f6fd0' },
-  { impl: 'level', label: 'StrataKV on LevelDB', color: '#d0731f' },
+  { impl: 'rocksdb', label: 'StrataKV', color: '#1f6fd0' },
   { impl: 'etcd', label: 'etcd', color: '#777' },
 ]
 const [panelWidth, top, bottom] = [250, 80, 250]

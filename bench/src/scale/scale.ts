@@ -53,7 +53,7 @@ async function run(context: BenchContext): Promise<void> {
   try {
     const run = { ...context, directory, driver: await buildDriver(directory) }
     for (const [size, rows] of Object.entries(sizes)) {
-      const impls = ['rocksdb', ...(build ? [build.commit] : []), 'level', ...(rows <= 1e6 ? ['etcd'] : [])]
+      const impls = ['rocksdb', ...(build ? [build.commit] : []), ...(rows <= 1e6 ? ['etcd'] : [])]
       await compare(
         run,
         size,
@@ -160,8 +160,7 @@ async function compare(run: Run, size: string, rows: number, impls: readonly str
         const { opsPerSecond } = await drive(run, server, 'rows-verify', rows)
         record('verify', impl, opsPerSecond * rows, 'rows/s', 'higher')
       }
-      if (impl === 'rocksdb' || impl === 'level')
-        record('fill-replica', impl, await fillReplica(server, directoryOf(impl)), 's')
+      if (impl === 'rocksdb') record('fill-replica', impl, await fillReplica(server, directoryOf(impl)), 's')
       record('rss', impl, Math.max(loadRssBytes.get(impl)!, peakRssBytes(pid)) / MiB(1), 'MiB')
     }
   } finally {

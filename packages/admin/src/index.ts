@@ -1,5 +1,5 @@
 /**
- * Backup, restore, data directory checks and engine migration for StrataKV, as a library.
+ * Backup, restore, disaster recovery and data directory checks for StrataKV, as a library.
  *
  * @packageDocumentation
  * @example
@@ -45,12 +45,6 @@ export type { DirectoryInfo, DoctorProgress, DoctorReport } from './doctor/direc
 export { DataDirectoryNotFoundError, type DoctorOptions, inspectDataDirectory } from './doctor/doctor.ts'
 export type { Finding, FindingCode, RepairKind, Severity } from './doctor/finding.ts'
 export type { RecordCounts } from './doctor/mvcc-record-checker.ts'
-export {
-  EngineMigrationError,
-  type MigrateEngineOptions,
-  type MigrationProgress,
-  migrateEngine,
-} from './migrate-engine.ts'
 export { RecoveryError } from './recovery/errors.ts'
 export { type ExportOptions, type ExportPlan, exportStore } from './recovery/export-store.ts'
 export {

@@ -24,7 +24,7 @@ const corrupted = (reason: string) => new BackupCorruptedError('data-000001.skb'
 
 const manifestText = JSON.stringify({
   product: 'stratakv-backup',
-  format: 4,
+  format: 1,
   id: '00',
   apiVersion: 'V2',
   clusterId: '7301584293846253569',

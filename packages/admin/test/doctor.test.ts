@@ -1,7 +1,6 @@
 import { chmod, cp, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { openLevelEngine } from '@stratakv/level-engine'
 import { appendTs, createLock, createWrite, encodeKey, encodeLock, encodeWrite } from '@stratakv/mvcc'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { dataKey, regionStateKey } from '@stratakv/raftstore'
@@ -30,15 +29,14 @@ const txnKey = (name: string) => encodeKey(bytes(name))
 beforeAll(async () => {
   parent = await mkdtemp(join(tmpdir(), 'stratakv-doctor-test-'))
   healthy = join(parent, 'healthy')
-  await createHealthy(healthy, 'rocksdb')
+  await createHealthy(healthy)
 })
 
-async function createHealthy(path: string, name: 'rocksdb' | 'level'): Promise<void> {
+async function createHealthy(path: string): Promise<void> {
   {
     await using node = await StorageNode.open({
       defaultApiVersion: 1,
       dataDir: path,
-      config: { 'storage.engine': name },
     })
     const pairs = Array.from({ length: 3000 }, (_, index) => ({
       key: bytes(`raw ${String(index).padStart(6, '0')}`),
@@ -46,7 +44,7 @@ async function createHealthy(path: string, name: 'rocksdb' | 'level'): Promise<v
     }))
     await node.storage.raw.batchPut({ context, pairs })
   }
-  const engine = await (name === 'level' ? openLevelEngine : openRocksdbEngine)({ path: join(path, 'kv') })
+  const engine = await openRocksdbEngine({ path: join(path, 'kv') })
   const put = (cf: 'lock' | 'write' | 'default', key: Uint8Array, value: Uint8Array) =>
     ({ type: 'put', cf, key: dataKey(key), value }) as const
   await engine.write(
@@ -127,7 +125,7 @@ describe('a healthy directory', () => {
     expect(findings).toEqual([])
     expect(repairs).toEqual([])
     expect(facts).toMatchObject({
-      format: 3,
+      format: 1,
       storeId: 1,
       regionCount: 1,
       records: { locks: 2, writes: 3, values: 3002 },
@@ -142,13 +140,6 @@ describe('a healthy directory', () => {
     expect(await content(dataDir)).toEqual(before)
     // The doctor's temporary files are removed.
     expect((await readdir(parent)).sort()).toEqual(['data', 'healthy'])
-  })
-
-  it('of format 1 is healthy, and reported as old', async () => {
-    await rm(dataDir, { recursive: true })
-    await cp(join(import.meta.dirname, '../../server/test/testdata', 'format-1'), dataDir, { recursive: true })
-    const { findings } = await examine()
-    expect(findings.map(({ severity, code }) => [severity, code])).toEqual([['info', 'FORMAT_OLD']])
   })
 })
 
@@ -352,70 +343,13 @@ describe('a corrupted RocksDB', () => {
   })
 })
 
-it('reports a LevelDB that has lost all its data with its write-ahead log, and the node does not start on it', async () => {
-  await rm(dataDir, { recursive: true })
-  await (await StorageNode.open({ dataDir, config: { 'storage.engine': 'level' } })).close()
-  await rm(await kvFile(/\.log$/))
-  await expect(StorageNode.open({ dataDir })).rejects.toThrow('the store identity is missing')
-  expect(await codes()).toEqual(['ENGINE_WRITES_LOST'])
-})
-
-describe('a corrupted LevelDB', () => {
-  beforeEach(async () => {
-    await rm(dataDir, { recursive: true })
-    await createHealthy(dataDir, 'level')
-  })
-
-  it('is reported with the affected table, wherever the flipped byte is; --repair keeps a copy and the intact data', async () => {
-    for (const part of [0.01, 0.4, 0.99]) {
-      const table = await kvFile(/\.ldb$/)
-      const whole = await readFile(table)
-      await flip(table, (size) => Math.floor(size * part))
-      const { findings } = await examine()
-      expect(findings[0], String(part)).toMatchObject({ code: 'ENGINE_FILE_CORRUPTED', location: table })
-      await writeFile(table, whole)
-    }
-    const table = await kvFile(/\.ldb$/)
-    await flip(table, (size) => size >> 1)
-    const broken = await readFile(table)
-    const { repairs, findings, facts } = await examine({ repair: true })
-    expect(repairs).toMatchObject([expect.stringContaining('was rebuilt from its readable data')])
-    expect(findings.filter(({ severity }) => severity === 'error')).toEqual([])
-    // A block of the raw keys is lost, and nothing else.
-    expect(facts.records!.values).toBeLessThan(3002)
-    expect(facts.records!.values).toBeGreaterThan(2000)
-    const kept = (await readdir(dataDir)).find((name) => name.startsWith('kv.before-'))!
-    const copies = await Promise.all(
-      (await readdir(join(dataDir, kept))).map((name) => readFile(join(dataDir, kept, name))),
-    )
-    expect(copies.some((copy) => copy.equals(broken))).toBe(true)
-    await (await StorageNode.open({ dataDir })).close()
-  })
-
-  it('is reported with the affected log, although LevelDB would silently drop the rest', async () => {
-    const log = await kvFile(/\.log$/)
-    await flip(log, () => 20)
-    const { findings } = await examine()
-    expect(findings.find(({ location }) => location === log)).toMatchObject({
-      detail: expect.stringContaining('at byte 0'),
-    })
-  })
-
-  it('without its manifest, its CURRENT or a table is reported and can be rebuilt', async () => {
-    for (const pattern of [/^MANIFEST/, /^CURRENT$/]) {
-      await rm(await kvFile(pattern))
-      const { findings } = await examine()
-      expect(findings[0], String(pattern)).toMatchObject({ code: 'ENGINE_CANNOT_OPEN', repair: 'rebuild-engine' })
-      expect(findings[0]!.detail).toContain(join(dataDir, 'kv'))
-      const mended = await examine({ repair: true })
-      expect(mended.findings).toEqual([])
-      expect(mended.facts.records).toEqual({ locks: 2, writes: 3, values: 3002 })
-    }
-    const table = await kvFile(/\.ldb$/)
-    await rename(table, join(parent, 'aside.ldb'))
-    expect(await codes()).toContain('ENGINE_CANNOT_OPEN')
-    await rm(join(parent, 'aside.ldb'))
-  })
+it('reports a corrupted Raft log in RocksDB, with raft-engine.enable = false', async () => {
+  for (let start = 0; start < 2; start++)
+    await (await StorageNode.open({ dataDir, config: { 'raft-engine.enable': false } })).close()
+  expect(await codes()).toEqual([])
+  const table = (await readdir(join(dataDir, 'raft'))).find((name) => name.endsWith('.sst'))!
+  await flip(join(dataDir, 'raft', table), () => 10)
+  expect(await codes()).toContain('RAFT_LOG')
 })
 
 describe('corrupted records', () => {
@@ -468,9 +402,9 @@ describe('corrupted records', () => {
 })
 
 describe('a directory with custom parts', () => {
-  const engine: Parts['engine'] = ({ directory }) => openLevelEngine({ path: directory })
+  const engine: Parts['engine'] = ({ directory }) => openRocksdbEngine({ path: directory })
   const raftLog: Parts['raftLog'] = async ({ directory }) =>
-    openKvRaftLog({ engine: await openLevelEngine({ path: directory }) })
+    openKvRaftLog({ engine: await openRocksdbEngine({ path: directory }) })
 
   async function create(parts: Parts): Promise<void> {
     await rm(dataDir, { recursive: true })

@@ -76,7 +76,7 @@ export interface CallFaultRule extends FaultTrigger, CallFilter {
 }
 
 /**
- * Makes engine reads or writes fail. After a failed write, the engine is read-only, as LevelDB would be, until the rule
+ * Makes engine reads or writes fail. After a failed write, the engine is read-only, as RocksDB would be, until the rule
  * is removed.
  */
 export interface DiskFaultRule extends FaultTrigger {

@@ -228,7 +228,7 @@ export class ClusterRegistry {
       .filter(({ id }) => !this.#deps.mayHaveUnlistedPeers(id))
   }
 
-  /** Tombstones without a removal record. A crash, a full etcd or an older version of PD leaves them. */
+  /** Tombstones without a removal record. A crash or a full etcd leaves them. */
   unrecordedTombstones(): StoreMeta[] {
     return this.stores
       .all({ includeTombstones: true })

@@ -59,7 +59,7 @@ export class EtcdHistory {
     this.#requestedCompaction = values.safeInteger(metadataKeys.etcdCompactRevision) ?? -1
     const records = values.decodeAll(metadataKeys.etcdHistoryPrefix, decodeHistoryRecord)
     const state = new Map<string, EtcdKeyValue | undefined>(entries)
-    // A gap is a record that was too large to store, or a write by a leader of a version that kept no history.
+    // A gap is a record that was too large to store.
     while (records.at(-1)?.revision === this.#revision - this.#revisions.length) {
       const { replaced, sizeBytes } = records.pop()!
       const events = replaced.reverse().map(({ key, previous }): EtcdEvent => {

@@ -12,7 +12,6 @@ import {
   systemClock,
 } from '@stratakv/core'
 import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/compliance'
-import { openLevelEngine } from '@stratakv/level-engine'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog, type MemoryDisk } from '@stratakv/memory'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
@@ -72,10 +71,7 @@ async function caught(call: () => unknown): Promise<unknown> {
 }
 
 describe('copyRaftLogs', () => {
-  for (const [name, open] of [
-    ['LevelDB', (path: string) => openLevelEngine({ path })],
-    ['RocksDB', (path: string) => openRocksdbEngine({ path })],
-  ] as const) {
+  for (const [name, open] of [['RocksDB', (path: string) => openRocksdbEngine({ path })]] as const) {
     it(`copies from ${name} into Raft Engine and back, entry for entry`, () =>
       withDirectory(async (directory) => {
         for (const seed of [1, 2, 3]) {

@@ -134,7 +134,6 @@ export function decodeRegionRecord(key: Uint8Array, record: Uint8Array): RegionR
  */
 export function decodeRegionState(key: Uint8Array, record: Uint8Array): Region | undefined {
   const state = decodeRecord(key, () => RegionLocalState.decode(record))
-  // A tombstone written by an older version may lack the region.
   if (state.state === PeerState.Tombstone) return undefined
   const decoded = decodeRegionRecord(key, record)
   if (decoded.state === 'normal' || decoded.state === 'merging') return decoded.region

@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module'
 import { basename } from 'node:path'
 import type { Store } from '@harperfast/rocksdb-js'
-import { installAdvice, RocksdbUnavailableError } from './rocksdb-errors.ts'
+import { RocksdbUnavailableError } from './rocksdb-errors.ts'
 
 /*
  * This engine calls the native classes of `@harperfast/rocksdb-js` directly. The package's JavaScript layer has a fixed
@@ -68,20 +68,5 @@ export function loadBinding(): LoadedBinding {
     return { native: require(path), path }
   } catch (cause) {
     throw new RocksdbUnavailableError(cause)
-  }
-}
-
-/**
- * Returns advice for the user if the binary does not load on a version of Node.js for which npm skips it: one outside the
- * binding's `engines` range, `^22.18.0 || >=24.0.0`. Otherwise returns `undefined`.
- */
-export function skippedBinaryAdvice(): string | undefined {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
-  if (major >= 24 || (major === 22 && minor >= 18)) return undefined
-  try {
-    loadBinding()
-    return undefined
-  } catch {
-    return installAdvice()
   }
 }

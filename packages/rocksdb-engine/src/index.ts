@@ -3,7 +3,6 @@
  *
  * @packageDocumentation
  */
-export { skippedBinaryAdvice } from './binding.ts'
 export { openRocksdbEngine } from './rocksdb-engine.ts'
 export type { RocksdbEngineOptions } from './rocksdb-engine-options.ts'
 export { RocksdbUnavailableError, SyncedWritesLostError } from './rocksdb-errors.ts'

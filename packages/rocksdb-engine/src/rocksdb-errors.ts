@@ -4,7 +4,7 @@ import { EngineCorruptionError, FileIoError, FileLockedError, NoSpaceError, Stra
 export const bindingVersion = '2.15.0'
 
 /** Says how to get the binary that npm skips on older versions of Node.js. */
-export function installAdvice(): string {
+function installAdvice(): string {
   const { platform, arch } = process
   const binary = `@harperfast/rocksdb-js-${platform}-${arch}${platform === 'linux' ? '-glibc' : ''}@${bindingVersion}`
   return `npm skips RocksDB's binary below Node.js 22.18: upgrade Node.js, or run "npm install ${binary}"`
@@ -21,8 +21,7 @@ export class RocksdbUnavailableError extends StrataError {
     super(
       `cannot load RocksDB on ${platform} with Node.js ${process.versions.node} (${detail}). ` +
         `${installAdvice()}. ` +
-        'Linux needs glibc 2.34, or musl and the -musl package. A bundle needs @harperfast/rocksdb-js installed next to it. ' +
-        'The alternative is LevelDB (storage.engine = "level", or @stratakv/level-engine), which does not detect corruption',
+        'Linux needs glibc 2.34, or musl and the -musl package. A bundle needs @harperfast/rocksdb-js installed next to it',
       { cause },
     )
     this.platform = platform

@@ -8,7 +8,7 @@ import { columnFamilies, KiB } from '@stratakv/core'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { describe, expect, it } from 'vitest'
 // Works for the logs of both engines, because they have the same names.
-import { readSyncTrace, type SyncTrace } from '../../level-engine/test/process/sync-trace.ts'
+import { readSyncTrace, type SyncTrace } from './sync-trace.ts'
 
 // Killing a process does not test syncs, because the page cache survives. So these tests check the order of system
 // calls: when the process prints that a write is durable, no WAL may have unsynced bytes.

@@ -10,7 +10,7 @@ interface Loader {
   _load(request: string, ...rest: unknown[]): unknown
 }
 
-it('reports the platform and the alternatives if RocksDB has no binary for it', async () => {
+it('reports the platform and the install command if RocksDB has no binary for it', async () => {
   const path = await mkdtemp(join(tmpdir(), 'rocksdb-unavailable-'))
   const loader = Module as unknown as Loader
   const load = loader._load
@@ -23,7 +23,7 @@ it('reports the platform and the alternatives if RocksDB has no binary for it', 
     const error = await openRocksdbEngine({ path }).catch((thrown: unknown) => thrown)
     expect(error).toBeInstanceOf(RocksdbUnavailableError)
     expect(error).toMatchObject({ code: 'ROCKSDB_UNAVAILABLE', platform: `${process.platform}-${process.arch}`, cause })
-    expect(String(error)).toMatch(/npm install @harperfast\/rocksdb-js-.*storage.engine = "level"/)
+    expect(String(error)).toMatch(/npm install @harperfast\/rocksdb-js-\S+@\d/)
   } finally {
     loader._load = load
     await rm(path, { recursive: true })

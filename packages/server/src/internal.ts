@@ -10,7 +10,6 @@ export { applyJoinList, memberEndpoints } from './config/join-list.ts'
 export { memoryBudgets } from './config/memory-budgets.ts'
 export { clientTlsOptions } from './config/security.ts'
 export {
-  createMarker,
   customEngineDirectory,
   customLogDirectory,
   engineDirectory,
@@ -32,5 +31,4 @@ export {
   readMarker,
   writeMarker,
 } from './data-directory/marker.ts'
-export { upgradeDirectory } from './data-directory/upgrade.ts'
 export { openRaftLogAt, type RaftLogDeps } from './parts/open-raft-log.ts'

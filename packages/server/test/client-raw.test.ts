@@ -59,7 +59,7 @@ describe('in-process raw client on the memory engine', () => {
   )
 })
 
-describe('in-process raw client on LevelDB', () => {
+describe('in-process raw client on RocksDB', () => {
   rawClientCases(
     { describe, it, expect },
     {

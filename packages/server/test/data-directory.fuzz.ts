@@ -9,25 +9,15 @@ export const markerTarget: FuzzTarget<MarkerReadResult> = {
   expectedErrors: [],
   maxInputBytes: 4096,
   seeds: () => [
-    bytes('{"product":"stratakv","format":1,"engine":"level"}\n'),
     bytes(
-      encodeMarker({
-        format: 2,
-        engine: 'level',
-        clusterId: 7n,
-        parts: ['kv', 'pd'],
-        createdBy: '1',
-        lastOpenedBy: undefined,
-      }),
+      encodeMarker({ engine: 'rocksdb', clusterId: 7n, parts: ['kv', 'pd'], createdBy: '1', lastOpenedBy: undefined }),
     ),
-    bytes(
-      encodeMarker({ format: 3, engine: 'lsm', clusterId: undefined, parts: [], createdBy: '1', lastOpenedBy: '2' }),
-    ),
+    bytes(encodeMarker({ engine: 'custom', clusterId: undefined, parts: [], createdBy: '1', lastOpenedBy: '2' })),
     bytes('{"product":"stratakv","format":1e300,"engine":[]}'),
   ],
   decode: decodeMarker,
   check(reading) {
-    if (reading.kind !== 'marker' || reading.marker.format < 2) return
+    if (reading.kind !== 'marker') return
     deepStrictEqual(decodeMarker(bytes(encodeMarker(reading.marker))), reading)
   },
 }

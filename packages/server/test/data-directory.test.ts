@@ -18,12 +18,13 @@ import {
 } from '@stratakv/server'
 import { seededRandom } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { type DataDirectory, openDataDirectory } from '../src/data-directory/data-directory.ts'
+import { type DataDirectory, openDataDirectory, validateMarker } from '../src/data-directory/data-directory.ts'
+import { encodeMarker, readMarker } from '../src/data-directory/marker.ts'
 import { tikvMethods } from './support/rpc-client.ts'
 import { bytes, serveTestNode } from './support/test-node.ts'
 
 const openOn = (disk: MemoryDisk, path: string): Promise<DataDirectory> =>
-  openDataDirectory({ fs: disk, logger: silentLogger() }, { path, engine: 'level', version: '1.2.3' })
+  openDataDirectory(disk, { path, version: '1.2.3' })
 
 const newDisk = () => createMemoryDisk({ random: seededRandom(3) })
 
@@ -43,16 +44,6 @@ const failure = (promise: Promise<unknown>): Promise<unknown> =>
   )
 
 describe('openDataDirectory', () => {
-  it('chooses an engine only for a new directory whose engine is auto', async () => {
-    const deps = { fs: newDisk(), logger: silentLogger() }
-    const directory = await openDataDirectory(deps, { path: '/node', engine: 'auto', version: '1.2.3' })
-    const choose = async () => 'level'
-    expect(await directory.claimEngine('auto', choose)).toBe('level')
-    expect(await directory.claimEngine('rocksdb', choose)).toBe('rocksdb')
-    await directory.bindToCluster(1n, [])
-    expect(await directory.claimEngine('auto', choose)).toBe('rocksdb')
-  })
-
   it('durably creates the directory and all its parents', async () => {
     for (const path of ['/srv/kv/node', '/node', '/srv/node/']) {
       const disk = newDisk()
@@ -92,14 +83,14 @@ describe('openDataDirectory', () => {
     await (await openOn(disk, '/node')).release()
   })
 
-  /** Appends the checksum trailer of formats 2 and later. */
+  /** Appends the checksum trailer. */
   const sealed = (fields: string) => `${fields},"crc32":"${crc32(fields).toString(16).padStart(8, '0')}"}\n`
 
   const rejected: Record<string, [marker: string, error: new (...parts: never[]) => Error, message: RegExp]> = {
     'of a newer format': [
       sealed('{"product":"stratakv","format":4,"lastOpenedBy":"9.1.0"'),
       DataDirectoryTooNewError,
-      /has format 4, but this version supports only formats up to 3: run version 9\.1\.0, which wrote it, or a newer one/,
+      /has format 4, but this version supports only formats up to 1: run version 9\.1\.0, which wrote it, or a newer one/,
     ],
     'of a newer format without a writer version': [
       sealed('{"product":"stratakv","format":7'),
@@ -107,14 +98,14 @@ describe('openDataDirectory', () => {
       /run the version that wrote it or a newer one/,
     ],
     'of a newer format without its checksum': [
-      '{"product":"stratakv","format":3,"engine":"level"}',
+      '{"product":"stratakv","format":3,"engine":"rocksdb"}',
       MarkerCorruptionError,
       /its checksum is missing/,
     ],
     'of another engine': [
-      '{"product":"stratakv","format":1,"engine":"lsm"}',
+      sealed('{"product":"stratakv","format":1,"engine":"custom","clusterId":null,"parts":[]'),
       EngineMismatchError,
-      /storage\.engine = "lsm", but "level" is configured/,
+      /created with a custom engine part, but the node uses RocksDB/,
     ],
     'of another product': ['{"product":"tikv","format":1}', ForeignDataDirectoryError, /not written by StrataKV/],
     'that is null': ['null', ForeignDataDirectoryError, /not written by StrataKV/],
@@ -122,15 +113,24 @@ describe('openDataDirectory', () => {
     'that is truncated': [
       '{"product":"strat',
       MarkerCorruptionError,
-      /stratakv doctor --repair.*replace the file with this line: \{"product":"stratakv","format":3,"engine":"level",.*\}$/,
+      /stratakv doctor --repair.*replace the file with this line: \{"product":"stratakv","format":1,"engine":"rocksdb",.*\}$/,
     ],
-    'without a format': ['{"product":"stratakv","engine":"level"}', MarkerCorruptionError, /Restore it from a backup/],
-    'without an engine': ['{"product":"stratakv","format":1}', MarkerCorruptionError, /Restore it from a backup/],
+    'without a format': [
+      '{"product":"stratakv","engine":"rocksdb"}',
+      MarkerCorruptionError,
+      /Restore it from a backup/,
+    ],
+    'without an engine': [
+      sealed('{"product":"stratakv","format":1'),
+      MarkerCorruptionError,
+      /Restore it from a backup/,
+    ],
   }
   for (const [name, [marker, error, message]] of Object.entries(rejected)) {
     it(`rejects a marker ${name}, changes nothing and holds no lock`, async () => {
       const disk = newDisk()
       await (await openOn(disk, '/node')).release()
+      const original = encodeMarker(validateMarker('/node', (await readMarker(disk, '/node'))!, ''))
       await write(disk, '/node/STRATAKV', marker)
       for (let attempt = 0; attempt < 2; attempt++) {
         const rejection = await failure(openOn(disk, '/node'))
@@ -141,7 +141,7 @@ describe('openDataDirectory', () => {
       expect(await file.sizeBytes()).toBe(marker.length)
       // The line suggested in the corruption error restores the directory.
       const line = /replace the file with this line: (.*)$/.exec(String(await failure(openOn(disk, '/node'))))?.[1]
-      await write(disk, '/node/STRATAKV', `${line ?? '{"product":"stratakv","format":1,"engine":"level"}'}\n`)
+      await write(disk, '/node/STRATAKV', line === undefined ? original : `${line}\n`)
       await (await openOn(disk, '/node')).release()
     })
   }

@@ -15,11 +15,11 @@ import {
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { startRpcServer } from '@stratakv/grpc'
 import { grpcRpc } from '@stratakv/grpc/channel'
-import { openLevelEngine } from '@stratakv/level-engine'
 import { createMemoryClusterRecords, createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { openPlacementDriver } from '@stratakv/pd-server'
 import { createLockTable } from '@stratakv/pessimistic-lock'
 import { openRaftEngine } from '@stratakv/raft-engine'
+import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import {
   EngineMismatchError,
   type Parts,
@@ -58,7 +58,7 @@ async function openStandalonePd() {
 /** What the replacements on the stores of one cluster share. */
 type Shared = { readonly network: InProcessNetwork } & Pick<Awaited<ReturnType<typeof openStandalonePd>>, 'pd'>
 
-const customEngine: Required<Parts>['engine'] = ({ directory }) => openLevelEngine({ path: directory })
+const customEngine: Required<Parts>['engine'] = ({ directory }) => openRocksdbEngine({ path: directory })
 const customLog: Required<Parts>['raftLog'] = ({ directory, fileSystem, clock }) =>
   openRaftEngine({ fileSystem, clock }, { directory })
 
@@ -394,7 +394,7 @@ describe('parts that do not fit together', () => {
 
   it('a durable part in a node with storage.engine = "memory"', async () => {
     await using directory = await temporaryDirectory()
-    const engine = () => openLevelEngine({ path: directory.path })
+    const engine = () => openRocksdbEngine({ path: directory.path })
     const fail = (parts: Parts) => failedOpen({ config: inMemory, parts })
     expect(await fail({ engine })).toEqual(blames('part engine', 'it is durable'))
     await (await engine()).close()
@@ -427,7 +427,7 @@ describe('parts that do not fit together', () => {
 
   it('an empty engine in a directory that holds a store', async () => {
     await using elsewhere = await temporaryDirectory()
-    const empty = () => openLevelEngine({ path: elsewhere.path })
+    const empty = () => openRocksdbEngine({ path: elsewhere.path })
     const error = await failedRestart({ parts: { engine: empty } }, { parts: { engine: customEngine } })
     expect(error).toEqual(blames('part engine', 'it is empty'))
     const engine: Parts['engine'] = ({ createDefault }) => createDefault().then(empty)

@@ -3,12 +3,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { KiB, noTelemetry } from '@stratakv/core'
 import { kvEngineCompliance } from '@stratakv/core/compliance'
-import { openLevelEngine } from '@stratakv/level-engine'
 import { openRecordCache } from '@stratakv/mvcc'
+import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { describe, expect, it } from 'vitest'
 
 async function open(path: string) {
-  return openRecordCache({ engine: await openLevelEngine({ path }), telemetry: noTelemetry() }, { maxBytes: KiB(256) })
+  return openRecordCache(
+    { engine: await openRocksdbEngine({ path }), telemetry: noTelemetry() },
+    { maxBytes: KiB(256) },
+  )
 }
 
 // An on-disk node combines these two. The cache alone is tested in its own package.

@@ -19,7 +19,7 @@ export interface LockCfScannerDeps {
   readonly regions: () => readonly RegionView[]
 }
 
-/** Number of locks read before yielding to the event loop. It equals the batch size of the LevelDB iterator. */
+/** Number of locks read before yielding to the event loop. */
 const maxPageSize = 1000
 /** Time limit of one scan, which is enough for about 100,000 locks. */
 const scanTimeoutMs = 1000

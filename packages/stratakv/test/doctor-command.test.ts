@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { openLevelEngine } from '@stratakv/level-engine'
+import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { StorageNode } from '@stratakv/server'
 import { simulatedClock } from '@stratakv/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -35,7 +35,7 @@ describe('stratakv doctor', { tags: 'long' }, () => {
   it('exits with 0 for a healthy directory', () => {
     const { status, stdout, stderr } = doctor()
     expect([status, stderr]).toEqual([0, ''])
-    expect(stdout).toMatch(/format {4}3, last opened by \S+\n {2}cluster {3}\d+\n {2}store {5}1, 1 regions\n/)
+    expect(stdout).toMatch(/format {4}1, last opened by \S+\n {2}cluster {3}\d+\n {2}store {5}1, 1 regions\n/)
     expect(stdout).toMatch(/\nhealthy\n$/)
   })
 
@@ -56,7 +56,7 @@ describe('stratakv doctor', { tags: 'long' }, () => {
     const custom = join(directory, 'custom')
     const node = await StorageNode.open({
       dataDir: custom,
-      parts: { engine: (part) => openLevelEngine({ path: part.directory }) },
+      parts: { engine: (part) => openRocksdbEngine({ path: part.directory }) },
     })
     await node.close()
     const { status, stdout } = doctor('--data-dir', custom)

@@ -13,7 +13,7 @@ afterEach(() => rm(root, { recursive: true }))
 
 const logFile = '0000000000000001.raftlog'
 const contents: Record<string, string> = {
-  STRATAKV: '{"product":"stratakv","format":1,"engine":"rocksdb"}',
+  STRATAKV: '{"product":"stratakv","format":1,"engine":"rocksdb","clusterId":null,"parts":[],"crc32":"17a39d86"}\n',
   STORES: '{"host":"a","storeCount":1,"removing":{}}',
 }
 

@@ -27,7 +27,6 @@ describe('--plugin', { tags: 'long' }, () => {
       entryPoints: [join(import.meta.dirname, 'support', 'sample-plugin.ts')],
       outfile: join(directory, 'sample.mjs'),
       ...{ bundle: true, platform: 'node', format: 'esm', conditions: ['stratakv-source'] },
-      external: ['classic-level'],
       banner: { js: "const require = (await import('node:module')).createRequire(import.meta.url)" },
     })
     plugin = await write('plugin.mjs', "export { plugin as default } from './sample.mjs'")

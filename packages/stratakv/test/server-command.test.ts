@@ -158,7 +158,7 @@ describe('a configuration', { tags: 'long' }, () => {
       'ignoring unknown configuration key storage.reserve-spac; did you mean storage.reserve-space?',
     )
     expect(await readFile(join(dataDir, 'STRATAKV'), 'utf8')).toMatch(
-      /^\{"product":"stratakv","format":3,"engine":"rocksdb","clusterId":"\d+","parts":\["kv","pd","raft-engine"\],"createdBy":".+","lastOpenedBy":".+","crc32":"[0-9a-f]{8}"\}\n$/,
+      /^\{"product":"stratakv","format":1,"engine":"rocksdb","clusterId":"\d+","parts":\["kv","pd","raft-engine"\],"createdBy":".+","lastOpenedBy":".+","crc32":"[0-9a-f]{8}"\}\n$/,
     )
   })
 

@@ -30,8 +30,8 @@ export interface LoggedEngineDeps {
 }
 
 /**
- * Opens the KV engine of a simulated store. LevelDB cannot run on a simulated disk, so this engine keeps all data in
- * memory and appends every change to a write-ahead log; a power failure loses the same writes as it would with LevelDB.
+ * Opens the KV engine of a simulated store. RocksDB cannot run on a simulated disk, so this engine keeps all data in
+ * memory and appends every change to a write-ahead log; a power failure loses the same writes as it would with RocksDB.
  * Opening replays the log, discards a torn tail, and rewrites the log.
  *
  * @throws EngineCorruptionError, and disk errors

@@ -20,7 +20,7 @@ import type { Pair } from './pair-checksum.ts'
 
 /** ASCII "STRATABK". */
 const magic = Uint8Array.of(0x53, 0x54, 0x52, 0x41, 0x54, 0x41, 0x42, 0x4b)
-const dataFormatVersion = 2
+const dataFormatVersion = 1
 export const fileHeaderBytes = 24
 export const blockHeaderBytes = 18
 const blockTypePairs = 0x01

@@ -26,7 +26,7 @@ export const manifestFileName = 'backup.json'
 export const progressFileName = 'progress.json'
 export const lockFileName = 'LOCK'
 const product = 'stratakv-backup'
-const manifestFormat = 4
+const manifestFormat = 1
 
 /** One data file of a backup. */
 export interface DataFileEntry {
@@ -169,8 +169,7 @@ export function decodeManifest(path: string, fields: Record<string, unknown>): M
   if (fields.product !== product) throw new BackupCorruptedError(path, 0, 'not a backup manifest')
   const format = reader.unsignedInteger('format')
   if (format > manifestFormat) throw new BackupTooNewError(path, format, manifestFormat)
-  if (format < manifestFormat)
-    throw new BackupCorruptedError(path, 0, `format version ${format} is no longer supported`)
+  if (format < manifestFormat) throw new BackupCorruptedError(path, 0, 'invalid field format')
   return {
     id: reader.string('id'),
     apiVersion: reader.oneOf('apiVersion', ['V1', 'V1ttl', 'V2']),

@@ -2,24 +2,17 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import {
-  type Checksum,
   type Clock,
   type ClusterId,
-  columnFamilies,
   EngineCorruptionError,
-  emptyBytes,
-  FileIoError,
   type FileSystem,
   type KvEngine,
-  NoSpaceError,
   StrataError,
 } from '@stratakv/core'
-import { inspectLevelFiles, openLevelCopy } from '@stratakv/level-engine'
 import { type PlacementDriverRecords, readPlacementDriverRecords } from '@stratakv/pd-server'
 import { openRocksdbEngine, SyncedWritesLostError } from '@stratakv/rocksdb-engine'
 import { MarkerCorruptionError, productVersion } from '@stratakv/server'
 import {
-  createMarker,
   customEngineDirectory,
   engineDirectory,
   formatVersion,
@@ -30,17 +23,16 @@ import {
   readMarker,
   validateMarker,
 } from '@stratakv/server/internal'
-import { detectEngine } from './engine-kind.ts'
 import { type Finding, FindingList } from './finding.ts'
 import { checkLostLogs } from './lost-log-check.ts'
 import { MvccRecordChecker, type RecordCounts } from './mvcc-record-checker.ts'
 import { checkRaftLog } from './raft-log-check.ts'
+import { readAllEntries } from './rocksdb-files.ts'
 import { checkStoreRecords, compareStoreWithPd, type StoreRecords } from './store-check.ts'
 
 export interface DoctorDeps {
   readonly fs: FileSystem
   readonly clock: Clock
-  readonly checksum: Checksum
   readonly onProgress: ((progress: DoctorProgress) => void) | undefined
 }
 
@@ -107,7 +99,7 @@ export class DirectoryInspection {
     const isPdExpected = this.#pdDirectory !== undefined || (marker?.parts.includes(placementDriverDirectory) ?? true)
     const pd = await this.#checkPlacementDriver(isPdExpected)
     const isCustom = marker === undefined ? looksCustom : marker.engine === 'custom'
-    const { store, records } = isCustom ? await this.#skipEngine(marker) : await this.#checkEngine(marker)
+    const { store, records } = isCustom ? await this.#skipEngine(marker) : await this.#checkEngine()
     if (store !== undefined && store.identity === undefined && marker?.clusterId !== undefined) {
       const [location, detail] = [`${this.#path}/${engineDirectory}`, 'the store identity is missing or unreadable']
       this.#findings.add({
@@ -118,7 +110,7 @@ export class DirectoryInspection {
         advice: replaceStoreAdvice,
       })
     }
-    await checkRaftLog(this.#deps, this.#path, marker, this.#findings)
+    await checkRaftLog(this.#deps.fs, this.#path, marker, this.#findings)
     const clusterIds = { marker: marker?.clusterId, pd: pd?.clusterId, kv: store?.identity?.clusterId }
     this.#checkClusterIds(clusterIds)
     if (store !== undefined && pd !== undefined) compareStoreWithPd(store, pd, this.#findings)
@@ -127,7 +119,7 @@ export class DirectoryInspection {
       findings: this.#findings.all,
       repairs: [],
       facts: {
-        format: marker?.format,
+        format: marker && formatVersion,
         createdBy: marker?.createdBy,
         lastOpenedBy: marker?.lastOpenedBy,
         clusterIds,
@@ -167,24 +159,13 @@ export class DirectoryInspection {
       this.#findings.add({ ...findingFields, code: 'MARKER_MISSING', detail: 'the file is missing', advice })
       return undefined
     }
-    let marker: Marker
     try {
-      marker = validateMarker(this.#path, readResult, createMarker('level', productVersion))
+      return validateMarker(this.#path, readResult, productVersion)
     } catch (error) {
       if (!(error instanceof MarkerCorruptionError)) throw error
       this.#findings.add({ ...findingFields, code: 'MARKER_CORRUPTED', detail: error.reason, advice })
       return undefined
     }
-    if (marker.format < formatVersion) {
-      this.#findings.add({
-        severity: 'info',
-        code: 'FORMAT_OLD',
-        location,
-        detail: `the directory has format ${marker.format}, this version uses format ${formatVersion}`,
-        advice: 'no action needed: the next start upgrades it. Take a backup first if you may need to downgrade',
-      })
-    }
-    return marker
   }
 
   async #checkPlacementDriver(isExpected: boolean): Promise<PlacementDriverRecords | undefined> {
@@ -249,39 +230,6 @@ export class DirectoryInspection {
     return {}
   }
 
-  async #checkEngine(marker: Marker | undefined): Promise<EngineContents> {
-    const location = `${this.#path}/${engineDirectory}`
-    const { fs, checksum, onProgress } = this.#deps
-    if (marker?.engine === 'migrating') {
-      const [detail, advice] = ['the conversion to RocksDB was interrupted', 'run "stratakv migrate engine" again']
-      this.#findings.add({ severity: 'error', code: 'MIGRATION_UNFINISHED', location, detail, advice })
-      return {}
-    }
-    if (await isEmptyOrMissing(fs, location)) return this.#reportMissingEngine(location)
-    if ((await detectEngine(fs, location)) === 'rocksdb') return this.#checkRocksdb(location)
-    const corrupted = await inspectLevelFiles({ checksum }, location, (done, total) =>
-      onProgress?.({ phase: 'files', done, total }),
-    )
-    for (const { name, offset, detail, isTail } of corrupted) {
-      const findingFields = { location: `${location}/${name}`, detail: `at byte ${offset}: ${detail}` }
-      if (isTail && name.endsWith('.log')) {
-        const advice =
-          'no action needed after a crash or power failure: the truncated record was never acknowledged. ' +
-          'Otherwise the disk has lost data: restore a backup'
-        this.#findings.add({ severity: 'warning', code: 'ENGINE_LOG_TAIL', ...findingFields, advice })
-      } else {
-        this.#findings.add({
-          severity: 'error',
-          code: 'ENGINE_FILE_CORRUPTED',
-          ...findingFields,
-          advice: name.endsWith('.log') ? `${corruptedWalAdvice}, ${restoreKvAdvice}` : restoreKvAdvice,
-          repair: 'rebuild-engine',
-        })
-      }
-    }
-    return this.#withEngine(location, (engine, tempPath) => this.#checkRecords(engine, tempPath))
-  }
-
   async #checkRecords(engine: KvEngine, tempPath: string): Promise<EngineContents> {
     const store = await checkStoreRecords(engine, this.#findings)
     const onRecords = (done: number) => this.#deps.onProgress?.({ phase: 'records', done, total: undefined })
@@ -290,24 +238,14 @@ export class DirectoryInspection {
     return { store, records }
   }
 
-  /** RocksDB verifies the checksum of every block that it reads, so reading all entries checks the files. */
-  async #checkRocksdb(location: string): Promise<EngineContents> {
+  async #checkEngine(): Promise<EngineContents> {
+    const location = `${this.#path}/${engineDirectory}`
+    if (await isEmptyOrMissing(this.#deps.fs, location)) return this.#reportMissingEngine(location)
     const tempPath = await mkdtemp(join(this.#tempDirectory, 'stratakv-doctor-'))
     let engine: KvEngine | undefined
     try {
-      const opened = await openRocksdbEngine({ path: location, readOnly: true })
-      engine = opened
-      const sizes = await Promise.all(
-        columnFamilies.map((cf) => opened.approximateSizeBytes(cf, emptyBytes, emptyBytes)),
-      )
-      const total = sizes.reduce((sum, size) => sum + size)
-      let done = 0
-      for (const [index, cf] of columnFamilies.entries()) {
-        const iterator = engine.iterate(cf)
-        for (let found = await iterator.seekToFirst(); found; ) found = await iterator.next()
-        done += sizes[index]!
-        this.#deps.onProgress?.({ phase: 'files', done, total })
-      }
+      engine = await openRocksdbEngine({ path: location, readOnly: true })
+      await readAllEntries(engine, (done, total) => this.#deps.onProgress?.({ phase: 'files', done, total }))
       return await this.#checkRecords(engine, tempPath)
     } catch (error) {
       if (!(error instanceof EngineCorruptionError)) throw error
@@ -317,37 +255,6 @@ export class DirectoryInspection {
           ? { ...fields, code: 'ENGINE_WRITES_LOST', advice: acceptLossAdvice, repair: 'accept-lost-writes' }
           : { ...fields, code: 'ENGINE_FILE_CORRUPTED', advice: replaceStoreAdvice },
       )
-      return {}
-    } finally {
-      await engine?.close()
-      await rm(tempPath, { recursive: true })
-    }
-  }
-
-  /** Calls `inspect` with a copy of the engine. LevelDB errors from opening or reading the copy become findings. */
-  async #withEngine<T>(
-    location: string,
-    inspect: (engine: KvEngine, tempPath: string) => Promise<T>,
-  ): Promise<T | Record<string, never>> {
-    const tempPath = await mkdtemp(join(this.#tempDirectory, 'stratakv-doctor-'))
-    let engine: KvEngine | undefined
-    try {
-      engine = await openLevelCopy(location, join(tempPath, 'kv'))
-      return await inspect(engine, tempPath)
-    } catch (error) {
-      // The file check above already read these files successfully. So unless copying them failed, the error means
-      // that their contents are corrupted.
-      const isCopyError = error instanceof NoSpaceError || (error instanceof FileIoError && error.operation === 'copy')
-      if (!(error instanceof StrataError) || isCopyError) throw error
-      this.#findings.add({
-        severity: 'error',
-        code: 'ENGINE_CANNOT_OPEN',
-        location,
-        // Errors mention the temporary copy, but the user needs the original path.
-        detail: error.message.replaceAll(join(tempPath, 'kv'), location),
-        advice: restoreKvAdvice,
-        repair: 'rebuild-engine',
-      })
       return {}
     } finally {
       await engine?.close()
@@ -384,18 +291,9 @@ export class DirectoryInspection {
 const maxTimestampWindowMs = 10_000
 const restorePdAdvice =
   'if a majority of PD members has survived, start this node with an empty pd/. Otherwise rebuild PD with `stratakv recover pd`: see "PD is lost" in docs/guides/recovery.md'
-/**
- * Advice for a corrupted LevelDB write-ahead log. After a power failure, a later page of the log may have reached the
- * disk while an earlier page did not. LevelDB still opens, skipping the corrupted records.
- */
-const corruptedWalAdvice =
-  'right after a power failure this can be a write that was never acknowledged, and the next start skips it. Otherwise'
 const replaceStoreAdvice =
   'in a cluster, remove this store from PD and start it with an empty data directory. Otherwise restore a backup into a new data directory'
 const acceptLossAdvice = `${replaceStoreAdvice}. Without one, --repair saves a copy and lets RocksDB continue from its last intact state. The node then applies its Raft log again, and refuses to start if that no longer reaches back far enough`
-const restoreKvAdvice =
-  'restore a backup into a new data directory. Without one, --repair saves a copy and has LevelDB rebuild the ' +
-  'database from the readable data. The rest is lost, so review the findings afterwards'
 
 /**
  * True if the operating system failed to read a file. This aborts the inspection, because an I/O error does not show

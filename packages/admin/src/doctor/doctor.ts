@@ -1,7 +1,6 @@
 import { checkArgument, type FileSystem, is, StrataError } from '@stratakv/core'
 import { ForeignDataDirectoryError } from '@stratakv/server'
 import {
-  createMarker,
   customEngineDirectory,
   engineDirectory,
   lockDirectory,
@@ -85,7 +84,7 @@ async function checkIsDataDirectory(fs: FileSystem, path: string): Promise<void>
   if (status.kind !== 'directory') throw foreign('it is a file')
   const readResult = await readMarker(fs, path)
   if (readResult?.kind === 'foreign') throw foreign(`its ${markerFileName} file was not written by StrataKV`)
-  if (readResult?.kind === 'too-new') validateMarker(path, readResult, createMarker('level', ''))
+  if (readResult?.kind === 'too-new') validateMarker(path, readResult, '')
   if (readResult !== undefined) return
   const names = (await fs.list(path)).map(({ name }) => name)
   const hasEngine = names.includes(engineDirectory) || names.includes(customEngineDirectory)

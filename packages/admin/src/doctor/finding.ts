@@ -19,21 +19,17 @@ export interface Finding {
 }
 
 /** The repairs that the option `repair` can apply. */
-export type RepairKind = 'rewrite-marker' | 'rebuild-engine' | 'accept-lost-writes' | 'skip-lost-log'
+export type RepairKind = 'rewrite-marker' | 'accept-lost-writes' | 'skip-lost-log'
 
 /** Kinds of findings. `NOT_CHECKED` marks the files of a custom engine or Raft log, which may or may not be intact. */
 export type FindingCode =
   | 'MARKER_MISSING'
   | 'MARKER_CORRUPTED'
-  | 'FORMAT_OLD'
   | 'NOT_CHECKED'
   | 'DIRECTORY_MISSING'
   | 'CLUSTER_MISMATCH'
   | 'ENGINE_FILE_CORRUPTED'
-  | 'ENGINE_LOG_TAIL'
   | 'ENGINE_WRITES_LOST'
-  | 'MIGRATION_UNFINISHED'
-  | 'ENGINE_CANNOT_OPEN'
   | 'RAFT_LOG'
   | 'RAFT_LOG_LOST'
   | 'PD_CORRUPTED'

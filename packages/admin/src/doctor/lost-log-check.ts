@@ -8,7 +8,6 @@ import {
   type RaftLogEngine,
   StrataError,
 } from '@stratakv/core'
-import { backUpLevelDatabase, openLevelEngine } from '@stratakv/level-engine'
 import { findLostLogs, resetLostLog } from '@stratakv/raftstore'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { configSchema } from '@stratakv/server'
@@ -20,9 +19,9 @@ import {
   raftDbDirectory,
   raftEngineDirectory,
 } from '@stratakv/server/internal'
-import { detectEngine } from './engine-kind.ts'
 import type { FindingList } from './finding.ts'
 import { restoreLogAdvice } from './raft-log-check.ts'
+import { copyRocksdb } from './rocksdb-files.ts'
 
 export interface LostLogDeps {
   readonly fs: FileSystem
@@ -91,11 +90,11 @@ export async function skipLostLogs(
     `${enginePath}.before-${backupSuffix}`,
     `${logPath}.before-${backupSuffix}`,
   ]
-  // If this `--repair` run has also rebuilt the engine, that step already made the backup.
-  if ((await deps.fs.stat(engineBackupPath)) === undefined) await backUpLevelDatabase(enginePath, engineBackupPath)
+  // If this `--repair` run has also repaired the engine, that step already made the backup.
+  if ((await deps.fs.stat(engineBackupPath)) === undefined) await copyRocksdb(enginePath, engineBackupPath)
   await copyDirectory(logPath, logBackupPath)
-  const open = (await detectEngine(deps.fs, enginePath)) === 'rocksdb' ? openRocksdbEngine : openLevelEngine
-  const engine = await open({ path: enginePath })
+  await deps.fs.syncDirectory(engineBackupPath)
+  const engine = await openRocksdbEngine({ path: enginePath })
   try {
     const logEngine = await openLog(deps, logPath, logDirectory)
     try {

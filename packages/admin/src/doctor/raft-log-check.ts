@@ -1,6 +1,6 @@
-import type { Checksum, FileSystem } from '@stratakv/core'
-import { inspectLevelFiles } from '@stratakv/level-engine'
+import { EngineCorruptionError, type FileSystem } from '@stratakv/core'
 import { checkLog } from '@stratakv/raft-engine/tools'
+import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import {
   customLogDirectory,
   isEmptyOrMissing,
@@ -9,13 +9,14 @@ import {
   raftEngineDirectory,
 } from '@stratakv/server/internal'
 import type { FindingList } from './finding.ts'
+import { readAllEntries } from './rocksdb-files.ts'
 
 export const restoreLogAdvice =
   'restore the Raft log from a copy taken after the last clean shutdown. Without one, restore a backup into a new data directory or, if there are other replicas, start the store empty and let it replicate from them'
 
 /** Checks the Raft log that the marker file lists. Reports corruption as findings. */
 export async function checkRaftLog(
-  deps: { readonly fs: FileSystem; readonly checksum: Checksum },
+  fs: FileSystem,
   directory: string,
   marker: Marker | undefined,
   findings: FindingList,
@@ -26,21 +27,19 @@ export async function checkRaftLog(
   const customPath = `${directory}/${customLogDirectory}`
   // The marker does not list the directory of a custom part that keeps its files elsewhere.
   const isCustom =
-    marker === undefined
-      ? !(await isEmptyOrMissing(deps.fs, customPath))
-      : (await deps.fs.stat(customPath)) !== undefined
+    marker === undefined ? !(await isEmptyOrMissing(fs, customPath)) : (await fs.stat(customPath)) !== undefined
   if (listed.length === 0 && isCustom) skipCustomLog(customPath, findings)
   for (const logDirectory of listed) {
     const location = `${directory}/${logDirectory}`
-    if (await isEmptyOrMissing(deps.fs, location)) {
+    if (await isEmptyOrMissing(fs, location)) {
       const detail = 'the Raft log is missing, including the last acknowledged writes'
       const advice =
         logDirectory === customLogDirectory
           ? restoreLogAdvice
           : `no action needed if raft-engine.dir points to another directory. Otherwise ${restoreLogAdvice}`
       findings.add({ severity: 'error', code: 'DIRECTORY_MISSING', location, detail, advice })
-    } else if (logDirectory === raftEngineDirectory) await checkRaftEngine(deps.fs, location, findings)
-    else if (logDirectory === raftDbDirectory) await checkRaftDb(deps.checksum, location, findings)
+    } else if (logDirectory === raftEngineDirectory) await checkRaftEngine(fs, location, findings)
+    else if (logDirectory === raftDbDirectory) await checkRaftDb(location, findings)
     else skipCustomLog(location, findings)
   }
 }
@@ -71,13 +70,17 @@ async function checkRaftEngine(fileSystem: FileSystem, location: string, finding
   }
 }
 
-async function checkRaftDb(checksum: Checksum, location: string, findings: FindingList): Promise<void> {
-  for (const { name, offset, detail, isTail } of await inspectLevelFiles({ checksum }, location)) {
+async function checkRaftDb(path: string, findings: FindingList): Promise<void> {
+  try {
+    const engine = await openRocksdbEngine({ path, readOnly: true })
+    await readAllEntries(engine).finally(() => engine.close())
+  } catch (error) {
+    if (!(error instanceof EngineCorruptionError)) throw error
     findings.add({
-      severity: isTail && name.endsWith('.log') ? 'warning' : 'error',
+      severity: 'error',
       code: 'RAFT_LOG',
-      location: `${location}/${name}`,
-      detail: `at byte ${offset}: ${detail}`,
+      location: error.path,
+      detail: error.message,
       advice: restoreLogAdvice,
     })
   }

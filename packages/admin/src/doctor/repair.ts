@@ -1,10 +1,8 @@
-import { backUpLevelDatabase, repairLevelDatabase } from '@stratakv/level-engine'
 import { resetSyncMarker } from '@stratakv/rocksdb-engine'
 import { productVersion } from '@stratakv/server'
 import {
   customLogDirectory,
   engineDirectory,
-  formatVersion,
   isEmptyOrMissing,
   type Marker,
   markerFileName,
@@ -15,8 +13,8 @@ import {
   writeMarker,
 } from '@stratakv/server/internal'
 import type { DoctorDeps, DoctorReport } from './directory-inspection.ts'
-import { detectEngine } from './engine-kind.ts'
 import { skipLostLogs } from './lost-log-check.ts'
+import { copyRocksdb } from './rocksdb-files.ts'
 
 /**
  * Applies the repairs proposed in `report`, backing up what it changes first. The caller must hold the directory lock.
@@ -32,14 +30,10 @@ export async function repairDirectory(
   const actions: string[] = []
   const [enginePath, backupPath] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${backupSuffix}`]
   if (kinds.has('accept-lost-writes')) {
-    // RocksDB's SST files are immutable too, so the same kind of copy works.
-    await backUpLevelDatabase(enginePath, backupPath)
+    await copyRocksdb(enginePath, backupPath)
+    await deps.fs.syncDirectory(backupPath)
     await resetSyncMarker(enginePath)
     actions.push(`${enginePath} continues from its last intact state; the old files are in ${backupPath}`)
-  }
-  if (kinds.has('rebuild-engine')) {
-    await repairLevelDatabase({ checksum: deps.checksum }, enginePath, backupPath)
-    actions.push(`${enginePath} was rebuilt from its readable data; the old files are in ${backupPath}`)
   }
   if (kinds.has('skip-lost-log')) actions.push(...(await skipLostLogs(deps, path, backupSuffix)))
   if (kinds.has('rewrite-marker')) {
@@ -60,10 +54,7 @@ async function rebuildMarker(deps: DoctorDeps, path: string, report: DoctorRepor
   const { pd, kv } = report.facts.clusterIds
   const clusterId = pd === kv ? pd : undefined
   const readResult = await readMarker(deps.fs, path)
-  // The rebuilt marker always claims the newest format version. This is correct only because format upgrades so far
-  // change nothing but the marker, and the type of Raft log is detected from its directory name. If a future upgrade
-  // changes other files, this function must detect which format the directory has.
-  if (readResult?.kind === 'marker') return { ...readResult.marker, format: formatVersion, clusterId }
+  if (readResult?.kind === 'marker') return { ...readResult.marker, clusterId }
   // The marker's `parts` field lists the subdirectories that are in use.
   const parts: string[] = []
   for (const directory of [
@@ -76,8 +67,7 @@ async function rebuildMarker(deps: DoctorDeps, path: string, report: DoctorRepor
     if (!(await isEmptyOrMissing(deps.fs, `${path}/${directory}`))) parts.push(directory)
   }
   return {
-    format: formatVersion,
-    engine: await detectEngine(deps.fs, `${path}/${engineDirectory}`),
+    engine: 'rocksdb',
     clusterId,
     parts,
     createdBy: undefined,

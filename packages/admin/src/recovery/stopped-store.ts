@@ -2,7 +2,6 @@ import { copyFile, mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type ApiVersionName, is, type KvEngine, type Region, StrataError } from '@stratakv/core'
-import { openLevelCopy } from '@stratakv/level-engine'
 import {
   decodeStoreApiVersion,
   decodeStoreIdent,
@@ -14,7 +13,6 @@ import {
 } from '@stratakv/raftstore'
 import { openRocksdbEngine, resetSyncMarker, SyncedWritesLostError } from '@stratakv/rocksdb-engine'
 import {
-  createMarker,
   engineDirectory,
   isEmptyOrMissing,
   raftDbDirectory,
@@ -71,22 +69,19 @@ export async function withStoppedStore<T>(
 ): Promise<T | undefined> {
   const readResult = await readMarker(deps.fs, directory)
   if (readResult === undefined) return undefined
-  const marker = validateMarker(directory, readResult, createMarker('rocksdb', ''))
-  if (marker.engine !== 'rocksdb' && marker.engine !== 'level')
-    throw new RecoveryError(`cannot read ${directory}: its engine is "${marker.engine}", not RocksDB or LevelDB`)
+  const marker = validateMarker(directory, readResult, '')
+  if (marker.engine === 'custom') throw new RecoveryError(`cannot read ${directory}: it has a custom engine`)
   const enginePath = `${directory}/${engineDirectory}`
   if (await isEmptyOrMissing(deps.fs, enginePath)) return undefined
   return withTempDirectory(options, async (tempPath) => {
     const warnings: string[] = []
     const copyPath = `${tempPath}/kv`
-    const engine = await (marker.engine === 'level' ? openLevelCopy : openRocksdbCopy)(enginePath, copyPath).catch(
-      async (error) => {
-        if (!(error instanceof SyncedWritesLostError)) throw error
-        warnings.push(`${enginePath} has lost synced writes. Only those that are still in the Raft log were seen.`)
-        await resetSyncMarker(copyPath)
-        return openRocksdbEngine({ path: copyPath })
-      },
-    )
+    const engine = await openRocksdbCopy(enginePath, copyPath).catch(async (error) => {
+      if (!(error instanceof SyncedWritesLostError)) throw error
+      warnings.push(`${enginePath} has lost synced writes. Only those that are still in the Raft log were seen.`)
+      await resetSyncMarker(copyPath)
+      return openRocksdbEngine({ path: copyPath })
+    })
     try {
       const ident = await engine.get('default', storeIdentKey)
       if (ident === undefined) return undefined

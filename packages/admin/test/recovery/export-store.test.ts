@@ -104,9 +104,9 @@ describe('an export of a stopped store', () => {
     })
   })
 
-  it('keeps the expiry times of API V1TTL, on LevelDB too', async () => {
+  it('keeps the expiry times of API V1TTL, with the Raft log in RocksDB too', async () => {
     const config = { 'storage.enable-ttl': true }
-    const stopped = await StoppedNode.create({ ...config, 'storage.engine': 'level', 'raft-engine.enable': false })
+    const stopped = await StoppedNode.create({ ...config, 'raft-engine.enable': false })
     await stopped.runUnapplied((node) => node.raw.put('session', 'value', { ttlSeconds: 6000 }))
     const { pairs, ttl } = await exportAndRestore(stopped, {}, config)
     expect(pairs).toEqual({ session: 'value' })

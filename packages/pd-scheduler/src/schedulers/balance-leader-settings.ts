@@ -30,7 +30,7 @@ const batchSchema = v.message(
 
 /**
  * Parses the settings from PD's format: `{"ranges":[{"start-key":"","end-key":""}],"batch":4}`, with keys in base64. A
- * missing or zero batch, as in settings saved by older versions, means 4.
+ * missing or zero batch means 4.
  * @throws InvalidSchedulerError with PD's messages, on which tools may match
  */
 export function balanceLeaderSettings(input: SchedulerSettings): BalanceLeaderSettings {

@@ -74,14 +74,7 @@ export async function openMemberDirectory(
     }
     const values = new PersistedValues(store)
     const kind = isNew ? 'new' : isMemberStore(store) ? 'member' : 'standalone'
-    if (kind === 'standalone') {
-      values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId))
-      const id = values.required(metadataKeys.memberId, values.decimal(metadataKeys.memberId))
-      // Earlier versions generated 64-bit ids, which are too large for a Raft node id.
-      if (id > BigInt(Number.MAX_SAFE_INTEGER)) {
-        await store.commit([{ key: metadataKeys.memberId, value: encodeDecimal(createMemberId(random)) }])
-      }
-    }
+    if (kind === 'standalone') values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId))
     return { store, lock, kind, id: values.required(metadataKeys.memberId, values.safeInteger(metadataKeys.memberId)) }
   } catch (error) {
     await store?.close()

@@ -59,11 +59,7 @@ export interface KvRaftLogOptions {
   /**
    * Maximum number of entries that a log compaction removes with point deletes in the same write, as TiKV's RaftDB
    * does. A compaction of more entries records only the new first index, and a later `deleteRange` removes them.
-   * Default: 4096.
-   *
-   * A point delete costs about 2 us on the event loop. For 1,000 entries, point deletes take half the time of a range
-   * delete on LevelDB. On RocksDB the range delete needs two thirds of the time and one third of the CPU, so set this
-   * to 100 for RocksDB.
+   * Default: 100. For 1,000 entries on RocksDB, the range delete needs one third of the CPU time.
    */
   readonly maxPointDeletes?: number
 }
@@ -82,7 +78,7 @@ export async function openKvRaftLog(deps: KvRaftLogDeps, options: KvRaftLogOptio
   checkArgument('deps', deps, kvRaftLogDepsCheck)
   checkArgument('options', options, kvRaftLogOptionsCheck)
   const { engine } = deps
-  const { name = 'Raft log', maxPointDeletes = 4096 } = options
+  const { name = 'Raft log', maxPointDeletes = 100 } = options
   const regions = await recoverRegions(engine, name)
   const usedBytes = await engine.approximateSizeBytes('raft', raftKeysStart, raftKeysEnd)
   return new KvRaftLog(engine, { name, maxPointDeletes }, regions, usedBytes)

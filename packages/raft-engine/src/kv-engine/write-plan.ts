@@ -13,7 +13,7 @@ import {
 import { encodeFirstIndex, entryKey, firstIndexKey, valueKey } from './raft-keys.ts'
 import { countEntries, emptyRegionLog, type RegionLog } from './region-log.ts'
 
-/** Maximum size of one write. LevelDB and RocksDB hold two copies of a write batch in memory. */
+/** Maximum size of one write. RocksDB holds two copies of a write batch in memory. */
 const maxWriteBytes: number = MiB(512)
 
 /** Entries `[from, to)` of a region that are compacted but not yet deleted from the engine. */

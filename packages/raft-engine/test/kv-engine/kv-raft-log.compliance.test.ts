@@ -1,9 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { KiB, type KvEngine } from '@stratakv/core'
+import type { KvEngine } from '@stratakv/core'
 import { type RaftLogEngineComplianceOptions, raftLogEngineCompliance } from '@stratakv/core/compliance'
-import { openLevelEngine } from '@stratakv/level-engine'
 import { createMemoryEngine } from '@stratakv/memory'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
@@ -38,20 +37,6 @@ describe('Raft log on the memory engine', () => {
         return { engine, dispose: () => engine.close() }
       },
     },
-  )
-})
-
-describe('Raft log on LevelDB', () => {
-  raftLogEngineCompliance(
-    { describe, it, expect },
-    onDisk((path) => openLevelEngine({ path })),
-  )
-})
-
-describe('Raft log on LevelDB, threaded reads, small memtables', { tags: 'long' }, () => {
-  raftLogEngineCompliance(
-    { describe, it, expect },
-    onDisk((path) => openLevelEngine({ path, reads: 'threaded', memtableBytes: KiB(64) })),
   )
 })
 

@@ -144,14 +144,14 @@ export const configKeys = {
 
   'storage.data-dir': path('./stratakv-data', 'The data directory, which holds all persistent state of the node.'),
   'storage.engine': oneOf(
-    'auto',
-    ['auto', 'rocksdb', 'level', 'memory'],
-    'The storage engine. auto: the engine of an existing data directory, and rocksdb for a new one (level, with a warning, if npm has skipped the RocksDB binary, as it does below Node.js 22.18). level: LevelDB, which does not detect corruption. memory: data is lost when the process exits. TiKV does not have this key.',
+    'rocksdb',
+    ['rocksdb', 'memory'],
+    'The storage engine. memory: data is lost when the process exits. TiKV does not have this key.',
   ),
   'storage.io-backend': oneOf<IoBackend>(
     'auto',
     ['auto', 'node', 'native', 'native-direct', 'native-uring'],
-    'The file I/O backend. node: the fs module of Node.js. native: a Rust library with its own threads. native-direct: native with direct I/O (Linux). native-uring: native-direct with io_uring (Linux). auto: native if the library is installed, otherwise node. The storage engine does its own I/O and ignores this key. TiKV does not have this key.',
+    'The file I/O backend. node: the fs module of Node.js. native: a Rust library with its own threads. native-direct: native with direct I/O (Linux). native-uring: native with io_uring (Linux). auto: native if the library is installed, otherwise node. The storage engine does its own I/O and ignores this key. TiKV does not have this key.',
   ),
   ...apiVersionKeys,
   'storage.max-key-size': size('8KiB', { min: '1B', max: '64KiB' }, 'Maximum size of a key in a write.'),
@@ -184,7 +184,7 @@ export const configKeys = {
   'storage.block-cache.capacity': size(
     '0B',
     { min: '0B' },
-    "Size of the engine's cache for uncompressed blocks. 0 = 45% of memory-usage-limit beyond its first GiB, and at least 32MiB; with LevelDB at most 128MiB.",
+    "Size of the engine's cache for uncompressed blocks. 0 = 45% of memory-usage-limit beyond its first GiB, and at least 32MiB.",
   ),
   'storage.record-cache.capacity': size(
     '0B',

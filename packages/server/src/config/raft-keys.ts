@@ -165,7 +165,7 @@ export const raftKeys = {
 
   'raft-engine.enable': flag(
     true,
-    'Selects the Raft log storage. true: Raft Engine. false: a separate LevelDB, like the Raft RocksDB of TiKV before 6.1. After a change, the log is migrated at the next startup.',
+    'Selects the Raft log storage. true: Raft Engine. false: a separate RocksDB, as in TiKV before 6.1. After a change, the log is migrated at the next startup.',
   ),
   'raft-engine.dir': optionalPath('', 'Directory of the Raft log.', {
     whenEmpty: 'the raft-engine subdirectory of storage.data-dir',

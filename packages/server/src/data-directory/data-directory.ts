@@ -4,7 +4,6 @@ import {
   type FileLock,
   FileLockedError,
   type FileSystem,
-  type Logger,
   parentDirectory,
 } from '@stratakv/core'
 import { readPlacementDriverRecords } from '@stratakv/pd-server'
@@ -28,7 +27,6 @@ import {
   tempMarkerFileName,
   writeMarker,
 } from './marker.ts'
-import { upgradeDirectory } from './upgrade.ts'
 
 /*
  * <data-dir>/STRATAKV     the marker: identifies the directory and its format
@@ -60,16 +58,8 @@ export function raftLogDirectory(config: Config): RaftLogDirectory {
   return config['raft-engine.enable'] ? raftEngineDirectory : raftDbDirectory
 }
 
-export interface DataDirectoryDeps {
-  readonly fs: FileSystem
-  /** Logs each upgrade step. */
-  readonly logger: Logger
-}
-
 export interface DataDirectoryOptions {
   readonly path: string
-  /** `storage.engine`. */
-  readonly engine: string
   /** True if a custom part provides the engine. The caller must then call `claimEngine`. */
   readonly hasCustomEngine?: boolean
   /** True if a custom part provides PD, and so `pd/` may be unused. */
@@ -100,10 +90,9 @@ export interface DataDirectory {
   readonly requiredDirectories: readonly string[]
   /**
    * Checks that the directory holds data of `engine`. A directory that has no engine yet is assigned to it.
-   * Returns the engine, with `auto` resolved: for a new directory, by `choose` (default: RocksDB).
    * @throws EngineMismatchError
    */
-  claimEngine(engine: string, choose?: () => Promise<string>): Promise<string>
+  claimEngine(engine: Marker['engine']): Promise<void>
   /** Durably records the required subdirectories in the marker. The subdirectories must already be durable. */
   setRequiredDirectories(requiredDirectories: readonly string[]): Promise<void>
   /**
@@ -115,7 +104,7 @@ export interface DataDirectory {
 }
 
 /**
- * Opens or creates a data directory, locks it, and upgrades an older format. The lock is acquired before anything is
+ * Opens or creates a data directory, and locks it. The lock is acquired before anything is
  * written. The marker file is written before any data, so a directory without a marker is either empty or not a data
  * directory. The directory and its marker are durable on return. A directory that fails validation is left unchanged.
  *
@@ -123,11 +112,7 @@ export interface DataDirectory {
  * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterMismatchError, MetadataCorruptionError,
  * FileIoError
  */
-export async function openDataDirectory(
-  deps: DataDirectoryDeps,
-  options: DataDirectoryOptions,
-): Promise<DataDirectory> {
-  const { fs } = deps
+export async function openDataDirectory(fs: FileSystem, options: DataDirectoryOptions): Promise<DataDirectory> {
   const path = normalizeDirectoryPath(options.path)
   if ((await fs.stat(path))?.kind === 'file') throw new ForeignDataDirectoryError(path, 'it is a file')
   const missing = await missingDirectories(fs, path)
@@ -135,7 +120,7 @@ export async function openDataDirectory(
   const lock = await lockDirectory(fs, path)
   let marker: Marker
   try {
-    marker = await loadOrCreateMarker(deps, path, options, missing)
+    marker = await loadOrCreateMarker(fs, path, options, missing)
   } catch (error) {
     await lock.release()
     throw error
@@ -159,18 +144,14 @@ export async function openDataDirectory(
       // The marker's stored field `parts` lists the required subdirectories, not the node's parts.
       return marker.parts
     },
-    async claimEngine(configured, choose) {
-      // The engine may hold data even without a cluster id in the marker: the marker was written in format 1, or the
-      // first start crashed after the store joined the cluster.
+    async claimEngine(engine) {
+      // RocksDB may hold data even without a cluster id in the marker, if the first start crashed.
       const isNew =
         marker.clusterId === undefined &&
-        builtInEngines.includes(marker.engine) &&
+        marker.engine === 'rocksdb' &&
         (await isEmptyOrMissing(fs, `${path}/${engineDirectory}`))
-      if (!isNew) checkEngine(path, marker, configured)
-      const chosen = isNew && configured === 'auto' ? await choose?.() : undefined
-      const engine = isNew ? (chosen ?? newEngine(configured)) : marker.engine
+      if (!isNew && engine !== marker.engine) throw new EngineMismatchError(path, marker.engine)
       await updateMarker({ ...marker, engine })
-      return engine
     },
     setRequiredDirectories: (requiredDirectories) => updateMarker({ ...marker, parts: requiredDirectories }),
     bindToCluster(clusterId, requiredDirectories) {
@@ -182,14 +163,6 @@ export async function openDataDirectory(
     },
     release: () => lock.release(),
   }
-}
-
-const builtInEngines = ['rocksdb', 'level']
-const newEngine = (configured: string) => (configured === 'auto' ? 'rocksdb' : configured)
-
-function checkEngine(path: string, { engine }: Marker, configured: string): void {
-  const isMatch = configured === 'auto' ? builtInEngines.includes(engine) : engine === configured
-  if (!isMatch) throw new EngineMismatchError(path, engine, configured)
 }
 
 function raftEnginePath(path: string, options: DataDirectoryOptions): string {
@@ -211,19 +184,13 @@ export async function lockDirectory(fs: FileSystem, path: string): Promise<FileL
   }
 }
 
-/**
- * Reads the marker, creating or upgrading it if necessary. `created` lists the directories that were created for
- * `path`.
- */
+/** Reads or creates the marker. `created` lists the directories that were created for `path`. */
 async function loadOrCreateMarker(
-  deps: DataDirectoryDeps,
+  fs: FileSystem,
   path: string,
   options: DataDirectoryOptions,
   created: readonly string[],
 ): Promise<Marker> {
-  const { fs } = deps
-  const { version } = options
-  const engine = newEngine(options.engine)
   const readResult = await readMarker(fs, path)
   if (readResult === undefined) {
     const unexpectedEntries = (await fs.list(path)).filter(
@@ -234,20 +201,18 @@ async function loadOrCreateMarker(
         path,
         `it contains ${unexpectedEntries[0]!.name} but no ${markerFileName} file`,
       )
-    const marker = createMarker(engine, version)
+    const marker = createMarker(options.version)
     await writeMarker(fs, path, marker)
     // A new directory is durable only once its parent is synced. This is done even if `path` already existed, because
     // an earlier start may have created it and crashed before this point.
     for (const directory of new Set([...created, path])) await fs.syncDirectory(parentDirectory(directory))
     return marker
   }
-  const marker = validateMarker(path, readResult, createMarker(engine, version))
-  // Until the first start has succeeded, the built-in engine may still change, for example if RocksDB did not load.
-  const mayChange = marker.clusterId === undefined && builtInEngines.includes(marker.engine)
-  if (!mayChange && !options.hasCustomEngine) checkEngine(path, marker, options.engine)
+  const marker = validateMarker(path, readResult, options.version)
+  if (marker.engine === 'custom' && !options.hasCustomEngine) throw new EngineMismatchError(path, marker.engine)
   if (marker.clusterId !== undefined)
     await checkRequiredDirectories(fs, path, options, { ...marker, clusterId: marker.clusterId })
-  return upgradeDirectory(deps, path, marker)
+  return marker
 }
 
 /**
@@ -286,10 +251,10 @@ async function checkRequiredDirectories(
 /**
  * Returns the marker if it is usable, and otherwise throws the corresponding error.
  *
- * @param replacement the marker that the error message suggests as a replacement if the existing marker is corrupted
+ * @param version the software version for the replacement that the error of a corrupted marker suggests
  * @throws DataDirectoryTooNewError, ForeignDataDirectoryError, MarkerCorruptionError
  */
-export function validateMarker(path: string, readResult: MarkerReadResult, replacement: Marker): Marker {
+export function validateMarker(path: string, readResult: MarkerReadResult, version: string): Marker {
   switch (readResult.kind) {
     case 'marker':
       return readResult.marker
@@ -301,20 +266,13 @@ export function validateMarker(path: string, readResult: MarkerReadResult, repla
       throw new MarkerCorruptionError(
         `${path}/${markerFileName}`,
         readResult.reason,
-        encodeMarker(replacement).trimEnd(),
+        encodeMarker(createMarker(version)).trimEnd(),
       )
   }
 }
 
-export function createMarker(engine: string, version: string): Marker {
-  return {
-    format: formatVersion,
-    engine,
-    clusterId: undefined,
-    parts: [],
-    createdBy: version,
-    lastOpenedBy: undefined,
-  }
+function createMarker(version: string): Marker {
+  return { engine: 'rocksdb', clusterId: undefined, parts: [], createdBy: version, lastOpenedBy: undefined }
 }
 
 export async function isEmptyOrMissing(fs: FileSystem, path: string): Promise<boolean> {

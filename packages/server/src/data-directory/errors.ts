@@ -69,19 +69,13 @@ export class MarkerCorruptionError extends StrataError {
   }
 }
 
-/** The directory was created with a different `storage.engine` than the configured one. */
+/** The directory was created with RocksDB and the node has a custom engine part, or the reverse. */
 export class EngineMismatchError extends StrataError {
   readonly code = 'SERVER_ENGINE_MISMATCH'
-  constructor(directory: string, found: string, configured: string) {
-    const custom = 'a custom engine part'
-    const before = found === 'custom' ? custom : `storage.engine = "${found}"`
-    const now = configured === 'custom' ? custom : `"${configured}"`
-    const advice = found === 'level' && configured === 'rocksdb' ? ': convert it with "stratakv migrate engine"' : ''
-    super(
-      found === 'migrating'
-        ? `the conversion of ${directory} to RocksDB was interrupted: run "stratakv migrate engine" again`
-        : `data directory ${directory} was created with ${before}, but ${now} is configured${advice}`,
-    )
+  constructor(directory: string, found: 'rocksdb' | 'custom') {
+    const [rocksdb, custom] = ['RocksDB', 'a custom engine part']
+    const [before, now] = found === 'custom' ? [custom, rocksdb] : [rocksdb, custom]
+    super(`data directory ${directory} was created with ${before}, but the node uses ${now}`)
   }
 }
 

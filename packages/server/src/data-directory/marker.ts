@@ -3,7 +3,7 @@ import type { ClusterId, FileSystem } from '@stratakv/core'
 
 /*
  * The marker, <data-dir>/STRATAKV, identifies the directory: one line of JSON, replaced atomically. FORMAT.md
- * specifies every format version. Field names and their meanings never change.
+ * specifies it. Field names and their meanings never change.
  */
 export const markerFileName = 'STRATAKV'
 /** A new marker is written to this file, which is then renamed. */
@@ -12,27 +12,24 @@ const product = 'stratakv'
 /**
  * The current format version. It is incremented when older versions would misread or corrupt what this version writes.
  */
-export const formatVersion = 3
-/** First format version whose marker ends with a checksum. Future formats must keep the checksum. */
-const firstChecksummedFormat = 2
+export const formatVersion = 1
 /** Maximum size of a marker that any version may write. Only this much of the file is read. */
 const maxMarkerBytes = 4096
 
 /** Content of the marker file. */
 export interface Marker {
-  readonly format: number
-  /** `rocksdb`, `level`, `migrating` between these two, or `custom` if a part replaced the engine. */
-  readonly engine: string
+  /** `custom` if a part replaced the engine. */
+  readonly engine: 'rocksdb' | 'custom'
   /** `undefined` until the first start has created or joined the cluster. */
   readonly clusterId: ClusterId | undefined
   /**
    * Names of the required subdirectories (unrelated to a node's replaceable parts). Empty until the first start has
-   * created or joined the cluster. Stored since format 3.
+   * created or joined the cluster.
    */
   readonly parts: readonly string[]
-  /** Version of the software that created the directory. Stored since format 2. */
+  /** Version of the software that created the directory. */
   readonly createdBy: string | undefined
-  /** Version of the software that opened the directory last. Stored since format 2. */
+  /** Version of the software that opened the directory last. */
   readonly lastOpenedBy: string | undefined
 }
 
@@ -44,17 +41,14 @@ export type MarkerReadResult =
   | { readonly kind: 'foreign' }
   | { readonly kind: 'corrupted'; readonly reason: string }
 
-/** Required subdirectories implied by formats 1 and 2, whose markers do not list them. */
-const legacyRequiredDirectories = ['kv', 'pd'] as const
-
-/** Encodes a marker of format 2 or later as one line, including the newline. */
+/** Encodes a marker as one line, including the newline. */
 export function encodeMarker(marker: Marker): string {
   const fields = JSON.stringify({
     product,
-    format: marker.format,
+    format: formatVersion,
     engine: marker.engine,
     clusterId: marker.clusterId === undefined ? null : marker.clusterId.toString(),
-    ...(marker.format >= 3 && { parts: marker.parts }),
+    parts: marker.parts,
     createdBy: marker.createdBy ?? null,
     lastOpenedBy: marker.lastOpenedBy ?? null,
   })
@@ -64,7 +58,7 @@ export function encodeMarker(marker: Marker): string {
 
 const checksumPattern = /,"crc32":"([0-9a-f]{8})"\}\n$/
 
-/** Decodes a marker without doing any I/O. In format 2 and later, any single-bit error is detected. */
+/** Decodes a marker without doing any I/O. Any single-bit error is detected. */
 export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
   const text = new TextDecoder().decode(bytes)
   const trailer = checksumPattern.exec(text)
@@ -83,23 +77,20 @@ export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
   if (typeof format !== 'number' || !Number.isSafeInteger(format) || format < 1) {
     return { kind: 'corrupted', reason: 'its format version is missing or invalid' }
   }
-  if (format >= firstChecksummedFormat && trailer === null)
-    return { kind: 'corrupted', reason: 'its checksum is missing' }
+  if (trailer === null) return { kind: 'corrupted', reason: 'its checksum is missing' }
   const lastOpenedByVersion = typeof lastOpenedBy === 'string' ? lastOpenedBy : undefined
   if (format > formatVersion) return { kind: 'too-new', format, lastOpenedBy: lastOpenedByVersion }
-  if (typeof engine !== 'string') return { kind: 'corrupted', reason: 'its engine is missing' }
+  if (engine !== 'rocksdb' && engine !== 'custom')
+    return { kind: 'corrupted', reason: 'its engine is missing or invalid' }
   const hasClusterId = typeof clusterId === 'string' && /^\d{1,20}$/.test(clusterId)
-  if (format >= 2 && clusterId !== null && !hasClusterId)
-    return { kind: 'corrupted', reason: 'its cluster id is not a number' }
-  if (format >= 3 && !isStringArray(parts))
-    return { kind: 'corrupted', reason: 'its "parts" field is not a list of directory names' }
+  if (clusterId !== null && !hasClusterId) return { kind: 'corrupted', reason: 'its cluster id is not a number' }
+  if (!isStringArray(parts)) return { kind: 'corrupted', reason: 'its "parts" field is not a list of directory names' }
   return {
     kind: 'marker',
     marker: {
-      format,
       engine,
       clusterId: hasClusterId ? BigInt(clusterId) : undefined,
-      parts: isStringArray(parts) ? parts : hasClusterId ? legacyRequiredDirectories : [],
+      parts,
       createdBy: typeof createdBy === 'string' ? createdBy : undefined,
       lastOpenedBy: lastOpenedByVersion,
     },

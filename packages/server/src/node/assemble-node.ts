@@ -94,19 +94,15 @@ export async function assembleNode(runtime: NodeRuntime): Promise<AssembledNode>
 async function openDirectory({ parts, context, stack }: NodeRuntime): Promise<DataDirectory | undefined> {
   const config = context.config.current
   if (config['storage.engine'] === 'memory') return undefined
-  const directory = await openDataDirectory(
-    { fs: context.fileSystem, logger: context.logger },
-    {
-      path: config['storage.data-dir'],
-      engine: config['storage.engine'],
-      hasCustomEngine: parts.engine !== undefined,
-      hasCustomPd: parts.placementDriver !== undefined,
-      version: productVersion,
-      raftEnginePath: config['raft-engine.dir'],
-      usesExternalPd: config['pd.endpoints'].length > 0,
-      isMultiMemberPd: config['embedded-pd.join'].length > 0,
-    },
-  )
+  const directory = await openDataDirectory(context.fileSystem, {
+    path: config['storage.data-dir'],
+    hasCustomEngine: parts.engine !== undefined,
+    hasCustomPd: parts.placementDriver !== undefined,
+    version: productVersion,
+    raftEnginePath: config['raft-engine.dir'],
+    usesExternalPd: config['pd.endpoints'].length > 0,
+    isMultiMemberPd: config['embedded-pd.join'].length > 0,
+  })
   stack.defer(() => directory.release())
   if (parts.fileSystem !== undefined) {
     const hasLog = directory.requiredDirectories.includes(raftEngineDirectory)

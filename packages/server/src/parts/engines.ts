@@ -15,7 +15,7 @@ import {
 } from '../data-directory/data-directory.ts'
 import { CompositionError } from '../node/errors.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
-import { chooseEngine, openDefaultEngine } from './default-engine.ts'
+import { openDefaultEngine } from './default-engine.ts'
 import { diskShare } from './disk-share.ts'
 import { blamePart, createPart, type DirectoryContext } from './parts.ts'
 
@@ -66,10 +66,10 @@ async function openEngine(runtime: NodeRuntime, directory: DataDirectory | undef
   const engine = await createPart(runtime.parts, 'engine', context, async () => {
     engineDirectoryName = engineDirectory
     if (directory === undefined) return createMemoryEngine()
-    const name = await directory.claimEngine(config['storage.engine'], () => chooseEngine(config))
+    await directory.claimEngine('rocksdb')
     const { capacityBytes: diskCapacityBytes } = await diskShare(fileSystem, directory.path, config)
     const logger = withComponent(runtime.context.logger, 'engine')
-    return openDefaultEngine(name, {
+    return openDefaultEngine({
       path: directory.enginePath,
       config,
       budgets: runtime.budgets,

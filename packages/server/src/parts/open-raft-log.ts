@@ -1,4 +1,4 @@
-import type { Clock, FileSystem, Logger, RaftLogEngine, Telemetry } from '@stratakv/core'
+import { type Clock, type FileSystem, type Logger, MiB, type RaftLogEngine, type Telemetry } from '@stratakv/core'
 import { copyRaftLogs, openRaftEngine, type RaftEngineDeps } from '@stratakv/raft-engine'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import type { Config } from '../config/keys.ts'
@@ -18,9 +18,6 @@ export interface RaftLogDeps extends Pick<RaftEngineDeps, 'checksum' | 'compress
   readonly telemetry: Telemetry
   readonly logger: Logger
 }
-
-/** Block cache of a Raft log in LevelDB. It is small because the log is written often and rarely read. */
-const levelDbBlockCacheBytes = 8 * 1024 * 1024
 
 /**
  * Opens the Raft log selected by `raft-engine.enable`. If the data directory holds the log of the other log engine,
@@ -91,9 +88,10 @@ export async function openRaftLogAt(
       raftEngineOptions(config, path, capacityBytes),
     )
   }
-  // Imported lazily, so that a node with a custom engine does not load LevelDB's native module.
-  const { openLevelEngine } = await import('@stratakv/level-engine')
-  const engine = await openLevelEngine({ path, blockCacheBytes: levelDbBlockCacheBytes })
+  // Imported lazily, so that a node with a custom engine does not load RocksDB's native addon.
+  const { openRocksdbEngine } = await import('@stratakv/rocksdb-engine')
+  // All databases share one block cache, whose size the KV engine decides.
+  const engine = await openRocksdbEngine({ path, blockCacheBytes: MiB(1) })
   try {
     return await openKvRaftLog({ engine }, { name: path })
   } catch (error) {
@@ -117,7 +115,12 @@ async function removeUnusedLog(
     logger.warn('found an unused Raft log directory, which can be deleted', { path })
     return
   }
-  for (const { name } of await fs.list(path)) await fs.remove(`${path}/${name}`)
-  await fs.removeDirectory(path)
+  await removeTree(fs, path)
   await fs.syncDirectory(directory.path)
+}
+
+async function removeTree(fs: FileSystem, path: string): Promise<void> {
+  for (const { name, kind } of await fs.list(path))
+    await (kind === 'directory' ? removeTree(fs, `${path}/${name}`) : fs.remove(`${path}/${name}`))
+  await fs.removeDirectory(path)
 }

@@ -4,8 +4,7 @@ import { type HistoryContent, MetricHistory, shortIntervalMs } from './metric-hi
 
 /** The content of the history file. It is persisted, so its property names must not change. */
 export interface SavedHistory extends HistoryContent {
-  /** Missing in the files of earlier versions. */
-  readonly memory?: HistoryContent & { readonly holders: readonly HolderPeriod[] }
+  readonly memory: HistoryContent & { readonly holders: readonly HolderPeriod[] }
 }
 
 /** All that a store remembers of its last 3 days. */
@@ -27,7 +26,6 @@ export class StoreHistory {
 
   restore(saved: SavedHistory): void {
     this.metrics.restore(saved)
-    if (saved.memory === undefined) return
     this.owners.restore(saved.memory)
     this.holders.restore(saved.memory.holders)
   }

@@ -4,7 +4,8 @@ import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { faultyFileSystem, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, expect, it } from 'vitest'
 import { HistoryPersister } from '../../src/history/history-persister.ts'
-import { MetricHistory } from '../../src/history/metric-history.ts'
+import type { MetricHistory } from '../../src/history/metric-history.ts'
+import { StoreHistory } from '../../src/history/store-history.ts'
 
 const path = '/history'
 const minute = 60_000
@@ -19,8 +20,8 @@ beforeEach(() => {
 
 /** Simulates a node start, loading the saved history. */
 async function begin(fs: FileSystem = disk, logger: Logger = silentLogger()) {
-  const metrics = new MetricHistory()
-  return { metrics, persister: await HistoryPersister.open({ fs, clock, logger }, path, metrics) }
+  const history = new StoreHistory()
+  return { metrics: history.metrics, persister: await HistoryPersister.open({ fs, clock, logger }, path, history) }
 }
 
 const leadersOf = (metrics: MetricHistory, minutes: number) =>

@@ -1,10 +1,5 @@
-import { MiB, silentLogger } from '@stratakv/core'
-import { createMemoryDisk } from '@stratakv/memory'
-import { seededRandom, simulatedClock } from '@stratakv/testkit'
+import { MiB } from '@stratakv/core'
 import { expect, it } from 'vitest'
-import { HistoryPersister } from '../../src/history/history-persister.ts'
-import { MetricHistory } from '../../src/history/metric-history.ts'
-import { StoreHistory } from '../../src/history/store-history.ts'
 import { HolderHistory } from '../../src/memory/holder-history.ts'
 
 const start = Date.UTC(2026, 11, 23, 3, 10)
@@ -38,22 +33,4 @@ it('keeps a large holder and the newest ones when many small ones follow', () =>
   for (let index = 1; index <= 500; index++) history.add(start + index * 10_000, [holder(`small ${index}`, MiB(1))])
   const names = history.content.map(({ name }) => name)
   expect([names.length, names[0], names.at(-1)]).toEqual([200, 'large', 'small 500'])
-})
-
-it('reads the file of a version without memory history, and writes one that such a version reads', async () => {
-  const deps = { fs: createMemoryDisk({ random: seededRandom(1) }), clock: simulatedClock(), logger: silentLogger() }
-  const reopen = async (history: MetricHistory | StoreHistory) =>
-    (await HistoryPersister.open(deps, '/history', history)).close()
-  const leadersOf = (history: MetricHistory) => history.read(start, start, start).metrics.get('leaders')
-  const old = new MetricHistory()
-  old.add(start, new Map([['leaders', 8]]))
-  await reopen(old)
-
-  const upgraded = new StoreHistory()
-  await reopen(upgraded)
-  expect(leadersOf(upgraded.metrics)).toEqual([8])
-
-  const downgraded = new MetricHistory()
-  await reopen(downgraded)
-  expect(leadersOf(downgraded)).toEqual([8])
 })

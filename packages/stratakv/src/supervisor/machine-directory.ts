@@ -5,7 +5,6 @@ import { type FileLock, type Logger, StrataError, systemRandom } from '@stratakv
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { type Config, DataDirectoryIncompleteError, ForeignDataDirectoryError, productVersion } from '@stratakv/server'
 import {
-  createMarker,
   lockDirectory,
   markerFileName,
   readMarker,
@@ -209,7 +208,7 @@ export class MachineDirectory {
       const path = resolve(this.path, name)
       const found = await readMarker(fs, path)
       if (found === undefined) continue
-      const { clusterId } = validateMarker(path, found, createMarker('rocksdb', productVersion))
+      const { clusterId } = validateMarker(path, found, productVersion)
       if (isPdLost && clusterId !== undefined)
         throw new DataDirectoryIncompleteError(this.path, `${this.path}/pd`, clusterId)
     }
