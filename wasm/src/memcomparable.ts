@@ -16,7 +16,6 @@ const fullMarker = 0xff
  * encoding always ends with a padded group.
  */
 export function encodedLength(keyLength: number): number {
-  checkArgument('keyLength', keyLength, is.anyNumber)
   return (Math.floor(keyLength / groupBytes) + 1) * encodedGroupBytes
 }
 
@@ -39,9 +38,6 @@ export function encodeBytes(key: Uint8Array): Uint8Array {
  * overlap. The encoding must fit: this is asserted before anything is written.
  */
 export function encodeBytesInto(key: Uint8Array, target: Uint8Array, offset: number): number {
-  checkBytes('key', key)
-  checkBytes('target', target)
-  checkArgument('offset', offset, is.unsigned)
   assert(offset >= 0 && offset + encodedLength(key.length) <= target.length, 'the encoding must fit its target')
   const next = write(key, target, offset)
   const markerOffset = next - 1

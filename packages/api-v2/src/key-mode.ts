@@ -1,4 +1,4 @@
-import { checkArgument, checkBytes, compareBytes, type KeyRange, keyRangeCheck } from '@stratakv/core'
+import { compareBytes, type KeyRange } from '@stratakv/core'
 
 /**
  * The key mode of an API V2 key, determined by its first byte: `r` for raw clients, `x` for transactional clients, and
@@ -13,7 +13,6 @@ const modeOfByte: Readonly<Record<number, KeyMode>> = { 109: 'tidb', 114: 'raw',
  * encoding preserves the first byte.
  */
 export function keyModeOf(key: Uint8Array): KeyMode | undefined {
-  checkBytes('key', key)
   return modeOfByte[key[0] ?? -1]
 }
 
@@ -27,7 +26,6 @@ export function keyModeOf(key: Uint8Array): KeyMode | undefined {
  * `[78 FF FF FF, 79 00 00 00)`.
  */
 export function rangeModeOf(range: KeyRange): KeyMode | undefined {
-  checkArgument('range', range, keyRangeCheck)
   const { start, end } = range
   if (start.length === 0 || end.length === 0) return undefined
   const [lower, upper] = compareBytes(start, end) <= 0 ? [start, end] : [end, start]

@@ -50,7 +50,6 @@ export interface KeyspaceKey {
 
 /** Splits an unencoded key into its components. Returns `undefined` if it is not in a keyspace. */
 export function splitKeyspaceKey(key: Uint8Array): KeyspaceKey | undefined {
-  checkBytes('key', key)
   if (key.length < keyspacePrefixBytes) return undefined
   const mode = key[0] === modeBytes.raw ? 'raw' : key[0] === modeBytes.txn ? 'txn' : undefined
   if (mode === undefined) return undefined

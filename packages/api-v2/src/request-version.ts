@@ -1,8 +1,5 @@
-import { checkArgument, is } from '@stratakv/core'
-
 /** Returns the name of a kvrpcpb.APIVersion as TiKV prints it. An unknown version is shown by its number. */
 export function requestVersionName(requestVersion: number): string {
-  checkArgument('requestVersion', requestVersion, is.anyNumber)
   switch (requestVersion) {
     case 0:
       return 'V1'

@@ -1,12 +1,9 @@
-import { checkBytes } from '@stratakv/core'
-
 /** Size of a memcomparable group: eight data bytes and a marker byte. */
 const groupBytes = 9
 const timestampBytes = 8
 
 /** True when the key looks like a memcomparable-encoded key followed by a timestamp. */
 export function isVersionedKey(key: Uint8Array): boolean {
-  checkBytes('key', key)
   const encodedBytes = key.length - timestampBytes
   if (encodedBytes < groupBytes || encodedBytes % groupBytes !== 0) return false
   for (let markerOffset = groupBytes - 1; markerOffset < encodedBytes - 1; markerOffset += groupBytes) {
@@ -23,7 +20,6 @@ export function isVersionedKey(key: Uint8Array): boolean {
  * `task/1`.
  */
 export function isTidbKey(key: Uint8Array): boolean {
-  checkBytes('key', key)
   if (key[0] === 0x74) return key.length >= 9 && (key[1] === 0x80 || key[1] === 0xff || key[1] === 0x7f)
   if (key[0] !== 0x6d) return false
   let markerOffset = groupBytes

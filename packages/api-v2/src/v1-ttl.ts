@@ -1,11 +1,4 @@
-import {
-  type ApiVersion,
-  ApiVersionNotMatchedError,
-  checkArgument,
-  checkBytes,
-  is,
-  MalformedRawDataError,
-} from '@stratakv/core'
+import { type ApiVersion, ApiVersionNotMatchedError, MalformedRawDataError } from '@stratakv/core'
 import { expiryBytes, readExpiry, writeExpiry } from './expiry.ts'
 import { requestVersionName } from './request-version.ts'
 import { v1ColumnFamily } from './v1-column-family.ts'
@@ -27,17 +20,13 @@ export function v1Ttl(): ApiVersion {
     checkRanges: check,
     rawColumnFamily: v1ColumnFamily,
     encodeRawKey: (key) => {
-      checkBytes('key', key)
       return key
     },
     decodeRawKey: (stored) => {
-      checkBytes('stored', stored)
       return stored
     },
 
     encodeRawValue(value, expiresAtUnixSeconds) {
-      checkBytes('value', value)
-      checkArgument('expiresAtUnixSeconds', expiresAtUnixSeconds, is.anyNumber)
       const stored = new Uint8Array(value.length + expiryBytes)
       stored.set(value)
       writeExpiry(stored, value.length, expiresAtUnixSeconds)
@@ -45,8 +34,6 @@ export function v1Ttl(): ApiVersion {
     },
 
     decodeRawValue(stored, nowUnixSeconds) {
-      checkBytes('stored', stored)
-      checkArgument('nowUnixSeconds', nowUnixSeconds, is.anyNumber)
       const valueBytes = stored.length - expiryBytes
       if (valueBytes < 0) throw new MalformedRawDataError('value', stored, 'too short for an expiry time')
       const expiresAtUnixSeconds = readExpiry(stored, valueBytes)

@@ -1,11 +1,4 @@
-import {
-  type ApiVersion,
-  ApiVersionNotMatchedError,
-  checkArgument,
-  checkBytes,
-  is,
-  TtlNotEnabledError,
-} from '@stratakv/core'
+import { type ApiVersion, ApiVersionNotMatchedError, TtlNotEnabledError } from '@stratakv/core'
 import { requestVersionName } from './request-version.ts'
 import { v1ColumnFamily } from './v1-column-family.ts'
 
@@ -22,23 +15,18 @@ export function v1(): ApiVersion {
     checkRanges: (requestVersion, _kind, command) => checkVersion(requestVersion, command),
     rawColumnFamily: v1ColumnFamily,
     encodeRawKey: (key) => {
-      checkBytes('key', key)
       return key
     },
     decodeRawKey: (stored) => {
-      checkBytes('stored', stored)
       return stored
     },
 
     encodeRawValue(value, expiresAtUnixSeconds) {
-      checkBytes('value', value)
-      checkArgument('expiresAtUnixSeconds', expiresAtUnixSeconds, is.anyNumber)
       if (expiresAtUnixSeconds !== 0) throw new TtlNotEnabledError()
       return value
     },
 
     decodeRawValue: (stored) => {
-      checkBytes('stored', stored)
       return { value: stored, expiresAtUnixSeconds: 0 }
     },
   }

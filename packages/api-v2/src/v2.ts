@@ -4,9 +4,6 @@ import {
   assert,
   ColumnFamilyDeprecatedError,
   type CommandKind,
-  checkArgument,
-  checkBytes,
-  is,
   KeyModeError,
   MalformedRawDataError,
   type RawVersionFormat,
@@ -39,18 +36,15 @@ export function v2(): ApiVersion {
     },
 
     rawColumnFamily(requested) {
-      checkArgument('requested', requested, is.string)
       if (requested !== '') throw new ColumnFamilyDeprecatedError(requested)
       return 'default'
     },
 
     encodeRawKey: (key) => {
-      checkBytes('key', key)
       return encodeBytes(key)
     },
 
     decodeRawKey(stored) {
-      checkBytes('stored', stored)
       try {
         const { key, next } = decodeBytes(stored)
         if (next === stored.length) return key

@@ -1,7 +1,5 @@
 import {
   type Clock,
-  checkArgument,
-  is,
   type Logger,
   maxTimestamp,
   type PlacementDriver,
@@ -54,17 +52,6 @@ export class AbandonedLockResolver {
 
   /** Starts polling at once. */
   constructor(deps: AbandonedLockResolverDeps) {
-    checkArgument(
-      'deps',
-      deps,
-      is.having<AbandonedLockResolverDeps>({
-        clock: is.clock,
-        logger: is.implementing('Logger', 'warn'),
-        placementDriver: is.implementing('PlacementDriver', 'timestamps'),
-        timestamps: is.implementing('ResolvedTimestamps', 'lockedRegions'),
-        resolveLocks: is.function,
-      }),
-    )
     this.#deps = deps
     this.#timer = deps.clock.after(pollIntervalMs, () => this.#poll())
   }

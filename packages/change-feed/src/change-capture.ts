@@ -1,8 +1,6 @@
 import {
   type AppliedWrite,
-  checkArgument,
   EpochNotMatchError,
-  is,
   NotLeaderError,
   type Peer,
   type RegionChange,
@@ -14,16 +12,11 @@ import {
 } from '@stratakv/core'
 import { encodeKey, withReader } from '@stratakv/mvcc'
 import { CaptureMetrics } from './capture-metrics.ts'
-import { type ChangeQueue, changeQueueCheck } from './change-queue.ts'
+import type { ChangeQueue } from './change-queue.ts'
 import type { ChangeRow } from './change-row.ts'
-import {
-  type CaptureSource,
-  type IncrementalScanOptions,
-  IncrementalScanRunner,
-  incrementalScanOptionsCheck,
-} from './incremental-scan-runner.ts'
+import { type CaptureSource, type IncrementalScanOptions, IncrementalScanRunner } from './incremental-scan-runner.ts'
 import { rawRows } from './raw-rows.ts'
-import { Subscription, type SubscriptionRequest, subscriptionRequestCheck } from './subscription.ts'
+import { Subscription, type SubscriptionRequest } from './subscription.ts'
 import { transactionRows } from './transaction-rows.ts'
 import { oldValueSteps } from './transaction-scan.ts'
 
@@ -43,18 +36,6 @@ export interface ChangeCaptureDeps extends CaptureSource {
   requestResolvedTs(): void
 }
 
-const changeCaptureDepsCheck = is.object<ChangeCaptureDeps>({
-  telemetry: is.telemetry,
-  observe: is.function,
-  leaderOf: is.function,
-  resolvedTs: is.function,
-  requestResolvedTs: is.function,
-  clock: is.clock,
-  apiVersion: is.function,
-  snapshot: is.function,
-  safePoint: is.function,
-})
-
 /**
  * Change data capture for the regions that this store leads. Without subscribers it observes no writes and has no
  * overhead.
@@ -70,8 +51,6 @@ export class ChangeCapture {
   #stopObserving: (() => void) | undefined
 
   constructor(deps: ChangeCaptureDeps, options: IncrementalScanOptions) {
-    checkArgument('deps', deps, changeCaptureDepsCheck)
-    checkArgument('options', options, incrementalScanOptionsCheck)
     this.#deps = deps
     this.#metrics = new CaptureMetrics(deps.telemetry)
     this.#scans = new IncrementalScanRunner({ ...deps, metrics: this.#metrics }, options)
@@ -91,8 +70,6 @@ export class ChangeCapture {
    * the subscription at any time.
    */
   subscribe(request: SubscriptionRequest, queue: ChangeQueue): Subscription {
-    checkArgument('request', request, subscriptionRequestCheck)
-    checkArgument('queue', queue, changeQueueCheck)
     const subscription: Subscription = new Subscription(request, {
       queue,
       readOldValues: (rows) => this.#readOldValues(request.regionId, rows),
@@ -107,8 +84,6 @@ export class ChangeCapture {
    * observers must already have been notified of every write in the engine.
    */
   resolve(regionId: RegionId, timestamp: Timestamp): void {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkArgument('timestamp', timestamp, is.bigint)
     for (const subscription of this.#byRegion.get(regionId) ?? []) subscription.resolve(timestamp)
   }
 

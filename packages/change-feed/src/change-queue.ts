@@ -1,4 +1,4 @@
-import { type ByteQuota, checkArgument, is, type Timestamp } from '@stratakv/core'
+import type { ByteQuota, Timestamp } from '@stratakv/core'
 import type { ChangeEvent, SubscriptionId } from './change-event.ts'
 
 export interface ChangeQueueOptions {
@@ -27,13 +27,6 @@ const scanHighWaterBytes = 4 * 1024 * 1024
 /** Queued size at which rows are sent immediately instead of being batched. */
 const maxBatchBytes = 64 * 1024
 
-export const changeQueueCheck = is.implementing('ChangeQueue', 'tryReserve', 'reserve')
-const changeQueueOptionsCheck = is.object<ChangeQueueOptions>({
-  sharedQuota: is.implementing('ByteQuota', 'tryAcquire', 'acquire'),
-  maxStreamBytes: is.nonNegative,
-  onEvent: is.function,
-})
-
 /**
  * The send queue of one stream. Before rows are added, their memory is reserved from both the store's shared quota and
  * the stream's own quota. Incremental scans are paused while the queue is full. Rows from live writes are instead
@@ -53,7 +46,6 @@ export class ChangeQueue {
   #isClosed = false
 
   constructor(options: ChangeQueueOptions) {
-    checkArgument('options', options, changeQueueOptionsCheck)
     this.#options = options
   }
 

@@ -1,4 +1,4 @@
-import { is, type Region, type Timestamp } from '@stratakv/core'
+import type { Region, Timestamp } from '@stratakv/core'
 
 /**
  * The concurrency manager's view of in-flight writes that choose their own commit timestamps: async commits, one-phase
@@ -13,5 +13,3 @@ export interface InFlightWrites {
    */
   minLockTs(region: Region): Timestamp | undefined
 }
-
-export const inFlightWritesCheck = is.implementing('InFlightWrites', 'updateMaxTs', 'minLockTs')

@@ -2,7 +2,6 @@ import {
   type ApiVersion,
   type Clock,
   EngineCorruptionError,
-  is,
   type KvContext,
   type KvSnapshot,
   type LogIndex,
@@ -174,9 +173,3 @@ export class IncrementalScanRunner {
 function encodedBound(key: Uint8Array): Uint8Array {
   return key.length === 0 ? key : encodeKey(key)
 }
-
-export const incrementalScanOptionsCheck = is.object<IncrementalScanOptions>({
-  scanConcurrency: is.number(1),
-  maxScanCount: is.nonNegative,
-  scanBytesPerSecond: is.nonNegative,
-})

@@ -1,4 +1,4 @@
-import { is, type KvSnapshot, type LogIndex, type Region, type RegionId, type Term } from '@stratakv/core'
+import type { KvSnapshot, LogIndex, Region, RegionId, Term } from '@stratakv/core'
 
 /** A point-in-time view of a region that this store leads. */
 export interface LeaderView {
@@ -34,5 +34,3 @@ export interface RegionLeaders {
    */
   confirm(views: readonly LeaderView[]): Promise<ReadonlySet<RegionId>>
 }
-
-export const regionLeadersCheck = is.implementing('RegionLeaders', 'view', 'snapshot')

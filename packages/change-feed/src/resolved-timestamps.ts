@@ -2,10 +2,7 @@ import {
   type AppliedWrite,
   ByteQuota,
   type Clock,
-  checkArgument,
-  checkBytes,
   compareBytes,
-  is,
   isPromise,
   type KvSnapshot,
   type LogIndex,
@@ -18,9 +15,9 @@ import {
   type Term,
   type Timestamp,
 } from '@stratakv/core'
-import { type InFlightWrites, inFlightWritesCheck } from './in-flight-writes.ts'
+import type { InFlightWrites } from './in-flight-writes.ts'
 import { dataLockStartTs, LockTracker } from './lock-tracker.ts'
-import { type LeaderView, type RegionLeaders, regionLeadersCheck } from './region-leaders.ts'
+import type { LeaderView, RegionLeaders } from './region-leaders.ts'
 import { SafeTimestamps } from './safe-timestamps.ts'
 
 export interface ResolvedTimestampsDeps {
@@ -75,15 +72,6 @@ interface Candidate {
 /** A scan yields to the event loop after this many locks. */
 const locksPerYield = 1024
 
-const resolvedTimestampsDepsCheck = is.object<ResolvedTimestampsDeps>({
-  clock: is.clock,
-  placementDriver: is.implementing('PlacementDriver', 'timestamps'),
-  leaders: regionLeadersCheck,
-  writes: inFlightWritesCheck,
-  onError: is.function,
-})
-const resolvedTimestampsOptionsCheck = is.object<ResolvedTimestampsOptions>({ maxLockBytes: is.nonNegative })
-
 /**
  * Tracks the resolved timestamp of each region that this store leads. No further change will commit at or below a
  * resolved timestamp, so the data up to that timestamp is final (TiKV components/resolved_ts).
@@ -108,8 +96,6 @@ export class ResolvedTimestamps implements RegionObserver {
   #isClosed = false
 
   constructor(deps: ResolvedTimestampsDeps, options: ResolvedTimestampsOptions) {
-    checkArgument('deps', deps, resolvedTimestampsDepsCheck)
-    checkArgument('options', options, resolvedTimestampsOptionsCheck)
     const { maxLockBytes } = options
     this.#deps = deps
     this.#quota = new ByteQuota(maxLockBytes)
@@ -160,7 +146,6 @@ export class ResolvedTimestamps implements RegionObserver {
    * none yet.
    */
   resolvedTsOf(regionId: RegionId): Timestamp | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
     return this.#tracked.get(regionId)?.latest?.resolvedTs
   }
 
@@ -170,7 +155,6 @@ export class ResolvedTimestamps implements RegionObserver {
    * PD's error if no timestamp can be fetched.
    */
   async advance(regionIds: Iterable<RegionId> = this.#tracked.keys()): Promise<void> {
-    checkArgument('regionIds', regionIds, is.iterable)
     const { placementDriver, leaders, writes } = this.#deps
     const timestamp = await placementDriver.timestamps(1)
     if (this.#isClosed) return
@@ -244,8 +228,6 @@ export class ResolvedTimestamps implements RegionObserver {
 
   /** Must be called when locks in `[start, end)` were deleted directly from the engine, bypassing the observers. */
   onLocksDestroyed(start: Uint8Array, end: Uint8Array): void {
-    checkBytes('start', start)
-    checkBytes('end', end)
     for (const tracked of this.#tracked.values()) {
       const { startKey, endKey } = tracked.region
       const isAfter = end.length > 0 && compareBytes(end, startKey) <= 0

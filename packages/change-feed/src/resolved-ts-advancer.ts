@@ -1,4 +1,4 @@
-import { type Clock, checkArgument, type Instant, is, type Timer } from '@stratakv/core'
+import type { Clock, Instant, Timer } from '@stratakv/core'
 
 /**
  * Maximum number of per-region resolved timestamp updates per second. With many regions, each region advances less
@@ -75,17 +75,6 @@ export class ResolvedTsAdvancer {
   #timerDeadline: Instant = 0
 
   constructor(clock: Clock, options: ResolvedTsAdvancerOptions) {
-    checkArgument('clock', clock, is.clock)
-    checkArgument(
-      'options',
-      options,
-      is.object<ResolvedTsAdvancerOptions>({
-        idleIntervalMs: is.number(1),
-        regionCount: is.function,
-        advance: is.function,
-        onError: is.function,
-      }),
-    )
     this.#clock = clock
     this.#options = options
     this.#schedule = new AdvanceSchedule(clock.now(), options)

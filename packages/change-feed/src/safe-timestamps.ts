@@ -1,14 +1,4 @@
-import {
-  checkArgument,
-  is,
-  type LogIndex,
-  type Region,
-  type RegionChange,
-  type RegionId,
-  type RegionObserver,
-  regionCheck,
-  type Timestamp,
-} from '@stratakv/core'
+import type { LogIndex, Region, RegionChange, RegionId, RegionObserver, Timestamp } from '@stratakv/core'
 
 /** A leader's guarantee that every commit at or below `safeTs` is in the log at or before `appliedIndex`. */
 export interface ReadState {
@@ -32,8 +22,6 @@ interface ReadProgress {
  */
 const maxPendingStates = 8
 
-const readStateCheck = is.having<ReadState>({ appliedIndex: is.anyNumber, safeTs: is.bigint })
-
 /**
  * The safe timestamp of each local replica: the timestamp up to which it can serve stale reads without contacting the
  * leader. (TiKV components/raftstore/src/store/util.rs, RegionReadProgress.)
@@ -48,8 +36,6 @@ export class SafeTimestamps implements RegionObserver {
    * version that the leader sent with the state. A leader also calls this for its own regions.
    */
   update(region: Region, state: ReadState): void {
-    checkArgument('region', region, regionCheck)
-    checkArgument('state', state, readStateCheck)
     const progress = this.#getOrCreateProgress(region)
     const { pending } = progress
     const newest = pending.at(-1)
@@ -62,8 +48,6 @@ export class SafeTimestamps implements RegionObserver {
    * commit at or below it will be added. `appliedIndex` is the local replica's applied index.
    */
   getSafeTs(regionId: RegionId, appliedIndex: LogIndex): Timestamp {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkArgument('appliedIndex', appliedIndex, is.anyNumber)
     const progress = this.#regions.get(regionId)
     if (progress === undefined) return 0n
     const { pending } = progress
@@ -99,7 +83,6 @@ export class SafeTimestamps implements RegionObserver {
 
   /** Drops the state of the regions that no longer have a replica on this store. */
   retainRegions(isLocal: (id: RegionId) => boolean): void {
-    checkArgument('isLocal', isLocal, is.function)
     for (const id of this.#regions.keys()) if (!isLocal(id)) this.#regions.delete(id)
   }
 

@@ -1,19 +1,15 @@
 import { type KeyMode, keyModeOf } from '@stratakv/api-v2'
 import {
   assert,
-  checkArgument,
-  is,
   type KeyRange,
   keyInRange,
-  keyRangeCheck,
   type LogIndex,
   type RegionEpoch,
-  regionEpochCheck,
   type StrataError,
   type Timestamp,
 } from '@stratakv/core'
 import type { SubscriptionId } from './change-event.ts'
-import { type ChangeQueue, changeQueueCheck } from './change-queue.ts'
+import type { ChangeQueue } from './change-queue.ts'
 import { type ChangeRow, rowBytes } from './change-row.ts'
 import { CongestedError } from './errors.ts'
 
@@ -49,22 +45,6 @@ export interface SubscriptionDeps {
   readonly onEnd: () => void
 }
 
-export const subscriptionRequestCheck = is.object<SubscriptionRequest>({
-  epoch: regionEpochCheck,
-  checkpoint: is.bigint,
-  mode: is.oneOf('raw', 'txn', 'tidb', 'transactional'),
-  range: keyRangeCheck,
-  includeOldValues: is.boolean,
-  lowLatency: is.optional(is.boolean),
-  regionId: is.unsigned,
-  requestId: is.anyNumber,
-})
-const subscriptionDepsCheck = is.object<SubscriptionDeps>({
-  queue: changeQueueCheck,
-  readOldValues: is.function,
-  onEnd: is.function,
-})
-
 /**
  * One subscription to the changes of one region. It pushes events to the queue of its stream.
  *
@@ -87,8 +67,6 @@ export class Subscription {
   #resolvedTs: Timestamp
 
   constructor(request: SubscriptionRequest, deps: SubscriptionDeps) {
-    checkArgument('request', request, subscriptionRequestCheck)
-    checkArgument('deps', deps, subscriptionDepsCheck)
     this.request = request
     this.#deps = deps
     this.#queue = deps.queue

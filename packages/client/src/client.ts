@@ -2,7 +2,6 @@ import {
   type Clock,
   type ClusterId,
   checkArgument,
-  checkNoExtraArguments,
   is,
   type KeyspaceInfo,
   type PlacementDriver,
@@ -180,10 +179,9 @@ export interface TikvClient extends AsyncDisposable {
 }
 
 /** Creates a client. It does not connect or send any request until the first call. @throws InvalidArgumentError */
-export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...extraArgs: []): TikvClient {
+export function createClient(deps: ClientDeps, options: ClientOptions = {}): TikvClient {
   checkArgument('deps', deps, validDeps)
   checkArgument('options', options, validOptions)
-  checkNoExtraArguments(2, extraArgs)
   const { rpc, telemetry } = deps
   const transport = rpc.supports.prefersBatching
     ? batchTransport(deps, withDefaults(defaultBatchTransportOptions, options.batch))
@@ -233,40 +231,33 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...e
       },
       options.raw,
     ),
-    async txn(work, options, ...extraArgs) {
+    async txn(work, options) {
       checkArgument('work', work, validTxnCallback)
       checkArgument('options', options, validRunOptions)
-      checkNoExtraArguments(2, extraArgs)
       return await txn.run(work, { ...options })
     },
-    async begin(options, ...extraArgs) {
+    async begin(options) {
       checkArgument('options', options, validRunOptions)
-      checkNoExtraArguments(1, extraArgs)
       return await txn.begin(options)
     },
-    async snapshot(options, ...extraArgs) {
+    async snapshot(options) {
       checkArgument('options', options, validSnapshotOptions)
-      checkNoExtraArguments(1, extraArgs)
       return await txn.snapshot(options)
     },
-    async versions(key, options, ...extraArgs) {
+    async versions(key, options) {
       checkArgument('options', options, validCallOptions)
-      checkNoExtraArguments(2, extraArgs)
       return await txn.versions(key, options)
     },
-    changes(options, ...extraArgs) {
-      checkNoExtraArguments(1, extraArgs)
+    changes(options) {
       return changes.changes(options)
     },
-    async timestamp(options, ...extraArgs) {
+    async timestamp(options) {
       checkArgument('options', options, validCallOptions)
-      checkNoExtraArguments(1, extraArgs)
       return await txn.timestamp(options)
     },
-    async resolveLocksBefore(safePoint, range, options, ...extraArgs) {
+    async resolveLocksBefore(safePoint, range, options) {
       checkArgument('safePoint', safePoint, is.uint64)
       checkArgument('options', options, validResolveLocksOptions)
-      checkNoExtraArguments(3, extraArgs)
       return await txn.resolveLocksBefore(safePoint, range, { ...options })
     },
     close,

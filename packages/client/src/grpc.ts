@@ -9,7 +9,6 @@
 import {
   type ClusterId,
   checkArgument,
-  checkNoExtraArguments,
   InvalidArgumentError,
   is,
   type KeyspaceInfo,
@@ -51,9 +50,8 @@ const validOptions = is.options<ConnectOptions>({
  * @throws InvalidArgumentError, PdUnavailableError if no endpoint responds (immediately if all refuse the
  * connection), KeyspaceNotFoundError, KeyspaceNotEnabledError. No connection is left open on failure.
  */
-export async function connect(options: ConnectOptions, ...extraArgs: []): Promise<TikvClient> {
+export async function connect(options: ConnectOptions): Promise<TikvClient> {
   checkArgument('options', options, validOptions)
-  checkNoExtraArguments(1, extraArgs)
   checkArgument('options.pd', options?.pd, validEndpoints)
   const { pd, grpc, keyspace: keyspaceName, telemetry = noTelemetry(), ...clientOptions } = options
   checkEndpoints(pd, grpc?.security !== undefined)

@@ -2,7 +2,6 @@ import {
   type Check,
   chain,
   checkArgument,
-  checkNoExtraArguments,
   equalBytes,
   type Histogram,
   type KeyRange,
@@ -84,9 +83,8 @@ const guardPageSize = 64
 /** The default for `options`. Most calls pass no options, and validation is skipped for this object. */
 const noOptions = {}
 
-function checkOptions(kind: RawCallKind, options: unknown, extraArgs: []): void {
+function checkOptions(kind: RawCallKind, options: unknown): void {
   if (options !== noOptions) checkArgument('options', options, kind.validateOptions)
-  checkNoExtraArguments(kind.arity, extraArgs)
 }
 
 /**
@@ -151,8 +149,8 @@ export class RawClient {
   }
 
   /** Returns the value of `key`, or `undefined` if it does not exist. */
-  get(key: Bytes, options: RawReadOptions = noOptions, ...extraArgs: []): Promise<Uint8Array | undefined> {
-    return this.#run(kinds.get, options, extraArgs, (scope) => {
+  get(key: Bytes, options: RawReadOptions = noOptions): Promise<Uint8Array | undefined> {
+    return this.#run(kinds.get, options, (scope) => {
       const keyBytes = this.#callSlab.copyArgument('key', key)
       const request = { context: rawReadContext(options.readFrom), key: keyBytes, cf: this.#cf(options) }
       return chain(this.#deps.requests.callKey(scope, this.#get, keyBytes, request), (response) => {
@@ -163,8 +161,8 @@ export class RawClient {
   }
 
   /** Sets `key` to `value`, optionally with a TTL. */
-  put(key: Bytes, value: Bytes, options: RawPutOptions = noOptions, ...extraArgs: []): Promise<void> {
-    return this.#run(kinds.put, options, extraArgs, (scope) => {
+  put(key: Bytes, value: Bytes, options: RawPutOptions = noOptions): Promise<void> {
+    return this.#run(kinds.put, options, (scope) => {
       const keyBytes = this.#writeSlab.copyArgument('key', key)
       const valueBytes = this.#writeSlab.copyArgument('value', value)
       this.#kvSizeHistogram.observe(keyBytes.length, 'key')
@@ -184,8 +182,8 @@ export class RawClient {
   }
 
   /** Deletes `key`. A missing key is not an error. */
-  delete(key: Bytes, options: RawWriteOptions = noOptions, ...extraArgs: []): Promise<void> {
-    return this.#run(kinds.delete, options, extraArgs, (scope) => {
+  delete(key: Bytes, options: RawWriteOptions = noOptions): Promise<void> {
+    return this.#run(kinds.delete, options, (scope) => {
       const keyBytes = this.#writeSlab.copyArgument('key', key)
       const request: kvrpcpb.RawDeleteRequest = {
         context: undefined,
@@ -203,12 +201,8 @@ export class RawClient {
    * Returns the values in the order of `keys`, with `undefined` for missing keys. Not a snapshot: the keys are read at
    * slightly different times.
    */
-  batchGet(
-    keys: readonly Bytes[],
-    options: RawReadOptions = noOptions,
-    ...extraArgs: []
-  ): Promise<(Uint8Array | undefined)[]> {
-    return this.#run(kinds.batchGet, options, extraArgs, async (scope) => {
+  batchGet(keys: readonly Bytes[], options: RawReadOptions = noOptions): Promise<(Uint8Array | undefined)[]> {
+    return this.#run(kinds.batchGet, options, async (scope) => {
       const keyBytes = this.#callSlab.copyKeys(keys)
       const values = new Array<Uint8Array | undefined>(keys.length).fill(undefined)
       const cf = this.#cf(options)
@@ -237,8 +231,8 @@ export class RawClient {
    * Writes all pairs. Large batches and pairs in different regions are sent as several requests; each request is
    * atomic, but the call as a whole is not. If a key appears twice, the last value wins.
    */
-  batchPut(pairs: readonly RawPair[], options: RawWriteOptions = noOptions, ...extraArgs: []): Promise<void> {
-    return this.#run(kinds.batchPut, options, extraArgs, async (scope) => {
+  batchPut(pairs: readonly RawPair[], options: RawWriteOptions = noOptions): Promise<void> {
+    return this.#run(kinds.batchPut, options, async (scope) => {
       checkArgument('pairs', pairs, validPairs)
       const copies = pairs.map(({ key, value }) => {
         const copy = kvrpcpb.KvPair.create({ key: this.#writeSlab.copy(key), value: this.#writeSlab.copy(value) })
@@ -274,8 +268,8 @@ export class RawClient {
   }
 
   /** Deletes the given keys. Like `batchPut`, it may use several requests and is not atomic. */
-  batchDelete(keys: readonly Bytes[], options: RawWriteOptions = noOptions, ...extraArgs: []): Promise<void> {
-    return this.#run(kinds.batchDelete, options, extraArgs, async (scope) => {
+  batchDelete(keys: readonly Bytes[], options: RawWriteOptions = noOptions): Promise<void> {
+    return this.#run(kinds.batchDelete, options, async (scope) => {
       const keyBytes = this.#writeSlab.copyKeys(keys)
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
       await this.#deps.calls.awaitWriteTurn(scope, keyBytes)
@@ -294,20 +288,16 @@ export class RawClient {
    * Iterates over the pairs in `range` in ascending key order. Pages are fetched lazily, and leaving the loop ends the
    * scan. Not a snapshot: it sees new writes to keys that it has not reached yet. Each page has its own backoff budget.
    */
-  scan(range: KeyRangeInput, options: RawScanOptions = noOptions, ...extraArgs: []): AsyncIterableIterator<KeyValue> {
+  scan(range: KeyRangeInput, options: RawScanOptions = noOptions): AsyncIterableIterator<KeyValue> {
     const byteRange = toByteRange(this.#callSlab, range)
-    checkOptions(kinds.scan, options, extraArgs)
+    checkOptions(kinds.scan, options)
     return this.#scanPages(kinds.scan, byteRange, { ...options }, false)
   }
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
-  reverseScan(
-    range: KeyRangeInput,
-    options: RawScanOptions = noOptions,
-    ...extraArgs: []
-  ): AsyncIterableIterator<KeyValue> {
+  reverseScan(range: KeyRangeInput, options: RawScanOptions = noOptions): AsyncIterableIterator<KeyValue> {
     const byteRange = toByteRange(this.#callSlab, range)
-    checkOptions(kinds.reverseScan, options, extraArgs)
+    checkOptions(kinds.reverseScan, options)
     return this.#scanPages(kinds.reverseScan, byteRange, { ...options }, true)
   }
 
@@ -316,9 +306,8 @@ export class RawClient {
     ranges: readonly KeyRangeInput[],
     limit: number,
     options: Omit<RawScanOptions, 'limit'> = noOptions,
-    ...extraArgs: []
   ): Promise<KeyValue[][]> {
-    return this.#run(kinds.batchScan, options, extraArgs, async (scope) => {
+    return this.#run(kinds.batchScan, options, async (scope) => {
       checkArgument('ranges', ranges, validRanges)
       checkArgument('limit', limit, validCount)
       const scanOptions = { ...options }
@@ -342,11 +331,11 @@ export class RawClient {
    * @throws InvalidArgumentError if the range covers all keys and `allowAll` is not set, if `start` or `end` is present
    * but `undefined`, or if `start` is greater than `end`; MixedDataError if the range has transactional data
    */
-  async deleteRange(range: KeyRangeInput, options: RawDeleteRangeOptions = noOptions, ...extraArgs: []): Promise<void> {
+  async deleteRange(range: KeyRangeInput, options: RawDeleteRangeOptions = noOptions): Promise<void> {
     // Validate the range before the options, so that a mistaken call such as `deleteRange(start, end)` is reported as
     // an invalid range rather than as invalid options.
     checkArgument('range', range, keyRangeInputCheck)
-    return this.#run(kinds.deleteRange, options, extraArgs, async (scope) => {
+    return this.#run(kinds.deleteRange, options, async (scope) => {
       const [byteRange, cf] = [rangeToDelete(this.#callSlab, range, options), this.#cf(options)]
       await this.#deps.calls.awaitWriteTurn(scope, byteRange)
       if (this.#isGuarded(options)) await this.#guard(options).checkRange(kinds.deleteRange.name, byteRange)
@@ -355,12 +344,8 @@ export class RawClient {
   }
 
   /** Computes the checksum of a range in the `default` column family. Not a snapshot: regions are read one by one. */
-  checksum(
-    range: KeyRangeInput,
-    options: Omit<RawCallOptions, 'columnFamily'> = noOptions,
-    ...extraArgs: []
-  ): Promise<RawChecksum> {
-    return this.#run(kinds.checksum, options, extraArgs, async (scope) => {
+  checksum(range: KeyRangeInput, options: Omit<RawCallOptions, 'columnFamily'> = noOptions): Promise<RawChecksum> {
+    return this.#run(kinds.checksum, options, async (scope) => {
       const byteRange = toByteRange(this.#callSlab, range)
       if (this.#isGuarded(options)) await this.#guard(options).checkRange(kinds.checksum.name, byteRange)
       return this.#rangeExecutor.checksum(scope, kinds.checksum, byteRange)
@@ -374,13 +359,8 @@ export class RawClient {
    * @throws UndeterminedError like any other write, and also if one attempt got no response and a retry found a value
    * other than `previous`. That value may have been written by the first attempt or by another writer.
    */
-  compareAndSwap(
-    key: Bytes,
-    swap: CompareAndSwap,
-    options: RawPutOptions = noOptions,
-    ...extraArgs: []
-  ): Promise<CompareAndSwapResult> {
-    return this.#run(kinds.compareAndSwap, options, extraArgs, (scope) => {
+  compareAndSwap(key: Bytes, swap: CompareAndSwap, options: RawPutOptions = noOptions): Promise<CompareAndSwapResult> {
+    return this.#run(kinds.compareAndSwap, options, (scope) => {
       const keyBytes = this.#writeSlab.copyArgument('key', key)
       checkArgument('swap', swap, validSwap)
       const request = kvrpcpb.RawCASRequest.create({
@@ -403,8 +383,8 @@ export class RawClient {
   }
 
   /** Returns the remaining TTL of `key` in seconds: 0 if it never expires, or `undefined` if it does not exist. */
-  getKeyTtl(key: Bytes, options: RawCallOptions = noOptions, ...extraArgs: []): Promise<number | undefined> {
-    return this.#run(kinds.getKeyTtl, options, extraArgs, (scope) => {
+  getKeyTtl(key: Bytes, options: RawCallOptions = noOptions): Promise<number | undefined> {
+    return this.#run(kinds.getKeyTtl, options, (scope) => {
       const keyBytes = this.#callSlab.copyArgument('key', key)
       const request = { context: undefined, key: keyBytes, cf: this.#cf(options) }
       return chain(this.#deps.requests.callKey(scope, this.#getKeyTtl, keyBytes, request), (response) => {
@@ -414,14 +394,9 @@ export class RawClient {
     })
   }
 
-  #run<T>(
-    kind: RawCallKind,
-    options: RawCallOptions,
-    extraArgs: [],
-    body: (scope: CallScope) => MaybePromise<T>,
-  ): Promise<T> {
+  #run<T>(kind: RawCallKind, options: RawCallOptions, body: (scope: CallScope) => MaybePromise<T>): Promise<T> {
     try {
-      checkOptions(kind, options, extraArgs)
+      checkOptions(kind, options)
     } catch (error) {
       return Promise.reject(error)
     }

@@ -1,4 +1,3 @@
-import { is } from './arguments.ts'
 import type { KeyRange } from './byte-order.ts'
 import type { ColumnFamily } from './column-family.ts'
 import { StrataError } from './errors.ts'
@@ -155,8 +154,3 @@ export class TtlNotEnabledError extends StrataError {
     super('ttl is not enabled, but get put request with ttl')
   }
 }
-
-/** Run-time check for arguments of type {@link KeyRange}. */
-export const keyRangeCheck = is.having<KeyRange>({ start: is.bytes, end: is.bytes })
-/** Run-time check for arguments of type {@link ApiVersionName}. */
-export const apiVersionNameCheck = is.keyOf<ApiVersionName>({ V1: true, V1ttl: true, V2: true })

@@ -36,19 +36,6 @@ export function checkArgument(name: string, value: unknown, check: Check): void 
   if (violation !== undefined) throw new InvalidArgumentError(name + violation.path, violation.reason)
 }
 
-/**
- * Rejects arguments beyond the `count` that a function accepts. The function collects the extra arguments with the rest
- * parameter `...extraArgs: []`, whose empty tuple type keeps extra arguments a compile error.
- * @throws InvalidArgumentError
- */
-export function checkNoExtraArguments(count: number, extraArgs: readonly unknown[]): void {
-  for (let index = 0; index < extraArgs.length; index++) {
-    if (extraArgs[index] === undefined) continue
-    const reason = `is not supported: this function takes ${count} argument${count === 1 ? '' : 's'}`
-    throw new InvalidArgumentError(`arguments[${count + index}]`, reason)
-  }
-}
-
 /** Like `{ ...defaults, ...given }`, except that an option set to `undefined` keeps its default. */
 export function withDefaults<T extends object>(defaults: T, given: NoInfer<Partial<T>> = {}): T {
   return { ...defaults, ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)) }
@@ -106,13 +93,8 @@ function oneOf(...allowed: readonly unknown[]): Check {
   return (value) => (allowed.includes(value) ? undefined : mismatch(expected, value))
 }
 
-/** The check that each result of `optional` wraps, so that a compiled shape can call it directly. */
-const requiredChecks = new WeakMap<Check, Check>()
-
 function optional(check: Check): Check {
-  const optionalCheck: Check = (value) => (value === undefined ? undefined : check(value))
-  requiredChecks.set(optionalCheck, check)
-  return optionalCheck
+  return (value) => (value === undefined ? undefined : check(value))
 }
 
 function arrayOf(check: Check): Check {
@@ -126,55 +108,8 @@ function arrayOf(check: Check): Check {
   }
 }
 
-/** Number of calls after which the check of a shape is compiled. Most checks run only a few times, at startup. */
-const callsBeforeCompiling = 64
-
-/**
- * Adds a fast path to the check of a shape. The generic check reads properties by a computed name, which V8 cannot
- * optimize; on a store that took 4% of the CPU time. The generated code only accepts values. Whatever it does not
- * accept goes to `check`, as does everything where code generation is forbidden.
- */
-function withFastPath(shape: Record<string, Check>, allowsUnknown: boolean, check: Check): Check {
-  let callCount = 0
-  let current = check
-  return (value) => {
-    if (callCount < callsBeforeCompiling && ++callCount === callsBeforeCompiling)
-      current = compileShape(shape, allowsUnknown, check)
-    return current(value)
-  }
-}
-
-function compileShape(shape: Record<string, Check>, allowsUnknown: boolean, fallback: Check): Check {
-  // A browser reports even a caught attempt to generate code as a violation of the page's content security policy.
-  if (!('process' in globalThis)) return fallback
-  const names = Object.keys(shape).map((name) => JSON.stringify(name))
-  const rejectUnknown = `
-    if (Object.getPrototypeOf(value) !== Object.prototype) return fallback(value)
-    for (const name in value) if (${[...names.map((name) => `name !== ${name}`), true].join(' && ')}) return fallback(value)`
-  const checks = Object.values(shape)
-  const tests = names.map((name, index) => {
-    const isPresent = requiredChecks.has(checks[index]!) ? `value[${name}] !== undefined && ` : ''
-    return `if (${isPresent}check${index}(value[${name}]) !== undefined) return fallback(value)`
-  })
-  const body = `return (value) => {
-    if (typeof value !== 'object' || value === null) return fallback(value)
-    ${allowsUnknown ? '' : rejectUnknown}
-    ${tests.join('\n')}
-  }`
-  try {
-    const parameters = names.map((_, index) => `check${index}`)
-    return new Function('fallback', ...parameters, body)(
-      fallback,
-      ...checks.map((check) => requiredChecks.get(check) ?? check),
-    )
-  } catch (error) {
-    if (error instanceof EvalError) return fallback
-    throw error
-  }
-}
-
-function checkOfProperties(shape: Record<string, Check>): Check {
-  const checks = Object.entries(shape).map(([name, check]) => ({ name, check }))
+function having<T = Record<string, unknown>>(shape: NoInfer<Shape<T>>): Check {
+  const checks = Object.entries<Check>(shape).map(([name, check]) => ({ name, check }))
   return (value) => {
     if (typeof value !== 'object' || value === null) return mismatch('an object', value)
     for (const { name, check } of checks) {
@@ -185,13 +120,9 @@ function checkOfProperties(shape: Record<string, Check>): Check {
   }
 }
 
-function having<T = Record<string, unknown>>(shape: NoInfer<Shape<T>>): Check {
-  return withFastPath(shape, true, checkOfProperties(shape))
-}
-
 function object<T>(shape: NoInfer<Shape<T>>): Check {
-  const checkProperties = checkOfProperties(shape)
-  return withFastPath(shape, false, (value) => {
+  const checkProperties = having<T>(shape)
+  return (value) => {
     // Without this check, an array, a buffer, a Map or a Promise would be accepted as an options object with no
     // options set.
     if (tagOf(value) !== 'Object') return mismatch('an object', value)
@@ -200,7 +131,7 @@ function object<T>(shape: NoInfer<Shape<T>>): Check {
       return { path: `.${name}`, reason: `is not a known property; use one of: ${Object.keys(shape).join(', ')}` }
     }
     return checkProperties(value)
-  })
+  }
 }
 
 function options<T>(shape: NoInfer<Shape<T>>): Check {
@@ -317,7 +248,6 @@ export const is = {
   random: implementing('Random', 'uint32'),
   checksum: implementing('Checksum', 'crc32'),
   fileSystem: implementing('FileSystem', 'open', 'list'),
-  engineReader: implementing('EngineReader', 'get', 'iterate'),
   kvEngine: implementing('KvEngine', 'write', 'snapshot'),
   raftLogEngine: implementing('RaftLogEngine', 'write', 'entries'),
 } as const

@@ -1,5 +1,3 @@
-import { checkArgument, checkBytes, is } from './arguments.ts'
-
 /** The empty byte string. As the end of a range it means "unbounded". */
 export const emptyBytes: Uint8Array = new Uint8Array(0)
 
@@ -8,8 +6,6 @@ export const emptyBytes: Uint8Array = new Uint8Array(0)
  * zero or a positive number.
  */
 export function compareBytes(left: Uint8Array, right: Uint8Array): number {
-  checkBytes('left', left)
-  checkBytes('right', right)
   const commonLength = Math.min(left.length, right.length)
   for (let index = 0; index < commonLength; index++) {
     const difference = left[index]! - right[index]!
@@ -20,14 +16,11 @@ export function compareBytes(left: Uint8Array, right: Uint8Array): number {
 
 /** Returns true if both arrays contain the same bytes. */
 export function equalBytes(left: Uint8Array, right: Uint8Array): boolean {
-  checkBytes('left', left)
-  checkBytes('right', right)
   return left.length === right.length && compareBytes(left, right) === 0
 }
 
 /** Concatenates the chunks into a new array. */
 export function concatBytes(...chunks: readonly Uint8Array[]): Uint8Array {
-  checkArgument('chunks', chunks, is.byteArrays)
   let length = 0
   for (const chunk of chunks) length += chunk.length
   const joined = new Uint8Array(length)
@@ -41,9 +34,6 @@ export function concatBytes(...chunks: readonly Uint8Array[]): Uint8Array {
 
 /** Returns true if `start <= key < end`. An empty `end` is unbounded. */
 export function keyInRange(key: Uint8Array, start: Uint8Array, end: Uint8Array): boolean {
-  checkBytes('key', key)
-  checkBytes('start', start)
-  checkBytes('end', end)
   return compareBytes(key, start) >= 0 && (end.length === 0 || compareBytes(key, end) < 0)
 }
 

@@ -1,4 +1,3 @@
-import { checkArgument, is } from './arguments.ts'
 import { assert } from './assert.ts'
 
 /**
@@ -11,7 +10,6 @@ export class ByteQuota {
 
   /** @param limitBytes 0 or more, or `Infinity` to track usage without a limit */
   constructor(limitBytes: number) {
-    checkArgument('limitBytes', limitBytes, is.anyNumber)
     this.limitBytes = limitBytes
   }
 
@@ -25,7 +23,6 @@ export class ByteQuota {
 
   /** Acquires the bytes. Returns false, and acquires nothing, if that would exceed the limit. */
   tryAcquire(sizeBytes: number): boolean {
-    checkArgument('sizeBytes', sizeBytes, is.anyNumber)
     if (this.#usedBytes + sizeBytes > this.limitBytes) return false
     this.#usedBytes += sizeBytes
     return true
@@ -33,12 +30,10 @@ export class ByteQuota {
 
   /** Acquires the bytes even beyond the limit, for allocations that cannot be rejected. */
   acquire(sizeBytes: number): void {
-    checkArgument('sizeBytes', sizeBytes, is.anyNumber)
     this.#usedBytes += sizeBytes
   }
 
   release(sizeBytes: number): void {
-    checkArgument('sizeBytes', sizeBytes, is.anyNumber)
     this.#usedBytes -= sizeBytes
     assert(this.#usedBytes >= 0, 'released more bytes than were acquired')
   }

@@ -1,5 +1,3 @@
-import { checkArgument, is } from './arguments.ts'
-
 /**
  * A reading of a {@link Clock}'s monotonic time, in (possibly fractional) milliseconds. Not comparable between clocks.
  */
@@ -22,8 +20,6 @@ export interface Clock {
 
 /** Resolves when `delayMs` have passed on `clock`. */
 export function sleep(clock: Clock, delayMs: number): Promise<void> {
-  checkArgument('clock', clock, is.clock)
-  checkArgument('delayMs', delayMs, is.anyNumber)
   return new Promise((resolve) => {
     clock.after(delayMs, resolve)
   })

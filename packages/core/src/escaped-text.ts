@@ -1,4 +1,3 @@
-import { checkArgument, checkBytes, is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
 /** A string contains an unknown backslash escape. */
@@ -24,7 +23,6 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
  * `\x00`, and a backslash becomes `\\`. {@link fromEscapedText} reverses this losslessly.
  */
 export function toEscapedText(bytes: Uint8Array): string {
-  checkBytes('bytes', bytes)
   let text = ''
   for (let at = 0; at < bytes.length; ) {
     const byte = bytes[at]!
@@ -47,7 +45,6 @@ export function toEscapedText(bytes: Uint8Array): string {
 
 /** Parses the output of {@link toEscapedText}, or user input in the same format. @throws InvalidEscapeError */
 export function fromEscapedText(text: string): Uint8Array {
-  checkArgument('text', text, is.string)
   const parts = text.split(/(\\(?:x[0-9a-fA-F]{2}|.?))/su)
   const bytes: number[] = []
   for (const part of parts) {

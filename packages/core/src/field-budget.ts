@@ -1,4 +1,3 @@
-import { checkArgument, is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
 /**
@@ -26,7 +25,6 @@ export class FieldBudget {
   #usedCount = 0
 
   constructor(maxCount: number = maxMessageFields) {
-    checkArgument('maxCount', maxCount, is.anyNumber)
     this.#maxCount = maxCount
   }
 

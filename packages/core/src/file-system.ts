@@ -1,4 +1,4 @@
-import { checkArgument, is } from './arguments.ts'
+import { is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
 /**
@@ -210,10 +210,6 @@ export const openModeCheck = is.keyOf<OpenMode>({ write: true, read: true, creat
  * throw fileError('ENOSPC', '/data/log', 'write') // a NoSpaceError
  */
 export function fileError(errno: string, path: string, operation: string, options?: ErrorOptions): StrataError {
-  checkArgument('errno', errno, is.string)
-  checkArgument('path', path, is.string)
-  checkArgument('operation', operation, is.string)
-  if (options !== undefined) checkArgument('options', options, is.anyObject)
   switch (errno) {
     case 'ENOENT':
       return new FileNotFoundError(path, options)
@@ -229,7 +225,6 @@ export function fileError(errno: string, path: string, operation: string, option
 
 /** Returns the directory that contains `path`, for use with `syncDirectory`. Returns `.` for a bare file name. */
 export function parentDirectory(path: string): string {
-  checkArgument('path', path, is.string)
   const slash = path.lastIndexOf('/')
   return slash < 0 ? '.' : slash === 0 ? '/' : path.slice(0, slash)
 }

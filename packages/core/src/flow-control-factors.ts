@@ -55,13 +55,6 @@ export interface FlowControlFactors {
   readonly rangeDeletionCount: number
 }
 
-/** Run-time check for arguments of type {@link CompactionBacklog}. */
-export const compactionBacklogCheck = is.having<CompactionBacklog>({
-  columnFamilies: is.arrayOf(is.string),
-  immutableMemtables: is.anyNumber,
-  level0Files: is.anyNumber,
-  pendingCompactionBytes: is.anyNumber,
-})
 const writeStallThresholdCheck = is.having<WriteStallThreshold>({ slow: is.anyNumber, stop: is.anyNumber })
 /** Run-time check for arguments of type {@link WriteStallThresholds}. */
 export const writeStallThresholdsCheck = is.having<WriteStallThresholds>({

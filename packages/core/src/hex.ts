@@ -1,4 +1,3 @@
-import { checkBytes } from './arguments.ts'
 import { StrataError } from './errors.ts'
 
 /** The input is not a valid hex string. */
@@ -18,7 +17,6 @@ const decoder = new TextDecoder()
 
 /** Encodes bytes as uppercase hex, as TiKV does for keys in error messages. */
 export function toHex(bytes: Uint8Array): string {
-  checkBytes('bytes', bytes)
   const codes = new Uint8Array(bytes.length * 2)
   for (let at = 0; at < bytes.length; at++) {
     codes[at * 2] = digitCodes[bytes[at]! >> 4]!

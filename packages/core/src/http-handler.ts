@@ -1,4 +1,3 @@
-import { checkArgument, is } from './arguments.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 
 /** An HTTP request with a fully buffered body. */
@@ -64,13 +63,10 @@ export interface HttpRoute {
 
 /** Creates a plain text response. */
 export function textResponse(status: number, text: string): HttpResponse {
-  checkArgument('status', status, is.anyNumber)
-  checkArgument('text', text, is.string)
   return { status, contentType: 'text/plain; charset=utf-8', body: text }
 }
 
 /** Creates a JSON response, with a trailing newline for readability in a terminal. */
 export function jsonResponse(status: number, value: unknown): HttpResponse {
-  checkArgument('status', status, is.anyNumber)
   return { status, contentType: 'application/json', body: `${JSON.stringify(value)}\n` }
 }

@@ -73,7 +73,6 @@ class Server implements InProcessServer {
   }
 }
 
-const methodsCheck = is.arrayOf(is.anyObject)
 const inProcessRpcDepsCheck = is.object<InProcessRpcDeps>({ clock: is.clock })
 const inProcessServersCheck = is.implementing('InProcessServers', 'serve', 'find')
 
@@ -86,8 +85,6 @@ export class InProcessServers {
 
   /** Serves `methods` under `address` until the returned server is closed. @throws InProcessAddressInUseError */
   serve(address: string, methods: readonly MethodBinding[]): InProcessServer {
-    checkArgument('address', address, is.string)
-    checkArgument('methods', methods, methodsCheck)
     if (this.#servers.has(address)) throw new InProcessAddressInUseError(address)
     const server = new Server(address, methods, (closed) => {
       if (this.#servers.get(address) === closed) this.#servers.delete(address)

@@ -62,7 +62,6 @@ export class InProcessNetwork {
    * again after `close`.
    */
   connect(storeId: StoreId): Transport {
-    checkArgument('storeId', storeId, is.unsigned)
     const schedule = this.#deps.schedule ?? ((deliver) => void Promise.resolve().then(deliver))
     return new InProcessTransport(storeId, this.#transports, this.#deps.clock, schedule, this.#options)
   }

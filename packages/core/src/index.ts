@@ -9,12 +9,10 @@ export {
   type ApiVersion,
   type ApiVersionName,
   ApiVersionNotMatchedError,
-  apiVersionNameCheck,
   ColumnFamilyDeprecatedError,
   type CommandKind,
   InvalidColumnFamilyError,
   KeyModeError,
-  keyRangeCheck,
   MalformedRawDataError,
   type RawValue,
   type RawVersionFormat,
@@ -25,7 +23,6 @@ export {
   type Check,
   checkArgument,
   checkBytes,
-  checkNoExtraArguments,
   InvalidArgumentError,
   is,
   type Shape,
@@ -73,7 +70,7 @@ export type {
   WriteStallThreshold,
   WriteStallThresholds,
 } from './flow-control-factors.ts'
-export { compactionBacklogCheck, writeStallThresholdsCheck } from './flow-control-factors.ts'
+export { writeStallThresholdsCheck } from './flow-control-factors.ts'
 export { formatValueForError } from './format-value.ts'
 export { fromHex, InvalidHexError, toHex } from './hex.ts'
 export {
@@ -99,7 +96,6 @@ export {
   type InProcessTransportOptions,
 } from './in-process-transport.ts'
 export type { Kv, KvContext, KvSnapshot, Modify, WriteStage } from './kv.ts'
-export { kvContextCheck, modifyCheck } from './kv.ts'
 export {
   type ColumnFamilyStats,
   EngineCorruptionError,
@@ -111,7 +107,6 @@ export {
   type EngineWriteOptions,
   engineWriteOptionsCheck,
   type IterateOptions,
-  iterateOptionsCheck,
   type KeyChange,
   type KvEngine,
   type KvEngineSupports,
@@ -135,7 +130,6 @@ export {
   type MemoryLockEntry,
   type MemoryLocks,
   type MemoryLocksSupports,
-  memoryLockEntryCheck,
   noMemoryLocks,
 } from './memory-locks.ts'
 export { type MemoryHolder, type MemoryReporter, MemoryTracker, type MemoryUsage } from './memory-tracker.ts'
@@ -156,14 +150,7 @@ export type {
   StoreMeta,
   StoreStats,
 } from './placement-driver.ts'
-export {
-  builtInGcCaller,
-  externalGcMarkerKey,
-  rangeDeletionsPrefix,
-  removedStoresPrefix,
-  storeLabelCheck,
-  storeMetaCheck,
-} from './placement-driver.ts'
+export { builtInGcCaller, externalGcMarkerKey, rangeDeletionsPrefix, removedStoresPrefix } from './placement-driver.ts'
 export {
   RaftLogBatchTooLargeError,
   type RaftLogChange,
@@ -179,8 +166,6 @@ export {
   type RaftLogValueRange,
   type RaftLogWriteOptions,
   raftLogChangeCheck,
-  raftLogReadOptionsCheck,
-  raftLogValueRangeCheck,
   raftLogWriteOptionsCheck,
 } from './raft-log-engine.ts'
 export { type Random, randomBelow, randomFraction } from './random.ts'
@@ -194,12 +179,10 @@ export {
   type Peer,
   type PeerId,
   type PeerRole,
-  peerCheck,
   type Region,
   type RegionEpoch,
   type RegionId,
   regionCheck,
-  regionEpochCheck,
   type StoreId,
   type Term,
 } from './region.ts'
@@ -223,11 +206,8 @@ export {
   StoreStoppedError,
 } from './region-errors.ts'
 export type { AppliedWrite, RegionChange, RegionObserver, WriteBeforeHandover } from './region-observer.ts'
-export { regionObserverCheck } from './region-observer.ts'
 export type { PeerChange, RegionOperator, RegionOperatorStep } from './region-operator.ts'
-export { regionOperatorCheck } from './region-operator.ts'
 export type { ReplicaRead, ReplicaReadGuard } from './replica-read.ts'
-export { replicaReadCheck } from './replica-read.ts'
 export type { Rpc, RpcCallOptions, RpcCallStream, RpcSupports } from './rpc.ts'
 export {
   type MessageCodec,
@@ -275,13 +255,7 @@ export {
   type TransportReceiver,
   unreachableIntervalMs,
 } from './transport.ts'
-export {
-  type PeerReport,
-  type RecoveryPlan,
-  recoveryPlanCheck,
-  type StoreReport,
-  storeReportCheck,
-} from './unsafe-recovery.ts'
+export type { PeerReport, RecoveryPlan, StoreReport } from './unsafe-recovery.ts'
 export {
   maxVarintBytes,
   putVarint,
@@ -299,7 +273,6 @@ export {
   type WaiterManager,
   type WaiterManagerSupports,
   type WaitForEdge,
-  waitForEdgeCheck,
 } from './waiter-manager.ts'
 export {
   type AdmissionRejection,
@@ -307,6 +280,5 @@ export {
   unlimitedAdmission,
   type WriteAdmission,
   type WritePurpose,
-  writePurposeCheck,
 } from './write-admission.ts'
 export { type UnknownOutcomeReason, WriteOutcomeUnknownError } from './write-outcome.ts'

@@ -204,15 +204,6 @@ export class EnginePoisonedError extends StrataError {
   readonly code = 'ENGINE_POISONED'
 }
 
-/** Run-time check for arguments of type {@link IterateOptions}. */
-export const iterateOptionsCheck = is.options<IterateOptions>({
-  lowerBound: is.bytes,
-  upperBound: is.bytes,
-  keysOnly: is.boolean,
-  expectedCount: is.nonNegative,
-  prefixSeekSuffixBytes: is.nonNegative,
-  newestOnlySuffixBytes: is.nonNegative,
-})
 /** Run-time check for arguments of type {@link KeyChange}. */
 export const keyChangeCheck = is.variant<KeyChange['type']>('type', {
   put: { cf: is.columnFamily, key: is.bytes, value: is.bytes, isInsert: is.optional(is.boolean) },

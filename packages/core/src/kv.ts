@@ -1,17 +1,8 @@
-import { is } from './arguments.ts'
 import type { ColumnFamily } from './column-family.ts'
 import type { EngineSnapshot, KeyChange } from './kv-engine.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 import type { MemoryLocks } from './memory-locks.ts'
-import {
-  type PeerId,
-  type Region,
-  type RegionEpoch,
-  type RegionId,
-  regionEpochCheck,
-  type StoreId,
-  type Term,
-} from './region.ts'
+import type { PeerId, Region, RegionEpoch, RegionId, StoreId, Term } from './region.ts'
 import type { ReplicaRead } from './replica-read.ts'
 import type { Timestamp } from './timestamp.ts'
 
@@ -98,20 +89,3 @@ export interface Kv {
    */
   write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void>
 }
-
-/** Run-time check for arguments of type {@link Modify}. */
-export const modifyCheck = is.variant<Modify['type']>('type', {
-  put: { cf: is.columnFamily, key: is.bytes, value: is.bytes },
-  delete: { cf: is.columnFamily, key: is.bytes },
-  'delete-range': { cf: is.columnFamily, start: is.bytes, end: is.bytes },
-})
-/** Run-time check for arguments of type {@link KvContext}. */
-export const kvContextCheck = is.having<KvContext>({
-  regionId: is.unsigned,
-  epoch: is.optional(regionEpochCheck),
-  peer: is.optional(is.having({ id: is.unsigned, storeId: is.unsigned })),
-  term: is.optional(is.anyNumber),
-  replicaRead: is.optional(is.boolean),
-  addsData: is.optional(is.boolean),
-  staleReadTs: is.optional(is.bigint),
-})

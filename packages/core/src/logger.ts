@@ -1,4 +1,4 @@
-import { checkArgument, is } from './arguments.ts'
+import { is } from './arguments.ts'
 
 /** Fields that are logged with a message. `time`, `level` and `message` are reserved: the logger sets them. */
 export type LogFields = Readonly<Record<string, unknown>> & {
@@ -35,8 +35,6 @@ export function silentLogger(): Logger {
 
 /** Returns a logger that adds `component` to each message that has none. */
 export function withComponent(logger: Logger, component: string): Logger {
-  checkArgument('logger', logger, loggerCheck)
-  checkArgument('component', component, is.nonEmptyString)
   const logAt = (level: Exclude<LogLevel, 'fatal'>) => (message: string, fields?: LogFields) =>
     logger[level](message, { component, ...fields })
   const levels = { debug: logAt('debug'), info: logAt('info'), warn: logAt('warn'), error: logAt('error') }

@@ -1,4 +1,3 @@
-import { is } from './arguments.ts'
 import type { Timestamp } from './timestamp.ts'
 
 /** An in-memory pessimistic lock, which has not been written to disk. */
@@ -82,13 +81,3 @@ const emptyMemoryLocks: MemoryLocks = {
 export function noMemoryLocks(): MemoryLocks {
   return emptyMemoryLocks
 }
-
-const memoryLockCheck = is.having<MemoryLock>({
-  primary: is.bytes,
-  startTs: is.bigint,
-  ttlMs: is.anyNumber,
-  forUpdateTs: is.bigint,
-  minCommitTs: is.bigint,
-})
-/** Run-time check for arguments of type {@link MemoryLockEntry}. */
-export const memoryLockEntryCheck = is.having<MemoryLockEntry>({ key: is.bytes, lock: memoryLockCheck })

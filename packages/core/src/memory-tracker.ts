@@ -1,5 +1,5 @@
 import { checkArgument, is } from './arguments.ts'
-import { type Logger, loggerCheck } from './logger.ts'
+import type { Logger } from './logger.ts'
 
 /** A client, or another cause, for which an owner holds memory. */
 export interface MemoryHolder {
@@ -66,7 +66,6 @@ export class MemoryTracker {
   readonly #sources = new Set<{ readonly measure: () => readonly MemoryUsage[]; hasFailed: boolean }>()
 
   constructor(logger: Logger) {
-    checkArgument('logger', logger, loggerCheck)
     this.#logger = logger
   }
 

@@ -1,4 +1,3 @@
-import { is } from './arguments.ts'
 import type { ClusterId, Peer, PeerId, Region, RegionId, StoreId, Term } from './region.ts'
 import type { RegionOperator } from './region-operator.ts'
 import type { Timestamp } from './timestamp.ts'
@@ -286,19 +285,3 @@ export interface PlacementDriver {
    */
   keyspace(name: string): Promise<KeyspaceInfo | undefined>
 }
-
-/** Run-time check for arguments of type {@link StoreLabel}. */
-export const storeLabelCheck = is.having<StoreLabel>({ key: is.string, value: is.string })
-/** Run-time check for arguments of type {@link StoreMeta}. */
-export const storeMetaCheck = is.having<StoreMeta>({
-  id: is.unsigned,
-  address: is.string,
-  peerAddress: is.string,
-  statusAddress: is.string,
-  version: is.string,
-  gitHash: is.string,
-  state: is.oneOf('up', 'offline', 'tombstone'),
-  labels: is.arrayOf(storeLabelCheck),
-  startTimestamp: is.anyNumber,
-  deployPath: is.string,
-})

@@ -208,13 +208,5 @@ export const raftLogChangeCheck = is.variant<RaftLogChange['type']>('type', {
   compact: { regionId: is.unsigned, index: is.unsigned },
   clean: { regionId: is.unsigned },
 })
-/** Run-time check for arguments of type {@link RaftLogValueRange}. */
-export const raftLogValueRangeCheck = is.options<RaftLogValueRange>({
-  start: is.bytes,
-  end: is.bytes,
-  reverse: is.boolean,
-})
-/** Run-time check for arguments of type {@link RaftLogReadOptions}. */
-export const raftLogReadOptionsCheck = is.options<RaftLogReadOptions>({ maxBytes: is.nonNegative })
 /** Run-time check for arguments of type {@link RaftLogWriteOptions}. */
 export const raftLogWriteOptionsCheck = is.object<RaftLogWriteOptions>({ sync: is.boolean })

@@ -1,7 +1,3 @@
-import { checkArgument, is } from './arguments.ts'
-
-const boundCheck = is.integer(1, 2 ** 32)
-
 /** The only source of random numbers in StrataKV, so that tests can replace it. */
 export interface Random {
   /** Uniform over [0, 2^32). */
@@ -10,7 +6,6 @@ export interface Random {
 
 /** A random number, uniform over [0, 1) with 32 bits of resolution. */
 export function randomFraction(random: Random): number {
-  checkArgument('random', random, is.random)
   return random.uint32() / 2 ** 32
 }
 
@@ -19,8 +14,6 @@ export function randomFraction(random: Random): number {
  * modulo bias.
  */
 export function randomBelow(random: Random, bound: number): number {
-  checkArgument('random', random, is.random)
-  checkArgument('bound', bound, boundCheck)
   const unbiasedLimit = 2 ** 32 - (2 ** 32 % bound)
   for (;;) {
     const value = random.uint32()

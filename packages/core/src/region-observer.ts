@@ -1,4 +1,3 @@
-import { type Check, is } from './arguments.ts'
 import type { Modify } from './kv.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 import type { LogIndex, Region, Term } from './region.ts'
@@ -92,26 +91,4 @@ export interface RegionObserver {
    * acknowledged and been visible to readers before the call.
    */
   onWrite?(region: Region, write: AppliedWrite): void
-}
-
-const callbacks = {
-  onBecomeLeader: is.optional(is.function),
-  onLoseLeadership: is.optional(is.function),
-  beforeHandover: is.optional(is.function),
-  onHandoverAborted: is.optional(is.function),
-  onRegionChange: is.optional(is.function),
-  onWrite: is.optional(is.function),
-}
-const callbacksCheck = is.having<RegionObserver>(callbacks)
-
-/**
- * Run-time check for arguments of type {@link RegionObserver}. In a plain object, any other member whose name starts
- * with `on` or `before` is rejected as a misspelt callback.
- */
-export const regionObserverCheck: Check = (value) => {
-  const violation = callbacksCheck(value)
-  if (violation !== undefined || Object.getPrototypeOf(value) !== Object.prototype) return violation
-  const unknown = Object.keys(value as object).find((name) => /^(on|before)/.test(name) && !(name in callbacks))
-  if (unknown === undefined) return undefined
-  return { path: `.${unknown}`, reason: `is not a known callback; use one of: ${Object.keys(callbacks).join(', ')}` }
 }

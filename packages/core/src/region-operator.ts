@@ -1,13 +1,4 @@
-import { is } from './arguments.ts'
-import {
-  type Peer,
-  peerCheck,
-  type Region,
-  type RegionEpoch,
-  type RegionId,
-  regionCheck,
-  regionEpochCheck,
-} from './region.ts'
+import type { Peer, Region, RegionEpoch, RegionId } from './region.ts'
 
 /** One membership change. For `remove`, `peer` is the existing peer to remove. */
 export interface PeerChange {
@@ -49,19 +40,3 @@ export interface RegionOperator {
   readonly targetPeer: Peer
   readonly step: RegionOperatorStep
 }
-
-const peerChangeCheck = is.having<PeerChange>({ type: is.oneOf('add-voter', 'add-learner', 'remove'), peer: peerCheck })
-const regionOperatorStepCheck = is.variant<RegionOperatorStep['type']>('type', {
-  'change-peer': { change: peerChangeCheck },
-  'change-peers': { changes: is.arrayOf(peerChangeCheck) },
-  'transfer-leader': { peer: peerCheck, peers: is.arrayOf(peerCheck) },
-  split: { policy: is.oneOf('scan', 'approximate', 'use-keys'), keys: is.byteArrays },
-  merge: { target: regionCheck },
-})
-/** Run-time check for arguments of type {@link RegionOperator}. */
-export const regionOperatorCheck = is.having<RegionOperator>({
-  regionId: is.unsigned,
-  epoch: regionEpochCheck,
-  targetPeer: peerCheck,
-  step: regionOperatorStepCheck,
-})

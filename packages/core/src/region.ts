@@ -1,4 +1,4 @@
-import { checkArgument, is } from './arguments.ts'
+import { is } from './arguments.ts'
 
 /**
  * PD allocates unique IDs for regions, peers and stores; 0 is not a valid ID. IDs, terms and indexes are safe integers,
@@ -42,10 +42,10 @@ export interface Region {
 }
 
 /** Run-time check for arguments of type {@link RegionEpoch}. */
-export const regionEpochCheck = is.having<RegionEpoch>({ confVer: is.anyNumber, version: is.anyNumber })
+const regionEpochCheck = is.having<RegionEpoch>({ confVer: is.anyNumber, version: is.anyNumber })
 const peerRoleCheck = is.keyOf<PeerRole>({ voter: true, learner: true, 'incoming-voter': true, 'demoting-voter': true })
 /** Run-time check for arguments of type {@link Peer}. */
-export const peerCheck = is.having<Peer>({ id: is.unsigned, storeId: is.unsigned, role: peerRoleCheck })
+const peerCheck = is.having<Peer>({ id: is.unsigned, storeId: is.unsigned, role: peerRoleCheck })
 /** Run-time check for arguments of type {@link Region}. */
 export const regionCheck = is.having<Region>({
   id: is.unsigned,
@@ -56,7 +56,6 @@ export const regionCheck = is.having<Region>({
 })
 
 export function formatEpoch(epoch: RegionEpoch): string {
-  checkArgument('epoch', epoch, regionEpochCheck)
   return `conf_ver ${epoch.confVer} version ${epoch.version}`
 }
 
@@ -73,8 +72,6 @@ export interface RegionRange {
  * the new voters.
  */
 export function formsQuorum(region: Region, predicate: (peer: Peer) => boolean): boolean {
-  checkArgument('region', region, is.anyObject)
-  checkArgument('predicate', predicate, is.function)
   const { peers } = region
   const hasMajority = (voters: readonly Peer[]) => 2 * voters.filter(predicate).length > voters.length
   const outgoing = peers.filter(({ role }) => role === 'voter' || role === 'demoting-voter')

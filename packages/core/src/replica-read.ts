@@ -1,5 +1,3 @@
-import { keyRangeCheck } from './api-version.ts'
-import { is } from './arguments.ts'
 import type { KeyRange } from './byte-order.ts'
 import type { Timestamp } from './timestamp.ts'
 
@@ -27,6 +25,3 @@ export interface ReplicaReadGuard {
   /** Called on the follower's store. Converts a rejection from `check` to the error for the reader. */
   toError(rejection: Uint8Array): Error
 }
-
-/** Run-time check for arguments of type {@link ReplicaRead}. */
-export const replicaReadCheck = is.having<ReplicaRead>({ readTs: is.bigint, ranges: is.arrayOf(keyRangeCheck) })

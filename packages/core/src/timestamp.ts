@@ -1,5 +1,3 @@
-import { checkArgument, is } from './arguments.ts'
-
 /**
  * A TSO timestamp: physical milliseconds since the Unix epoch shifted left by 18, plus an 18-bit logical counter.
  * It is a bigint because it exceeds 2^53.
@@ -18,18 +16,14 @@ export const maxTimestamp: Timestamp = 2n ** 64n - 1n
  * {@link logicalCount}.
  */
 export function composeTimestamp(physicalMs: number, logical: number): Timestamp {
-  checkArgument('physicalMs', physicalMs, is.anyNumber)
-  checkArgument('logical', logical, is.anyNumber)
   return (BigInt(physicalMs) << logicalBits) + BigInt(logical)
 }
 
 /** Returns the physical part of a timestamp, in milliseconds since the Unix epoch. */
 export function physicalMs(timestamp: Timestamp): number {
-  checkArgument('timestamp', timestamp, is.bigint)
   return Number(timestamp >> logicalBits)
 }
 
 export function logicalPart(timestamp: Timestamp): number {
-  checkArgument('timestamp', timestamp, is.bigint)
   return Number(timestamp & ((1n << logicalBits) - 1n))
 }

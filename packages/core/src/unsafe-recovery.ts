@@ -1,14 +1,4 @@
-import { is } from './arguments.ts'
-import {
-  type LogIndex,
-  type Peer,
-  peerCheck,
-  type Region,
-  type RegionId,
-  regionCheck,
-  type StoreId,
-  type Term,
-} from './region.ts'
+import type { LogIndex, Peer, Region, RegionId, StoreId, Term } from './region.ts'
 
 /**
  * One step of online unsafe recovery for one store (pdpb.RecoveryPlan). PD sends it in the response to a store
@@ -48,30 +38,3 @@ export interface StoreReport {
   readonly step: bigint
   readonly peers: readonly PeerReport[]
 }
-
-const ids = is.arrayOf(is.unsigned)
-
-/** Run-time check for arguments of type {@link RecoveryPlan}. */
-export const recoveryPlanCheck = is.object<RecoveryPlan>({
-  step: is.uint64,
-  forceLeader: is.optional(is.object({ failedStores: ids, regionIds: ids })),
-  demotes: is.arrayOf(is.object({ regionId: is.unsigned, peers: is.arrayOf(peerCheck) })),
-  tombstones: ids,
-  creates: is.arrayOf(regionCheck),
-})
-
-/** Run-time check for arguments of type {@link StoreReport}. */
-export const storeReportCheck = is.object<StoreReport>({
-  step: is.uint64,
-  peers: is.arrayOf(
-    is.object<PeerReport>({
-      region: regionCheck,
-      hasData: is.boolean,
-      lastTerm: is.unsigned,
-      lastIndex: is.unsigned,
-      appliedIndex: is.unsigned,
-      isForceLeader: is.boolean,
-      hasCommitMerge: is.boolean,
-    }),
-  ),
-})

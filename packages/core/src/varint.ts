@@ -1,4 +1,3 @@
-import { checkArgument, is } from './arguments.ts'
 import { emptyBytes } from './byte-order.ts'
 
 /** Size of the longest varint, which has 64 bits of data. */
@@ -11,9 +10,8 @@ export const varintOverflow = -2
 /** Returned by {@link VarintCursor.next} if the value is above 2^53 - 1. The cursor still advances past it. */
 export const varintUnsafe = -3
 
-/** Size in bytes of a non-negative safe integer as a varint. @throws InvalidArgumentError */
+/** Size in bytes of a non-negative safe integer as a varint. */
 export function varintBytes(value: number): number {
-  if (!Number.isSafeInteger(value) || value < 0) checkArgument('value', value, is.unsigned)
   let bytes = 1
   for (let remaining = value; remaining >= 0x80; remaining = Math.floor(remaining / 0x80)) bytes++
   return bytes
@@ -22,12 +20,8 @@ export function varintBytes(value: number): number {
 /**
  * Writes a safe integer as unsigned LEB128: seven bits per byte, low bits first. Returns the offset after it. `target`
  * must have space for {@link varintBytes} bytes.
- * @throws InvalidArgumentError
  */
 export function putVarint(target: Uint8Array, offset: number, value: number): number {
-  if (!(target instanceof Uint8Array)) checkArgument('target', target, is.bytes)
-  if (!Number.isSafeInteger(offset) || offset < 0) checkArgument('offset', offset, is.unsigned)
-  if (!Number.isSafeInteger(value) || value < 0) checkArgument('value', value, is.unsigned)
   let position = offset
   let remaining = value
   // JavaScript's bitwise operators truncate to 32 bits, so use division until the remaining value fits in 31 bits.
@@ -52,11 +46,8 @@ export class VarintCursor {
   /** End of the readable bytes. */
   end = 0
 
-  /** Points the cursor at the range `[at, end)` of `bytes`, without copying. @throws InvalidArgumentError */
+  /** Points the cursor at the range `[at, end)` of `bytes`, without copying. */
   reset(bytes: Uint8Array, at: number, end: number): this {
-    if (!(bytes instanceof Uint8Array)) checkArgument('bytes', bytes, is.bytes)
-    if (!Number.isSafeInteger(at) || at < 0) checkArgument('at', at, is.unsigned)
-    if (!Number.isSafeInteger(end) || end > bytes.length) checkArgument('end', end, is.integer(0, bytes.length))
     this.bytes = bytes
     this.at = at
     this.end = end

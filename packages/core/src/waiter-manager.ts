@@ -1,4 +1,3 @@
-import { is } from './arguments.ts'
 import type { Instant } from './clock.ts'
 import type { Timestamp } from './timestamp.ts'
 
@@ -90,12 +89,3 @@ export interface WaiterManager {
 export function noopWaiterManager(): WaiterManager {
   return { supports: { waits: false }, wait: async () => ({ type: 'timeout' }), release() {} }
 }
-
-/** Run-time check for arguments of type {@link WaitForEdge}. */
-export const waitForEdgeCheck = is.having<WaitForEdge>({
-  startTs: is.bigint,
-  waitsForTs: is.bigint,
-  key: is.bytes,
-  keyHash: is.bigint,
-  tag: is.bytes,
-})

@@ -1,4 +1,3 @@
-import { is } from './arguments.ts'
 import type { Instant } from './clock.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 
@@ -63,6 +62,3 @@ export interface WriteAdmission {
 export function unlimitedAdmission(): WriteAdmission {
   return { admit: () => 'admitted', charge: () => 'charged', refund() {} }
 }
-
-/** Run-time check for arguments of type {@link WritePurpose}. */
-export const writePurposeCheck = is.keyOf<WritePurpose>({ release: true, normal: true })

@@ -55,12 +55,10 @@ class NodeFileSystem implements FileSystem {
   }
 
   async createDirectory(path: string): Promise<void> {
-    checkArgument('path', path, is.string)
     await withFileErrors(path, 'createDirectory', () => makeDirectories(path))
   }
 
   async list(path: string): Promise<DirectoryEntry[]> {
-    checkArgument('path', path, is.string)
     return withFileErrors(path, 'list', async () => {
       const dirents = await readdir(path, { withFileTypes: true })
       const entries = await Promise.all(dirents.map((entry) => toDirectoryEntry(path, entry)))
@@ -70,7 +68,6 @@ class NodeFileSystem implements FileSystem {
   }
 
   async stat(path: string): Promise<FileStatus | undefined> {
-    checkArgument('path', path, is.string)
     return withFileErrors(path, 'stat', async () => {
       try {
         const stats = await stat(path)
@@ -84,14 +81,10 @@ class NodeFileSystem implements FileSystem {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    checkArgument('from', from, is.string)
-    checkArgument('to', to, is.string)
     return withFileErrors(from, 'rename', () => this.#withErrorPath('rename', from, to, () => rename(from, to)))
   }
 
   async link(existing: string, path: string): Promise<void> {
-    checkArgument('existing', existing, is.string)
-    checkArgument('path', path, is.string)
     return withFileErrors(existing, 'link', () =>
       this.#withErrorPath('link', existing, path, () => link(existing, path)),
     )
@@ -113,12 +106,10 @@ class NodeFileSystem implements FileSystem {
   }
 
   async remove(path: string): Promise<void> {
-    checkArgument('path', path, is.string)
     return withFileErrors(path, 'remove', () => unlink(path))
   }
 
   async removeDirectory(path: string): Promise<void> {
-    checkArgument('path', path, is.string)
     return withFileErrors(path, 'removeDirectory', async () => {
       const status = await this.stat(path)
       if (status === undefined) return
@@ -128,7 +119,6 @@ class NodeFileSystem implements FileSystem {
   }
 
   async syncDirectory(path: string): Promise<void> {
-    checkArgument('path', path, is.string)
     return withFileErrors(path, 'syncDirectory', async () => {
       // Windows cannot fsync a directory. NTFS journals directory changes instead.
       if (process.platform === 'win32') return
@@ -142,12 +132,10 @@ class NodeFileSystem implements FileSystem {
   }
 
   async lock(path: string): Promise<FileLock> {
-    checkArgument('path', path, is.string)
     return withFileErrors(path, 'lock', () => lockFile(path))
   }
 
   async diskSpace(path: string): Promise<DiskSpace> {
-    checkArgument('path', path, is.string)
     return withFileErrors(path, 'diskSpace', async () => {
       const stats = await statfs(path)
       // Use `bavail` rather than `bfree`, because `bfree` includes blocks reserved for root.

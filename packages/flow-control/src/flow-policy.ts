@@ -1,4 +1,4 @@
-import { type CompactionBacklog, compactionBacklogCheck, type Instant, is } from '@stratakv/core'
+import { type CompactionBacklog, type Instant, is } from '@stratakv/core'
 
 /** The input to a policy: the engine's state, and the client writes since the previous observation. */
 export interface FlowObservation {
@@ -49,11 +49,4 @@ export interface FlowPolicy {
 
 export const observationIntervalMs = 100
 
-export const flowObservationCheck = is.having<FlowObservation>({
-  now: is.anyNumber,
-  backlogs: is.arrayOf(compactionBacklogCheck),
-  isDeletingRange: is.boolean,
-  chargedBytes: is.anyNumber,
-  wasLimitReached: is.boolean,
-})
 export const flowPolicyCheck = is.implementing('FlowPolicy', 'observe')

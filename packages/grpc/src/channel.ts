@@ -11,7 +11,6 @@
 import {
   type Clock,
   ClosedError,
-  checkArgument,
   is,
   type MaybePromise,
   type MethodDefinition,
@@ -77,15 +76,6 @@ export const validGrpcRpcOptions = is.options<GrpcRpcOptions>({
   security: validChannelSecurity,
 })
 
-const validDeps = is.having<GrpcRpcDeps>({ clock: is.clock, random: is.random })
-const validMethod = is.having({ path: is.string })
-const validCallOptions = is.options<RpcCallOptions>({
-  signal: is.abortSignal,
-  timeoutMs: is.number(Number.NEGATIVE_INFINITY),
-  metadata: is.record,
-  skipBackoff: is.boolean,
-})
-
 const defaults: Required<Omit<GrpcRpcOptions, 'security'>> = {
   connectionsPerAddress: 1,
   maxMessageBytes: 256 * 1024 ** 2,
@@ -98,8 +88,6 @@ const defaults: Required<Omit<GrpcRpcOptions, 'security'>> = {
 
 /** Creates an `Rpc` over gRPC. Connections are opened lazily and kept until `close`. */
 export function grpcRpc(deps: GrpcRpcDeps, options: GrpcRpcOptions = {}): Rpc {
-  checkArgument('deps', deps, validDeps)
-  checkArgument('options', options, validGrpcRpcOptions)
   return new GrpcRpc(deps, withDefaults(defaults, options))
 }
 
@@ -133,9 +121,6 @@ class GrpcRpc implements Rpc {
     request: Req,
     options?: RpcCallOptions,
   ): MaybePromise<Res> {
-    checkArgument('address', address, is.string)
-    checkArgument('method', method, validMethod)
-    checkArgument('options', options, validCallOptions)
     const connection = this.#connectionTo(address)
     return new Promise((resolve, reject) => {
       const call = new ChannelUnary(method, this.#context, options, request, resolve, reject)
@@ -148,9 +133,6 @@ class GrpcRpc implements Rpc {
     method: MethodDefinition<Req, Res>,
     options?: RpcCallOptions,
   ): RpcCallStream<Req, Res> {
-    checkArgument('address', address, is.string)
-    checkArgument('method', method, validMethod)
-    checkArgument('options', options, validCallOptions)
     const connection = this.#connectionTo(address)
     const call = new ChannelStream(method, this.#context, options)
     if (call.begin()) connection.acquire(call, options)

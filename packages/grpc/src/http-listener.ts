@@ -25,13 +25,8 @@ export interface HttpListenerDeps {
   readonly onUnexpectedError: (path: string, error: unknown) => void
 }
 
-/** Serves routes to the clients that `authorize` accepts. @throws InvalidArgumentError */
+/** Serves routes to the clients that `authorize` accepts. */
 export function createHttpListener(deps: HttpListenerDeps): RequestListener {
-  checkArgument(
-    'deps',
-    deps,
-    is.object<HttpListenerDeps>({ router: is.function, authorize: is.function, onUnexpectedError: is.function }),
-  )
   return async (request, response) => {
     const reply = await handleRequest(request, deps, disconnectSignal(response))
     // Close the connection, so that the unread rest of an oversized body is not parsed as the next request.
@@ -101,7 +96,6 @@ function notFound(): HttpResponse {
 
 /** Parses a request target: a path with an optional query. Returns `undefined` for an invalid one, such as `//`. */
 export function parseTarget(target = '/'): URL | undefined {
-  checkArgument('target', target, is.string)
   return URL.canParse(target, 'http://node') ? new URL(target, 'http://node') : undefined
 }
 

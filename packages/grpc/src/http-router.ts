@@ -4,15 +4,7 @@
  *
  * @packageDocumentation
  */
-import {
-  checkArgument,
-  type HttpHandler,
-  type HttpResponse,
-  type HttpRoute,
-  is,
-  type RoutedRequest,
-  textResponse,
-} from '@stratakv/core'
+import { type HttpHandler, type HttpResponse, type HttpRoute, type RoutedRequest, textResponse } from '@stratakv/core'
 import { loadTrieRouter } from '../commonjs.cjs'
 
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const
@@ -22,11 +14,6 @@ export class HttpRouter<Route extends Pick<HttpRoute, 'method' | 'path'> = HttpR
   readonly #router = new (loadTrieRouter().TrieRouter)<Route>()
 
   constructor(routes: readonly Route[]) {
-    const routeCheck = is.having<Pick<HttpRoute, 'method' | 'path'>>({
-      method: is.oneOf(...methods, 'ALL'),
-      path: is.nonEmptyString,
-    })
-    checkArgument('routes', routes, is.arrayOf(routeCheck))
     for (const route of routes) this.#router.add(route.method, route.path, route)
   }
 

@@ -13,7 +13,6 @@ import {
   ClosedError,
   type ClusterId,
   type ClusterRecords,
-  checkArgument,
   is,
   type KeyspaceInfo,
   type MethodDefinition,
@@ -125,37 +124,6 @@ export const validEndpoints = is.satisfying(
   (value) => is.arrayOf(is.nonEmptyString)(value) === undefined && (value as unknown[]).length > 0,
 )
 
-const validDeps = is.having<PdClientDeps>({
-  rpc: is.rpc,
-  clock: is.clock,
-  random: is.random,
-  telemetry: is.optional(is.telemetry),
-  keepRetrying: is.optional(is.function),
-  onClusterMismatch: is.optional(is.function),
-})
-const validOptions = is.object<PdClientOptions>({
-  endpoints: validEndpoints,
-  clusterId: is.optional(is.uint64),
-  timeoutMs: is.optional(is.number(1)),
-  maxBackoffMs: is.optional(is.number(0)),
-  failFast: is.optional(is.boolean),
-})
-const validCallOptions = is.options<PdCallOptions>({ signal: is.abortSignal })
-const validStoresOptions = is.object<Parameters<PdClient['stores']>[0]>({
-  includeTombstones: is.boolean,
-  signal: is.optional(is.abortSignal),
-})
-const unsigned = is.integer(0)
-const validStore = is.having({ id: unsigned, address: is.string })
-const validRegion = is.having({
-  id: unsigned,
-  startKey: is.bytes,
-  endKey: is.bytes,
-  epoch: is.record,
-  peers: is.arrayOf(is.having({ id: unsigned, storeId: unsigned })),
-})
-const validHeartbeat = is.having({ region: validRegion, leader: is.record })
-
 const defaultTimeoutMs = 3000
 const defaultMaxBackoffMs = 10_000
 /**
@@ -212,8 +180,6 @@ export class PdClient implements PlacementDriver {
   #isClosed = false
 
   constructor(deps: PdClientDeps, options: PdClientOptions) {
-    checkArgument('deps', deps, validDeps)
-    checkArgument('options', options, validOptions)
     const { timeoutMs = defaultTimeoutMs, maxBackoffMs = defaultMaxBackoffMs } = options
     this.#deps = deps
     this.#timeoutMs = timeoutMs
@@ -253,8 +219,6 @@ export class PdClient implements PlacementDriver {
    * call's own first attempt succeeded. To find out, the caller can check whether PD has the `region` that it passed.
    */
   async bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
-    checkArgument('store', store, validStore)
-    checkArgument('region', region, validRegion)
     try {
       await this.#call(pdMethods.bootstrap, { store: storeToMessage(store), region: regionToMessage(region) })
       return 'bootstrapped'
@@ -287,12 +251,10 @@ export class PdClient implements PlacementDriver {
   }
 
   async putStore(store: StoreMeta): Promise<void> {
-    checkArgument('store', store, validStore)
     await this.#call(pdMethods.putStore, { store: storeToMessage(store) })
   }
 
   async store(id: StoreId, options?: PdCallOptions): Promise<StoreMeta | undefined> {
-    checkArgument('id', id, unsigned)
     try {
       const { store } = await this.#call(pdMethods.getStore, { storeId: id }, options)
       return store && storeFromMessage(store)
@@ -311,14 +273,12 @@ export class PdClient implements PlacementDriver {
   }
 
   async stores(options: { readonly includeTombstones: boolean } & PdCallOptions): Promise<readonly StoreMeta[]> {
-    checkArgument('options', options, validStoresOptions)
     const { includeTombstones, ...callOptions } = options
     const request = { excludeTombstoneStores: !includeTombstones }
     return (await this.#call(pdMethods.getAllStores, request, callOptions)).stores.map(storeFromMessage)
   }
 
   async storeHeartbeat(stats: StoreStats, report?: StoreReport): Promise<RecoveryPlan | undefined> {
-    checkArgument('stats', stats, is.having({ storeId: unsigned }))
     const { recoveryPlan } = await this.#call(pdMethods.storeHeartbeat, {
       stats: storeStatsToMessage(stats),
       storeReport: report === undefined ? undefined : storeReportToMessage(report),
@@ -328,14 +288,11 @@ export class PdClient implements PlacementDriver {
   }
 
   async reportResolvedTs(storeId: StoreId, timestamp: Timestamp): Promise<void> {
-    checkArgument('storeId', storeId, unsigned)
-    checkArgument('timestamp', timestamp, is.uint64)
     await this.#call(pdMethods.reportMinResolvedTS, { storeId, minResolvedTs: timestamp })
   }
 
   /** Resolves when the heartbeat has been sent. PD does not acknowledge it. */
   async regionHeartbeat(heartbeat: RegionHeartbeat): Promise<void> {
-    checkArgument('heartbeat', heartbeat, validHeartbeat)
     return this.#withRetries(undefined, () => this.#defaultHeartbeatStream.send(heartbeat))
   }
 
@@ -348,8 +305,6 @@ export class PdClient implements PlacementDriver {
     onOperator: (operator: RegionOperator) => void,
     onReconnect: () => void = () => {},
   ): RegionHeartbeats {
-    checkArgument('onOperator', onOperator, is.function)
-    checkArgument('onReconnect', onReconnect, is.function)
     if (this.#isClosed) throw new ClosedError('PD client')
     const heartbeatStream = new PdHeartbeatStream(
       { ...this.#deps, members: this.#members },
@@ -366,7 +321,6 @@ export class PdClient implements PlacementDriver {
   }
 
   async askSplit(region: Region, count: number): Promise<readonly SplitIds[]> {
-    checkArgument('region', region, validRegion)
     checkCount('splits', count, maxSplitCount)
     const request = AskBatchSplitRequest.create({ region: regionToMessage(region), splitCount: count })
     const { ids } = await this.#call(pdMethods.askBatchSplit, request)
@@ -374,19 +328,16 @@ export class PdClient implements PlacementDriver {
   }
 
   async regionByKey(key: Uint8Array, options?: PdCallOptions): Promise<RegionWithLeader | undefined> {
-    checkArgument('key', key, is.bytes)
     return toRegionWithLeader(await this.#call(pdMethods.getRegion, { regionKey: key, needBuckets: false }, options))
   }
 
   async regionBefore(key: Uint8Array, options?: PdCallOptions): Promise<RegionWithLeader | undefined> {
-    checkArgument('key', key, is.bytes)
     return toRegionWithLeader(
       await this.#call(pdMethods.getPrevRegion, { regionKey: key, needBuckets: false }, options),
     )
   }
 
   async regionById(id: RegionId, options?: PdCallOptions): Promise<RegionWithLeader | undefined> {
-    checkArgument('id', id, unsigned)
     return toRegionWithLeader(await this.#call(pdMethods.getRegionByID, { regionId: id, needBuckets: false }, options))
   }
 
@@ -396,9 +347,6 @@ export class PdClient implements PlacementDriver {
     limit: number,
     options?: PdCallOptions,
   ): Promise<readonly RegionWithLeader[]> {
-    checkArgument('start', start, is.bytes)
-    checkArgument('end', end, is.bytes)
-    checkArgument('limit', limit, unsigned)
     const found: RegionWithLeader[] = []
     for (let startKey = start; ; ) {
       const pageLimit = limit === 0 ? maxScanPageSize : Math.min(maxScanPageSize, limit - found.length)
@@ -417,18 +365,10 @@ export class PdClient implements PlacementDriver {
   }
 
   timestamps(count: number, options?: PdCallOptions): Promise<Timestamp> {
-    // This method is deliberately not `async`, which would allocate an extra promise for every transaction.
-    try {
-      if (typeof count !== 'number') checkArgument('count', count, unsigned)
-      checkArgument('options', options, validCallOptions)
-    } catch (error) {
-      return Promise.reject(error)
-    }
     return this.#tsoClient.getTimestamps(count, options?.signal)
   }
 
   async advanceTxnSafePoint(target: Timestamp): Promise<Timestamp> {
-    checkArgument('target', target, is.uint64)
     // Use the etcd key, which every version of PD and its clients supports. The dedicated RPC exists only in recent PD
     // versions.
     for (;;) {
@@ -444,15 +384,10 @@ export class PdClient implements PlacementDriver {
   }
 
   async updateGcSafePoint(safePoint: Timestamp, caller = ''): Promise<Timestamp> {
-    checkArgument('safePoint', safePoint, is.uint64)
-    checkArgument('caller', caller, is.string)
     return (await this.#call(pdMethods.updateGCSafePoint, { safePoint }, undefined, caller)).newSafePoint
   }
 
   async updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint> {
-    checkArgument('serviceId', serviceId, is.string)
-    checkArgument('safePoint', safePoint, is.uint64)
-    checkArgument('ttlSeconds', ttlSeconds, is.number(Number.MIN_SAFE_INTEGER))
     const response = await this.#call(pdMethods.updateServiceGCSafePoint, {
       serviceId: new TextEncoder().encode(serviceId),
       safePoint,
@@ -467,7 +402,6 @@ export class PdClient implements PlacementDriver {
   }
 
   async keyspace(name: string, options?: PdCallOptions): Promise<KeyspaceInfo | undefined> {
-    checkArgument('name', name, is.string)
     try {
       const { keyspace } = await this.#call(keyspaceMethods.loadKeyspace, LoadKeyspaceRequest.create({ name }), options)
       if (keyspace?.keyspace?.case === 'keyspaceIdentity') {
@@ -527,7 +461,6 @@ export class PdClient implements PlacementDriver {
 
   /** Calls `work` until it succeeds, fails permanently, or exhausts the retry budget. */
   async #withRetries<T>(options: PdCallOptions | undefined, work: () => Promise<T>): Promise<T> {
-    checkArgument('options', options, validCallOptions)
     const budget = new RetryBudget(this.#deps.clock, this.#deps.random, this.#maxBackoffMs, this.#deps.keepRetrying)
     for (;;) {
       if (this.#isClosed) throw new ClosedError('PD client')
@@ -551,7 +484,6 @@ function checkHeader(leader: PdLeader, header: ResponseHeader | undefined): void
 }
 
 function checkCount(itemName: string, count: number, maxCount: number): void {
-  if (typeof count !== 'number') checkArgument('count', count, unsigned)
   if (!Number.isInteger(count) || count < 1 || count > maxCount) throw new PdCountError(itemName, count, maxCount)
 }
 

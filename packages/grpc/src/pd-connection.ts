@@ -1,16 +1,13 @@
 import {
   type Clock,
   type ClusterId,
-  checkArgument,
-  is,
   type Logger,
-  loggerCheck,
   type Random,
   type Rpc,
   type Telemetry,
   withComponent,
 } from '@stratakv/core'
-import { PdClient, type PdClientOptions, PdUnavailableError, validEndpoints } from './pd-client.ts'
+import { PdClient, type PdClientOptions, PdUnavailableError } from './pd-client.ts'
 
 /** If PD has not responded after this time, a warning is logged. */
 const warnAfterMs = 2000
@@ -39,9 +36,6 @@ export async function awaitPlacementDriver(
   signal?: AbortSignal,
   expectedId?: ClusterId,
 ): Promise<ClusterId> {
-  checkArgument('endpoints', endpoints, validEndpoints)
-  checkArgument('signal', signal, is.optional(is.abortSignal))
-  checkArgument('expectedId', expectedId, is.optional(is.uint64))
   const { client } = new PdConnection(deps, { endpoints, clusterId: expectedId, maxBackoffMs: warnAfterMs })
   const logger = withComponent(deps.logger, 'pd-client')
   let isWaiting = false
@@ -70,7 +64,6 @@ export class PdConnection {
   #startup: { readonly isCancelled: () => boolean; hasWarned: boolean } | undefined
 
   constructor(deps: AwaitPlacementDriverDeps, options: PdClientOptions) {
-    checkArgument('deps', deps, is.having({ logger: loggerCheck }))
     const { rpc, clock, random } = deps
     const logger = withComponent(deps.logger, 'pd-client')
     this.client = new PdClient(
@@ -106,8 +99,6 @@ export class PdConnection {
    * retry budget is exhausted
    */
   async withStartupRetries<T>(phase: () => Promise<T>, isCancelled: () => boolean = () => false): Promise<T> {
-    checkArgument('phase', phase, is.function)
-    checkArgument('isCancelled', isCancelled, is.function)
     this.#startup = { isCancelled, hasWarned: false }
     try {
       return await phase()

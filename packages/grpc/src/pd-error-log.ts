@@ -1,4 +1,4 @@
-import { checkArgument, type LogFields, type Logger, loggerCheck } from '@stratakv/core'
+import type { LogFields, Logger } from '@stratakv/core'
 import { PdUnavailableError } from './pd-client.ts'
 
 /**
@@ -10,7 +10,6 @@ export class PdErrorLog {
   #failedRequests = 0
 
   constructor(logger: Logger) {
-    checkArgument('logger', logger, loggerCheck)
     this.#logger = logger
   }
 

@@ -1,4 +1,4 @@
-import { type ClusterRecord, type ClusterRecords, checkArgument, is, type MethodDefinition } from '@stratakv/core'
+import type { ClusterRecord, ClusterRecords, MethodDefinition } from '@stratakv/core'
 import { etcdKvMethods } from '@stratakv/proto'
 import {
   Compare,
@@ -19,7 +19,6 @@ const decoder = new TextDecoder()
 export function createPdRecords(call: CallLeader): ClusterRecords {
   return {
     async read(prefix) {
-      checkArgument('prefix', prefix, is.string)
       const { kvs } = await call(etcdKvMethods.range, RangeRequest.create(prefixRange(prefix)))
       return kvs.map(
         ({ key, value, modRevision }): ClusterRecord => ({
@@ -31,9 +30,6 @@ export function createPdRecords(call: CallLeader): ClusterRecords {
     },
 
     async replace(name, revision, text) {
-      checkArgument('name', name, is.string)
-      checkArgument('revision', revision, is.integer(0))
-      checkArgument('text', text, is.optional(is.string))
       const key = encoder.encode(name)
       const isUnchanged = Compare.create({
         key,

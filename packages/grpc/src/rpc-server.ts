@@ -1,6 +1,6 @@
 import { createServer as createHttpServer, type RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
-import { ByteQuota, type Clock, checkArgument, is, type MemoryUsage, type MethodBinding, MiB } from '@stratakv/core'
+import { ByteQuota, type Clock, type MemoryUsage, type MethodBinding, MiB } from '@stratakv/core'
 import { ActiveCalls } from './active-calls.ts'
 import { CallScheduler } from './call-scheduler.ts'
 import { createMethodRouter } from './method-routes.ts'
@@ -58,31 +58,6 @@ export interface RpcServerOptions {
   readonly unreadResponses?: UnreadResponsesOptions
 }
 
-// A misspelled `security` would leave the port unencrypted, so unknown dependencies are rejected too.
-const validDeps = is.object<RpcServerDeps>({
-  clock: is.clock,
-  methods: is.arrayOf(is.having({ method: is.having({ path: is.string }) })),
-  http1: is.optional(is.function),
-  security: is.optional(is.implementing('ServerSecurity', 'commonNames')),
-  http1AllowsUnauthenticated: is.optional(is.boolean),
-  onUnexpectedError: is.function,
-})
-
-const validOptions = is.object<RpcServerOptions>({
-  host: is.nonEmptyString,
-  port: is.integer(0, 65_535),
-  maxReceiveBytes: is.number(1),
-  maxRequestMemoryBytes: is.optional(is.number(1)),
-  maxConcurrentStreams: is.integer(1, 2 ** 32 - 1),
-  maxConnectionCount: is.optional(is.number(1)),
-  unreadResponses: is.optional(
-    is.object<UnreadResponsesOptions>({
-      total: is.satisfying('a ByteQuota', (value) => value instanceof ByteQuota),
-      maxConnectionBytes: is.number(0),
-    }),
-  ),
-})
-
 export interface RpcServer {
   readonly port: number
   readonly connectionCount: number
@@ -114,8 +89,6 @@ const http1IdleMs = 90_000
  * @throws AddressInUseError, ListenError
  */
 export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOptions): Promise<RpcServer> {
-  checkArgument('deps', deps, validDeps)
-  checkArgument('options', options, validOptions)
   const unreadResponses = new UnreadResponses(
     options.unreadResponses ?? { total: new ByteQuota(maxUnreadBytes), maxConnectionBytes: maxUnreadConnectionBytes },
   )
@@ -185,7 +158,6 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
       { owner: 'grpc-responses', space: 'js', bytes: unreadResponses.totalBytes, holders: unreadResponses.holders },
     ],
     close(graceMs) {
-      checkArgument('graceMs', graceMs, is.number(0))
       closing ??= close(graceMs)
       return closing
     },

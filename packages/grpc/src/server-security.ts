@@ -1,7 +1,7 @@
 import { readFile, stat } from 'node:fs/promises'
 import type { PeerCertificate, SecureContextOptions, TLSSocket } from 'node:tls'
 import { createSecureContext } from 'node:tls'
-import { checkArgument, InvalidArgumentError, is, StrataError } from '@stratakv/core'
+import { InvalidArgumentError, StrataError } from '@stratakv/core'
 
 export interface ServerSecurityOptions {
   /** PEM file with the server certificate, followed by any intermediate certificates. */
@@ -26,14 +26,6 @@ export interface ServerSecurityDeps {
   /** Called when a client is rejected: its certificate is missing or invalid, or it offers no supported protocol. */
   readonly onRejected: (clientAddress: string, reason: string) => void
 }
-
-const validDeps = is.having<ServerSecurityDeps>({ onReloadError: is.function, onRejected: is.function })
-const validOptions = is.object<ServerSecurityOptions>({
-  certPath: is.nonEmptyString,
-  keyPath: is.nonEmptyString,
-  caPath: is.optional(is.nonEmptyString),
-  allowedCommonNames: is.arrayOf(is.string),
-})
 
 /** The certificate, key or CA file is unreadable or invalid, or the key does not match the certificate. */
 export class SecurityFilesError extends StrataError {
@@ -68,8 +60,6 @@ export class ServerSecurity {
 
   /** @throws SecurityFilesError */
   static async open(deps: ServerSecurityDeps, options: ServerSecurityOptions): Promise<ServerSecurity> {
-    checkArgument('deps', deps, validDeps)
-    checkArgument('options', options, validOptions)
     if (options.allowedCommonNames.length > 0 && options.caPath === undefined) {
       throw new InvalidArgumentError('options.allowedCommonNames', 'needs options.caPath to verify client certificates')
     }

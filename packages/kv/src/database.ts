@@ -1,4 +1,4 @@
-import { checkArgument, checkNoExtraArguments, InvalidArgumentError, is, systemClock } from '@stratakv/core'
+import { checkArgument, InvalidArgumentError, is, systemClock } from '@stratakv/core'
 import { type Codec, codecCheck, jsonCodec } from './codec.ts'
 import { type Backend, Connection } from './connection.ts'
 import { ExpirySweeper } from './expiry.ts'
@@ -48,8 +48,7 @@ export class Database<Value = unknown> extends Subspace<Value> implements AsyncD
    * Ends all watches, waits up to 5 seconds for the writes and transactions in flight, and releases the directory or the
    * connections. Later calls fail with ClosedError, and so may reads that are in flight. Idempotent.
    */
-  async close(...extraArgs: []): Promise<void> {
-    checkNoExtraArguments(0, extraArgs)
+  async close(): Promise<void> {
     this.#closing ??= this.#release()
     await this.#closing
   }
@@ -75,11 +74,9 @@ export class Database<Value = unknown> extends Subspace<Value> implements AsyncD
 export async function open<Value = unknown>(
   location: string | Backend,
   options: OpenOptions<Value> = {},
-  ...extraArgs: []
 ): Promise<Database<Value>> {
   checkArgument('location', location, locationCheck)
   checkArgument('options', options, optionsCheck)
-  checkNoExtraArguments(2, extraArgs)
   const { codec = jsonCodec as Codec<Value>, sweepIntervalMs = 1000, onSweepError: onError = warn } = options
   if (typeof location !== 'string' && (options.config !== undefined || options.client !== undefined)) {
     throw new InvalidArgumentError(

@@ -6,7 +6,7 @@
  * const cache = new Keyv({ store: new KeyvStore(db.subspace(['cache'])) })
  */
 import { EventEmitter } from 'node:events'
-import { checkArgument, checkNoExtraArguments, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core'
 import type { Key } from './key.ts'
 import type { Subspace, Transaction } from './subspace.ts'
 
@@ -20,9 +20,8 @@ export class KeyvStore extends EventEmitter {
   namespace: string | undefined = undefined
   readonly #subspace: Subspace
 
-  constructor(subspace: Subspace, ...extraArgs: []) {
+  constructor(subspace: Subspace) {
     checkArgument('subspace', subspace, is.implementing('Subspace', 'transaction', 'subspace'))
-    checkNoExtraArguments(1, extraArgs)
     super()
     this.#subspace = subspace
   }

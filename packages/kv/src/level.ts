@@ -5,7 +5,7 @@
  * @example
  * const level = new KvLevel(db.subspace(['level']), { valueEncoding: 'json' })
  */
-import { checkArgument, checkNoExtraArguments, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core'
 import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel, AbstractSnapshot } from 'abstract-level'
 import { bytesCodec } from './codec.ts'
 import type { Entry } from './layout.ts'
@@ -91,10 +91,9 @@ class LevelIterator extends AbstractIterator<unknown, Uint8Array, Uint8Array> {
 export class KvLevel<KDefault = string, VDefault = string> extends AbstractLevel<Uint8Array, KDefault, VDefault> {
   readonly #entries: Subspace<Uint8Array, LevelKey>
 
-  constructor(subspace: Subspace, options?: AbstractDatabaseOptions<KDefault, VDefault>, ...extraArgs: []) {
+  constructor(subspace: Subspace, options?: AbstractDatabaseOptions<KDefault, VDefault>) {
     checkArgument('subspace', subspace, is.implementing('Subspace', 'transaction', 'subspace'))
     checkArgument('options', options, is.optional(is.record))
-    checkNoExtraArguments(2, extraArgs)
     const manifest = { encodings: { view: true }, permanence: true, seek: true, has: true, explicitSnapshots: true }
     super({ ...manifest, createIfMissing: false, errorIfExists: false }, options)
     this.#entries = subspace.subspace<Uint8Array, LevelKey>([], { codec: bytesCodec })

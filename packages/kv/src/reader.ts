@@ -1,5 +1,5 @@
 import { type Snapshot as ClientSnapshot, defaultScanPageSize } from '@stratakv/client'
-import { checkArgument, checkNoExtraArguments, InvalidArgumentError, is, type Shape } from '@stratakv/core'
+import { checkArgument, InvalidArgumentError, is, type Shape } from '@stratakv/core'
 import type { Key, KeyPrefix } from './key.ts'
 import type { ByteRange, Entry, Layout } from './layout.ts'
 import { expiryOf, isExpired } from './record.ts'
@@ -89,10 +89,9 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
   protected abstract view(signal: AbortSignal | undefined): ReadView | Promise<ReadView>
 
   /** Returns the value of `key`, or `undefined` if it does not exist. */
-  async get(key: K, options?: ReadOptions, ...extraArgs: []): Promise<Value | undefined> {
+  async get(key: K, options?: ReadOptions): Promise<Value | undefined> {
     const bytes = this.layout.encodeKey('key', key)
     checkArgument('options', options, readOptionsCheck)
-    checkNoExtraArguments(2, extraArgs)
     this.#conflictKeys(options)?.push(bytes)
     const signal = options?.signal
     const { source, nowMs } = await this.view(signal)
@@ -101,20 +100,15 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
   }
 
   /** Returns the values in the order of `keys`, with `undefined` for missing keys. */
-  async getMany(keys: readonly K[], options?: ReadOptions, ...extraArgs: []): Promise<(Value | undefined)[]> {
-    return (await this.getEntries(keys, options, ...extraArgs)).map((entry) => entry?.value)
+  async getMany(keys: readonly K[], options?: ReadOptions): Promise<(Value | undefined)[]> {
+    return (await this.getEntries(keys, options)).map((entry) => entry?.value)
   }
 
   /** Like `getMany`, but also returns when each value expires. */
-  async getEntries(
-    keys: readonly K[],
-    options?: ReadOptions,
-    ...extraArgs: []
-  ): Promise<(Entry<Value, K> | undefined)[]> {
+  async getEntries(keys: readonly K[], options?: ReadOptions): Promise<(Entry<Value, K> | undefined)[]> {
     checkArgument('keys', keys, is.array)
     const encoded = Array.from(keys, (key, index) => this.layout.encodeKey(`keys[${index}]`, key))
     checkArgument('options', options, readOptionsCheck)
-    checkNoExtraArguments(2, extraArgs)
     const conflictKeys = this.#conflictKeys(options)
     for (const bytes of encoded) conflictKeys?.push(bytes)
     const signal = options?.signal
@@ -128,13 +122,8 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
    * Iterates in key order over the entries whose keys start with `prefix`, including the key `prefix` itself. Whole
    * elements are compared, so `['us']` does not match `['users']`. Entries are fetched as the iteration proceeds.
    */
-  list(
-    prefix?: KeyPrefix<K>,
-    options?: ListOptions,
-    ...extraArgs: []
-  ): AsyncGenerator<Entry<Value, K>, void, undefined> {
+  list(prefix?: KeyPrefix<K>, options?: ListOptions): AsyncGenerator<Entry<Value, K>, void, undefined> {
     checkArgument('options', options, listOptionsCheck)
-    checkNoExtraArguments(2, extraArgs)
     return this.#scan(this.#bounded(this.layout.range(prefix), options), { ...options }, this.#conflictKeys(options))
   }
 
@@ -142,9 +131,8 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
    * Returns one page of a `list`. Pass the same prefix and options with the page's cursor to get the next one. Pages of
    * a database or subspace are read at different timestamps; those of a snapshot or transaction at the same.
    */
-  async page(prefix?: KeyPrefix<K>, options?: PageOptions, ...extraArgs: []): Promise<Page<Value, K>> {
+  async page(prefix?: KeyPrefix<K>, options?: PageOptions): Promise<Page<Value, K>> {
     checkArgument('options', options, pageOptionsCheck)
-    checkNoExtraArguments(2, extraArgs)
     const { limit = defaultPageLimit, reverse = false, cursor, signal } = options ?? {}
     const whole = this.layout.range(prefix)
     const direction = reverse ? 'd' : 'a'

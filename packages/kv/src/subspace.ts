@@ -1,13 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { Snapshot as ClientSnapshot } from '@stratakv/client'
-import {
-  checkArgument,
-  checkNoExtraArguments,
-  InvalidArgumentError,
-  is,
-  type Shape,
-  type Timestamp,
-} from '@stratakv/core'
+import { checkArgument, InvalidArgumentError, is, type Shape, type Timestamp } from '@stratakv/core'
 import { type Codec, codecCheck, type UniversalCodec } from './codec.ts'
 import { type Attempt, type Connection, viewOf } from './connection.ts'
 import type { Key, KeyPrefix } from './key.ts'
@@ -90,11 +83,10 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
   }
 
   /** Sets `key` to `value`. Both are copied before the call returns. */
-  async set(key: K, value: Value, options?: SetOptions & CallOptions, ...extraArgs: []): Promise<void> {
+  async set(key: K, value: Value, options?: SetOptions & CallOptions): Promise<void> {
     const bytes = this.layout.encodeKey('key', key)
     const payload = Buffer.from(this.layout.encodeValue(value))
     checkArgument('options', options, setCallOptionsCheck)
-    checkNoExtraArguments(3, extraArgs)
     const ttlMs = options?.ttlMs
     await this.#connection.write([bytes], options?.signal, (transact) =>
       transact((attempt) => attempt.set(bytes, payload, ttlMs)),
@@ -102,10 +94,9 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
   }
 
   /** Deletes `key`, but not the keys that extend it. A missing key is not an error. */
-  async delete(key: K, options?: CallOptions, ...extraArgs: []): Promise<void> {
+  async delete(key: K, options?: CallOptions): Promise<void> {
     const bytes = this.layout.encodeKey('key', key)
     checkArgument('options', options, callOptionsCheck)
-    checkNoExtraArguments(2, extraArgs)
     await this.#connection.write([bytes], options?.signal, (transact) => transact((attempt) => attempt.delete(bytes)))
   }
 
@@ -113,11 +104,10 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
    * Deletes all keys that start with `prefix`; pass `[]` for the whole subspace. It uses one transaction per 256 keys, so
    * it is not atomic, and keys that other processes write meanwhile may remain. After an error, call it again.
    */
-  async clear(prefix: KeyPrefix<K>, options?: CallOptions, ...extraArgs: []): Promise<void> {
+  async clear(prefix: KeyPrefix<K>, options?: CallOptions): Promise<void> {
     checkArgument('prefix', prefix, is.array)
     const { start, end } = this.layout.range(prefix)
     checkArgument('options', options, callOptionsCheck)
-    checkNoExtraArguments(2, extraArgs)
     const signal = options?.signal
     const deleteBatch = async (attempt: Attempt, start: Buffer) => {
       const keys: Buffer[] = []
@@ -161,14 +151,9 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
    * The isolation level is snapshot isolation, plus a check at commit that no key that was read has changed. That
    * includes keys that `get` found missing, but not keys that are inserted into a listed range (phantoms).
    */
-  async transaction<T>(
-    work: (tx: Transaction<Value, K>) => T | Promise<T>,
-    options?: CallOptions,
-    ...extraArgs: []
-  ): Promise<T> {
+  async transaction<T>(work: (tx: Transaction<Value, K>) => T | Promise<T>, options?: CallOptions): Promise<T> {
     checkArgument('work', work, is.function)
     checkArgument('options', options, callOptionsCheck)
-    checkNoExtraArguments(2, extraArgs)
     const connection = this.#connection
     return await connection.transaction(
       (attempt) => work(new Transaction(connection, this.layout, attempt)),
@@ -177,16 +162,14 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
   }
 
   /** Returns a read-only view of the current data. It is readable for the GC life time, and needs no closing. */
-  async snapshot(options?: CallOptions, ...extraArgs: []): Promise<Snapshot<Value, K>> {
+  async snapshot(options?: CallOptions): Promise<Snapshot<Value, K>> {
     checkArgument('options', options, callOptionsCheck)
-    checkNoExtraArguments(1, extraArgs)
     return new Snapshot(this.#connection, this.layout, await this.#connection.snapshot(options?.signal))
   }
 
   /** Streams the changes that any process makes to the keys that start with `prefix`, including `prefix` itself. */
-  watch(prefix?: KeyPrefix<K>, options?: WatchOptions, ...extraArgs: []): Watch<Value, K> {
+  watch(prefix?: KeyPrefix<K>, options?: WatchOptions): Watch<Value, K> {
     checkArgument('options', options, watchOptionsCheck)
-    checkNoExtraArguments(2, extraArgs)
     return watch(this.#connection, this.layout, prefix, options)
   }
 
@@ -200,14 +183,9 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
     prefix: Key,
     options?: SubspaceOptions<SubValue>,
   ): Subspace<SubValue, SubKey>
-  subspace<SubValue, SubKey extends Key>(
-    prefix: Key,
-    options?: SubspaceOptions<SubValue>,
-    ...extraArgs: []
-  ): Subspace<SubValue, SubKey> {
+  subspace<SubValue, SubKey extends Key>(prefix: Key, options?: SubspaceOptions<SubValue>): Subspace<SubValue, SubKey> {
     const bytes = this.layout.prefixed('prefix', prefix)
     checkArgument('options', options, subspaceOptionsCheck)
-    checkNoExtraArguments(2, extraArgs)
     const { codec = this.layout.codec, schema = this.layout.schema } = options ?? {}
     const layout = new Layout<unknown, SubKey>(bytes, codec, schema) as Layout<SubValue, SubKey>
     return new Subspace(this.#connection, layout)
@@ -240,25 +218,19 @@ export class Transaction<Value = unknown, K extends Key = Key> extends Reader<Va
   }
 
   /** Sets `key` to `value`. Both are copied. If it throws, the transaction is unchanged. */
-  set(key: K, value: Value, options?: SetOptions, ...extraArgs: []): void {
+  set(key: K, value: Value, options?: SetOptions): void {
     const bytes = this.layout.encodeKey('key', key)
     checkArgument('options', options, setOptionsCheck)
-    checkNoExtraArguments(3, extraArgs)
     this.#attempt.set(bytes, this.layout.encodeValue(value), options?.ttlMs)
   }
 
   /** Deletes `key`. A missing key is not an error. */
-  delete(key: K, ...extraArgs: []): void {
-    checkNoExtraArguments(1, extraArgs)
+  delete(key: K): void {
     this.#attempt.delete(this.layout.encodeKey('key', key))
   }
 
   /** Returns this transaction with the keys and values of another subspace of the same database. */
-  in<OtherValue, OtherKey extends Key>(
-    subspace: Subspace<OtherValue, OtherKey>,
-    ...extraArgs: []
-  ): Transaction<OtherValue, OtherKey> {
-    checkNoExtraArguments(1, extraArgs)
+  in<OtherValue, OtherKey extends Key>(subspace: Subspace<OtherValue, OtherKey>): Transaction<OtherValue, OtherKey> {
     return new Transaction(this.#connection, layoutOf(subspace, this.#connection), this.#attempt)
   }
 }
@@ -287,11 +259,7 @@ export class Snapshot<Value = unknown, K extends Key = Key> extends Reader<Value
   }
 
   /** Returns this snapshot with the keys and values of another subspace of the same database. */
-  in<OtherValue, OtherKey extends Key>(
-    subspace: Subspace<OtherValue, OtherKey>,
-    ...extraArgs: []
-  ): Snapshot<OtherValue, OtherKey> {
-    checkNoExtraArguments(1, extraArgs)
+  in<OtherValue, OtherKey extends Key>(subspace: Subspace<OtherValue, OtherKey>): Snapshot<OtherValue, OtherKey> {
     return new Snapshot(this.#connection, layoutOf(subspace, this.#connection), this.#source)
   }
 }

@@ -5,7 +5,7 @@
  * @example
  * const storage = createStorage({ driver: kvDriver(db.subspace(['storage'])) })
  */
-import { checkArgument, checkNoExtraArguments, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core'
 import type { Driver, TransactionOptions } from 'unstorage'
 import { textCodec } from './codec.ts'
 import type { Key } from './key.ts'
@@ -29,10 +29,9 @@ const toPrefix = (base = ''): Key => base.split(':').filter((segment) => segment
  * Stores the item `a:b` under the key `['a', 'b']` of a subspace, which nothing else should use. `watch` reports the
  * changes of all processes. The caller still owns the database, and closes it.
  */
-export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}, ...extraArgs: []): Driver {
+export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}): Driver {
   checkArgument('subspace', subspace, is.implementing('Subspace', 'transaction', 'subspace'))
   checkArgument('options', options, optionsCheck)
-  checkNoExtraArguments(2, extraArgs)
   const { ttl: defaultTtl, onWatchError = (error) => process.emitWarning(error) } = options
   const items = subspace.subspace([], { codec: textCodec })
   const watches = new Set<() => Promise<void>>()

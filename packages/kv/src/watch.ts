@@ -1,5 +1,5 @@
 import type { ChangeRetention, Change as ClientChange } from '@stratakv/client'
-import { checkNoExtraArguments, is, type Timestamp } from '@stratakv/core'
+import { is, type Timestamp } from '@stratakv/core'
 import type { Connection } from './connection.ts'
 import type { Key } from './key.ts'
 import type { Entry, Layout } from './layout.ts'
@@ -64,8 +64,7 @@ export function watch<Value, K extends Key>(
       : { ...toEntry(layout, key, value), timestamp }
   return {
     [Symbol.asyncIterator]: () => mapIterator(connection, subscribe, toChange),
-    batches(...extraArgs) {
-      checkNoExtraArguments(0, extraArgs)
+    batches() {
       return {
         [Symbol.asyncIterator]: () =>
           mapIterator(

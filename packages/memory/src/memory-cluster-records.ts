@@ -1,4 +1,4 @@
-import { type ClusterRecord, type ClusterRecords, checkArgument, is } from '@stratakv/core'
+import type { ClusterRecord, ClusterRecords } from '@stratakv/core'
 
 /** Creates in-memory {@link ClusterRecords}: a stand-in for the small key-value store in PD. */
 export function createMemoryClusterRecords(): ClusterRecords {
@@ -6,14 +6,10 @@ export function createMemoryClusterRecords(): ClusterRecords {
   let revision = 0
   return {
     async read(prefix) {
-      checkArgument('prefix', prefix, is.string)
       const found = [...records.values()].filter(({ name }) => name.startsWith(prefix))
       return found.sort((left, right) => (left.name < right.name ? -1 : 1))
     },
     async replace(name, expectedRevision, text) {
-      checkArgument('name', name, is.string)
-      checkArgument('expectedRevision', expectedRevision, is.anyNumber)
-      if (text !== undefined) checkArgument('text', text, is.string)
       if ((records.get(name)?.revision ?? 0) !== expectedRevision) return false
       revision++
       if (text === undefined) records.delete(name)

@@ -130,7 +130,6 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async createDirectory(path: string): Promise<void> {
-    checkArgument('path', path, is.string)
     await undefined
     const components = splitPath(path)
     let directory = this.#namespace.root
@@ -148,7 +147,6 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async list(path: string): Promise<DirectoryEntry[]> {
-    checkArgument('path', path, is.string)
     await undefined
     const encoder = new TextEncoder()
     return [...this.#resolveDirectory(path, 'list').entries]
@@ -158,7 +156,6 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async stat(path: string): Promise<FileStatus | undefined> {
-    checkArgument('path', path, is.string)
     await undefined
     const node = this.#find(path)
     if (node === undefined) return undefined
@@ -166,8 +163,6 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    checkArgument('from', from, is.string)
-    checkArgument('to', to, is.string)
     await undefined
     const source = this.#resolve(from, 'rename')
     if (source.node === undefined) throw new FileNotFoundError(from)
@@ -183,8 +178,6 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async link(existing: string, path: string): Promise<void> {
-    checkArgument('existing', existing, is.string)
-    checkArgument('path', path, is.string)
     await undefined
     const { node } = this.#resolve(existing, 'link')
     if (node === undefined) throw new FileNotFoundError(existing)
@@ -195,7 +188,6 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async remove(path: string): Promise<void> {
-    checkArgument('path', path, is.string)
     await undefined
     const { directory, name, node } = this.#resolve(path, 'remove')
     if (node === undefined) throw new FileNotFoundError(path)
@@ -204,7 +196,6 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async removeDirectory(path: string): Promise<void> {
-    checkArgument('path', path, is.string)
     await undefined
     if (this.#find(path) === undefined) return
     const { directory, name, node } = this.#resolve(path, 'removeDirectory')
@@ -214,7 +205,6 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async syncDirectory(path: string): Promise<void> {
-    checkArgument('path', path, is.string)
     const changeSeq = this.#namespace.changeSeq
     await undefined
     const directory = this.#resolveDirectory(path, 'syncDirectory')
@@ -222,7 +212,6 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async lock(path: string): Promise<FileLock> {
-    checkArgument('path', path, is.string)
     await undefined
     const { node } = this.#resolve(path, 'lock')
     if (node?.kind === 'directory') throw new FileIoError(path, 'lock', 'EISDIR')
@@ -240,14 +229,12 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   }
 
   async diskSpace(path: string): Promise<DiskSpace> {
-    checkArgument('path', path, is.string)
     await undefined
     if (this.#find(path) === undefined) throw new FileNotFoundError(path)
     return this.usage.space
   }
 
   cloneAfterPowerFailure(random: Random = this.#deps.random): MemoryDisk {
-    checkArgument('random', random, is.random)
     const clone = new SimulatedDisk(this.#deps, this.#options)
     const survivors = this.#namespace.afterPowerFailure(random)
     const files = new Map<DiskFile, DiskFile>()

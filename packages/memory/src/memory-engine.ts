@@ -13,7 +13,6 @@ import {
   engineWriteOptionsCheck,
   type IterateOptions,
   is,
-  iterateOptionsCheck,
   type KeyChange,
   type KvEngine,
   keyChangeCheck,
@@ -69,23 +68,17 @@ class MemoryEngine implements KvEngine {
   readonly #lifetime: Lifetime = { isClosed: false, parent: undefined, name: 'engine' }
 
   get(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
-    checkArgument('cf', cf, is.columnFamily)
-    checkBytes('key', key)
     checkOpen(this.#lifetime)
     return findValue(this.#trees[cf].root, key)
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): (Uint8Array | undefined)[] {
-    checkArgument('cf', cf, is.columnFamily)
-    checkArgument('keys', keys, is.byteArrays)
     checkOpen(this.#lifetime)
     const root = this.#trees[cf].root
     return keys.map((key) => findValue(root, key))
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
-    checkArgument('cf', cf, is.columnFamily)
-    checkArgument('options', options, iterateOptionsCheck)
     checkOpen(this.#lifetime)
     return new MemoryIterator(this.#trees[cf].freeze(), options, this.#lifetime)
   }
@@ -138,9 +131,6 @@ class MemoryEngine implements KvEngine {
   }
 
   async approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number> {
-    checkArgument('cf', cf, is.columnFamily)
-    checkBytes('start', start)
-    checkBytes('end', end)
     checkOpen(this.#lifetime)
     const root = this.#trees[cf].root
     const bytesBeforeStart = bytesBefore(root, start)
@@ -172,21 +162,15 @@ class MemorySnapshot implements EngineSnapshot {
   }
 
   get(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
-    checkArgument('cf', cf, is.columnFamily)
-    checkBytes('key', key)
     return findValue(this.#root(cf), key)
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): (Uint8Array | undefined)[] {
-    checkArgument('cf', cf, is.columnFamily)
-    checkArgument('keys', keys, is.byteArrays)
     const root = this.#root(cf)
     return keys.map((key) => findValue(root, key))
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
-    checkArgument('cf', cf, is.columnFamily)
-    checkArgument('options', options, iterateOptionsCheck)
     return new MemoryIterator(this.#root(cf), options, this.#lifetime)
   }
 
@@ -232,13 +216,11 @@ class MemoryIterator implements EngineIterator {
   }
 
   seek(key: Uint8Array): boolean {
-    checkBytes('key', key)
     const cursor = this.#requireCursor()
     return this.#updateValid(cursor.seek(compareBytes(key, this.#lower) < 0 ? this.#lower : key))
   }
 
   seekForPrev(key: Uint8Array): boolean {
-    checkBytes('key', key)
     const cursor = this.#requireCursor()
     const isPastUpperBound = this.#upper.length > 0 && compareBytes(key, this.#upper) >= 0
     return this.#updateValid(isPastUpperBound ? cursor.seekForPrev(this.#upper, false) : cursor.seekForPrev(key, true))

@@ -2,7 +2,6 @@ import {
   assert,
   ClosedError,
   checkArgument,
-  checkBytes,
   compareBytes,
   is,
   type LogIndex,
@@ -18,8 +17,6 @@ import {
   type RaftLogWriteOptions,
   type RegionId,
   raftLogChangeCheck,
-  raftLogReadOptionsCheck,
-  raftLogValueRangeCheck,
   raftLogWriteOptionsCheck,
   toHex,
 } from '@stratakv/core'
@@ -78,15 +75,11 @@ class MemoryRaftLog implements RaftLogEngine {
   }
 
   get(regionId: RegionId, key: Uint8Array): Uint8Array | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkBytes('key', key)
     this.#checkOpen()
     return this.#regions.get(regionId)?.values.get(toHex(key))?.[1]
   }
 
   values(regionId: RegionId, range: RaftLogValueRange = {}): readonly RaftLogValue[] {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkArgument('range', range, raftLogValueRangeCheck)
     const { start, end, reverse } = range
     this.#checkOpen()
     const found = [...(this.#regions.get(regionId)?.values.values() ?? [])]
@@ -99,18 +92,12 @@ class MemoryRaftLog implements RaftLogEngine {
   }
 
   entry(regionId: RegionId, index: LogIndex): Uint8Array | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkArgument('index', index, is.anyNumber)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
     return log?.entries[index - log.firstIndex]
   }
 
   entries(regionId: RegionId, from: LogIndex, to: LogIndex, options: RaftLogReadOptions = {}): readonly Uint8Array[] {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkArgument('from', from, is.anyNumber)
-    checkArgument('to', to, is.anyNumber)
-    checkArgument('options', options, raftLogReadOptionsCheck)
     const { maxBytes = Number.POSITIVE_INFINITY } = options
     this.#checkOpen()
     if (from >= to) return []
@@ -129,14 +116,12 @@ class MemoryRaftLog implements RaftLogEngine {
   }
 
   firstIndex(regionId: RegionId): LogIndex | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
     return log === undefined || log.entries.length === 0 ? undefined : log.firstIndex
   }
 
   lastIndex(regionId: RegionId): LogIndex | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
     return log === undefined || log.entries.length === 0 ? undefined : log.firstIndex + log.entries.length - 1

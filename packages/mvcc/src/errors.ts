@@ -1,4 +1,4 @@
-import { is, StrataError, type Timestamp, type WaitForEdge } from '@stratakv/core'
+import { StrataError, type Timestamp, type WaitForEdge } from '@stratakv/core'
 import type { LockInfo } from './lock-info.ts'
 
 /**
@@ -356,6 +356,3 @@ export class InvalidTxnRequestError extends MvccError {
     super(`Other(${detail})`)
   }
 }
-
-/** Run-time check for arguments of type {@link MutationAssertion}. */
-export const mutationAssertionCheck = is.keyOf<MutationAssertion>({ none: true, exist: true, 'not-exist': true })

@@ -1,9 +1,7 @@
 import {
   type ColumnFamily,
-  checkArgument,
   compareBytes,
   type EngineReader,
-  is,
   isPromise,
   type MaybePromise,
   type Timestamp,
@@ -47,23 +45,12 @@ export interface GarbagePage {
   readonly next: Uint8Array | undefined
 }
 
-const versionedRecordFormatCheck = is.implementing('VersionedRecordFormat', 'isLive')
-const garbageScanOptionsCheck = is.having<GarbageScanOptions>({
-  start: is.bytes,
-  end: is.bytes,
-  safePoint: is.bigint,
-  maxKeyCount: is.anyNumber,
-  versions: is.optional(versionedRecordFormatCheck),
-})
-
 /**
  * Finds keys with versions that no reader at or above the safe point can see. Only records at or below the
  * safe point matter: a key has garbage if the newest of them is not live (a put), or if there is more than one.
  * @throws MvccCorruptionError
  */
 export function scanGarbage(source: EngineReader, scan: GarbageScanOptions): MaybePromise<GarbagePage> {
-  checkArgument('source', source, is.engineReader)
-  checkArgument('scan', scan, garbageScanOptionsCheck)
   return runSteps(garbageScanSteps(source, scan))
 }
 

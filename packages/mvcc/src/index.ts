@@ -16,18 +16,15 @@ export { type GcOutcome, gcKey } from './actions/gc.ts'
 export {
   acquirePessimisticLock,
   type LockReturnMode,
-  lockReturnModeCheck,
   type PessimisticLockOutcome,
   type PessimisticLockProperties,
 } from './actions/pessimistic-lock.ts'
 export {
   type AssertionLevel,
-  assertionLevelCheck,
   type CommitKind,
   type KeyMutation,
   type MutationKind,
   maxTimestampOf,
-  mutationKindCheck,
   type PrewriteMode,
   type PrewriteProperties,
   prewriteKey,
@@ -66,7 +63,6 @@ export {
   LockTypeNotMatchError,
   type MutationAssertion,
   MvccError,
-  mutationAssertionCheck,
   PessimisticLockNotFoundError,
   PessimisticLockRolledBackError,
   PrimaryMismatchError,
@@ -79,7 +75,6 @@ export {
   checkLockConflict,
   checkMemoryLockConflict,
   type IsolationLevel,
-  isolationLevelCheck,
   type LockCheckResult,
   type ReadView,
 } from './isolation.ts'

@@ -1,8 +1,8 @@
-import { checkArgument, checkBytes, is, maxTimestamp, type Timestamp } from '@stratakv/core'
+import { maxTimestamp, type Timestamp } from '@stratakv/core'
 import { KeyIsLockedError, WriteConflictError } from './errors.ts'
 import { decodeKey, isEncodedFrom } from './key.ts'
 import { lockInfo } from './lock-info.ts'
-import { type Lock, lockCheck } from './lock-record.ts'
+import type { Lock } from './lock-record.ts'
 
 /**
  * How a read treats locks and newer versions.
@@ -30,23 +30,11 @@ export interface ReadView {
  */
 export type LockCheckResult = 'ignore' | 'read-through' | KeyIsLockedError | WriteConflictError
 
-/** Run-time check for arguments of type {@link IsolationLevel}. */
-export const isolationLevelCheck = is.keyOf<IsolationLevel>({ si: true, rc: true, 'rc-check-ts': true })
-export const readViewCheck = is.having<ReadView>({
-  readTs: is.bigint,
-  isolation: isolationLevelCheck,
-  resolvedLocks: is.optional(is.iterable),
-  committedLocks: is.optional(is.iterable),
-})
-
 /**
  * Checks a read against the lock on `key` (encoded). Follows `check_ts_conflict` in TiKV's
  * `components/txn_types/src/lock.rs`.
  */
 export function checkLockConflict(key: Uint8Array, lock: Lock, view: ReadView): LockCheckResult {
-  checkBytes('key', key)
-  checkArgument('lock', lock, is.anyObject)
-  checkArgument('view', view, is.anyObject)
   if (view.isolation === 'rc') return 'ignore'
   // A lock of kind `lock` changes no value, and a pessimistic lock is on a key that was not prewritten yet.
   if (lock.kind !== 'put' && lock.kind !== 'delete') return 'ignore'
@@ -63,9 +51,6 @@ export function checkLockConflict(key: Uint8Array, lock: Lock, view: ReadView): 
  * a one-phase commit that is already visible on another replica (tikv#14716, tikv#18095).
  */
 export function checkMemoryLockConflict(key: Uint8Array, lock: Lock, view: ReadView): LockCheckResult {
-  checkBytes('key', key)
-  checkArgument('lock', lock, lockCheck)
-  checkArgument('view', view, readViewCheck)
   const wouldIgnorePrimaryLock = view.isolation === 'si' && view.readTs === maxTimestamp
   return checkLockConflict(key, lock, wouldIgnorePrimaryLock ? { ...view, readTs: maxTimestamp - 1n } : view)
 }

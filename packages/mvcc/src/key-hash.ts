@@ -1,13 +1,9 @@
-import { checkArgument, checkBytes, is } from '@stratakv/core'
-
 /**
  * Hashes the first `length` bytes of a key to an unsigned 32-bit number, four bytes at a time, like MurmurHash3
  * (Appleby). Callers use only the low bits, so the finalizer mixes every input byte into them. Hashes are never
  * persisted, so the algorithm can be changed safely.
  */
 export function hashKey(key: Uint8Array, length: number = key.length): number {
-  checkBytes('key', key)
-  checkArgument('length', length, is.anyNumber)
   const alignedLength = length & ~3
   let hash = length
   for (let at = 0; at < alignedLength; at += 4) {

@@ -1,13 +1,4 @@
-import {
-  checkArgument,
-  checkBytes,
-  type EngineReader,
-  is,
-  isPromise,
-  type MaybePromise,
-  type MemoryLocks,
-  type Timestamp,
-} from '@stratakv/core'
+import { type EngineReader, isPromise, type MaybePromise, type MemoryLocks, type Timestamp } from '@stratakv/core'
 import { keyOf, tsOf, versionsEnd } from './key.ts'
 import type { Lock } from './lock-record.ts'
 import { MvccReader } from './reader.ts'
@@ -23,17 +14,12 @@ export interface KeyHistory {
   readonly values: readonly { readonly startTs: Timestamp; readonly value: Uint8Array }[]
 }
 
-const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
-
 /**
  * Reads the lock, write records and values of one key.
  * @param key the encoded key
  * @throws MvccCorruptionError
  */
 export function keyHistory(source: EngineReader, key: Uint8Array, memoryLocks?: MemoryLocks): MaybePromise<KeyHistory> {
-  checkArgument('source', source, is.engineReader)
-  checkBytes('key', key)
-  if (memoryLocks !== undefined) checkArgument('memoryLocks', memoryLocks, memoryLocksCheck)
   return runSteps(historySteps(source, key, memoryLocks))
 }
 
@@ -74,8 +60,6 @@ function* visitVersions(
  * write column family of `source`, so it is only for debugging.
  */
 export function findKeyByStartTs(source: EngineReader, startTs: Timestamp): MaybePromise<Uint8Array | undefined> {
-  checkArgument('source', source, is.engineReader)
-  checkArgument('startTs', startTs, is.bigint)
   return runSteps(findKeyByStartTsSteps(source, startTs))
 }
 

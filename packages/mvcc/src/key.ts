@@ -1,4 +1,4 @@
-import { checkArgument, checkBytes, equalBytes, is, type Timestamp } from '@stratakv/core'
+import { equalBytes, type Timestamp } from '@stratakv/core'
 import { decodeBytes, encodeBytes, encodedLength, MemcomparableError } from '@stratakv/wasm'
 import { MvccCorruptionError } from './corruption-error.ts'
 import { readUint64Descending, writeUint64Descending } from './uint64.ts'
@@ -8,13 +8,11 @@ export const timestampBytes = 8
 
 /** Encodes a raw key into the form that the lock column family, the latches and the region boundaries use. Returns a new array. */
 export function encodeKey(rawKey: Uint8Array): Uint8Array {
-  checkBytes('rawKey', rawKey)
   return encodeBytes(rawKey)
 }
 
 /** Decodes an encoded key that has no timestamp suffix. Returns a new array. @throws MvccCorruptionError */
 export function decodeKey(key: Uint8Array): Uint8Array {
-  checkBytes('key', key)
   try {
     const { key: rawKey, next } = decodeBytes(key)
     if (next === key.length) return rawKey
@@ -27,15 +25,11 @@ export function decodeKey(key: Uint8Array): Uint8Array {
 
 /** True when `key` is the encoding of `rawKey`. */
 export function isEncodedFrom(key: Uint8Array, rawKey: Uint8Array): boolean {
-  checkBytes('key', key)
-  checkBytes('rawKey', rawKey)
   return key.length === encodedLength(rawKey.length) && equalBytes(key, encodeBytes(rawKey))
 }
 
 /** Appends `timestamp` to an encoded key, in a form that sorts newer versions first. Returns a new array. */
 export function appendTs(key: Uint8Array, timestamp: Timestamp): Uint8Array {
-  checkBytes('key', key)
-  checkArgument('timestamp', timestamp, is.bigint)
   const versioned = new Uint8Array(key.length + timestampBytes)
   versioned.set(key)
   writeUint64Descending(versioned, key.length, timestamp)
@@ -44,7 +38,6 @@ export function appendTs(key: Uint8Array, timestamp: Timestamp): Uint8Array {
 
 /** The timestamp of a versioned key. @throws MvccCorruptionError */
 export function tsOf(versionedKey: Uint8Array): Timestamp {
-  checkBytes('versionedKey', versionedKey)
   if (versionedKey.length < timestampBytes)
     throw new MvccCorruptionError('key', versionedKey, 'too short for a timestamp')
   return readUint64Descending(versionedKey, versionedKey.length - timestampBytes)
@@ -52,7 +45,6 @@ export function tsOf(versionedKey: Uint8Array): Timestamp {
 
 /** The encoded key within a versioned key, as a view. @throws MvccCorruptionError */
 export function keyOf(versionedKey: Uint8Array): Uint8Array {
-  checkBytes('versionedKey', versionedKey)
   if (versionedKey.length < timestampBytes)
     throw new MvccCorruptionError('key', versionedKey, 'too short for a timestamp')
   return versionedKey.subarray(0, versionedKey.length - timestampBytes)
@@ -60,7 +52,6 @@ export function keyOf(versionedKey: Uint8Array): Uint8Array {
 
 /** The inverse of {@link appendTs}; `key` is a view. @throws MvccCorruptionError */
 export function splitTs(versionedKey: Uint8Array): { readonly key: Uint8Array; readonly timestamp: Timestamp } {
-  checkBytes('versionedKey', versionedKey)
   return { key: keyOf(versionedKey), timestamp: tsOf(versionedKey) }
 }
 
@@ -69,8 +60,6 @@ export function splitTs(versionedKey: Uint8Array): { readonly key: Uint8Array; r
  * share a prefix.
  */
 export function isVersionOf(versionedKey: Uint8Array, key: Uint8Array): boolean {
-  checkBytes('versionedKey', versionedKey)
-  checkBytes('key', key)
   if (versionedKey.length !== key.length + timestampBytes) return false
   for (let index = key.length - 1; index >= 0; index--) {
     if (versionedKey[index] !== key[index]) return false
@@ -83,7 +72,6 @@ export function isVersionOf(versionedKey: Uint8Array, key: Uint8Array): boolean 
  * key. This works because no encoded key is a prefix of another.
  */
 export function versionsEnd(key: Uint8Array): Uint8Array {
-  checkBytes('key', key)
   const end = new Uint8Array(key.length + timestampBytes + 1).fill(0xff)
   end.set(key)
   return end

@@ -1,6 +1,6 @@
-import { checkArgument, checkBytes, type Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
 import { decodeKey } from './key.ts'
-import { type Lock, type LockKind, lockCheck } from './lock-record.ts'
+import type { Lock, LockKind } from './lock-record.ts'
 
 /** A lock in the form that clients get (kvrpcpb.LockInfo). All keys are raw. */
 export interface LockInfo {
@@ -19,8 +19,6 @@ export interface LockInfo {
 
 /** Converts a lock to the `LockInfo` that is returned to clients. `key` is the encoded key. */
 export function lockInfo(key: Uint8Array, lock: Lock): LockInfo {
-  checkBytes('key', key)
-  checkArgument('lock', lock, lockCheck)
   return {
     primary: lock.primary,
     startTs: lock.startTs,

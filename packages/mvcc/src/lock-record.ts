@@ -1,4 +1,4 @@
-import { assert, checkArgument, checkBytes, is, type MemoryLock, type Timestamp, varintBytes } from '@stratakv/core'
+import { assert, type MemoryLock, type Timestamp, varintBytes } from '@stratakv/core'
 import { RecordReader } from './record-reader.ts'
 import { compactBytesLength, RecordWriter, varint64Bytes } from './record-writer.ts'
 
@@ -34,27 +34,11 @@ export interface Lock {
   readonly rollbackTs: readonly Timestamp[]
 }
 
-export const lockKindCheck = is.keyOf<LockKind>({ lock: true, put: true, delete: true, pessimistic: true })
-export const lockCheck = is.having<Lock>({
-  kind: lockKindCheck,
-  primary: is.bytes,
-  startTs: is.bigint,
-  ttlMs: is.anyNumber,
-  shortValue: is.optional(is.bytes),
-  forUpdateTs: is.bigint,
-  txnSize: is.anyNumber,
-  minCommitTs: is.bigint,
-  useAsyncCommit: is.boolean,
-  secondaries: is.byteArrays,
-  rollbackTs: is.arrayOf(is.bigint),
-})
-
 /** Creates a lock. Optional fields that are left out are 0, false or empty. */
 export function createLock(
   fields: Pick<Lock, 'kind' | 'primary' | 'startTs' | 'ttlMs'> &
     Partial<Omit<Lock, 'kind' | 'primary' | 'startTs' | 'ttlMs'>>,
 ): Lock {
-  checkArgument('fields', fields, is.anyObject)
   return {
     kind: fields.kind,
     primary: fields.primary,
@@ -72,7 +56,6 @@ export function createLock(
 
 /** Converts an in-memory pessimistic lock to a `Lock`. */
 export function lockFromMemory(lock: MemoryLock): Lock {
-  checkArgument('lock', lock, is.anyObject)
   return createLock({
     kind: 'pessimistic',
     primary: lock.primary,
@@ -84,7 +67,6 @@ export function lockFromMemory(lock: MemoryLock): Lock {
 }
 
 export function isPessimisticTxn(lock: Lock): boolean {
-  checkArgument('lock', lock, is.anyObject)
   return lock.forUpdateTs !== 0n
 }
 
@@ -131,7 +113,6 @@ function encodedLength(lock: Lock): number {
 
 /** Encodes a lock as it is stored (TiKV `components/txn_types/src/lock.rs`). Returns a new array. */
 export function encodeLock(lock: Lock): Uint8Array {
-  checkArgument('lock', lock, lockCheck)
   const writer = new RecordWriter(encodedLength(lock))
   writer.byte(kindBytes[lock.kind])
   writer.compactBytes(lock.primary)
@@ -174,7 +155,6 @@ export function encodeLock(lock: Lock): Uint8Array {
  * @throws MvccCorruptionError
  */
 export function decodeLock(record: Uint8Array): Lock {
-  checkBytes('record', record)
   const reader = new RecordReader(record, 'lock record')
   const kind = kindOf(reader.byte())
   if (kind === undefined) throw reader.corrupted('unknown lock type')

@@ -1,9 +1,7 @@
 import {
-  checkArgument,
   compareBytes,
   concatBytes,
   type EngineReader,
-  is,
   isPromise,
   type MaybePromise,
   type MemoryLocks,
@@ -40,15 +38,6 @@ export interface LockScanPage {
   readonly hasMore: boolean
 }
 
-const lockScanOptionsCheck = is.having<LockScanOptions>({
-  start: is.bytes,
-  end: is.bytes,
-  maxTs: is.bigint,
-  limit: is.nonNegative,
-  accepts: is.optional(is.function),
-})
-const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
-
 /**
  * Scans locks in key order: the persisted locks and, if `memoryLocks` is given, the in-memory pessimistic locks.
  * In-memory locks are not part of the snapshot, so a lock that is prewritten during the scan may be missed, as if it
@@ -60,9 +49,6 @@ export function scanLocks(
   scan: LockScanOptions,
   memoryLocks?: MemoryLocks,
 ): MaybePromise<LockScanPage> {
-  checkArgument('source', source, is.engineReader)
-  checkArgument('scan', scan, lockScanOptionsCheck)
-  if (memoryLocks !== undefined) checkArgument('memoryLocks', memoryLocks, memoryLocksCheck)
   return runSteps(lockScanSteps(source, scan, memoryLocks))
 }
 
@@ -72,9 +58,6 @@ export function* lockScanSteps(
   scan: LockScanOptions,
   memoryLocks?: MemoryLocks,
 ): Steps<LockScanPage> {
-  checkArgument('source', source, is.engineReader)
-  checkArgument('scan', scan, lockScanOptionsCheck)
-  if (memoryLocks !== undefined) checkArgument('memoryLocks', memoryLocks, memoryLocksCheck)
   if (scan.end.length > 0 && compareBytes(scan.start, scan.end) >= 0) return { locks: [], hasMore: false }
   const inMemory = memoryLocks === undefined ? [].values() : locksInMemory(memoryLocks, scan)
   const cursor = source.iterate('lock', { lowerBound: scan.start, upperBound: scan.end })

@@ -1,6 +1,6 @@
-import { checkArgument, checkBytes, is, type KeyChange, type Timestamp } from '@stratakv/core'
+import type { KeyChange, Timestamp } from '@stratakv/core'
 import { appendTs } from './key.ts'
-import { encodeLock, type Lock, lockCheck } from './lock-record.ts'
+import { encodeLock, type Lock } from './lock-record.ts'
 import { createWrite, encodeWrite, type Write, writeKindOf } from './write-record.ts'
 
 /**
@@ -14,8 +14,6 @@ interface DeferredLock {
   readonly replacesPessimistic: boolean
 }
 
-export const mvccTxnCheck = is.implementing('MvccTxn', 'putLock', 'unlock')
-
 /**
  * Collects the changes that a command makes for one transaction, in the form that the engine accepts. Keys are encoded.
  * Keys and values are not copied, so do not modify them until the changes are applied.
@@ -27,7 +25,6 @@ export class MvccTxn {
   private bytes = 0
 
   constructor(startTs: Timestamp) {
-    checkArgument('startTs', startTs, is.bigint)
     this.startTs = startTs
   }
 
@@ -45,47 +42,31 @@ export class MvccTxn {
   }
 
   putLock(key: Uint8Array, lock: Lock): void {
-    checkBytes('key', key)
-    checkArgument('lock', lock, is.anyObject)
     this.put('lock', key, encodeLock(lock))
   }
 
   unlock(key: Uint8Array): void {
-    checkBytes('key', key)
     this.delete('lock', key)
   }
 
   putWrite(key: Uint8Array, commitTs: Timestamp, write: Write): void {
-    checkBytes('key', key)
-    checkArgument('commitTs', commitTs, is.bigint)
-    checkArgument('write', write, is.anyObject)
     this.put('write', appendTs(key, commitTs), encodeWrite(write))
   }
 
   deleteWrite(key: Uint8Array, commitTs: Timestamp): void {
-    checkBytes('key', key)
-    checkArgument('commitTs', commitTs, is.bigint)
     this.delete('write', appendTs(key, commitTs))
   }
 
   putValue(key: Uint8Array, startTs: Timestamp, value: Uint8Array): void {
-    checkBytes('key', key)
-    checkArgument('startTs', startTs, is.bigint)
-    checkBytes('value', value)
     this.put('default', appendTs(key, startTs), value)
   }
 
   deleteValue(key: Uint8Array, startTs: Timestamp): void {
-    checkBytes('key', key)
-    checkArgument('startTs', startTs, is.bigint)
     this.delete('default', appendTs(key, startTs))
   }
 
   /** Defers a lock until {@link commitDeferred} or {@link putDeferredLocks} is called. */
   deferLock(key: Uint8Array, lock: Lock, replacesPessimistic: boolean): void {
-    checkBytes('key', key)
-    checkArgument('lock', lock, lockCheck)
-    checkArgument('replacesPessimistic', replacesPessimistic, is.boolean)
     this.deferred.push({ key, lock, replacesPessimistic })
   }
 
@@ -95,7 +76,6 @@ export class MvccTxn {
    * afterwards. CDC uses this order to distinguish one-phase from two-phase commits.
    */
   commitDeferred(commitTs: Timestamp): void {
-    checkArgument('commitTs', commitTs, is.bigint)
     for (const { key, lock, replacesPessimistic } of this.deferred) {
       if (replacesPessimistic) this.unlock(key)
       this.putWrite(key, commitTs, createWrite(writeKindOf(lock.kind), lock.startTs, lock.shortValue))

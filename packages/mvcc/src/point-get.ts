@@ -1,10 +1,7 @@
 import {
   chain,
-  checkArgument,
-  checkBytes,
   type EngineIterator,
   type EngineReader,
-  is,
   isPromise,
   type MaybePromise,
   maxTimestamp,
@@ -12,7 +9,7 @@ import {
 } from '@stratakv/core'
 import { visitVersions } from './batch-lookup.ts'
 import { DefaultNotFoundError, MvccError, WriteConflictError } from './errors.ts'
-import { checkLockConflict, type ReadView, readViewCheck } from './isolation.ts'
+import { checkLockConflict, type ReadView } from './isolation.ts'
 import { appendTs, decodeKey, timestampBytes, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
 import { runSteps, type Steps, wait } from './steps.ts'
@@ -26,9 +23,6 @@ import type { Write } from './write-record.ts'
  * @throws KeyIsLockedError, WriteConflictError, DefaultNotFoundError, MvccCorruptionError
  */
 export function pointGet(source: EngineReader, key: Uint8Array, view: ReadView): MaybePromise<Uint8Array | undefined> {
-  checkArgument('source', source, is.engineReader)
-  checkBytes('key', key)
-  checkArgument('view', view, readViewCheck)
   if (view.isolation === 'rc') return readNewest(source, key, view)
   return chain(source.get('lock', key), (record) =>
     record === undefined ? readNewest(source, key, view) : runSteps(readLocked(source, key, record, view)),
@@ -117,9 +111,6 @@ export function batchGet(
   keys: readonly Uint8Array[],
   view: ReadView,
 ): MaybePromise<readonly ReadOutcome[]> {
-  checkArgument('source', source, is.engineReader)
-  checkArgument('keys', keys, is.byteArrays)
-  checkArgument('view', view, readViewCheck)
   if (keys.length === 0) return []
   return runSteps(batchGetSteps(source, keys, view))
 }

@@ -1,10 +1,7 @@
 import {
   chain,
-  checkArgument,
-  checkBytes,
   type EngineIterator,
   type EngineReader,
-  is,
   isPromise,
   type MaybePromise,
   type MemoryLocks,
@@ -15,9 +12,9 @@ import { PagedLookup, visitVersions } from './batch-lookup.ts'
 import { timestampBytes } from './key.ts'
 import { decodeLock, type Lock, lockFromMemory } from './lock-record.ts'
 import { awaitPromise, runSteps, type Steps } from './steps.ts'
-import { loadValue, type ValueLocator, valueLocatorCheck } from './value.ts'
+import { loadValue, type ValueLocator } from './value.ts'
 import { findDataWrite, seekVersion, versionAt } from './version-cursor.ts'
-import { isFenced, type VersionedWrite, versionedWriteCheck, type Write } from './write-record.ts'
+import { isFenced, type VersionedWrite, type Write } from './write-record.ts'
 
 /** The outcome of one transaction on one key. */
 export type CommitRecord =
@@ -50,9 +47,6 @@ interface KeyBatch {
   readonly newestWrites: PagedLookup<VersionedWrite | undefined>
 }
 
-export const mvccReaderCheck = is.implementing('MvccReader', 'loadLock', 'seekWrite')
-const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
-
 /**
  * Reads locks and write records for the transaction actions. The reader does not check for lock conflicts; each action
  * decides how to handle a lock. All calls share one write cursor, so each call must finish before the next one starts.
@@ -70,8 +64,6 @@ export class MvccReader {
    * @param memoryLocks pessimistic locks of the region that are in memory only; if omitted, only locks on disk are read
    */
   constructor(source: EngineReader, memoryLocks?: MemoryLocks) {
-    checkArgument('source', source, is.engineReader)
-    if (memoryLocks !== undefined) checkArgument('memoryLocks', memoryLocks, memoryLocksCheck)
     this.source = source
     this.memoryLocks = memoryLocks
   }
@@ -82,7 +74,6 @@ export class MvccReader {
    * same `Uint8Array` objects to benefit.
    */
   expectKeys(keys: readonly Uint8Array[]): void {
-    checkArgument('keys', keys, is.byteArrays)
     if (keys.length < 2) return
     const { source } = this
     this.batch = {
@@ -94,7 +85,6 @@ export class MvccReader {
 
   /** The lock on `key`, in memory or on disk. @throws MvccCorruptionError */
   loadLock(key: Uint8Array): MaybePromise<Lock | undefined> {
-    checkBytes('key', key)
     const inMemory = this.memoryLocks?.get(key)
     if (inMemory !== undefined) return lockFromMemory(inMemory)
     const index = this.batch?.indexes.get(key)
@@ -104,8 +94,6 @@ export class MvccReader {
 
   /** The newest record of `key` committed at or below `timestamp`, of any kind. */
   seekWrite(key: Uint8Array, timestamp: Timestamp): MaybePromise<VersionedWrite | undefined> {
-    checkBytes('key', key)
-    checkArgument('timestamp', timestamp, is.bigint)
     const index = timestamp === maxTimestamp ? this.batch?.indexes.get(key) : undefined
     if (index !== undefined) {
       return chain(this.batch!.newestWrites.get(index), (newest) => {
@@ -120,7 +108,6 @@ export class MvccReader {
 
   /** The next older record of `key`. The previous call must have been `seekWrite` or `nextWrite` for the same key. */
   nextWrite(key: Uint8Array): MaybePromise<VersionedWrite | undefined> {
-    checkBytes('key', key)
     const previous = this.batchedWrite
     if (previous === 'none' || previous?.commitTs === 0n) return undefined
     if (previous !== undefined) return this.seekWrite(key, previous.commitTs - 1n)
@@ -134,15 +121,11 @@ export class MvccReader {
    * when its GC fence invalidates it.
    */
   dataWrite(key: Uint8Array, timestamp: Timestamp): MaybePromise<VersionedWrite | undefined> {
-    checkBytes('key', key)
-    checkArgument('timestamp', timestamp, is.bigint)
     return runSteps(this.dataWriteSteps(key, timestamp))
   }
 
   /** Generator form of {@link dataWrite}, for use with `yield*`. */
   *dataWriteSteps(key: Uint8Array, timestamp: Timestamp): Steps<VersionedWrite | undefined> {
-    checkBytes('key', key)
-    checkArgument('timestamp', timestamp, is.bigint)
     const cursor = this.writeCursor()
     const found = seekVersion(cursor, key, timestamp)
     if (isPromise(found)) yield* awaitPromise(found)
@@ -155,8 +138,6 @@ export class MvccReader {
    * @param newest the newest record of the key, of any kind
    */
   *newestDataSteps(key: Uint8Array, newest: VersionedWrite): Steps<VersionedWrite | undefined> {
-    checkBytes('key', key)
-    checkArgument('newest', newest, versionedWriteCheck)
     if (isFenced(newest.write, maxTimestamp)) return undefined
     if (newest.write.kind === 'put' || newest.write.kind === 'delete') return newest
     return yield* this.dataWriteSteps(key, newest.commitTs - 1n)
@@ -164,22 +145,16 @@ export class MvccReader {
 
   /** The value of a put record or a put lock. @throws DefaultNotFoundError */
   loadValue(key: Uint8Array, record: ValueLocator): MaybePromise<Uint8Array> {
-    checkBytes('key', key)
-    checkArgument('record', record, valueLocatorCheck)
     return loadValue(this.source, key, record)
   }
 
   /** Finds the outcome of the transaction that started at `startTs` on `key`. Reads all records since `startTs`. */
   commitRecord(key: Uint8Array, startTs: Timestamp): MaybePromise<CommitRecord> {
-    checkBytes('key', key)
-    checkArgument('startTs', startTs, is.bigint)
     return runSteps(this.commitRecordSteps(key, startTs))
   }
 
   /** Generator form of {@link commitRecord}, for use with `yield*`. */
   *commitRecordSteps(key: Uint8Array, startTs: Timestamp): Steps<CommitRecord> {
-    checkBytes('key', key)
-    checkArgument('startTs', startTs, is.bigint)
     const cursor = this.writeCursor()
     const found = seekVersion(cursor, key, maxTimestamp)
     if (isPromise(found)) yield* awaitPromise(found)
@@ -226,9 +201,6 @@ export function withReader<T>(
   memoryLocks: MemoryLocks | undefined,
   body: (reader: MvccReader) => Steps<T>,
 ): MaybePromise<T> {
-  checkArgument('source', source, is.engineReader)
-  if (memoryLocks !== undefined) checkArgument('memoryLocks', memoryLocks, memoryLocksCheck)
-  checkArgument('body', body, is.function)
   return runSteps(runAndClose(new MvccReader(source, memoryLocks), body))
 }
 

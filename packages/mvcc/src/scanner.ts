@@ -3,12 +3,11 @@ import {
   type EngineIterator,
   type EngineReader,
   emptyBytes,
-  is,
   isPromise,
   type MaybePromise,
 } from '@stratakv/core'
 import { KeyIsLockedError, type MvccError, WriteConflictError } from './errors.ts'
-import { checkLockConflict, isolationLevelCheck, type ReadView } from './isolation.ts'
+import { checkLockConflict, type ReadView } from './isolation.ts'
 import { appendTs, decodeKey, keyOf, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
 import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
@@ -238,15 +237,3 @@ export abstract class Scanner {
    */
   protected abstract findVisibleVersion(key: Uint8Array): MaybePromise<ValueLocator | undefined>
 }
-
-export const scanOptionsCheck = is.object<ScanOptions>({
-  lowerBound: is.optional(is.bytes),
-  upperBound: is.optional(is.bytes),
-  order: is.oneOf('ascending', 'descending'),
-  keysOnly: is.optional(is.boolean),
-  expectedCount: is.optional(is.nonNegative),
-  readTs: is.bigint,
-  isolation: isolationLevelCheck,
-  resolvedLocks: is.optional(is.iterable),
-  committedLocks: is.optional(is.iterable),
-})

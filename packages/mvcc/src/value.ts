@@ -1,4 +1,4 @@
-import { chain, type EngineReader, is, type MaybePromise, type Timestamp } from '@stratakv/core'
+import { chain, type EngineReader, type MaybePromise, type Timestamp } from '@stratakv/core'
 import { DefaultNotFoundError } from './errors.ts'
 import { appendTs, decodeKey } from './key.ts'
 
@@ -21,5 +21,3 @@ export function loadValue(source: EngineReader, key: Uint8Array, record: ValueLo
     return value
   })
 }
-
-export const valueLocatorCheck = is.having<ValueLocator>({ startTs: is.bigint, shortValue: is.optional(is.bytes) })

@@ -1,5 +1,5 @@
-import { assert, checkArgument, checkBytes, is, type Timestamp } from '@stratakv/core'
-import { type LockKind, lockKindCheck, maxShortValueBytes } from './lock-record.ts'
+import { assert, type Timestamp } from '@stratakv/core'
+import { type LockKind, maxShortValueBytes } from './lock-record.ts'
 import { RecordReader } from './record-reader.ts'
 import { RecordWriter, varint64Bytes } from './record-writer.ts'
 
@@ -33,20 +33,7 @@ export interface VersionedWrite {
   readonly write: Write
 }
 
-const writeKindCheck = is.keyOf<WriteKind>({ lock: true, put: true, delete: true, rollback: true })
-const writeCheck = is.having<Write>({
-  kind: writeKindCheck,
-  startTs: is.bigint,
-  shortValue: is.optional(is.bytes),
-  hasOverlappedRollback: is.boolean,
-  gcFence: is.optional(is.bigint),
-})
-export const versionedWriteCheck = is.having<VersionedWrite>({ commitTs: is.bigint, write: writeCheck })
-
 export function createWrite(kind: WriteKind, startTs: Timestamp, shortValue?: Uint8Array): Write {
-  checkArgument('kind', kind, writeKindCheck)
-  checkArgument('startTs', startTs, is.bigint)
-  if (shortValue !== undefined) checkBytes('shortValue', shortValue)
   return { kind, startTs, shortValue, hasOverlappedRollback: false, gcFence: undefined }
 }
 
@@ -54,13 +41,10 @@ const protectedRollbackShortValue = 0x70
 
 /** Creates a rollback record. A later rollback of the same key may collapse (remove) it, unless it is protected. */
 export function createRollback(startTs: Timestamp, isProtected: boolean): Write {
-  checkArgument('startTs', startTs, is.bigint)
-  checkArgument('isProtected', isProtected, is.boolean)
   return createWrite('rollback', startTs, isProtected ? new Uint8Array([protectedRollbackShortValue]) : undefined)
 }
 
 export function isProtectedRollback(write: Write): boolean {
-  checkArgument('write', write, is.anyObject)
   return (
     write.kind === 'rollback' && write.shortValue?.length === 1 && write.shortValue[0] === protectedRollbackShortValue
   )
@@ -68,21 +52,16 @@ export function isProtectedRollback(write: Write): boolean {
 
 /** Marks `write` as also representing a rollback at its commit timestamp: see {@link Write.hasOverlappedRollback}. */
 export function withOverlappedRollback(write: Write, gcFence: Timestamp | undefined): Write {
-  checkArgument('write', write, writeCheck)
-  if (gcFence !== undefined) checkArgument('gcFence', gcFence, is.bigint)
   return { ...write, hasOverlappedRollback: true, gcFence }
 }
 
 /** Kind of the write record that replaces a committed lock. */
 export function writeKindOf(kind: LockKind): WriteKind {
-  checkArgument('kind', kind, lockKindCheck)
   return kind === 'pessimistic' ? 'lock' : kind
 }
 
 /** True when a read at `readTs` that reaches this record must treat the key as absent: see {@link Write.gcFence}. */
 export function isFenced(write: Write, readTs: Timestamp): boolean {
-  checkArgument('write', write, is.anyObject)
-  checkArgument('readTs', readTs, is.bigint)
   return write.gcFence !== undefined && write.gcFence !== 0n && write.gcFence <= readTs
 }
 
@@ -109,7 +88,6 @@ function kindOf(byte: number): WriteKind | undefined {
 
 /** Encodes a write record as it is stored (TiKV `components/txn_types/src/write.rs`). Returns a new array. */
 export function encodeWrite(write: Write): Uint8Array {
-  checkArgument('write', write, writeCheck)
   const shortValue = write.shortValue
   const writer = new RecordWriter(
     1 +
@@ -140,7 +118,6 @@ export function encodeWrite(write: Write): Uint8Array {
  * @throws MvccCorruptionError
  */
 export function decodeWrite(record: Uint8Array): Write {
-  checkBytes('record', record)
   const reader = new RecordReader(record, 'write record')
   const kind = kindOf(reader.byte())
   if (kind === undefined) throw reader.corrupted('unknown write type')

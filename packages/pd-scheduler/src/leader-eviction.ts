@@ -1,5 +1,4 @@
 import type { KeyRange, StoreId } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core'
 import type { ClusterView, StoreView } from './cluster-view.ts'
 import { isRegionInRanges } from './key-ranges.ts'
 import type { OperatorPlan } from './operator-plan.ts'
@@ -106,8 +105,6 @@ export function evictLeaders(
  * leaders and satisfy the placement rules. Empty while another scheduler, such as grant-leader, controls the leader.
  */
 export function leaderTargets(view: ClusterView, state: RegionState): StoreView[] {
-  checkArgument('view', view, is.anyObject)
-  checkArgument('state', state, is.anyObject)
   if (state.leader === undefined || view.store(state.leader.storeId)?.isLeaderTransferPaused) return []
   return caughtUpFollowers(state)
     .map((id) => view.store(id))
@@ -120,9 +117,6 @@ export function leaderTargets(view: ClusterView, state: RegionState): StoreView[
  * @param desc the operator's description in `pd-ctl operator show` and in metrics
  */
 export function createTransferPlan(state: RegionState, to: StoreId, desc: string): OperatorPlan {
-  checkArgument('state', state, is.anyObject)
-  checkArgument('to', to, is.unsigned)
-  checkArgument('desc', desc, is.string)
   return { desc, kind: 'leader', state, ...placementOf(state), leader: to, leaderCandidateIds: [to] }
 }
 

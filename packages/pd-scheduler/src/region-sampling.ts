@@ -1,4 +1,4 @@
-import { checkArgument, is, type Random, randomBelow } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 import type { ClusterView } from './cluster-view.ts'
 import type { RegionList } from './regions/region-list.ts'
 import type { RegionState } from './regions/region-state.ts'
@@ -13,10 +13,6 @@ export function* sampleRegions(
   random: Random,
   maxCount = list.count,
 ): Generator<RegionState> {
-  checkArgument('list', list, is.anyObject)
-  checkArgument('view', view, is.anyObject)
-  checkArgument('random', random, is.random)
-  checkArgument('maxCount', maxCount, is.nonNegative)
   const { count } = list
   const start = count === 0 ? 0 : randomBelow(random, count)
   for (let offset = 0; offset < Math.min(count, maxCount); offset++) {

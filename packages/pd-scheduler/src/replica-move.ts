@@ -1,4 +1,3 @@
-import { checkArgument, is } from '@stratakv/core'
 import type { ClusterView, StoreView } from './cluster-view.ts'
 import type { OperatorPlan } from './operator-plan.ts'
 import { canBecomeLeader, canMovePeer } from './placement/permitted-moves.ts'
@@ -11,9 +10,6 @@ import { filterTargetStore, leaderCandidates } from './store-filters.ts'
  * the region is unhealthy, has an operator, or its leader has no heartbeat stream.
  */
 export function replicaTargets(view: ClusterView, state: RegionState, source: StoreView): StoreView[] {
-  checkArgument('view', view, is.anyObject)
-  checkArgument('state', state, is.anyObject)
-  checkArgument('source', source, is.anyObject)
   const { region, approximateSizeMiB: sizeMiB } = state
   if (!isHealthyAndReplicated(state, view) || view.hasOperator(region.id) || !view.hasLeaderStream(state)) return []
   if (!view.isWithinStoreLimit(source.id, 'remove-peer', sizeMiB)) return []
@@ -40,11 +36,6 @@ export function createMovePeerPlan(
   target: StoreView,
   descriptor: Pick<OperatorPlan, 'desc' | 'kind'>,
 ): OperatorPlan {
-  checkArgument('view', view, is.anyObject)
-  checkArgument('state', state, is.anyObject)
-  checkArgument('source', source, is.anyObject)
-  checkArgument('target', target, is.anyObject)
-  checkArgument('descriptor', descriptor, is.anyObject)
   const stateAfterMove = withMovedPeer(state, source.id, target.id)
   const placement = placementOf(stateAfterMove)
   const leaderCandidateIds = leaderCandidates(view, placement.voters, state.region)

@@ -1,5 +1,4 @@
 import type { RegionRange, StoreId } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core'
 import type { ClusterView, StoreView } from './cluster-view.ts'
 import { labelValue, matchesLabelConstraints, type PlacementRule, type RuleRole } from './placement/placement-rule.ts'
 import { regionScore } from './region-score.ts'
@@ -19,9 +18,6 @@ const initialMaxRegionCount = 30
 
 /** PD's store filters. Returns why the store cannot accept a replica of this size, or `undefined` if it can. */
 export function filterTargetStore(store: StoreView, sizeMiB: number, view: ClusterView): FilterRejection | undefined {
-  checkArgument('store', store, is.anyObject)
-  checkArgument('sizeMiB', sizeMiB, is.numeric)
-  checkArgument('view', view, is.anyObject)
   const { config } = view
   if (store.state === 'Offline' || store.state === 'Down' || store.state === 'Tombstone')
     return { reason: 'state', isTemporary: false }

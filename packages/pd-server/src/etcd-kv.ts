@@ -1,5 +1,4 @@
-import { checkArgument, compareBytes, is, MiB, toHex } from '@stratakv/core'
-import { isEtcdRange, isEtcdRangeOptions, isEtcdTransaction, isFiniteNumber, isLeaseId } from './argument-checks.ts'
+import { compareBytes, MiB, toHex } from '@stratakv/core'
 import { InvalidEtcdRequestError } from './errors.ts'
 import { decodeEntry, type EtcdKeyValue, type EtcdRange, entryJson } from './etcd-entry.ts'
 import { type EtcdEvent, EtcdHistory, type PreparedChange } from './etcd-history.ts'
@@ -25,8 +24,6 @@ const quotas: readonly { readonly limit: number; readonly sizeOf: (entry: EtcdKe
   { limit: MiB(1.5), sizeOf: ({ key }) => key.length },
   { limit: MiB(64), sizeOf: ({ value }) => value.length },
 ]
-
-const isRevision = is.integer(Number.MIN_SAFE_INTEGER)
 
 /**
  * The etcd key-value store that programs access through PD's endpoint, with leases and a bounded history. A write is
@@ -76,7 +73,6 @@ export class EtcdKv {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    checkArgument('key', key, is.bytes)
     return this.#entries.get(toHex(key))?.value
   }
 
@@ -85,16 +81,12 @@ export class EtcdKv {
    * @throws InvalidEtcdRequestError if the key is empty, or the revision is compacted or in the future
    */
   range(range: EtcdRange, limit: number, options: EtcdRangeOptions = {}): EtcdRangeResponse {
-    checkArgument('range', range, isEtcdRange)
-    checkArgument('limit', limit, isFiniteNumber)
-    checkArgument('options', options, isEtcdRangeOptions)
     checkKey(range.key)
     return new StagedTransaction(this.#state).range(range, limit, options)
   }
 
   /** The entries that are attached to a lease, in key order. */
   attachedTo(lease: bigint): EtcdKeyValue[] {
-    checkArgument('lease', lease, isLeaseId)
     const attached = [...this.#entries.values()].filter((entry) => entry.lease === lease)
     return attached.sort((left, right) => compareBytes(left.key, right.key))
   }
@@ -104,7 +96,6 @@ export class EtcdKv {
    * @throws InvalidEtcdRequestError if the revision is compacted
    */
   eventsAt(revision: number): readonly EtcdEvent[] {
-    checkArgument('revision', revision, isRevision)
     if (revision < this.compactRevision) throw new InvalidEtcdRequestError('mvcc: required revision has been compacted')
     return this.#history.eventsAt(revision)
   }
@@ -114,15 +105,12 @@ export class EtcdKv {
    * @returns an unsubscribe function
    */
   subscribe(listener: () => void): () => void {
-    checkArgument('listener', listener, is.function)
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
 
   /** @throws PdLimitError, InvalidEtcdRequestError, or an error from committing the metadata */
   async put(key: Uint8Array, value: Uint8Array): Promise<EtcdKeyValue | undefined> {
-    checkArgument('key', key, is.bytes)
-    checkArgument('value', value, is.bytes)
     const { responses } = await this.transact({ comparisons: [], success: [{ kind: 'put', key, value }], failure: [] })
     const response = responses[0]
     return response?.kind === 'put' ? response.previous : undefined
@@ -130,7 +118,6 @@ export class EtcdKv {
 
   /** Deletes the keys of a range. Resolves to the entries that were deleted. */
   async delete(range: EtcdRange): Promise<readonly EtcdKeyValue[]> {
-    checkArgument('range', range, isEtcdRange)
     const { responses } = await this.transact({ comparisons: [], success: [{ kind: 'delete', range }], failure: [] })
     const response = responses[0]
     return response?.kind === 'delete' ? response.previous : []
@@ -141,7 +128,6 @@ export class EtcdKv {
    * @throws PdLimitError, InvalidEtcdRequestError, or an error from committing the metadata
    */
   async transact(transaction: EtcdTransaction): Promise<EtcdTransactionResult> {
-    checkArgument('transaction', transaction, isEtcdTransaction)
     return this.#deps.queue.run(() => this.transactInQueue(transaction))
   }
 
@@ -159,7 +145,6 @@ export class EtcdKv {
    * @throws InvalidEtcdRequestError if the revision is already compacted or in the future
    */
   async compact(revision: number): Promise<void> {
-    checkArgument('revision', revision, isRevision)
     await this.#deps.queue.run(async () => {
       if (revision > this.revision) throw new InvalidEtcdRequestError('mvcc: required revision is a future revision')
       if (revision <= this.compactRevision)

@@ -2,14 +2,11 @@ import {
   AssertionError,
   type Clock,
   ClosedError,
-  checkArgument,
   type Instant,
-  is,
   type Random,
   StrataError,
   type Timer,
 } from '@stratakv/core'
-import { isLeaseId } from './argument-checks.ts'
 import { InvalidEtcdRequestError } from './errors.ts'
 import { parseLeaseId } from './etcd-entry.ts'
 import type { PreparedChange } from './etcd-history.ts'
@@ -75,7 +72,6 @@ export class EtcdLeases {
   }
 
   get(id: bigint): (EtcdLease & { readonly remainingMs: number }) | undefined {
-    checkArgument('id', id, isLeaseId)
     const lease = this.#leases.get(id)
     if (lease === undefined) return undefined
     return { id, ttlSeconds: lease.ttlSeconds, remainingMs: Math.max(0, lease.expiresAt - this.#deps.clock.now()) }
@@ -87,8 +83,6 @@ export class EtcdLeases {
    * @throws InvalidEtcdRequestError if the id is in use, the TTL is too large, or there are too many leases
    */
   async grant(ttlSeconds: number, id = 0n): Promise<EtcdLease> {
-    checkArgument('ttlSeconds', ttlSeconds, is.integer(Number.MIN_SAFE_INTEGER))
-    checkArgument('id', id, isLeaseId)
     if (ttlSeconds > maxTtlSeconds) throw new InvalidEtcdRequestError('too large lease TTL')
     return this.#deps.queue.run(async () => {
       if (this.#leases.has(id)) throw new InvalidEtcdRequestError('lease already exists')
@@ -107,7 +101,6 @@ export class EtcdLeases {
    * @throws PdNotLeaderError, ClosedError
    */
   renew(id: bigint): EtcdLease | undefined {
-    checkArgument('id', id, isLeaseId)
     if (this.#isClosed) throw new ClosedError('PD')
     // Once another member may be the leader, its TTL for this lease is already running.
     this.#deps.metadata.checkLeadership()
@@ -122,7 +115,6 @@ export class EtcdLeases {
    * @throws InvalidEtcdRequestError if the lease does not exist
    */
   async revoke(id: bigint): Promise<number> {
-    checkArgument('id', id, isLeaseId)
     return this.#deps.queue.run(() => {
       if (!this.#leases.has(id)) throw new InvalidEtcdRequestError('requested lease not found')
       return this.#revokeInQueue(id)

@@ -1,5 +1,4 @@
-import { type ClusterRecords, checkArgument, is } from '@stratakv/core'
-import { isId } from './argument-checks.ts'
+import type { ClusterRecords } from '@stratakv/core'
 import type { EtcdKv } from './etcd-kv.ts'
 import type { EtcdOperation } from './etcd-transaction.ts'
 
@@ -12,10 +11,8 @@ const emptyBytes = new Uint8Array(0)
  * the etcd API.
  */
 export function etcdRecords(etcd: EtcdKv): ClusterRecords {
-  checkArgument('etcd', etcd, is.implementing('EtcdKv', 'range', 'transact'))
   return {
     async read(prefix) {
-      checkArgument('prefix', prefix, is.string)
       const key = prefix === '' ? Uint8Array.of(0) : encoder.encode(prefix)
       const { entries } = etcd.range({ key, rangeEnd: Uint8Array.of(0) }, 0)
       const records = entries.map(({ key, value, modRevision }) => ({
@@ -27,9 +24,6 @@ export function etcdRecords(etcd: EtcdKv): ClusterRecords {
     },
 
     async replace(name, revision, text) {
-      checkArgument('name', name, is.string)
-      checkArgument('revision', revision, isId)
-      checkArgument('text', text, is.optional(is.string))
       const key = encoder.encode(name)
       const change: EtcdOperation =
         text === undefined

@@ -1,12 +1,4 @@
-import {
-  builtInGcCaller,
-  checkArgument,
-  composeTimestamp,
-  emptyBytes,
-  externalGcMarkerKey,
-  is,
-  type Timestamp,
-} from '@stratakv/core'
+import { builtInGcCaller, composeTimestamp, emptyBytes, externalGcMarkerKey, type Timestamp } from '@stratakv/core'
 import { InvalidSafePointError, InvalidServiceError, PdLimitError } from './errors.ts'
 import type { EtcdKv } from './etcd-kv.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
@@ -122,7 +114,6 @@ export class GcSafePoints {
    * Passes control of the GC safe point to the application, or back to built-in GC. Resolves once this is durable.
    */
   async setExternal(isExternal: boolean): Promise<void> {
-    checkArgument('isExternal', isExternal, is.boolean)
     return this.#deps.queue.run(() => this.#saveExternal(isExternal))
   }
 
@@ -132,8 +123,6 @@ export class GcSafePoints {
    * @throws InvalidSafePointError if `requested` is in the future
    */
   async updateGcSafePoint(requested: Timestamp, caller?: string): Promise<Timestamp> {
-    checkArgument('requested', requested, is.uint64)
-    checkArgument('caller', caller, is.optional(is.string))
     this.#checkNotInFuture(requested)
     return this.#deps.queue.run(async () => {
       if (caller === builtInGcCaller && this.isExternal) return this.#gcSafePoint
@@ -164,10 +153,7 @@ export class GcSafePoints {
     safePoint: Timestamp,
     ttlSeconds: bigint,
   ): Promise<{ lowest: ServiceSafePointRecord; ttlSeconds: bigint }> {
-    checkArgument('serviceId', serviceId, is.string)
-    checkArgument('safePoint', safePoint, is.uint64)
     if (serviceId === gcWorkerServiceId) this.#checkNotInFuture(safePoint)
-    checkArgument('ttlSeconds', ttlSeconds, is.bigint)
     return this.#deps.queue.run(async () => {
       checkServiceId(serviceId)
       const now = this.#unixSeconds()
@@ -212,7 +198,6 @@ export class GcSafePoints {
    * @throws InvalidSafePointError if `target` is below the current value
    */
   async advanceTxnSafePoint(target: Timestamp): Promise<AdvanceTxnSafePointResult> {
-    checkArgument('target', target, is.uint64)
     this.#checkNotInFuture(target)
     return this.#deps.queue.run(async () => {
       const oldTxnSafePoint = this.txnSafePoint
@@ -241,7 +226,6 @@ export class GcSafePoints {
    * @throws InvalidSafePointError if `target` is below the current safe point or above the transaction safe point
    */
   async advanceGcSafePoint(target: Timestamp): Promise<{ oldGcSafePoint: Timestamp; newGcSafePoint: Timestamp }> {
-    checkArgument('target', target, is.uint64)
     this.#checkNotInFuture(target)
     return this.#deps.queue.run(async () => {
       if (target > 0n) await this.#saveExternal(true)
@@ -265,9 +249,6 @@ export class GcSafePoints {
    * @throws InvalidServiceError, PdLimitError
    */
   async setBarrier(id: string, timestamp: Timestamp, ttlSeconds: bigint): Promise<GcBarrier> {
-    checkArgument('id', id, is.string)
-    checkArgument('timestamp', timestamp, is.uint64)
-    checkArgument('ttlSeconds', ttlSeconds, is.bigint)
     return this.#deps.queue.run(async () => {
       checkBarrierId(id)
       if (ttlSeconds <= 0n) throw new InvalidServiceError(id, 'its TTL must be positive')
@@ -289,7 +270,6 @@ export class GcSafePoints {
 
   /** Deletes a barrier. Resolves to the deleted barrier, if there was one. @throws InvalidServiceError */
   async deleteBarrier(id: string): Promise<GcBarrier | undefined> {
-    checkArgument('id', id, is.string)
     return this.#deps.queue.run(async () => {
       checkBarrierId(id)
       const barrier = this.#barriers().find((known) => known.id === id)

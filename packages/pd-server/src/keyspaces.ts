@@ -102,13 +102,11 @@ export class Keyspaces {
   }
 
   byName(name: string): Keyspace | undefined {
-    checkArgument('name', name, is.string)
     const id = this.#idByName.get(name)
     return id === undefined ? undefined : this.byId(id)
   }
 
   byId(id: number): Keyspace | undefined {
-    checkArgument('id', id, is.numeric)
     return id === defaultId ? this.#defaultKeyspace() : this.#byId.get(id)
   }
 
@@ -203,7 +201,6 @@ export class Keyspaces {
    * Calls `listener` with each created or changed keyspace once the change is durable. Returns an unsubscribe function.
    */
   subscribe(listener: (changed: Keyspace) => void): () => void {
-    checkArgument('listener', listener, is.function)
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }

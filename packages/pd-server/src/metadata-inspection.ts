@@ -1,13 +1,4 @@
-import {
-  type ClusterId,
-  checkArgument,
-  type FileSystem,
-  is,
-  type Region,
-  type StoreMeta,
-  type Timestamp,
-} from '@stratakv/core'
-import { isFileSystem } from './argument-checks.ts'
+import type { ClusterId, FileSystem, Region, StoreMeta, Timestamp } from '@stratakv/core'
 import { isMemberStore } from './member/member-directory.ts'
 import { recoverMetadata } from './metadata-format.ts'
 import { metadataFileName } from './metadata-store.ts'
@@ -36,8 +27,6 @@ export async function readPlacementDriverRecords(
   fs: FileSystem,
   directory: string,
 ): Promise<PlacementDriverRecords | undefined> {
-  checkArgument('fs', fs, isFileSystem)
-  checkArgument('directory', directory, is.nonEmptyString)
   const path = `${directory}/${metadataFileName}`
   const file = await readMetadataFile(fs, path)
   if (file === undefined) return undefined

@@ -1,9 +1,7 @@
 import {
   type ClusterId,
-  checkArgument,
   compareBytes,
   type FileSystem,
-  is,
   type RaftLogEngine,
   type Random,
   type Region,
@@ -12,7 +10,6 @@ import {
   toHex,
 } from '@stratakv/core'
 import { regionLabelRuleJson } from '@stratakv/pd-scheduler/internal'
-import { isFileSystem } from './argument-checks.ts'
 import { createMemberId } from './cluster.ts'
 import { createDurableDirectory } from './durable-directory.ts'
 import { keyspaceLabelRule } from './keyspace-boundaries.ts'
@@ -62,9 +59,6 @@ export async function readSurvivingMetadata(
   directory: string,
   logEngine?: RaftLogEngine,
 ): Promise<SurvivingMetadata | undefined> {
-  checkArgument('fs', fs, isFileSystem)
-  checkArgument('directory', directory, is.nonEmptyString)
-  checkArgument('logEngine', logEngine, is.optional(is.raftLogEngine))
   const path = `${directory}/${metadataFileName}`
   const entries = (await readMetadataFile(fs, path))?.state
   if (!entries?.has(metadataKeys.clusterId)) return undefined
@@ -112,15 +106,6 @@ export interface RebuiltMetadata {
   write(fs: FileSystem, directory: string): Promise<void>
 }
 
-const rebuildCheck = is.object<MetadataRebuild>({
-  clusterId: is.uint64,
-  entries: is.satisfying('a Map', (value) => value instanceof Map),
-  idFloor: is.unsigned,
-  timestampFloorMs: is.unsigned,
-  stores: is.arrayOf(is.record),
-  keyspaces: is.arrayOf(is.record),
-})
-
 /**
  * Builds the metadata of a standalone, bootstrapped PD that continues a cluster whose PD is lost, as PD's `pd-recover`
  * does. Like any standalone PD, it can become the first member of a new group.
@@ -128,8 +113,6 @@ const rebuildCheck = is.object<MetadataRebuild>({
  * @throws InvalidKeyspaceError, MetadataValueError
  */
 export function rebuildMetadata(rebuild: MetadataRebuild, random: Random): RebuiltMetadata {
-  checkArgument('rebuild', rebuild, rebuildCheck)
-  checkArgument('random', random, is.random)
   const { clusterId, idFloor, timestampFloorMs } = rebuild
   // A survivor may lack the last range deletions. Without these records, backups know that their history is incomplete.
   const dropped = ['group/', metadataKeys.etcd(toHex(new TextEncoder().encode(rangeDeletionsPrefix)))]

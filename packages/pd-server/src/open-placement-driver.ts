@@ -1,13 +1,10 @@
-import { checkArgument, is } from '@stratakv/core'
 import { resolvePdConfig } from '@stratakv/pd-scheduler/internal'
-import { isExactObject } from './argument-checks.ts'
 import { createClusterId, createMemberId } from './cluster.ts'
 import { createDurableDirectory } from './durable-directory.ts'
 import { groupKeys } from './member/group-records.ts'
 import { GroupDirectoryError } from './member/member-errors.ts'
 import { MetadataStore } from './metadata-store.ts'
 import { withValidation } from './metadata-validation.ts'
-import { placementDriverDepsShape, placementDriverOptionsShape } from './open-arguments.ts'
 import { encodeDecimal, metadataKeys } from './persisted-values.ts'
 import {
   defaultRewriteAfterBytes,
@@ -21,7 +18,7 @@ import {
  * serve and the first TSO window is persisted.
  * @throws FileLockedError when another process has locked the directory
  * @throws GroupDirectoryError when the directory belongs to a member of a multi-member PD
- * @throws InvalidArgumentError, InvalidPdConfigError before anything is written
+ * @throws InvalidPdConfigError before anything is written
  * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file is corrupted,
  * invalid or from a newer version
  */
@@ -29,8 +26,6 @@ export async function openPlacementDriver(
   deps: PlacementDriverDeps,
   options: PlacementDriverOptions,
 ): Promise<EmbeddedPlacementDriver> {
-  checkArgument('deps', deps, is.having(placementDriverDepsShape))
-  checkArgument('options', options, isExactObject(placementDriverOptionsShape))
   resolvePdConfig(options.placement)
   const { fs, clock, random } = deps
   const { directory, rewriteAfterBytes = defaultRewriteAfterBytes } = options

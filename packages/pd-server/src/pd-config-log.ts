@@ -1,12 +1,8 @@
 import type { Logger } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core'
-import { isEmbeddedPlacementDriver } from './argument-checks.ts'
 import type { EmbeddedPlacementDriver } from './placement-driver.ts'
 
 /** Warns at PD startup about scheduler problems and about persisted settings that override the config. */
 export function logPdConfig(pd: EmbeddedPlacementDriver, logger: Logger): void {
-  checkArgument('pd', pd, isEmbeddedPlacementDriver)
-  checkArgument('logger', logger, is.implementing('Logger', 'warn'))
   const { settings, coordinator } = pd
   for (const problem of coordinator.schedulers.problems) logger.warn(problem)
   for (const { key, startup, changed } of settings.overridden)

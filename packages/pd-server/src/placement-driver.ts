@@ -7,7 +7,6 @@ import {
   type Counter,
   checkArgument,
   type FileSystem,
-  is,
   type KeyspaceInfo,
   type PlacementDriver,
   physicalMs,
@@ -26,7 +25,6 @@ import {
   type StoreMeta,
   type StoreReport,
   type StoreStats,
-  storeReportCheck,
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
@@ -48,20 +46,7 @@ import {
   RegionsInfo,
   validateRegionHeartbeat,
 } from '@stratakv/pd-scheduler/internal'
-import {
-  isExactObject,
-  isFiniteNumber,
-  isId,
-  isIds,
-  isLabels,
-  isNonNegative,
-  isRegion,
-  isRegionHeartbeat,
-  isStoreLimitType,
-  isStoreMeta,
-  isStoreStats,
-  isStrings,
-} from './argument-checks.ts'
+import { isExactObject, isId, isIds, isNonNegative, isStoreLimitType, isStoreStats } from './argument-checks.ts'
 import { ClusterRegistry } from './cluster-registry.ts'
 import { ClusterResolvedTs } from './cluster-resolved-ts.ts'
 import { compareVersions, defaultVersion, parseVersion } from './cluster-version.ts'
@@ -95,8 +80,6 @@ import { SerialQueue } from './serial-queue.ts'
 import { isStoreReachable, type StoreHeartbeatStats, type StoreRecord, storeLimit, storeStateName } from './stores.ts'
 import { openTso, type TsoService } from './tso-service.ts'
 import { UnsafeRecoveryController } from './unsafe-recovery/recovery-controller.ts'
-
-const isStoreFilter = isExactObject({ includeTombstones: is.boolean })
 
 export interface PlacementDriverDeps {
   readonly fs: FileSystem
@@ -327,7 +310,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * Replaces the URLs in the member list. Needed by a server that learns its port only after it has started listening.
    */
   setClientUrls(clientUrls: readonly string[]): void {
-    checkArgument('clientUrls', clientUrls, isStrings)
     this.#clientUrls = [...clientUrls]
   }
 
@@ -345,7 +327,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @throws InvalidVersionError
    */
   async setClusterVersion(text: string): Promise<void> {
-    checkArgument('text', text, is.string)
     const version = parseVersion(text)
     if (version === undefined) throw new InvalidVersionError(text)
     await this.#runSerialized(() => this.#cluster.setVersion(version))
@@ -372,21 +353,17 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /** @throws InvalidBootstrapError, InvalidStoreError */
   async bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
-    checkArgument('store', store, isStoreMeta)
-    checkArgument('region', region, isRegion)
     return this.#runSerialized(() => this.#cluster.bootstrap(store, region))
   }
 
   /** @throws InvalidCountError */
   async allocateIds(count: number): Promise<number> {
-    checkArgument('count', count, is.numeric)
     this.#checkOpen()
     return this.#ids.allocate(count)
   }
 
   /** @throws NotBootstrappedError, InvalidStoreError, DuplicateStoreAddressError, StoreTombstoneError */
   async putStore(store: StoreMeta): Promise<void> {
-    checkArgument('store', store, isStoreMeta)
     return this.#runSerialized(() => this.#cluster.putStore(store))
   }
 
@@ -398,8 +375,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError, InvalidStoreError
    */
   async removeStore(id: StoreId, options: { readonly force: boolean }): Promise<void> {
-    checkArgument('id', id, isId)
-    checkArgument('options', options, isExactObject({ force: is.boolean }))
     return this.#runSerialized(() => this.#cluster.removeStore(id, options))
   }
 
@@ -409,7 +384,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError
    */
   async cancelStoreRemoval(id: StoreId): Promise<void> {
-    checkArgument('id', id, isId)
     return this.#runSerialized(() => this.#cluster.cancelStoreRemoval(id))
   }
 
@@ -423,9 +397,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     labels: readonly StoreLabel[],
     options: { readonly replace: boolean },
   ): Promise<void> {
-    checkArgument('id', id, isId)
-    checkArgument('labels', labels, isLabels)
-    checkArgument('options', options, isExactObject({ replace: is.boolean }))
     return this.#runSerialized(() => this.#cluster.setStoreLabels(id, labels, options))
   }
 
@@ -461,7 +432,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /** Returns the store limit, in replicas per minute. @throws StoreNotFoundError */
   storeLimit(id: StoreId, limitType: StoreLimitType): number {
-    checkArgument('limitType', limitType, isStoreLimitType)
     const record = this.storeRecord(id)
     if (record === undefined) throw new StoreNotFoundError(id)
     return storeLimit(record, limitType, this.placement)
@@ -473,7 +443,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   async store(id: StoreId): Promise<StoreMeta | undefined> {
-    checkArgument('id', id, isId)
     this.#checkOpen()
     return this.#cluster.stores.get(id)?.meta
   }
@@ -484,13 +453,11 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   storeRecord(id: StoreId): StoreRecord | undefined {
-    checkArgument('id', id, isId)
     return this.#cluster.stores.get(id)
   }
 
   /** Returns the store records, sorted by id. */
   storeRecords(options: { readonly includeTombstones: boolean }): readonly StoreRecord[] {
-    checkArgument('options', options, isStoreFilter)
     return this.#cluster.stores.all(options)
   }
 
@@ -506,7 +473,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   async storeHeartbeat(stats: StoreStats, report?: StoreReport): Promise<RecoveryPlan | undefined> {
-    checkArgument('report', report, is.optional(storeReportCheck))
     await this.reportStore(stats)
     return this.unsafeRecovery.onHeartbeat(stats.storeId, report)
   }
@@ -545,8 +511,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /** @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
   async reportResolvedTs(storeId: StoreId, timestamp: Timestamp): Promise<void> {
-    checkArgument('storeId', storeId, isId)
-    checkArgument('timestamp', timestamp, is.uint64)
     this.#checkOpen()
     this.checkBootstrapped()
     this.#cluster.liveStore(storeId)
@@ -568,8 +532,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   openRegionHeartbeats(storeId: StoreId, onOperator: (operator: RegionOperator) => void): RegionHeartbeats {
-    checkArgument('storeId', storeId, isId)
-    checkArgument('onOperator', onOperator, is.function)
     this.#checkOpen()
     return openLocalHeartbeats(this.coordinator.streams, storeId, onOperator, (heartbeat) =>
       this.regionHeartbeat(heartbeat),
@@ -581,7 +543,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @throws NotBootstrappedError, InvalidRegionError, StoreNotFoundError, StoreTombstoneError, StaleRegionError
    */
   reportRegion(report: RegionHeartbeat): RegionHeartbeatResult {
-    checkArgument('report', report, isRegionHeartbeat)
     this.#checkOpen()
     this.checkBootstrapped()
     const storeId = report.leader.storeId.toString()
@@ -606,14 +567,11 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @returns false if the region is unknown
    */
   dropCachedRegion(id: RegionId): boolean {
-    checkArgument('id', id, isId)
     return this.#regions.remove(id)
   }
 
   /** @returns false when the region is unknown or has newer buckets */
   reportBuckets(regionId: RegionId, buckets: RegionBuckets): boolean {
-    checkArgument('regionId', regionId, isId)
-    checkArgument('buckets', buckets, isExactObject({ version: isId, keys: is.arrayOf(is.bytes) }))
     return this.#regions.reportBuckets(regionId, buckets)
   }
 
@@ -626,27 +584,21 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   async regionByKey(key: Uint8Array): Promise<RegionWithLeader | undefined> {
-    checkArgument('key', key, is.bytes)
     this.#checkOpen()
     return withLeader(this.routes.byKey(key))
   }
 
   async regionBefore(key: Uint8Array): Promise<RegionWithLeader | undefined> {
-    checkArgument('key', key, is.bytes)
     this.#checkOpen()
     return withLeader(this.routes.previousByKey(key))
   }
 
   async regionById(id: RegionId): Promise<RegionWithLeader | undefined> {
-    checkArgument('id', id, isId)
     this.#checkOpen()
     return withLeader(this.routes.byId(id))
   }
 
   async regionsInRange(start: Uint8Array, end: Uint8Array, limit: number): Promise<readonly RegionWithLeader[]> {
-    checkArgument('start', start, is.bytes)
-    checkArgument('end', end, is.bytes)
-    checkArgument('limit', limit, isId)
     this.#checkOpen()
     return this.routes.scan(start, end, limit).map(({ region, leader }) => ({ region, leader }))
   }
@@ -657,8 +609,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @throws UnknownRegionError, StaleRegionError if the region is unknown or the caller's epoch is stale
    */
   async askSplit(region: Region, count: number): Promise<SplitIds[]> {
-    checkArgument('region', region, isRegion)
-    checkArgument('count', count, is.numeric)
     this.#checkOpen()
     this.checkBootstrapped()
     if (this.unsafeRecovery.isRunning) throw new UnsafeRecoveryError('unsafe recovery is running')
@@ -715,7 +665,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * `pd-server.max-gap-reset-ts` ahead
    */
   async advanceTimestamps(timestamp: Timestamp): Promise<void> {
-    checkArgument('timestamp', timestamp, is.uint64)
     this.#checkOpen()
     const aheadMs = physicalMs(timestamp) - this.#tso.unixMs()
     if (aheadMs < 0) throw new InvalidTimestampError(timestamp, 'the current TSO is already greater')
@@ -726,7 +675,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   async advanceTxnSafePoint(target: Timestamp): Promise<Timestamp> {
-    checkArgument('target', target, is.uint64)
     this.#checkOpen()
     if (target > this.gc.txnSafePoint) await this.gc.advanceTxnSafePoint(target)
     return this.gc.txnSafePoint
@@ -744,7 +692,6 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /** @throws InvalidServiceError, PdLimitError */
   async updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint> {
-    checkArgument('ttlSeconds', ttlSeconds, isFiniteNumber)
     this.#checkOpen()
     const { lowest, ttlSeconds: remainingTtl } = await this.gc.updateServiceSafePoint(
       serviceId,

@@ -1,5 +1,4 @@
 import type { Clock, Logger, StoreId, Timer } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core'
 import type { EmbeddedPlacementDriver } from './placement-driver.ts'
 import type { ReplicationProgress } from './schedule/replication.ts'
 
@@ -56,15 +55,6 @@ export class ReplicationReporter {
   #timer: Timer | undefined
 
   constructor(deps: ReplicationReporterDeps) {
-    checkArgument(
-      'deps',
-      deps,
-      is.having<ReplicationReporterDeps>({
-        placementDriver: is.implementing('EmbeddedPlacementDriver', 'replication'),
-        clock: is.clock,
-        logger: is.implementing('Logger', 'info'),
-      }),
-    )
     this.#deps = deps
     this.#schedule()
   }

@@ -3,9 +3,7 @@ import {
   type Clock,
   ClosedError,
   type Counter,
-  checkArgument,
   type Gauge,
-  is,
   logicalCount,
   sleep,
   type Telemetry,
@@ -256,7 +254,6 @@ export class TsoService {
 }
 
 function checkCount(count: number): void {
-  checkArgument('count', count, is.numeric)
   if (!Number.isInteger(count) || count < 1 || count > logicalCount)
     throw new InvalidCountError('tso', count, logicalCount)
 }

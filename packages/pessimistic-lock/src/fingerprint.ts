@@ -1,5 +1,3 @@
-import { checkBytes } from '@stratakv/core'
-
 const mask = (1n << 64n) - 1n
 // Constants from the FarmHash reference implementation.
 const k0 = 0xc3a5c85c97cb3127n
@@ -21,7 +19,6 @@ function hashLen16(left: bigint, right: bigint, factor: bigint): bigint {
  * a deadlock report. It takes a few microseconds, so compute it only for keys that a transaction waits for.
  */
 export function fingerprint64(key: Uint8Array): bigint {
-  checkBytes('key', key)
   const view = new DataView(key.buffer, key.byteOffset, key.length)
   const { length } = key
   const fetch64 = (offset: number) => view.getBigUint64(offset, true)

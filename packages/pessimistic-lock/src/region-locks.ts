@@ -1,15 +1,11 @@
 import {
-  checkArgument,
-  checkBytes,
   compareBytes,
   EpochNotMatchError,
-  is,
   keyInRange,
   type LockRemoval,
   type MemoryLock,
   type MemoryLockEntry,
   type MemoryLocks,
-  memoryLockEntryCheck,
   type Region,
   StaleCommandError,
   type Term,
@@ -56,8 +52,6 @@ export class LeaderRegion {
   }
 }
 
-const locksCheck = is.arrayOf(memoryLockEntryCheck)
-
 class RegionLocks implements MemoryLocks {
   readonly supports = { holds: true }
   readonly #leaderRegion: LeaderRegion
@@ -69,14 +63,10 @@ class RegionLocks implements MemoryLocks {
   }
 
   get(key: Uint8Array): MemoryLock | undefined {
-    checkBytes('key', key)
     return this.#entries().get(key)?.lock
   }
 
   scan(start: Uint8Array, end: Uint8Array, limit: number): readonly MemoryLockEntry[] {
-    checkBytes('start', start)
-    checkBytes('end', end)
-    checkArgument('limit', limit, is.nonNegative)
     const found: { readonly key: Uint8Array; readonly entry: LockEntry }[] = []
     for (const entry of this.#entries().all()) {
       const { key } = entry
@@ -89,13 +79,11 @@ class RegionLocks implements MemoryLocks {
   }
 
   acquire(locks: readonly MemoryLockEntry[]): 'acquired' | 'rejected' {
-    checkArgument('locks', locks, locksCheck)
     const { isLeader, isHandingOver, entries } = this.#leaderRegion
     return isLeader && !isHandingOver && this.#isCurrent ? this.#leaderRegion.acquire(entries, locks) : 'rejected'
   }
 
   beginRemoval(keys: readonly Uint8Array[]): LockRemoval | undefined {
-    checkArgument('keys', keys, is.byteArrays)
     // The epoch version is not checked here. If it has changed, the write will be rejected, and the removal undone.
     let removing: LockEntry[] | undefined
     for (const key of keys) {

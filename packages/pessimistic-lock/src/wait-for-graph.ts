@@ -1,4 +1,4 @@
-import { checkArgument, type Instant, is, type Timestamp, type WaitForEdge, waitForEdgeCheck } from '@stratakv/core'
+import { checkArgument, type Instant, is, type Timestamp, type WaitForEdge } from '@stratakv/core'
 
 /** A cycle of waiting transactions. */
 export interface Deadlock {
@@ -59,8 +59,6 @@ export class WaitForGraph {
 
   /** Returns the deadlock if the edge would close a cycle. Otherwise adds the edge and returns `undefined`. */
   detect(edge: WaitForEdge, now: Instant): Deadlock | undefined {
-    checkArgument('edge', edge, waitForEdgeCheck)
-    checkArgument('now', now, is.anyNumber)
     this.#removeExpired(now)
     const existingGroup = this.#edgesByWaiter.get(edge.startTs)?.get(edge.waitsForTs)
     if (existingGroup === undefined || this.#isExpired(existingGroup, now)) {
@@ -73,7 +71,6 @@ export class WaitForGraph {
 
   /** Removes one edge. */
   cleanUpWaitFor(waitForEdge: WaitForEdge): void {
-    checkArgument('waitForEdge', waitForEdge, waitForEdgeCheck)
     const { startTs, waitsForTs, keyHash } = waitForEdge
     const edges = this.#edgesByWaiter.get(startTs)?.get(waitsForTs)?.edges
     const index = edges?.findIndex((edge) => edge.keyHash === keyHash) ?? -1
@@ -85,7 +82,6 @@ export class WaitForGraph {
 
   /** Removes all edges from this transaction. */
   cleanUp(startTs: Timestamp): void {
-    checkArgument('startTs', startTs, is.bigint)
     for (const waitsForTs of this.#edgesByWaiter.get(startTs)?.keys() ?? []) this.#delete(startTs, waitsForTs)
   }
 

@@ -1,4 +1,4 @@
-import { checkArgument, type FieldBudget, is } from '@stratakv/core'
+import type { FieldBudget } from '@stratakv/core'
 import { WireReader } from './wire-reader.ts'
 import { WireWriter } from './wire-writer.ts'
 
@@ -10,7 +10,6 @@ const writer = new WireWriter()
  * paths may pass a hand-written `writeTo`.
  */
 export function encodeWith<T>(writeTo: (writer: WireWriter, message: T) => void, message: T): Uint8Array {
-  checkArgument('writeTo', writeTo, is.function)
   writer.reset()
   writeTo(writer, message)
   return writer.finish()

@@ -1,11 +1,4 @@
-import {
-  checkArgument,
-  is,
-  type PeerChange,
-  type RegionOperator,
-  type RegionOperatorStep,
-  regionOperatorCheck,
-} from '@stratakv/core'
+import type { PeerChange, RegionOperator, RegionOperatorStep } from '@stratakv/core'
 import { ConfChangeType } from './gen/eraftpb.ts'
 import * as metapb from './gen/metapb.ts'
 import * as pdpb from './gen/pdpb.ts'
@@ -24,7 +17,6 @@ const splitPolicies = {
 
 /** Converts a PD operator to a region heartbeat response, leaving `header` unset. Keys are shared, not copied. */
 export function operatorToMessage(operator: RegionOperator): pdpb.RegionHeartbeatResponse {
-  checkArgument('operator', operator, regionOperatorCheck)
   const { regionId, epoch, targetPeer, step } = operator
   return pdpb.RegionHeartbeatResponse.create({
     regionId,
@@ -40,7 +32,6 @@ export function operatorToMessage(operator: RegionOperator): pdpb.RegionHeartbea
  * @throws UnknownPeerRoleError
  */
 export function operatorFromMessage(message: pdpb.RegionHeartbeatResponse): RegionOperator | undefined {
-  checkArgument('message', message, is.anyObject)
   const { regionId, regionEpoch, targetPeer } = message
   const step = stepOf(message)
   if (step === undefined || targetPeer === undefined) return undefined

@@ -1,18 +1,10 @@
-import {
-  checkArgument,
-  is,
-  type RecoveryPlan,
-  recoveryPlanCheck,
-  type StoreReport,
-  storeReportCheck,
-} from '@stratakv/core'
+import type { RecoveryPlan, StoreReport } from '@stratakv/core'
 import * as metapb from './gen/metapb.ts'
 import * as pdpb from './gen/pdpb.ts'
 import { PeerState, RegionLocalState } from './gen/raft_serverpb.ts'
 import { peerFromMessage, peerToMessage, regionFromMessage, regionToMessage } from './region-message.ts'
 
 export function recoveryPlanToMessage(plan: RecoveryPlan): pdpb.RecoveryPlan {
-  checkArgument('plan', plan, recoveryPlanCheck)
   const { step, forceLeader, demotes, tombstones, creates } = plan
   return pdpb.RecoveryPlan.create({
     step,
@@ -28,7 +20,6 @@ export function recoveryPlanToMessage(plan: RecoveryPlan): pdpb.RecoveryPlan {
 
 /** @throws UnknownPeerRoleError */
 export function recoveryPlanFromMessage(message: pdpb.RecoveryPlan): RecoveryPlan {
-  checkArgument('message', message, is.anyObject)
   const { step, forceLeader, demotes, tombstones, creates } = message
   return {
     step,
@@ -46,7 +37,6 @@ export function recoveryPlanFromMessage(message: pdpb.RecoveryPlan): RecoveryPla
  * the highest term and index as the forced leader, and only the last entry's term makes that Raft's up-to-date rule.
  */
 export function storeReportToMessage(report: StoreReport): pdpb.StoreReport {
-  checkArgument('report', report, storeReportCheck)
   return {
     step: report.step,
     peerReports: report.peers.map(({ region, hasData, lastTerm, lastIndex, appliedIndex, ...flags }) => ({
@@ -63,7 +53,6 @@ export function storeReportToMessage(report: StoreReport): pdpb.StoreReport {
 
 /** @throws UnknownPeerRoleError */
 export function storeReportFromMessage(message: pdpb.StoreReport): StoreReport {
-  checkArgument('message', message, is.anyObject)
   return {
     step: message.step,
     peers: message.peerReports.map(({ raftState, regionState, ...fields }) => ({

@@ -1,11 +1,10 @@
-import { checkArgument, is, type Peer, type PeerRole, peerCheck, type Region, regionCheck } from '@stratakv/core'
+import type { Peer, PeerRole, Region } from '@stratakv/core'
 import { UnknownPeerRoleError } from './errors.ts'
 import * as metapb from './gen/metapb.ts'
 
 const roleByNumber: readonly PeerRole[] = ['voter', 'learner', 'incoming-voter', 'demoting-voter']
 
 export function peerToMessage(peer: Peer): metapb.Peer {
-  checkArgument('peer', peer, peerCheck)
   return metapb.Peer.create({
     id: peer.id,
     storeId: peer.storeId,
@@ -15,7 +14,6 @@ export function peerToMessage(peer: Peer): metapb.Peer {
 
 /** @throws UnknownPeerRoleError */
 export function peerFromMessage(message: metapb.Peer): Peer {
-  checkArgument('message', message, is.anyObject)
   const role = roleByNumber[message.role]
   if (role === undefined) throw new UnknownPeerRoleError(message.id, message.role)
   return { id: message.id, storeId: message.storeId, role }
@@ -23,7 +21,6 @@ export function peerFromMessage(message: metapb.Peer): Peer {
 
 /** The result shares the start and end keys with `region`; they are not copied. */
 export function regionToMessage(region: Region): metapb.Region {
-  checkArgument('region', region, regionCheck)
   return metapb.Region.create({
     id: region.id,
     startKey: region.startKey,
@@ -38,7 +35,6 @@ export function regionToMessage(region: Region): metapb.Region {
  * @throws UnknownPeerRoleError
  */
 export function regionFromMessage(message: metapb.Region): Region {
-  checkArgument('message', message, is.anyObject)
   return {
     id: message.id,
     startKey: message.startKey,

@@ -1,4 +1,4 @@
-import { checkArgument, is, type StoreMeta, storeMetaCheck } from '@stratakv/core'
+import type { StoreMeta } from '@stratakv/core'
 import { NodeState, Store, StoreState } from './gen/metapb.ts'
 
 const protoStates = {
@@ -8,7 +8,6 @@ const protoStates = {
 } as const
 
 export function storeToMessage(meta: StoreMeta): Store {
-  checkArgument('meta', meta, storeMetaCheck)
   return Store.create({
     id: meta.id,
     address: meta.address,
@@ -24,7 +23,6 @@ export function storeToMessage(meta: StoreMeta): Store {
 }
 
 export function storeFromMessage(message: Store): StoreMeta {
-  checkArgument('message', message, is.anyObject)
   return {
     id: message.id,
     address: message.address,

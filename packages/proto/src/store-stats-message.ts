@@ -1,4 +1,4 @@
-import { checkArgument, is, type RegionReadStats, type StoreStats } from '@stratakv/core'
+import type { RegionReadStats, StoreStats } from '@stratakv/core'
 import { PeerStat, QueryStats, StoreStats as StoreStatsMessage } from './gen/pdpb.ts'
 
 /**
@@ -15,7 +15,6 @@ const latencyKeys = [
 ] as const
 
 export function storeStatsToMessage(stats: StoreStats): StoreStatsMessage {
-  checkArgument('stats', stats, is.anyObject)
   const latencies = latencyKeys.map(([field, key]) => [key, stats[field]] as const)
   return StoreStatsMessage.create({
     storeId: stats.storeId,
@@ -48,7 +47,6 @@ export function storeStatsToMessage(stats: StoreStats): StoreStatsMessage {
 }
 
 export function storeStatsFromMessage(message: StoreStatsMessage): StoreStats {
-  checkArgument('message', message, is.anyObject)
   const latencies = latencyKeys.flatMap(([field, key]) =>
     message.opLatencies.filter((pair) => pair.key === key).map(({ value }) => [field, value / 1000]),
   )

@@ -79,7 +79,6 @@ const raftLogCopyOptionsCheck = is.options<RaftLogCopyOptions>({
  * `copyRaftLogs` again restarts the copy from the beginning.
  */
 export async function isUnfinishedCopy(engine: RaftLogEngine): Promise<boolean> {
-  checkArgument('engine', engine, is.raftLogEngine)
   return (await engine.get(markerRegionId, markerKey)) !== undefined
 }
 

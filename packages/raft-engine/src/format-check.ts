@@ -1,4 +1,4 @@
-import { checkArgument, type FileSystem, is, StrataError } from '@stratakv/core'
+import { type FileSystem, StrataError } from '@stratakv/core'
 import { decodeFileHeader, maxFileHeaderBytes } from './format/file-header.ts'
 import { parseFileName } from './format/file-name.ts'
 
@@ -19,8 +19,6 @@ export class RaftLogVersionError extends StrataError {
  * @throws RaftLogVersionError, FileNotFoundError, FileIoError
  */
 export async function checkLogFormat(fileSystem: FileSystem, directory: string): Promise<void> {
-  checkArgument('fileSystem', fileSystem, is.implementing('FileSystem', 'list', 'open'))
-  checkArgument('directory', directory, is.nonEmptyString)
   const names = (await fileSystem.list(directory)).map(({ name }) => name).sort()
   for (const queue of ['append', 'rewrite']) {
     const name = names.findLast((each) => parseFileName(each)?.kind === queue)

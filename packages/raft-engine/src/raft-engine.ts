@@ -4,7 +4,6 @@ import {
   ClosedError,
   type Compressor,
   checkArgument,
-  checkBytes,
   type FileLock,
   type FileSystem,
   is,
@@ -22,8 +21,6 @@ import {
   type RaftLogWriteOptions,
   type RegionId,
   raftLogChangeCheck,
-  raftLogReadOptionsCheck,
-  raftLogValueRangeCheck,
   raftLogWriteOptionsCheck,
   type Telemetry,
 } from '@stratakv/core'
@@ -259,8 +256,6 @@ class RaftEngineImpl implements RaftEngine {
   }
 
   get(regionId: RegionId, key: Uint8Array): Uint8Array | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkBytes('key', key)
     this.#checkOpen()
     const { clock, metrics, regions } = this.#components
     const started = clock.now()
@@ -270,15 +265,11 @@ class RaftEngineImpl implements RaftEngine {
   }
 
   values(regionId: RegionId, range: RaftLogValueRange = {}): readonly RaftLogValue[] {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkArgument('range', range, raftLogValueRangeCheck)
     this.#checkOpen()
     return this.#components.regions.get(regionId)?.values(range) ?? []
   }
 
   entry(regionId: RegionId, index: LogIndex): MaybePromise<Uint8Array | undefined> {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkArgument('index', index, is.anyNumber)
     this.#checkOpen()
     const region = this.#components.regions.get(regionId)
     const firstIndex = region?.firstIndex
@@ -294,10 +285,6 @@ class RaftEngineImpl implements RaftEngine {
     to: LogIndex,
     options: RaftLogReadOptions = {},
   ): MaybePromise<readonly Uint8Array[]> {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkArgument('from', from, is.anyNumber)
-    checkArgument('to', to, is.anyNumber)
-    checkArgument('options', options, raftLogReadOptionsCheck)
     const { maxBytes = Number.POSITIVE_INFINITY } = options
     this.#checkOpen()
     if (from >= to) return []
@@ -321,13 +308,11 @@ class RaftEngineImpl implements RaftEngine {
   }
 
   firstIndex(regionId: RegionId): LogIndex | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     return this.#components.regions.get(regionId)?.firstIndex
   }
 
   lastIndex(regionId: RegionId): LogIndex | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     return this.#components.regions.get(regionId)?.lastIndex
   }

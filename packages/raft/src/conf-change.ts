@@ -45,17 +45,4 @@ export interface ConfChangeCodec {
   decode(type: Exclude<EntryType, 'normal'>, data: Uint8Array): ConfChange
 }
 
-const confChangeTypeCheck = is.keyOf<ConfChangeType>({
-  'add-node': true,
-  'remove-node': true,
-  'update-node': true,
-  'add-learner-node': true,
-})
-export const confChangeSingleCheck = is.having<ConfChangeSingle>({ type: confChangeTypeCheck, nodeId: is.anyNumber })
-const confChangeTransitionCheck = is.keyOf<ConfChangeTransition>({ auto: true, implicit: true, explicit: true })
-export const confChangeCheck = is.having<ConfChange>({
-  transition: confChangeTransitionCheck,
-  changes: is.arrayOf(confChangeSingleCheck),
-  context: is.bytes,
-})
 export const confChangeCodecCheck = is.implementing('ConfChangeCodec', 'encode', 'decode')

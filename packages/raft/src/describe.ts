@@ -1,19 +1,12 @@
-import { checkArgument, is } from '@stratakv/core'
-import {
-  type ConfChange,
-  type ConfChangeSingle,
-  type ConfChangeType,
-  confChangeCheck,
-  confChangeSingleCheck,
-} from './conf-change.ts'
-import { type ConfState, confStateCheck, type NodeId } from './conf-state.ts'
-import { type Entry, type EntryType, entryTypeCheck } from './entry.ts'
+import type { ConfChange, ConfChangeSingle, ConfChangeType } from './conf-change.ts'
+import type { ConfState, NodeId } from './conf-state.ts'
+import type { Entry, EntryType } from './entry.ts'
 import type { Membership } from './membership/membership.ts'
 import { sortedIds } from './membership/membership.ts'
-import { type MessageType, messageTypeCheck } from './message.ts'
+import type { MessageType } from './message.ts'
 import type { Progress, ProgressState } from './progress/progress.ts'
 import { isJoint } from './quorum/joint.ts'
-import { type RaftRole, raftRoleCheck } from './role.ts'
+import type { RaftRole } from './role.ts'
 
 /** Message names as in etcd's log lines and data-driven tests. */
 const messageNames: Readonly<Record<MessageType, string>> = {
@@ -75,27 +68,20 @@ const transitionNames = {
   explicit: 'ConfChangeTransitionJointExplicit',
 } as const
 
-const changesCheck = is.arrayOf(confChangeSingleCheck)
-const entryCheck = is.having({ type: entryTypeCheck, data: is.bytes })
-
 export function messageName(type: MessageType): string {
-  checkArgument('type', type, messageTypeCheck)
   return messageNames[type]
 }
 
 export function roleName(role: RaftRole): string {
-  checkArgument('role', role, raftRoleCheck)
   return roleNames[role]
 }
 
 export function entryName(type: EntryType): string {
-  checkArgument('type', type, entryTypeCheck)
   return entryNames[type]
 }
 
 /** Node ids are printed in hexadecimal. */
 export function formatId(id: NodeId): string {
-  checkArgument('id', id, is.unsigned)
   return id.toString(16)
 }
 
@@ -110,7 +96,6 @@ export type ProgressField =
   | 'inflights'
 
 export function formatProgress(progress: Readonly<Pick<Progress, ProgressField>>): string {
-  checkArgument('progress', progress, is.anyObject)
   const { state, match, next, isLearner, isPaused, pendingSnapshot, isRecentlyActive, inflights } = progress
   let text = `${stateNames[state]} match=${match} next=${next}`
   if (isLearner) text += ' learner'
@@ -122,7 +107,6 @@ export function formatProgress(progress: Readonly<Pick<Progress, ProgressField>>
 }
 
 export function formatMembership(membership: Membership): string {
-  checkArgument('membership', membership, is.anyObject)
   const { voters, learners, learnersNext, autoLeave } = membership
   let text = `voters=${formatIds(voters.incoming)}`
   if (isJoint(voters)) text += `&&${formatIds(voters.outgoing)}`
@@ -133,7 +117,6 @@ export function formatMembership(membership: Membership): string {
 }
 
 export function formatConfState(state: ConfState): string {
-  checkArgument('state', state, confStateCheck)
   const { voters, votersOutgoing, learners, learnersNext, autoLeave } = state
   const list = (ids: readonly NodeId[]): string => `[${ids.join(' ')}]`
   return `Voters:${list(voters)} VotersOutgoing:${list(votersOutgoing)} Learners:${list(learners)} LearnersNext:${list(learnersNext)} AutoLeave:${autoLeave}`
@@ -148,14 +131,11 @@ const changeLetters: Readonly<Record<ConfChangeType, string>> = {
 
 /** For example `v1 l2 r3`: 1 becomes a voter, 2 becomes a learner, 3 is removed. */
 export function formatChanges(changes: readonly ConfChangeSingle[]): string {
-  checkArgument('changes', changes, changesCheck)
   return changes.map(({ type, nodeId }) => `${changeLetters[type]}${nodeId}`).join(' ')
 }
 
 /** Formats a membership change as etcd prints it in log lines. Returns an empty string for an entry without data. */
 export function formatConfChange(entry: Pick<Entry, 'type' | 'data'>, change: ConfChange): string {
-  checkArgument('entry', entry, entryCheck)
-  checkArgument('change', change, confChangeCheck)
   const { type, data } = entry
   if (data.length === 0) return ''
   const fields = change.changes.map(({ type: kind, nodeId }) => `type:${changeNames[kind]} node_id:${nodeId}`)

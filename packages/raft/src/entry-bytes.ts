@@ -1,9 +1,8 @@
-import { checkArgument, is, varintBytes } from '@stratakv/core'
+import { varintBytes } from '@stratakv/core'
 import type { Entry } from './entry.ts'
 
 /** Approximate size of an entry in a protobuf message. Message and batch limits count these bytes. */
 export function entryBytes(entry: Entry): number {
-  checkArgument('entry', entry, is.anyObject)
   const { term, index, data, context } = entry
   let bytes = 2 + 1 + varintBytes(term) + 1 + varintBytes(index)
   if (data.length > 0) bytes += 1 + varintBytes(data.length) + data.length
@@ -12,7 +11,6 @@ export function entryBytes(entry: Entry): number {
 }
 
 export function entriesBytes(entries: readonly Entry[]): number {
-  checkArgument('entries', entries, is.array)
   let bytes = 0
   for (const entry of entries) bytes += entryBytes(entry)
   return bytes
@@ -32,8 +30,6 @@ export function payloadBytes(entries: readonly Pick<Entry, 'data'>[]): number {
  * larger.
  */
 export function limitEntries(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
-  checkArgument('entries', entries, is.array)
-  checkArgument('maxBytes', maxBytes, is.anyNumber)
   let bytes = 0
   for (let at = 0; at < entries.length; at++) {
     bytes += entryBytes(entries[at]!)

@@ -1,4 +1,4 @@
-import { is, type LogIndex, type Term } from '@stratakv/core'
+import type { LogIndex, Term } from '@stratakv/core'
 
 export type EntryType = 'normal' | 'conf-change' | 'conf-change-v2'
 
@@ -21,12 +21,3 @@ export interface Entry {
 
 /** A proposed entry, before it is assigned a term and an index. */
 export type Proposal = Pick<Entry, 'type' | 'data' | 'context'>
-
-export const entryTypeCheck = is.keyOf<EntryType>({ normal: true, 'conf-change': true, 'conf-change-v2': true })
-export const entryCheck = is.having<Entry>({
-  type: entryTypeCheck,
-  term: is.anyNumber,
-  index: is.anyNumber,
-  data: is.bytes,
-  context: is.bytes,
-})

@@ -25,8 +25,6 @@ export class Lease {
    * later.
    */
   renew(term: Term, sentAt: Instant): void {
-    checkArgument('term', term, is.anyNumber)
-    checkArgument('sentAt', sentAt, is.anyNumber)
     if (term === this.#revokedTerm) return
     if (term !== this.#term) this.#expiresAt = Number.NEGATIVE_INFINITY
     this.#term = term
@@ -35,7 +33,6 @@ export class Lease {
 
   /** Disables the lease for the rest of `term`, because of a leader transfer. */
   revoke(term: Term): void {
-    checkArgument('term', term, is.anyNumber)
     this.#revokedTerm = term
     this.expire()
   }
@@ -45,14 +42,11 @@ export class Lease {
   }
 
   isValid(term: Term, now: Instant): boolean {
-    checkArgument('term', term, is.anyNumber)
-    checkArgument('now', now, is.anyNumber)
     return term === this.#term && now < this.#expiresAt
   }
 
   /** True in the last quarter of the lease, when a read should trigger its renewal. */
   needsRenewal(now: Instant): boolean {
-    checkArgument('now', now, is.anyNumber)
     return now >= this.#expiresAt - this.#durationMs / 4
   }
 }

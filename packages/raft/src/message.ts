@@ -1,6 +1,6 @@
-import { checkArgument, is, type LogIndex, type Term } from '@stratakv/core'
+import { is, type LogIndex, type Term } from '@stratakv/core'
 import { type ConfState, confStateCheck, type NodeId } from './conf-state.ts'
-import { type Entry, entryCheck } from './entry.ts'
+import type { Entry } from './entry.ts'
 
 /** The state that a node must persist. */
 export interface HardState {
@@ -90,55 +90,11 @@ export interface Message {
   readonly responses: readonly Message[]
 }
 
-export const messageTypeCheck = is.keyOf<MessageType>({
-  snapshot: true,
-  unreachable: true,
-  'transfer-leader': true,
-  heartbeat: true,
-  append: true,
-  'append-response': true,
-  vote: true,
-  'vote-response': true,
-  'pre-vote': true,
-  'pre-vote-response': true,
-  'heartbeat-response': true,
-  propose: true,
-  'timeout-now': true,
-  'read-index': true,
-  'read-index-response': true,
-  'storage-append': true,
-  'storage-append-response': true,
-  'storage-apply': true,
-  'storage-apply-response': true,
-  hup: true,
-  beat: true,
-  'snapshot-status': true,
-  'check-quorum': true,
-  'forget-leader': true,
-})
 export const snapshotCheck = is.having<Snapshot>({
   index: is.anyNumber,
   term: is.anyNumber,
   confState: confStateCheck,
   data: is.bytes,
-})
-export const hardStateCheck = is.having<HardState>({ term: is.anyNumber, vote: is.anyNumber, commit: is.anyNumber })
-export const messageCheck = is.having<Message>({
-  type: messageTypeCheck,
-  to: is.anyNumber,
-  from: is.anyNumber,
-  term: is.anyNumber,
-  logTerm: is.anyNumber,
-  index: is.anyNumber,
-  entries: is.arrayOf(entryCheck),
-  commit: is.anyNumber,
-  vote: is.anyNumber,
-  snapshot: is.optional(snapshotCheck),
-  reject: is.boolean,
-  rejectHint: is.anyNumber,
-  requestSnapshot: is.anyNumber,
-  context: is.bytes,
-  responses: is.arrayOf(is.anyObject),
 })
 
 /** Creates a message. Fields that are not given are empty. */
@@ -149,11 +105,6 @@ export function newMessage(
   term: Term,
   fields: Partial<Message> = {},
 ): Message {
-  checkArgument('type', type, messageTypeCheck)
-  checkArgument('to', to, is.anyNumber)
-  checkArgument('from', from, is.anyNumber)
-  checkArgument('term', term, is.anyNumber)
-  checkArgument('fields', fields, is.anyObject)
   return {
     type,
     to,

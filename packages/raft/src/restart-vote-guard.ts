@@ -21,7 +21,6 @@ export class RestartVoteGuard {
 
   /** True if the message may be stepped into Raft. */
   allows(message: Message): boolean {
-    checkArgument('message', message, is.anyObject)
     const { type, context } = message
     if (this.#ticksLeft === 0 || (type !== 'vote' && type !== 'pre-vote')) return true
     // Only the vote requests of a leader transfer have a context.

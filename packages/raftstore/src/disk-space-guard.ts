@@ -1,4 +1,4 @@
-import { checkArgument, GiB, is, type Modify } from '@stratakv/core'
+import { GiB, type Modify } from '@stratakv/core'
 
 export interface DiskSpaceGuardOptions {
   /**
@@ -20,12 +20,6 @@ export interface DiskSpaceGuardOptions {
  */
 const minHeadroomBytes = GiB(1)
 
-const diskSpaceGuardOptionsCheck = is.object<DiskSpaceGuardOptions>({
-  reserveBytes: is.anyOf(is.nonNegative, is.function),
-  writeAmplification: is.optional(is.nonNegative),
-})
-export const diskSpaceGuardCheck = is.implementing('DiskSpaceGuard', 'recordWrite', 'report')
-
 /**
  * Decides which writes are still accepted when the disk is almost full. It does no I/O; its owner reports the free
  * space periodically. The guard counts the bytes written between reports, because a fast disk can fill the reserve
@@ -41,7 +35,6 @@ export class DiskSpaceGuard {
   #availableBytes = Number.POSITIVE_INFINITY
 
   constructor(options: DiskSpaceGuardOptions) {
-    checkArgument('options', options, diskSpaceGuardOptionsCheck)
     const { reserveBytes } = options
     this.#getReserveBytes = typeof reserveBytes === 'function' ? reserveBytes : () => reserveBytes
     this.#writeAmplification = options.writeAmplification ?? 3
@@ -49,13 +42,11 @@ export class DiskSpaceGuard {
 
   /** Subtracts a write that is about to be issued from the estimated free space. */
   recordWrite(sizeBytes: number): void {
-    checkArgument('sizeBytes', sizeBytes, is.anyNumber)
     this.#availableBytes -= sizeBytes * this.#writeAmplification
   }
 
   /** Updates the free space. `availableBytes` is what the file system reports as available to this process. */
   report(availableBytes: number): void {
-    checkArgument('availableBytes', availableBytes, is.anyNumber)
     this.#availableBytes = availableBytes
   }
 
@@ -79,7 +70,6 @@ export class DiskSpaceGuard {
    * @param addsData true for a one-phase commit of short values; see `KvContext.addsData`
    */
   rejectionReason(changes: readonly Modify[], addsData = false): string | undefined {
-    checkArgument('changes', changes, is.array)
     if (!this.isLow) return undefined
     const putsData = changes.some(
       (change) => change.type === 'put' && (change.cf === 'default' || change.cf === 'lock'),

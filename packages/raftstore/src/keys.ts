@@ -1,4 +1,4 @@
-import { assert, checkArgument, checkBytes, is, type RegionId } from '@stratakv/core'
+import { assert, type RegionId } from '@stratakv/core'
 
 /*
  * The engine key layout of a store, as in TiKV 6.1 (components/keys/src/lib.rs). This is an on-disk format: never renumber.
@@ -52,7 +52,6 @@ function regionKey(kind: number, regionId: RegionId, suffix: number): Uint8Array
 
 /** Key of a region's range, epoch, peers and peer state, in CF raft. */
 export const regionStateKey = (regionId: RegionId): Uint8Array => {
-  checkArgument('regionId', regionId, is.unsigned)
   return regionKey(regionMetaPrefix, regionId, regionStateSuffix)
 }
 /** Key of the epoch of the last snapshot applied to a region, in CF raft. TiKV has no equivalent. */
@@ -60,7 +59,6 @@ export const snapshotEpochKey = (regionId: RegionId): Uint8Array =>
   regionKey(regionMetaPrefix, regionId, snapshotEpochSuffix)
 /** Key of a region's applied index and truncated log position, in CF raft. */
 export const applyStateKey = (regionId: RegionId): Uint8Array => {
-  checkArgument('regionId', regionId, is.unsigned)
   return regionKey(regionRaftPrefix, regionId, applyStateSuffix)
 }
 
@@ -79,7 +77,6 @@ export function isRegionStateKey(key: Uint8Array): boolean {
 
 /** Converts an origin key to a data key by adding the prefix `z`. */
 export function dataKey(origin: Uint8Array): Uint8Array {
-  checkBytes('origin', origin)
   const key = new Uint8Array(origin.length + 1)
   key[0] = dataPrefix
   key.set(origin, 1)
@@ -88,13 +85,11 @@ export function dataKey(origin: Uint8Array): Uint8Array {
 
 /** The data key for an exclusive upper bound, where empty means unbounded. */
 export function dataEndKey(originEnd: Uint8Array): Uint8Array {
-  checkBytes('originEnd', originEnd)
   return originEnd.length === 0 ? dataMaxKey : dataKey(originEnd)
 }
 
 /** Strips the data prefix from a data key. Returns a view of the same bytes. */
 export function originKey(key: Uint8Array): Uint8Array {
-  checkBytes('key', key)
   assert(key[0] === dataPrefix, 'a data key must begin with z')
   return key.subarray(1)
 }

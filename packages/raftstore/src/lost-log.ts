@@ -1,12 +1,4 @@
-import {
-  assert,
-  checkArgument,
-  is,
-  type KvEngine,
-  type LogIndex,
-  type RaftLogEngine,
-  type RegionId,
-} from '@stratakv/core'
+import { assert, type KvEngine, type LogIndex, type RaftLogEngine, type RegionId } from '@stratakv/core'
 import { RaftLogLostError } from './errors.ts'
 import { applyStateKey } from './keys.ts'
 import { loadRegionRecords } from './region-records.ts'
@@ -38,16 +30,12 @@ export interface LostLog {
   readonly canReset: boolean
 }
 
-const offlineStoreCheck = is.having<OfflineStore>({ engine: is.kvEngine, logEngine: is.raftLogEngine })
-const lostLogCheck = is.having<LostLog>({ regionId: is.unsigned, appliedIndex: is.anyNumber, canReset: is.boolean })
-
 /**
  * Finds the regions for which `RaftStore.open` would throw a RaftLogLostError. As a side effect, writes the store ident
  * to the log engine if it has none.
  * @throws RaftLogMismatchError, StateRecordError
  */
 export async function findLostLogs(store: OfflineStore): Promise<readonly LostLog[]> {
-  checkArgument('store', store, offlineStoreCheck)
   const { engine, logEngine } = store
   await checkLogOwner(engine, logEngine)
   const found: LostLog[] = []
@@ -80,8 +68,6 @@ export async function findLostLogs(store: OfflineStore): Promise<readonly LostLo
  * If the process crashes during the call, the log is still reported as lost and the call can be repeated.
  */
 export async function resetLostLog(store: OfflineStore, log: LostLog): Promise<void> {
-  checkArgument('store', store, offlineStoreCheck)
-  checkArgument('log', log, lostLogCheck)
   const { engine, logEngine } = store
   const { regionId, canReset } = log
   assert(canReset, 'cannot reset a lost log: the region has other peers, is merging, or may have unapplied entries')

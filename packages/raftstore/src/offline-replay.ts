@@ -1,8 +1,6 @@
 import {
-  checkArgument,
   type EngineSnapshot,
   emptyBytes,
-  is,
   type KeyChange,
   type KvEngine,
   type Region,
@@ -52,7 +50,6 @@ interface Replaying {
  * @throws RaftLogMismatchError, StateRecordError, CommandDecodeError, and errors of the engines
  */
 export async function replayLogs(store: OfflineStore): Promise<LogReplay> {
-  checkArgument('store', store, is.having<OfflineStore>({ engine: is.kvEngine, logEngine: is.raftLogEngine }))
   const { engine, logEngine } = store
   await checkLogOwner(engine, logEngine)
   const records = await loadRegionRecords(engine)
@@ -125,7 +122,6 @@ export async function replayLogs(store: OfflineStore): Promise<LogReplay> {
 
 /** A snapshot of all data in a stopped store's engine, with keys as clients' commands see them. The caller releases it. */
 export function dataSnapshot(engine: KvEngine): EngineSnapshot {
-  checkArgument('engine', engine, is.kvEngine)
   const everything = { id: 0, startKey: emptyBytes, endKey: emptyBytes, epoch: { version: 0, confVer: 0 }, peers: [] }
   return new RegionSnapshot(engine.snapshot(), everything, 0)
 }

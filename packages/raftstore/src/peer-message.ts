@@ -1,4 +1,4 @@
-import { is, type Peer, type Region, type RegionEpoch, type RegionId } from '@stratakv/core'
+import type { Peer, Region, RegionEpoch, RegionId } from '@stratakv/core'
 import type { Message } from '@stratakv/raft'
 
 /** A message from one peer of a region to another (raft_serverpb.RaftMessage). */
@@ -47,5 +47,3 @@ export interface PeerTransport {
    */
   sendSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>, done: (isAccepted: boolean) => void): void
 }
-
-export const peerTransportCheck = is.implementing('PeerTransport', 'send', 'sendSnapshot')

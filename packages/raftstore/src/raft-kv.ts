@@ -1,18 +1,14 @@
 import {
-  checkArgument,
   DataIsNotReadyError,
   EpochNotMatchError,
-  is,
   type Kv,
   type KvContext,
   type KvSnapshot,
-  kvContextCheck,
   type LogIndex,
   type MaybePromise,
   type MemoryLockTable,
   MergingModeError,
   type Modify,
-  modifyCheck,
   NotLeaderError,
   type Peer,
   PeerMismatchError,
@@ -24,7 +20,6 @@ import {
   type RegionId,
   RegionNotFoundError,
   type ReplicaRead,
-  replicaReadCheck,
   StaleCommandError,
   StoreDiskFullError,
   StoreNotMatchError,
@@ -32,12 +27,12 @@ import {
   type WriteStage,
 } from '@stratakv/core'
 import { estimateWriteBytes } from './command/region-command.ts'
-import { type DiskSpaceGuard, diskSpaceGuardCheck } from './disk-space-guard.ts'
+import type { DiskSpaceGuard } from './disk-space-guard.ts'
 import { RegionSnapshot } from './region-snapshot.ts'
 import { isSoleVoter } from './region-voters.ts'
 import type { Replica } from './replica/replica.ts'
-import { type RaftStore, raftStoreCheck } from './store/raft-store.ts'
-import { QueryCounter, queryKindCheck } from './worker/query-counter.ts'
+import type { RaftStore } from './store/raft-store.ts'
+import { QueryCounter } from './worker/query-counter.ts'
 import { writeErrorAfterFailure } from './write-rejection.ts'
 
 export interface RaftKvDeps {
@@ -71,15 +66,6 @@ export interface KvFlow {
 /** Maximum number of extra regions in an EpochNotMatchError: those that precede the requested one in key order. */
 const maxSiblingRegions = 10
 
-const raftKvDepsCheck = is.object<RaftKvDeps>({
-  store: raftStoreCheck,
-  locks: is.optional(is.implementing('MemoryLockTable', 'forRegion', 'removeRange')),
-  diskSpace: diskSpaceGuardCheck,
-  safeTs: is.optional(is.function),
-})
-const raftKvOptionsCheck = is.object<RaftKvOptions>({ raftEntryMaxBytes: is.nonNegative })
-const changesCheck = is.arrayOf(modifyCheck)
-
 /**
  * Implements {@link Kv} on Raft. It serves the regions that this store leads, and replica reads of every region with a
  * local replica. Each request is validated in the same order as in TiKV (components/raftstore/src/store/fsm/peer.rs,
@@ -98,8 +84,6 @@ export class RaftKv implements Kv {
   readonly #queries = new QueryCounter()
 
   constructor(deps: RaftKvDeps, options: RaftKvOptions) {
-    checkArgument('deps', deps, raftKvDepsCheck)
-    checkArgument('options', options, raftKvOptionsCheck)
     const { store, locks, diskSpace, safeTs } = deps
     const { raftEntryMaxBytes } = options
     this.#safeTs = safeTs ?? (() => 0n)
@@ -121,8 +105,6 @@ export class RaftKv implements Kv {
 
   /** Counts a client request, for heartbeats and load-based splitting. A region without a local replica is skipped. */
   recordQuery(regionId: RegionId, kind: QueryKind): void {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkArgument('kind', kind, queryKindCheck)
     const replica = this.#store.replicas.get(regionId)
     if (replica === undefined) return
     this.#queries.add(kind)
@@ -131,8 +113,6 @@ export class RaftKv implements Kv {
   }
 
   snapshot(context: KvContext, read?: ReplicaRead): MaybePromise<KvSnapshot> {
-    checkArgument('context', context, kvContextCheck)
-    if (read !== undefined) checkArgument('read', read, replicaReadCheck)
     if (context.staleReadTs !== undefined) return this.#staleSnapshot(context, context.staleReadTs)
     const replica = this.#validateRead(context)
     // After this store has failed, it can still serve reads of a region whose only voter is local, because no other
@@ -152,14 +132,12 @@ export class RaftKv implements Kv {
    * data of the region.
    */
   localSnapshot(regionId: RegionId): KvSnapshot | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
     const replica = this.#store.replicas.get(regionId)
     return replica?.hasData ? this.#takeSnapshot(replica) : undefined
   }
 
   /** Like `snapshot`, but also returns the applied index that the snapshot reflects. */
   async snapshotWithIndex(context: KvContext): Promise<{ readonly snapshot: KvSnapshot; readonly index: LogIndex }> {
-    checkArgument('context', context, kvContextCheck)
     const snapshot = (await this.snapshot(context)) as RegionSnapshot
     try {
       return { snapshot, index: await snapshot.appliedIndex() }
@@ -171,7 +149,6 @@ export class RaftKv implements Kv {
 
   /** Returns the region's leader as known to the local replica, if any. */
   leaderOf(regionId: RegionId): Peer | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
     return this.#store.replicas.get(regionId)?.leader
   }
 
@@ -180,8 +157,6 @@ export class RaftKv implements Kv {
    * this call, and can serve `read`. Rejects with a RegionError, or with an error from the store's `ReplicaReadGuard`.
    */
   async readIndex(context: KvContext, read: ReplicaRead): Promise<LogIndex> {
-    checkArgument('context', context, kvContextCheck)
-    checkArgument('read', read, replicaReadCheck)
     const replicaContext = { ...context, replicaRead: true }
     const replica = this.#validateRead(replicaContext)
     const guard = this.#store.readGuard
@@ -194,9 +169,6 @@ export class RaftKv implements Kv {
   }
 
   async write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void> {
-    checkArgument('context', context, kvContextCheck)
-    checkArgument('changes', changes, changesCheck)
-    if (onStage !== undefined) checkArgument('onStage', onStage, is.function)
     const replica = this.#validateLeaderRequest(context)
     const { region } = replica
     const writeBytes = estimateWriteBytes(changes)

@@ -1,4 +1,4 @@
-import { checkArgument, is, type KvEngine, type Region } from '@stratakv/core'
+import type { KvEngine, Region } from '@stratakv/core'
 import { isRegionStateKey, regionStatesEnd, regionStatesStart } from './keys.ts'
 import { decodeRegionRecord, type RegionRecord } from './state-records.ts'
 
@@ -7,7 +7,6 @@ import { decodeRegionRecord, type RegionRecord } from './state-records.ts'
  * the store finishes applying those when it next starts. @throws StateRecordError
  */
 export async function loadRegions(engine: KvEngine): Promise<Region[]> {
-  checkArgument('engine', engine, is.kvEngine)
   const records = await loadRegionRecords(engine)
   return records.filter(({ state }) => state === 'normal' || state === 'merging').map(({ region }) => region)
 }

@@ -1,13 +1,4 @@
-import {
-  type ApiVersionName,
-  type ClusterId,
-  checkBytes,
-  type LogIndex,
-  type Region,
-  type RegionEpoch,
-  type StoreId,
-  type Term,
-} from '@stratakv/core'
+import type { ApiVersionName, ClusterId, LogIndex, Region, RegionEpoch, StoreId, Term } from '@stratakv/core'
 import { regionFromMessage, regionToMessage } from '@stratakv/proto'
 import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import * as metapb from '@stratakv/proto/metapb'
@@ -50,8 +41,6 @@ export function encodeStoreIdent(identity: StoreIdentity, apiVersion: ApiVersion
 
 /** The API version in a store ident. */
 export function decodeStoreApiVersion(key: Uint8Array, record: Uint8Array): ApiVersionName {
-  checkBytes('key', key)
-  checkBytes('record', record)
   const { apiVersion } = decodeRecord(key, () => StoreIdent.decode(record))
   const name = (Object.keys(apiVersions) as ApiVersionName[]).find((each) => apiVersions[each] === apiVersion)
   if (name === undefined) throw new StateRecordError(key, `unknown API version ${apiVersion} in the store ident`)
@@ -59,8 +48,6 @@ export function decodeStoreApiVersion(key: Uint8Array, record: Uint8Array): ApiV
 }
 
 export function decodeStoreIdent(key: Uint8Array, record: Uint8Array): StoreIdentity {
-  checkBytes('key', key)
-  checkBytes('record', record)
   const ident = decodeRecord(key, () => StoreIdent.decode(record))
   if (ident.storeId === 0 || ident.clusterId === 0n)
     throw new StateRecordError(key, 'the store ident lacks a store id or cluster id')

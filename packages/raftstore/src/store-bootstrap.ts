@@ -1,18 +1,13 @@
 import {
   type ApiVersionName,
-  apiVersionNameCheck,
-  checkArgument,
   emptyBytes,
-  is,
   type KeyChange,
   type KvEngine,
   type PlacementDriver,
   type RaftLogEngine,
   type Region,
-  regionCheck,
   type StoreId,
   type StoreMeta,
-  storeLabelCheck,
 } from '@stratakv/core'
 import { ClusterIdMismatchError, OutdatedDirectoryError, StoreNotEmptyError, StoreRemovedError } from './errors.ts'
 import { applyStateKey, outdatedStoreKey, prepareBootstrapKey, regionStateKey, storeIdentKey } from './keys.ts'
@@ -31,19 +26,6 @@ import { checkApiVersionSwitch, firstStoredKey } from './store-api-version.ts'
 
 /** The store metadata registered with PD, without the id, which PD allocates. */
 export type StoreDescription = Omit<StoreMeta, 'id'>
-
-const storeDescriptionCheck = is.having<StoreDescription>({
-  state: is.oneOf('up', 'offline', 'tombstone'),
-  address: is.string,
-  version: is.string,
-  labels: is.arrayOf(storeLabelCheck),
-  peerAddress: is.string,
-  statusAddress: is.string,
-  gitHash: is.string,
-  startTimestamp: is.anyNumber,
-  deployPath: is.string,
-})
-const regionsCheck = is.arrayOf(regionCheck)
 
 /**
  * Bootstraps the store in PD's cluster, or verifies that it already belongs to that cluster, and registers the store.
@@ -71,12 +53,6 @@ export async function joinCluster(
   logEngine?: RaftLogEngine,
   beforeRegister?: (store: { readonly storeId: StoreId; readonly isEmpty: boolean }) => Promise<void>,
 ): Promise<StoreIdentity> {
-  checkArgument('engine', engine, is.kvEngine)
-  checkArgument('placementDriver', placementDriver, is.placementDriver)
-  checkArgument('description', description, storeDescriptionCheck)
-  checkArgument('apiVersion', apiVersion, apiVersionNameCheck)
-  if (logEngine !== undefined) checkArgument('logEngine', logEngine, is.raftLogEngine)
-  checkArgument('beforeRegister', beforeRegister, is.optional(is.function))
   const identity = await loadOrCreateIdent(engine, placementDriver, apiVersion, logEngine)
   await beforeRegister?.({ storeId: identity.storeId, isEmpty: !(await hasData(engine)) })
   const store: StoreMeta = { ...description, id: identity.storeId }
@@ -200,8 +176,6 @@ async function prepareFirstRegion(
  * opened.
  */
 export async function prepareRegions(engine: KvEngine, regions: readonly Region[]): Promise<void> {
-  checkArgument('engine', engine, is.kvEngine)
-  checkArgument('regions', regions, regionsCheck)
   const changes = regions.flatMap((region): KeyChange[] => [
     { type: 'put', cf: 'raft', key: regionStateKey(region.id), value: encodeRegionState(region) },
     { type: 'put', cf: 'raft', key: applyStateKey(region.id), value: encodeInitialApplyState() },

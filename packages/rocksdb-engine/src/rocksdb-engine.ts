@@ -17,7 +17,6 @@ import {
   type FlowControlFactors,
   type IterateOptions,
   is,
-  iterateOptionsCheck,
   type KeyChange,
   KiB,
   type KvEngine,
@@ -161,8 +160,6 @@ class RocksdbEngine implements KvEngine {
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
-    checkArgument('cf', cf, is.columnFamily)
-    checkArgument('options', options, iterateOptionsCheck)
     return this.snapshot().intoIterator(cf, options)
   }
 
@@ -323,20 +320,14 @@ class RocksdbSnapshot implements EngineSnapshot, IteratorSource {
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
-    checkArgument('cf', cf, is.columnFamily)
-    checkBytes('key', key)
     return this.#context.reader.get(this.#requireOpen(), cf, key)
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
-    checkArgument('cf', cf, is.columnFamily)
-    checkArgument('keys', keys, is.byteArrays)
     return this.#context.reader.getMany(this.#requireOpen(), cf, keys)
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
-    checkArgument('cf', cf, is.columnFamily)
-    checkArgument('options', options, iterateOptionsCheck)
     this.#requireOpen()
     const iterator = new RocksdbIterator(this, cf, options)
     this.#iterators.push(iterator)

@@ -2,7 +2,6 @@ import {
   assert,
   ClosedError,
   type ColumnFamily,
-  checkBytes,
   compareBytes,
   type EngineIterator,
   emptyBytes,
@@ -71,7 +70,6 @@ export class RocksdbIterator implements EngineIterator {
   }
 
   seek(key: Uint8Array): MaybePromise<boolean> {
-    checkBytes('key', key)
     this.#checkOpen()
     const lower = compareBytes(key, this.#lower) > 0 ? key : this.#lower
     const suffixBytes = this.#suffixBytes
@@ -84,7 +82,6 @@ export class RocksdbIterator implements EngineIterator {
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
-    checkBytes('key', key)
     this.#checkOpen()
     return this.#read(this.#lower, this.#limitUpper(successor(key)), true)
   }

@@ -118,7 +118,6 @@ export async function readSyncMarker(directory: string): Promise<number | undefi
  * `openRocksdbEngine` to report. @throws EngineCorruptionError
  */
 export async function checkEngineFormat(directory: string): Promise<void> {
-  checkArgument('directory', directory, is.nonEmptyString)
   const path = join(directory, syncMarkerName)
   const bytes = await readFile(path).catch(() => undefined)
   if (bytes !== undefined && isIntact(bytes)) checkVersion(path, bytes)

@@ -1,5 +1,3 @@
-import { checkArgument, is } from '@stratakv/core'
-
 /** A locked key. Timestamps are strings, because they exceed the precision of JSON numbers. */
 export interface LockReport {
   readonly region_id: number
@@ -41,18 +39,6 @@ export interface LocksReport {
   readonly deadlocks: readonly { readonly time: string; readonly chain: readonly WaitReport[] }[]
 }
 
-const lockReportCheck = is.having<LockReport>({
-  region_id: is.anyNumber,
-  key: is.string,
-  start_ts: is.string,
-  primary: is.string,
-  kind: is.oneOf('lock', 'put', 'delete', 'pessimistic'),
-  place: is.oneOf('memory', 'disk'),
-  age_ms: is.anyNumber,
-  ttl_ms: is.anyNumber,
-})
-const locksCheck = is.arrayOf(lockReportCheck)
-
 /**
  * Returns the locks whose TTL has expired, which other transactions may resolve. A client's heartbeats extend only the
  * TTL of the primary lock, so the primary's TTL decides whether the secondary locks have expired too. If the primary
@@ -61,7 +47,6 @@ const locksCheck = is.arrayOf(lockReportCheck)
  * @param locks the locks of all stores, because the primary may be on another store
  */
 export function expiredLocks<Lock extends LockReport>(locks: readonly Lock[]): ReadonlySet<Lock> {
-  checkArgument('locks', locks, locksCheck)
   const lockIdOf = (startTs: string, key: string) => `${startTs} ${key}`
   const locksById = new Map(locks.map((lock) => [lockIdOf(lock.start_ts, lock.key), lock]))
   return new Set(

@@ -2,7 +2,6 @@ import {
   assert,
   type Clock,
   type Instant,
-  is,
   type PlacementDriver,
   ServerIsBusyError,
   type Timer,
@@ -151,10 +150,3 @@ export class BatchTsoProvider {
     return Math.min(maxBatchSize, Math.max(minBatchSize, expectedCount, this.#waitingCount))
   }
 }
-
-export const batchTsoProviderOptionsCheck = is.object<BatchTsoProviderOptions>({
-  renewIntervalMs: is.nonNegative,
-  allocAheadMs: is.nonNegative,
-  minBatchSize: is.nonNegative,
-  maxBatchSize: is.nonNegative,
-})

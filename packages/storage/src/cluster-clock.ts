@@ -1,12 +1,4 @@
-import {
-  type Clock,
-  checkArgument,
-  type Instant,
-  is,
-  type PlacementDriver,
-  physicalMs,
-  type Timer,
-} from '@stratakv/core'
+import { type Clock, type Instant, type PlacementDriver, physicalMs, type Timer } from '@stratakv/core'
 
 /** PD's time may jump ahead by its TSO window of 3 s when it restarts. A smaller difference is no sign of a wrong clock. */
 const maxSkewMs = 3000
@@ -27,7 +19,6 @@ export class ClusterClock implements Clock {
   #isClosed = false
 
   constructor(deps: { readonly clock: Clock; readonly placementDriver: Pick<PlacementDriver, 'timestamps'> }) {
-    checkArgument('deps', deps, is.having({ clock: is.clock }))
     this.#clock = deps.clock
     this.#placementDriver = deps.placementDriver
   }

@@ -1,15 +1,7 @@
-import {
-  type Clock,
-  type Instant,
-  is,
-  type Kv,
-  type Telemetry,
-  type WaiterManager,
-  type WriteAdmission,
-} from '@stratakv/core'
+import type { Clock, Instant, Kv, Telemetry, WaiterManager, WriteAdmission } from '@stratakv/core'
 import type { CommandEnv } from './command.ts'
-import { type ConcurrencyManager, concurrencyManagerCheck } from './concurrency-manager.ts'
-import { type SlowWriteLog, slowWritesCheck } from './slow-writes.ts'
+import type { ConcurrencyManager } from './concurrency-manager.ts'
+import type { SlowWriteLog } from './slow-writes.ts'
 
 export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint'> {
   readonly kv: Kv
@@ -75,21 +67,3 @@ export interface PlainWriteOptions extends ExecuteOptions {
   /** Replaces `Kv.write` for this write: see `WriteResult.writer`. */
   readonly writer?: Pick<Kv, 'write'>
 }
-
-export const commandSchedulerDepsCheck = is.having<CommandSchedulerDeps>({
-  kv: is.implementing('Kv', 'snapshot', 'write'),
-  admission: is.implementing('WriteAdmission', 'admit', 'charge'),
-  clock: is.clock,
-  concurrency: concurrencyManagerCheck,
-  telemetry: is.telemetry,
-  waiterManager: is.optional(is.implementing('WaiterManager', 'wait', 'release')),
-  slowWrites: is.optional(slowWritesCheck),
-  checkSafePoint: is.optional(is.function),
-})
-export const commandSchedulerOptionsCheck = is.having<CommandSchedulerOptions>({
-  latchSlotCount: is.number(1),
-  pendingWriteThresholdBytes: is.nonNegative,
-  maxPendingCommandCount: is.nonNegative,
-  maxKeyBytes: is.nonNegative,
-  raftEntryMaxBytes: is.nonNegative,
-})

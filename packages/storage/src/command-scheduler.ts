@@ -1,9 +1,7 @@
 import {
   assert,
   ClosedError,
-  checkArgument,
   type Instant,
-  is,
   isPromise,
   type KvContext,
   type KvSnapshot,
@@ -23,13 +21,11 @@ import {
 } from '@stratakv/core'
 import type { CommandEnv, WriteCommand, WriteResult } from './command.ts'
 import { CommandAdmission, writeSizeBytes } from './command-admission.ts'
-import {
-  type CommandSchedulerDeps,
-  type CommandSchedulerOptions,
-  commandSchedulerDepsCheck,
-  commandSchedulerOptionsCheck,
-  type ExecuteOptions,
-  type PlainWriteOptions,
+import type {
+  CommandSchedulerDeps,
+  CommandSchedulerOptions,
+  ExecuteOptions,
+  PlainWriteOptions,
 } from './command-scheduler-options.ts'
 import type { KeyGuard } from './concurrency-manager.ts'
 import { Deadlines } from './deadlines.ts'
@@ -124,8 +120,6 @@ function toOutcomeUnknownError<R>({ job }: Task<R>, error: unknown): WriteOutcom
   return new WriteOutcomeUnknownError(job.kv.regionId, 'failure', { cause: error })
 }
 
-export const commandSchedulerCheck = is.implementing('CommandScheduler', 'execute', 'write')
-
 /**
  * Runs write commands. Commands that share a key are serialized; all others run concurrently (TiKV
  * `src/storage/txn/scheduler.rs`).
@@ -164,8 +158,6 @@ export class CommandScheduler {
   readonly #onIdle: (() => void)[] = []
 
   constructor(deps: CommandSchedulerDeps, options: CommandSchedulerOptions) {
-    checkArgument('deps', deps, commandSchedulerDepsCheck)
-    checkArgument('options', options, commandSchedulerOptionsCheck)
     this.#deps = deps
     this.#options = options
     this.#waiterManager = deps.waiterManager ?? noopWaiterManager()

@@ -1,6 +1,6 @@
-import { assert, checkArgument, compareBytes, is, type RegionId, type Timestamp } from '@stratakv/core'
+import { assert, compareBytes, type RegionId, type Timestamp } from '@stratakv/core'
 import type { Lock } from '@stratakv/mvcc'
-import { MaxTs, type MaxTsDeps, maxTsDepsCheck } from './max-ts.ts'
+import { MaxTs, type MaxTsDeps } from './max-ts.ts'
 
 /** Exclusive ownership of one key in the memory lock table. */
 export interface KeyGuard {
@@ -66,14 +66,11 @@ interface Entry {
   lock: Lock | undefined
 }
 
-export const concurrencyManagerCheck = is.implementing('ConcurrencyManager', 'maxTs', 'updateMaxTs')
-
 /**
  * Creates an empty manager (max_ts 0). All readers and writers of a store must share one instance. Without
  * `deps`, timestamps are not checked against PD.
  */
 export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
-  if (deps !== undefined) checkArgument('deps', deps, maxTsDepsCheck)
   const maxTs = new MaxTs(deps)
   const syncedRegions = new Set<RegionId>()
   let hasUndeterminedWrites = false

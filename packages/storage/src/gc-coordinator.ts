@@ -3,14 +3,11 @@ import {
   type Clock,
   type ClusterRecords,
   type Counter,
-  checkArgument,
   composeTimestamp,
   externalGcMarkerKey,
   type Histogram,
   type Instant,
-  is,
   type Logger,
-  loggerCheck,
   type PlacementDriver,
   physicalMs,
   type Telemetry,
@@ -96,24 +93,6 @@ export class GcCoordinator {
   #timer: Timer | undefined
 
   constructor(deps: GcCoordinatorDeps, options: GcCoordinatorOptions) {
-    checkArgument(
-      'deps',
-      deps,
-      is.having({
-        clock: is.clock,
-        placementDriver: is.placementDriver,
-        records: is.optional(is.implementing('ClusterRecords', 'read')),
-        logger: loggerCheck,
-        telemetry: is.telemetry,
-        isGcLeader: is.function,
-        resolveLocksBefore: is.function,
-      }),
-    )
-    checkArgument(
-      'options',
-      options,
-      is.object<GcCoordinatorOptions>({ lifeTimeMs: is.nonNegative, runIntervalMs: is.number(1) }),
-    )
     this.#deps = deps
     this.#options = options
     this.#runCounter = deps.telemetry.counter({

@@ -2,7 +2,6 @@ import {
   type Clock,
   composeTimestamp,
   type Instant,
-  is,
   maxTimestamp,
   type PlacementDriver,
   sleep,
@@ -144,8 +143,3 @@ export class MaxTs {
     this.#value = maxTimestampOf(this.#maxReadTsSinceRequest, this.#lastIssuedTs)
   }
 }
-
-export const maxTsDepsCheck = is.having<MaxTsDeps>({
-  clock: is.clock,
-  placementDriver: is.implementing('PlacementDriver', 'timestamps'),
-})

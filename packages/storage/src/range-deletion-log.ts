@@ -1,10 +1,8 @@
 import {
   type Clock,
   type ClusterRecords,
-  checkArgument,
   compareBytes,
   fromHex,
-  is,
   type KeyRange,
   maxTimestamp,
   type PlacementDriver,
@@ -80,17 +78,8 @@ export interface StartingStore {
   readonly isEmpty: boolean
 }
 
-const recordsCheck = is.implementing('ClusterRecords', 'read', 'replace')
-const depsCheck = is.having<RangeDeletionLogDeps>({
-  clock: is.clock,
-  records: recordsCheck,
-  placementDriver: is.placementDriver,
-})
-const storeCheck = is.object<StartingStore>({ storeId: is.unsigned, startTimestamp: is.unsigned, isEmpty: is.boolean })
-
 /** Reads the range deletions of all stores that record them. @throws RangeDeletionRecordError, or an error of PD */
 export async function readRangeDeletions(records: ClusterRecords): Promise<Map<StoreId, StoreRangeDeletions>> {
-  checkArgument('records', records, recordsCheck)
   const found = await records.read(rangeDeletionsPrefix)
   return new Map(
     found.map(({ name, text }) => [Number(name.slice(rangeDeletionsPrefix.length)), decodeRecord(name, text)]),
@@ -99,7 +88,6 @@ export async function readRangeDeletions(records: ClusterRecords): Promise<Map<S
 
 /** Reads the stores that PD has removed, also if their tombstones are gone. @throws RangeDeletionRecordError, or an error of PD */
 export async function readRemovedStores(records: ClusterRecords): Promise<Map<StoreId, RemovedStore>> {
-  checkArgument('records', records, recordsCheck)
   const found = await records.read(removedStoresPrefix)
   return new Map(
     found.map(({ name, text }) => [Number(name.slice(removedStoresPrefix.length)), decodeRemoval(name, text)]),
@@ -137,8 +125,6 @@ export class RangeDeletionLog {
    * @throws an error of PD
    */
   static async open(deps: RangeDeletionLogDeps, store: StartingStore): Promise<RangeDeletionLog> {
-    checkArgument('deps', deps, depsCheck)
-    checkArgument('store', store, storeCheck)
     const { records, placementDriver } = deps
     const name = `${rangeDeletionsPrefix}${store.storeId}`
     const text = (await records.read(name)).find((record) => record.name === name)?.text

@@ -1,5 +1,5 @@
-import { is, type KeyRange, keyRangeCheck, type StrataError } from '@stratakv/core'
-import { type RequestContext, requestContextCheck } from './request.ts'
+import type { KeyRange, StrataError } from '@stratakv/core'
+import type { RequestContext } from './request.ts'
 
 /**
  * Fields of every raw request. Keys and values are as the client sent them. Do not modify them until the call has
@@ -114,78 +114,3 @@ export interface RawGetOutcome {
   readonly value?: Uint8Array
   readonly error?: StrataError
 }
-
-export const rawGetRequestCheck = is.object<RawGetRequest>({
-  key: is.bytes,
-  context: requestContextCheck,
-  cf: is.optional(is.string),
-})
-export const rawBatchGetRequestCheck = is.object<RawBatchGetRequest>({
-  keys: is.byteArrays,
-  context: requestContextCheck,
-  cf: is.optional(is.string),
-})
-export const rawPutRequestCheck = is.object<RawPutRequest>({
-  key: is.bytes,
-  value: is.bytes,
-  ttlSeconds: is.optional(is.nonNegative),
-  forCas: is.optional(is.boolean),
-  context: requestContextCheck,
-  cf: is.optional(is.string),
-})
-const rawPairCheck = is.having<RawPair>({ key: is.bytes, value: is.bytes })
-export const rawBatchPutRequestCheck = is.object<RawBatchPutRequest>({
-  pairs: is.arrayOf(rawPairCheck),
-  ttlsSeconds: is.optional(is.arrayOf(is.nonNegative)),
-  forCas: is.optional(is.boolean),
-  context: requestContextCheck,
-  cf: is.optional(is.string),
-})
-export const rawDeleteRequestCheck = is.object<RawDeleteRequest>({
-  key: is.bytes,
-  forCas: is.optional(is.boolean),
-  context: requestContextCheck,
-  cf: is.optional(is.string),
-})
-export const rawBatchDeleteRequestCheck = is.object<RawBatchDeleteRequest>({
-  keys: is.byteArrays,
-  forCas: is.optional(is.boolean),
-  context: requestContextCheck,
-  cf: is.optional(is.string),
-})
-export const rawScanRequestCheck = is.object<RawScanRequest>({
-  startKey: is.bytes,
-  endKey: is.bytes,
-  limit: is.nonNegative,
-  keyOnly: is.optional(is.boolean),
-  reverse: is.optional(is.boolean),
-  context: requestContextCheck,
-  cf: is.optional(is.string),
-})
-export const rawBatchScanRequestCheck = is.object<RawBatchScanRequest>({
-  ranges: is.arrayOf(keyRangeCheck),
-  eachLimit: is.nonNegative,
-  keyOnly: is.optional(is.boolean),
-  reverse: is.optional(is.boolean),
-  context: requestContextCheck,
-  cf: is.optional(is.string),
-})
-export const rawDeleteRangeRequestCheck = is.object<RawDeleteRangeRequest>({
-  startKey: is.bytes,
-  endKey: is.bytes,
-  context: requestContextCheck,
-  cf: is.optional(is.string),
-})
-export const rawCompareAndSwapRequestCheck = is.object<RawCompareAndSwapRequest>({
-  key: is.bytes,
-  value: is.bytes,
-  deletes: is.optional(is.boolean),
-  previousValue: is.optional(is.bytes),
-  ttlSeconds: is.optional(is.nonNegative),
-  context: requestContextCheck,
-  cf: is.optional(is.string),
-})
-export const rawChecksumRequestCheck = is.object<RawChecksumRequest>({
-  context: requestContextCheck,
-  ranges: is.arrayOf(keyRangeCheck),
-})

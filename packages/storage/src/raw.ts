@@ -4,11 +4,9 @@ import {
   type Clock,
   type ColumnFamily,
   chain,
-  checkArgument,
   compareBytes,
   type EngineReader,
   emptyBytes,
-  is,
   isPromise,
   type KeyChange,
   type Kv,
@@ -19,44 +17,33 @@ import {
   TtlNotEnabledError,
 } from '@stratakv/core'
 import type { CommandCounter } from './command-counter.ts'
-import { type CommandScheduler, commandSchedulerCheck } from './command-scheduler.ts'
+import type { CommandScheduler } from './command-scheduler.ts'
 import { scanCursor, withCursor } from './cursor-scan.ts'
 import { InvalidRequestRangeError, RawKeyTooLargeError, TtlCountMismatchError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
 import { createRawReader } from './newest-versions.ts'
 import type { RangeDeletionLog } from './range-deletion-log.ts'
 import { atomicStoreCommand, compareAndSwapCommand } from './raw-commands.ts'
-import {
-  type RawBatchDeleteRequest,
-  type RawBatchGetRequest,
-  type RawBatchPutRequest,
-  type RawBatchScanRequest,
-  type RawChecksumRequest,
-  type RawChecksumResponse,
-  type RawCompareAndSwapRequest,
-  type RawCompareAndSwapResponse,
-  type RawDeleteRangeRequest,
-  type RawDeleteRequest,
-  type RawGetOutcome,
-  type RawGetRequest,
-  type RawPair,
-  type RawPutRequest,
-  type RawRequest,
-  type RawScanRequest,
-  rawBatchDeleteRequestCheck,
-  rawBatchGetRequestCheck,
-  rawBatchPutRequestCheck,
-  rawBatchScanRequestCheck,
-  rawChecksumRequestCheck,
-  rawCompareAndSwapRequestCheck,
-  rawDeleteRangeRequestCheck,
-  rawDeleteRequestCheck,
-  rawGetRequestCheck,
-  rawPutRequestCheck,
-  rawScanRequestCheck,
+import type {
+  RawBatchDeleteRequest,
+  RawBatchGetRequest,
+  RawBatchPutRequest,
+  RawBatchScanRequest,
+  RawChecksumRequest,
+  RawChecksumResponse,
+  RawCompareAndSwapRequest,
+  RawCompareAndSwapResponse,
+  RawDeleteRangeRequest,
+  RawDeleteRequest,
+  RawGetOutcome,
+  RawGetRequest,
+  RawPair,
+  RawPutRequest,
+  RawRequest,
+  RawScanRequest,
 } from './raw-request.ts'
 import { fillRangeEnds, type RawScanOptions, scanRawRange } from './raw-scan.ts'
-import { type ReadPool, readPoolCheck } from './read-pool.ts'
+import type { ReadPool } from './read-pool.ts'
 import { checkBoundInRegion, checkKeyInRegion, forEachSequential, readSnapshot } from './region-snapshot.ts'
 import type { RequestContext } from './request.ts'
 import { type ResponseBudget, type ResponseLimits, withResponseBudget } from './response-budget.ts'
@@ -88,25 +75,6 @@ export interface RawStoreOptions extends ResponseLimits {
   readonly readSliceMs: number
 }
 
-const rawStoreDepsCheck = is.having<RawStoreDeps>({
-  kv: is.implementing('Kv', 'snapshot', 'write'),
-  scheduler: commandSchedulerCheck,
-  writer: is.implementing('Kv', 'write'),
-  apiVersion: is.implementing('ApiVersion', 'checkKeys', 'checkRanges'),
-  clock: is.clock,
-  readPool: readPoolCheck,
-  checksum: is.checksum,
-  commandCounter: is.function,
-  rangeDeletionLog: is.optional(is.implementing('RangeDeletionLog', 'record')),
-})
-const rawStoreOptionsCheck = is.having<RawStoreOptions>({
-  maxKeyBytes: is.nonNegative,
-  readSliceMs: is.nonNegative,
-  maxResultBytes: is.nonNegative,
-  quota: is.implementing('ByteQuota', 'tryAcquire', 'acquire'),
-})
-const rawGetRequestsCheck = is.arrayOf(rawGetRequestCheck)
-
 /**
  * The raw (non-transactional) key-value API. Each write is atomic, but one without `forCas` may take effect between the
  * read and the write of a compare-and-swap. Unlike in TiKV 6.1, raw writes are also subject to flow control,
@@ -121,15 +89,12 @@ export class RawStore {
   readonly #density = new VersionDensity()
 
   constructor(deps: RawStoreDeps, options: RawStoreOptions) {
-    checkArgument('deps', deps, rawStoreDepsCheck)
-    checkArgument('options', options, rawStoreOptionsCheck)
     this.#deps = deps
     this.#options = options
   }
 
   /** Returns `undefined` when the key was not found. */
   get(request: RawGetRequest): MaybePromise<Uint8Array | undefined> {
-    checkArgument('request', request, rawGetRequestCheck)
     const { context, key } = request
     const cf = this.#checkKeys('raw_get', request, [key])
     const encodedKey = this.#deps.apiVersion.encodeRawKey(key)
@@ -144,7 +109,6 @@ export class RawStore {
    * @throws ResponseTooLargeError, ServerIsBusyError when the memory quota for responses is exhausted
    */
   batchGet(request: RawBatchGetRequest): MaybePromise<readonly RawPair[]> {
-    checkArgument('request', request, rawBatchGetRequestCheck)
     const { context, keys } = request
     const cf = this.#checkKeys('raw_batch_get', request, keys)
     const encodedKeys = keys.map((key) => this.#deps.apiVersion.encodeRawKey(key))
@@ -177,7 +141,6 @@ export class RawStore {
    * TiKV.
    */
   batchGetCommand(requests: readonly RawGetRequest[]): MaybePromise<readonly RawGetOutcome[]> {
-    checkArgument('requests', requests, rawGetRequestsCheck)
     const groups = new Map<string, { kv: KvContext; cf: ColumnFamily; indexes: number[] }>()
     for (const [index, request] of requests.entries()) {
       const cf = this.#checkKeys('raw_batch_get_command', request, [request.key])
@@ -194,7 +157,6 @@ export class RawStore {
   }
 
   put(request: RawPutRequest): Promise<void> {
-    checkArgument('request', request, rawPutRequestCheck)
     const { key, value } = request
     return this.#write('raw_put', request, request.forCas, [key], (cf) => [
       this.#putChange(cf, key, value, request.ttlSeconds),
@@ -203,7 +165,6 @@ export class RawStore {
 
   /** Writes all pairs or none. @throws TtlCountMismatchError */
   batchPut(request: RawBatchPutRequest): Promise<void> {
-    checkArgument('request', request, rawBatchPutRequestCheck)
     const { pairs, ttlsSeconds = [] } = request
     const keys = pairs.map((pair) => pair.key)
     return this.#write('raw_batch_put', request, request.forCas, keys, (cf) => {
@@ -216,7 +177,6 @@ export class RawStore {
   }
 
   delete(request: RawDeleteRequest): Promise<void> {
-    checkArgument('request', request, rawDeleteRequestCheck)
     return this.#write('raw_delete', request, request.forCas, [request.key], (cf) => [
       this.#deleteChange(cf, request.key),
     ])
@@ -224,7 +184,6 @@ export class RawStore {
 
   /** Deletes all keys or none. */
   batchDelete(request: RawBatchDeleteRequest): Promise<void> {
-    checkArgument('request', request, rawBatchDeleteRequestCheck)
     const { keys } = request
     return this.#write('raw_batch_delete', request, request.forCas, keys, (cf) =>
       keys.map((key) => this.#deleteChange(cf, key)),
@@ -236,7 +195,6 @@ export class RawStore {
    * of the region. @throws ResponseTooLargeError
    */
   scan(request: RawScanRequest): MaybePromise<readonly RawPair[]> {
-    checkArgument('request', request, rawScanRequestCheck)
     const { context, startKey: start, endKey: end, limit } = request
     this.#countCommand('raw_scan')
     this.#deps.apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_scan', [{ start, end }])
@@ -249,7 +207,6 @@ export class RawStore {
 
   /** Returns the pairs of all ranges, one range after the other. @throws InvalidKeyRangesError, ResponseTooLargeError */
   batchScan(request: RawBatchScanRequest): MaybePromise<readonly RawPair[]> {
-    checkArgument('request', request, rawBatchScanRequestCheck)
     const { context, ranges, eachLimit, reverse = false } = request
     this.#countCommand('raw_batch_scan')
     this.#deps.apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_batch_scan', ranges)
@@ -269,7 +226,6 @@ export class RawStore {
 
   /** @throws InvalidRequestRangeError when the range ends before it starts */
   async deleteRange(request: RawDeleteRangeRequest): Promise<void> {
-    checkArgument('request', request, rawDeleteRangeRequestCheck)
     const { context, startKey: start, endKey: end } = request
     const { apiVersion, scheduler, clock } = this.#deps
     this.#countCommand('raw_delete_range')
@@ -302,7 +258,6 @@ export class RawStore {
    * @throws TtlNotEnabledError
    */
   async compareAndSwap(request: RawCompareAndSwapRequest): Promise<RawCompareAndSwapResponse> {
-    checkArgument('request', request, rawCompareAndSwapRequestCheck)
     const { context, key, previousValue } = request
     const { apiVersion, scheduler, clock, writer } = this.#deps
     const cf = this.#checkWrite('raw_compare_and_swap', request, [key])
@@ -331,7 +286,6 @@ export class RawStore {
    * @throws TtlNotEnabledError (TiKV 6.1 panics instead if TTL is disabled)
    */
   getKeyTtl(request: RawGetRequest): MaybePromise<number | undefined> {
-    checkArgument('request', request, rawGetRequestCheck)
     const { context, key } = request
     const { apiVersion } = this.#deps
     const cf = this.#checkKeys('raw_get_key_ttl', request, [key])
@@ -350,7 +304,6 @@ export class RawStore {
 
   /** Returns a checksum of the live data. Expired values are excluded. */
   checksum(request: RawChecksumRequest): MaybePromise<RawChecksumResponse> {
-    checkArgument('request', request, rawChecksumRequestCheck)
     const { context, ranges } = request
     const { apiVersion, checksum } = this.#deps
     this.#countCommand('raw_checksum')

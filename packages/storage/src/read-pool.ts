@@ -1,4 +1,4 @@
-import { type Clock, checkArgument, is, sleep } from '@stratakv/core'
+import { type Clock, sleep } from '@stratakv/core'
 
 /** Run time, excluding pauses, above which a read gets low priority. */
 const longReadThresholdMs = 50
@@ -22,8 +22,6 @@ interface WaitingRead {
   readonly resume: () => void
 }
 
-export const readPoolCheck = is.implementing('ReadPool', 'enter')
-
 /**
  * Schedules reads that need more than one time slice. Only one runs at a time, and the event loop runs between slices,
  * so a short request waits for at most one slice regardless of how many clients scan.
@@ -41,7 +39,6 @@ export class ReadPool {
   #endSlice = () => {}
 
   constructor(clock: Clock) {
-    checkArgument('clock', clock, is.clock)
     this.#clock = clock
   }
 

@@ -1,5 +1,5 @@
-import { is, type KvContext, kvContextCheck, type Timestamp } from '@stratakv/core'
-import { type IsolationLevel, isolationLevelCheck, type MvccError } from '@stratakv/mvcc'
+import type { KvContext, Timestamp } from '@stratakv/core'
+import type { IsolationLevel, MvccError } from '@stratakv/mvcc'
 
 /** Fields of every request. */
 export interface RequestContext {
@@ -121,61 +121,3 @@ export interface MvccGetByStartTsRequest {
   readonly context: RequestContext
   readonly startTs: Timestamp
 }
-
-export const requestContextCheck = is.having<RequestContext>({
-  kv: kvContextCheck,
-  apiVersion: is.optional(is.anyNumber),
-  maxExecutionDurationMs: is.optional(is.anyNumber),
-  signal: is.optional(is.abortSignal),
-  isHighPriority: is.optional(is.boolean),
-  requestSource: is.optional(is.string),
-})
-const readContextCheck = is.having<ReadContext>({
-  isolation: is.optional(isolationLevelCheck),
-  resolvedLocks: is.optional(is.arrayOf(is.bigint)),
-  committedLocks: is.optional(is.arrayOf(is.bigint)),
-  kv: kvContextCheck,
-  apiVersion: is.optional(is.anyNumber),
-  maxExecutionDurationMs: is.optional(is.anyNumber),
-  signal: is.optional(is.abortSignal),
-  isHighPriority: is.optional(is.boolean),
-  requestSource: is.optional(is.string),
-})
-export const getRequestCheck = is.object<GetRequest>({ context: readContextCheck, key: is.bytes, version: is.uint64 })
-export const batchGetRequestCheck = is.object<BatchGetRequest>({
-  context: readContextCheck,
-  keys: is.byteArrays,
-  version: is.uint64,
-})
-export const scanRequestCheck = is.object<ScanRequest>({
-  context: readContextCheck,
-  startKey: is.bytes,
-  endKey: is.bytes,
-  limit: is.nonNegative,
-  version: is.uint64,
-  keyOnly: is.optional(is.boolean),
-  reverse: is.optional(is.boolean),
-  sampleStep: is.optional(is.anyNumber),
-})
-export const scanLockRequestCheck = is.object<ScanLockRequest>({
-  context: requestContextCheck,
-  maxVersion: is.uint64,
-  startKey: is.bytes,
-  endKey: is.bytes,
-  limit: is.nonNegative,
-})
-export const mvccGetByKeyRequestCheck = is.object<MvccGetByKeyRequest>({ context: requestContextCheck, key: is.bytes })
-export const mvccGetByStartTsRequestCheck = is.object<MvccGetByStartTsRequest>({
-  context: requestContextCheck,
-  startTs: is.uint64,
-})
-export const deleteRangeRequestCheck = is.object<DeleteRangeRequest>({
-  context: requestContextCheck,
-  startKey: is.bytes,
-  endKey: is.bytes,
-  notifyOnly: is.optional(is.boolean),
-})
-export const unsafeDestroyRangeRequestCheck = is.object<UnsafeDestroyRangeRequest>({
-  startKey: is.bytes,
-  endKey: is.bytes,
-})

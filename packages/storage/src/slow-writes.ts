@@ -1,4 +1,4 @@
-import { type Instant, is, type RegionId } from '@stratakv/core'
+import type { Instant, RegionId } from '@stratakv/core'
 
 /**
  * Time a write command spent waiting, in ms. The rest of its duration was spent running on or waiting for the event
@@ -32,5 +32,3 @@ export interface SlowWriteLog {
   readonly thresholdMs: number
   add(write: SlowWrite): void
 }
-
-export const slowWritesCheck = is.implementing('SlowWriteLog', 'add')

@@ -4,8 +4,6 @@ import {
   type Checksum,
   type Clock,
   type ColumnFamily,
-  checkArgument,
-  is,
   KiB,
   type Kv,
   type MaybePromise,
@@ -21,12 +19,7 @@ import {
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
 import type { KeyHistory, LockInfo } from '@stratakv/mvcc'
-import {
-  BatchTsoProvider,
-  type BatchTsoProviderOptions,
-  batchTsoProviderOptionsCheck,
-  defaultBatchTsoProviderOptions,
-} from './batch-tso-provider.ts'
+import { BatchTsoProvider, type BatchTsoProviderOptions, defaultBatchTsoProviderOptions } from './batch-tso-provider.ts'
 import type { WriteCommand } from './command.ts'
 import { type CommandCounter, createCommandCounter } from './command-counter.ts'
 import { CommandScheduler } from './command-scheduler.ts'
@@ -37,8 +30,6 @@ import {
   type PessimisticLockOptions,
   type PessimisticLockRequest,
   pessimisticLockCommand,
-  pessimisticLockOptionsCheck,
-  pessimisticLockRequestCheck,
 } from './commands/pessimistic-lock.ts'
 import { type ConcurrencyManager, createConcurrencyManager } from './concurrency-manager.ts'
 import { executeOptions } from './execution-limits.ts'
@@ -51,27 +42,19 @@ import { RawVersionWriter } from './raw-version-writer.ts'
 import { RawWriteTracker } from './raw-write-tracker.ts'
 import { ReadPool } from './read-pool.ts'
 import { replicaReadGuard } from './replica-read-guard.ts'
-import {
-  type BatchGetRequest,
-  batchGetRequestCheck,
-  type DeleteRangeRequest,
-  deleteRangeRequestCheck,
-  type GetRequest,
-  getRequestCheck,
-  type KvPair,
-  type MvccGetByKeyRequest,
-  type MvccGetByStartTsRequest,
-  mvccGetByKeyRequestCheck,
-  mvccGetByStartTsRequestCheck,
-  type RequestContext,
-  type ScanLockRequest,
-  type ScanRequest,
-  scanLockRequestCheck,
-  scanRequestCheck,
-  type UnsafeDestroyRangeRequest,
-  unsafeDestroyRangeRequestCheck,
+import type {
+  BatchGetRequest,
+  DeleteRangeRequest,
+  GetRequest,
+  KvPair,
+  MvccGetByKeyRequest,
+  MvccGetByStartTsRequest,
+  RequestContext,
+  ScanLockRequest,
+  ScanRequest,
+  UnsafeDestroyRangeRequest,
 } from './request.ts'
-import { type SlowWriteLog, slowWritesCheck } from './slow-writes.ts'
+import type { SlowWriteLog } from './slow-writes.ts'
 import { TxnReads } from './txn-reads.ts'
 
 export interface StorageDeps {
@@ -160,43 +143,6 @@ export interface ExecuteContext extends Omit<RequestContext, 'kv'> {
   readonly keysToCheck?: readonly Uint8Array[]
 }
 
-const storageDepsCheck = is.object<StorageDeps>({
-  kv: is.implementing('Kv', 'snapshot', 'write'),
-  apiVersion: is.implementing('ApiVersion', 'checkKeys', 'checkRanges'),
-  admission: is.implementing('WriteAdmission', 'admit', 'charge'),
-  clock: is.clock,
-  checksum: is.checksum,
-  telemetry: is.telemetry,
-  placementDriver: is.implementing('PlacementDriver', 'timestamps'),
-  destroyRange: is.function,
-  rangeDeletionLog: is.optional(is.implementing('RangeDeletionLog', 'record')),
-  responseQuota: is.optional(is.implementing('ByteQuota', 'tryAcquire', 'acquire')),
-  waiterManager: is.optional(is.implementing('WaiterManager', 'wait', 'release')),
-  checkSafePoint: is.optional(is.function),
-  slowWrites: is.optional(slowWritesCheck),
-})
-const storageOptionsCheck = is.object<StorageOptions>({
-  maxKeyBytes: is.nonNegative,
-  latchSlotCount: is.number(1),
-  pendingWriteThresholdBytes: is.nonNegative,
-  maxPendingCommandCount: is.nonNegative,
-  raftEntryMaxBytes: is.nonNegative,
-  maxResultBytes: is.nonNegative,
-  readSliceMs: is.nonNegative,
-  pessimisticLocks: pessimisticLockOptionsCheck,
-  rawTimestamps: batchTsoProviderOptionsCheck,
-})
-const apiVersionCheck = is.implementing('ApiVersion', 'checkKeys', 'checkRanges')
-const commandCheck = is.implementing('WriteCommand', 'process')
-const executeContextCheck = is.having<ExecuteContext>({
-  keysToCheck: is.optional(is.byteArrays),
-  signal: is.optional(is.abortSignal),
-  apiVersion: is.optional(is.anyNumber),
-  requestSource: is.optional(is.string),
-  maxExecutionDurationMs: is.optional(is.anyNumber),
-  isHighPriority: is.optional(is.boolean),
-})
-
 /**
  * The key-value API of one store, for a gRPC service or an in-process caller. Requests and results are plain
  * TypeScript types, not protobuf messages. Reads return a promise only if the `Kv` does.
@@ -224,8 +170,6 @@ export class Storage {
   readonly #createRawStore: (apiVersion: ApiVersion, maxKeyBytes?: number) => RawStore
 
   constructor(baseDeps: StorageDeps, options: StorageOptions = defaultStorageOptions) {
-    checkArgument('deps', baseDeps, storageDepsCheck)
-    checkArgument('options', options, storageOptionsCheck)
     const deps: StorageDeps = { ...baseDeps, kv: withSnapshotMetrics(baseDeps.kv, baseDeps) }
     this.#deps = deps
     this.apiVersion = deps.apiVersion
@@ -265,8 +209,6 @@ export class Storage {
    * @param maxKeyBytes default: `storage.max-key-size`
    */
   rawStoreFor(apiVersion: ApiVersion, maxKeyBytes?: number): RawStore {
-    checkArgument('apiVersion', apiVersion, apiVersionCheck)
-    if (maxKeyBytes !== undefined) checkArgument('maxKeyBytes', maxKeyBytes, is.anyNumber)
     return this.#createRawStore(apiVersion, maxKeyBytes)
   }
 
@@ -292,7 +234,6 @@ export class Storage {
    * @throws KeyIsLockedError, WriteConflictError (isolation level `rc-check-ts`)
    */
   get(request: GetRequest): MaybePromise<Uint8Array | undefined> {
-    checkArgument('request', request, getRequestCheck)
     return this.#reads.get(request)
   }
 
@@ -302,7 +243,6 @@ export class Storage {
    * @throws KeyIsLockedError for a memory lock in the concurrency manager, ResponseTooLargeError
    */
   batchGet(request: BatchGetRequest): MaybePromise<readonly KvPair[]> {
-    checkArgument('request', request, batchGetRequestCheck)
     return this.#reads.batchGet(request)
   }
 
@@ -311,7 +251,6 @@ export class Storage {
    *   manager, WriteConflictError (isolation level `rc-check-ts`)
    */
   scan(request: ScanRequest): MaybePromise<readonly KvPair[]> {
-    checkArgument('request', request, scanRequestCheck)
     return this.#reads.scan(request)
   }
 
@@ -320,13 +259,11 @@ export class Storage {
    * @throws KeyIsLockedError if such a lock is still a memory lock (not applied yet), ResponseTooLargeError
    */
   scanLock(request: ScanLockRequest): MaybePromise<readonly LockInfo[]> {
-    checkArgument('request', request, scanLockRequestCheck)
     return this.#reads.scanLock(request)
   }
 
   /** Returns everything that is stored about one key, for debugging. */
   mvccGetByKey(request: MvccGetByKeyRequest): MaybePromise<KeyHistory> {
-    checkArgument('request', request, mvccGetByKeyRequestCheck)
     return this.#reads.mvccGetByKey(request)
   }
 
@@ -337,14 +274,11 @@ export class Storage {
   mvccGetByStartTs(
     request: MvccGetByStartTsRequest,
   ): MaybePromise<{ readonly key: Uint8Array; readonly history: KeyHistory } | undefined> {
-    checkArgument('request', request, mvccGetByStartTsRequestCheck)
     return this.#reads.mvccGetByStartTs(request)
   }
 
   /** Runs a write command to completion: admission, latches, snapshot, processing, flow control, write. */
   execute<R>(command: WriteCommand<R>, context: ExecuteContext = {}): Promise<R> {
-    checkArgument('command', command, commandCheck)
-    checkArgument('context', context, executeContextCheck)
     this.#commandCounter(command.name)
     if (context.keysToCheck !== undefined) {
       try {
@@ -380,7 +314,6 @@ export class Storage {
    * InvalidTxnRequestError
    */
   async lockKeys(request: PessimisticLockRequest): Promise<readonly LockedKeyResult[]> {
-    checkArgument('request', request, pessimisticLockRequestCheck)
     const { clock } = this.#deps
     const options = { ...this.#pessimisticLocks }
     const context = Object.assign({ keysToCheck: request.keys.map(({ key }) => key) }, request.context)
@@ -398,13 +331,11 @@ export class Storage {
 
   /** @throws InvalidRequestRangeError */
   deleteRange(request: DeleteRangeRequest): Promise<void> {
-    checkArgument('request', request, deleteRangeRequestCheck)
     return this.#rangeDeletes.deleteRange(request)
   }
 
   /** @throws UnboundedDestroyRangeError, InvalidRequestRangeError */
   unsafeDestroyRange(request: UnsafeDestroyRangeRequest): Promise<void> {
-    checkArgument('request', request, unsafeDestroyRangeRequestCheck)
     return this.#rangeDeletes.unsafeDestroyRange(request)
   }
 

@@ -1,8 +1,6 @@
 import {
   type ClusterRecords,
-  checkArgument,
   emptyBytes,
-  is,
   type KvEngine,
   type Logger,
   type MessageCodec,
@@ -71,7 +69,6 @@ export class StoreGeneration {
 
   /** Records a rollback in PD, if there was one. Call it before the store serves. @throws an error of PD or the engine */
   static async open(deps: StoreGenerationDeps): Promise<StoreGeneration> {
-    checkArgument('deps', deps, is.record)
     const generation = new StoreGeneration(deps)
     const { local, record } = await generation.#read()
     if (local < record.generation) await generation.advance()
@@ -123,7 +120,6 @@ export class StoreGeneration {
  * @throws RangeDeletionRecordError, or an error of PD
  */
 export async function readRollbacks(records: ClusterRecords): Promise<Map<StoreId, Timestamp>> {
-  checkArgument('records', records, is.implementing('ClusterRecords', 'read'))
   const found = await records.read(recordPrefix)
   return new Map(
     found.map(({ name, text }) => [Number(name.slice(recordPrefix.length)), decodeRecord(name, text).rolledBackTs]),

@@ -12,18 +12,6 @@ export interface LogOptions {
 }
 
 const validLevel = is.oneOf('debug', 'info', 'warn', 'error', 'fatal')
-const validDescriptor = is.object<{ fd: number }>({ fd: is.integer(0) })
-const validFile = is.object<LogFileOptions>({
-  path: is.nonEmptyString,
-  maxSizeBytes: is.integer(0),
-  maxDays: is.number(0),
-  maxBackupCount: is.integer(0),
-})
-const validOptions = is.object<LogOptions>({
-  level: validLevel,
-  format: is.oneOf('text', 'json'),
-  output: (value) => ('fd' in Object(value) ? validDescriptor(value) : validFile(value)),
-})
 
 /**
  * Creates a pino logger that writes TiKV's log formats, so that TiKV's log tools can parse them. Writes are
@@ -33,8 +21,6 @@ const validOptions = is.object<LogOptions>({
  * @throws LogFileError
  */
 export function pinoLogger(deps: { readonly clock: Clock }, options: LogOptions): Logger {
-  checkArgument('deps', deps, is.having({ clock: is.clock }))
-  checkArgument('options', options, validOptions)
   const { clock } = deps
   const output = 'fd' in options.output ? createFdOutput(options.output.fd) : createRotatingOutput(deps, options.output)
   const log = loadPino()(

@@ -1,14 +1,12 @@
-import {
-  type Clock,
-  type Counter,
-  checkArgument,
-  type Gauge,
-  type Histogram,
-  type HistogramDefinition,
-  is,
-  type MetricDefinition,
-  type Span,
-  type Telemetry,
+import type {
+  Clock,
+  Counter,
+  Gauge,
+  Histogram,
+  HistogramDefinition,
+  MetricDefinition,
+  Span,
+  Telemetry,
 } from '@stratakv/core'
 import type { Metric, Registry } from 'prom-client'
 import { loadPromClient } from '../commonjs.cjs'
@@ -54,8 +52,6 @@ export function prometheusTelemetry(
    */
   options: { readonly processMetrics: boolean },
 ): PrometheusTelemetry {
-  checkArgument('deps', deps, is.having({ clock: is.clock }))
-  checkArgument('options', options, is.object<typeof options>({ processMetrics: is.boolean }))
   /**
    * prom-client is loaded on the first `exposition`: loading it eagerly would increase startup time by one sixth, and
    * many nodes are never scraped.

@@ -1,7 +1,6 @@
 import {
   assert,
   checkArgument,
-  checkBytes,
   is,
   randomBelow,
   type SeededRandom,
@@ -123,8 +122,6 @@ export function fuzz<T>(target: FuzzTarget<T>, options: FuzzOptions): FuzzReport
  * @throws FuzzFindingError
  */
 export function tryInput<T>(target: FuzzTarget<T>, input: Uint8Array): void {
-  checkArgument('target', target, targetCheck)
-  checkBytes('input', input)
   decodeOnce(target, input).check?.()
 }
 

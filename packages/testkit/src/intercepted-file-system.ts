@@ -1,6 +1,5 @@
 import {
   ClosedError,
-  checkArgument,
   type DirectoryEntry,
   type DiskSpace,
   type File,
@@ -8,7 +7,6 @@ import {
   type FileStatus,
   type FileSystem,
   type FileSystemSupports,
-  is,
   type OpenMode,
 } from '@stratakv/core'
 
@@ -69,8 +67,6 @@ export class InterceptedFileSystem implements FileSystem {
   readonly #intercept: Interceptor
 
   constructor(inner: FileSystem, intercept: Interceptor) {
-    checkArgument('inner', inner, is.fileSystem)
-    checkArgument('intercept', intercept, is.function)
     this.inner = inner
     this.#intercept = intercept
   }

@@ -1,4 +1,4 @@
-import { checkArgument, checkBytes, is, type Random, randomBelow } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 
 /** Boundary byte values that often break the decoding of lengths, counters and type tags. */
 const interestingBytes = Uint8Array.of(0x00, 0x01, 0x7f, 0x80, 0xfe, 0xff)
@@ -23,10 +23,6 @@ const interestingSequences: readonly Uint8Array[] = [
  * the input.
  */
 export function mutate(random: Random, input: Uint8Array, other: Uint8Array, maxBytes: number): Uint8Array {
-  checkArgument('random', random, is.random)
-  checkBytes('input', input)
-  checkBytes('other', other)
-  checkArgument('maxBytes', maxBytes, is.anyNumber)
   let bytes: Uint8Array = input.slice(0, maxBytes)
   // Usually apply only one or two mutations, because a decoder stops at the first error and would not reach the
   // others.

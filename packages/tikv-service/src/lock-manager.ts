@@ -1,13 +1,4 @@
-import {
-  type Clock,
-  checkArgument,
-  is,
-  type MethodBinding,
-  type PlacementDriver,
-  type RegionObserver,
-  type Rpc,
-  type Telemetry,
-} from '@stratakv/core'
+import type { Clock, MethodBinding, PlacementDriver, RegionObserver, Rpc, Telemetry } from '@stratakv/core'
 import {
   type ConfigurableWaiterManager,
   createDeadlockDetector,
@@ -59,21 +50,10 @@ export interface LockManager {
   close(): void
 }
 
-const depsCheck = is.having<LockManagerDeps>({
-  clock: is.clock,
-  telemetry: is.telemetry,
-  placementDriver: is.placementDriver,
-  rpc: is.optional(is.rpc),
-})
-const optionsCheck = is.object<LockManagerOptions>({ waitTimeoutMs: is.nonNegative, wakeUpDelayMs: is.nonNegative })
-
 /**
  * Sets up the waiter manager and the deadlock detector of `@stratakv/pessimistic-lock`. The caller closes the result.
- * @throws InvalidArgumentError
  */
 export function openLockManager(deps: LockManagerDeps, options: LockManagerOptions): LockManager {
-  checkArgument('deps', deps, depsCheck)
-  checkArgument('options', options, optionsCheck)
   const { clock, telemetry, placementDriver, rpc } = deps
   const recentDeadlocks: RecentDeadlock[] = []
   const detector = createDeadlockDetector(
@@ -103,7 +83,6 @@ export function openLockManager(deps: LockManagerDeps, options: LockManagerOptio
     methods: deadlockService(clock, detector, waiterManager),
     observer: detector.observer,
     update(changed) {
-      checkArgument('options', changed, optionsCheck)
       waiterManager.update(changed)
       detector.update({ edgeTtlMs: changed.waitTimeoutMs })
     },

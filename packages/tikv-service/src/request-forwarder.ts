@@ -1,9 +1,7 @@
 import {
   type Clock,
   type Counter,
-  checkArgument,
   type Instant,
-  is,
   type MethodBinding,
   type MethodDefinition,
   type PlacementDriver,
@@ -42,7 +40,6 @@ export class RequestForwarder {
   #knownAddresses: ReadonlySet<string> = new Set()
 
   constructor(deps: RequestForwarderDeps) {
-    checkArgument('deps', deps, is.having({ rpc: is.rpc, clock: is.clock, telemetry: is.telemetry }))
     this.#deps = deps
     this.#counter = deps.telemetry.counter({
       name: 'tikv_grpc_proxy_msg_total',
@@ -53,7 +50,6 @@ export class RequestForwarder {
 
   /** Adds forwarding to a unary method of `tikvpb.Tikv` or to BatchCommands. Returns other methods unchanged. */
   wrap(binding: MethodBinding): MethodBinding {
-    checkArgument('binding', binding, is.anyObject)
     const { method } = binding
     if (binding.style === 'unary') {
       if (!method.path.startsWith('/tikvpb.Tikv/')) return binding

@@ -6,11 +6,8 @@ import {
 } from '@stratakv/change-feed'
 import {
   type Clock,
-  checkArgument,
   type Gauge,
-  is,
   type Logger,
-  loggerCheck,
   type MethodBinding,
   MiB,
   type PlacementDriver,
@@ -49,22 +46,6 @@ export interface ResolvedTsManagerDeps {
   readonly resolveLocks: AbandonedLockResolverDeps['resolveLocks']
 }
 
-const depsCheck = is.having<ResolvedTsManagerDeps>({
-  store: is.implementing('RaftStore', 'observe', 'replicaView'),
-  kv: is.implementing('RaftKv', 'localSnapshot'),
-  storage: is.implementing('Storage', 'execute'),
-  clock: is.clock,
-  telemetry: is.telemetry,
-  logger: loggerCheck,
-  placementDriver: is.placementDriver,
-  rpc: is.optional(is.rpc),
-  isEnabled: is.boolean,
-  advanceIntervalMs: is.number(1),
-  reportIntervalMs: is.nonNegative,
-  storeId: is.unsigned,
-  resolveLocks: is.function,
-})
-
 /** Memory limit for tracking locks, enough for about half a million locked keys. */
 const maxLockBytes = MiB(64)
 
@@ -90,7 +71,6 @@ export class ResolvedTsManager {
   #isClosed = false
 
   constructor(deps: ResolvedTsManagerDeps) {
-    checkArgument('deps', deps, depsCheck)
     const { store, kv, storage, clock, placementDriver, logger, telemetry } = deps
     this.#deps = deps
     this.#checkLeaderClient = new CheckLeaderClient(deps)

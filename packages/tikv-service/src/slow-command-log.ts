@@ -1,4 +1,4 @@
-import { type Clock, checkArgument, type Instant, is } from '@stratakv/core'
+import type { Clock, Instant } from '@stratakv/core'
 import type { SlowWrite, SlowWriteLog, WriteWaitTimes } from '@stratakv/storage'
 
 /** A slow command, as observed at the service layer. */
@@ -33,8 +33,6 @@ export class SlowCommandLog implements SlowWriteLog {
 
   /** @param thresholdMs is called for each command, so that the threshold can change at run time */
   constructor(clock: Clock, thresholdMs: () => number) {
-    checkArgument('clock', clock, is.clock)
-    checkArgument('thresholdMs', thresholdMs, is.function)
     this.#clock = clock
     this.#thresholdMs = thresholdMs
   }

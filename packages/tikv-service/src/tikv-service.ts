@@ -1,12 +1,9 @@
 import {
   type Clock,
   type ClusterId,
-  checkArgument,
   emptyBytes,
-  is,
   isPromise,
   type Logger,
-  loggerCheck,
   type MethodBinding,
   type MethodDefinition,
   type QueryKind,
@@ -74,31 +71,11 @@ export interface TikvServiceOptions {
   readonly isInProcess?: boolean
 }
 
-const depsCheck = is.having<TikvServiceDeps>({
-  clusterId: is.uint64,
-  storage: is.implementing('Storage', 'execute', 'get'),
-  clock: is.clock,
-  telemetry: is.telemetry,
-  logger: loggerCheck,
-  splitRegion: is.function,
-  readIndex: is.function,
-  intercept: is.optional(is.function),
-  recordQuery: is.optional(is.function),
-  slowCommands: is.optional(is.implementing('SlowCommandLog', 'recordCommand')),
-  onUnexpectedError: is.function,
-})
-const optionsCheck = is.object<TikvServiceOptions>({
-  maxBatchInFlight: is.integer(1),
-  isInProcess: is.optional(is.boolean),
-})
-
 /**
  * Creates the tikvpb.Tikv methods that docs/compat.md lists as supported. Any other method returns UNIMPLEMENTED. The
- * methods hold no resources, so there is nothing to close. @throws InvalidArgumentError
+ * methods hold no resources, so there is nothing to close.
  */
 export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions): readonly MethodBinding[] {
-  checkArgument('deps', deps, depsCheck)
-  checkArgument('options', options, optionsCheck)
   const { clock, telemetry, logger, storage, clusterId, splitRegion, readIndex } = deps
   const metrics = new GrpcMetrics(deps)
   const withChecks = <Req extends CommandRequest, Res>(

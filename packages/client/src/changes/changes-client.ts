@@ -1,12 +1,4 @@
-import {
-  type Clock,
-  ClosedError,
-  checkNoExtraArguments,
-  compareBytes,
-  type PlacementDriver,
-  type Rpc,
-  type Timestamp,
-} from '@stratakv/core'
+import { type Clock, ClosedError, compareBytes, type PlacementDriver, type Rpc, type Timestamp } from '@stratakv/core'
 import { ByteSlab, toByteRange } from '../bytes.ts'
 import { type CallScopeFactory, retryPdRequest } from '../call-scope.ts'
 import { BackoffExhaustedError, InvalidArgumentError, RouteUnknownError } from '../errors.ts'
@@ -70,8 +62,7 @@ export class ChangesClient {
     const sources = changeSources(range, optionsCopy.kind, this.#deps.keyspaceId)
     const batches = () => iterateBatches((signal) => this.#open(sources, optionsCopy, signal), optionsCopy.signal)
     return {
-      batches(...extraArgs) {
-        checkNoExtraArguments(0, extraArgs)
+      batches() {
         return { [Symbol.asyncIterator]: batches }
       },
       [Symbol.asyncIterator]: () => iterateChanges(batches()),

@@ -1,4 +1,4 @@
-import { checkArgument, checkNoExtraArguments, type KeyRange, type Timestamp } from '@stratakv/core'
+import { checkArgument, type KeyRange, type Timestamp } from '@stratakv/core'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import type { KeyValue } from '../raw-options.ts'
@@ -66,25 +66,19 @@ export abstract class BaseTransaction implements AsyncDisposable {
   }
 
   /** Returns the value of `key`, or `undefined` if it does not exist. */
-  async get(key: Bytes, options?: TxnCallOptions, ...extraArgs: []): Promise<Uint8Array | undefined> {
+  async get(key: Bytes, options?: TxnCallOptions): Promise<Uint8Array | undefined> {
     this.checkActive()
     const buffered = this.buffer.read(this.env.bytes.callSlab.copyArgument('key', key))
     checkArgument('options', options, validCallOptions)
-    checkNoExtraArguments(2, extraArgs)
     if (buffered === undefined) return await this.#snapshot.get(key, options)
     return buffered === 'deleted' ? undefined : new Uint8Array(buffered)
   }
 
   /** Returns the values in the order of `keys`, with `undefined` for missing keys. */
-  async batchGet(
-    keys: readonly Bytes[],
-    options?: TxnCallOptions,
-    ...extraArgs: []
-  ): Promise<(Uint8Array | undefined)[]> {
+  async batchGet(keys: readonly Bytes[], options?: TxnCallOptions): Promise<(Uint8Array | undefined)[]> {
     this.checkActive()
     const buffered = this.env.bytes.callSlab.copyKeys(keys).map((key) => this.buffer.read(key))
     checkArgument('options', options, validCallOptions)
-    checkNoExtraArguments(2, extraArgs)
     const missing = keys.filter((_, index) => buffered[index] === undefined)
     const stored = missing.length === 0 ? [] : await this.#snapshot.batchGet(missing, options)
     let next = 0
@@ -98,26 +92,16 @@ export abstract class BaseTransaction implements AsyncDisposable {
    * Iterates over the pairs in `range` in ascending key order, including the writes that the transaction has made by
    * the time iteration starts. Pages are fetched lazily, and stopping the iteration ends the scan.
    */
-  scan(
-    range: KeyRangeInput = {},
-    options?: TxnScanOptions,
-    ...extraArgs: []
-  ): AsyncGenerator<KeyValue, void, undefined> {
+  scan(range: KeyRangeInput = {}, options?: TxnScanOptions): AsyncGenerator<KeyValue, void, undefined> {
     const keyRange = toByteRange(this.env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
-    checkNoExtraArguments(2, extraArgs)
     return this.#scan(keyRange, { ...options, reverse: false })
   }
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
-  reverseScan(
-    range: KeyRangeInput = {},
-    options?: TxnScanOptions,
-    ...extraArgs: []
-  ): AsyncGenerator<KeyValue, void, undefined> {
+  reverseScan(range: KeyRangeInput = {}, options?: TxnScanOptions): AsyncGenerator<KeyValue, void, undefined> {
     const keyRange = toByteRange(this.env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
-    checkNoExtraArguments(2, extraArgs)
     return this.#scan(keyRange, { ...options, reverse: true })
   }
 
@@ -126,8 +110,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
    *
    * @throws EntryTooLargeError, TransactionTooLargeError. Both leave the transaction unchanged.
    */
-  put(key: Bytes, value: Bytes, ...extraArgs: []): void {
-    checkNoExtraArguments(2, extraArgs)
+  put(key: Bytes, value: Bytes): void {
     this.checkActive()
     const { writeSlab } = this.env.bytes
     this.buffer.put(writeSlab.copyArgument('key', key), writeSlab.copyArgument('value', value))
@@ -138,16 +121,14 @@ export abstract class BaseTransaction implements AsyncDisposable {
    *
    * @throws KeyExistsError when this transaction itself has written the key, and the errors of `put`
    */
-  insert(key: Bytes, value: Bytes, ...extraArgs: []): void {
-    checkNoExtraArguments(2, extraArgs)
+  insert(key: Bytes, value: Bytes): void {
     this.checkActive()
     const { writeSlab } = this.env.bytes
     this.buffer.insert(writeSlab.copyArgument('key', key), writeSlab.copyArgument('value', value))
   }
 
   /** Deletes `key`. A missing key is not an error. @throws the errors of `put` */
-  delete(key: Bytes, ...extraArgs: []): void {
-    checkNoExtraArguments(1, extraArgs)
+  delete(key: Bytes): void {
     this.checkActive()
     this.buffer.delete(this.env.bytes.writeSlab.copyArgument('key', key))
   }
@@ -160,9 +141,8 @@ export abstract class BaseTransaction implements AsyncDisposable {
    * @throws UndeterminedCommitError if it may or may not have been committed
    * @throws TransactionFinishedError
    */
-  async commit(options?: TxnCallOptions, ...extraArgs: []): Promise<Timestamp | undefined> {
+  async commit(options?: TxnCallOptions): Promise<Timestamp | undefined> {
     checkArgument('options', options, validCallOptions)
-    checkNoExtraArguments(1, extraArgs)
     this.checkActive()
     if (this.hasNothingToCommit) {
       this.#state = 'committed'

@@ -1,4 +1,4 @@
-import { checkArgument, checkNoExtraArguments, is, type Timestamp } from '@stratakv/core'
+import { checkArgument, is, type Timestamp } from '@stratakv/core'
 import { type Bytes, bytesInputCheck } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import { BaseTransaction, defaultLockWaitTimeoutMs, type TransactionOptions } from './base-transaction.ts'
@@ -41,9 +41,9 @@ export class PessimisticTransaction extends BaseTransaction {
   }
 
   /** Locks one key and returns its latest value, or `undefined` if it does not exist. See `lock`. */
-  async getForUpdate(key: Bytes, options?: LockOptions, ...extraArgs: []): Promise<Uint8Array | undefined> {
+  async getForUpdate(key: Bytes, options?: LockOptions): Promise<Uint8Array | undefined> {
     checkArgument('key', key, bytesInputCheck)
-    const [value] = await this.lock([key], options, ...extraArgs)
+    const [value] = await this.lock([key], options)
     return value
   }
 
@@ -57,11 +57,10 @@ export class PessimisticTransaction extends BaseTransaction {
    * @throws DeadlockError, TransactionRolledBackError, or WriteConflictError for a key that was written before it was
    * locked. The transaction is rolled back after these.
    */
-  async lock(keys: readonly Bytes[], options?: LockOptions, ...extraArgs: []): Promise<(Uint8Array | undefined)[]> {
+  async lock(keys: readonly Bytes[], options?: LockOptions): Promise<(Uint8Array | undefined)[]> {
     this.checkActive()
     const keyBytes = this.env.bytes.writeSlab.copyKeys(keys)
     checkArgument('options', options, validLockOptions)
-    checkNoExtraArguments(2, extraArgs)
     const { lockWaitTimeoutMs = this.#lockWaitTimeoutMs, signal } = options ?? {}
     const rollbackSignal = this.#rollbackAbort.signal
     const combinedSignal = signal === undefined ? rollbackSignal : AbortSignal.any([signal, rollbackSignal])

@@ -1,4 +1,4 @@
-import { chain, checkArgument, checkNoExtraArguments, type Timestamp } from '@stratakv/core'
+import { chain, checkArgument, type Timestamp } from '@stratakv/core'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import type { KeyValue } from '../raw-options.ts'
 import { keyToString } from './key-to-string.ts'
@@ -30,10 +30,9 @@ export class Snapshot {
   }
 
   /** Returns the value of `key`, or `undefined` if it does not exist. */
-  async get(key: Bytes, options?: TxnCallOptions, ...extraArgs: []): Promise<Uint8Array | undefined> {
+  async get(key: Bytes, options?: TxnCallOptions): Promise<Uint8Array | undefined> {
     const keyBytes = this.#env.bytes.callSlab.copyArgument('key', key)
     checkArgument('options', options, validCallOptions)
-    checkNoExtraArguments(2, extraArgs)
     return await this.#env.call(kinds.get, options?.signal, (scope) =>
       chain(this.#reads.get(scope, keyBytes), (value) =>
         chain(this.#reads.checkSafePoint(scope), () => value && this.#env.bytes.toOwned(value)),
@@ -42,14 +41,9 @@ export class Snapshot {
   }
 
   /** Returns the values in the order of `keys`, with `undefined` for missing keys. */
-  async batchGet(
-    keys: readonly Bytes[],
-    options?: TxnCallOptions,
-    ...extraArgs: []
-  ): Promise<(Uint8Array | undefined)[]> {
+  async batchGet(keys: readonly Bytes[], options?: TxnCallOptions): Promise<(Uint8Array | undefined)[]> {
     const keyBytes = this.#env.bytes.callSlab.copyKeys(keys)
     checkArgument('options', options, validCallOptions)
-    checkNoExtraArguments(2, extraArgs)
     return await this.#env.call(kinds.batchGet, options?.signal, async (scope) => {
       const values = await this.#reads.batchGet(scope, keyBytes)
       await this.#reads.checkSafePoint(scope)
@@ -64,26 +58,16 @@ export class Snapshot {
    * Iterates over the pairs in `range` in ascending key order. Pages are fetched lazily, and stopping the iteration
    * ends the scan. Each page has its own backoff budget.
    */
-  scan(
-    range: KeyRangeInput = {},
-    options?: TxnScanOptions,
-    ...extraArgs: []
-  ): AsyncGenerator<KeyValue, void, undefined> {
+  scan(range: KeyRangeInput = {}, options?: TxnScanOptions): AsyncGenerator<KeyValue, void, undefined> {
     const keyRange = toByteRange(this.#env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
-    checkNoExtraArguments(2, extraArgs)
     return scanPairs(this.#env, this.#reads, keyRange, { ...options, reverse: false })
   }
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
-  reverseScan(
-    range: KeyRangeInput = {},
-    options?: TxnScanOptions,
-    ...extraArgs: []
-  ): AsyncGenerator<KeyValue, void, undefined> {
+  reverseScan(range: KeyRangeInput = {}, options?: TxnScanOptions): AsyncGenerator<KeyValue, void, undefined> {
     const keyRange = toByteRange(this.#env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
-    checkNoExtraArguments(2, extraArgs)
     return scanPairs(this.#env, this.#reads, keyRange, { ...options, reverse: true })
   }
 }

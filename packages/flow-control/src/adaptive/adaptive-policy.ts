@@ -1,11 +1,5 @@
 import { type CompactionBacklog, checkArgument, type Instant, is } from '@stratakv/core'
-import {
-  type FlowAction,
-  type FlowDecision,
-  type FlowObservation,
-  type FlowPolicy,
-  flowObservationCheck,
-} from '../flow-policy.ts'
+import type { FlowAction, FlowDecision, FlowObservation, FlowPolicy } from '../flow-policy.ts'
 import { ClientDemand } from './client-demand.ts'
 import { CompactionEstimator } from './compaction-estimator.ts'
 import { FlushEstimator } from './flush-estimator.ts'
@@ -97,7 +91,6 @@ export class AdaptivePolicy implements FlowPolicy {
   }
 
   observe(observation: FlowObservation): FlowDecision {
-    checkArgument('observation', observation, flowObservationCheck)
     const { backlogs, now } = observation
     const elapsedMs = now - this.#lastObservedAt
     this.#lastObservedAt = now

@@ -15,7 +15,6 @@ import {
   type Timer,
   type WriteAdmission,
   type WritePurpose,
-  writePurposeCheck,
 } from '@stratakv/core'
 import {
   type FlowAction,
@@ -27,8 +26,6 @@ import {
 } from '../flow-policy.ts'
 import { createFlowMetrics } from './flow-metrics.ts'
 import { rejectionFor, WriteRateLimiter } from './write-rate-limiter.ts'
-
-const admissionRequestCheck = is.having<Pick<AdmissionRequest, 'isHighPriority'>>({ isHighPriority: is.boolean })
 
 /** A policy action, with the resulting limits. */
 export interface RecordedFlowAction extends FlowAction {
@@ -149,7 +146,6 @@ export class FlowController implements WriteAdmission {
 
   /** Always admits a high-priority write, as TiKV does. `charge` still throttles it. */
   admit(request: Pick<AdmissionRequest, 'isHighPriority'>): 'admitted' | AdmissionRejection {
-    checkArgument('request', request, admissionRequestCheck)
     if (request.isHighPriority || this.#limits === noLimits) return 'admitted'
     const { waitMs } = this.#limiter
     if (waitMs <= this.#maxWaitMs && !this.#shouldDiscard()) return 'admitted'
@@ -162,9 +158,6 @@ export class FlowController implements WriteAdmission {
     deadline: Instant,
     purpose: WritePurpose,
   ): MaybePromise<'charged' | 'deadline' | AdmissionRejection> {
-    checkArgument('writeBytes', writeBytes, is.anyNumber)
-    checkArgument('deadline', deadline, is.anyNumber)
-    checkArgument('purpose', purpose, writePurposeCheck)
     if (purpose === 'release') {
       this.#limiter.consume(writeBytes)
       this.#chargedBytes += writeBytes
@@ -180,7 +173,6 @@ export class FlowController implements WriteAdmission {
   }
 
   refund(writeBytes: number): void {
-    checkArgument('writeBytes', writeBytes, is.anyNumber)
     this.#limiter.consume(-writeBytes)
     this.#chargedBytes -= writeBytes
   }

@@ -1,4 +1,4 @@
-import { type Clock, type ClusterRecords, checkArgument, type Instant, is, type Random, sleep } from '@stratakv/core'
+import { type Clock, type ClusterRecords, type Instant, type Random, sleep } from '@stratakv/core'
 
 /**
  * Name of the PD record that holds the cluster token. Storing the token in PD grants no extra access, because a client
@@ -30,8 +30,6 @@ function generateToken(random: Random): string {
  * @param random must be the system RNG, because seeded generators are predictable
  */
 export async function readToken(records: ClusterRecords, random: Random): Promise<string> {
-  checkArgument('records', records, is.implementing('ClusterRecords', 'read', 'replace'))
-  checkArgument('random', random, is.random)
   for (;;) {
     const found = (await records.read(recordName)).find(({ name }) => name === recordName)
     if (found !== undefined) return found.text
@@ -42,8 +40,6 @@ export async function readToken(records: ClusterRecords, random: Random): Promis
 
 /** Rotates the cluster token. This invalidates the old token and the session cookies issued for it. */
 export async function rotateToken(records: ClusterRecords, random: Random): Promise<string> {
-  checkArgument('records', records, is.implementing('ClusterRecords', 'read', 'replace'))
-  checkArgument('random', random, is.random)
   const newToken = generateToken(random)
   for (;;) {
     const found = (await records.read(recordName)).find(({ name }) => name === recordName)

@@ -1,4 +1,4 @@
-import { type ClusterId, checkArgument, is, type PlacementDriver, type Rpc, type StoreId } from '@stratakv/core'
+import type { ClusterId, PlacementDriver, Rpc, StoreId } from '@stratakv/core'
 import { DuplicateStoreError } from './errors.ts'
 import { performHandshake } from './store-connection.ts'
 
@@ -12,8 +12,6 @@ export async function checkStoreIsStopped(
   deps: { readonly rpc: Rpc; readonly placementDriver: PlacementDriver },
   store: { readonly clusterId: ClusterId; readonly storeId: StoreId; readonly address: string },
 ): Promise<void> {
-  checkArgument('deps', deps, is.having({ rpc: is.rpc, placementDriver: is.placementDriver }))
-  checkArgument('store', store, is.having({ clusterId: is.uint64, storeId: is.unsigned, address: is.string }))
   const { rpc, placementDriver } = deps
   const { clusterId, storeId } = store
   const registered = (await placementDriver.isBootstrapped()) ? await placementDriver.store(storeId) : undefined

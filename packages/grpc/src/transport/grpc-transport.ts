@@ -2,9 +2,7 @@ import { setMaxListeners } from 'node:events'
 import {
   type Clock,
   type Counter,
-  checkArgument,
   type Instant,
-  is,
   type MemoryUsage,
   type MethodBinding,
   MiB,
@@ -85,32 +83,6 @@ export interface GrpcTransportOptions {
   readonly maxBackoffMs?: number
 }
 
-const validDeps = is.having<GrpcTransportDeps>({
-  rpc: is.rpc,
-  clock: is.clock,
-  random: is.random,
-  telemetry: is.optional(is.telemetry),
-  resolve: is.function,
-  onError: is.optional(is.function),
-  onShutdown: is.optional(is.function),
-})
-
-const optionalPositiveInteger = is.optional(is.integer(1))
-const optionalNonNegative = is.optional(is.number(0))
-const validOptions = is.object<GrpcTransportOptions>({
-  clusterId: is.uint64,
-  storeId: is.integer(1),
-  maxQueueCount: optionalPositiveInteger,
-  maxQueueBytes: optionalPositiveInteger,
-  maxBatchCount: optionalPositiveInteger,
-  maxBatchBytes: optionalPositiveInteger,
-  maxConcurrentSnapshotSends: optionalPositiveInteger,
-  maxConcurrentSnapshotReceives: optionalPositiveInteger,
-  snapshotBytesPerSecond: optionalNonNegative,
-  minBackoffMs: optionalNonNegative,
-  maxBackoffMs: optionalNonNegative,
-})
-
 /**
  * A stream that stayed open at least this long counts as healthy. Its failure is always reported, even if another
  * failure of the same store was reported recently.
@@ -146,8 +118,6 @@ export class GrpcTransport implements Transport {
   #droppedCount = 0
 
   constructor(deps: GrpcTransportDeps, options: GrpcTransportOptions) {
-    checkArgument('deps', deps, validDeps)
-    checkArgument('options', options, validOptions)
     this.storeId = options.storeId
     this.#deps = deps
     const { telemetry = noTelemetry() } = deps

@@ -1,8 +1,8 @@
-import { checkArgument, checkBytes, is, type Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
 import { CommitTsExpiredError, TxnLockNotFoundError } from '../errors.ts'
 import { decodeKey } from '../key.ts'
-import { type MvccTxn, mvccTxnCheck } from '../mvcc-txn.ts'
-import { type MvccReader, mvccReaderCheck } from '../reader.ts'
+import type { MvccTxn } from '../mvcc-txn.ts'
+import type { MvccReader } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
 import { createWrite, withOverlappedRollback, writeKindOf } from '../write-record.ts'
 
@@ -19,10 +19,6 @@ export function* commitKey(
   key: Uint8Array,
   commitTs: Timestamp,
 ): Steps<'committed' | 'already-committed' | 'unlocked'> {
-  checkArgument('reader', reader, mvccReaderCheck)
-  checkArgument('txn', txn, mvccTxnCheck)
-  checkBytes('key', key)
-  checkArgument('commitTs', commitTs, is.bigint)
   const { startTs } = txn
   const lock = yield* wait(reader.loadLock(key))
   if (lock === undefined || lock.startTs !== startTs) {

@@ -1,6 +1,6 @@
-import { checkArgument, checkBytes, is, type Timestamp } from '@stratakv/core'
-import { type MvccTxn, mvccTxnCheck } from '../mvcc-txn.ts'
-import { type MvccReader, mvccReaderCheck } from '../reader.ts'
+import type { Timestamp } from '@stratakv/core'
+import type { MvccTxn } from '../mvcc-txn.ts'
+import type { MvccReader } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
 import type { VersionedWrite } from '../write-record.ts'
 
@@ -36,11 +36,6 @@ export function* gcKey(
   safePoint: Timestamp,
   maxWriteBytes: number,
 ): Steps<GcOutcome> {
-  checkArgument('reader', reader, mvccReaderCheck)
-  checkArgument('txn', txn, mvccTxnCheck)
-  checkBytes('key', key)
-  checkArgument('safePoint', safePoint, is.bigint)
-  checkArgument('maxWriteBytes', maxWriteBytes, is.anyNumber)
   let foundCount = 0
   let deletedCount = 0
   let hasFoundNewest = false

@@ -1,4 +1,4 @@
-import { checkArgument, checkBytes, is, type MemoryLock, maxTimestamp, type Timestamp } from '@stratakv/core'
+import { type MemoryLock, maxTimestamp, type Timestamp } from '@stratakv/core'
 import {
   AlreadyExistError,
   KeyIsLockedError,
@@ -9,7 +9,7 @@ import {
 import { decodeKey } from '../key.ts'
 import { lockInfo } from '../lock-info.ts'
 import type { Lock } from '../lock-record.ts'
-import { type MvccReader, mvccReaderCheck } from '../reader.ts'
+import type { MvccReader } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
 import type { VersionedWrite } from '../write-record.ts'
 import { maxTimestampOf, type TxnConcurrencyControl } from './prewrite.ts'
@@ -53,20 +53,6 @@ export interface PessimisticLockOutcome {
   readonly conflictTs?: Timestamp
 }
 
-/** Run-time check for arguments of type {@link LockReturnMode}. */
-export const lockReturnModeCheck = is.keyOf<LockReturnMode>({ value: true, nothing: true, existence: true })
-const pessimisticLockPropertiesCheck = is.having<PessimisticLockProperties>({
-  startTs: is.bigint,
-  primary: is.bytes,
-  lockTtlMs: is.anyNumber,
-  forUpdateTs: is.bigint,
-  minCommitTs: is.bigint,
-  returns: lockReturnModeCheck,
-  locksOnlyIfExists: is.optional(is.boolean),
-  allowsConflict: is.optional(is.boolean),
-})
-const concurrencyControlCheck = is.implementing('TxnConcurrencyControl', 'updateMaxTs')
-
 /**
  * Checks whether a transaction can acquire a pessimistic lock on one key. The caller stores the returned lock.
  *
@@ -82,11 +68,6 @@ export function* acquirePessimisticLock(
   key: Uint8Array,
   mustNotExist: boolean,
 ): Steps<PessimisticLockOutcome> {
-  checkArgument('reader', reader, mvccReaderCheck)
-  checkArgument('properties', properties, pessimisticLockPropertiesCheck)
-  checkArgument('concurrencyControl', concurrencyControl, concurrencyControlCheck)
-  checkBytes('key', key)
-  checkArgument('mustNotExist', mustNotExist, is.boolean)
   const { startTs, forUpdateTs, returns, locksOnlyIfExists = false } = properties
   const needsData = mustNotExist || locksOnlyIfExists || returns !== 'nothing'
   // Reading the key's data counts as a read at `forUpdateTs`, so later async or one-phase commits must get a higher

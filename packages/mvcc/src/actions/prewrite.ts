@@ -1,4 +1,4 @@
-import { checkArgument, is, maxTimestamp, type Timestamp } from '@stratakv/core'
+import { maxTimestamp, type Timestamp } from '@stratakv/core'
 import {
   AlreadyExistError,
   AssertionFailedError,
@@ -7,15 +7,14 @@ import {
   KeyIsLockedError,
   LockTypeNotMatchError,
   type MutationAssertion,
-  mutationAssertionCheck,
   PessimisticLockNotFoundError,
   WriteConflictError,
 } from '../errors.ts'
 import { decodeKey } from '../key.ts'
 import { lockInfo } from '../lock-info.ts'
 import { createLock, type Lock, type LockKind, maxShortValueBytes } from '../lock-record.ts'
-import { type MvccTxn, mvccTxnCheck } from '../mvcc-txn.ts'
-import { type MvccReader, mvccReaderCheck } from '../reader.ts'
+import type { MvccTxn } from '../mvcc-txn.ts'
+import type { MvccReader } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
 import type { VersionedWrite } from '../write-record.ts'
 
@@ -84,46 +83,6 @@ export interface TxnConcurrencyControl {
   setMemoryLock(key: Uint8Array, lock: Lock): void
 }
 
-const prewriteModeCheck = is.variant<PrewriteMode['type']>('type', {
-  optimistic: { skipsConstraintCheck: is.boolean },
-  pessimistic: { forUpdateTs: is.bigint, isRetryRequest: is.boolean },
-})
-/** Run-time check for arguments of type {@link AssertionLevel}. */
-export const assertionLevelCheck = is.keyOf<AssertionLevel>({ off: true, fast: true, strict: true })
-const commitKindCheck = is.variant<CommitKind['type']>('type', {
-  'two-phase': {},
-  async: { maxCommitTs: is.bigint },
-  'one-phase': { maxCommitTs: is.bigint },
-})
-const prewritePropertiesCheck = is.having<PrewriteProperties>({
-  startTs: is.bigint,
-  primary: is.bytes,
-  lockTtlMs: is.anyNumber,
-  txnSize: is.anyNumber,
-  minCommitTs: is.bigint,
-  mode: prewriteModeCheck,
-  assertionLevel: assertionLevelCheck,
-  commitKind: commitKindCheck,
-})
-const concurrencyControlCheck = is.implementing('TxnConcurrencyControl', 'maxTs', 'updateMaxTs')
-/** Run-time check for arguments of type {@link MutationKind}. */
-export const mutationKindCheck = is.keyOf<MutationKind>({
-  lock: true,
-  put: true,
-  delete: true,
-  insert: true,
-  'check-not-exists': true,
-})
-const keyMutationCheck = is.having<KeyMutation>({
-  kind: mutationKindCheck,
-  key: is.bytes,
-  value: is.bytes,
-  assertion: mutationAssertionCheck,
-  isPessimisticLock: is.boolean,
-  checksConstraints: is.optional(is.boolean),
-  expectedForUpdateTs: is.optional(is.bigint),
-})
-
 /**
  * Prewrites one key. With async or one-phase commit it returns the smallest commit timestamp that this key allows. It
  * returns 0 when the key has to be committed in a second phase.
@@ -141,12 +100,6 @@ export function* prewriteKey(
   mutation: KeyMutation,
   secondaries: readonly Uint8Array[] | undefined,
 ): Steps<Timestamp> {
-  checkArgument('reader', reader, mvccReaderCheck)
-  checkArgument('txn', txn, mvccTxnCheck)
-  checkArgument('properties', properties, prewritePropertiesCheck)
-  checkArgument('concurrencyControl', concurrencyControl, concurrencyControlCheck)
-  checkArgument('mutation', mutation, keyMutationCheck)
-  if (secondaries !== undefined) checkArgument('secondaries', secondaries, is.byteArrays)
   const { startTs, mode } = properties
   const mustNotExist = mutation.kind === 'insert' || mutation.kind === 'check-not-exists'
   if (mutation.kind === 'check-not-exists' && mode.type === 'pessimistic') {
@@ -362,7 +315,5 @@ function putLock(
 }
 
 export function maxTimestampOf(left: Timestamp, right: Timestamp): Timestamp {
-  checkArgument('left', left, is.bigint)
-  checkArgument('right', right, is.bigint)
   return left > right ? left : right
 }

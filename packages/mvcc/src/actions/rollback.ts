@@ -1,10 +1,10 @@
-import { checkArgument, checkBytes, is, type Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
 import { CommittedError, KeyIsLockedError, TxnNotFoundError } from '../errors.ts'
 import { decodeKey, isEncodedFrom } from '../key.ts'
 import { lockInfo } from '../lock-info.ts'
-import { type Lock, lockCheck } from '../lock-record.ts'
-import { type MvccTxn, mvccTxnCheck } from '../mvcc-txn.ts'
-import { type MvccReader, mvccReaderCheck, type OverlappedWrite } from '../reader.ts'
+import type { Lock } from '../lock-record.ts'
+import type { MvccTxn } from '../mvcc-txn.ts'
+import type { MvccReader, OverlappedWrite } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
 import { isExpired } from '../time-to-live.ts'
 import { createRollback, isProtectedRollback, type Write, withOverlappedRollback } from '../write-record.ts'
@@ -46,9 +46,6 @@ export function* collapseOlderRollback(reader: MvccReader, txn: MvccTxn, key: Ui
   txn.deleteWrite(key, older.commitTs)
 }
 
-const missingLockActionCheck = is.keyOf<MissingLockAction>({ rollback: true, 'protected-rollback': true, throw: true })
-const protectionCheck = is.oneOf('protected', 'collapsible')
-
 /** Rolls the transaction back on `key`, where it holds `lock`. */
 export function* rollbackLock(
   reader: MvccReader,
@@ -57,11 +54,6 @@ export function* rollbackLock(
   lock: Lock,
   isProtected: boolean,
 ): Steps<void> {
-  checkArgument('reader', reader, mvccReaderCheck)
-  checkArgument('txn', txn, mvccTxnCheck)
-  checkBytes('key', key)
-  checkArgument('lock', lock, lockCheck)
-  checkArgument('isProtected', isProtected, is.boolean)
   const record = yield* reader.commitRecordSteps(key, txn.startTs)
   if (record.type === 'record' && record.write.kind !== 'rollback') {
     // The key has a lock and a commit record of the same transaction. The commit record takes precedence.
@@ -95,12 +87,6 @@ export function* checkMissingLock(
   action: MissingLockAction,
   resolvesPessimisticLock: boolean,
 ): Steps<MissingLockStatus> {
-  checkArgument('reader', reader, mvccReaderCheck)
-  checkArgument('txn', txn, mvccTxnCheck)
-  checkBytes('key', key)
-  if (otherLock !== undefined) checkArgument('otherLock', otherLock, lockCheck)
-  checkArgument('action', action, missingLockActionCheck)
-  checkArgument('resolvesPessimisticLock', resolvesPessimisticLock, is.boolean)
   const record = yield* reader.commitRecordSteps(key, txn.startTs)
   if (record.type === 'overlapped-rollback') return { type: 'rolled-back' }
   if (record.type === 'record') {
@@ -158,11 +144,6 @@ export function* cleanupKey(
   currentTs: Timestamp,
   protection: 'protected' | 'collapsible',
 ): Steps<CleanupOutcome> {
-  checkArgument('reader', reader, mvccReaderCheck)
-  checkArgument('txn', txn, mvccTxnCheck)
-  checkBytes('key', key)
-  checkArgument('currentTs', currentTs, is.bigint)
-  checkArgument('protection', protection, protectionCheck)
   const isProtected = protection === 'protected'
   const lock = yield* wait(reader.loadLock(key))
   if (lock !== undefined && lock.startTs === txn.startTs) {
@@ -186,10 +167,6 @@ export function* rollbackPessimisticLock(
   key: Uint8Array,
   forUpdateTs: Timestamp,
 ): Steps<'unlocked' | 'left'> {
-  checkArgument('reader', reader, mvccReaderCheck)
-  checkArgument('txn', txn, mvccTxnCheck)
-  checkBytes('key', key)
-  checkArgument('forUpdateTs', forUpdateTs, is.bigint)
   const lock = yield* wait(reader.loadLock(key))
   if (lock === undefined || lock.kind !== 'pessimistic') return 'left'
   if (lock.startTs !== txn.startTs || lock.forUpdateTs > forUpdateTs) return 'left'

@@ -1,10 +1,10 @@
-import { checkArgument, checkBytes, is, maxTimestamp, type Timestamp } from '@stratakv/core'
+import { maxTimestamp, type Timestamp } from '@stratakv/core'
 import { PrimaryMismatchError, TxnNotFoundError } from '../errors.ts'
 import { decodeKey, isEncodedFrom } from '../key.ts'
 import { type LockInfo, lockInfo } from '../lock-info.ts'
 import type { Lock } from '../lock-record.ts'
-import { type MvccTxn, mvccTxnCheck } from '../mvcc-txn.ts'
-import { type MvccReader, mvccReaderCheck } from '../reader.ts'
+import type { MvccTxn } from '../mvcc-txn.ts'
+import type { MvccReader } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
 import { isExpired } from '../time-to-live.ts'
 import {
@@ -51,15 +51,6 @@ export interface CheckTxnStatusOptions {
   readonly verifyIsPrimary?: boolean
 }
 
-const checkTxnStatusOptionsCheck = is.having<CheckTxnStatusOptions>({
-  callerStartTs: is.bigint,
-  currentTs: is.bigint,
-  rollbackIfNotExist: is.boolean,
-  forceSyncCommit: is.boolean,
-  resolvingPessimisticLock: is.boolean,
-  verifyIsPrimary: is.optional(is.boolean),
-})
-
 /**
  * Determines the status of a transaction from its primary key. Rolls the transaction back if its TTL has expired, or if
  * it has neither a lock nor a write record and `rollbackIfNotExist` is set.
@@ -72,10 +63,6 @@ export function* checkTxnStatus(
   key: Uint8Array,
   options: CheckTxnStatusOptions,
 ): Steps<TxnStatus> {
-  checkArgument('reader', reader, mvccReaderCheck)
-  checkArgument('txn', txn, mvccTxnCheck)
-  checkBytes('key', key)
-  checkArgument('options', options, checkTxnStatusOptionsCheck)
   const lock = yield* wait(reader.loadLock(key))
   const { resolvingPessimisticLock, verifyIsPrimary = false } = options
   const action = options.rollbackIfNotExist ? 'protected-rollback' : 'throw'
@@ -144,9 +131,6 @@ export type SecondaryStatus =
  * late prewrite fails.
  */
 export function* checkSecondaryLock(reader: MvccReader, txn: MvccTxn, key: Uint8Array): Steps<SecondaryStatus> {
-  checkArgument('reader', reader, mvccReaderCheck)
-  checkArgument('txn', txn, mvccTxnCheck)
-  checkBytes('key', key)
   const lock = yield* wait(reader.loadLock(key))
   const isOwn = lock !== undefined && lock.startTs === txn.startTs
   if (isOwn && lock.kind !== 'pessimistic') return { type: 'locked', lock: lockInfo(key, lock) }
@@ -169,10 +153,6 @@ export function* checkSecondaryLock(reader: MvccReader, txn: MvccTxn, key: Uint8
  * @throws TxnNotFoundError if the lock is gone
  */
 export function* heartbeat(reader: MvccReader, txn: MvccTxn, key: Uint8Array, adviseTtlMs: number): Steps<number> {
-  checkArgument('reader', reader, mvccReaderCheck)
-  checkArgument('txn', txn, mvccTxnCheck)
-  checkBytes('key', key)
-  checkArgument('adviseTtlMs', adviseTtlMs, is.anyNumber)
   const lock = yield* wait(reader.loadLock(key))
   if (lock === undefined || lock.startTs !== txn.startTs) throw new TxnNotFoundError(txn.startTs, decodeKey(key))
   if (lock.ttlMs >= adviseTtlMs) return lock.ttlMs

@@ -1,13 +1,11 @@
 import {
   type ColumnFamily,
   type Counter,
-  checkArgument,
   compareBytes,
   type EngineIterator,
   type EngineSnapshot,
   type EngineWriteOptions,
   type IterateOptions,
-  is,
   type KeyChange,
   type KeyRange,
   type KvEngine,
@@ -48,13 +46,6 @@ const rawIndexShare = 1 / 8
 /** The index is a sorted array, so the cost of an insert grows with its size. */
 const maxRawIndexBytes = MiB(8)
 
-const recordCacheDepsCheck = is.object<RecordCacheDeps>({ engine: is.kvEngine, telemetry: is.telemetry })
-const keyRangeCheck = is.having<KeyRange>({ start: is.bytes, end: is.bytes })
-const recordCacheOptionsCheck = is.object<RecordCacheOptions>({
-  maxBytes: is.nonNegative,
-  rawVersions: is.optional(keyRangeCheck),
-})
-
 /**
  * Wraps an engine with a cache of recently read or written records: the lock, the newest write record and the value of
  * a key. A transaction looks up the same write record twice, to read the key and to check for conflicts, and each
@@ -68,8 +59,6 @@ const recordCacheOptionsCheck = is.object<RecordCacheOptions>({
  * changed each key. A snapshot may use a cached entry only if that write had completed when the snapshot was taken.
  */
 export function openRecordCache(deps: RecordCacheDeps, options: RecordCacheOptions): RecordCache {
-  checkArgument('deps', deps, recordCacheDepsCheck)
-  checkArgument('options', options, recordCacheOptionsCheck)
   return new CachedEngine(deps, options)
 }
 

@@ -1,5 +1,4 @@
 import type { Peer, PeerId, RegionRange, StoreLabel } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core'
 import { isVoter } from '../operator-step.ts'
 import type { PdConfig } from '../pd-config.ts'
 
@@ -78,8 +77,6 @@ function matchesConstraint(labels: readonly StoreLabel[], { key, op, values }: L
 
 /** The value of a label, matching its key case-insensitively; empty if there is none. */
 export function labelValue(labels: readonly StoreLabel[], key: string): string {
-  checkArgument('labels', labels, is.array)
-  checkArgument('key', key, is.string)
   return labels.find((label) => label.key.toLowerCase() === key.toLowerCase())?.value ?? ''
 }
 

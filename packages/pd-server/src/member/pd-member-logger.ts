@@ -1,6 +1,4 @@
 import type { Clock, Logger } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core'
-import { isPdMember } from '../argument-checks.ts'
 import { logPdConfig } from '../pd-config-log.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { ReplicationReporter } from '../replication-reporter.ts'
@@ -27,11 +25,6 @@ export class PdMemberLogger {
     | undefined
 
   constructor(deps: PdMemberLoggerDeps) {
-    checkArgument(
-      'deps',
-      deps,
-      is.having<PdMemberLoggerDeps>({ member: isPdMember, clock: is.clock, logger: is.implementing('Logger', 'info') }),
-    )
     this.#deps = deps
     this.#unsubscribe = deps.member.subscribe(() => this.#onChange())
     this.#onChange()

@@ -2,7 +2,6 @@ import {
   type ClusterId,
   checkArgument,
   InvalidArgumentError,
-  is,
   type MethodBinding,
   NoSpaceError,
   type RaftLogEngine,
@@ -15,9 +14,7 @@ import {
   unary,
 } from '@stratakv/core'
 import { resolvePdConfig } from '@stratakv/pd-scheduler/internal'
-import { isId } from '../argument-checks.ts'
 import { defaultVersion } from '../cluster-version.ts'
-import { placementDriverDepsShape, placementDriverOptionsShape } from '../open-arguments.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'
 import {
   defaultRewriteAfterBytes,
@@ -40,15 +37,7 @@ import {
   readMembers,
 } from './member-directory.ts'
 import { DuplicateMemberError, JoinListError, MemberLogError, MemberRemovedError } from './member-errors.ts'
-import {
-  type GroupMember,
-  isClientUrls,
-  isMemberInfo,
-  isMemberName,
-  isSameMemberInfo,
-  type MemberId,
-  type MemberInfo,
-} from './member-info.ts'
+import { type GroupMember, isMemberInfo, isSameMemberInfo, type MemberId, type MemberInfo } from './member-info.ts'
 import { type DescribeResponse, type MemberResponse, memberMethods } from './member-methods.ts'
 import { MemberNode, type MemberNodeOptions } from './member-node.ts'
 import { MemberRaftLog } from './member-raft-log.ts'
@@ -56,22 +45,6 @@ import { type MemberTiming, type MemberTimingOptions, memberTiming } from './mem
 import { MemberTransport } from './member-transport.ts'
 import { MembershipChanges } from './membership-changes.ts'
 import { ReplicatedMetadata } from './replicated-metadata.ts'
-
-const isMemberDeps = is.having<PlacementDriverMemberDeps>({
-  ...placementDriverDepsShape,
-  rpc: is.rpc,
-  logEngine: is.implementing('RaftLogEngine', 'write', 'entries', 'purge'),
-})
-const isMemberOptions = is.object<PlacementDriverMemberOptions>({
-  ...placementDriverOptionsShape,
-  name: is.optional(isMemberName),
-  clientUrls: isClientUrls,
-  join: is.optional(is.arrayOf(is.nonEmptyString)),
-  peerAddress: is.optional(is.nonEmptyString),
-  tickIntervalMs: is.optional(is.number(1, 3_600_000)),
-  electionIntervalMs: is.optional(is.number(1, 3_600_000)),
-  leaseMs: is.optional(is.number(1, 3_600_000)),
-})
 
 export interface PlacementDriverMemberDeps extends PlacementDriverDeps {
   /** Transport to the other members. Owned by the caller. */
@@ -224,8 +197,6 @@ export class PlacementDriverMember {
     deps: PlacementDriverMemberDeps,
     options: PlacementDriverMemberOptions,
   ): Promise<PlacementDriverMember> {
-    checkArgument('deps', deps, isMemberDeps)
-    checkArgument('options', options, isMemberOptions)
     resolvePdConfig(options.placement)
     const { directory, rewriteAfterBytes = defaultRewriteAfterBytes } = options
     const join = sortedJoinList(options)
@@ -304,7 +275,6 @@ export class PlacementDriverMember {
    * @returns an unsubscribe function
    */
   subscribe(listener: () => void): () => void {
-    checkArgument('listener', listener, is.function)
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
@@ -327,7 +297,6 @@ export class PlacementDriverMember {
    * @throws PdNotLeaderError, PdBusyError
    */
   async removeMember(id: MemberId): Promise<void> {
-    checkArgument('id', id, isId)
     return this.#membershipChanges.remove(id)
   }
 
@@ -337,7 +306,6 @@ export class PlacementDriverMember {
    * @throws MemberChangeError if the member is still a learner, or does not take over within two election timeouts
    */
   async transferLeader(id: MemberId): Promise<void> {
-    checkArgument('id', id, isId)
     return this.#leaderTransfer.transferTo(id)
   }
 

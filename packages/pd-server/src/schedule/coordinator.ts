@@ -213,7 +213,6 @@ export class Coordinator {
 
   /** Checks these regions immediately instead of on their next heartbeat. */
   checkNow(ids: readonly RegionId[]): void {
-    checkArgument('ids', ids, isIds)
     this.#view.refresh()
     if (!this.#canSchedule()) return
     for (const id of ids) {
@@ -236,7 +235,6 @@ export class Coordinator {
    */
   scatter(ids: readonly RegionId[], group: string): RegionId[] {
     checkArgument('ids', ids, isIds)
-    checkArgument('group', group, is.string)
     this.#view.refresh()
     return ids.filter((id) => {
       const state = this.#deps.regions.byId(id)
@@ -252,9 +250,6 @@ export class Coordinator {
    * @returns false if the leader's store has no heartbeat stream, or the region already has an operator
    */
   split(id: RegionId, policy: 'scan' | 'approximate' | 'use-keys', keys: readonly Uint8Array[]): boolean {
-    checkArgument('id', id, isId)
-    checkArgument('policy', policy, is.oneOf('scan', 'approximate', 'use-keys'))
-    checkArgument('keys', keys, is.arrayOf(is.bytes))
     return this.#startAdminOperator(id, (state) => [
       {
         ...baseAdminPlan(state),
@@ -278,7 +273,6 @@ export class Coordinator {
     targetLearners?: readonly StoreId[],
   ): boolean {
     checkArgument('id', id, isId)
-    checkArgument('desc', desc, is.string)
     checkArgument('voters', voters, isIds)
     checkArgument('leader', leader, is.optional(isId))
     checkArgument('targetLearners', targetLearners, is.optional(isIds))
@@ -294,8 +288,6 @@ export class Coordinator {
 
   /** Merges a region into an adjacent region. @returns false in the same cases as {@link Coordinator.split} */
   merge(sourceId: RegionId, targetId: RegionId): boolean {
-    checkArgument('sourceId', sourceId, isId)
-    checkArgument('targetId', targetId, isId)
     const target = this.#deps.regions.byId(targetId)
     if (target === undefined || this.#view.hasOperator(targetId)) return false
     return this.#startAdminOperator(sourceId, (source) => {
@@ -316,7 +308,6 @@ export class Coordinator {
 
   /** Cancels the operator of a region. @returns false when there is none */
   cancel(id: RegionId): boolean {
-    checkArgument('id', id, isId)
     const operator = this.operators.running(id)
     if (operator === undefined) return false
     this.operators.cancel(operator, 'requested by the user', this.#deps.clock.now())
@@ -324,7 +315,6 @@ export class Coordinator {
   }
 
   cancelAll(reason: string): void {
-    checkArgument('reason', reason, is.string)
     for (const { regionId } of this.operators.runningRecords()) {
       const operator = this.operators.running(regionId)
       if (operator !== undefined) this.operators.cancel(operator, reason, this.#deps.clock.now())

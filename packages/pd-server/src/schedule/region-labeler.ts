@@ -115,7 +115,6 @@ export class RegionLabeler implements RegionLabels {
 
   /** @throws RegionLabelNotFoundError */
   async remove(id: string): Promise<void> {
-    checkArgument('id', id, is.string)
     if (this.get(id) === undefined) throw new RegionLabelNotFoundError(id)
     await this.change([], [id])
   }

@@ -1,4 +1,4 @@
-import { type Clock, checkArgument, compareBytes, is } from '@stratakv/core'
+import { type Clock, compareBytes } from '@stratakv/core'
 import { InvalidPlacementRuleError, type PdConfig, type PlacementRule, type RuleSet } from '@stratakv/pd-scheduler'
 import {
   defaultRule,
@@ -99,7 +99,6 @@ export class RuleManager {
    * @throws InvalidPlacementRuleError, RuleCoverageError, InvalidPdConfigError, PdLimitError
    */
   async change(edit: (effective: RuleSet) => RuleSet): Promise<void> {
-    checkArgument('edit', edit, is.function)
     const { settings, queue } = this.#deps
     const requested = edit(this.set)
     this.#check(requested)

@@ -14,7 +14,6 @@ import {
   type Operator,
   unsupportedSchedulerTypes,
 } from '@stratakv/pd-scheduler/internal'
-import { isId } from '../argument-checks.ts'
 import { SchedulerExistsError, SchedulerNotFoundError, UnknownSchedulerTypeError } from '../errors.ts'
 import type { Metadata } from '../metadata.ts'
 import { encodeJson, metadataKeys, type PersistedValues } from '../persisted-values.ts'
@@ -107,8 +106,6 @@ export class SchedulerSet {
    * @throws UnknownSchedulerTypeError, InvalidSchedulerError, SchedulerExistsError, StoreNotFoundError
    */
   async add(typeName: string, request: SchedulerSettings): Promise<string> {
-    checkArgument('typeName', typeName, is.string)
-    checkArgument('request', request, is.record)
     return this.#deps.queue.run(async () => {
       const type = this.#types.find(({ name }) => name === typeName)
       if (unsupportedSchedulerTypes.includes(typeName))
@@ -129,8 +126,6 @@ export class SchedulerSet {
    * @throws SchedulerNotFoundError, InvalidSchedulerError, StoreNotFoundError
    */
   async configure(name: string, request: SchedulerSettings): Promise<boolean> {
-    checkArgument('name', name, is.string)
-    checkArgument('request', request, is.record)
     return this.#deps.queue.run(async () => {
       const { settings } = this.#getController(name).scheduler
       const scheduler = this.#createWithChanges(this.#typeOf(name)!, settings, request)
@@ -147,8 +142,6 @@ export class SchedulerSet {
    * @throws SchedulerNotFoundError, SchedulerStoreNotFoundError
    */
   async removeStore(name: string, id: StoreId): Promise<'last' | 'more'> {
-    checkArgument('name', name, is.string)
-    checkArgument('id', id, isId)
     return this.#deps.queue.run(async () => {
       const { settings } = this.#getController(name).scheduler
       const type = this.#typeOf(name)!
@@ -162,7 +155,6 @@ export class SchedulerSet {
 
   /** Removes a scheduler. Resolves when the change is durable. @throws SchedulerNotFoundError */
   async remove(name: string): Promise<void> {
-    checkArgument('name', name, is.string)
     return this.#deps.queue.run(async () => {
       this.#getController(name)
       await this.#drop(name)
@@ -175,7 +167,6 @@ export class SchedulerSet {
    * @throws SchedulerNotFoundError
    */
   pause(name: string, durationMs: number): void {
-    checkArgument('name', name, is.string)
     checkArgument('durationMs', durationMs, is.number(0))
     const controllers = name === 'all' ? [...this.#controllers.values()] : [this.#getController(name)]
     for (const controller of controllers) controller.pause(durationMs)

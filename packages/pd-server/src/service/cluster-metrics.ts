@@ -1,7 +1,6 @@
-import { checkArgument, emptyBytes, is, sleep, type Telemetry } from '@stratakv/core'
+import { emptyBytes, sleep, type Telemetry } from '@stratakv/core'
 import type { StoreStateName } from '@stratakv/pd-scheduler'
 import { regionScore } from '@stratakv/pd-scheduler/internal'
-import { isEmbeddedPlacementDriver } from '../argument-checks.ts'
 import { findClusterProblems, problemTypes } from '../cluster-problems.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { StoreRecord } from '../stores.ts'
@@ -25,8 +24,6 @@ const metricTypeByState: Readonly<Record<StoreStateName, string>> = {
  * blocked.
  */
 export async function updateClusterMetrics(pd: EmbeddedPlacementDriver, telemetry: Telemetry): Promise<void> {
-  checkArgument('pd', pd, isEmbeddedPlacementDriver)
-  checkArgument('telemetry', telemetry, is.telemetry)
   const gauge = (name: string, help: string, ...labels: string[]) => telemetry.gauge({ name, help, labels })
   const cluster = gauge(
     'pd_cluster_status',

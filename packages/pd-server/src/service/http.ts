@@ -1,5 +1,4 @@
-import { checkArgument, type HttpHandler } from '@stratakv/core'
-import { isEmbeddedPlacementDriver } from '../argument-checks.ts'
+import type { HttpHandler } from '@stratakv/core'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { adminRoutes } from './admin-routes.ts'
 import { checkerRoutes } from './checker-routes.ts'
@@ -21,7 +20,6 @@ import { trendRoutes } from './trend-routes.ts'
 
 /** PD's HTTP API, as used by pd-ctl, dashboards and backup tools. */
 export function pdHttp(pd: EmbeddedPlacementDriver): HttpHandler {
-  checkArgument('pd', pd, isEmbeddedPlacementDriver)
   return jsonApiHandler(pdRoutes(pd))
 }
 

@@ -1,15 +1,12 @@
 import {
-  checkArgument,
   type HttpHandler,
   type HttpRequest,
   type HttpResponse,
-  is,
   type Rpc,
   StrataError,
   textResponse,
 } from '@stratakv/core'
 import { HttpRouter } from '@stratakv/grpc/http-router'
-import { isPdMember } from '../argument-checks.ts'
 import { MemberNotFoundError } from '../member/member-errors.ts'
 import { addressOfMember, type GroupMember } from '../member/member-info.ts'
 import { memberMethods } from '../member/member-methods.ts'
@@ -46,8 +43,6 @@ const healthCheckTimeoutMs = 1000
  * is forwarded at most once: if the receiver is not the leader either, the request is rejected.
  */
 export function memberHttp(member: PlacementDriverMember, deps: MemberHttpDeps): HttpHandler {
-  checkArgument('member', member, isPdMember)
-  checkArgument('deps', deps, is.having({ rpc: is.rpc, forward: is.function }))
   const routes = memberRoutes(member, deps)
   // Every member reports membership and health, even while there is no leader.
   const localRoutes = new HttpRouter(routes.filter(({ method }) => method === 'GET'))

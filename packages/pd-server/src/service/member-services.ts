@@ -1,6 +1,4 @@
 import {
-  checkArgument,
-  is,
   type MethodBinding,
   type Rpc,
   type RpcCall,
@@ -14,7 +12,6 @@ import {
 import { etcdClusterMethods, pdMethods } from '@stratakv/proto'
 import { Member as EtcdMember, MemberListResponse } from '@stratakv/proto/etcdserverpb'
 import { ErrorType, GetClusterInfoResponse, GetMembersResponse, Member, ServiceMode } from '@stratakv/proto/pdpb'
-import { isPdMember } from '../argument-checks.ts'
 import type { MemberInfo } from '../member/member-info.ts'
 import type { PlacementDriverMember } from '../member/placement-driver-member.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
@@ -37,8 +34,6 @@ export interface MemberServicesDeps extends PdServicesDeps {
  * rediscover the leader. Open streams fail in the same way when the leader steps down.
  */
 export function memberServices(member: PlacementDriverMember, deps: MemberServicesDeps): MethodBinding[] {
-  checkArgument('member', member, isPdMember)
-  checkArgument('deps', deps, is.having({ clock: is.clock, telemetry: is.telemetry, rpc: is.rpc }))
   const dispatcher = new LeaderDispatcher(member, deps)
   const localBindings = [getMembers(member), getClusterInfo(member), memberList(member)]
   const localPaths = new Set(localBindings.map(({ method }) => method.path))

@@ -1,5 +1,4 @@
-import { type Clock, checkArgument, is, type MethodBinding, type Telemetry } from '@stratakv/core'
-import { isEmbeddedPlacementDriver } from '../argument-checks.ts'
+import type { Clock, MethodBinding, Telemetry } from '@stratakv/core'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { clusterBindings } from './cluster-methods.ts'
 import { etcdLeaseBindings } from './etcd-lease-methods.ts'
@@ -25,8 +24,6 @@ export interface PdServicesDeps {
  * Messages can be large: the server should accept at least 150 MiB, as PD does.
  */
 export function pdServices(pd: EmbeddedPlacementDriver, deps: PdServicesDeps): MethodBinding[] {
-  checkArgument('pd', pd, isEmbeddedPlacementDriver)
-  checkArgument('deps', deps, is.having({ clock: is.clock, telemetry: is.telemetry }))
   return pdBindings(pd, deps)
 }
 

@@ -1,4 +1,4 @@
-import { checkArgument, is, type MemoryHolder, type MemoryUsage } from '@stratakv/core'
+import type { MemoryHolder, MemoryUsage } from '@stratakv/core'
 import type { ProcessMemory } from './process-memory.ts'
 
 /** A holder, with the owner whose memory it holds. */
@@ -24,23 +24,11 @@ export interface MemoryBreakdown {
   readonly holders: readonly OwnedHolder[]
 }
 
-const processCheck = is.having<ProcessMemory>({
-  residentBytes: is.nonNegative,
-  mappedFileBytes: is.optional(is.nonNegative),
-  heapResidentBytes: is.nonNegative,
-  heapUsedBytes: is.nonNegative,
-  arrayBufferBytes: is.nonNegative,
-  malloc: is.optional(is.having({ usedBytes: is.nonNegative, freeBytes: is.nonNegative })),
-})
-const usagesCheck = is.arrayOf(is.having({ owner: is.string, space: is.oneOf('js', 'native'), bytes: is.nonNegative }))
-
 /**
  * Divides the resident memory among the owners in `usages` and the runtime. Each byte is counted once: an owner in the
  * `js` space is subtracted from V8's totals.
  */
 export function memoryBreakdown(process: ProcessMemory, usages: readonly MemoryUsage[]): MemoryBreakdown {
-  checkArgument('process', process, processCheck)
-  checkArgument('usages', usages, usagesCheck)
   const { residentBytes, mappedFileBytes, heapResidentBytes, heapUsedBytes, malloc } = process
   const js = usages.filter(({ space }) => space === 'js')
   const native = usages.filter(({ space }) => space === 'native')

@@ -1,4 +1,3 @@
-import { checkArgument, is } from '@stratakv/core'
 import type { Frame } from './profile-builder.ts'
 
 /**
@@ -37,7 +36,6 @@ const packagesDirectory = 'node_modules/'
  * WebAssembly functions that V8 has inlined.
  */
 export function toFunctionInfo(frame: Pick<Frame, 'name' | 'file'>): FunctionInfo {
-  checkArgument('frame', frame, is.anyObject)
   const { name: rawName, file } = frame
   // `@datadog/pprof` heap profiles put the line number in the names of anonymous functions. Strip it, because it
   // differs between application versions.

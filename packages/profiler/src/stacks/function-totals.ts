@@ -1,6 +1,5 @@
-import { checkArgument } from '@stratakv/core'
 import type { FunctionInfo } from './frame-kind.ts'
-import { functionKey, type StackNode, type StackTree, stackTreeCheck } from './stack-tree.ts'
+import { functionKey, type StackNode, type StackTree } from './stack-tree.ts'
 
 /** A function's cost, aggregated over all its callers. */
 export interface FunctionTotal extends FunctionInfo {
@@ -12,7 +11,6 @@ export interface FunctionTotal extends FunctionInfo {
 
 /** Returns per-function totals, largest `self` first. */
 export function functionTotals(tree: StackTree): FunctionTotal[] {
-  checkArgument('tree', tree, stackTreeCheck)
   const { root } = tree
   const sums = new Map<string, { functionInfo: FunctionInfo; self: number; total: number; depth: number }>()
   const visit = (caller: StackNode) => {

@@ -1,4 +1,3 @@
-import { checkArgument, is } from '@stratakv/core'
 import { emptyTableToken, Profile, StringTable } from 'pprof-format'
 
 /** The type and unit of a sample value, such as `cpu` in `nanoseconds`. */
@@ -37,9 +36,6 @@ interface Sample {
   readonly values: number[]
 }
 
-const sampleTypeCheck = is.having<SampleType>({ type: is.string, unit: is.string })
-const sampleTypesCheck = is.arrayOf(sampleTypeCheck)
-
 /** Builds a pprof profile. Samples with the same stack and labels are merged by adding their values. */
 export class ProfileBuilder {
   readonly #sampleTypes: SampleType[]
@@ -56,8 +52,6 @@ export class ProfileBuilder {
 
   /** @param sampleTypes the initial sample types; add more with {@link ProfileBuilder.sampleTypeIndex} */
   constructor(sampleTypes: readonly SampleType[] = [], locate: LocateFrame = (frame) => frame) {
-    checkArgument('sampleTypes', sampleTypes, sampleTypesCheck)
-    checkArgument('locate', locate, is.function)
     this.#sampleTypes = [...sampleTypes]
     this.#locate = locate
   }

@@ -1,17 +1,15 @@
-import { checkArgument, checkBytes, concatBytes, is } from '@stratakv/core'
+import { concatBytes } from '@stratakv/core'
 import { Profile } from 'pprof-format'
 import { chunked, createProfileChunk } from './profile-builder.ts'
 
 /** Decodes a pprof profile.proto message, gzipped or not. @throws if the gzip data is corrupted */
 export async function decodeProfile(bytes: Uint8Array): Promise<Profile> {
-  checkBytes('bytes', bytes)
   const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b
   return Profile.decode(isGzip ? await pipeThrough(new DecompressionStream('gzip'), [bytes]) : bytes)
 }
 
 /** Encodes a gzipped pprof profile.proto message, as read by `go tool pprof` and other tools. */
 export async function encodeProfile(profile: Profile): Promise<Uint8Array> {
-  checkArgument('profile', profile, is.anyObject)
   return encodeChunks(splitIntoChunks(profile))
 }
 
@@ -20,7 +18,6 @@ export async function encodeProfile(profile: Profile): Promise<Uint8Array> {
  * chunks, so a large profile causes no long pause.
  */
 export async function encodeChunks(chunks: Iterable<Profile>): Promise<Uint8Array> {
-  checkArgument('chunks', chunks, is.iterable)
   return pipeThrough(new CompressionStream('gzip'), encodeEach(chunks))
 }
 

@@ -1,6 +1,5 @@
-import { checkArgument, is } from '@stratakv/core'
 import { type FunctionTotal, functionTotals } from './function-totals.ts'
-import { functionKey, type StackNode, type StackTree, stackTreeCheck } from './stack-tree.ts'
+import { functionKey, type StackNode, type StackTree } from './stack-tree.ts'
 
 /** The difference of a value between a baseline profile and the current profile. */
 export interface ProfileDelta {
@@ -40,10 +39,6 @@ export function isNoise(
   baseline: number,
   baselineSampleValue: number,
 ): boolean {
-  checkArgument('current', current, is.anyNumber)
-  checkArgument('currentSampleValue', currentSampleValue, is.anyNumber)
-  checkArgument('baseline', baseline, is.anyNumber)
-  checkArgument('baselineSampleValue', baselineSampleValue, is.anyNumber)
   return (
     Math.abs(current - baseline) <=
     noiseStandardDeviations * Math.sqrt(current * currentSampleValue + baseline * baselineSampleValue)
@@ -55,8 +50,6 @@ export function isNoise(
  * cores. Nodes that exist only in `baseline` are omitted; see {@link diffFunctions}.
  */
 export function diffStacks(current: StackTree, baseline: StackTree): DiffNode {
-  checkArgument('current', current, stackTreeCheck)
-  checkArgument('baseline', baseline, stackTreeCheck)
   const diffNode = (node: StackNode, baselineNode: StackNode | undefined): DiffNode => {
     const totalBefore = baselineNode?.total ?? 0
     return {
@@ -73,8 +66,6 @@ export function diffStacks(current: StackTree, baseline: StackTree): DiffNode {
 
 /** Returns all functions of two profiles, largest increase in `self` first. */
 export function diffFunctions(current: StackTree, baseline: StackTree): DiffFunction[] {
-  checkArgument('current', current, stackTreeCheck)
-  checkArgument('baseline', baseline, stackTreeCheck)
   const baselineTotals = new Map(functionTotals(baseline).map((sum) => [functionKey(sum), sum]))
   const toDiff = (sum: FunctionTotal, selfBefore: number, totalBefore: number): DiffFunction => ({
     ...sum,

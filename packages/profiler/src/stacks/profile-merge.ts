@@ -1,4 +1,4 @@
-import { assert, checkArgument, is } from '@stratakv/core'
+import { assert } from '@stratakv/core'
 import type { Label, Profile } from 'pprof-format'
 import {
   type Frame,
@@ -23,7 +23,6 @@ type Numeric = number | bigint
  * @param profiles at least one; they are not modified
  */
 export function mergeProfiles(profiles: Iterable<Profile>): Profile {
-  checkArgument('profiles', profiles, is.iterable)
   const merger = new ProfileMerger()
   for (const profile of profiles) merger.add(profile)
   return merger.result()
@@ -36,12 +35,10 @@ export class ProfileMerger {
   #period: { sampleType: SampleType; amount: number } | undefined
 
   constructor(locate?: LocateFrame) {
-    if (locate !== undefined) checkArgument('locate', locate, is.function)
     this.#builder = new ProfileBuilder([], locate)
   }
 
   add(profile: Profile): void {
-    checkArgument('profile', profile, is.anyObject)
     const { strings } = profile.stringTable
     const sampleTypeOf = (valueType?: { readonly type: Numeric; readonly unit: Numeric }) => ({
       type: strings[Number(valueType?.type ?? 0)]!,
@@ -76,7 +73,6 @@ export class ProfileMerger {
    * @param divisor all sample values are divided by this
    */
   chunks(divisor = 1): Iterable<Profile> {
-    checkArgument('divisor', divisor, is.anyNumber)
     assert(this.#period !== undefined, 'at least one profile must be added before merging')
     return this.#builder.chunks(coveredTimes(this.#times), this.#period, divisor)
   }
@@ -87,7 +83,6 @@ export class ProfileMerger {
  * first.
  */
 export function framesOf(profile: Profile): Map<number, Frame[]> {
-  checkArgument('profile', profile, is.anyObject)
   const {
     location,
     function: functions,
@@ -118,7 +113,6 @@ function labelsOf(labels: readonly Label[], strings: readonly string[]): Labels 
 }
 
 export function timesOf(profile: Profile): ProfileTimes {
-  checkArgument('profile', profile, is.anyObject)
   const { timeNanos, durationNanos } = profile
   return { unixMs: Number(BigInt(timeNanos) / nanosPerMs), durationMs: Number(durationNanos) / 1e6 }
 }

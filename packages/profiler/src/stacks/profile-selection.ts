@@ -1,5 +1,3 @@
-import { checkArgument, is } from '@stratakv/core'
-
 /** The metadata needed to select among stored profiles. */
 export interface SelectableProfile {
   readonly thread: string
@@ -21,15 +19,6 @@ const hourMs = 3_600_000
 /** Maximum number of one process's intervals that a query merges. Longer ranges are downsampled. */
 export const maxIntervals = 180
 
-const selectableProfileCheck = is.having<SelectableProfile>({
-  thread: is.string,
-  unixMs: is.anyNumber,
-  durationMs: is.anyNumber,
-  state: is.oneOf('finished', 'failed', 'skipped'),
-})
-const entriesCheck = is.arrayOf(selectableProfileCheck)
-const profileRangeCheck = is.object<ProfileRange>({ fromMs: is.anyNumber, toMs: is.anyNumber })
-
 /**
  * Selects the stored profiles that cover a time range without overlap. An hourly aggregate is selected instead of that
  * hour's individual profiles if the range contains the whole hour, or if the individual profiles have been deleted.
@@ -40,8 +29,6 @@ export function coveringProfiles<Entry extends SelectableProfile>(
   entries: readonly Entry[],
   range: ProfileRange,
 ): Entry[] {
-  checkArgument('entries', entries, entriesCheck)
-  checkArgument('range', range, profileRangeCheck)
   const { fromMs, toMs } = range
   const finished = entries.filter(({ state }) => state === 'finished')
   const overlapping = finished.filter(({ unixMs, durationMs }) => unixMs < toMs && unixMs + durationMs > fromMs)
@@ -67,8 +54,6 @@ export function snapshotProfiles<Entry extends SelectableProfile>(
   entries: readonly Entry[],
   range: ProfileRange,
 ): Entry[] {
-  checkArgument('entries', entries, entriesCheck)
-  checkArgument('range', range, profileRangeCheck)
   const { fromMs, toMs } = range
   const earlier = entries.filter(({ state, unixMs }) => state === 'finished' && unixMs < toMs)
   const within = earlier.filter(({ unixMs }) => unixMs >= fromMs)

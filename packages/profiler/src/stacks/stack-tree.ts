@@ -1,4 +1,4 @@
-import { checkArgument, is } from '@stratakv/core'
+import { is } from '@stratakv/core'
 import type { Profile } from 'pprof-format'
 import { type FunctionInfo, toFunctionInfo } from './frame-kind.ts'
 import { framesOf } from './profile-merge.ts'
@@ -34,7 +34,6 @@ export const stackTreeCheck = is.having<StackTree>({ root: is.anyObject, sampleV
  * function.
  */
 export function functionKey(functionInfo: Pick<FunctionInfo, 'name' | 'file'>): string {
-  checkArgument('functionInfo', functionInfo, is.anyObject)
   const { name, file } = functionInfo
   return `${name}\n${file}`
 }
@@ -47,9 +46,6 @@ export function functionKey(functionInfo: Pick<FunctionInfo, 'name' | 'file'>): 
  * of 1 means one fully busy core
  */
 export function stackTree(profile: Profile, type: string, divisor = 1): StackTree {
-  checkArgument('profile', profile, is.anyObject)
-  checkArgument('type', type, is.string)
-  checkArgument('divisor', divisor, is.anyNumber)
   const { strings } = profile.stringTable
   const root: MutableNode = { name: '', file: '', kind: 'native', self: 0, total: 0, callees: new Map() }
   const tree = { root, sampleValue: Number(profile.period) / divisor }
@@ -90,7 +86,6 @@ export function stackTree(profile: Profile, type: string, divisor = 1): StackTre
  * rounded.
  */
 export function collapsedStacks(tree: StackTree): string {
-  checkArgument('tree', tree, stackTreeCheck)
   const { root } = tree
   const lines: string[] = []
   const visit = (node: StackNode, callers: string) => {

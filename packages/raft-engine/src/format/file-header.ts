@@ -1,4 +1,4 @@
-import { checkArgument, checkBytes, is } from '@stratakv/core'
+import { is } from '@stratakv/core'
 
 /**
  * Version 1 is what TiKV 6.1 writes. In version 2 the file's sequence number is XORed into the footer checksum of each
@@ -43,7 +43,6 @@ export function fileHeaderBytes(version: FormatVersion): number {
 export const formatVersionCheck = is.oneOf(2, 1)
 
 export function encodeFileHeader(version: FormatVersion): Uint8Array {
-  checkArgument('version', version, formatVersionCheck)
   const header = new Uint8Array(headerBytesByVersion[version])
   header.set(magic)
   // The version is big-endian, unlike the checksums. In version 2 an alignment of 0 follows.
@@ -56,7 +55,6 @@ export function encodeFileHeader(version: FormatVersion): Uint8Array {
  * are ignored.
  */
 export function decodeFileHeader(bytes: Uint8Array): FileHeader | HeaderDecodeError {
-  checkBytes('bytes', bytes)
   for (let at = 0; at < Math.min(bytes.length, magic.length); at++) {
     if (bytes[at] !== magic[at]) return { errorKind: 'magic', detail: `magic number mismatch at byte ${at}` }
   }

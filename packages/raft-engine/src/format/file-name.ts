@@ -1,4 +1,4 @@
-import { assert, checkArgument, is } from '@stratakv/core'
+import { assert, is } from '@stratakv/core'
 
 /**
  * The `append` queue holds foreground writes. The `rewrite` queue holds live data that was copied out of older files.
@@ -20,13 +20,10 @@ export const logQueueCheck = is.keyOf<LogQueue>({ append: true, rewrite: true })
 
 /** Returns the name of a log file. Each queue numbers its files from 1, without gaps. */
 export function logFileName(queue: LogQueue, seq: number): string {
-  checkArgument('queue', queue, logQueueCheck)
-  checkArgument('seq', seq, is.anyNumber)
   return formatName(queue, seq)
 }
 
 export function reservedFileName(seq: number): string {
-  checkArgument('seq', seq, is.anyNumber)
   return formatName('reserved', seq)
 }
 
@@ -36,7 +33,6 @@ export function reservedFileName(seq: number): string {
  * only the first 16 characters and the suffix. Here the whole name must match.)
  */
 export function parseFileName(name: string): LogFileName | undefined {
-  checkArgument('name', name, is.string)
   const match = pattern.exec(name)
   if (match === null) return undefined
   const seq = Number(match[1])

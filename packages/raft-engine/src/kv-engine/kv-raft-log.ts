@@ -2,7 +2,6 @@ import {
   ClosedError,
   chain,
   checkArgument,
-  checkBytes,
   compareBytes,
   EngineCorruptionError,
   EnginePoisonedError,
@@ -25,8 +24,6 @@ import {
   type RaftLogWriteOptions,
   type RegionId,
   raftLogChangeCheck,
-  raftLogReadOptionsCheck,
-  raftLogValueRangeCheck,
   raftLogWriteOptionsCheck,
   toHex,
 } from '@stratakv/core'
@@ -144,15 +141,11 @@ class KvRaftLog implements RaftLogEngine {
   }
 
   get(regionId: RegionId, key: Uint8Array): Uint8Array | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkBytes('key', key)
     this.#checkOpen()
     return this.#regions.get(regionId)?.values.get(toHex(key))?.[1]
   }
 
   values(regionId: RegionId, range: RaftLogValueRange = {}): readonly RaftLogValue[] {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkArgument('range', range, raftLogValueRangeCheck)
     const { start, end, reverse } = range
     this.#checkOpen()
     const found = [...(this.#regions.get(regionId)?.values.values() ?? [])]
@@ -165,8 +158,6 @@ class KvRaftLog implements RaftLogEngine {
   }
 
   entry(regionId: RegionId, index: LogIndex): MaybePromise<Uint8Array | undefined> {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkArgument('index', index, is.anyNumber)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
     if (log === undefined || index < log.firstIndex || index >= log.endIndex) return undefined
@@ -179,10 +170,6 @@ class KvRaftLog implements RaftLogEngine {
     to: LogIndex,
     options: RaftLogReadOptions = {},
   ): MaybePromise<readonly Uint8Array[]> {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkArgument('from', from, is.anyNumber)
-    checkArgument('to', to, is.anyNumber)
-    checkArgument('options', options, raftLogReadOptionsCheck)
     const { maxBytes } = options
     this.#checkOpen()
     if (from >= to) return []
@@ -197,14 +184,12 @@ class KvRaftLog implements RaftLogEngine {
   }
 
   firstIndex(regionId: RegionId): LogIndex | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
     return countEntries(log) === 0 ? undefined : log!.firstIndex
   }
 
   lastIndex(regionId: RegionId): LogIndex | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
     this.#checkOpen()
     const log = this.#regions.get(regionId)
     return countEntries(log) === 0 ? undefined : log!.endIndex - 1

@@ -1,4 +1,4 @@
-import { checkArgument, is, type RegionId } from '@stratakv/core'
+import { is, type RegionId } from '@stratakv/core'
 import { type LogQueue, logQueueCheck } from '../format/file-name.ts'
 import type { LogItem } from './item-list.ts'
 import type { AppendPosition } from './region-spans.ts'
@@ -63,7 +63,6 @@ export const repairRuleCheck = is.having<RepairRule>({
  * @throws RaftLogRepairRuleError
  */
 export function parseRepairRule(text: string): RepairRule {
-  checkArgument('text', text, is.string)
   const fail = (detail: string): never => {
     throw new RaftLogRepairRuleError(JSON.stringify(text), detail)
   }

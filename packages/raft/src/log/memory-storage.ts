@@ -1,14 +1,12 @@
-import { assert, checkArgument, checkBytes, is, type LogIndex, type Term } from '@stratakv/core'
-import { type ConfState, confStateCheck } from '../conf-state.ts'
-import { type Entry, entryCheck } from '../entry.ts'
+import { assert, checkArgument, type LogIndex, type Term } from '@stratakv/core'
+import type { ConfState } from '../conf-state.ts'
+import type { Entry } from '../entry.ts'
 import { limitEntries } from '../entry-bytes.ts'
-import { type HardState, hardStateCheck, type Snapshot, snapshotCheck } from '../message.ts'
+import { type HardState, type Snapshot, snapshotCheck } from '../message.ts'
 import { RaftCompactedError, type RaftStorage, RaftUnavailableError } from '../storage.ts'
 
 const emptyConfState: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
 const noBytes = new Uint8Array(0)
-
-const entriesCheck = is.arrayOf(entryCheck)
 
 /** A log in memory, for tests and for groups that need no durability. */
 export class MemoryRaftStorage implements RaftStorage {
@@ -40,7 +38,6 @@ export class MemoryRaftStorage implements RaftStorage {
   }
 
   term(index: LogIndex): Term {
-    checkArgument('index', index, is.anyNumber)
     if (index < this.#prevIndex) throw new RaftCompactedError(index, this.firstIndex())
     if (index === this.#prevIndex) return this.#prevTerm
     const entry = this.#entries[index - this.#prevIndex - 1]
@@ -49,9 +46,6 @@ export class MemoryRaftStorage implements RaftStorage {
   }
 
   entries(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
-    checkArgument('from', from, is.anyNumber)
-    checkArgument('to', to, is.anyNumber)
-    checkArgument('maxBytes', maxBytes, is.anyNumber)
     if (from <= this.#prevIndex) throw new RaftCompactedError(from, this.firstIndex())
     if (to > this.lastIndex() + 1) throw new RaftUnavailableError(to - 1, this.lastIndex())
     return limitEntries(this.#entries.slice(from - this.#prevIndex - 1, to - this.#prevIndex - 1), maxBytes)
@@ -62,7 +56,6 @@ export class MemoryRaftStorage implements RaftStorage {
   }
 
   setHardState(hardState: HardState): void {
-    checkArgument('hardState', hardState, hardStateCheck)
     this.#hardState = hardState
   }
 
@@ -71,7 +64,6 @@ export class MemoryRaftStorage implements RaftStorage {
    * ignored.
    */
   append(entries: readonly Entry[]): void {
-    checkArgument('entries', entries, entriesCheck)
     const kept = entries.filter(({ index }) => index > this.#prevIndex)
     if (kept.length === 0) return
     const at = kept[0]!.index - this.#prevIndex - 1
@@ -84,7 +76,6 @@ export class MemoryRaftStorage implements RaftStorage {
    * new.
    */
   applySnapshot(snapshot: Snapshot): boolean {
-    checkArgument('snapshot', snapshot, snapshotCheck)
     if (snapshot.index <= this.#snapshot.index) return false
     this.#snapshot = snapshot
     this.#prevIndex = snapshot.index
@@ -95,16 +86,12 @@ export class MemoryRaftStorage implements RaftStorage {
 
   /** Creates the snapshot that `snapshot()` returns from now on. `index` must be in the log. No entries are dropped. */
   setSnapshot(index: LogIndex, confState: ConfState, data: Uint8Array): Snapshot {
-    checkArgument('index', index, is.anyNumber)
-    checkArgument('confState', confState, confStateCheck)
-    checkBytes('data', data)
     this.#snapshot = { index, term: this.term(index), confState, data }
     return this.#snapshot
   }
 
   /** Drops the entries up to and including `index`. @throws RaftCompactedError, RaftUnavailableError */
   compact(index: LogIndex): void {
-    checkArgument('index', index, is.anyNumber)
     const term = this.term(index)
     if (index === this.#prevIndex) throw new RaftCompactedError(index, this.firstIndex())
     this.#entries = this.#entries.slice(index - this.#prevIndex)

@@ -1,10 +1,10 @@
-import { assert, checkArgument, is, type LogIndex, StrataError } from '@stratakv/core'
-import { type ConfChangeSingle, confChangeSingleCheck } from '../conf-change.ts'
-import { type ConfState, confStateCheck, type NodeId } from '../conf-state.ts'
+import { assert, type LogIndex, StrataError } from '@stratakv/core'
+import type { ConfChangeSingle } from '../conf-change.ts'
+import type { ConfState, NodeId } from '../conf-state.ts'
 import { Inflights } from '../progress/inflights.ts'
 import { Progress } from '../progress/progress.ts'
 import { isJoint } from '../quorum/joint.ts'
-import { emptyMembership, type Members, membersCheck } from './membership.ts'
+import { emptyMembership, type Members } from './membership.ts'
 
 /** The current membership does not allow this change. */
 export class RaftMembershipError extends StrataError {
@@ -18,13 +18,6 @@ export interface ChangerOptions {
   readonly maxInflightBytes: number
 }
 
-const changerOptionsCheck = is.object<ChangerOptions>({
-  lastIndex: is.nonNegative,
-  maxInflightCount: is.nonNegative,
-  maxInflightBytes: is.nonNegative,
-})
-const changesCheck = is.arrayOf(confChangeSingleCheck)
-
 /**
  * Computes a new configuration from a conf change, without modifying its input (etcd's `confchange.Changer`). Adding or
  * removing a single voter may take effect immediately, because old and new majorities always overlap. Any other change
@@ -34,7 +27,6 @@ export class MembershipChanger {
   readonly #options: ChangerOptions
 
   constructor(options: ChangerOptions) {
-    checkArgument('options', options, changerOptionsCheck)
     this.#options = options
   }
 
@@ -43,8 +35,6 @@ export class MembershipChanger {
    * @throws RaftMembershipError if more than one voter would change, or the configuration is joint
    */
   simple(members: Members, changes: readonly ConfChangeSingle[]): Members {
-    checkArgument('members', members, membersCheck)
-    checkArgument('changes', changes, changesCheck)
     if (isJoint(members.membership.voters)) {
       throw new RaftMembershipError("can't apply simple config change in joint config")
     }
@@ -59,9 +49,6 @@ export class MembershipChanger {
 
   /** @throws RaftMembershipError */
   enterJoint(members: Members, changes: readonly ConfChangeSingle[], autoLeave: boolean): Members {
-    checkArgument('members', members, membersCheck)
-    checkArgument('changes', changes, changesCheck)
-    checkArgument('autoLeave', autoLeave, is.boolean)
     if (isJoint(members.membership.voters)) throw new RaftMembershipError('config is already joint')
     if (members.membership.voters.incoming.size === 0) {
       throw new RaftMembershipError("can't make a zero-voter config joint")
@@ -75,7 +62,6 @@ export class MembershipChanger {
 
   /** @throws RaftMembershipError */
   leaveJoint(members: Members): Members {
-    checkArgument('members', members, membersCheck)
     if (!isJoint(members.membership.voters)) throw new RaftMembershipError("can't leave a non-joint config")
     const builder = new MembershipBuilder(members, this.#options)
     builder.leaveJoint()
@@ -84,7 +70,6 @@ export class MembershipChanger {
 
   /** Rebuilds the membership and each member's progress from a stored `ConfState`. @throws RaftMembershipError */
   restore(state: ConfState): Members {
-    checkArgument('state', state, confStateCheck)
     const add = (nodeId: NodeId): ConfChangeSingle => ({ type: 'add-node', nodeId })
     const addLearner = (nodeId: NodeId): ConfChangeSingle => ({ type: 'add-learner-node', nodeId })
     const incoming = [...state.voters.map(add), ...[...state.learners, ...state.learnersNext].map(addLearner)]

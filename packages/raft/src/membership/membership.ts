@@ -1,4 +1,3 @@
-import { checkArgument, is } from '@stratakv/core'
 import type { ConfState, NodeId } from '../conf-state.ts'
 import type { Progress } from '../progress/progress.ts'
 import { isJoint, type JointVoters } from '../quorum/joint.ts'
@@ -25,10 +24,7 @@ export const emptyMembership: Membership = {
   autoLeave: false,
 }
 
-export const membersCheck = is.having<Members>({ membership: is.anyObject, progress: is.iterable })
-
 export function confStateOf(membership: Membership): ConfState {
-  checkArgument('membership', membership, is.anyObject)
   const { voters, learners, learnersNext, autoLeave } = membership
   return {
     voters: sortedIds(voters.incoming),

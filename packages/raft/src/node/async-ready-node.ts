@@ -1,4 +1,4 @@
-import { assert, checkArgument, is, type LogIndex } from '@stratakv/core'
+import { assert, type LogIndex } from '@stratakv/core'
 import { entriesBytes, payloadBytes } from '../entry-bytes.ts'
 import { appendThread, type Message, newMessage, type Snapshot } from '../message.ts'
 import type { RaftDeps, RaftOptions } from '../raft-options.ts'
@@ -103,7 +103,6 @@ export class AsyncReadyNode extends RawNode {
 
   /** Reports that all Readies up to this number are durable. */
   persisted(number: number): void {
-    checkArgument('number', number, is.anyNumber)
     assert(number <= this.#number, 'the persisted number must not exceed the number of the last Ready')
     while (this.#unpersisted.length > 0 && this.#unpersisted[0]!.number <= number) {
       for (const message of this.#unpersisted.shift()!.messages) this.raft.step(message)
@@ -115,7 +114,6 @@ export class AsyncReadyNode extends RawNode {
    * entries.
    */
   appliedTo(index: LogIndex): void {
-    checkArgument('index', index, is.anyNumber)
     let bytes = 0
     let appliedPayloadBytes = 0
     while (this.#applying.length > 0 && this.#applying[0]!.lastIndex <= index) {

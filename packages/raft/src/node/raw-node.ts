@@ -1,11 +1,11 @@
 import { assert, checkArgument, checkBytes, is, type LogIndex, type Term } from '@stratakv/core'
-import { type ConfChange, confChangeCheck } from '../conf-change.ts'
+import type { ConfChange } from '../conf-change.ts'
 import type { ConfState, NodeId } from '../conf-state.ts'
 import { requestVotes } from '../election.ts'
 import type { Entry } from '../entry.ts'
 import { RaftLocalMessageError, RaftPeerNotFoundError } from '../errors.ts'
 import type { Membership } from '../membership/membership.ts'
-import { appendThread, applyThread, type Message, type MessageType, messageCheck, newLocalMessage } from '../message.ts'
+import { appendThread, applyThread, type Message, type MessageType, newLocalMessage } from '../message.ts'
 import type { Progress } from '../progress/progress.ts'
 import { Raft } from '../raft.ts'
 import { type RaftDeps, type RaftOptions, raftDepsCheck, raftOptionsCheck } from '../raft-options.ts'
@@ -92,7 +92,6 @@ export abstract class RawNode {
    * time to contact it.
    */
   addMissedTicks(count: number): void {
-    checkArgument('count', count, is.anyNumber)
     const { core } = this.raft
     const { electionTicks, heartbeatTicks } = core.options
     if (core.role !== 'follower') return
@@ -101,7 +100,6 @@ export abstract class RawNode {
 
   /** Handles a message from another node. @throws RaftLocalMessageError, RaftPeerNotFoundError, RaftProposalDroppedError */
   step(message: Message): void {
-    checkArgument('message', message, messageCheck)
     const { type, from } = message
     const isFromStorage = from === appendThread || from === applyThread
     if (localTypes.has(type) && !isFromStorage) throw new RaftLocalMessageError(type)
@@ -144,7 +142,6 @@ export abstract class RawNode {
 
   /** Must be called when the application applies a committed membership change. @throws RaftMembershipError */
   applyConfChange(change: ConfChange): ConfState {
-    checkArgument('change', change, confChangeCheck)
     return this.raft.applyConfChange(change)
   }
 
@@ -153,7 +150,6 @@ export abstract class RawNode {
    * `ReadState` with this `context`. The request can be lost, so the application must retry.
    */
   readIndex(context: Uint8Array): void {
-    checkBytes('context', context)
     const entry = { type: 'normal', term: 0, index: 0, data: context, context: noBytes } as const
     this.#stepLocal('read-index', { entries: [entry] })
   }
@@ -163,20 +159,17 @@ export abstract class RawNode {
    * committed, instead of with the next append or heartbeat. Does nothing unless this node is the leader.
    */
   expediteCommit(index: LogIndex): void {
-    checkArgument('index', index, is.anyNumber)
     if (this.role === 'leader') expediteCommit(this.raft.core, index)
   }
 
   /** Immediately sends a heartbeat to the node `to`, or to all members. Does nothing unless this node is the leader. */
   ping(to?: NodeId): void {
-    if (to !== undefined) checkArgument('to', to, is.anyNumber)
     if (this.role !== 'leader') return
     if (to === undefined) this.#stepLocal('beat', {})
     else sendHeartbeat(this.raft.core, to)
   }
 
   transferLeader(to: NodeId): void {
-    checkArgument('to', to, is.anyNumber)
     this.raft.step(newLocalMessage('transfer-leader', this.raft.core.id, { from: to }))
   }
 
@@ -199,7 +192,6 @@ export abstract class RawNode {
   forceLeader(discardFrom?: LogIndex): void {
     const { core } = this.raft
     const { log } = core
-    checkArgument('discardFrom', discardFrom, is.optional(is.integer(log.committed + 1, log.lastIndex)))
     assert(core.progress(core.id) !== undefined && !core.needsSnapshot, 'a forced leader must be a member with data')
     core.forcedVoters = { incoming: new Set([core.id]), outgoing: new Set() }
     core.becomeFollower(core.term, 0)
@@ -221,14 +213,11 @@ export abstract class RawNode {
 
   /** Reports that messages could not be delivered to the node `id`, so some are probably lost. */
   reportUnreachable(id: NodeId): void {
-    checkArgument('id', id, is.unsigned)
     this.#stepLocal('unreachable', { from: id })
   }
 
   /** Reports to the leader whether the node `id` has accepted the snapshot that was sent to it. */
   reportSnapshot(id: NodeId, isAccepted: boolean): void {
-    checkArgument('id', id, is.unsigned)
-    checkArgument('isAccepted', isAccepted, is.boolean)
     this.#stepLocal('snapshot-status', { from: id, reject: !isAccepted })
   }
 

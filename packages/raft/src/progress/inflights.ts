@@ -1,6 +1,4 @@
-import { assert, checkArgument, is, type LogIndex } from '@stratakv/core'
-
-export const inflightsCheck = is.implementing('Inflights', 'add', 'freeTo')
+import { assert, type LogIndex } from '@stratakv/core'
 
 /**
  * The sliding window of unacknowledged appends to a follower, oldest first. It is full at `maxCount` appends or
@@ -18,8 +16,6 @@ export class Inflights {
   #bytes = 0
 
   constructor(maxCount: number, maxBytes: number = Number.POSITIVE_INFINITY) {
-    checkArgument('maxCount', maxCount, is.anyNumber)
-    checkArgument('maxBytes', maxBytes, is.anyNumber)
     this.#maxCount = maxCount
     this.#maxBytes = maxBytes
   }

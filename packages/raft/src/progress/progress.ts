@@ -1,5 +1,5 @@
-import { assert, checkArgument, is, type LogIndex } from '@stratakv/core'
-import { type Inflights, inflightsCheck } from './inflights.ts'
+import { assert, type LogIndex } from '@stratakv/core'
+import type { Inflights } from './inflights.ts'
 
 /**
  * - `probe`: the leader does not know where the follower's log ends. It sends one append at a time to find out.
@@ -7,14 +7,6 @@ import { type Inflights, inflightsCheck } from './inflights.ts'
  * - `snapshot`: the follower needs a snapshot. The leader sends no appends until the follower has it.
  */
 export type ProgressState = 'probe' | 'replicate' | 'snapshot'
-
-const fieldsCheck = is.having({
-  next: is.anyNumber,
-  match: is.anyNumber,
-  isRecentlyActive: is.boolean,
-  isLearner: is.boolean,
-  inflights: inflightsCheck,
-})
 
 /**
  * The leader's view of a follower's replication progress. The follower has durably stored the leader's entries up to
@@ -41,7 +33,6 @@ export class Progress {
   readonly inflights: Inflights
 
   constructor(fields: Pick<Progress, 'match' | 'next' | 'isRecentlyActive' | 'isLearner' | 'inflights'>) {
-    checkArgument('fields', fields, fieldsCheck)
     assert(fields.match < fields.next, 'match must be less than next')
     this.match = fields.match
     this.next = fields.next

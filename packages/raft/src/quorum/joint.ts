@@ -1,4 +1,4 @@
-import { checkArgument, is, type LogIndex } from '@stratakv/core'
+import type { LogIndex } from '@stratakv/core'
 import type { NodeId } from '../conf-state.ts'
 import { majorityCommittedIndex, majorityVoteResult, type VoteResult, type Voters } from './majority.ts'
 
@@ -12,34 +12,26 @@ export interface JointVoters {
 }
 
 export function isJoint(voters: JointVoters): boolean {
-  checkArgument('voters', voters, is.anyObject)
   const { outgoing } = voters
   return outgoing.size > 0
 }
 
 /** All voters of both sets, ascending. */
 export function votersOf(voters: JointVoters): NodeId[] {
-  checkArgument('voters', voters, is.anyObject)
   const { incoming, outgoing } = voters
   return [...new Set([...incoming, ...outgoing])].sort((left, right) => left - right)
 }
 
 export function isVoter(voters: JointVoters, id: NodeId): boolean {
-  checkArgument('voters', voters, is.anyObject)
-  checkArgument('id', id, is.unsigned)
   const { incoming, outgoing } = voters
   return incoming.has(id) || outgoing.has(id)
 }
 
 export function jointCommittedIndex(voters: JointVoters, acked: (id: NodeId) => LogIndex | undefined): LogIndex {
-  checkArgument('voters', voters, is.anyObject)
-  checkArgument('acked', acked, is.function)
   return Math.min(majorityCommittedIndex(voters.incoming, acked), majorityCommittedIndex(voters.outgoing, acked))
 }
 
 export function jointVoteResult(voters: JointVoters, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
-  checkArgument('voters', voters, is.anyObject)
-  checkArgument('votes', votes, is.anyObject)
   const incoming = majorityVoteResult(voters.incoming, votes)
   const outgoing = majorityVoteResult(voters.outgoing, votes)
   if (incoming === outgoing) return incoming

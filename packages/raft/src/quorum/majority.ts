@@ -1,4 +1,4 @@
-import { checkArgument, is, type LogIndex } from '@stratakv/core'
+import type { LogIndex } from '@stratakv/core'
 import type { NodeId } from '../conf-state.ts'
 
 export type VoteResult = 'pending' | 'lost' | 'won'
@@ -10,7 +10,6 @@ export type VoteResult = 'pending' | 'lost' | 'won'
 export type Voters = ReadonlySet<NodeId>
 
 export function majorityOf(voterCount: number): number {
-  checkArgument('voterCount', voterCount, is.anyNumber)
   return Math.floor(voterCount / 2) + 1
 }
 
@@ -20,8 +19,6 @@ export function majorityOf(voterCount: number): number {
  * majority of the servers.)
  */
 export function majorityCommittedIndex(voters: Voters, acked: (id: NodeId) => LogIndex | undefined): LogIndex {
-  checkArgument('voters', voters, is.anyObject)
-  checkArgument('acked', acked, is.function)
   if (voters.size === 0) return Number.POSITIVE_INFINITY
   const indexes: LogIndex[] = []
   for (const id of voters) indexes.push(acked(id) ?? 0)
@@ -31,8 +28,6 @@ export function majorityCommittedIndex(voters: Voters, acked: (id: NodeId) => Lo
 
 /** Tallies an election. `votes` holds true (granted) or false (rejected) for each voter that has responded. */
 export function majorityVoteResult(voters: Voters, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
-  checkArgument('voters', voters, is.anyObject)
-  checkArgument('votes', votes, is.anyObject)
   if (voters.size === 0) return 'won'
   let granted = 0
   let missing = 0

@@ -1,12 +1,11 @@
-import { checkArgument, checkBytes, is, type LogIndex, type Term } from '@stratakv/core'
+import type { LogIndex, Term } from '@stratakv/core'
 import * as eraftpb from '@stratakv/proto/eraftpb'
-import { type Entry, type EntryType, entryCheck } from '../entry.ts'
+import type { Entry, EntryType } from '../entry.ts'
 import { RaftCodecError } from './codec-error.ts'
 
 const entryTypes: readonly EntryType[] = ['normal', 'conf-change', 'conf-change-v2']
 
 export function entryToProto(entry: Entry): eraftpb.Entry {
-  checkArgument('entry', entry, is.anyObject)
   const { type, term, index, data, context } = entry
   const entryType = entryTypes.indexOf(type) as eraftpb.EntryType
   return eraftpb.Entry.create({ entryType, term, index, data, context })
@@ -14,7 +13,6 @@ export function entryToProto(entry: Entry): eraftpb.Entry {
 
 /** @throws RaftCodecError */
 export function entryFromProto(entry: eraftpb.Entry): Entry {
-  checkArgument('entry', entry, is.anyObject)
   const { entryType, term, index, data, context } = entry
   const type = entryTypes[entryType]
   if (type === undefined) throw new RaftCodecError(`unknown entry type ${entryType}`)
@@ -33,7 +31,6 @@ export const maxEntryHeaderBytes = 24
  * then a view of those bytes, and nothing is copied.
  */
 export function encodeEntry(entry: Entry): Uint8Array {
-  checkArgument('entry', entry, entryCheck)
   return encodedEntryView(entry) ?? eraftpb.Entry.encode(entryToProto(entry))
 }
 
@@ -41,9 +38,6 @@ export function encodeEntry(entry: Entry): Uint8Array {
  * Writes the header of a normal entry in front of its data. {@link maxEntryHeaderBytes} bytes must be reserved there.
  */
 export function putEntryHeader(data: Uint8Array, term: Term, index: LogIndex): void {
-  checkBytes('data', data)
-  checkArgument('term', term, is.anyNumber)
-  checkArgument('index', index, is.anyNumber)
   const header = encodeHeader(term, index, data.length)
   const target = new Uint8Array(data.buffer, data.byteOffset - header.length, header.length)
   for (let at = 0; at < header.length; at++) target[at] = header[at]!
@@ -82,7 +76,6 @@ function pushField(header: number[], tag: number, value: number): void {
  * Decodes an eraftpb.Entry. The entry's `data` and `context` are views of `record`, not copies. @throws RaftCodecError
  */
 export function decodeEntry(record: Uint8Array): Entry {
-  checkBytes('record', record)
   let entry: eraftpb.Entry
   try {
     entry = eraftpb.Entry.decode(record)

@@ -1,6 +1,6 @@
-import { checkArgument, checkBytes, FieldBudget, is } from '@stratakv/core'
+import { FieldBudget } from '@stratakv/core'
 import * as eraftpb from '@stratakv/proto/eraftpb'
-import { type Message, messageCheck, newMessage, type PeerMessageType, type Snapshot } from '../message.ts'
+import { type Message, newMessage, type PeerMessageType, type Snapshot } from '../message.ts'
 import { RaftCodecError } from './codec-error.ts'
 import { entryFromProto, entryToProto } from './entry-codec.ts'
 
@@ -27,7 +27,6 @@ const typesByProtoType = new Map(Object.entries(protoTypes).map(([type, number])
 
 /** Converts a message for another node to eraftpb.Message. @throws RaftCodecError for local message types */
 export function messageToProto(message: Message): eraftpb.Message {
-  checkArgument('message', message, is.anyObject)
   const { type, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message
   const msgType = protoTypes[type as PeerMessageType]
   if (msgType === undefined)
@@ -51,7 +50,6 @@ export function messageToProto(message: Message): eraftpb.Message {
 
 /** @throws RaftCodecError if the type is unknown, or a snapshot is missing or unexpected */
 export function messageFromProto(message: eraftpb.Message): Message {
-  checkArgument('message', message, is.anyObject)
   const { msgType, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message
   const type = typesByProtoType.get(msgType)
   if (type === undefined) throw new RaftCodecError(`unknown message type ${msgType}`)
@@ -73,7 +71,6 @@ export function messageFromProto(message: eraftpb.Message): Message {
 }
 
 export function encodeMessage(message: Message): Uint8Array {
-  checkArgument('message', message, messageCheck)
   return eraftpb.Message.encode(messageToProto(message))
 }
 
@@ -81,7 +78,6 @@ export function encodeMessage(message: Message): Uint8Array {
  * Decodes an eraftpb.Message. The byte arrays of its entries are views of `record`, not copies. @throws RaftCodecError
  */
 export function decodeMessage(record: Uint8Array): Message {
-  checkBytes('record', record)
   try {
     return messageFromProto(eraftpb.Message.decode(record, new FieldBudget()))
   } catch (cause) {

@@ -1,4 +1,4 @@
-import { type Clock, is, type LogIndex, type RaftLogChange, type Random, type ReplicaReadGuard } from '@stratakv/core'
+import type { Clock, LogIndex, RaftLogChange, Random, ReplicaReadGuard } from '@stratakv/core'
 import type { ConfChangeCodec, Entry, Snapshot } from '@stratakv/raft'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import type { PeerMessage } from '../peer-message.ts'
@@ -83,8 +83,3 @@ export interface ReplicaOptions {
   readonly maxApplyingBytes: number
   readonly hibernation: HibernationOptions
 }
-
-export const hibernationOptionsCheck = is.object<HibernationOptions>({
-  isEnabled: is.boolean,
-  staleCheckTicks: is.nonNegative,
-})

@@ -2,7 +2,6 @@ import {
   type Checksum,
   type Clock,
   type FileSystem,
-  is,
   KiB,
   type KvEngine,
   MiB,
@@ -13,10 +12,10 @@ import {
   type StoreId,
   type Telemetry,
 } from '@stratakv/core'
-import { type PeerTransport, peerTransportCheck } from '../peer-message.ts'
+import type { PeerTransport } from '../peer-message.ts'
 import type { LogGcOptions } from '../replica/log-gc.ts'
 import type { MergeLimits } from '../replica/merge-readiness.ts'
-import { hibernationOptionsCheck, type ReplicaOptions } from '../replica/replica-options.ts'
+import type { ReplicaOptions } from '../replica/replica-options.ts'
 import type { CompactionOptions } from './space-reclaimer.ts'
 
 export interface RaftStoreDeps {
@@ -123,52 +122,3 @@ export const defaultRaftStoreOptions: Omit<RaftStoreOptions, 'storeId' | 'snapsh
   compaction: { checkIntervalMs: 10_000, minTombstones: 10_000, tombstonesPercent: 30, fullIntervalMs: 600_000 },
   snapshotChunkBytes: KiB(512),
 }
-
-export const raftStoreDepsCheck = is.object<RaftStoreDeps>({
-  engine: is.kvEngine,
-  logEngine: is.raftLogEngine,
-  transport: peerTransportCheck,
-  clock: is.clock,
-  random: is.random,
-  checksum: is.checksum,
-  fileSystem: is.fileSystem,
-  telemetry: is.optional(is.telemetry),
-  canAckEarly: is.optional(is.function),
-  onSnapshotCorrupted: is.optional(is.function),
-  onEngineError: is.optional(is.function),
-  onObserverRejected: is.optional(is.function),
-  schedule: is.optional(is.function),
-})
-export const raftStoreOptionsCheck = is.object<RaftStoreOptions>({
-  logGc: is.object({
-    threshold: is.nonNegative,
-    maxCount: is.nonNegative,
-    maxBytes: is.nonNegative,
-    maxReserveRounds: is.nonNegative,
-    intervalMs: is.nonNegative,
-  }),
-  merge: is.object({ maxLogGap: is.nonNegative, maxEntryBytes: is.nonNegative, checkIntervalMs: is.nonNegative }),
-  compaction: is.object<CompactionOptions>({
-    checkIntervalMs: is.nonNegative,
-    minTombstones: is.nonNegative,
-    tombstonesPercent: is.nonNegative,
-    fullIntervalMs: is.nonNegative,
-  }),
-  storeId: is.nonNegative,
-  baseTickMs: is.number(1),
-  storeIoPoolSize: is.nonNegative,
-  maxApplyBatchBytes: is.number(1),
-  applyDelayMs: is.nonNegative,
-  consistencyCheckIntervalMs: is.nonNegative,
-  logCompactSyncIntervalMs: is.nonNegative,
-  logPurgeIntervalMs: is.nonNegative,
-  snapshotDirectory: is.string,
-  snapshotChunkBytes: is.number(1),
-  electionTicks: is.nonNegative,
-  heartbeatTicks: is.nonNegative,
-  leaseMs: is.nonNegative,
-  maxMessageBytes: is.nonNegative,
-  maxInflightCount: is.nonNegative,
-  maxApplyingBytes: is.nonNegative,
-  hibernation: hibernationOptionsCheck,
-})

@@ -1,10 +1,7 @@
 import {
   type Clock,
   type ColumnFamily,
-  checkArgument,
-  checkBytes,
   compareBytes,
-  is,
   type KvEngine,
   type MemoryUsage,
   type Peer,
@@ -14,9 +11,6 @@ import {
   type RegionObserver,
   type RegionReadStats,
   type ReplicaReadGuard,
-  recoveryPlanCheck,
-  regionCheck,
-  regionObserverCheck,
   type StoreId,
   type StoreReport,
   StoreStoppedError,
@@ -48,13 +42,7 @@ import { LogWriter } from './log-writer.ts'
 import { MergeDriver } from './merge-driver.ts'
 import { RaftPoller } from './raft-poller.ts'
 import { createRaftStoreMetrics } from './raft-store-metrics.ts'
-import {
-  type RaftStoreDeps,
-  type RaftStoreOptions,
-  type RegionView,
-  raftStoreDepsCheck,
-  raftStoreOptionsCheck,
-} from './raft-store-options.ts'
+import type { RaftStoreDeps, RaftStoreOptions, RegionView } from './raft-store-options.ts'
 import { RegionObservers } from './region-observers.ts'
 import { ReplicaLifecycle } from './replica-lifecycle.ts'
 import { recoverInterruptedOperations } from './replica-removal.ts'
@@ -63,9 +51,6 @@ import { findSnapshotOverlaps } from './snapshot-overlaps.ts'
 import { type DeletedKeys, estimateDeletion, SpaceReclaimer } from './space-reclaimer.ts'
 import { Ticker } from './ticker.ts'
 import { UnsafeRecovery } from './unsafe-recovery.ts'
-
-export const raftStoreCheck = is.implementing('RaftStore', 'views', 'view')
-const guardCheck = is.implementing('ReplicaReadGuard', 'check', 'toError')
 
 /**
  * Runs the replicas of one store on one event loop.
@@ -264,8 +249,6 @@ export class RaftStore {
    * @throws StateRecordError, RaftLogMismatchError, RaftLogLostError
    */
   static async open(deps: RaftStoreDeps, options: RaftStoreOptions): Promise<RaftStore> {
-    checkArgument('deps', deps, raftStoreDepsCheck)
-    checkArgument('options', options, raftStoreOptionsCheck)
     await checkLogOwner(deps.engine, deps.logEngine)
     const snapshotFiles = await SnapshotFileStore.open(deps.fileSystem, options.snapshotDirectory, deps.checksum)
     await recoverInterruptedOperations({ ...deps, snapshotFiles }, await loadRegionRecords(deps.engine))
@@ -297,7 +280,6 @@ export class RaftStore {
   }
 
   view(regionId: RegionId): RegionView | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
     const replica = this.replicas.get(regionId)
     return replica?.isInitialized ? { region: replica.region, isLeader: replica.isLeader } : undefined
   }
@@ -307,7 +289,6 @@ export class RaftStore {
    * yet. Does not wake up a hibernating region.
    */
   replicaView(regionId: RegionId): ReplicaView | undefined {
-    checkArgument('regionId', regionId, is.unsigned)
     const replica = this.replicas.get(regionId)
     return replica?.hasData ? replicaView(replica, this.clock.now()) : undefined
   }
@@ -326,7 +307,6 @@ export class RaftStore {
    * Returns a function that unregisters it.
    */
   observe(observer: RegionObserver): () => void {
-    checkArgument('observer', observer, regionObserverCheck)
     for (const { leaderTerm, region } of this.replicas.values()) {
       if (leaderTerm !== undefined) this.#observers.watch(observer.onBecomeLeader?.(region, leaderTerm, false))
     }
@@ -338,7 +318,6 @@ export class RaftStore {
    * until a guard is installed. Non-transactional reads need no guard.
    */
   setReadGuard(guard: ReplicaReadGuard): void {
-    checkArgument('guard', guard, guardCheck)
     this.#readGuard = guard
   }
 
@@ -393,7 +372,6 @@ export class RaftStore {
 
   /** Queues a message from another store for the next poll round. */
   receive(message: PeerMessage): void {
-    checkArgument('message', message, is.anyObject)
     if (this.#isStopped || this.#recovery.failedStores.has(message.from.storeId)) return
     this.#inbox.add(message)
     this.#poller.schedule()
@@ -405,8 +383,6 @@ export class RaftStore {
    * @throws SnapshotRejectedError, SnapshotCorruptionError, NoSpaceError, FileIoError
    */
   async receiveSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    checkArgument('message', message, is.anyObject)
-    checkArgument('chunks', chunks, is.anyObject)
     const { regionId, to } = message
     const replica = this.replicas.get(regionId)
     if (this.#isStopped) throw new SnapshotRejectedError(regionId, 'the store is stopped')
@@ -425,7 +401,6 @@ export class RaftStore {
    * store until the peers respond.
    */
   reportUnreachable(storeId: StoreId): void {
-    checkArgument('storeId', storeId, is.unsigned)
     if (this.#isStopped) return
     this.#runGuarded(() => {
       for (const replica of this.replicas.values()) replica.reportUnreachable(storeId)
@@ -438,8 +413,6 @@ export class RaftStore {
    * @throws MergeError, RegionNotFoundError, NotLeaderError, MergingModeError
    */
   async mergeInto(regionId: RegionId, target: Region): Promise<void> {
-    checkArgument('regionId', regionId, is.unsigned)
-    checkArgument('target', target, regionCheck)
     return this.#merges.start(regionId, target)
   }
 
@@ -448,7 +421,6 @@ export class RaftStore {
    * contains the local peer.
    */
   removeIfStale(region: Region): void {
-    checkArgument('region', region, regionCheck)
     if (!this.#isStopped) this.#lifecycle.destroyIfStale(region)
   }
 
@@ -458,7 +430,6 @@ export class RaftStore {
    * @throws RecoveryPlanError, and errors of the engines
    */
   async recover(plan: RecoveryPlan): Promise<StoreReport> {
-    checkArgument('plan', plan, recoveryPlanCheck)
     if (this.#isStopped) throw new StoreStoppedError(this.storeId)
     return this.#recovery.execute(plan)
   }
@@ -484,7 +455,6 @@ export class RaftStore {
 
   /** Transfers the leadership of every region that this store leads to other stores. The store keeps running. */
   async evictLeaders(timeoutMs: number): Promise<void> {
-    checkArgument('timeoutMs', timeoutMs, is.anyNumber)
     return evictLeaders(this, timeoutMs)
   }
 
@@ -503,9 +473,6 @@ export class RaftStore {
    * does. An empty `end` is unbounded. The deletion is durable when the promise resolves.
    */
   async destroyRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void> {
-    checkArgument('cf', cf, is.columnFamily)
-    checkBytes('start', start)
-    checkBytes('end', end)
     await this.awaitApplied()
     // Delete one region at a time: the range can be arbitrarily large, and an engine may block other writes during
     // each call.

@@ -1,8 +1,8 @@
-import { checkArgument, is, type LogIndex, type PeerId, type RegionId } from '@stratakv/core'
+import type { LogIndex, PeerId, RegionId } from '@stratakv/core'
 import type { HardState, ProgressState, RaftRole } from '@stratakv/raft'
 import type { ApplyState, MergeState } from '../region-state.ts'
 import { type ReplicaView, replicaView } from '../replica/replica-view.ts'
-import { type RaftStore, raftStoreCheck } from './raft-store.ts'
+import type { RaftStore } from './raft-store.ts'
 
 /** A point-in-time copy of a replica's state, for diagnosing a region that makes no progress. */
 export interface ReplicaStatus extends ReplicaView {
@@ -36,8 +36,6 @@ export interface PeerProgressStatus {
  * hibernating region.
  */
 export function replicaStatus(store: RaftStore, regionId: RegionId): ReplicaStatus | undefined {
-  checkArgument('store', store, raftStoreCheck)
-  checkArgument('regionId', regionId, is.unsigned)
   const { replicas, clock } = store
   const replica = replicas.get(regionId)
   if (replica === undefined || !replica.hasData) return undefined

@@ -1,4 +1,4 @@
-import { checkArgument, is, type StoreId, type Transport, type TransportReceiver } from '@stratakv/core'
+import type { StoreId, Transport, TransportReceiver } from '@stratakv/core'
 import { SenderMismatchError } from '../errors.ts'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
 import { decodePeerMessage, encodePeerMessage } from '../wire/peer-message-codec.ts'
@@ -11,9 +11,6 @@ export interface StoreTransportEvents {
    */
   readonly onRejected?: (from: StoreId, error: Error) => void
 }
-
-const transportCheck = is.implementing('Transport', 'start', 'send')
-const storeTransportEventsCheck = is.having<StoreTransportEvents>({ onRejected: is.optional(is.function) })
 
 /**
  * Sends and receives the messages of a store's replicas, as bytes over any {@link Transport}. The caller closes the
@@ -29,8 +26,6 @@ export class StoreTransport implements PeerTransport {
   readonly #events: StoreTransportEvents
 
   constructor(transport: Transport, events: StoreTransportEvents = {}) {
-    checkArgument('transport', transport, transportCheck)
-    checkArgument('events', events, storeTransportEventsCheck)
     this.#transport = transport
     this.#events = events
   }

@@ -1,11 +1,9 @@
 import {
   type Clock,
-  checkArgument,
   compareBytes,
   equalBytes,
   formsQuorum,
   type Histogram,
-  is,
   KeyNotInRegionError,
   keyInRange,
   type PeerChange,
@@ -33,7 +31,7 @@ import type { PeerConfChange } from '../command/region-command.ts'
 import { isSoleVoter } from '../region-voters.ts'
 import type { Replica } from '../replica/replica.ts'
 import { isTransferReady } from '../store/leader-eviction.ts'
-import { type RaftStore, raftStoreCheck } from '../store/raft-store.ts'
+import type { RaftStore } from '../store/raft-store.ts'
 import { createRegionSizeHistogram } from '../store/raft-store-metrics.ts'
 import { type LoadSplit, type LoadSplitOptions, LoadSplitter, loadCheckIntervalMs } from './load-splitter.ts'
 import { type MeasuredSize, RegionStats } from './region-stats.ts'
@@ -43,9 +41,8 @@ import {
   findSplitKeyFrom,
   type SplitCheckOptions,
   scanForSplit,
-  splitCheckOptionsCheck,
 } from './split-checker.ts'
-import { StalePeerChecker, type StalePeerCheckerOptions, stalePeerCheckerOptionsCheck } from './stale-peer-checker.ts'
+import { StalePeerChecker, type StalePeerCheckerOptions } from './stale-peer-checker.ts'
 
 export interface PdWorkerDeps {
   readonly store: RaftStore
@@ -98,23 +95,6 @@ const catchUpPollIntervalMs = 10
 /** When a conf change is validated, a voter counts as healthy if it has responded within this time. */
 const responsiveWindowMs = 5000
 
-const pdWorkerDepsCheck = is.object<PdWorkerDeps>({
-  store: raftStoreCheck,
-  placementDriver: is.implementing('PlacementDriver', 'openRegionHeartbeats'),
-  clock: is.clock,
-  telemetry: is.optional(is.telemetry),
-  onError: is.optional(is.function),
-  loadSplit: is.optional(is.object({ random: is.random, options: is.function })),
-})
-const pdWorkerOptionsCheck = is.object<PdWorkerOptions>({
-  heartbeatIntervalMs: is.nonNegative,
-  maxPeerDownMs: is.nonNegative,
-  splitCheckIntervalMs: is.nonNegative,
-  splitCheckDiffBytes: is.nonNegative,
-  split: splitCheckOptionsCheck,
-  stalePeers: stalePeerCheckerOptionsCheck,
-})
-
 /**
  * Communicates with PD for the regions that this store leads. It sends region heartbeats periodically and after every
  * change, executes operator steps, and splits regions that have grown too large or too busy.
@@ -139,8 +119,6 @@ export class PdWorker {
   #splitCheck: Promise<void> = Promise.resolve()
 
   constructor(deps: PdWorkerDeps, options: PdWorkerOptions) {
-    checkArgument('deps', deps, pdWorkerDepsCheck)
-    checkArgument('options', options, pdWorkerOptionsCheck)
     this.#deps = deps
     this.#options = options
     this.#regionSizes = createRegionSizeHistogram(deps.telemetry)

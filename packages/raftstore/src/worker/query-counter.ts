@@ -1,11 +1,9 @@
-import { is, type QueryCounts, type QueryKind } from '@stratakv/core'
+import type { QueryCounts, QueryKind } from '@stratakv/core'
 
 const kinds = [
   ...['get', 'scan', 'put', 'prewrite', 'commit'],
   ...['acquirePessimisticLock', 'rollback', 'delete', 'deleteRange'],
 ] as readonly QueryKind[]
-
-export const queryKindCheck = is.oneOf(...kinds)
 
 /** Counts client requests by kind. */
 export class QueryCounter {

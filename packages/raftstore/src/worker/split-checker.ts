@@ -1,4 +1,4 @@
-import { compareBytes, type EngineReader, is, type KvEngine, type Region } from '@stratakv/core'
+import { compareBytes, type EngineReader, type KvEngine, type Region } from '@stratakv/core'
 import { dataEndKey, dataKey, originKey } from '../keys.ts'
 import { snapshotColumnFamilies } from '../snapshot/snapshot-format.ts'
 import type { MeasuredSize } from './region-stats.ts'
@@ -192,11 +192,3 @@ function truncateTimestamp(key: Uint8Array): Uint8Array {
   }
   return key
 }
-
-export const splitCheckOptionsCheck = is.object<SplitCheckOptions>({
-  splitBytes: is.nonNegative,
-  maxBytes: is.nonNegative,
-  splitKeys: is.nonNegative,
-  maxKeys: is.nonNegative,
-  maxSplitKeyCount: is.nonNegative,
-})

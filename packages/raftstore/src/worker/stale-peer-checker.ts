@@ -1,4 +1,4 @@
-import { type Clock, type Instant, is, type PlacementDriver, type RegionId, type Timer } from '@stratakv/core'
+import type { Clock, Instant, PlacementDriver, RegionId, Timer } from '@stratakv/core'
 import type { RaftStore } from '../store/raft-store.ts'
 
 export interface StalePeerCheckerDeps {
@@ -81,8 +81,3 @@ export class StalePeerChecker {
     if (route?.leader !== undefined) store.removeIfStale(route.region)
   }
 }
-
-export const stalePeerCheckerOptionsCheck = is.object<StalePeerCheckerOptions>({
-  checkIntervalMs: is.nonNegative,
-  maxLeaderMissingMs: is.nonNegative,
-})

@@ -1,18 +1,15 @@
-import {
-  type Clock,
-  checkArgument,
-  type DiskSpace,
-  is,
-  type KvEngine,
-  type Logger,
-  type LoopDelayMonitor,
-  loggerCheck,
-  type PlacementDriver,
-  type RecoveryPlan,
-  type StoreReport,
-  type StoreStats,
-  type Telemetry,
-  type Timer,
+import type {
+  Clock,
+  DiskSpace,
+  KvEngine,
+  Logger,
+  LoopDelayMonitor,
+  PlacementDriver,
+  RecoveryPlan,
+  StoreReport,
+  StoreStats,
+  Telemetry,
+  Timer,
 } from '@stratakv/core'
 import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import type { KvFlow, RaftKv } from '../raft-kv.ts'
@@ -61,31 +58,6 @@ export interface StoreHeartbeaterOptions {
   readonly capacityBytes?: number
 }
 
-const depsCheck = is.having<StoreHeartbeaterDeps>({
-  clock: is.clock,
-  telemetry: is.telemetry,
-  placementDriver: is.placementDriver,
-  store: is.anyObject,
-  kv: is.anyObject,
-  engine: is.kvEngine,
-  diskSpaceGuard: is.anyObject,
-  diskSpace: is.optional(is.function),
-  logAvailableBytes: is.optional(is.function),
-  logUsedBytes: is.optional(is.function),
-  openLoopDelay: is.optional(is.function),
-  logger: loggerCheck,
-  extraStats: is.optional(is.function),
-  reportRegions: is.optional(is.function),
-  beforeDataLoss: is.optional(is.function),
-  pdLog: is.implementing('PdErrorLog', 'recordFailure', 'recordSuccess'),
-})
-const optionsCheck = is.object<StoreHeartbeaterOptions>({
-  heartbeatIntervalMs: is.number(1),
-  electionTimeoutMs: is.number(1),
-  startTimestamp: is.unsigned,
-  capacityBytes: is.optional(is.unsigned),
-})
-
 /** Interval between disk space checks. */
 const diskCheckIntervalMs = 1000
 /** Unsafe recovery advances one step per heartbeat, so heartbeats are this frequent until PD has sent no plan for a while. */
@@ -115,8 +87,6 @@ export class StoreHeartbeater {
   #isClosed = false
 
   constructor(deps: StoreHeartbeaterDeps, options: StoreHeartbeaterOptions) {
-    checkArgument('deps', deps, depsCheck)
-    checkArgument('options', options, optionsCheck)
     this.#deps = deps
     this.#options = options
     this.#metrics = createStoreMetrics(deps.telemetry)

@@ -2,7 +2,6 @@ import {
   assert,
   ClosedError,
   chain,
-  checkBytes,
   compareBytes,
   type EngineIterator,
   emptyBytes,
@@ -60,13 +59,11 @@ export class MergingIterator implements EngineIterator {
   }
 
   seek(key: Uint8Array): MaybePromise<boolean> {
-    checkBytes('key', key)
     const target = compareBytes(key, this.#lower) < 0 ? this.#lower : key
     return this.#start(1, lowerBound(this.#view.table, target), this.#base.seek(key))
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
-    checkBytes('key', key)
     const { table } = this.#view
     const index = lowerBound(table, key)
     const last = Math.min(hasKeyAt(table, index, key) ? index : index - 1, this.#lastIndex)

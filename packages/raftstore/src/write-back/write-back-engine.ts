@@ -4,21 +4,15 @@ import {
   ClosedError,
   type ColumnFamily,
   chain,
-  checkArgument,
-  checkBytes,
   compareBytes,
   type EngineIterator,
   EnginePoisonedError,
   type EngineSnapshot,
   type EngineWriteOptions,
   emptyBytes,
-  engineWriteOptionsCheck,
   type IterateOptions,
-  is,
-  iterateOptionsCheck,
   type KeyChange,
   type KvEngine,
-  keyChangeCheck,
   type MaybePromise,
   type MemoryUsage,
   MiB,
@@ -50,10 +44,6 @@ const maxBatchBytes = flushBytes / 2
 /** Added to the size of each change, so that a flush has at most 4,096 of them. */
 const changeOverheadBytes = 512
 
-const depsCheck = is.object<WriteBackEngineDeps>({ engine: is.kvEngine, clock: is.clock })
-const optionsCheck = is.object<WriteBackEngineOptions>({ maxDelayMs: is.nonNegative })
-const batchCheck = is.arrayOf(keyChangeCheck)
-
 /**
  * Wraps an engine with a write-back buffer of at most 4 MiB. A small, unsynced write resolves at once and is visible to
  * all reads. Buffered writes reach the engine as one atomic batch that has only the last change of each key, which
@@ -62,12 +52,8 @@ const batchCheck = is.arrayOf(keyChangeCheck)
  * A crash of the process loses the buffer, as a power failure loses any unsynced write, so the writes must be
  * recoverable from a log. If a flush fails, the buffer stays readable, and later writes and syncs are rejected with
  * EnginePoisonedError.
- *
- * @throws InvalidArgumentError
  */
 export function openWriteBackEngine(deps: WriteBackEngineDeps, options: WriteBackEngineOptions): KvEngine {
-  checkArgument('deps', deps, depsCheck)
-  checkArgument('options', options, optionsCheck)
   return new WriteBackEngine(deps, options)
 }
 
@@ -140,8 +126,6 @@ class WriteBackEngine implements KvEngine {
   }
 
   async write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
-    checkArgument('batch', batch, batchCheck)
-    checkArgument('options', options, engineWriteOptionsCheck)
     let batchBytes = 0
     for (const change of batch) {
       assert(change.key.length > 0, 'key must not be empty')
@@ -282,15 +266,13 @@ class BufferedSnapshot implements EngineSnapshot {
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
-    this.#checkRead(cf)
-    checkBytes('key', key)
+    this.#checkOpen()
     const write = this.#find(cf, key)
     return write === undefined ? this.#base.get(cf, key) : write.value
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
-    this.#checkRead(cf)
-    checkArgument('keys', keys, is.byteArrays)
+    this.#checkOpen()
     const writes = keys.map((key) => this.#find(cf, key))
     const otherKeys = keys.filter((_, index) => writes[index] === undefined)
     return chain(this.#base.getMany(cf, otherKeys), (values) => {
@@ -300,8 +282,7 @@ class BufferedSnapshot implements EngineSnapshot {
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
-    this.#checkRead(cf)
-    checkArgument('options', options, iterateOptionsCheck)
+    this.#checkOpen()
     const table = this.#tables[cf].sorted()
     const { upperBound = emptyBytes } = options
     const first = table[lowerBound(table, options.lowerBound ?? emptyBytes)]
@@ -322,8 +303,7 @@ class BufferedSnapshot implements EngineSnapshot {
     return visibleVersion(this.#tables[cf].find(key), this.#sequence)
   }
 
-  #checkRead(cf: ColumnFamily): void {
-    checkArgument('cf', cf, is.columnFamily)
+  #checkOpen(): void {
     if (!this.isOpen) throw new ClosedError('engine snapshot')
   }
 }

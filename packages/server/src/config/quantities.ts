@@ -1,8 +1,5 @@
 import { checkArgument, is } from '@stratakv/core'
 
-// Any number is accepted here, so that config validation can report an out-of-range value with its key.
-const validQuantity = is.satisfying('a number', (value) => typeof value === 'number')
-
 /**
  * TiKV's size units, all powers of 1024, with or without the `i`. `B` is matched last, because it is a suffix of all
  * the other units.
@@ -36,7 +33,6 @@ export function parseSize(text: string): number | undefined {
 
 /** Formats a size in the largest unit that divides it evenly, as TiKV's `/config` does. */
 export function formatSize(bytes: number): string {
-  checkArgument('bytes', bytes, validQuantity)
   for (const [name, factor] of sizeUnits) {
     if (name.length === 3 && bytes >= factor && bytes % factor === 0) return `${bytes / factor}${name}`
   }
@@ -66,7 +62,6 @@ export function parseDuration(text: string): number | undefined {
 }
 
 export function formatDuration(durationMs: number): string {
-  checkArgument('durationMs', durationMs, validQuantity)
   let rest = durationMs
   let text = ''
   for (const [name, factor] of durationUnits) {

@@ -1,4 +1,4 @@
-import { checkArgument, is, MiB, type StoreId } from '@stratakv/core'
+import { MiB, type StoreId } from '@stratakv/core'
 import { type PdConfig, pdOptions } from '@stratakv/pd-server'
 import type { RaftEngineOptions } from '@stratakv/raft-engine'
 import { defaultRaftStoreOptions, type PdWorkerOptions, type RaftStoreOptions } from '@stratakv/raftstore'
@@ -10,12 +10,6 @@ export function raftStoreOptions(
   config: Config,
   store: { readonly storeId: StoreId; readonly snapshotDirectory: string },
 ): RaftStoreOptions {
-  checkArgument('config', config, is.record)
-  checkArgument(
-    'store',
-    store,
-    is.object<typeof store>({ storeId: is.integer(1), snapshotDirectory: is.nonEmptyString }),
-  )
   const baseTickMs = config['raftstore.raft-base-tick-interval']
   const electionTicks = config['raftstore.raft-election-timeout-ticks']
   const heartbeatTicks = config['raftstore.raft-heartbeat-ticks']

@@ -1,12 +1,4 @@
-import {
-  checkArgument,
-  checkNoExtraArguments,
-  type HttpRoute,
-  is,
-  type MethodBinding,
-  type Timer,
-  withComponent,
-} from '@stratakv/core'
+import { checkArgument, type HttpRoute, is, type MethodBinding, type Timer, withComponent } from '@stratakv/core'
 import { HttpRouter } from '@stratakv/grpc/http-router'
 import type { ConfigKey } from '../config/key-types.ts'
 import type { HttpPort } from '../http/port-access.ts'
@@ -132,9 +124,9 @@ export class ModuleHost {
   async setUp(shared: Omit<ModuleContext, Contributions>): Promise<void> {
     for (const module of this.#modules) {
       const owner = `module ${module.name}`
-      const defer: ModuleContext['defer'] = (dispose, ...extraArgs: []) => {
+      const defer: ModuleContext['defer'] = (dispose) => {
         checkArgument(`${owner}: dispose`, dispose, is.function)
-        shared.defer(() => this.#release(owner, dispose), ...extraArgs)
+        shared.defer(() => this.#release(owner, dispose))
       }
       const logger = withComponent(shared.logger, module.name)
       const context = { ...shared, logger, defer, ...this.#contributions(owner) }
@@ -266,35 +258,29 @@ export class ModuleHost {
   }
 
   #contributions(owner: string): Pick<ModuleContext, Contributions> {
-    const addHook =
-      (name: HookName) =>
-      (hook: (argument: never) => unknown, ...extraArgs: []) => {
-        checkNoExtraArguments(1, extraArgs)
-        checkArgument(`${owner}: ${name} hook`, hook, is.function)
-        const hooks = this.#hooks.get(name)
-        if (hooks === undefined)
-          throw new CompositionError(owner, `it called ${name} too late: the hooks of that kind have already run`)
-        hooks.push({ owner, hook })
-      }
+    const addHook = (name: HookName) => (hook: (argument: never) => unknown) => {
+      checkArgument(`${owner}: ${name} hook`, hook, is.function)
+      const hooks = this.#hooks.get(name)
+      if (hooks === undefined)
+        throw new CompositionError(owner, `it called ${name} too late: the hooks of that kind have already run`)
+      hooks.push({ owner, hook })
+    }
     return {
-      module: <Api>(name: string, ...extraArgs: []) => {
+      module: <Api>(name: string) => {
         checkArgument(`${owner}: name`, name, is.string)
-        checkNoExtraArguments(1, extraArgs)
         return this.#apis.get(name) as Api | undefined
       },
       route: (...routes) => {
         for (const route of routes) this.addRoute(owner, route)
       },
-      service: (methods, ...extraArgs: []) => {
-        checkNoExtraArguments(1, extraArgs)
+      service: (methods) => {
         checkArgument(`${owner}: methods`, methods, methodsCheck)
         if (!this.#hooks.has('beforeStart'))
           throw new CompositionError(owner, 'it must call service() in setup() or in a beforeStart hook')
         this.claimMethods(owner, methods)
         this.#methods.push(...methods)
       },
-      intercept: (interceptors, ...extraArgs: []) => {
-        checkNoExtraArguments(1, extraArgs)
+      intercept: (interceptors) => {
         checkArgument(`${owner}: interceptors`, interceptors, is.record)
         checkArgument(`${owner}: interceptors`, interceptors, interceptorsCheck)
         if (this.#isSetUp) throw new CompositionError(owner, 'it must call intercept() in setup()')

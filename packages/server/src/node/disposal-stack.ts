@@ -1,4 +1,4 @@
-import { checkArgument, checkNoExtraArguments, is, type Logger } from '@stratakv/core'
+import type { Logger } from '@stratakv/core'
 
 /** Releases one resource. */
 export type Disposer = () => unknown
@@ -14,9 +14,7 @@ export class DisposalStack {
   }
 
   /** Adds a step to `dispose`, or runs it at once if `dispose` has finished. Bound to this stack. */
-  readonly defer = (dispose: Disposer, ...extraArgs: []): void => {
-    checkArgument('dispose', dispose, is.function)
-    checkNoExtraArguments(1, extraArgs)
+  readonly defer = (dispose: Disposer): void => {
     this.#disposers.push(dispose)
     if (this.#isDisposed) void this.disposeAndLog()
   }

@@ -8,14 +8,7 @@ import type {
   TransactionByMode,
   TransactionMode,
 } from '@stratakv/client'
-import {
-  ClosedError,
-  checkArgument,
-  checkNoExtraArguments,
-  InvalidArgumentError,
-  is,
-  type PlacementDriver,
-} from '@stratakv/core'
+import { ClosedError, checkArgument, InvalidArgumentError, is, type PlacementDriver } from '@stratakv/core'
 import type { Storage } from '@stratakv/storage'
 import type { Config } from '../config/keys.ts'
 import type { Module } from '../modules/module.ts'
@@ -92,10 +85,9 @@ export class StorageNode implements AsyncDisposable {
    * ClusterApiVersionError, ApiVersionSwitchError, a typed error of PD, a part or a module, or the reason of
    * `options.signal`. On failure, everything is closed and the directory is unlocked.
    */
-  static async open(options: StorageNodeOptions = {}, ...extraArgs: []): Promise<StorageNode> {
+  static async open(options: StorageNodeOptions = {}): Promise<StorageNode> {
     checkArgument('options', options, optionsObjectCheck)
     checkArgument('options', options, optionsCheck)
-    checkNoExtraArguments(1, extraArgs)
     const { dataDir } = options
     if (dataDir !== undefined && options.config?.['storage.engine'] === 'memory') {
       const reason = 'cannot be used with the memory engine, which writes nothing to disk'
@@ -118,22 +110,18 @@ export class StorageNode implements AsyncDisposable {
   txn<T, Mode extends TransactionMode = 'optimistic'>(
     work: (txn: TransactionByMode[Mode]) => Promise<T> | T,
     options?: RunOptions<Mode>,
-    ...extraArgs: []
   ): Promise<T> {
-    return this.store.client.txn(work, options, ...extraArgs)
+    return this.store.client.txn(work, options)
   }
 
   /** Begins a transaction that the caller commits or rolls back. */
-  begin<Mode extends TransactionMode = 'optimistic'>(
-    options?: RunOptions<Mode>,
-    ...extraArgs: []
-  ): Promise<TransactionByMode[Mode]> {
-    return this.store.client.begin(options, ...extraArgs)
+  begin<Mode extends TransactionMode = 'optimistic'>(options?: RunOptions<Mode>): Promise<TransactionByMode[Mode]> {
+    return this.store.client.begin(options)
   }
 
   /** Returns a read-only snapshot at the current or an earlier timestamp. */
-  snapshot(options?: SnapshotAtOptions, ...extraArgs: []): Promise<Snapshot> {
-    return this.store.client.snapshot(options, ...extraArgs)
+  snapshot(options?: SnapshotAtOptions): Promise<Snapshot> {
+    return this.store.client.snapshot(options)
   }
 
   /**
@@ -141,9 +129,9 @@ export class StorageNode implements AsyncDisposable {
    * the current time by default. Raw keys are included only with API V2.
    * @throws CompositionError without the `cdc` module, and the same errors as `TikvClient.changes`
    */
-  changes(options?: ChangesOptions, ...extraArgs: []): Changes {
+  changes(options?: ChangesOptions): Changes {
     this.module('cdc')
-    return this.store.client.changes(options, ...extraArgs)
+    return this.store.client.changes(options)
   }
 
   /**
@@ -154,8 +142,7 @@ export class StorageNode implements AsyncDisposable {
    * @throws KeyspacesDisabledError with API V1, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD
    * client
    */
-  async keyspace(name: string, ...extraArgs: []): Promise<EmbeddedClientApi> {
-    checkNoExtraArguments(1, extraArgs)
+  async keyspace(name: string): Promise<EmbeddedClientApi> {
     return this.store.keyspace(name)
   }
 
@@ -164,8 +151,7 @@ export class StorageNode implements AsyncDisposable {
    * @param module the module or its name
    * @throws CompositionError if the node does not have the module
    */
-  module<Api>(module: Module<Api> | string, ...extraArgs: []): Api {
-    checkNoExtraArguments(1, extraArgs)
+  module<Api>(module: Module<Api> | string): Api {
     return this.#runtime.modules.api(module)
   }
 
@@ -192,8 +178,7 @@ export class StorageNode implements AsyncDisposable {
    * Changes config keys online and saves them to `configFile`. The values have the same format as in the config file.
    * @throws ConfigChangeError, in which case nothing has changed, ConfigNotSavedError, ClosedError
    */
-  async changeConfig(values: Readonly<Record<string, unknown>>, ...extraArgs: []): Promise<void> {
-    checkNoExtraArguments(1, extraArgs)
+  async changeConfig(values: Readonly<Record<string, unknown>>): Promise<void> {
     if (this.#runtime.closing.aborted) throw new ClosedError('storage node')
     return this.#runtime.context.config.change(values)
   }
@@ -205,8 +190,7 @@ export class StorageNode implements AsyncDisposable {
    * @throws ListenAddressInUseError with the config key, ListenError, SecurityFilesError, ConfigValueError,
    * ClosedError. On failure, the ports are closed again.
    */
-  async serve(...extraArgs: []): Promise<Endpoints> {
-    checkNoExtraArguments(0, extraArgs)
+  async serve(): Promise<Endpoints> {
     if (this.#runtime.closing.aborted) throw new ClosedError('storage node')
     return this.#node.serve()
   }

@@ -1,11 +1,4 @@
-import {
-  ClosedError,
-  type ClusterId,
-  checkArgument,
-  checkNoExtraArguments,
-  InvalidArgumentError,
-  is,
-} from '@stratakv/core'
+import { ClosedError, type ClusterId, checkArgument, InvalidArgumentError, is } from '@stratakv/core'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import type { Config } from '../config/keys.ts'
 import type { Module } from '../modules/module.ts'
@@ -51,10 +44,9 @@ export class PlacementDriverNode implements AsyncDisposable {
    * @throws InvalidArgumentError, ConfigValueError, CompositionError, JoinAddressError, ListenAddressInUseError,
    * FileLockedError, MetadataCorruptionError, FileIoError. On failure, everything is closed.
    */
-  static async open(options: PlacementDriverNodeOptions, ...extraArgs: []): Promise<PlacementDriverNode> {
+  static async open(options: PlacementDriverNodeOptions): Promise<PlacementDriverNode> {
     checkArgument('options', options, is.record)
     checkArgument('options', options, optionsCheck)
-    checkNoExtraArguments(1, extraArgs)
     return withRuntime(options, async (runtime) => {
       const { config, fileSystem } = runtime.context
       const isMemory = config.current['storage.engine'] === 'memory'
@@ -87,8 +79,7 @@ export class PlacementDriverNode implements AsyncDisposable {
   }
 
   /** Returns what a module's `setup` returned. @throws CompositionError if the node does not have the module */
-  module<Api>(module: Module<Api> | string, ...extraArgs: []): Api {
-    checkNoExtraArguments(1, extraArgs)
+  module<Api>(module: Module<Api> | string): Api {
     return this.#runtime.modules.api(module)
   }
 
@@ -99,8 +90,7 @@ export class PlacementDriverNode implements AsyncDisposable {
    * @throws ListenAddressInUseError, ListenError, SecurityFilesError, JoinListError, ClosedError, or the reason of
    * `options.signal` if it aborts the wait
    */
-  async serve(...extraArgs: []): Promise<{ readonly address: string; readonly clusterId: ClusterId }> {
-    checkNoExtraArguments(0, extraArgs)
+  async serve(): Promise<{ readonly address: string; readonly clusterId: ClusterId }> {
     if (this.#runtime.closing.aborted) throw new ClosedError('PD')
     this.#served ??= this.#serve().catch(async (error) => {
       await this.#portStack.disposeAndLog()

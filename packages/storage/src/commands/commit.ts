@@ -1,4 +1,4 @@
-import { checkArgument, is, type Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
 import {
   commitKey,
   encodeKey,
@@ -9,7 +9,7 @@ import {
   TxnLockNotFoundError,
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
-import { type RequestContext, requestContextCheck } from '../request.ts'
+import type { RequestContext } from '../request.ts'
 import { CommandYielder } from './command-yielder.ts'
 import { resultWithReleasedLocks, txnCommand } from './txn-command.ts'
 
@@ -25,16 +25,8 @@ export interface CommitResponse {
   readonly commitTs: Timestamp
 }
 
-const commitRequestCheck = is.object<CommitRequest>({
-  context: requestContextCheck,
-  keys: is.byteArrays,
-  startTs: is.uint64,
-  commitTs: is.uint64,
-})
-
 /** Implements KvCommit: commits all keys or none. Throws InvalidTxnTsoError, CommitTsExpiredError, TxnLockNotFoundError. */
 export function commitCommand(request: CommitRequest): WriteCommand<CommitResponse> {
-  checkArgument('request', request, commitRequestCheck)
   const keys = request.keys.map(encodeKey)
   return txnCommand({
     name: 'commit',

@@ -1,7 +1,6 @@
 import {
   compareBytes,
   emptyBytes,
-  is,
   type LockWaitResult,
   type MemoryLockEntry,
   type MemoryLocks,
@@ -17,7 +16,6 @@ import {
   KeyTooLargeError,
   type LockReturnMode,
   lockFromMemory,
-  lockReturnModeCheck,
   type MvccError,
   type MvccReader,
   MvccTxn,
@@ -27,7 +25,7 @@ import {
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import { ResponseTooLargeError } from '../errors.ts'
-import { type RequestContext, requestContextCheck } from '../request.ts'
+import type { RequestContext } from '../request.ts'
 import { maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
 import { finalResult, txnCommand } from './txn-command.ts'
@@ -273,25 +271,3 @@ function beginWait(
   })
   return { type: 'waiting', blocker, wait }
 }
-
-export const pessimisticLockOptionsCheck = is.object<PessimisticLockOptions>({
-  pipelined: is.boolean,
-  inMemory: is.boolean,
-  maxWaitMs: is.nonNegative,
-})
-const keyToLockCheck = is.having<KeyToLock>({ key: is.bytes, mustNotExist: is.optional(is.boolean) })
-export const pessimisticLockRequestCheck = is.object<PessimisticLockRequest>({
-  context: requestContextCheck,
-  keys: is.arrayOf(keyToLockCheck),
-  primary: is.bytes,
-  startTs: is.uint64,
-  lockTtlMs: is.anyNumber,
-  forUpdateTs: is.uint64,
-  minCommitTs: is.optional(is.uint64),
-  returns: is.optional(lockReturnModeCheck),
-  locksOnlyIfExists: is.optional(is.boolean),
-  allowsConflict: is.optional(is.boolean),
-  isFirstLock: is.optional(is.boolean),
-  waitTimeoutMs: is.optional(is.anyNumber),
-  tag: is.optional(is.bytes),
-})

@@ -1,8 +1,7 @@
-import { checkArgument, equalBytes, is, MaxTimestampNotSyncedError, maxTimestamp, type Timestamp } from '@stratakv/core'
+import { equalBytes, MaxTimestampNotSyncedError, maxTimestamp, type Timestamp } from '@stratakv/core'
 import {
   AssertionFailedError,
   type AssertionLevel,
-  assertionLevelCheck,
   type CommitKind,
   CommitTsTooLargeError,
   encodeKey,
@@ -16,8 +15,6 @@ import {
   type MvccReader,
   MvccTxn,
   maxTimestampOf,
-  mutationAssertionCheck,
-  mutationKindCheck,
   PessimisticLockNotFoundError,
   type PrewriteProperties,
   prewriteKey,
@@ -28,7 +25,7 @@ import {
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import type { KeyGuard } from '../concurrency-manager.ts'
-import { type RequestContext, requestContextCheck } from '../request.ts'
+import type { RequestContext } from '../request.ts'
 import { lockInfoBytes, maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
 import { txnCommand } from './txn-command.ts'
@@ -98,32 +95,6 @@ export interface PrewriteResponse {
   readonly onePhaseCommitTs: Timestamp
 }
 
-const mutationCheck = is.having<Mutation>({
-  kind: mutationKindCheck,
-  key: is.bytes,
-  value: is.optional(is.bytes),
-  assertion: is.optional(mutationAssertionCheck),
-  isPessimisticLock: is.optional(is.boolean),
-  checksConstraints: is.optional(is.boolean),
-  expectedForUpdateTs: is.optional(is.bigint),
-})
-const prewriteRequestCheck = is.object<PrewriteRequest>({
-  context: requestContextCheck,
-  mutations: is.arrayOf(mutationCheck),
-  primary: is.bytes,
-  startTs: is.uint64,
-  lockTtlMs: is.anyNumber,
-  txnSize: is.optional(is.anyNumber),
-  minCommitTs: is.optional(is.uint64),
-  forUpdateTs: is.optional(is.uint64),
-  skipConstraintCheck: is.optional(is.boolean),
-  isRetryRequest: is.optional(is.boolean),
-  assertionLevel: is.optional(assertionLevelCheck),
-  asyncCommitSecondaries: is.optional(is.byteArrays),
-  tryOnePhase: is.optional(is.boolean),
-  maxCommitTs: is.optional(is.uint64),
-})
-
 /**
  * Implements KvPrewrite, for optimistic and pessimistic transactions. Locks of other transactions are part of the
  * response; every other failure is thrown: WriteConflictError, AlreadyExistError, PessimisticLockNotFoundError,
@@ -131,7 +102,6 @@ const prewriteRequestCheck = is.object<PrewriteRequest>({
  * or one-phase commit and `max_ts` is not synced, throws MaxTimestampNotSyncedError.
  */
 export function prewriteCommand(request: PrewriteRequest): WriteCommand<PrewriteResponse> {
-  checkArgument('request', request, prewriteRequestCheck)
   const mutations = request.mutations.map(
     ({
       kind,

@@ -1,4 +1,4 @@
-import { checkArgument, is, type Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
 import {
   cleanupKey,
   commitKey,
@@ -9,7 +9,7 @@ import {
   TxnLockNotFoundError,
 } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
-import { type RequestContext, requestContextCheck } from '../request.ts'
+import type { RequestContext } from '../request.ts'
 import { CommandYielder } from './command-yielder.ts'
 import { scanAndResolveLocksCommand } from './scan-and-resolve-locks.ts'
 import { resultWithReleasedLocks, txnCommand } from './txn-command.ts'
@@ -23,20 +23,11 @@ export interface ResolveLockLiteRequest {
   readonly commitTs: Timestamp
 }
 
-const resolveLockRequestCheck = is.object<ResolveLockRequest>({ context: requestContextCheck, txns: is.iterable })
-const resolveLockLiteRequestCheck = is.object<ResolveLockLiteRequest>({
-  context: requestContextCheck,
-  keys: is.byteArrays,
-  startTs: is.uint64,
-  commitTs: is.uint64,
-})
-
 /**
  * Implements KvResolveLock for the given keys. Throws the same errors as commit and rollback, in which case nothing is
  * written.
  */
 export function resolveLockLiteCommand(request: ResolveLockLiteRequest): WriteCommand<void> {
-  checkArgument('request', request, resolveLockLiteRequestCheck)
   const { startTs, commitTs } = request
   const keys = request.keys.map(encodeKey)
   return txnCommand({
@@ -71,7 +62,6 @@ export interface ResolveLockRequest {
  * commit and rollback; locks that were resolved in earlier rounds stay resolved.
  */
 export function resolveLockCommand(request: ResolveLockRequest): WriteCommand<void> {
-  checkArgument('request', request, resolveLockRequestCheck)
   const { context, txns } = request
   const commitTsOf = (startTs: Timestamp) => txns.get(startTs)!
   return scanAndResolveLocksCommand({

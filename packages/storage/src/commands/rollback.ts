@@ -1,7 +1,7 @@
-import { checkArgument, is, type Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
 import { CommittedError, cleanupKey, encodeKey, MvccTxn, rollbackPessimisticLock } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
-import { type RequestContext, requestContextCheck } from '../request.ts'
+import type { RequestContext } from '../request.ts'
 import { CommandYielder } from './command-yielder.ts'
 import { scanAndResolveLocksCommand } from './scan-and-resolve-locks.ts'
 import { finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.ts'
@@ -13,30 +13,11 @@ export interface BatchRollbackRequest {
   readonly startTs: Timestamp
 }
 
-const batchRollbackRequestCheck = is.object<BatchRollbackRequest>({
-  context: requestContextCheck,
-  keys: is.byteArrays,
-  startTs: is.uint64,
-})
-const cleanupRequestCheck = is.object<CleanupRequest>({
-  context: requestContextCheck,
-  key: is.bytes,
-  startTs: is.uint64,
-  currentTs: is.uint64,
-})
-const pessimisticRollbackRequestCheck = is.object<PessimisticRollbackRequest>({
-  context: requestContextCheck,
-  keys: is.byteArrays,
-  startTs: is.uint64,
-  forUpdateTs: is.uint64,
-})
-
 /**
  * Implements KvBatchRollback: the client aborts its own transaction. Throws CommittedError, in which case nothing is
  * written.
  */
 export function batchRollbackCommand(request: BatchRollbackRequest): WriteCommand<void> {
-  checkArgument('request', request, batchRollbackRequestCheck)
   const keys = request.keys.map(encodeKey)
   return txnCommand({
     name: 'rollback',
@@ -74,7 +55,6 @@ export interface CleanupResponse {
  * lock's TTL expires.
  */
 export function cleanupCommand(request: CleanupRequest): WriteCommand<CleanupResponse> {
-  checkArgument('request', request, cleanupRequestCheck)
   const key = encodeKey(request.key)
   return txnCommand({
     name: 'cleanup',
@@ -113,7 +93,6 @@ export interface PessimisticRollbackRequest {
  * Implements KVPessimisticRollback: removes the transaction's pessimistic locks. Other locks on the keys are ignored.
  */
 export function pessimisticRollbackCommand(request: PessimisticRollbackRequest): WriteCommand<void> {
-  checkArgument('request', request, pessimisticRollbackRequestCheck)
   if (request.keys.length === 0) return regionPessimisticRollback(request)
   const keys = request.keys.map(encodeKey)
   return txnCommand({

@@ -1,4 +1,4 @@
-import { checkArgument, is, maxTimestamp, type Timestamp } from '@stratakv/core'
+import { maxTimestamp, type Timestamp } from '@stratakv/core'
 import {
   checkSecondaryLock,
   checkTxnStatus,
@@ -11,7 +11,7 @@ import {
 } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
 import { ResponseTooLargeError } from '../errors.ts'
-import { type RequestContext, requestContextCheck } from '../request.ts'
+import type { RequestContext } from '../request.ts'
 import { lockInfoBytes, maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
 import { finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.ts'
@@ -35,35 +35,11 @@ export interface CheckTxnStatusRequest {
   readonly verifyIsPrimary?: boolean
 }
 
-const checkSecondaryLocksRequestCheck = is.object<CheckSecondaryLocksRequest>({
-  context: requestContextCheck,
-  keys: is.byteArrays,
-  startTs: is.uint64,
-})
-const checkTxnStatusRequestCheck = is.object<CheckTxnStatusRequest>({
-  context: requestContextCheck,
-  primary: is.bytes,
-  lockTs: is.uint64,
-  callerStartTs: is.uint64,
-  currentTs: is.uint64,
-  rollbackIfNotExist: is.boolean,
-  forceSyncCommit: is.boolean,
-  resolvingPessimisticLock: is.boolean,
-  verifyIsPrimary: is.optional(is.boolean),
-})
-const txnHeartbeatRequestCheck = is.object<TxnHeartbeatRequest>({
-  context: requestContextCheck,
-  primary: is.bytes,
-  startTs: is.uint64,
-  adviseLockTtlMs: is.anyNumber,
-})
-
 /**
  * Implements KvCheckTxnStatus. Throws TxnNotFoundError if the transaction has neither a lock nor a write record and
  * `rollbackIfNotExist` is false.
  */
 export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteCommand<TxnStatus> {
-  checkArgument('request', request, checkTxnStatusRequestCheck)
   const key = encodeKey(request.primary)
   const { lockTs, callerStartTs, currentTs } = request
   return txnCommand<TxnStatus>({
@@ -111,7 +87,6 @@ export type CheckSecondaryLocksResponse =
 export function checkSecondaryLocksCommand(
   request: CheckSecondaryLocksRequest,
 ): WriteCommand<CheckSecondaryLocksResponse> {
-  checkArgument('request', request, checkSecondaryLocksRequestCheck)
   const keys = request.keys.map(encodeKey)
   return txnCommand<CheckSecondaryLocksResponse>({
     name: 'check_secondary_locks',
@@ -153,7 +128,6 @@ export interface TxnHeartbeatResponse {
 
 /** Implements KvTxnHeartBeat. Throws TxnNotFoundError when the lock is gone. */
 export function txnHeartbeatCommand(request: TxnHeartbeatRequest): WriteCommand<TxnHeartbeatResponse> {
-  checkArgument('request', request, txnHeartbeatRequestCheck)
   const key = encodeKey(request.primary)
   return txnCommand({
     name: 'txn_heart_beat',

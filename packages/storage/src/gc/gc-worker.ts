@@ -1,11 +1,9 @@
 import {
   type ApiVersion,
   assert,
-  checkArgument,
   compareBytes,
   emptyBytes,
   type Gauge,
-  is,
   type PlacementDriver,
   type Timer,
   type Timestamp,
@@ -60,23 +58,6 @@ export const defaultGcWorkerOptions: GcWorkerOptions = {
   pollIntervalMs: 10_000,
 }
 
-const gcWorkerDepsCheck = is.object<GcWorkerDeps>({
-  placementDriver: is.implementing('PlacementDriver', 'gcSafePoint'),
-  apiVersion: is.optional(is.implementing('ApiVersion', 'checkKeys', 'checkRanges')),
-  onEvent: is.function,
-  storage: is.implementing('Storage', 'execute'),
-  kv: is.implementing('Kv', 'snapshot', 'write'),
-  clock: is.clock,
-  telemetry: is.telemetry,
-  leaderRegions: is.function,
-})
-const gcWorkerOptionsCheck = is.object<GcWorkerOptions>({
-  pollIntervalMs: is.nonNegative,
-  batchKeyCount: is.number(1),
-  maxWriteBytes: is.nonNegative,
-  sliceMs: is.nonNegative,
-})
-
 /**
  * Removes obsolete versions, as determined by PD's safe point, from the regions that this store leads (TiKV
  * `src/server/gc_worker/gc_manager.rs`). The component that advances the safe point must first resolve all locks below
@@ -105,8 +86,6 @@ export class GcWorker {
   #runningRound: Promise<void> | undefined
 
   constructor(deps: GcWorkerDeps, options: GcWorkerOptions = defaultGcWorkerOptions) {
-    checkArgument('deps', deps, gcWorkerDepsCheck)
-    checkArgument('options', options, gcWorkerOptionsCheck)
     assert(options.pollIntervalMs >= maxSafePointAgeMs, 'pollIntervalMs is shorter than maxSafePointAgeMs')
     assert(options.batchKeyCount > 0 && options.maxWriteBytes > 0, 'batchKeyCount and maxWriteBytes must be positive')
     this.#deps = deps

@@ -1,8 +1,6 @@
 import {
   type Clock,
-  checkArgument,
   type Instant,
-  is,
   type PlacementDriver,
   physicalMs,
   ServerIsBusyError,
@@ -16,11 +14,6 @@ export interface SafePointGuardDeps {
   readonly clock: Clock
   readonly placementDriver: Pick<PlacementDriver, 'gcSafePoint'>
 }
-
-const safePointGuardDepsCheck = is.object<SafePointGuardDeps>({
-  clock: is.clock,
-  placementDriver: is.implementing('PlacementDriver', 'gcSafePoint'),
-})
 
 /**
  * Rejects timestamps below the GC safe point. Every GC worker waits {@link maxSafePointAgeMs} before it uses a new safe
@@ -40,8 +33,6 @@ export class SafePointGuard {
    * safe point
    */
   constructor(deps: SafePointGuardDeps, lifeTimeMs: number) {
-    checkArgument('deps', deps, safePointGuardDepsCheck)
-    checkArgument('lifeTimeMs', lifeTimeMs, is.anyNumber)
     this.#deps = deps
     this.#lifeTimeMs = lifeTimeMs
   }
@@ -70,7 +61,6 @@ export class SafePointGuard {
    * @throws ServerIsBusyError if the cached safe point has expired and the timestamp is older than `gc.life-time`
    */
   check(timestamp: Timestamp): void {
-    checkArgument('timestamp', timestamp, is.bigint)
     if (timestamp < this.#safePoint) throw new BelowSafePointError(timestamp, this.#safePoint)
     const { clock } = this.#deps
     if (clock.now() >= this.#validUntil && physicalMs(timestamp) < clock.unixMs() - this.#lifeTimeMs) {

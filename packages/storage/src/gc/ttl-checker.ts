@@ -1,13 +1,4 @@
-import {
-  type ApiVersion,
-  assert,
-  type Counter,
-  checkArgument,
-  emptyBytes,
-  type Instant,
-  is,
-  type Timer,
-} from '@stratakv/core'
+import { type ApiVersion, assert, type Counter, emptyBytes, type Instant, type Timer } from '@stratakv/core'
 import { defaultGarbageCollectorOptions, GarbageCollector, type GarbageCollectorDeps } from './garbage-collector.ts'
 import { ScannedRanges } from './scanned-ranges.ts'
 import { ttlGcStrategy } from './ttl-gc-strategy.ts'
@@ -33,16 +24,6 @@ const maxInitialDelayMs = 10 * 60 * 1000
 /** Interval at which the checker looks for keys that the last check has missed. */
 const pollIntervalMs = 10_000
 
-const ttlCheckerDepsCheck = is.object<TtlCheckerDeps>({
-  apiVersion: is.implementing('ApiVersion', 'checkKeys', 'checkRanges'),
-  onEvent: is.function,
-  storage: is.implementing('Storage', 'execute'),
-  kv: is.implementing('Kv', 'snapshot', 'write'),
-  clock: is.clock,
-  telemetry: is.telemetry,
-  leaderRegions: is.function,
-})
-
 /**
  * Deletes expired raw values from the regions that this store leads. If raw keys are versioned, {@link GcWorker} does
  * this instead. (TiKV's `src/server/ttl/ttl_checker.rs` compacts the files that contain expired values.)
@@ -66,8 +47,6 @@ export class TtlChecker {
 
   /** @param intervalMs `storage.ttl-check-poll-interval`: time from the end of one check to the start of the next */
   constructor(deps: TtlCheckerDeps, intervalMs: number) {
-    checkArgument('deps', deps, ttlCheckerDepsCheck)
-    checkArgument('intervalMs', intervalMs, is.anyNumber)
     assert(
       deps.apiVersion.hasTtl && deps.apiVersion.rawVersions === undefined,
       'the API version must support TTLs and not version raw keys',
@@ -89,7 +68,6 @@ export class TtlChecker {
 
   /** Changes the interval, including for the check that is already scheduled. */
   changeInterval(intervalMs: number): void {
-    checkArgument('intervalMs', intervalMs, is.anyNumber)
     if (intervalMs === this.#intervalMs) return
     this.#intervalMs = intervalMs
     this.#waitMs = intervalMs

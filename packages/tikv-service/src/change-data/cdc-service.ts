@@ -4,11 +4,8 @@ import {
   ByteQuota,
   type Clock,
   type ClusterId,
-  checkArgument,
   type Gauge,
-  is,
   type Logger,
-  loggerCheck,
   type MemoryUsage,
   type MethodBinding,
   type PlacementDriver,
@@ -64,34 +61,10 @@ export interface CdcServiceOptions {
   readonly scanBytesPerSecond: number
 }
 
-const depsCheck = is.having<CdcServiceDeps>({
-  clock: is.clock,
-  telemetry: is.telemetry,
-  logger: loggerCheck,
-  clusterId: is.uint64,
-  apiVersion: is.function,
-  placementDriver: is.implementing('PlacementDriver', 'gcSafePoint'),
-  store: is.implementing('RaftStore', 'observe'),
-  kv: is.implementing('RaftKv', 'snapshotWithIndex', 'leaderOf'),
-  resolvedTimestamps: is.implementing('ResolvedTimestamps', 'advance', 'onAdvance', 'resolvedTsOf'),
-  trackRegions: is.function,
-  pdLog: is.implementing('PdErrorLog', 'recordFailure'),
-})
-const optionsCheck = is.object<CdcServiceOptions>({
-  idleIntervalMs: is.number(1),
-  sinkQuotaBytes: is.integer(1),
-  scanConcurrency: is.integer(1),
-  maxScanCount: is.integer(1),
-  scanBytesPerSecond: is.number(1),
-})
-
 /**
  * Sets up CDC for a store's regions. It is idle while there are no subscribers. The caller closes the result.
- * @throws InvalidArgumentError
  */
 export function openCdcService(deps: CdcServiceDeps, options: CdcServiceOptions): CdcService {
-  checkArgument('deps', deps, depsCheck)
-  checkArgument('options', options, optionsCheck)
   const { idleIntervalMs, sinkQuotaBytes, ...scanOptions } = options
   const { clock, telemetry, logger, clusterId, apiVersion, placementDriver, store, kv, resolvedTimestamps, pdLog } =
     deps
