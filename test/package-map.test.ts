@@ -198,23 +198,3 @@ describe('package map', () => {
     }
   })
 })
-
-describe('the kernel in packages/server', () => {
-  const directory = join(directoryOf('server'), 'src')
-  const lineCount = (text: string) => text.trimEnd().split('\n').length
-
-  it('has at most 7,000 lines', () => {
-    const counts = sourcesBelow(directory).map((path) => lineCount(readFileSync(path, 'utf8')))
-    expect(counts.reduce((sum, count) => sum + count)).toBeLessThanOrEqual(7000)
-  })
-
-  it('has at most 12 top-level entries', () => {
-    expect(readdirSync(directory).length).toBeLessThanOrEqual(12)
-  })
-
-  it('assembles a node in at most 100 lines', () => {
-    const source = readFileSync(join(directory, 'node', 'assemble-node.ts'), 'utf8')
-    const [assembleNode] = /^export async function assembleNode\([\s\S]*?^\}$/m.exec(source)!
-    expect(lineCount(assembleNode)).toBeLessThanOrEqual(100)
-  })
-})

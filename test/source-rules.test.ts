@@ -37,10 +37,12 @@ const rules: readonly Rule[] = [
   },
   {
     title: 'errors are distinguished by class or code',
-    banned: /\bmessage\.includes\(/,
+    banned: /(\bmessage|String\(error\))\.includes\(/,
     // RocksDB does not always report an errno: a full disk or exceeded quota appears only in the message.
-    except: ['packages/rocksdb-engine/src/rocksdb-errors.ts'],
+    // PD's protocol has no error type for a duplicate store address.
+    except: ['packages/server/src/store/open-store.ts', 'packages/rocksdb-engine/src/rocksdb-errors.ts'],
   },
+  { title: 'no object literal is spread into another', banned: /\.\.\.\{/, except: [] },
   { title: 'exports are named one by one', banned: /^export \* from/m, except: [] },
   {
     title: 'these packages also run in browsers',

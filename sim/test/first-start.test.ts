@@ -7,7 +7,12 @@ it('a store starts after a power failure at any moment of its first start', { ta
   let wasUp = false
   for (let step = 1; !wasUp; step++) {
     const cluster = new SimulatedCluster(seededRandom(step), {
-      ...{ storeCount: 1, pdCount: 1, maxDrift: 0, logger: silentLogger(), limits: {}, placement: {} },
+      storeCount: 1,
+      pdCount: 1,
+      maxDrift: 0,
+      logger: silentLogger(),
+      limits: {},
+      placement: {},
       config: { 'memory-usage-limit': GiB(1), 'storage.scheduler-concurrency': 16 },
     })
     const machine = cluster.machines[0]!

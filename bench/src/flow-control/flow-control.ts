@@ -207,7 +207,9 @@ async function measure({ impl, cluster }: Variant, drive: TimelineDriver, load: 
   })
   const timeline = await timelinePromise
   return {
-    ...{ ...timeline, impl, elections },
+    ...timeline,
+    impl,
+    elections,
     memtables: timeline.seconds.map(
       (_, second) => samples.findLast(({ at }) => at < timeline.startedAt + 1000 * (second + 1))?.memtables ?? 0,
     ),

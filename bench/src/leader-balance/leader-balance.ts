@@ -55,7 +55,13 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
     let adaptiveSeconds: number | undefined
     for (const { impl, placement, settings } of variants) {
       const result = await rebalanceLeaders({
-        ...{ storeCount, regions, transferMs, passMs, placement, settings, seed },
+        storeCount,
+        regions,
+        transferMs,
+        passMs,
+        placement,
+        settings,
+        seed,
       })
       const {
         balancedSeconds,
@@ -66,11 +72,19 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
         cpuMicrosPerTransfer,
       } = result
       report.measure({
-        ...{ case: `time-to-balance/${name}`, impl, value: balancedSeconds, unit: 's', better: 'lower' },
+        case: `time-to-balance/${name}`,
+        impl,
+        value: balancedSeconds,
+        unit: 's',
+        better: 'lower',
         extraColumns: { 'transfers at a time': maxInFlight.toString() },
       })
       report.measure({
-        ...{ case: `moves/${name}`, impl, value: transferCount / minTransferCount, unit: 'x least', better: 'lower' },
+        case: `moves/${name}`,
+        impl,
+        value: transferCount / minTransferCount,
+        unit: 'x least',
+        better: 'lower',
         extraColumns: { moves: transferCount.toString(), 'moved twice': repeatedTransferCount.toString() },
       })
       report.measure({ case: `cpu/${name}`, impl, value: cpuMicrosPerTransfer, unit: 'us/move', better: 'lower' })

@@ -87,7 +87,11 @@ function reportResults(report: BenchContext['report'], phases: readonly Phase[],
     if (phase === undefined) continue
     const { p50Ms, p99Ms, maxMs, written, failed, seconds } = phase
     report.measure({
-      ...{ case: `p99/${name}`, impl, value: p99Ms, unit: 'ms', better: 'lower' },
+      case: `p99/${name}`,
+      impl,
+      value: p99Ms,
+      unit: 'ms',
+      better: 'lower',
       extraColumns: {
         'p50, ms': p50Ms.toFixed(2),
         'max, ms': maxMs.toFixed(0),

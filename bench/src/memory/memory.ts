@@ -25,7 +25,10 @@ const runtimeOwners = ['process-mapped_files', 'js-other', 'js-free', 'allocator
 async function run({ report, quick, seed }: BenchContext): Promise<void> {
   const [rowCount, sampleCount] = quick ? [2000, 2] : [300_000, 40]
   report.begin({
-    ...{ rowCount, valueBytes, callerCount, sampleCount },
+    rowCount,
+    valueBytes,
+    callerCount,
+    sampleCount,
     memoryUsageLimit: '1GiB',
     blockCache: '128MiB',
     load: '50% batch gets, 10% scans, 30% optimistic and 10% pessimistic transactions; one CDC subscriber',

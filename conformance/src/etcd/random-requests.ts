@@ -53,7 +53,9 @@ export class RandomRequests {
     const sortTarget = this.below(5) as RangeRequest['sortTarget']
     const sortOrder = this.below(3) as RangeRequest['sortOrder']
     return RangeRequest.create({
-      ...{ ...this.#keyRange(4), sortTarget, sortOrder },
+      ...this.#keyRange(4),
+      sortTarget,
+      sortOrder,
       // Given a sort target without a sort order, etcd applies the limit before it sorts. PD sorts first.
       limit: sortTarget !== 0 && sortOrder === 0 ? 0 : this.below(4),
       revision: bound(4),
@@ -70,7 +72,10 @@ export class RandomRequests {
   put(): PutRequest {
     const [ignoreValue, ignoreLease] = [this.oneIn(12), this.oneIn(12)]
     return PutRequest.create({
-      ...{ key: this.#key(), prevKv: this.oneIn(2), ignoreValue, ignoreLease },
+      key: this.#key(),
+      prevKv: this.oneIn(2),
+      ignoreValue,
+      ignoreLease,
       value: ignoreValue && !this.oneIn(5) ? values[0]! : this.pick(values),
       lease: this.oneIn(3) ? this.leaseId() : 0n,
     })
@@ -98,7 +103,10 @@ export class RandomRequests {
     // etcd sends no progress response while a watcher waits for a future revision.
     const startRevision = this.oneIn(30) ? -1 : this.oneIn(3) ? 0 : Math.min(this.someRevision(), this.revision)
     return WatchCreateRequest.create({
-      ...{ ...this.#keyRange(3), watchId: this.watchId(), startRevision, fragment: this.oneIn(4) },
+      ...this.#keyRange(3),
+      watchId: this.watchId(),
+      startRevision,
+      fragment: this.oneIn(4),
       // etcd has lost the previous entries of the events at the compacted revision. PD still has them.
       prevKv: this.oneIn(2) && startRevision !== this.compactRevision,
       filters: this.oneIn(4) ? [this.pick([0, 1] as const)] : [],

@@ -45,8 +45,11 @@ it('has its own config key, route and metric', async () => {
     defaultApiVersion: 1,
     modules: [...defaultModules(), statusServer(), auditLog()],
     config: {
-      ...{ 'server.addr': anyPort, 'server.status-addr': anyPort, 'embedded-pd.addr': anyPort },
-      ...{ 'storage.engine': 'memory', 'audit-log.max-entries': 2 },
+      'server.addr': anyPort,
+      'server.status-addr': anyPort,
+      'embedded-pd.addr': anyPort,
+      'storage.engine': 'memory',
+      'audit-log.max-entries': 2,
     },
   })
   const { pd, status } = await node.serve()

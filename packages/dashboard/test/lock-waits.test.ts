@@ -32,7 +32,10 @@ describe('findRootBlockers', () => {
 
 describe('expiredLocks', () => {
   const lock = (start_ts: string, key: string, primary: string, ttl_ms: number): LockReport => ({
-    ...{ start_ts, key, primary, ttl_ms },
+    start_ts,
+    key,
+    primary,
+    ttl_ms,
     region_id: 1,
     kind: 'put',
     place: 'disk',

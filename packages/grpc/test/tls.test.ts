@@ -62,7 +62,11 @@ async function serve({ mutual = false, allowed = [] as readonly string[], http1A
   ]
   const server = await startRpcServer(
     {
-      ...{ clock, methods, security, http1AllowsUnauthenticated, onUnexpectedError: () => {} },
+      clock,
+      methods,
+      security,
+      http1AllowsUnauthenticated,
+      onUnexpectedError: () => {},
       http1: (request, response) => {
         const names = security.commonNames(request.socket as TLSSocket)
         response.end(names === undefined ? 'http1' : `http1 for ${names}`)

@@ -82,8 +82,13 @@ export function planLeaderTransfers(
   if (directTransfers.length > 0) return directTransfers
   const acceptAnyStore = () => true
   return findTransfers(view, random, {
-    ...{ sources: sourceStores, targets: targetStores, loads, maxCount: Math.min(maxCount, 1) },
-    ...{ ranges, isSource: acceptAnyStore, isTarget: acceptAnyStore },
+    sources: sourceStores,
+    targets: targetStores,
+    loads,
+    maxCount: Math.min(maxCount, 1),
+    ranges,
+    isSource: acceptAnyStore,
+    isTarget: acceptAnyStore,
   })
 }
 

@@ -45,7 +45,13 @@ function option<T, Key extends string>(
 ): PdOption<T, Key> {
   const { type, expected, schema, fromText, format = (value) => value as string | number } = valueType
   return {
-    ...{ key, default: defaultValue, doc, type, expected, isIgnored: false, format },
+    key,
+    default: defaultValue,
+    doc,
+    type,
+    expected,
+    isIgnored: false,
+    format,
     isValid: (value) => v.is(schema, value),
     parse(input) {
       // A duration needs a unit, so a bare number is rejected.

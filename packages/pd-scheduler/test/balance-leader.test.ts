@@ -25,7 +25,9 @@ function running(view: SampleView, settings = {}, random: SeededRandom = seededR
     moved: [] as number[],
     run(freeSlots = Number.POSITIVE_INFINITY, ended?: number): ScheduleResult {
       const result = scheduler.plan(view, {
-        ...{ now, random, freeSlots },
+        now,
+        random,
+        freeSlots,
         ...(ended !== undefined && { finished: { isSuccess: true, durationMs: ended } }),
       })
       for (const { state, leader } of result.plans) {

@@ -20,7 +20,10 @@ async function afterWrongClock(errorMs: number) {
       { directory: 'pd', clientUrls: [] },
     )
   const fixture = {
-    ...{ world, clock, reported, pd: await open() },
+    world,
+    clock,
+    reported,
+    pd: await open(),
     timeMs: async () => physicalMs(await world.settle(fixture.pd.timestamps(1), 1000)),
     async restart(kind: 'close' | 'crash', downtimeMs: number) {
       if (kind === 'crash') fs = fs.cloneAfterPowerFailure(random)

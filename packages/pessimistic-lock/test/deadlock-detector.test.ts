@@ -49,7 +49,12 @@ describe('the deadlock detector', () => {
     first.observer.onBecomeLeader?.(wholeRegion, 6, true)
     const waitsOf = (detector: typeof first) => createWaiterManager({ clock, detector, telemetry: noTelemetry() })
     const wait = (startTs: bigint, key: string, lockTs: bigint) => ({
-      ...{ key: text(key), startTs, lockTs, deadline: 900, isFirstLock: false, tag: text('') },
+      key: text(key),
+      startTs,
+      lockTs,
+      deadline: 900,
+      isFirstLock: false,
+      tag: text(''),
     })
     const waiting = waitsOf(first).wait(wait(20n, 'a', 10n))
     const end = await waitsOf(second).wait(wait(10n, 'b', 20n))

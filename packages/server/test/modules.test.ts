@@ -50,7 +50,9 @@ const named = (name: string, setup: Module['setup'] = () => {}): Module => ({ na
 const intercepting = (name: string, interceptors: Interceptors) => named(name, (node) => node.intercept(interceptors))
 const routing = (name: string, ...routes: ModuleRoute[]) => named(name, (node) => node.route(...routes))
 const route = (path: string, fields: Partial<ModuleRoute> = {}): ModuleRoute => ({
-  ...{ method: 'GET', path, handle: () => textResponse(200, path) },
+  method: 'GET',
+  path,
+  handle: () => textResponse(200, path),
   ...fields,
 })
 const open = (...modules: Module[]) => StorageNode.open({ config: inMemory, modules })
@@ -136,7 +138,10 @@ describe('the lifecycle of modules', () => {
     const { node, endpoints } = served
     expect(seen.pd).toBe(node.placementDriver)
     expect(seen).toMatchObject({
-      ...{ dataDir: directory.path, first: { answer: 42 }, third: undefined, stores: { count: 1 } },
+      dataDir: directory.path,
+      first: { answer: 42 },
+      third: undefined,
+      stores: { count: 1 },
       urls: { status: `http://${endpoints.status}`, pd: `http://${endpoints.pd}` },
     })
     expect(seen.regionId).toBe(node.store.regions[0]!.id)

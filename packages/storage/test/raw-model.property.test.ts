@@ -61,7 +61,9 @@ async function step(fixture: RawFixture, model: Model, random: SeededRandom, cou
     case 2: {
       const many = [name, pick(), pick()]
       await raw.batchPut({
-        ...{ context, forCas, ttlsSeconds: [ttlSeconds] },
+        context,
+        forCas,
+        ttlsSeconds: [ttlSeconds],
         pairs: many.map((each) => ({ key: key(each), value: bytes(value) })),
       })
       for (const each of many) model.put(each, value, ttlSeconds)

@@ -102,8 +102,11 @@ it.for([1, 2] as const)('shares its data with @stratakv/kv in API V%i', { tags: 
   const anyPort = '127.0.0.1:0'
   await using served = await StorageNode.open({
     config: {
-      ...{ 'storage.engine': 'memory', 'server.addr': anyPort, 'embedded-pd.addr': anyPort },
-      ...{ 'storage.api-version': apiVersion, 'storage.enable-ttl': apiVersion === 2 },
+      'storage.engine': 'memory',
+      'server.addr': anyPort,
+      'embedded-pd.addr': anyPort,
+      'storage.api-version': apiVersion,
+      'storage.enable-ttl': apiVersion === 2,
     },
   })
   const pd = (await served.serve()).pd!

@@ -19,7 +19,9 @@ const lock = (key: string, start_ts: string, age_ms: number, fields: Partial<Loc
   kind: 'pessimistic',
   place: 'memory',
   ttl_ms: 3000,
-  ...{ key, start_ts, age_ms },
+  key,
+  start_ts,
+  age_ms,
   ...fields,
 })
 

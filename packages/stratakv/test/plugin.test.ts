@@ -26,7 +26,10 @@ describe('--plugin', { tags: 'long' }, () => {
     await build({
       entryPoints: [join(import.meta.dirname, 'support', 'sample-plugin.ts')],
       outfile: join(directory, 'sample.mjs'),
-      ...{ bundle: true, platform: 'node', format: 'esm', conditions: ['stratakv-source'] },
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+      conditions: ['stratakv-source'],
       banner: { js: "const require = (await import('node:module')).createRequire(import.meta.url)" },
     })
     plugin = await write('plugin.mjs', "export { plugin as default } from './sample.mjs'")

@@ -10,12 +10,12 @@ const derive = (values: ConfigInput, count = 2) =>
 describe('the configuration of each store', () => {
   it('has its own ports and files, and a share of the budgets', () => {
     const [first, second] = derive({
-      ...{ 'storage.data-dir': '/data', 'raft-engine.dir': '/log', 'log.file.filename': '/var/kv.log' },
-      ...{
-        'server.advertise-addr': '[::1]:3000',
-        'storage.block-cache.capacity': GiB(2),
-        'server.labels': { zone: 'a' },
-      },
+      'storage.data-dir': '/data',
+      'raft-engine.dir': '/log',
+      'log.file.filename': '/var/kv.log',
+      'server.advertise-addr': '[::1]:3000',
+      'storage.block-cache.capacity': GiB(2),
+      'server.labels': { zone: 'a' },
     })
     expect(first).toMatchObject({
       'storage.data-dir': '/data/store-1',
@@ -23,21 +23,15 @@ describe('the configuration of each store', () => {
       'server.addr': '127.0.0.1:20160',
     })
     expect(second).toMatchObject({
-      ...{
-        'storage.data-dir': '/data/store-2',
-        'raft-engine.dir': '/log/store-2',
-        'log.file.filename': '/var/kv-store-2.log',
-      },
-      ...{
-        'server.addr': '127.0.0.1:20161',
-        'server.advertise-addr': '[::1]:3001',
-        'server.status-addr': '127.0.0.1:20181',
-      },
-      ...{
-        'memory-usage-limit': GiB(4) - MiB(128),
-        'storage.block-cache.capacity': GiB(1),
-        'storage.stores-per-disk': 2,
-      },
+      'storage.data-dir': '/data/store-2',
+      'raft-engine.dir': '/log/store-2',
+      'log.file.filename': '/var/kv-store-2.log',
+      'server.addr': '127.0.0.1:20161',
+      'server.advertise-addr': '[::1]:3001',
+      'server.status-addr': '127.0.0.1:20181',
+      'memory-usage-limit': GiB(4) - MiB(128),
+      'storage.block-cache.capacity': GiB(1),
+      'storage.stores-per-disk': 2,
       'server.labels': { zone: 'a', host: 'h' },
     })
   })

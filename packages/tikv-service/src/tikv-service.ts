@@ -163,11 +163,25 @@ export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions):
 }
 
 const queryKinds: { readonly [Name in keyof typeof tikvMethods]?: QueryKind } = {
-  ...{ kvGet: 'get', kvBatchGet: 'get', rawGet: 'get', rawBatchGet: 'get', rawGetKeyTTL: 'get' },
-  ...{ kvScan: 'scan', rawScan: 'scan', rawBatchScan: 'scan' },
-  ...{ rawPut: 'put', rawBatchPut: 'put', rawCompareAndSwap: 'put', rawDelete: 'delete', rawBatchDelete: 'delete' },
-  ...{ kvDeleteRange: 'deleteRange', rawDeleteRange: 'deleteRange', kvPessimisticLock: 'acquirePessimisticLock' },
-  ...{ kvPrewrite: 'prewrite', kvCommit: 'commit', kvBatchRollback: 'rollback' },
+  kvGet: 'get',
+  kvBatchGet: 'get',
+  rawGet: 'get',
+  rawBatchGet: 'get',
+  rawGetKeyTTL: 'get',
+  kvScan: 'scan',
+  rawScan: 'scan',
+  rawBatchScan: 'scan',
+  rawPut: 'put',
+  rawBatchPut: 'put',
+  rawCompareAndSwap: 'put',
+  rawDelete: 'delete',
+  rawBatchDelete: 'delete',
+  kvDeleteRange: 'deleteRange',
+  rawDeleteRange: 'deleteRange',
+  kvPessimisticLock: 'acquirePessimisticLock',
+  kvPrewrite: 'prewrite',
+  kvCommit: 'commit',
+  kvBatchRollback: 'rollback',
 }
 
 const batchBuckets = Array.from({ length: 10 }, (_, power) => 2 ** power)

@@ -53,7 +53,10 @@ export async function inspectCluster(options: PdHttpOptions, facts?: DirectoryIn
     const findings = report.problems.map(
       ({ type, severity, message, runbook }): Finding => ({
         severity: severity === 'critical' ? 'error' : 'warning',
-        ...{ code: codes[type] ?? 'NOT_CHECKED', location: 'cluster', detail: message, advice: `see ${runbook}` },
+        code: codes[type] ?? 'NOT_CHECKED',
+        location: 'cluster',
+        detail: message,
+        advice: `see ${runbook}`,
       }),
     )
     findings.unshift(...(await probeCluster(options, !findings.some(({ code }) => code === 'QUORUM_LOST'))))

@@ -84,7 +84,10 @@ export async function exportStore(
       const keyspaces = apiVersion === 'V2' ? await keyspacesWithData(reader) : []
       const locks = await decideLocks(reader, held)
       const isConfirmed = await options.confirm({
-        ...{ clusterId, storeId, apiVersion, regionCount: regions.length },
+        clusterId,
+        storeId,
+        apiVersion,
+        regionCount: regions.length,
         keyspaces: keyspaces.map(({ name }) => name),
         missingRanges: gapsOf(held),
         entryCounts: { committed: replay?.committedCount ?? 0, undecided: replay?.undecidedCount ?? 0 },

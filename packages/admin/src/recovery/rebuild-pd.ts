@@ -209,7 +209,9 @@ function planRebuild(deps: ReturnType<typeof systemDeps>, surveys: readonly Surv
   const floors = { idFloor: idFloor + idMargin + ageMs, timestampFloorMs }
   const rebuilt = rebuildMetadata(
     {
-      ...{ ...floors, clusterId, entries: newest?.entries ?? new Map() },
+      ...floors,
+      clusterId,
+      entries: newest?.entries ?? new Map(),
       stores: stores.map(({ storeId, regions }) => ({ id: storeId, regions })),
       keyspaces: [...keyspaceIds].map((id) => ({ id, name: names.get(id) })),
     },
@@ -224,7 +226,11 @@ function planRebuild(deps: ReturnType<typeof systemDeps>, surveys: readonly Surv
   }
   const surveyedStores = [...new Set(stores.map(({ storeId }) => storeId))].sort((left, right) => left - right)
   const plan = {
-    ...{ clusterId, surveyedStores, warnings, metadataOrigin: newest?.origin, idFloor: floors.idFloor },
+    clusterId,
+    surveyedStores,
+    warnings,
+    metadataOrigin: newest?.origin,
+    idFloor: floors.idFloor,
     timestampFloor: composeTimestamp(timestampFloorMs, 0),
     regionCount: rebuilt.regionCount,
     missingStores: rebuilt.storeIds.filter((id) => !surveyedStores.includes(id)),

@@ -48,7 +48,10 @@ export function follow(node: StorageNode, directory: string, options: BackupOpti
   let checkpoint = 0n
   let failure: unknown
   const done = backUpCluster(node, directory, {
-    ...{ follow: true, flushIntervalMs: 10, signal: controller.signal, ...options },
+    follow: true,
+    flushIntervalMs: 10,
+    signal: controller.signal,
+    ...options,
     onProgress: (progress) => {
       checkpoint = progress.checkpoint ?? checkpoint
     },

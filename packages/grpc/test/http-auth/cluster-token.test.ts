@@ -23,7 +23,9 @@ function cluster() {
   let seed = 1
   const node = (own = '') => new ClusterToken({ records, clock, random: seededRandom(seed++) }, own)
   return {
-    ...{ clock, records, node },
+    clock,
+    records,
+    node,
     setDown: (value: boolean) => {
       isDown = value
     },

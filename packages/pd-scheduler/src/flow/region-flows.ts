@@ -144,8 +144,15 @@ export class RegionFlows implements FlowStats {
     if (entry === undefined) {
       if (dimensions.every((dimension) => reported[dimension] === 0) || flowSeconds <= 0) return
       entry = {
-        ...{ regionId: region.id, kind, totals: { ...noFlow }, seconds: 0, flow: noFlow },
-        ...{ hotDegree: 0, coldCount: 0, leader: 0, peers: [] },
+        regionId: region.id,
+        kind,
+        totals: { ...noFlow },
+        seconds: 0,
+        flow: noFlow,
+        hotDegree: 0,
+        coldCount: 0,
+        leader: 0,
+        peers: [],
       }
       this.#entries[kind].set(region.id, entry)
     }

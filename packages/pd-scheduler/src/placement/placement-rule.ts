@@ -90,9 +90,18 @@ export function hasRole({ role }: PlacementRule, peer: Peer, leaderId: PeerId | 
 /** The initial rule of every cluster. */
 export function defaultRule({ maxReplicas, locationLabels, isolationLevel }: PdConfig): PlacementRule {
   return {
-    ...{ groupId: 'pd', id: 'default', index: 0, override: false },
-    ...{ startKey: new Uint8Array(0), endKey: new Uint8Array(0) },
-    ...{ role: 'voter', count: maxReplicas, constraints: [], locationLabels, isolationLevel },
-    ...{ version: 0, createdAt: 0 },
+    groupId: 'pd',
+    id: 'default',
+    index: 0,
+    override: false,
+    startKey: new Uint8Array(0),
+    endKey: new Uint8Array(0),
+    role: 'voter',
+    count: maxReplicas,
+    constraints: [],
+    locationLabels,
+    isolationLevel,
+    version: 0,
+    createdAt: 0,
   }
 }

@@ -191,7 +191,10 @@ export class SchedulerController {
       return this.#hasFixedInterval ? this.#nextRunMs : blockedPollIntervalMs
     }
     const result = this.#scheduler.plan(view, {
-      ...{ now: clock.now(), freeSlots, runningCount, random },
+      now: clock.now(),
+      freeSlots,
+      runningCount,
+      random,
       ...(finished !== undefined && {
         finished: { isSuccess: finished.status === 'success', durationMs: finished.durationMs },
       }),

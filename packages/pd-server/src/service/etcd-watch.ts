@@ -124,7 +124,12 @@ class WatchStream {
       id = this.#nextId++
     }
     this.#watchers.set(id, {
-      ...{ id, startRevision, prevKv, progressNotify, fragment, isIdle: true },
+      id,
+      startRevision,
+      prevKv,
+      progressNotify,
+      fragment,
+      isIdle: true,
       // The keys are copied, because they are views of a network buffer.
       key: new Uint8Array(range.key),
       rangeEnd: new Uint8Array(range.rangeEnd),

@@ -112,9 +112,17 @@ export class UnsafeRecoveryController {
     if (survivors.length === 0) throw new UnsafeRecoveryError('no store would remain: start a surviving store first')
     const now = clock.now()
     this.#run = {
-      ...{ ...options, failedStores: [...new Set(failedStores)], survivors, deadline: now + options.timeoutMs },
-      ...{ isStarted: false, step: this.#nextStep(), plans: new Map(), reports: new Map() },
-      ...{ lastActionAt: now, lastHoles: '', createdRegions: [] },
+      ...options,
+      failedStores: [...new Set(failedStores)],
+      survivors,
+      deadline: now + options.timeoutMs,
+      isStarted: false,
+      step: this.#nextStep(),
+      plans: new Map(),
+      reports: new Map(),
+      lastActionAt: now,
+      lastHoles: '',
+      createdRegions: [],
     }
     this.#output = []
     this.#log({ info: `Unsafe recovery enters collect report stage: failed stores ${failedStores.join(', ')}` })

@@ -19,7 +19,12 @@ async function profilesOf(kind: 'cpu' | 'heap', values: readonly (number | undef
   )
   const entries = files.map(
     (_, at): ProfileEntry => ({
-      ...{ kind, thread: 'main', unixMs: at * minute, durationMs, state: 'finished', byteCount: 1 },
+      kind,
+      thread: 'main',
+      unixMs: at * minute,
+      durationMs,
+      state: 'finished',
+      byteCount: 1,
     }),
   )
   return {

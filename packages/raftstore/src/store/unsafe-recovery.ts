@@ -199,7 +199,10 @@ function peerReport(replica: Replica): PeerReport {
   const { region, hasData, log, progress, isForceLeader } = replica
   const lastIndex = log.lastIndex()
   return {
-    ...{ region, hasData, isForceLeader, lastIndex },
+    region,
+    hasData,
+    isForceLeader,
+    lastIndex,
     lastTerm: log.term(lastIndex),
     appliedIndex: progress.applied.index,
     hasCommitMerge: unappliedCommands(replica).some(({ body }) => body.type === 'commit-merge'),

@@ -262,7 +262,9 @@ export class StoreHeartbeater {
     const { forceLeader, demotes, tombstones, creates } = plan
     const counts = {
       forceLeaders: forceLeader?.regionIds.length ?? 0,
-      ...{ demotes: demotes.length, tombstones: tombstones.length, creates: creates.length },
+      demotes: demotes.length,
+      tombstones: tombstones.length,
+      creates: creates.length,
     }
     const mayLoseData = Object.values(counts).some((count) => count > 0)
     if (mayLoseData) logger.warn('executing an unsafe recovery plan', counts)

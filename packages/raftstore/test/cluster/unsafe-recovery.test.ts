@@ -20,8 +20,16 @@ import { electionMs, learner, Scenario, text } from './scenario.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'
 
 const metaOf = (id: StoreId): StoreMeta => ({
-  ...{ id, address: `store-${id}:20160`, version: '6.1.0', state: 'up', labels: [], startTimestamp: 0 },
-  ...{ peerAddress: '', statusAddress: '', gitHash: '', deployPath: '' },
+  id,
+  address: `store-${id}:20160`,
+  version: '6.1.0',
+  state: 'up',
+  labels: [],
+  startTimestamp: 0,
+  peerAddress: '',
+  statusAddress: '',
+  gitHash: '',
+  deployPath: '',
 })
 
 /** PD regards a store as running for this long if it has never had a heartbeat from it. */
@@ -83,13 +91,20 @@ class Recovery {
       const { store, kv } = this.#cluster.store(id)!
       const common = { store, clock, placementDriver: this.pd }
       const worker = new PdWorker(common, {
-        ...{ heartbeatIntervalMs: 60_000, maxPeerDownMs: 600_000, splitCheckIntervalMs: 1e9, splitCheckDiffBytes: 1e9 },
+        heartbeatIntervalMs: 60_000,
+        maxPeerDownMs: 600_000,
+        splitCheckIntervalMs: 1e9,
+        splitCheckDiffBytes: 1e9,
         stalePeers: { checkIntervalMs: 1e9, maxLeaderMissingMs: 1e9 },
         split: { splitBytes: 1e9, maxBytes: 2e9, splitKeys: 1e9, maxKeys: 2e9, maxSplitKeyCount: 10 },
       })
       const heartbeater = new StoreHeartbeater(
         {
-          ...{ ...common, kv, engine: store.engine, telemetry: noTelemetry(), logger: silentLogger() },
+          ...common,
+          kv,
+          engine: store.engine,
+          telemetry: noTelemetry(),
+          logger: silentLogger(),
           diskSpaceGuard: new DiskSpaceGuard({ reserveBytes: 0 }),
           diskSpace: async () => ({ capacityBytes: 2 ** 40, availableBytes: 2 ** 39 }),
           openLoopDelay: undefined,

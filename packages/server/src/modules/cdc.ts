@@ -44,7 +44,12 @@ export function cdc(): Module<void> {
         const { clusterId, placementDriver, pdLog } = store
         const service = openCdcService(
           {
-            ...{ ...node, clusterId, placementDriver, pdLog, store: store.raftStore, kv: store.raftKv },
+            ...node,
+            clusterId,
+            placementDriver,
+            pdLog,
+            store: store.raftStore,
+            kv: store.raftKv,
             apiVersion: store.apiVersion,
             resolvedTimestamps: manager.timestamps,
             trackRegions: () => manager.trackRegions(),

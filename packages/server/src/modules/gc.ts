@@ -58,12 +58,17 @@ export function gc(): Module<void> {
 
 type GcContext = ModuleContext<typeof gcKeys>
 
+/** What the GC worker and the TTL checker need from the store. */
+function collectorDeps(store: Store) {
+  const { clock, storage, kv, apiVersion } = store
+  return { clock, storage, kv, apiVersion, leaderRegions: () => store.leaderRegions }
+}
+
 function startWorker({ telemetry, logger, defer }: GcContext, store: Store): void {
   const worker = new GcWorker({
-    ...{ clock: store.clock, telemetry, storage: store.storage, kv: store.kv },
+    ...collectorDeps(store),
+    telemetry,
     placementDriver: { gcSafePoint: store.gcSafePoint },
-    apiVersion: store.apiVersion,
-    leaderRegions: () => store.leaderRegions,
     onEvent: (event) => logGcEvent({ logger, pdLog: store.pdLog }, event),
   })
   defer(() => worker.close())
@@ -73,7 +78,9 @@ function startWorker({ telemetry, logger, defer }: GcContext, store: Store): voi
 function startTtlChecker({ telemetry, logger, config, defer }: GcContext, store: Store): void {
   const checker = new TtlChecker(
     {
-      ...{ clock: store.clock, telemetry, storage: store.storage, kv: store.kv, apiVersion: store.apiVersion },
+      ...collectorDeps(store),
+      telemetry,
+      apiVersion: store.apiVersion,
       leaderRegions: () => store.leaderRegions,
       onEvent(event) {
         if (event.type !== 'finished') return logger.warn('TTL check was interrupted', { error: String(event.error) })
@@ -93,7 +100,11 @@ function startCoordinator({ clock, telemetry, logger, config, defer }: GcContext
   defer(() => client?.close())
   const coordinator = new GcCoordinator(
     {
-      ...{ clock, telemetry, logger, placementDriver: store.placementDriver, records: store.records },
+      clock,
+      telemetry,
+      logger,
+      placementDriver: store.placementDriver,
+      records: store.records,
       // Exactly one store has the leader of the first region, so that store is chosen as the GC leader.
       isGcLeader: () => store.leaderRegions.some(({ startKey }) => startKey.length === 0),
       resolveLocksBefore: (safePoint, options) => {

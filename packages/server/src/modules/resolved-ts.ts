@@ -58,7 +58,14 @@ export function resolvedTs(): Module<ResolvedTs> {
         let client: TikvClient | undefined
         node.defer(() => client?.close())
         const manager = new ResolvedTsManager({
-          ...{ ...node, clock, storage, placementDriver, storeId, rpc, store: store.raftStore, kv: store.raftKv },
+          ...node,
+          clock,
+          storage,
+          placementDriver,
+          storeId,
+          rpc,
+          store: store.raftStore,
+          kv: store.raftKv,
           isEnabled: config['resolved-ts.enable'],
           advanceIntervalMs: config['resolved-ts.advance-ts-interval'],
           reportIntervalMs: config['raftstore.report-min-resolved-ts-interval'],

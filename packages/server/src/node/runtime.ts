@@ -162,7 +162,18 @@ export async function withRuntime<T>(
     // The token must be unpredictable, so the `random` part is not used.
     const token = new ClusterToken({ records, clock, random: systemRandom() }, values['dashboard.token'])
     return await assemble({
-      ...{ options, context, parts, stack, drainStack, startupSignal, rpc, pd, token, budgets, logBackend, close },
+      options,
+      context,
+      parts,
+      stack,
+      drainStack,
+      startupSignal,
+      rpc,
+      pd,
+      token,
+      budgets,
+      logBackend,
+      close,
       modules: new ModuleHost(modules, { clock, config, logger, startupSignal }),
       closing: closing.signal,
       responseQuota: new ByteQuota(budgets.maxResponseBytes),

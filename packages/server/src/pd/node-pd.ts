@@ -128,7 +128,9 @@ async function openMember(runtime: NodeRuntime, ports: Ports, directory: string)
   const [join, endpoints] = [config['embedded-pd.join'], memberEndpoints(config)]
   const peerAddress = config['embedded-pd.advertise-peer-addr'] || config['embedded-pd.peer-addr']
   const memberOptions = {
-    ...{ ...options, join, ...(peerAddress && { peerAddress }) },
+    ...options,
+    join,
+    ...(peerAddress && { peerAddress }),
     tickIntervalMs: config['tick-interval'],
     electionIntervalMs: config['election-interval'],
     leaseMs: 1000 * config.lease,

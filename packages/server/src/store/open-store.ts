@@ -143,7 +143,13 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   const store: Store = {
     ...joined.identity,
     ...commands,
-    ...{ raftStore, raftKv, checksum, placementDriver, records, pdLog, rpc },
+    raftStore,
+    raftKv,
+    checksum,
+    placementDriver,
+    records,
+    pdLog,
+    rpc,
     startTimestamp: joined.description.startTimestamp,
     apiVersion: joined.apiVersion,
     generation: joined.generation,
@@ -197,7 +203,7 @@ type JoinedStore = Awaited<ReturnType<typeof join>>
 
 /** Determines the store's API version, and registers the store with PD. */
 async function join(
-  { parts, context, modules, rpc, stack, startupSignal, options }: NodeRuntime,
+  { parts, context, rpc, stack, startupSignal, options }: NodeRuntime,
   { engine, raftLog, placementDriver, records }: StoreDeps,
 ) {
   const config = context.config.current
@@ -269,7 +275,7 @@ async function openReplication(
   reportRegions: () => Promise<void>,
 ) {
   const { parts, context, modules, stack, budgets, rpc } = runtime
-  const { clock, random, telemetry, fileSystem } = context
+  const { clock, telemetry, fileSystem } = context
   const { placementDriver, directory } = deps
   const config = context.config.current
   const logger = withComponent(context.logger, 'raftstore')
@@ -318,7 +324,10 @@ async function openReplication(
   })
   raftStore = await RaftStore.open(
     {
-      ...{ engine, clock, random, telemetry, fileSystem, logEngine: deps.raftLog, checksum: deps.checksum },
+      ...context,
+      engine,
+      logEngine: deps.raftLog,
+      checksum: deps.checksum,
       transport: storeTransport,
       schedule: (poll) => eventLoop.schedule(poll),
       // Do not acknowledge a write before it is applied if the disk is nearly full: the engine might run out of space
@@ -359,8 +368,18 @@ async function openReplication(
   const logPath = directory && config['raft-engine.enable'] && config['raft-engine.dir']
   const heartbeater = new StoreHeartbeater(
     {
-      ...{ clock, telemetry, logger, pdLog, placementDriver, engine, diskSpaceGuard, diskSpace, reportRegions },
-      ...{ store: raftStore, kv: raftKv, openLoopDelay: eventLoop.monitorDelay?.bind(eventLoop) },
+      clock,
+      telemetry,
+      logger,
+      pdLog,
+      placementDriver,
+      engine,
+      diskSpaceGuard,
+      diskSpace,
+      reportRegions,
+      store: raftStore,
+      kv: raftKv,
+      openLoopDelay: eventLoop.monitorDelay?.bind(eventLoop),
       beforeDataLoss: () => rangeDeletionLog?.markIncomplete(),
       logUsedBytes: () => deps.raftLog.usedBytes(),
       extraStats: modules.intercept<'storeStats', StoreStatsSource>('storeStats', () => ({})),
@@ -433,7 +452,15 @@ async function openCommands(
   const kv = modules.intercept<'kv', Store['kv']>('kv', raft.raftKv, identity.storeId)
   storage = new Storage(
     {
-      ...{ kv, clock, telemetry, placementDriver, admission, checksum, responseQuota, waiterManager, rangeDeletionLog },
+      kv,
+      clock,
+      telemetry,
+      placementDriver,
+      checksum,
+      admission,
+      responseQuota,
+      waiterManager,
+      rangeDeletionLog,
       apiVersion,
       slowWrites: slowCommands,
       checkSafePoint: (timestamp) => safePointGuard.check(timestamp),

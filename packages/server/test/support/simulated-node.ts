@@ -77,7 +77,12 @@ export async function simulatedNode(config: ConfigInput = {}) {
   const node = await openSimulatedOnDisk({ clock, random, config }, { engine, placementDriver })
   const settle = <T>(promise: Promise<T>) => clock.settle(promise, 60_000)
   return {
-    ...{ clock, pd, link, engine, node, settle },
+    clock,
+    pd,
+    link,
+    engine,
+    node,
+    settle,
     context: { kv: { regionId: node.store.regions[0]!.id } },
     async [Symbol.asyncDispose]() {
       await settle(node.close())

@@ -43,7 +43,12 @@ export async function serveTlsNode(config: ConfigInput = {}, modules: readonly M
         .end()
     })
   return {
-    ...{ directory, authority, server, client, node, get },
+    directory,
+    authority,
+    server,
+    client,
+    node,
+    get,
     endpoints: await node.serve(),
     async close() {
       await node.close()

@@ -22,7 +22,9 @@ export async function startHistory(
     defer(() => persister.close())
   }
   const history = new NodeHistory({
-    ...{ clock, telemetry, processUsage },
+    clock,
+    telemetry,
+    processUsage,
     metrics: recorded.metrics,
     onSample: (unixMs) => recorded.addMemory(unixMs, memory.measure()),
     loopDelay: createLoopDelayMonitor(),

@@ -70,7 +70,11 @@ describe('garbage of raw versions', () => {
       const events: GcEvent[] = []
       const worker = new GcWorker(
         {
-          ...{ storage, kv, clock, telemetry: noTelemetry(), apiVersion: storage.apiVersion },
+          storage,
+          kv,
+          clock,
+          telemetry: noTelemetry(),
+          apiVersion: storage.apiVersion,
           placementDriver: { gcSafePoint: async () => safePoint },
           leaderRegions: () => [wholeRegion],
           onEvent: (event) => events.push(event),
@@ -130,7 +134,11 @@ describe('expired values without versions', () => {
     }
     const checker = new TtlChecker(
       {
-        ...{ storage, kv, clock, telemetry, apiVersion: storage.apiVersion },
+        storage,
+        kv,
+        clock,
+        telemetry,
+        apiVersion: storage.apiVersion,
         leaderRegions: () => [wholeRegion],
         onEvent: (event) => events.push(event),
       },

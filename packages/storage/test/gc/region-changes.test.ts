@@ -15,7 +15,11 @@ async function startJob(job: 'TTL check' | 'GC') {
   await storage.raw.put({ ...at('k'), value: Uint8Array.of(1), ttlSeconds: 1 })
   const state = { regions: [wholeRegion] as Region[] }
   const deps = {
-    ...{ storage, kv, clock, telemetry: noTelemetry(), apiVersion: storage.apiVersion },
+    storage,
+    kv,
+    clock,
+    telemetry: noTelemetry(),
+    apiVersion: storage.apiVersion,
     leaderRegions: () => state.regions,
     onEvent() {},
   }

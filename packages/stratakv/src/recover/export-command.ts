@@ -19,7 +19,9 @@ export function exportCommand(): Command {
 function runExport(target: string, flags: ExportFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
     const summary = await exportStore(flags.dataDir, target, {
-      ...{ ...storeOptions(flags), signal, onProgress: createProgressPrinter() },
+      ...storeOptions(flags),
+      signal,
+      onProgress: createProgressPrinter(),
       confirm: (plan) => confirmPlan(flags, describePlan(plan, target)),
     })
     if (summary !== undefined) process.stdout.write(formatBackupSummary('exported', target, summary, false))

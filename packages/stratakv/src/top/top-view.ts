@@ -73,7 +73,9 @@ export function computeTopView(before: ClusterSample, after: ClusterSample): Top
     ...commandStats(allDeltas, seconds),
     failuresPerSecond: sumOf(allDeltas, 'tikv_grpc_msg_fail_total') / seconds,
     waitingCount: stores.reduce((sum, { waitingCount = 0 }) => sum + waitingCount, 0),
-    ...{ stores, commands, regions: after.regions },
+    stores,
+    commands,
+    regions: after.regions,
   }
 }
 
