@@ -1,6 +1,5 @@
 import { mkdirSync } from 'node:fs'
 import {
-  InProcessNetwork,
   type KvEngine,
   type PlacementDriver,
   type RaftLogEngine,
@@ -13,6 +12,7 @@ import { openRaftEngine } from '@stratakv/raft-engine'
 import { joinCluster, RaftStore, StoreTransport } from '@stratakv/raftstore'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { configSchema, raftStoreOptions } from '@stratakv/server'
+import { InProcessNetwork } from '@stratakv/testkit'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { describeStore } from '../placement-driver.ts'
 

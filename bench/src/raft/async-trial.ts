@@ -1,24 +1,18 @@
 // One trial of `bench async-io`: three stores with a hundred regions under load, in their own process. Prints one JSON
 // object.
+
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { parseArgs } from 'node:util'
-import {
-  InProcessNetwork,
-  type Region,
-  randomBelow,
-  seededRandom,
-  sleep,
-  systemClock,
-  systemRandom,
-} from '@stratakv/core'
+import { type Region, randomBelow, seededRandom, sleep, systemClock, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { DiskSpaceGuard, prepareRegions, RaftKv, RaftStore, StoreTransport } from '@stratakv/raftstore'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { configSchema, raftStoreOptions } from '@stratakv/server'
+import { InProcessNetwork } from '@stratakv/testkit'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import type { AsyncTrialResult } from './async-io.ts'
 

@@ -1,6 +1,6 @@
 /**
  * The interfaces between StrataKV's packages, with their shared types and errors. Also includes a few small
- * implementations: clocks, random number generators, and in-process RPC and Raft transports. This package does no file
+ * implementations: clocks, random number generators, and in-process RPC. This package does no file
  * or network I/O and has no dependencies. `@stratakv/core/compliance` has a test suite for each interface.
  *
  * @packageDocumentation
@@ -90,11 +90,6 @@ export {
   InProcessServers,
   inProcessRpc,
 } from './in-process-rpc.ts'
-export {
-  InProcessNetwork,
-  type InProcessTransportDeps,
-  type InProcessTransportOptions,
-} from './in-process-transport.ts'
 export type { Kv, KvContext, KvSnapshot, Modify, WriteStage } from './kv.ts'
 export {
   type ColumnFamilyStats,

@@ -3,7 +3,6 @@ import { v1 } from '@stratakv/api-v2'
 import {
   ClosedError,
   type File,
-  InProcessNetwork,
   InvalidArgumentError,
   type KvEngine,
   noopWaiterManager,
@@ -28,7 +27,7 @@ import {
   type StorageNodeOptions,
 } from '@stratakv/server'
 import { prometheusTelemetry } from '@stratakv/telemetry'
-import { faultyFileSystem } from '@stratakv/testkit'
+import { faultyFileSystem, InProcessNetwork } from '@stratakv/testkit'
 import { createReferenceChecksum, createReferenceCompressor } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import {

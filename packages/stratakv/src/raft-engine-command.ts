@@ -3,7 +3,6 @@ import { checkCommand } from './raft-engine/check-command.ts'
 import { convertCommand } from './raft-engine/convert-command.ts'
 import { dumpCommand } from './raft-engine/dump-command.ts'
 import { repairCommand } from './raft-engine/repair-command.ts'
-import { stressCommand } from './raft-engine/stress-command.ts'
 
 /** `stratakv raft-engine` provides offline tools for the Raft logs of StrataKV and TiKV. */
 export function raftEngineCommand(): Command {
@@ -13,5 +12,4 @@ export function raftEngineCommand(): Command {
     .addCommand(checkCommand())
     .addCommand(repairCommand())
     .addCommand(convertCommand())
-    .addCommand(stressCommand())
 }

@@ -25,6 +25,7 @@ export {
   fuzz,
   tryInput,
 } from './fuzz.ts'
+export { InProcessNetwork, type InProcessTransportDeps, type InProcessTransportOptions } from './in-process-network.ts'
 export {
   type FileCall,
   type FileOperation,

@@ -1,6 +1,5 @@
 /**
- * Offline tools to dump, check and repair a log and to convert its format version, plus a stress test for an open
- * engine.
+ * Offline tools to dump, check and repair a log and to convert its format version.
  *
  * @packageDocumentation
  */
@@ -17,7 +16,6 @@ export {
 } from './check.ts'
 export { type ConvertOptions, type ConvertReport, convertLog } from './convert.ts'
 export { type DumpLocation, type DumpOptions, type DumpRecord, dumpLog } from './dump.ts'
-export type { LatencySummary } from './latencies.ts'
 export type { LogFile } from './log-listing.ts'
 export { applyRepair, type RepairReport } from './repair.ts'
 export {
@@ -28,16 +26,6 @@ export {
   type RepairPlanOptions,
 } from './repair-plan.ts'
 export { parseRepairRule, type RepairCondition, type RepairRule, type RepairRuleAction } from './repair-rule.ts'
-export {
-  checkStressOptions,
-  type StressDeps,
-  type StressOptions,
-  StressOptionsError,
-  type StressReport,
-  type StressWorkerStats,
-  stressRaftLog,
-} from './stress.ts'
-export type { StressPayloads } from './stress-payloads.ts'
 export type { LogToolDeps, LogToolOptions, LogToolProgress } from './tool-deps.ts'
 export {
   RaftLogChangedError,

@@ -1,34 +1,27 @@
-import { type FileSystem, StrataError, seededRandom, systemClock, systemRandom } from '@stratakv/core'
+// A stress test of a disk with a Raft log workload, like the `stress` tool of the Rust raft-engine: npm run stress -- DIR
+import { type FileSystem, seededRandom, systemClock, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { openRaftEngine, parseFileName } from '@stratakv/raft-engine'
+import { parseDuration, parseSize } from '@stratakv/server'
+import { Command, Option } from 'commander'
 import {
   checkStressOptions,
   type StressOptions,
   type StressReport,
   type StressWorkerStats,
   stressRaftLog,
-} from '@stratakv/raft-engine/tools'
-import { parseDuration, parseSize } from '@stratakv/server'
-import { Command, Option } from 'commander'
-import { runInterruptibly } from '../backup-flags.ts'
-import { FlagValueError } from '../flag-value.ts'
-import { ProgressLine } from '../progress-line.ts'
-import { formatMebibytes, pluralize } from './log-command.ts'
+} from './stress.ts'
 
 type StressFlags = Readonly<Record<string, string | boolean | undefined>>
 
-/** The directory already contains a log, and `--reuse-data` was not given. */
-class LogExistsError extends StrataError {
-  readonly code = 'STRATAKV_LOG_EXISTS'
-  readonly directory: string
-  constructor(directory: string) {
-    super(`${directory} already contains a log: use another directory, or pass --reuse-data to append to it`)
-    this.directory = directory
-  }
-}
+await stressCommand()
+  .parseAsync()
+  .catch((error: Error) => {
+    console.error(`error: ${error.message}`)
+    process.exitCode = 1
+  })
 
-/** Defines `stratakv raft-engine stress <dir>`. */
-export function stressCommand(): Command {
+function stressCommand(): Command {
   return new Command('stress')
     .description('Benchmark a disk with a Raft log read and write workload.')
     .argument('<dir>', 'a new or empty directory; the log is kept afterwards')
@@ -79,38 +72,35 @@ export function stressCommand(): Command {
     .action(runStress)
 }
 
-function runStress(directory: string, flags: StressFlags): Promise<void> {
-  return runInterruptibly(async (signal) => {
-    const fileSystem = createNodeFileSystem()
-    const clock = systemClock()
-    const stressOptions = parseStressOptions(flags)
-    checkStressOptions(stressOptions)
-    const engineOptions = parseEngineOptions(flags)
-    if (flags.reuseData !== true && (await containsLog(fileSystem, directory))) throw new LogExistsError(directory)
-    await fileSystem.createDirectory(directory)
-    const engine = await openRaftEngine({ fileSystem, clock }, { directory, ...engineOptions })
-    const progress = new ProgressLine(process.stderr, clock)
-    try {
-      const random = flags.seed === undefined ? systemRandom() : seededRandom(getIntegerFlag(flags, 'seed'))
-      const report = await stressRaftLog(
-        { engine, clock, random },
-        {
-          ...stressOptions,
-          signal,
-          onProgress: ({ elapsedMs, batchCount }) =>
-            progress.show(`${(elapsedMs / 1000).toFixed(0)} s: ${pluralize(batchCount, 'batch', 'batches')}`),
-        },
-      )
-      progress.end()
-      process.stdout.write(flags.json ? `${JSON.stringify({ directory, ...report })}\n` : formatStressReport(report))
-    } finally {
-      progress.end()
-      await engine.close()
-    }
-  })
+async function runStress(directory: string, flags: StressFlags): Promise<void> {
+  const interrupted = new AbortController()
+  process.once('SIGINT', () => interrupted.abort())
+  const fileSystem = createNodeFileSystem()
+  const clock = systemClock()
+  const stressOptions = parseStressOptions(flags)
+  checkStressOptions(stressOptions)
+  const engineOptions = parseEngineOptions(flags)
+  if (flags.reuseData !== true && (await containsLog(fileSystem, directory)))
+    throw new Error(`${directory} already contains a log: use another directory, or pass --reuse-data to append to it`)
+  await fileSystem.createDirectory(directory)
+  const engine = await openRaftEngine({ fileSystem, clock }, { directory, ...engineOptions })
+  try {
+    const random = flags.seed === undefined ? systemRandom() : seededRandom(getIntegerFlag(flags, 'seed'))
+    const report = await stressRaftLog(
+      { engine, clock, random },
+      {
+        ...stressOptions,
+        signal: interrupted.signal,
+        onProgress: ({ elapsedMs, batchCount }) =>
+          process.stderr.isTTY && process.stderr.write(`${(elapsedMs / 1000).toFixed(0)} s: ${batchCount} batches\r`),
+      },
+    )
+    process.stdout.write(flags.json ? `${JSON.stringify({ directory, ...report })}\n` : formatStressReport(report))
+  } finally {
+    await engine.close()
+  }
 }
 
-/** @throws FlagValueError */
 function parseStressOptions(flags: StressFlags): StressOptions {
   return {
     timeMs: getDurationFlag(flags, 'time'),
@@ -131,7 +121,6 @@ function parseStressOptions(flags: StressFlags): StressOptions {
   }
 }
 
-/** @throws FlagValueError */
 function parseEngineOptions(flags: StressFlags) {
   const isFormatV1 = flags.formatVersion === '1'
   return {
@@ -157,7 +146,7 @@ function toFlagName(name: string): string {
 function parseFlag<T>(flags: StressFlags, name: string, expected: string, parse: (text: string) => T | undefined): T {
   const text = String(flags[name])
   const value = parse(text)
-  if (value === undefined) throw new FlagValueError(toFlagName(name), text, expected)
+  if (value === undefined) throw new Error(`${toFlagName(name)}: expected ${expected}, got ${text}`)
   return value
 }
 
@@ -188,7 +177,7 @@ function formatStressReport({ elapsedMs, write, read, payloadBytes, writtenBytes
     ...(read.latency.count === 0 ? [] : formatWorkerStats('read', 'entries', read)),
     `payloads  ${formatMebibytes(payloadBytes)}, ${formatMebibytes(payloadBytes / seconds)}/s`,
     `log       ${formatMebibytes(writtenBytes)}, ${formatMebibytes(writtenBytes / seconds)}/s`,
-    `purge     ${pluralize(purge.count, 'time')}, max ${purge.maxMs.toFixed(1)} ms, ${pluralize(purge.compactedCount, 'compaction')}`,
+    `purge     ${purge.count} times, max ${purge.maxMs.toFixed(1)} ms, ${purge.compactedCount} compactions`,
   ]
   return `${lines.join('\n')}\n`
 }
@@ -215,4 +204,8 @@ function formatWorkerStats(
       .map(([name, value]) => `${name} ${value.toFixed(value < 10 ? 1 : 0)}`)
       .join(', ')}`,
   ]
+}
+
+function formatMebibytes(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(1)} MiB`
 }

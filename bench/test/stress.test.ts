@@ -1,12 +1,17 @@
 import { type RaftLogEngine, sleep, systemClock } from '@stratakv/core'
 import { createMemoryDisk, createMemoryRaftLog } from '@stratakv/memory'
+import { openRaftEngine } from '@stratakv/raft-engine'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { createReferenceCompressor } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
-import { openRaftEngine } from '../../src/index.ts'
-import { checkStressOptions, type StressOptions, StressOptionsError, stressRaftLog } from '../../src/tools/index.ts'
-import { LatencyHistogram } from '../../src/tools/latencies.ts'
-import { createPayloadGenerator } from '../../src/tools/stress-payloads.ts'
+import { LatencyHistogram } from '../src/raft-engine/stress/latencies.ts'
+import { createPayloadGenerator } from '../src/raft-engine/stress/payloads.ts'
+import {
+  checkStressOptions,
+  type StressOptions,
+  StressOptionsError,
+  stressRaftLog,
+} from '../src/raft-engine/stress/stress.ts'
 
 describe('stressRaftLog', () => {
   it('writes the configured load to an engine on disk', async () => {

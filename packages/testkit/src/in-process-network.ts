@@ -1,9 +1,9 @@
-import { checkArgument, is } from './arguments.ts'
-import { assert } from './assert.ts'
-import type { Clock, Instant } from './clock.ts'
-import { ClosedError } from './errors.ts'
-import type { RegionId, StoreId } from './region.ts'
+import type { Clock, Instant, RegionId, StoreId } from '@stratakv/core'
 import {
+  assert,
+  ClosedError,
+  checkArgument,
+  is,
   type SnapshotChunks,
   SnapshotInterruptedError,
   type SnapshotOutcome,
@@ -11,7 +11,7 @@ import {
   type TransportCounts,
   type TransportReceiver,
   unreachableIntervalMs,
-} from './transport.ts'
+} from '@stratakv/core'
 
 export interface InProcessTransportDeps {
   readonly clock: Clock

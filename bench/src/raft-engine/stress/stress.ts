@@ -1,8 +1,6 @@
 import {
   type Clock,
-  checkArgument,
   type Instant,
-  is,
   type RaftLogChange,
   type RaftLogEngine,
   type Random,
@@ -13,7 +11,7 @@ import {
   withDefaults,
 } from '@stratakv/core'
 import { LatencyHistogram, type LatencySummary } from './latencies.ts'
-import { createPayloadGenerator, type StressPayloads, stressPayloadsCheck } from './stress-payloads.ts'
+import { createPayloadGenerator, type StressPayloads } from './payloads.ts'
 
 /** Options of the stress test. The defaults are those of the Rust raft-engine's `stress` tool. */
 export interface StressOptions {
@@ -128,27 +126,6 @@ const maxBusyMs = 1
 /** Time between two progress reports. */
 const progressIntervalMs = 100
 
-const stressOptionsCheck = is.options<StressOptions>({
-  timeMs: is.numeric,
-  maxBatchCount: is.numeric,
-  regionCount: is.numeric,
-  writerCount: is.numeric,
-  writeRate: is.numeric,
-  readerCount: is.numeric,
-  readRate: is.numeric,
-  entryBytes: is.numeric,
-  entryCount: is.numeric,
-  batchRegionCount: is.numeric,
-  sync: is.boolean,
-  payloads: stressPayloadsCheck,
-  compactCount: is.numeric,
-  purgeIntervalMs: is.numeric,
-  compactFactor: is.numeric,
-  signal: is.abortSignal,
-  onProgress: is.function,
-})
-const stressDepsCheck = is.object<StressDeps>({ engine: is.raftLogEngine, clock: is.clock, random: is.random })
-
 /**
  * Runs concurrent writes, reads and purges against a log, at full speed or at the given rates, and reports throughput
  * and latency. Stops at the first error.
@@ -156,8 +133,6 @@ const stressDepsCheck = is.object<StressDeps>({ engine: is.raftLogEngine, clock:
  * @throws StressOptionsError, and the engine's errors
  */
 export async function stressRaftLog(deps: StressDeps, options: StressOptions = {}): Promise<StressReport> {
-  checkArgument('deps', deps, stressDepsCheck)
-  checkArgument('options', options, stressOptionsCheck)
   return new StressRunner(deps, resolveOptions(options)).run()
 }
 
@@ -167,7 +142,6 @@ export async function stressRaftLog(deps: StressDeps, options: StressOptions = {
  * @throws StressOptionsError
  */
 export function checkStressOptions(options: StressOptions): void {
-  checkArgument('options', options, stressOptionsCheck)
   resolveOptions(options)
 }
 

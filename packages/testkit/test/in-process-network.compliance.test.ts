@@ -1,6 +1,5 @@
-import { InProcessNetwork } from '@stratakv/core'
 import { transportCompliance } from '@stratakv/core/compliance'
-import { simulatedClock } from '@stratakv/testkit'
+import { InProcessNetwork, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
 const maxQueueCount = 64

@@ -1,4 +1,4 @@
-import { is, type Random, randomBelow } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 
 export type StressPayloads = 'unique' | 'repeated'
 
@@ -33,5 +33,3 @@ function randomPayload(random: Random, lengthBytes: number): Uint8Array {
   const words = Uint32Array.from({ length: Math.ceil(lengthBytes / 4) }, () => random.uint32())
   return new Uint8Array(words.buffer, 0, lengthBytes)
 }
-
-export const stressPayloadsCheck = is.keyOf<StressPayloads>({ unique: true, repeated: true })
