@@ -83,6 +83,11 @@ describe('source rules', () => {
     })
   }
 
+  it('has no two error classes with the same name', () => {
+    const names = sources.flatMap((path) => codeOf(path).match(/(?<=\bclass )\w+Error\b/g) ?? [])
+    expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([])
+  })
+
   it('has no generically named files', () => {
     expect(sources.filter((path) => /\/(utils?|helpers?|common|misc)\b/.test(path))).toEqual([])
   })

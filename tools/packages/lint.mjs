@@ -120,14 +120,14 @@ const withoutNative = {
   name: 'a node without @stratakv/file-io-native',
   file: 'without-native',
   source: `
-    import { IoBackendUnavailableError, StorageNode } from '@stratakv/server'
+    import { StorageNode } from '@stratakv/server'
     {
       await using node = await StorageNode.open({ dataDir: './data' })
       await node.raw.put('city', 'Ulm')
     }
     const config = { 'storage.io-backend': 'native' } as const
     const rejection = await StorageNode.open({ dataDir: './data', config }).catch((error: unknown) => error)
-    const isRight = rejection instanceof IoBackendUnavailableError && rejection.reason.includes('not installed')
+    const isRight = rejection?.code === 'SERVER_IO_BACKEND_UNAVAILABLE' && rejection.message.includes('not installed')
     if (!isRight) throw new Error(String(rejection))
   `,
 }

@@ -14,28 +14,13 @@ export {
   type VerifyOptions,
   verifyBackup,
 } from './backup/backup-api.ts'
+export { BackupError } from './backup/backup-error.ts'
 export type { BackupPhase, BackupProgress } from './backup/backup-progress.ts'
 export type { BackupSummary } from './backup/backup-summary.ts'
 export type { ClusterAccess, RemoteCluster } from './backup/cluster-connection.ts'
 export {
-  BackupChainError,
   BackupCorruptedError,
-  BackupDirectoryError,
-  BackupNotFoundError,
-  BackupResumeError,
-  BackupTooNewError,
-  ChangesNotCapturedError,
-  type ChangesNotCapturedReason,
-  FutureTimestampError,
-  HistoryForkedError,
-  RangeDeletedError,
-  RestoreMismatchError,
-  RestoreTargetError,
-  RestoreTimeError,
   S3RequestError,
-  ScanOrderError,
-  SnapshotBelowSafePointError,
-  TargetNotEmptyError,
 } from './backup/errors.ts'
 export type { KeyCounts, RestorePlan, RestoreSummary } from './backup/restore-backup.ts'
 export type { BackupMode, KeySelection } from './backup/scope.ts'

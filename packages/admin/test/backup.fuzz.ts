@@ -2,6 +2,7 @@ import { deepStrictEqual } from 'node:assert/strict'
 import { assert, MiB } from '@stratakv/core'
 import type { FuzzTarget } from '@stratakv/testkit'
 import { createReferenceChecksum } from '@stratakv/wasm'
+import { BackupError } from '../src/backup/backup-error.ts'
 import { decodeChecksummedJson, encodeChecksummedJson } from '../src/backup/checksummed-json.ts'
 import {
   checkFileHeader,
@@ -13,7 +14,7 @@ import {
   encodePairs,
   maxBlockBytes,
 } from '../src/backup/data-file-format.ts'
-import { BackupCorruptedError, BackupTooNewError } from '../src/backup/errors.ts'
+import { BackupCorruptedError } from '../src/backup/errors.ts'
 import { decodeManifest, type Manifest } from '../src/backup/manifest.ts'
 import type { Pair } from '../src/backup/pair-checksum.ts'
 
@@ -51,7 +52,7 @@ const manifestText = JSON.stringify({
 /** Feeds the decoder manifests with invalid fields but a valid checksum. */
 export const backupManifestTarget: FuzzTarget<Manifest> = {
   name: 'stratakv/backup-manifest',
-  expectedErrors: [BackupCorruptedError, BackupTooNewError, SyntaxError],
+  expectedErrors: [BackupCorruptedError, BackupError, SyntaxError],
   maxInputBytes: 4096,
   seeds: () => [
     bytes(manifestText),
@@ -92,7 +93,7 @@ export const backupBlockHeaderTarget: FuzzTarget<DecodedBlockHeader> = {
 
 export const backupFileHeaderTarget: FuzzTarget<void> = {
   name: 'stratakv/backup-file-header',
-  expectedErrors: [BackupCorruptedError, BackupTooNewError],
+  expectedErrors: [BackupCorruptedError, BackupError],
   seeds: () => [encodeFileHeader(checksum, 1)],
   decode: (input) => checkFileHeader(checksum, 'data-000001.skb', input, 1),
 }

@@ -5,13 +5,7 @@ import { appendTs, createLock, createWrite, encodeKey, encodeLock, encodeWrite }
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { dataKey, regionStateKey } from '@stratakv/raftstore'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
-import {
-  DataDirectoryInUseError,
-  DataDirectoryTooNewError,
-  ForeignDataDirectoryError,
-  type Parts,
-  StorageNode,
-} from '@stratakv/server'
+import { DataDirectoryInUseError, type Parts, StorageNode } from '@stratakv/server'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { anyPorts, bytes } from '../../server/test/support/test-node.ts'
 import type { DoctorProgress } from '../src/doctor/directory-inspection.ts'
@@ -146,10 +140,10 @@ describe('a healthy directory', () => {
 describe('the doctor rejects', () => {
   it('a missing or unrelated directory, without creating files in it', async () => {
     await expect(examine({ directory: join(parent, 'nowhere') })).rejects.toThrow(DataDirectoryNotFoundError)
-    await expect(examine({ directory: parent })).rejects.toThrow(ForeignDataDirectoryError)
+    await expect(examine({ directory: parent })).rejects.toHaveProperty('code', 'SERVER_FOREIGN_DATA_DIRECTORY')
     expect((await readdir(parent)).sort()).toEqual(['data', 'healthy'])
     await writeFile(join(dataDir, 'STRATAKV'), '{"product":"other"}')
-    await expect(examine()).rejects.toThrow(ForeignDataDirectoryError)
+    await expect(examine()).rejects.toHaveProperty('code', 'SERVER_FOREIGN_DATA_DIRECTORY')
   })
 
   it('an empty directory, and asks for the directory of a node', async () => {
@@ -170,7 +164,7 @@ describe('the doctor rejects', () => {
     const { crc32 } = await import('node:zlib')
     const fields = '{"product":"stratakv","format":9'
     await writeFile(join(dataDir, 'STRATAKV'), `${fields},"crc32":"${crc32(fields).toString(16).padStart(8, '0')}"}\n`)
-    await expect(examine({ repair: true })).rejects.toThrow(DataDirectoryTooNewError)
+    await expect(examine({ repair: true })).rejects.toHaveProperty('code', 'SERVER_DATA_DIRECTORY_TOO_NEW')
   })
 
   it.skipIf(process.getuid?.() === 0)('an unreadable file (skipped for root, who can read everything)', async () => {

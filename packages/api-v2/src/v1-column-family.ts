@@ -1,6 +1,6 @@
-import { type ColumnFamily, InvalidColumnFamilyError } from '@stratakv/core'
+import { ApiVersionError, type ColumnFamily } from '@stratakv/core'
 
-/** Resolves the column family of a V1 or V1TTL raw request. @throws InvalidColumnFamilyError */
+/** Resolves the column family of a V1 or V1TTL raw request. @throws KV:Storage:InvalidCF */
 export function v1ColumnFamily(requested: string): ColumnFamily {
   switch (requested) {
     case '':
@@ -11,6 +11,6 @@ export function v1ColumnFamily(requested: string): ColumnFamily {
       return requested
     default:
       // `raft` is rejected too, because clients must not access the Raft state of regions.
-      throw new InvalidColumnFamilyError(requested)
+      throw new ApiVersionError('KV:Storage:InvalidCF', `invalid cf name: ${requested}`)
   }
 }

@@ -1,4 +1,4 @@
-import { type ApiVersion, ApiVersionNotMatchedError, MalformedRawDataError } from '@stratakv/core'
+import { type ApiVersion, apiVersionNotMatchedError, malformedRawDataError } from '@stratakv/core'
 import { expiryBytes, readExpiry, writeExpiry } from './expiry.ts'
 import { requestVersionName } from './request-version.ts'
 import { v1ColumnFamily } from './v1-column-family.ts'
@@ -11,7 +11,7 @@ import { v1ColumnFamily } from './v1-column-family.ts'
 export function v1Ttl(): ApiVersion {
   const check = (requestVersion: number, kind: 'raw' | 'txn', command: string) => {
     if (requestVersion === 0 && kind === 'raw') return
-    throw new ApiVersionNotMatchedError(command, 'V1ttl', requestVersionName(requestVersion))
+    throw apiVersionNotMatchedError(command, 'V1ttl', requestVersionName(requestVersion))
   }
   return {
     name: 'V1ttl',
@@ -35,7 +35,7 @@ export function v1Ttl(): ApiVersion {
 
     decodeRawValue(stored, nowUnixSeconds) {
       const valueBytes = stored.length - expiryBytes
-      if (valueBytes < 0) throw new MalformedRawDataError('value', stored, 'too short for an expiry time')
+      if (valueBytes < 0) throw malformedRawDataError('value', stored, 'too short for an expiry time')
       const expiresAtUnixSeconds = readExpiry(stored, valueBytes)
       if (expiresAtUnixSeconds !== 0 && expiresAtUnixSeconds <= nowUnixSeconds) return undefined
       return { value: stored.subarray(0, valueBytes), expiresAtUnixSeconds }

@@ -1,4 +1,4 @@
-import { type ApiVersion, ApiVersionNotMatchedError, TtlNotEnabledError } from '@stratakv/core'
+import { type ApiVersion, apiVersionNotMatchedError, ttlNotEnabledError } from '@stratakv/core'
 import { requestVersionName } from './request-version.ts'
 import { v1ColumnFamily } from './v1-column-family.ts'
 
@@ -22,7 +22,7 @@ export function v1(): ApiVersion {
     },
 
     encodeRawValue(value, expiresAtUnixSeconds) {
-      if (expiresAtUnixSeconds !== 0) throw new TtlNotEnabledError()
+      if (expiresAtUnixSeconds !== 0) throw ttlNotEnabledError()
       return value
     },
 
@@ -34,5 +34,5 @@ export function v1(): ApiVersion {
 
 /** Accepts only V1 requests, with any keys (TiKV `src/storage/mod.rs`, check_api_version). */
 function checkVersion(requestVersion: number, command: string): void {
-  if (requestVersion !== 0) throw new ApiVersionNotMatchedError(command, 'V1', requestVersionName(requestVersion))
+  if (requestVersion !== 0) throw apiVersionNotMatchedError(command, 'V1', requestVersionName(requestVersion))
 }

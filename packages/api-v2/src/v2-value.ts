@@ -1,4 +1,4 @@
-import { MalformedRawDataError, type RawValue } from '@stratakv/core'
+import { malformedRawDataError, type RawValue } from '@stratakv/core'
 import { expiryBytes, readExpiry, writeExpiry } from './expiry.ts'
 
 /** The last byte of a stored value holds these flags. The other bits are reserved. */
@@ -26,15 +26,15 @@ export function encodeV2Value(value: Uint8Array, expiresAtUnixSeconds: number): 
  */
 export function decodeV2Value(stored: Uint8Array, nowUnixSeconds: number): RawValue | undefined {
   const flags = stored[stored.length - 1]
-  if (flags === undefined) throw new MalformedRawDataError('value', stored, 'missing flags byte')
+  if (flags === undefined) throw malformedRawDataError('value', stored, 'missing flags byte')
   if ((flags & ~(expiryFlag | deleteFlag)) !== 0) {
-    throw new MalformedRawDataError('value', stored, `unknown flags ${flags}`)
+    throw malformedRawDataError('value', stored, `unknown flags ${flags}`)
   }
   if ((flags & expiryFlag) === 0) {
     return flags === 0 ? { value: stored.subarray(0, -1), expiresAtUnixSeconds: 0 } : undefined
   }
   const valueBytes = stored.length - 1 - expiryBytes
-  if (valueBytes < 0) throw new MalformedRawDataError('value', stored, 'too short for an expiry time')
+  if (valueBytes < 0) throw malformedRawDataError('value', stored, 'too short for an expiry time')
   const expiresAtUnixSeconds = readExpiry(stored, valueBytes)
   if ((flags & deleteFlag) !== 0 || expiresAtUnixSeconds <= nowUnixSeconds) return undefined
   return { value: stored.subarray(0, valueBytes), expiresAtUnixSeconds }

@@ -1,11 +1,11 @@
 import {
   type ApiVersion,
-  ApiVersionNotMatchedError,
+  ApiVersionError,
+  apiVersionNotMatchedError,
   assert,
-  ColumnFamilyDeprecatedError,
   type CommandKind,
   KeyModeError,
-  MalformedRawDataError,
+  malformedRawDataError,
   type RawVersionFormat,
 } from '@stratakv/core'
 import { decodeBytes, encodeBytes, MemcomparableError } from '@stratakv/wasm'
@@ -36,7 +36,8 @@ export function v2(): ApiVersion {
     },
 
     rawColumnFamily(requested) {
-      if (requested !== '') throw new ColumnFamilyDeprecatedError(requested)
+      if (requested !== '')
+        throw new ApiVersionError('KV:Storage:CFDeprecated', `cf is deprecated in API V2, cf name: ${requested}`)
       return 'default'
     },
 
@@ -50,9 +51,9 @@ export function v2(): ApiVersion {
         if (next === stored.length) return key
       } catch (cause) {
         if (!(cause instanceof MemcomparableError)) throw cause
-        throw new MalformedRawDataError('key', stored, cause.reason, { cause })
+        throw malformedRawDataError('key', stored, cause.reason, { cause })
       }
-      throw new MalformedRawDataError('key', stored, 'trailing bytes after the encoded key')
+      throw malformedRawDataError('key', stored, 'trailing bytes after the encoded key')
     },
 
     encodeRawValue: encodeV2Value,
@@ -60,12 +61,12 @@ export function v2(): ApiVersion {
   }
 }
 
-/** The key mode required for a request of this version and kind. @throws ApiVersionNotMatchedError */
+/** The key mode required for a request of this version and kind. @throws KV:Storage:ApiVersionNotMatched */
 function requiredKeyMode(requestVersion: number, kind: CommandKind, command: string): KeyMode {
   if (requestVersion === 2) return kind
   // TiDB always sends V1 requests, regardless of the store's API version.
   if (requestVersion === 0 && kind === 'txn') return 'tidb'
-  throw new ApiVersionNotMatchedError(command, 'V2', requestVersionName(requestVersion))
+  throw apiVersionNotMatchedError(command, 'V2', requestVersionName(requestVersion))
 }
 
 /**
@@ -94,7 +95,7 @@ const rawVersions: RawVersionFormat = {
 
   splitVersionKey(stored) {
     const keyBytes = stored.length - timestampBytes
-    if (keyBytes < 0) throw new MalformedRawDataError('key', stored, 'too short for a timestamp')
+    if (keyBytes < 0) throw malformedRawDataError('key', stored, 'too short for a timestamp')
     for (let at = 0; at < timestampBytes; at++) suffixBytes[at] = ~stored[keyBytes + at]!
     return { key: stored.subarray(0, keyBytes), timestamp: suffix.getBigUint64(0) }
   },

@@ -1,4 +1,4 @@
-import { composeTimestamp, MalformedRawDataError, toHex } from '@stratakv/core'
+import { composeTimestamp, toHex } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { keyspaceKey } from '../src/keyspace.ts'
 import { v1Ttl } from '../src/v1-ttl.ts'
@@ -48,17 +48,25 @@ describe('the bytes that TiKV stores', () => {
   })
 
   it.each(['', '01', '0102030405060701', '04', '80'])('rejects the corrupt V2 value "%s"', (stored) => {
-    expect(() => version.decodeRawValue(hex(stored), now)).toThrow(MalformedRawDataError)
+    expect(() => version.decodeRawValue(hex(stored), now)).toThrow(
+      expect.objectContaining({ code: 'STORAGE_MALFORMED_RAW_DATA' }),
+    )
   })
 
   it('rejects a V1TTL value that is too short for its expiry', () => {
-    expect(() => v1Ttl().decodeRawValue(hex(zeros(7)), now)).toThrow(MalformedRawDataError)
+    expect(() => v1Ttl().decodeRawValue(hex(zeros(7)), now)).toThrow(
+      expect.objectContaining({ code: 'STORAGE_MALFORMED_RAW_DATA' }),
+    )
   })
 
   it('rejects keys that are not encoded', () => {
-    expect(() => version.decodeRawKey(ascii('readme'))).toThrow(MalformedRawDataError)
+    expect(() => version.decodeRawKey(ascii('readme'))).toThrow(
+      expect.objectContaining({ code: 'STORAGE_MALFORMED_RAW_DATA' }),
+    )
     expect(() => version.decodeRawKey(hex(`72${zeros(7)}f8 00`))).toThrow(/trailing bytes/)
-    expect(() => versions.splitVersionKey(hex('72'))).toThrow(MalformedRawDataError)
+    expect(() => versions.splitVersionKey(hex('72'))).toThrow(
+      expect.objectContaining({ code: 'STORAGE_MALFORMED_RAW_DATA' }),
+    )
   })
 
   it('rejects the timestamp 0', () => {

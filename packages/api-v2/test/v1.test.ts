@@ -1,4 +1,3 @@
-import { ApiVersionNotMatchedError, InvalidColumnFamilyError, TtlNotEnabledError } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { v1 } from '../src/v1.ts'
 
@@ -31,7 +30,10 @@ describe('API V1', () => {
       'Api version in request does not match with TiKV storage, cmd: raw_put, storage: V1, request: V2',
       'Api version in request does not match with TiKV storage, cmd: raw_put, storage: V1, request: APIVersion(3)',
     ])
-    expect(thrownBy(() => v1().checkRanges(2, 'txn', 'kv_scan', []))).toBeInstanceOf(ApiVersionNotMatchedError)
+    expect(thrownBy(() => v1().checkRanges(2, 'txn', 'kv_scan', []))).toHaveProperty(
+      'code',
+      'KV:Storage:ApiVersionNotMatched',
+    )
   })
 
   it('accepts any key and any range, including an unbounded one', () => {
@@ -43,13 +45,13 @@ describe('API V1', () => {
 
   it('keeps clients out of the raft column family', () => {
     const error = thrownBy(() => v1().rawColumnFamily('raft'))
-    expect(error).toBeInstanceOf(InvalidColumnFamilyError)
+    expect(error).toHaveProperty('code', 'KV:Storage:InvalidCF')
     expect((error as Error).message).toBe('invalid cf name: raft')
   })
 
   it('rejects a TTL with the message that clients match', () => {
     const error = thrownBy(() => v1().encodeRawValue(Uint8Array.of(1), 7))
-    expect(error).toBeInstanceOf(TtlNotEnabledError)
+    expect(error).toHaveProperty('code', 'KV:Storage:TtlNotEnabled')
     expect((error as Error).message).toBe('ttl is not enabled, but get put request with ttl')
   })
 })

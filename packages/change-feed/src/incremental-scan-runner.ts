@@ -1,11 +1,11 @@
 import {
   type ApiVersion,
+  ApiVersionError,
   type Clock,
   EngineCorruptionError,
   type KvContext,
   type KvSnapshot,
   type LogIndex,
-  MalformedRawDataError,
   type MaybePromise,
   ServerIsBusyError,
   type Timestamp,
@@ -139,7 +139,7 @@ export class IncrementalScanRunner {
     } catch (error) {
       const isCorrupt =
         error instanceof MvccCorruptionError ||
-        error instanceof MalformedRawDataError ||
+        (error instanceof ApiVersionError && error.code === 'STORAGE_MALFORMED_RAW_DATA') ||
         error instanceof EngineCorruptionError
       throw isCorrupt ? new ScanCorruptionError(subscription.request.regionId, error) : error
     } finally {

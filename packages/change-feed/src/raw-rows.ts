@@ -6,7 +6,7 @@ import { RowArena } from './row-arena.ts'
 /**
  * Builds the rows for the raw key versions that one write adds. The rows share no memory with `changes`. A range delete
  * produces no rows, because it writes no versions.
- * @throws MalformedRawDataError
+ * @throws STORAGE_MALFORMED_RAW_DATA
  */
 export function rawRows(changes: readonly Modify[], apiVersion: ApiVersion): ChangeRow[] {
   const { rawVersions } = apiVersion
@@ -22,7 +22,7 @@ export function rawRows(changes: readonly Modify[], apiVersion: ApiVersion): Cha
 
 /**
  * Builds the row for one stored version. An expired value is still reported as a put, with its expiry time.
- * @throws MalformedRawDataError
+ * @throws STORAGE_MALFORMED_RAW_DATA
  */
 export function rawRow(
   { key, timestamp }: StoredVersion,

@@ -1,3 +1,4 @@
+import { ApiVersionError } from './api-version-error.ts'
 import type { KeyRange } from './byte-order.ts'
 import type { ColumnFamily } from './column-family.ts'
 import { StrataError } from './errors.ts'
@@ -35,7 +36,7 @@ export interface RawVersionFormat {
    * The timestamp must not be 0.
    */
   versionKey(key: Uint8Array, timestamp: Timestamp): Uint8Array
-  /** The inverse of `versionKey`. @throws MalformedRawDataError */
+  /** The inverse of `versionKey`. @throws STORAGE_MALFORMED_RAW_DATA */
   splitVersionKey(stored: Uint8Array): StoredVersion
 }
 
@@ -50,46 +51,41 @@ export interface ApiVersion {
    * Throws unless the store accepts these keys in a request with API version `requestVersion`.
    * @param requestVersion kvrpcpb.APIVersion of the request's Context: 0 V1, 1 V1TTL, 2 V2
    * @param command the command name for error messages, e.g. `raw_put`
-   * @throws ApiVersionNotMatchedError, KeyModeError
+   * @throws KV:Storage:ApiVersionNotMatched, KeyModeError
    */
   checkKeys(requestVersion: number, kind: CommandKind, command: string, keys: readonly Uint8Array[]): void
   /** The same check as `checkKeys`, for ranges. */
   checkRanges(requestVersion: number, kind: CommandKind, command: string, ranges: readonly KeyRange[]): void
   /**
    * Returns the column family to use for a raw request whose `cf` field is `requested`.
-   * @throws InvalidColumnFamilyError, ColumnFamilyDeprecatedError
+   * @throws KV:Storage:InvalidCF, KV:Storage:CFDeprecated
    */
   rawColumnFamily(requested: string): ColumnFamily
   /** Encodes a raw key for storage, without the timestamp that `rawVersions` appends. May return `key` itself. */
   encodeRawKey(key: Uint8Array): Uint8Array
   /**
    * The inverse of `encodeRawKey`. Returns a new array if raw keys are versioned (`rawVersions` is set).
-   * @throws MalformedRawDataError
+   * @throws STORAGE_MALFORMED_RAW_DATA
    */
   decodeRawKey(stored: Uint8Array): Uint8Array
-  /** Encodes a raw value for storage. May return `value` itself. @throws TtlNotEnabledError */
+  /** Encodes a raw value for storage. May return `value` itself. @throws KV:Storage:TtlNotEnabled */
   encodeRawValue(value: Uint8Array, expiresAtUnixSeconds: number): Uint8Array
   /**
    * Decodes a stored raw value. Returns `undefined` if it is deleted, or expired at `nowUnixSeconds`.
-   * @throws MalformedRawDataError
+   * @throws STORAGE_MALFORMED_RAW_DATA
    */
   decodeRawValue(stored: Uint8Array, nowUnixSeconds: number): RawValue | undefined
 }
 
-/** The API version of the request does not match that of the store. */
-export class ApiVersionNotMatchedError extends StrataError {
-  readonly code = 'KV:Storage:ApiVersionNotMatched'
-  readonly command: string
-  readonly storageVersion: ApiVersionName
-  readonly requestVersion: string
-  constructor(command: string, storageVersion: ApiVersionName, requestVersion: string) {
-    super(
-      `Api version in request does not match with TiKV storage, cmd: ${command}, storage: ${storageVersion}, request: ${requestVersion}`,
-    )
-    this.command = command
-    this.storageVersion = storageVersion
-    this.requestVersion = requestVersion
-  }
+export function apiVersionNotMatchedError(
+  command: string,
+  storageVersion: ApiVersionName,
+  requestVersion: string,
+): ApiVersionError {
+  return new ApiVersionError(
+    'KV:Storage:ApiVersionNotMatched',
+    `Api version in request does not match with TiKV storage, cmd: ${command}, storage: ${storageVersion}, request: ${requestVersion}`,
+  )
 }
 
 /** A key or range has the wrong API V2 key mode for the request, such as a transactional key in a raw request. */
@@ -114,43 +110,19 @@ function formatRange({ start, end }: KeyRange): string {
   return `(${bound(start)}, ${bound(end)})`
 }
 
-/** The stored bytes are not a valid raw key or value in this API version. */
-export class MalformedRawDataError extends StrataError {
-  readonly code = 'STORAGE_MALFORMED_RAW_DATA'
-  readonly stored: Uint8Array
-  constructor(what: 'key' | 'value', stored: Uint8Array, reason: string, options?: ErrorOptions) {
-    super(
-      `stored raw ${what} ${toHex(stored)} is corrupt or was written with a different API version: ${reason}`,
-      options,
-    )
-    this.stored = stored
-  }
+export function malformedRawDataError(
+  what: 'key' | 'value',
+  stored: Uint8Array,
+  reason: string,
+  options?: ErrorOptions,
+): ApiVersionError {
+  return new ApiVersionError(
+    'STORAGE_MALFORMED_RAW_DATA',
+    `stored raw ${what} ${toHex(stored)} is corrupt or was written with a different API version: ${reason}`,
+    options,
+  )
 }
 
-/** The request specifies a column family, which this API version does not support for raw keys. */
-export class ColumnFamilyDeprecatedError extends StrataError {
-  readonly code = 'KV:Storage:CFDeprecated'
-  readonly columnFamily: string
-  constructor(columnFamily: string) {
-    super(`cf is deprecated in API V2, cf name: ${columnFamily}`)
-    this.columnFamily = columnFamily
-  }
-}
-
-/** A raw request specifies an unknown column family. */
-export class InvalidColumnFamilyError extends StrataError {
-  readonly code = 'KV:Storage:InvalidCF'
-  readonly columnFamily: string
-  constructor(columnFamily: string) {
-    super(`invalid cf name: ${columnFamily}`)
-    this.columnFamily = columnFamily
-  }
-}
-
-/** The request sets a TTL, but TTL is not enabled on this store. */
-export class TtlNotEnabledError extends StrataError {
-  readonly code = 'KV:Storage:TtlNotEnabled'
-  constructor() {
-    super('ttl is not enabled, but get put request with ttl')
-  }
+export function ttlNotEnabledError(): ApiVersionError {
+  return new ApiVersionError('KV:Storage:TtlNotEnabled', 'ttl is not enabled, but get put request with ttl')
 }

@@ -61,3 +61,13 @@ export class ClosedError extends StrataError {
     this.what = what
   }
 }
+
+/** Base class for the errors of an area, which differ only in their code and message. */
+export abstract class CodedError<Code extends string> extends StrataError {
+  readonly code: Code
+
+  constructor(code: Code, message: string, options?: ErrorOptions) {
+    super(message, options)
+    this.code = code
+  }
+}

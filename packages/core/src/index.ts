@@ -8,17 +8,16 @@
 export {
   type ApiVersion,
   type ApiVersionName,
-  ApiVersionNotMatchedError,
-  ColumnFamilyDeprecatedError,
+  apiVersionNotMatchedError,
   type CommandKind,
-  InvalidColumnFamilyError,
   KeyModeError,
-  MalformedRawDataError,
+  malformedRawDataError,
   type RawValue,
   type RawVersionFormat,
   type StoredVersion,
-  TtlNotEnabledError,
+  ttlNotEnabledError,
 } from './api-version.ts'
+export { ApiVersionError } from './api-version-error.ts'
 export {
   type Check,
   checkArgument,
@@ -43,7 +42,7 @@ export {
   type Compressor,
   maxCompressorRawBytes,
 } from './compressor.ts'
-export { AssertionError, ClosedError, StrataError } from './errors.ts'
+export { AssertionError, ClosedError, CodedError, StrataError } from './errors.ts'
 export { fromEscapedText, InvalidEscapeError, toEscapedText } from './escaped-text.ts'
 export { FieldBudget, maxMessageFields, TooManyFieldsError } from './field-budget.ts'
 export {

@@ -1,16 +1,7 @@
 import { type HttpRequestOptions, type PdStore, type PdStores, sendHttpRequest } from '@stratakv/client/pd-http'
 import { type HttpResponse, StrataError } from '@stratakv/core'
 import type { ModuleContext } from '@stratakv/server'
-
-/** A store has no status port, so it cannot be queried over HTTP. */
-class NoStatusPortError extends StrataError {
-  readonly code = 'SERVER_NO_STATUS_PORT'
-  readonly storeId: number
-  constructor(storeId: number) {
-    super(`store ${storeId} has no status port: set server.status-addr in its config`)
-    this.storeId = storeId
-  }
-}
+import { DashboardError } from './dashboard-error.ts'
 
 /** PD did not return the store's address. */
 class StoreNotFoundError extends StrataError {
@@ -51,7 +42,11 @@ export function createClusterAccess({ pdHttp, auth }: Pick<ModuleContext, 'pdHtt
     const text = bodyText(pdResponse)
     if (pdResponse.status !== 200) throw new StoreNotFoundError(storeId, text)
     const { store } = JSON.parse(text) as { readonly store: { readonly status_address?: string } }
-    if (!store.status_address) throw new NoStatusPortError(storeId)
+    if (!store.status_address)
+      throw new DashboardError(
+        'SERVER_NO_STATUS_PORT',
+        `store ${storeId} has no status port: set server.status-addr in its config`,
+      )
     const headers = { authorization: `Bearer ${await auth.token()}` }
     const timeoutMs = request.path.startsWith('/profiles/') ? profilesTimeoutMs : requestTimeoutMs
     const response = await sendHttpRequest({

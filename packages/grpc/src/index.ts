@@ -8,7 +8,8 @@
  * const server = await startRpcServer({ clock, methods, onUnexpectedError: console.error }, { host, port: 0, maxReceiveBytes, maxConcurrentStreams })
  * await server.close(500)
  */
-export { AddressInUseError, ListenError } from './errors.ts'
+
+export { GrpcSetupError } from './grpc-setup-error.ts'
 export { healthService } from './health-service.ts'
 export { type AwaitPlacementDriverDeps, awaitPlacementDriver, PdConnection } from './pd-connection.ts'
 export { PdErrorLog } from './pd-error-log.ts'

@@ -52,13 +52,8 @@ import {
 import { KeyspaceState, LoadKeyspaceRequest } from '@stratakv/proto/keyspacepb'
 import type { Peer as PeerMessage, Region as RegionMessage } from '@stratakv/proto/metapb'
 import { AskBatchSplitRequest, ErrorType, RequestHeader, type ResponseHeader } from '@stratakv/proto/pdpb'
-import {
-  PdClusterMismatchError,
-  PdCountError,
-  PdProtocolError,
-  PdRejectedError,
-  type PdUnavailableError,
-} from './pd-errors.ts'
+import { PdClientError } from './pd-client-error.ts'
+import { PdClusterMismatchError, PdRejectedError, type PdUnavailableError, pdCountError } from './pd-errors.ts'
 import { PdHeartbeatStream } from './pd-heartbeat-stream.ts'
 import { type PdLeader, type PdMember, PdMembers } from './pd-members.ts'
 import { createPdRecords } from './pd-records.ts'
@@ -66,10 +61,7 @@ import { isTransient, RetryBudget } from './pd-retry.ts'
 import { TsoClient } from './tso-client.ts'
 
 export {
-  PdBusyError,
   PdClusterMismatchError,
-  PdCountError,
-  PdProtocolError,
   PdRejectedError,
   PdUnavailableError,
 } from './pd-errors.ts'
@@ -164,7 +156,7 @@ interface LeaderFields {
  * A network client for PD. Calls that fail with a transient error (server unreachable, leader changed) are retried
  * within the retry budget. A mutation may therefore be applied twice, which is harmless for every method of this class.
  *
- * Rejects with InvalidArgumentError, PdUnavailableError, PdClusterMismatchError, PdRejectedError or PdProtocolError;
+ * Rejects with InvalidArgumentError, PdUnavailableError, PdClusterMismatchError, PdRejectedError or PD_CLIENT_PROTOCOL;
  * with RpcStatusError if PD returns a gRPC error status; and with ClosedError after `close`.
  */
 export class PdClient implements PlacementDriver {
@@ -239,7 +231,7 @@ export class PdClient implements PlacementDriver {
       // in between, start collecting consecutive IDs again.
       const allocatedCount = Math.max(1, response.count)
       const firstAllocated = response.id - allocatedCount + 1
-      if (firstAllocated < 1) throw new PdProtocolError(`PD allocated invalid ID ${firstAllocated}`)
+      if (firstAllocated < 1) throw new PdClientError('PD_CLIENT_PROTOCOL', `PD allocated invalid ID ${firstAllocated}`)
       if (firstAllocated !== first + consecutiveCount || consecutiveCount === 0) {
         first = firstAllocated
         consecutiveCount = 0
@@ -247,7 +239,7 @@ export class PdClient implements PlacementDriver {
       consecutiveCount += allocatedCount
       if (consecutiveCount >= count) return first
     }
-    throw new PdProtocolError(`PD did not allocate ${count} consecutive IDs`)
+    throw new PdClientError('PD_CLIENT_PROTOCOL', `PD did not allocate ${count} consecutive IDs`)
   }
 
   async putStore(store: StoreMeta): Promise<void> {
@@ -405,7 +397,7 @@ export class PdClient implements PlacementDriver {
     try {
       const { keyspace } = await this.#call(keyspaceMethods.loadKeyspace, LoadKeyspaceRequest.create({ name }), options)
       if (keyspace?.keyspace?.case === 'keyspaceIdentity') {
-        throw new PdProtocolError(`keyspace ${name} has no numeric ID, which this client requires`)
+        throw new PdClientError('PD_CLIENT_PROTOCOL', `keyspace ${name} has no numeric ID, which this client requires`)
       }
       return keyspace && { id: keyspace.keyspace?.value ?? 0, name: keyspace.name, state: stateNames[keyspace.state] }
     } catch (error) {
@@ -484,7 +476,7 @@ function checkHeader(leader: PdLeader, header: ResponseHeader | undefined): void
 }
 
 function checkCount(itemName: string, count: number, maxCount: number): void {
-  if (!Number.isInteger(count) || count < 1 || count > maxCount) throw new PdCountError(itemName, count, maxCount)
+  if (!Number.isInteger(count) || count < 1 || count > maxCount) throw pdCountError(itemName, count, maxCount)
 }
 
 /** If the leader is unknown, PD may either omit it or return a peer with ID 0. */
@@ -495,3 +487,5 @@ function toRegionWithLeader({ region, leader }: LeaderFields): RegionWithLeader 
     leader: leader === undefined || leader.id === 0 ? undefined : peerFromMessage(leader),
   }
 }
+
+export { PdClientError } from './pd-client-error.ts'

@@ -1,5 +1,6 @@
 import { type ClusterId, RpcStatusError, rpcStatus, StrataError } from '@stratakv/core'
 import type { ErrorType } from '@stratakv/proto/pdpb'
+import { PdClientError } from './pd-client-error.ts'
 
 /** No PD member handled the call within the retry budget. */
 export class PdUnavailableError extends StrataError {
@@ -64,25 +65,9 @@ export class PdRejectedError extends StrataError {
   }
 }
 
-/** The response violates the protocol; acting on it could lose data. */
-export class PdProtocolError extends StrataError {
-  readonly code = 'PD_CLIENT_PROTOCOL'
-}
-
-/** The requested number of IDs, splits or timestamps is out of range. */
-export class PdCountError extends StrataError {
-  readonly code = 'PD_CLIENT_COUNT'
-  readonly count: number
-  constructor(itemName: string, count: number, maxCount: number) {
-    super(`the number of ${itemName} requested must be an integer from 1 to ${maxCount}, but is ${count}`)
-    this.count = count
-  }
-}
-
-/** Too many callers are already waiting for timestamps. */
-export class PdBusyError extends StrataError {
-  readonly code = 'PD_CLIENT_BUSY'
-  constructor(maxWaiting: number) {
-    super(`too many pending timestamp requests (limit ${maxWaiting})`)
-  }
+export function pdCountError(itemName: string, count: number, maxCount: number): PdClientError {
+  return new PdClientError(
+    'PD_CLIENT_COUNT',
+    `the number of ${itemName} requested must be an integer from 1 to ${maxCount}, but is ${count}`,
+  )
 }

@@ -86,7 +86,7 @@ const http1IdleMs = 90_000
 /**
  * Serves gRPC methods and HTTP/1.1 on one port.
  *
- * @throws AddressInUseError, ListenError
+ * @throws GRPC_ADDRESS_IN_USE, GRPC_LISTEN
  */
 export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOptions): Promise<RpcServer> {
   const unreadResponses = new UnreadResponses(

@@ -1,6 +1,6 @@
 import { createServer, type Server as NetServer, type Socket } from 'node:net'
 import type { Clock } from '@stratakv/core'
-import { AddressInUseError, ListenError } from './errors.ts'
+import { GrpcSetupError } from './grpc-setup-error.ts'
 import type { ServerSecurity } from './server-security.ts'
 import { createTlsAcceptor, type TlsAcceptor } from './tls-acceptor.ts'
 
@@ -57,7 +57,7 @@ export interface SharedPortDeps {
  * detected from the first bytes of a connection, which are then put back into the socket's read buffer. TLS connections
  * are handled the same way after the handshake, because a client may omit ALPN.
  *
- * @throws AddressInUseError, ListenError
+ * @throws GRPC_ADDRESS_IN_USE, GRPC_LISTEN
  */
 export async function listenShared(
   { clock, security, http1AllowsUnauthenticated = false }: SharedPortDeps,
@@ -157,8 +157,8 @@ function listen(server: NetServer, host: string, port: number): Promise<void> {
       const address = `${host}:${port}`
       reject(
         cause.code === 'EADDRINUSE'
-          ? new AddressInUseError(address, { cause })
-          : new ListenError(address, cause.message, { cause }),
+          ? new GrpcSetupError('GRPC_ADDRESS_IN_USE', `${address} is in use by another process`, { cause })
+          : new GrpcSetupError('GRPC_LISTEN', `cannot listen on ${address}: ${cause.message}`, { cause }),
       )
     }
     server.once('error', fail)

@@ -16,11 +16,12 @@ import {
 } from '@stratakv/core'
 import { pdMethods } from '@stratakv/proto'
 import { RequestHeader, type TsoRequest, type TsoResponse } from '@stratakv/proto/pdpb'
-import { PdBusyError, PdCountError, PdProtocolError, PdUnavailableError } from './pd-errors.ts'
+import { PdClientError } from './pd-client-error.ts'
+import { PdUnavailableError, pdCountError } from './pd-errors.ts'
 import type { PdLeader, PdMembers } from './pd-members.ts'
 import { callerAbortedError, isTransient, RetryBudget } from './pd-retry.ts'
 
-/** Maximum number of waiting callers. Further ones are rejected with PdBusyError. */
+/** Maximum number of waiting callers. Further ones are rejected with PD_CLIENT_BUSY. */
 const maxWaiting = 100_000
 /** Maximum number of timestamps in one batched request, as in PD's own proxies. A single caller may request more. */
 const maxBatchTimestamps = 10_000
@@ -111,10 +112,13 @@ export class TsoClient {
   getTimestamps(count: number, signal?: AbortSignal): Promise<Timestamp> {
     if (this.#isClosed) return Promise.reject(new ClosedError('PD client'))
     if (!Number.isInteger(count) || count < 1 || count > maxCount) {
-      return Promise.reject(new PdCountError('timestamps', count, maxCount))
+      return Promise.reject(pdCountError('timestamps', count, maxCount))
     }
     if (signal?.aborted) return Promise.reject(callerAbortedError(signal))
-    if (this.#waiting.length >= maxWaiting) return Promise.reject(new PdBusyError(maxWaiting))
+    if (this.#waiting.length >= maxWaiting)
+      return Promise.reject(
+        new PdClientError('PD_CLIENT_BUSY', `too many pending timestamp requests (limit ${maxWaiting})`),
+      )
     return new Promise((resolve, reject) => {
       const abort = () => settle(waiter, () => reject(callerAbortedError(signal)))
       const waiter: Waiter = {
@@ -211,7 +215,8 @@ export class TsoClient {
       if (isCurrent()) this.#onResponse(response)
     })
     call.onEnd((error) => {
-      if (isCurrent()) this.#onFailure(error ?? new PdProtocolError('PD closed the TSO stream'), leader)
+      if (isCurrent())
+        this.#onFailure(error ?? new PdClientError('PD_CLIENT_PROTOCOL', 'PD closed the TSO stream'), leader)
     })
   }
 
@@ -219,7 +224,9 @@ export class TsoClient {
     const batch = this.#inFlight.shift()
     if (batch === undefined || header?.error !== undefined || timestamp === undefined || count !== batch.count) {
       if (batch !== undefined) this.#inFlight.unshift(batch)
-      this.#onFailure(new PdProtocolError(header?.error?.message ?? 'TSO response does not match its request'))
+      this.#onFailure(
+        new PdClientError('PD_CLIENT_PROTOCOL', header?.error?.message ?? 'TSO response does not match its request'),
+      )
       return
     }
     this.#durations?.observe((this.#deps.clock.now() - batch.sentAt) / 1000, 'tso')
@@ -227,7 +234,8 @@ export class TsoClient {
     let cursor = last - BigInt(count)
     if (cursor < this.#lastTimestamp) {
       // A timestamp that goes backward would break transaction ordering, so the callers get an error instead.
-      const error = new PdProtocolError(
+      const error = new PdClientError(
+        'PD_CLIENT_PROTOCOL',
         `timestamps went backward: PD returned a batch of ${count} ending at ${last}, but had already returned ${this.#lastTimestamp}`,
       )
       for (const waiter of batch.waiters) settle(waiter, () => waiter.reject(error))
@@ -281,7 +289,9 @@ export class TsoClient {
     const now = this.#deps.clock.now()
     const oldest = this.#inFlight[0]
     if (oldest !== undefined && now - oldest.sentAt >= this.#options.timeoutMs) {
-      this.#onFailure(new PdProtocolError(`TSO request timed out after ${this.#options.timeoutMs} ms`))
+      this.#onFailure(
+        new PdClientError('PD_CLIENT_PROTOCOL', `TSO request timed out after ${this.#options.timeoutMs} ms`),
+      )
     } else if (oldest !== undefined && now - oldest.sentAt >= checkIntervalMs && this.#stream !== undefined) {
       this.#deps.members.recheckLeader(this.#stream.leader)
     }
@@ -309,7 +319,7 @@ const transientStatuses: ReadonlySet<number> = new Set([
  * is still initializing.
  */
 function isRetryableStreamError(error: unknown): boolean {
-  if (error instanceof PdProtocolError) return true
+  if (error instanceof PdClientError && error.code === 'PD_CLIENT_PROTOCOL') return true
   return error instanceof RpcStatusError && transientStatuses.has(error.status)
 }
 

@@ -1,12 +1,6 @@
 import { getEventListeners } from 'node:events'
 import { ClosedError, RpcStatusError, rpcStatus } from '@stratakv/core'
-import {
-  PdClusterMismatchError,
-  PdCountError,
-  PdProtocolError,
-  PdRejectedError,
-  PdUnavailableError,
-} from '@stratakv/grpc/pd-client'
+import { PdClusterMismatchError, PdRejectedError, PdUnavailableError } from '@stratakv/grpc/pd-client'
 import { flushPromises } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { stats } from '../../pd-server/test/sample-driver.ts'
@@ -122,7 +116,7 @@ describe('PD client', () => {
   it('the PD client rejects an allocated ID of 0', async () => {
     const pds = scriptedPds()
     pds.nextId = -1
-    await expect(pds.client().allocateIds(1)).rejects.toThrow(PdProtocolError)
+    await expect(pds.client().allocateIds(1)).rejects.toHaveProperty('code', 'PD_CLIENT_PROTOCOL')
   })
 
   it('the PD client recognizes an unknown-store error in the response header', async () => {
@@ -151,8 +145,8 @@ describe('PD client', () => {
 
   it('rejects invalid counts', async () => {
     const pd = scriptedPds().client()
-    expect(await failureOf(pd.timestamps(2 ** 18))).toBeInstanceOf(PdCountError)
-    expect(await failureOf(pd.allocateIds(2 ** 32))).toBeInstanceOf(PdCountError)
+    expect(await failureOf(pd.timestamps(2 ** 18))).toHaveProperty('code', 'PD_CLIENT_COUNT')
+    expect(await failureOf(pd.allocateIds(2 ** 32))).toHaveProperty('code', 'PD_CLIENT_COUNT')
   })
 })
 
@@ -218,7 +212,7 @@ describe('PD client timestamps', () => {
     const pd = pds.client()
     await pd.timestamps(10)
     pds.logical = 5
-    expect(await failureOf(pd.timestamps(1))).toBeInstanceOf(PdProtocolError)
+    expect(await failureOf(pd.timestamps(1))).toHaveProperty('code', 'PD_CLIENT_PROTOCOL')
     pds.logical = 20
     expect(await pds.clock.settle(pd.timestamps(1), 1000)).toBe(timestampAt(21))
     pd.close()

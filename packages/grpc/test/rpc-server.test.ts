@@ -10,7 +10,7 @@ import {
   systemClock,
   unary,
 } from '@stratakv/core'
-import { AddressInUseError, ListenError, type RpcServer, startRpcServer } from '@stratakv/grpc'
+import { type RpcServer, startRpcServer } from '@stratakv/grpc'
 import { simulatedClock } from '@stratakv/testkit'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 
@@ -279,14 +279,14 @@ describe('startRpcServer', () => {
     const { server } = await start()
     const options = { host: '127.0.0.1', port: server.port, maxReceiveBytes: 1024, maxConcurrentStreams: 100 }
     const taken = startRpcServer({ clock: systemClock(), methods, onUnexpectedError: () => {} }, options)
-    await expect(taken).rejects.toBeInstanceOf(AddressInUseError)
+    await expect(taken).rejects.toHaveProperty('code', 'GRPC_ADDRESS_IN_USE')
     await expect(taken).rejects.toMatchObject({ address: `127.0.0.1:${server.port}` })
     await expect(
       startRpcServer(
         { clock: systemClock(), methods, onUnexpectedError: () => {} },
         { ...options, host: '203.0.113.7', port: 0 },
       ),
-    ).rejects.toBeInstanceOf(ListenError)
+    ).rejects.toHaveProperty('code', 'GRPC_LISTEN')
   })
 
   it('does not wait for idle streams and connections when it closes', async () => {

@@ -50,7 +50,7 @@ export class PrimaryMismatchError extends MvccError {
 }
 
 /** The key has a newer version, or this same transaction was already rolled back on it. Protocol: `conflict` and `retryable`. */
-export class WriteConflictError extends MvccError {
+export class MvccWriteConflictError extends MvccError {
   readonly code = 'MVCC_WRITE_CONFLICT'
   readonly variant = 'WriteConflict'
   readonly startTs: Timestamp
@@ -230,7 +230,7 @@ export class PessimisticLockRolledBackError extends MvccError {
 }
 
 /** The transaction is part of a cycle of lock waits and must abort. Protocol: `deadlock`. */
-export class DeadlockError extends MvccError {
+export class MvccDeadlockError extends MvccError {
   readonly code = 'MVCC_DEADLOCK'
   readonly variant = 'Deadlock'
   readonly startTs: Timestamp
@@ -331,7 +331,7 @@ export class InvalidTxnTsoError extends MvccError {
 }
 
 /** The encoded key is longer than `storage.max-key-size`. Protocol: `abort`. */
-export class KeyTooLargeError extends MvccError {
+export class MvccKeyTooLargeError extends MvccError {
   readonly code = 'MVCC_KEY_TOO_LARGE'
   readonly variant = 'KeyTooLarge'
   readonly keyBytes: number

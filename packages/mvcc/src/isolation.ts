@@ -1,5 +1,5 @@
 import { maxTimestamp, type Timestamp } from '@stratakv/core'
-import { KeyIsLockedError, WriteConflictError } from './errors.ts'
+import { KeyIsLockedError, MvccWriteConflictError } from './errors.ts'
 import { decodeKey, isEncodedFrom } from './key.ts'
 import { lockInfo } from './lock-info.ts'
 import type { Lock } from './lock-record.ts'
@@ -28,7 +28,7 @@ export interface ReadView {
 /**
  * How a read handles a lock: ignore it, return the value in the lock (`read-through`), or fail with the given error.
  */
-export type LockCheckResult = 'ignore' | 'read-through' | KeyIsLockedError | WriteConflictError
+export type LockCheckResult = 'ignore' | 'read-through' | KeyIsLockedError | MvccWriteConflictError
 
 /**
  * Checks a read against the lock on `key` (encoded). Follows `check_ts_conflict` in TiKV's
@@ -42,7 +42,7 @@ export function checkLockConflict(key: Uint8Array, lock: Lock, view: ReadView): 
   if (view.resolvedLocks?.has(lock.startTs)) return 'ignore'
   if (view.committedLocks?.has(lock.startTs)) return 'read-through'
   if (view.isolation === 'si') return new KeyIsLockedError(lockInfo(key, lock))
-  return new WriteConflictError(view.readTs, lock.startTs, 0n, decodeKey(key), lock.primary)
+  return new MvccWriteConflictError(view.readTs, lock.startTs, 0n, decodeKey(key), lock.primary)
 }
 
 /**

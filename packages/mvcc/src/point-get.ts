@@ -8,7 +8,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { visitVersions } from './batch-lookup.ts'
-import { DefaultNotFoundError, MvccError, WriteConflictError } from './errors.ts'
+import { DefaultNotFoundError, MvccError, MvccWriteConflictError } from './errors.ts'
 import { checkLockConflict, type ReadView } from './isolation.ts'
 import { appendTs, decodeKey, timestampBytes, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
@@ -20,7 +20,7 @@ import type { Write } from './write-record.ts'
 /**
  * Reads the value of one key at `view.readTs`; `undefined` when there is none.
  * @param key encoded
- * @throws KeyIsLockedError, WriteConflictError, DefaultNotFoundError, MvccCorruptionError
+ * @throws KeyIsLockedError, MvccWriteConflictError, DefaultNotFoundError, MvccCorruptionError
  */
 export function pointGet(source: EngineReader, key: Uint8Array, view: ReadView): MaybePromise<Uint8Array | undefined> {
   if (view.isolation === 'rc') return readNewest(source, key, view)
@@ -88,12 +88,18 @@ function findPut(cursor: EngineIterator, key: Uint8Array, view: ReadView): Maybe
 /**
  * The conflict check for isolation level `rc-check-ts`: the newest record of the key, of any kind, must not be newer
  * than the read timestamp. The cursor must be at that record.
- * @throws WriteConflictError
+ * @throws MvccWriteConflictError
  */
 export function checkNoNewerVersion(cursor: EngineIterator, key: Uint8Array, view: ReadView): void {
   const newest = versionAt(cursor, key)
   if (newest === undefined || newest.commitTs <= view.readTs) return
-  throw new WriteConflictError(view.readTs, newest.write.startTs, newest.commitTs, decodeKey(key), new Uint8Array(0))
+  throw new MvccWriteConflictError(
+    view.readTs,
+    newest.write.startTs,
+    newest.commitTs,
+    decodeKey(key),
+    new Uint8Array(0),
+  )
 }
 
 /** Result of {@link batchGet} for one key: its value, `undefined` when there is none, or the error that concerns this key only. */

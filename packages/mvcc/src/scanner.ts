@@ -6,7 +6,7 @@ import {
   isPromise,
   type MaybePromise,
 } from '@stratakv/core'
-import { KeyIsLockedError, type MvccError, WriteConflictError } from './errors.ts'
+import { KeyIsLockedError, type MvccError, MvccWriteConflictError } from './errors.ts'
 import { checkLockConflict, type ReadView } from './isolation.ts'
 import { appendTs, decodeKey, keyOf, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
@@ -50,7 +50,7 @@ const minValueCursorEntries = 8
 /** The visible put of a key, or the conflict that reading the key runs into unless its lock decides the outcome. */
 interface Version {
   readonly key: Uint8Array
-  readonly found: ValueLocator | WriteConflictError
+  readonly found: ValueLocator | MvccWriteConflictError
 }
 
 /**
@@ -89,7 +89,7 @@ export abstract class Scanner {
   /**
    * Returns the next entry, or `undefined` at the end. A locked key is returned as an entry with `error` set, and does
    * not throw.
-   * @throws WriteConflictError, DefaultNotFoundError, MvccCorruptionError
+   * @throws MvccWriteConflictError, DefaultNotFoundError, MvccCorruptionError
    */
   next(): MaybePromise<ScanEntry | undefined> {
     return runSteps(this.step(this.options.expectedCount || defaultWindowEntries))
@@ -149,7 +149,7 @@ export abstract class Scanner {
         else if (conflict !== 'ignore') throw conflict
       }
       if (found === undefined) continue
-      if (found instanceof WriteConflictError) throw found
+      if (found instanceof MvccWriteConflictError) throw found
       const value = this.options.keysOnly ? emptyBytes : (found.shortValue ?? (yield* this.loadLongValue(key, found)))
       return { key: decodeKey(key), value }
     }
@@ -178,7 +178,7 @@ export abstract class Scanner {
     this.closeValueCursor()
     if (this.options.keysOnly || versions.length < minValueCursorEntries) return
     const long = versions.filter(
-      ({ found }) => !(found instanceof WriteConflictError) && found.shortValue === undefined,
+      ({ found }) => !(found instanceof MvccWriteConflictError) && found.shortValue === undefined,
     )
     if (long.length < minValueCursorEntries) return
     const isAscending = this.options.order === 'ascending'
@@ -206,7 +206,7 @@ export abstract class Scanner {
         const found = isPromise(result) ? yield* awaitPromise(result) : result
         if (found !== undefined) versions.push({ key, found })
       } catch (error) {
-        if (!(error instanceof WriteConflictError)) throw error
+        if (!(error instanceof MvccWriteConflictError)) throw error
         versions.push({ key, found: error })
         break
       }

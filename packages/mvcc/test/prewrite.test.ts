@@ -9,10 +9,10 @@ import {
   KeyIsLockedError,
   LockTypeNotMatchError,
   MvccTxn,
+  MvccWriteConflictError,
   PessimisticLockNotFoundError,
   type PrewriteMode,
   prewriteKey,
-  WriteConflictError,
   withReader,
 } from '../src/index.ts'
 import {
@@ -92,9 +92,9 @@ describe('an optimistic prewrite', () => {
       primary: bytes('p'),
     })
     await store.rollback(10n, 'a')
-    await expect(store.put(10n, 'a')).rejects.toBeInstanceOf(WriteConflictError)
+    await expect(store.put(10n, 'a')).rejects.toBeInstanceOf(MvccWriteConflictError)
     await store.placeWrite('b', 10n, { ...createWrite('put', 9n), hasOverlappedRollback: true, gcFence: 0n })
-    await expect(store.put(10n, 'b')).rejects.toBeInstanceOf(WriteConflictError)
+    await expect(store.put(10n, 'b')).rejects.toBeInstanceOf(MvccWriteConflictError)
     await store.placeWrite('c', 10n, createWrite('put', 9n))
     expect(await store.put(10n, 'c')).toBe(0n)
   })
@@ -267,7 +267,7 @@ describe('assertions', () => {
     const store = new PercolatorStore()
     await store.deleteCommitted(10n, 11n, 'a')
     const attempt = store.prewrite(9n, { name: 'a', ...exist }, { assertionLevel: 'strict', ...unchecked })
-    await expect(attempt).rejects.toBeInstanceOf(WriteConflictError)
+    await expect(attempt).rejects.toBeInstanceOf(MvccWriteConflictError)
   })
 
   it('are checked when a lost pessimistic lock is amended', async () => {

@@ -10,12 +10,12 @@ import {
   KeyIsLockedError,
   keyHistory,
   MvccReader,
+  MvccWriteConflictError,
   openScanner,
   pointGet,
   type ReadView,
   type ScanOptions,
   scanLocks,
-  WriteConflictError,
 } from '../src/index.ts'
 import { asyncEngine, bytes, key, longValue, PercolatorStore, text } from './support/percolator-store.ts'
 
@@ -56,7 +56,7 @@ describe('a point get', () => {
     await store.placeWrite('a', 9n, createRollback(9n, false))
     const error = await failure(() => pointGet(store.engine, key('a'), { readTs: 8n, isolation: 'rc-check-ts' }))
     expect(error).toMatchObject({ startTs: 8n, conflictStartTs: 9n, conflictCommitTs: 9n, key: bytes('a') })
-    expect(error).toBeInstanceOf(WriteConflictError)
+    expect(error).toBeInstanceOf(MvccWriteConflictError)
   })
 
   it('closes its cursor, also when it fails', async () => {

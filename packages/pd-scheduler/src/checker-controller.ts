@@ -1,6 +1,5 @@
 import { type Clock, checkArgument, type Instant, is } from '@stratakv/core'
 import type { ClusterView } from './cluster-view.ts'
-import { CheckerNotFoundError } from './errors.ts'
 import { checkMerge } from './merge-checker.ts'
 import type { OperatorPlan } from './operator-plan.ts'
 import { isJoint } from './operator-step.ts'
@@ -8,6 +7,7 @@ import { isSchedulingDenied } from './placement/region-label.ts'
 import { placementOf } from './region-health.ts'
 import type { RegionState } from './regions/region-state.ts'
 import { checkRules } from './rule-checker.ts'
+import { SchedulingError } from './scheduling-error.ts'
 import { leaderCandidates } from './store-filters.ts'
 
 /**
@@ -37,14 +37,14 @@ export class CheckerController {
     this.#clock = clock
   }
 
-  /** Pauses a checker for `durationMs`; 0 resumes it. The pause is not persisted. @throws CheckerNotFoundError */
+  /** Pauses a checker for `durationMs`; 0 resumes it. The pause is not persisted. @throws PD_CHECKER_NOT_FOUND */
   pause(name: string, durationMs: number): void {
     checkArgument('name', name, is.string)
     checkArgument('durationMs', durationMs, is.number(0))
     this.#pausedUntil.set(findChecker(name), this.#clock.now() + durationMs)
   }
 
-  /** @throws CheckerNotFoundError */
+  /** @throws PD_CHECKER_NOT_FOUND */
   isPaused(name: string): boolean {
     return this.#clock.now() < (this.#pausedUntil.get(findChecker(name)) ?? 0)
   }
@@ -74,7 +74,7 @@ export class CheckerController {
 
 function findChecker(name: string): CheckerName {
   const found = checkerNames.find((each) => each === name)
-  if (found === undefined) throw new CheckerNotFoundError(name)
+  if (found === undefined) throw new SchedulingError('PD_CHECKER_NOT_FOUND', 'checker not found')
   return found
 }
 

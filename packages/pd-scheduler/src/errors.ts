@@ -1,25 +1,8 @@
 import { formatEpoch, type RegionEpoch, type RegionId, type StoreId, StrataError } from '@stratakv/core'
+import { SchedulingError } from './scheduling-error.ts'
 
-/** No store has this id. Clients match on the message. */
-export class StoreNotFoundError extends StrataError {
-  readonly code = 'PD_STORE_NOT_FOUND'
-  readonly storeId: StoreId
-  constructor(storeId: StoreId) {
-    super(`invalid store ID ${storeId}, not found`)
-    this.storeId = storeId
-  }
-}
-
-/** A region heartbeat is invalid. */
-export class InvalidRegionError extends StrataError {
-  readonly code = 'PD_INVALID_REGION'
-  readonly regionId: RegionId
-  readonly reason: string
-  constructor(regionId: RegionId, reason: string) {
-    super(`invalid region ${regionId}: ${reason}`)
-    this.regionId = regionId
-    this.reason = reason
-  }
+export function storeNotFoundError(storeId: StoreId): SchedulingError {
+  return new SchedulingError('PD_STORE_NOT_FOUND', `invalid store ID ${storeId}, not found`)
 }
 
 /** A region heartbeat is older than the cached region. Nothing was changed. */
@@ -40,16 +23,6 @@ export class StaleRegionError extends StrataError {
   }
 }
 
-/** There is no checker with this name. */
-export class CheckerNotFoundError extends StrataError {
-  readonly code = 'PD_CHECKER_NOT_FOUND'
-  readonly checker: string
-  constructor(checker: string) {
-    super('checker not found')
-    this.checker = checker
-  }
-}
-
 /** The config of a scheduler is invalid. */
 export class InvalidSchedulerError extends StrataError {
   readonly code = 'PD_INVALID_SCHEDULER'
@@ -62,15 +35,7 @@ export class InvalidSchedulerError extends StrataError {
   }
 }
 
-/** The store is not in the scheduler's config. */
-export class SchedulerStoreNotFoundError extends StrataError {
-  readonly code = 'PD_SCHEDULER_STORE_NOT_FOUND'
-  readonly scheduler: string
-  readonly storeId: StoreId
-  constructor(scheduler: string, storeId: StoreId) {
-    // PD's message, which tools display.
-    super('the config does not exist')
-    this.scheduler = scheduler
-    this.storeId = storeId
-  }
+export function schedulerStoreNotFoundError(): SchedulingError {
+  // PD's message, which tools display.
+  return new SchedulingError('PD_SCHEDULER_STORE_NOT_FOUND', 'the config does not exist')
 }

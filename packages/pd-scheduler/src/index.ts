@@ -7,12 +7,10 @@
 export type { ClusterView, StoreInfluence, StoreStateName, StoreView, StoreWeights } from './cluster-view.ts'
 export { schedulersCheck } from './custom-scheduler.ts'
 export {
-  CheckerNotFoundError,
-  InvalidRegionError,
   InvalidSchedulerError,
-  SchedulerStoreNotFoundError,
   StaleRegionError,
-  StoreNotFoundError,
+  schedulerStoreNotFoundError,
+  storeNotFoundError,
 } from './errors.ts'
 export type { Flow, FlowKind, FlowRole, FlowStats, HotRegion } from './flow/region-flows.ts'
 export { createTransferPlan, leaderTargets } from './leader-eviction.ts'
@@ -28,9 +26,8 @@ export {
   type RuleRole,
 } from './placement/placement-rule.ts'
 export type { RegionLabel, RegionLabelRule, RegionLabels } from './placement/region-label.ts'
-export { InvalidRegionLabelError } from './placement/region-label-format.ts'
-export { InvalidHexKeyError, InvalidPlacementRuleError } from './placement/rule-format.ts'
-export { RuleCoverageError, type RuleIndex, type RuleSet } from './placement/rule-set.ts'
+export { invalidPlacementRuleError } from './placement/rule-format.ts'
+export type { RuleIndex, RuleSet } from './placement/rule-set.ts'
 export { sampleRegions } from './region-sampling.ts'
 export type { RegionList } from './regions/region-list.ts'
 export type { RegionBuckets, RegionState } from './regions/region-state.ts'
@@ -46,6 +43,7 @@ export type {
   SchedulerType,
 } from './scheduler.ts'
 export { schedulerTypes } from './schedulers/scheduler-types.ts'
+export { SchedulingError } from './scheduling-error.ts'
 export { type ClusterDescription, createClusterView } from './static-cluster-view.ts'
 export { type FilterRejection, filterTargetStore } from './store-filters.ts'
 export type { StoreLimitType } from './store-limit.ts'

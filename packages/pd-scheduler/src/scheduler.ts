@@ -135,13 +135,13 @@ export interface SchedulerType {
    * Applies an API request to the `current` settings and returns the new settings. The request's format may differ from
    * that of the settings. `current` is empty when the scheduler is being added. If this method is omitted, the
    * request's fields overwrite those of the settings.
-   * @throws InvalidSchedulerError, StoreNotFoundError
+   * @throws InvalidSchedulerError, PD_STORE_NOT_FOUND
    */
   change?(current: SchedulerSettings, request: SchedulerSettings, view: ClusterView): SchedulerSettings
   /**
    * Returns the settings without the given store, or `undefined` if no store remains, in which case the scheduler is
    * removed. Scheduler types whose settings have no store list omit this method.
-   * @throws SchedulerStoreNotFoundError
+   * @throws PD_SCHEDULER_STORE_NOT_FOUND
    */
   withoutStore?(current: SchedulerSettings, id: StoreId): SchedulerSettings | undefined
 }

@@ -60,7 +60,7 @@ const isClusterDescription = is.object<ClusterDescription>({
 /**
  * Creates a fixed view, to run a scheduler without a PD. It has only the default placement rule, and no running
  * operators, store limits, region labels or hot regions.
- * @throws InvalidArgumentError, InvalidPdConfigError, InvalidRegionError, StaleRegionError
+ * @throws InvalidArgumentError, InvalidPdConfigError, PD_INVALID_REGION, StaleRegionError
  */
 export function createClusterView(cluster: ClusterDescription): ClusterView {
   checkArgument('cluster', cluster, isClusterDescription)

@@ -1,7 +1,7 @@
 import type { KeyRange, StoreId } from '@stratakv/core'
 import * as v from 'valibot'
 import type { ClusterView } from './cluster-view.ts'
-import { InvalidSchedulerError, SchedulerStoreNotFoundError, StoreNotFoundError } from './errors.ts'
+import { InvalidSchedulerError, schedulerStoreNotFoundError, storeNotFoundError } from './errors.ts'
 import { anyJsonObject, jsonInteger } from './json-validation.ts'
 import type { SchedulerSettings } from './scheduler.ts'
 import { allKeysJson, parseKeyRanges, parseSetting } from './scheduler-settings.ts'
@@ -39,11 +39,11 @@ export function parseStoreRanges(scheduler: string, settings: SchedulerSettings)
 
 /**
  * Parses and checks the store id in a request such as `{"store_id": 4}`.
- * @throws InvalidSchedulerError, StoreNotFoundError
+ * @throws InvalidSchedulerError, PD_STORE_NOT_FOUND
  */
 export function parseRequestedStoreId(scheduler: string, request: SchedulerSettings, view: ClusterView): StoreId {
   const id = parseSetting(scheduler, jsonInteger('missing store id'), request.store_id)
-  if (view.store(id) === undefined) throw new StoreNotFoundError(id)
+  if (view.store(id) === undefined) throw storeNotFoundError(id)
   return id
 }
 
@@ -59,14 +59,10 @@ export function withStore(current: SchedulerSettings, id: StoreId, ranges: unkno
 /**
  * Returns a copy of the settings without the given store.
  * @returns undefined if it was the last store
- * @throws SchedulerStoreNotFoundError
+ * @throws PD_SCHEDULER_STORE_NOT_FOUND
  */
-export function withoutStore(
-  scheduler: string,
-  current: SchedulerSettings,
-  id: StoreId,
-): SchedulerSettings | undefined {
+export function withoutStore(current: SchedulerSettings, id: StoreId): SchedulerSettings | undefined {
   const { [String(id)]: removed, ...remaining } = (current[storeRangesField] ?? {}) as SchedulerSettings
-  if (removed === undefined) throw new SchedulerStoreNotFoundError(scheduler, id)
+  if (removed === undefined) throw schedulerStoreNotFoundError()
   return Object.keys(remaining).length === 0 ? undefined : { ...current, [storeRangesField]: remaining }
 }

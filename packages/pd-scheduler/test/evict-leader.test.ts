@@ -1,6 +1,6 @@
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { InvalidSchedulerError, SchedulerStoreNotFoundError, StoreNotFoundError } from '../src/errors.ts'
+import { InvalidSchedulerError } from '../src/errors.ts'
 import type { SchedulerSettings } from '../src/scheduler.ts'
 import { evictLeaderScheduler } from '../src/schedulers/evict-leader.ts'
 import { placed, type SampleView, sampleStore, sampleView } from './sample-view.ts'
@@ -70,9 +70,9 @@ describe('evict-leader', () => {
     expect(create(both).pausedStores).toEqual([1, 2])
     expect(withoutStore!(both, 1)).toEqual(evicting(view, 2))
     expect(withoutStore!(evicting(view, 2), 2)).toBe(undefined)
-    expect(() => withoutStore!(both, 3)).toThrow(SchedulerStoreNotFoundError)
+    expect(() => withoutStore!(both, 3)).toThrow(expect.objectContaining({ code: 'PD_SCHEDULER_STORE_NOT_FOUND' }))
     expect(() => change!({}, {}, view)).toThrow(InvalidSchedulerError)
-    expect(() => change!({}, { store_id: 9 }, view)).toThrow(StoreNotFoundError)
+    expect(() => change!({}, { store_id: 9 }, view)).toThrow(expect.objectContaining({ code: 'PD_STORE_NOT_FOUND' }))
     expect(() => create({ 'store-id-ranges': { 1: [{ 'start-key': 5 }] } })).toThrow(InvalidSchedulerError)
   })
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { InvalidRegionError, StaleRegionError } from '../src/errors.ts'
+import { StaleRegionError } from '../src/errors.ts'
 import { RegionsInfo, validateRegionHeartbeat } from '../src/regions/regions-info.ts'
 import { key, region, report, wholeRange } from './sample-regions.ts'
 
@@ -16,7 +16,8 @@ describe('region cache', () => {
       report(region(2, ['b', 'a'])),
       report(region(2, ['a', 'a'])),
     ]
-    for (const each of wrong) expect(() => validateRegionHeartbeat(each)).toThrow(InvalidRegionError)
+    for (const each of wrong)
+      expect(() => validateRegionHeartbeat(each)).toThrow(expect.objectContaining({ code: 'PD_INVALID_REGION' }))
     validateRegionHeartbeat(report(valid))
     validateRegionHeartbeat(report(region(2, ['a', ''])))
   })

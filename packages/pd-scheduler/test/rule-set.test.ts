@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { RuleCoverageError, RuleIndex } from '../src/placement/rule-set.ts'
+import { RuleIndex } from '../src/placement/rule-set.ts'
 import { key, wholeRange } from './sample-regions.ts'
 import { rule, ruleSet } from './sample-rules.ts'
 
@@ -49,6 +49,7 @@ describe('rule set', () => {
       ruleSet([rule('learner 1'), rule('follower 2')]),
       ruleSet([rule('leader 1'), rule('leader 1', { id: 'other' })]),
     ]
-    for (const set of rejected) expect(() => new RuleIndex(set)).toThrow(RuleCoverageError)
+    for (const set of rejected)
+      expect(() => new RuleIndex(set)).toThrow(expect.objectContaining({ code: 'PD_RULE_COVERAGE' }))
   })
 })

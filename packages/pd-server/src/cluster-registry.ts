@@ -8,16 +8,16 @@ import {
   type StoreMeta,
   type Timestamp,
 } from '@stratakv/core'
-import { labelValue, type PdConfig, StoreNotFoundError } from '@stratakv/pd-scheduler'
+import { labelValue, type PdConfig, storeNotFoundError } from '@stratakv/pd-scheduler'
 import { countLocations, isLabelKey, isLabelValue, type RegionsInfo } from '@stratakv/pd-scheduler/internal'
 import { checkBootstrap } from './cluster.ts'
 import { compareVersions, isCompatibleVersion, parseVersion } from './cluster-version.ts'
 import {
-  InvalidStoreError,
-  InvalidVersionError,
-  NotBootstrappedError,
-  StoreDestroyedError,
-  StoreTombstoneError,
+  invalidStoreError,
+  invalidVersionError,
+  notBootstrappedError,
+  storeDestroyedError,
+  storeTombstoneError,
 } from './errors.ts'
 import type { EtcdKv } from './etcd-kv.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
@@ -86,16 +86,16 @@ export class ClusterRegistry {
     return this.#version
   }
 
-  /** @throws NotBootstrappedError */
+  /** @throws PD_NOT_BOOTSTRAPPED */
   checkBootstrapped(): void {
-    if (this.#bootstrapTimeMs === undefined) throw new NotBootstrappedError()
+    if (this.#bootstrapTimeMs === undefined) throw notBootstrappedError()
   }
 
-  /** Returns a store that exists and is not a tombstone. @throws StoreNotFoundError, StoreTombstoneError */
+  /** Returns a store that exists and is not a tombstone. @throws StoreNotFoundError, PD_STORE_TOMBSTONE */
   liveStore(id: StoreId): StoreRecord {
     const record = this.stores.get(id)
-    if (record === undefined) throw new StoreNotFoundError(id)
-    if (record.meta.state === 'tombstone') throw new StoreTombstoneError(id)
+    if (record === undefined) throw storeNotFoundError(id)
+    if (record.meta.state === 'tombstone') throw storeTombstoneError(id)
     return record
   }
 
@@ -141,7 +141,7 @@ export class ClusterRegistry {
     this.checkBootstrapped()
     const record = this.liveStore(id)
     const { meta } = record
-    if (record.isDestroyed && !options.force) throw new StoreDestroyedError(id)
+    if (record.isDestroyed && !options.force) throw storeDestroyedError(id)
     const upStores = this.stores
       .all({ includeTombstones: false })
       .map((store) => store.meta)
@@ -151,7 +151,7 @@ export class ClusterRegistry {
     // Another store in the same location, such as the same host, can take over all replicas.
     const losesLocation = countLocations(remaining, config) < countLocations(upStores, config)
     if (losesLocation && !options.force && remaining.length < config.maxReplicas) {
-      throw new InvalidStoreError(
+      throw invalidStoreError(
         id,
         `only ${remaining.length} stores would remain up, but max-replicas is ${config.maxReplicas}; add a store first`,
       )
@@ -171,7 +171,7 @@ export class ClusterRegistry {
   async cancelStoreRemoval(id: StoreId): Promise<void> {
     this.checkBootstrapped()
     const { meta, isDestroyed } = this.liveStore(id)
-    if (isDestroyed) throw new StoreDestroyedError(id)
+    if (isDestroyed) throw storeDestroyedError(id)
     if (meta.state === 'offline') await this.#saveStore({ ...meta, state: 'up' })
   }
 
@@ -190,7 +190,7 @@ export class ClusterRegistry {
     if (invalid !== undefined) {
       const rule =
         'labels may contain only letters, digits and - _ . /, and keys must start and end with a letter or digit'
-      throw new InvalidStoreError(id, `"${invalid.key}=${invalid.value}" is not a valid label: ${rule}`)
+      throw invalidStoreError(id, `"${invalid.key}=${invalid.value}" is not a valid label: ${rule}`)
     }
     const changed = { ...meta, labels: mergeLabels(options.replace ? [] : meta.labels, labels) }
     this.#checkLabels(changed)
@@ -202,7 +202,7 @@ export class ClusterRegistry {
     const lowest = this.stores.lowestVersion()
     if (lowest !== undefined && !isCompatibleVersion(version, lowest)) {
       const reason = `would prevent stores of version ${lowest} from restarting: upgrade them first`
-      throw new InvalidVersionError(version, reason)
+      throw invalidVersionError(version, reason)
     }
     await this.#deps.metadata.commit(toVersionChanges(version))
     this.#version = version
@@ -283,17 +283,17 @@ export class ClusterRegistry {
     for (const { meta } of tombstones) this.stores.remove(meta.id)
   }
 
-  /** Rejects labels that do not match `location-labels`, if `strictly-match-label` is on. @throws InvalidStoreError */
+  /** Rejects labels that do not match `location-labels`, if `strictly-match-label` is on. @throws PD_INVALID_STORE */
   #checkLabels({ id, labels }: StoreMeta): void {
     const { strictlyMatchLabel, locationLabels } = this.#deps.pdConfig()
     if (!strictlyMatchLabel) return
     const missing = locationLabels.find((key) => labelValue(labels, key) === '')
     if (missing !== undefined) {
-      throw new InvalidStoreError(id, `label configuration is incorrect, need to specify the key: ${missing}`)
+      throw invalidStoreError(id, `label configuration is incorrect, need to specify the key: ${missing}`)
     }
     const unknown = labels.find(({ key }) => ![...locationLabels, 'engine', 'engine_role'].includes(key))
     if (unknown === undefined) return
-    throw new InvalidStoreError(id, `key matching the label was not found in the PD, store label key: ${unknown.key}`)
+    throw invalidStoreError(id, `key matching the label was not found in the PD, store label key: ${unknown.key}`)
   }
 
   /**

@@ -1,5 +1,5 @@
 import { assert, type ClusterId, type Random, type Region, type StoreMeta } from '@stratakv/core'
-import { InvalidBootstrapError } from './errors.ts'
+import { PdRequestError } from './pd-request-error.ts'
 
 /**
  * Creates a cluster id with Unix seconds in the upper 32 bits and random lower bits, so that two clusters created in
@@ -18,10 +18,10 @@ export function createMemberId(random: Random): bigint {
   return nonZero((BigInt(random.uint32() & 0x1f_ffff) << 32n) | BigInt(random.uint32()))
 }
 
-/** Validates the first store and region as PD 6.1 does. @throws InvalidBootstrapError for the first failed check */
+/** Validates the first store and region as PD 6.1 does. @throws PD_INVALID_BOOTSTRAP for the first failed check */
 export function checkBootstrap(store: StoreMeta, region: Region): void {
   const check = (condition: boolean, reason: string) => {
-    if (!condition) throw new InvalidBootstrapError(reason)
+    if (!condition) throw new PdRequestError('PD_INVALID_BOOTSTRAP', `cannot bootstrap: ${reason}`)
   }
   check(store.id > 0, 'the store id is zero')
   check(region.startKey.length === 0 && region.endKey.length === 0, 'the first region does not cover all keys')

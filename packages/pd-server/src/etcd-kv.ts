@@ -109,7 +109,7 @@ export class EtcdKv {
     return () => this.#listeners.delete(listener)
   }
 
-  /** @throws PdLimitError, InvalidEtcdRequestError, or an error from committing the metadata */
+  /** @throws PD_LIMIT, InvalidEtcdRequestError, or an error from committing the metadata */
   async put(key: Uint8Array, value: Uint8Array): Promise<EtcdKeyValue | undefined> {
     const { responses } = await this.transact({ comparisons: [], success: [{ kind: 'put', key, value }], failure: [] })
     const response = responses[0]
@@ -125,7 +125,7 @@ export class EtcdKv {
 
   /**
    * Runs a transaction atomically and durably.
-   * @throws PdLimitError, InvalidEtcdRequestError, or an error from committing the metadata
+   * @throws PD_LIMIT, InvalidEtcdRequestError, or an error from committing the metadata
    */
   async transact(transaction: EtcdTransaction): Promise<EtcdTransactionResult> {
     return this.#deps.queue.run(() => this.transactInQueue(transaction))

@@ -1,5 +1,5 @@
 import { compareBytes, MiB, toHex } from '@stratakv/core'
-import { InvalidEtcdRequestError, PdLimitError } from './errors.ts'
+import { InvalidEtcdRequestError, pdLimitError } from './errors.ts'
 import { type EtcdKeyValue, type EtcdRange, isUnbounded, rangeContains } from './etcd-entry.ts'
 import type { EtcdEvent, EtcdHistory } from './etcd-history.ts'
 
@@ -234,14 +234,13 @@ export function checkKey(key: Uint8Array): void {
 
 /**
  * The checks that do not depend on the state. They cover both branches (etcd v3.7, server/etcdserver/api/v3rpc/key.go).
- * @throws InvalidEtcdRequestError, PdLimitError
+ * @throws InvalidEtcdRequestError, PD_LIMIT
  */
 export function validateTransaction(transaction: EtcdTransaction): void {
   const sizeBytes = checkOperations(transaction, maxOperationCount)
   collectWrites(transaction.success)
   collectWrites(transaction.failure)
-  if (sizeBytes > maxEtcdRequestBytes)
-    throw new PdLimitError('bytes in one etcd request', maxEtcdRequestBytes, sizeBytes)
+  if (sizeBytes > maxEtcdRequestBytes) throw pdLimitError('bytes in one etcd request', maxEtcdRequestBytes, sizeBytes)
 }
 
 /** Returns the size of the puts in bytes. A nested transaction may use what its parent leaves of `maxCount`. */

@@ -1,5 +1,5 @@
 import { builtInGcCaller, composeTimestamp, emptyBytes, externalGcMarkerKey, type Timestamp } from '@stratakv/core'
-import { InvalidSafePointError, InvalidServiceError, PdLimitError } from './errors.ts'
+import { invalidSafePointError, invalidServiceError, pdLimitError } from './errors.ts'
 import type { EtcdKv } from './etcd-kv.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
 import {
@@ -120,7 +120,7 @@ export class GcSafePoints {
   /**
    * Advances the GC safe point if `requested` is higher, and resolves to the resulting safe point. See
    * `PlacementDriver.updateGcSafePoint` for `caller`.
-   * @throws InvalidSafePointError if `requested` is in the future
+   * @throws PD_INVALID_SAFE_POINT if `requested` is in the future
    */
   async updateGcSafePoint(requested: Timestamp, caller?: string): Promise<Timestamp> {
     this.#checkNotInFuture(requested)
@@ -146,7 +146,7 @@ export class GcSafePoints {
    * Sets a service's safe point with a TTL of `ttlSeconds`. A TTL of 0 or less removes the safe point. A safe point
    * below the current minimum is ignored, because the versions that it needs may already be garbage-collected.
    * @returns the minimum service safe point after the call, and its remaining TTL
-   * @throws InvalidServiceError, PdLimitError
+   * @throws PD_INVALID_SERVICE, PD_LIMIT
    */
   async updateServiceSafePoint(
     serviceId: string,
@@ -159,8 +159,7 @@ export class GcSafePoints {
       const now = this.#unixSeconds()
       const staged = this.#copyUnexpired(now)
       if (ttlSeconds <= 0n) {
-        if (serviceId === gcWorkerServiceId)
-          throw new InvalidServiceError(serviceId, 'its safe point cannot be removed')
+        if (serviceId === gcWorkerServiceId) throw invalidServiceError(serviceId, 'its safe point cannot be removed')
         staged.delete(serviceId)
       }
       if (!staged.has(gcWorkerServiceId)) {
@@ -170,7 +169,7 @@ export class GcSafePoints {
       if (ttlSeconds > 0n && safePoint >= minServiceSafePoint(staged)!.safePoint) {
         const expiresAt = ttlSeconds >= neverExpires - now ? neverExpires : now + ttlSeconds
         if (serviceId === gcWorkerServiceId && expiresAt !== neverExpires) {
-          throw new InvalidServiceError(serviceId, 'its safe point must not expire')
+          throw invalidServiceError(serviceId, 'its safe point must not expire')
         }
         staged.set(serviceId, { serviceId, safePoint, expiresAt })
       }
@@ -186,7 +185,7 @@ export class GcSafePoints {
    */
   #checkNotInFuture(safePoint: Timestamp): void {
     const bound = composeTimestamp(this.#deps.unixMs() + maxClockSkewMs, 0)
-    if (safePoint > bound) throw new InvalidSafePointError(safePoint, bound, 'a safe point cannot be in the future')
+    if (safePoint > bound) throw invalidSafePointError(safePoint, bound, 'a safe point cannot be in the future')
   }
 
   state(): GcState {
@@ -195,14 +194,14 @@ export class GcSafePoints {
 
   /**
    * Advances the transaction safe point to `target`, or as far as the barriers allow.
-   * @throws InvalidSafePointError if `target` is below the current value
+   * @throws PD_INVALID_SAFE_POINT if `target` is below the current value
    */
   async advanceTxnSafePoint(target: Timestamp): Promise<AdvanceTxnSafePointResult> {
     this.#checkNotInFuture(target)
     return this.#deps.queue.run(async () => {
       const oldTxnSafePoint = this.txnSafePoint
       if (target < oldTxnSafePoint)
-        throw new InvalidSafePointError(target, oldTxnSafePoint, 'the transaction safe point cannot decrease')
+        throw invalidSafePointError(target, oldTxnSafePoint, 'the transaction safe point cannot decrease')
       let newTxnSafePoint = target
       let blocker = ''
       for (const { id, timestamp, ttlSeconds } of this.#barriers()) {
@@ -223,7 +222,7 @@ export class GcSafePoints {
 
   /**
    * Advances the GC safe point. This is the equivalent of `updateGcSafePoint` in the GC state API.
-   * @throws InvalidSafePointError if `target` is below the current safe point or above the transaction safe point
+   * @throws PD_INVALID_SAFE_POINT if `target` is below the current safe point or above the transaction safe point
    */
   async advanceGcSafePoint(target: Timestamp): Promise<{ oldGcSafePoint: Timestamp; newGcSafePoint: Timestamp }> {
     this.#checkNotInFuture(target)
@@ -231,9 +230,9 @@ export class GcSafePoints {
       if (target > 0n) await this.#saveExternal(true)
       const oldGcSafePoint = this.#gcSafePoint
       if (target < oldGcSafePoint)
-        throw new InvalidSafePointError(target, oldGcSafePoint, 'the GC safe point cannot decrease')
+        throw invalidSafePointError(target, oldGcSafePoint, 'the GC safe point cannot decrease')
       if (target > this.txnSafePoint) {
-        throw new InvalidSafePointError(
+        throw invalidSafePointError(
           target,
           this.txnSafePoint,
           'the GC safe point cannot exceed the transaction safe point',
@@ -245,15 +244,15 @@ export class GcSafePoints {
   }
 
   /**
-   * @throws InvalidSafePointError if `timestamp` is below the transaction safe point
-   * @throws InvalidServiceError, PdLimitError
+   * @throws PD_INVALID_SAFE_POINT if `timestamp` is below the transaction safe point
+   * @throws PD_INVALID_SERVICE, PD_LIMIT
    */
   async setBarrier(id: string, timestamp: Timestamp, ttlSeconds: bigint): Promise<GcBarrier> {
     return this.#deps.queue.run(async () => {
       checkBarrierId(id)
-      if (ttlSeconds <= 0n) throw new InvalidServiceError(id, 'its TTL must be positive')
+      if (ttlSeconds <= 0n) throw invalidServiceError(id, 'its TTL must be positive')
       if (timestamp < this.txnSafePoint) {
-        throw new InvalidSafePointError(
+        throw invalidSafePointError(
           timestamp,
           this.txnSafePoint,
           'a GC barrier cannot be behind the transaction safe point',
@@ -268,7 +267,7 @@ export class GcSafePoints {
     })
   }
 
-  /** Deletes a barrier. Resolves to the deleted barrier, if there was one. @throws InvalidServiceError */
+  /** Deletes a barrier. Resolves to the deleted barrier, if there was one. @throws PD_INVALID_SERVICE */
   async deleteBarrier(id: string): Promise<GcBarrier | undefined> {
     return this.#deps.queue.run(async () => {
       checkBarrierId(id)
@@ -311,7 +310,7 @@ export class GcSafePoints {
   /** Replaces all service safe points with those in `staged`. */
   async #saveServiceSafePoints(staged: ReadonlyMap<string, ServiceSafePointRecord>): Promise<void> {
     if (staged.size > maxServiceSafePoints && staged.size > this.#serviceSafePoints.size) {
-      throw new PdLimitError('service safe points', maxServiceSafePoints, staged.size)
+      throw pdLimitError('service safe points', maxServiceSafePoints, staged.size)
     }
     const changes: MetadataChange[] = []
     for (const id of this.#serviceSafePoints.keys()) {
@@ -334,13 +333,13 @@ export class GcSafePoints {
 }
 
 function checkServiceId(id: string): void {
-  if (id === '') throw new InvalidServiceError(id, 'the id must not be empty')
-  if (id.length > maxServiceIdLength) throw new PdLimitError('length of a service id', maxServiceIdLength, id.length)
+  if (id === '') throw invalidServiceError(id, 'the id must not be empty')
+  if (id.length > maxServiceIdLength) throw pdLimitError('length of a service id', maxServiceIdLength, id.length)
 }
 
 function checkBarrierId(id: string): void {
   checkServiceId(id)
-  if (id === gcWorkerServiceId) throw new InvalidServiceError(id, 'the id is reserved for the GC worker')
+  if (id === gcWorkerServiceId) throw invalidServiceError(id, 'the id is reserved for the GC worker')
 }
 
 /**

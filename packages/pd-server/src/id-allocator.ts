@@ -1,5 +1,5 @@
 import { assert } from '@stratakv/core'
-import { InvalidCountError } from './errors.ts'
+import { invalidCountError } from './errors.ts'
 
 /**
  * Number of ids in an allocation window (PD's `allocStep`). Each window costs one disk write, and a crash skips at most
@@ -43,11 +43,10 @@ export class IdAllocator {
 
   /**
    * Returns the first of `count` consecutive ids.
-   * @throws InvalidCountError, or the error from persisting a new window, in which case the ids are skipped
+   * @throws PD_INVALID_COUNT, or the error from persisting a new window, in which case the ids are skipped
    */
   async allocate(count: number): Promise<number> {
-    if (!Number.isInteger(count) || count < 1 || count > maxIdCount)
-      throw new InvalidCountError('id', count, maxIdCount)
+    if (!Number.isInteger(count) || count < 1 || count > maxIdCount) throw invalidCountError('id', count, maxIdCount)
     // Reserved before the first `await`, so that two callers never see the same `#next`.
     const first = this.#next
     const last = first + count - 1

@@ -8,14 +8,10 @@
  */
 
 export {
-  CheckerNotFoundError,
   defaultPdConfig,
-  InvalidHexKeyError,
   InvalidPdConfigError,
-  InvalidPlacementRuleError,
-  InvalidRegionError,
-  InvalidRegionLabelError,
   InvalidSchedulerError,
+  invalidPlacementRuleError,
   type PdConfig,
   type PdOption,
   type PdOptionName,
@@ -23,43 +19,17 @@ export {
   pdOptions,
   type RegionLookup,
   type RegionState,
-  RuleCoverageError,
   type Scheduler,
-  SchedulerStoreNotFoundError,
+  SchedulingError,
   StaleRegionError,
   type StoreLimitType,
-  StoreNotFoundError,
   type StoreStateName,
   type StoreWeights,
+  schedulerStoreNotFoundError,
   schedulersCheck,
+  storeNotFoundError,
 } from '@stratakv/pd-scheduler'
-export {
-  DuplicateStoreAddressError,
-  InvalidBootstrapError,
-  InvalidCountError,
-  InvalidEtcdRequestError,
-  InvalidMetadataError,
-  InvalidSafePointError,
-  InvalidServiceError,
-  InvalidStoreError,
-  InvalidTimestampError,
-  InvalidVersionError,
-  MetadataCorruptionError,
-  MetadataPoisonedError,
-  MetadataValueError,
-  MetadataVersionError,
-  NotBootstrappedError,
-  PdBusyError,
-  PdLimitError,
-  RegionLabelNotFoundError,
-  SchedulerExistsError,
-  SchedulerNotFoundError,
-  StoreDestroyedError,
-  StoreTombstoneError,
-  UnknownRegionError,
-  UnknownSchedulerTypeError,
-  UnsafeRecoveryError,
-} from './errors.ts'
+export { InvalidEtcdRequestError } from './errors.ts'
 export type { EtcdKeyValue, EtcdRange } from './etcd-entry.ts'
 export type { EtcdEvent } from './etcd-history.ts'
 export type { EtcdKv } from './etcd-kv.ts'
@@ -88,24 +58,11 @@ export type { Heatmap, HeatmapQuery } from './key-visualizer/heatmap.ts'
 export type { HeatmapRange } from './key-visualizer/heatmap-rows.ts'
 export type { KeyVisualizer, KeyVisualizerOptions } from './key-visualizer/key-visualizer.ts'
 export type { Traffic } from './key-visualizer/traffic.ts'
-export {
-  DefaultKeyspaceError,
-  InvalidKeyspaceError,
-  KeyspaceConfigConflictError,
-  KeyspaceExistsError,
-  KeyspaceNotFoundError,
-  KeyspaceStateError,
-} from './keyspace-errors.ts'
 export type { Keyspace, KeyspaceConfig, KeyspaceState } from './keyspace-record.ts'
 export { type CreateKeyspaceRequest, type KeyspaceConfigChange, type Keyspaces, nullKeyspaceId } from './keyspaces.ts'
+export { MemberError } from './member/member-error.ts'
 export {
-  DuplicateMemberError,
   GroupDirectoryError,
-  JoinListError,
-  MemberChangeError,
-  MemberLogError,
-  MemberNotFoundError,
-  MemberRemovedError,
   PdNotLeaderError,
 } from './member/member-errors.ts'
 export type { GroupMember, MemberId, MemberInfo } from './member/member-info.ts'
@@ -116,6 +73,7 @@ export {
   type PlacementDriverMemberDeps,
   type PlacementDriverMemberOptions,
 } from './member/placement-driver-member.ts'
+export { MetadataError } from './metadata-error.ts'
 export { type PlacementDriverRecords, readPlacementDriverRecords } from './metadata-inspection.ts'
 export {
   type MetadataRebuild,
@@ -126,6 +84,7 @@ export {
 } from './metadata-rebuild.ts'
 export { openPlacementDriver } from './open-placement-driver.ts'
 export { logPdConfig } from './pd-config-log.ts'
+export { PdRequestError } from './pd-request-error.ts'
 export type {
   EmbeddedPlacementDriver,
   PlacementDriverDeps,

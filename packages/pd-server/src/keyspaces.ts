@@ -1,17 +1,17 @@
 import { type Clock, checkArgument, is } from '@stratakv/core'
 import { isExactObject } from './argument-checks.ts'
-import { PdLimitError } from './errors.ts'
+import { pdLimitError } from './errors.ts'
 import { keyspaceLabelRule, keyspaceLabelRuleId, maxKeyspaceId } from './keyspace-boundaries.ts'
 import {
-  DefaultKeyspaceError,
-  InvalidKeyspaceError,
-  KeyspaceConfigConflictError,
-  KeyspaceExistsError,
-  KeyspaceNotFoundError,
-  KeyspaceStateError,
+  invalidKeyspaceError,
+  keyspaceConfigConflictError,
+  keyspaceExistsError,
+  keyspaceNotFoundError,
+  keyspaceStateError,
 } from './keyspace-errors.ts'
 import { decodeKeyspace, type Keyspace, type KeyspaceConfig, type KeyspaceState } from './keyspace-record.ts'
 import type { MetadataChange } from './metadata.ts'
+import { PdRequestError } from './pd-request-error.ts'
 import { encodeJson, metadataKeys, type PersistedValues } from './persisted-values.ts'
 import type { RegionLabeler } from './schedule/region-labeler.ts'
 import type { SerialQueue } from './serial-queue.ts'
@@ -84,7 +84,7 @@ export class Keyspaces {
   /** Lower bound for the next free id. All smaller ids are in use. */
   #nextIdHint = defaultId + 1
 
-  /** @throws MetadataValueError */
+  /** @throws PD_METADATA_VALUE */
   constructor(deps: KeyspacesDeps) {
     this.#deps = deps
     const saved = deps.values.decodeAll(metadataKeys.keyspacePrefix, decodeKeyspace)
@@ -120,7 +120,7 @@ export class Keyspaces {
     return this.byName(name)
   }
 
-  /** @throws InvalidKeyspaceError, KeyspaceExistsError, PdLimitError */
+  /** @throws PD_INVALID_KEYSPACE, PD_KEYSPACE_EXISTS, PD_LIMIT */
   async create(keyspace: CreateKeyspaceRequest): Promise<Keyspace> {
     checkArgument(
       'keyspace',
@@ -131,8 +131,8 @@ export class Keyspaces {
     return this.#deps.queue.run(async () => {
       checkKeyspaceName(name)
       checkConfig(config)
-      if (this.byName(name) !== undefined) throw new KeyspaceExistsError(name)
-      if (this.#byId.size >= maxKeyspaces) throw new PdLimitError('keyspaces', maxKeyspaces, maxKeyspaces + 1)
+      if (this.byName(name) !== undefined) throw keyspaceExistsError(name)
+      if (this.#byId.size >= maxKeyspaces) throw pdLimitError('keyspaces', maxKeyspaces, maxKeyspaces + 1)
       const createdAt = this.#unixSeconds()
       const created: Keyspace = {
         id: id === undefined ? this.#nextFreeId() : this.#checkIdAvailable(id),
@@ -151,15 +151,15 @@ export class Keyspaces {
    * Allowed transitions: between enabled and disabled, and from disabled through archived to tombstone. The call is a
    * no-op if the keyspace is already in `state`. When a keyspace becomes a tombstone, its label rule is removed, so
    * that its regions can be merged.
-   * @throws KeyspaceNotFoundError, KeyspaceStateError, DefaultKeyspaceError
+   * @throws PD_KEYSPACE_NOT_FOUND, PD_KEYSPACE_STATE, PD_DEFAULT_KEYSPACE
    */
   async setState(id: number, state: KeyspaceState): Promise<Keyspace> {
     checkArgument('state', state, is.oneOf(...Object.keys(nextStates)))
     return this.#deps.queue.run(async () => {
-      if (id === defaultId) throw new DefaultKeyspaceError()
+      if (id === defaultId) throw new PdRequestError('PD_DEFAULT_KEYSPACE', "cannot modify default keyspace's state")
       const old = this.#getOrThrow(id)
       if (old.state === state) return old
-      if (!nextStates[old.state].includes(state)) throw new KeyspaceStateError(old.name, old.state, `become ${state}`)
+      if (!nextStates[old.state].includes(state)) throw keyspaceStateError(old.name, old.state, `become ${state}`)
       const changed: Keyspace = { ...old, state, stateChangedAt: this.#unixSeconds() }
       await this.#save(changed)
       return changed
@@ -169,7 +169,7 @@ export class Keyspaces {
   /**
    * Changes config entries. They are for clients and tools; PD does not read them.
    * @param expected preconditions: the value that each entry must currently have, or `undefined` if it must be absent
-   * @throws KeyspaceNotFoundError, KeyspaceStateError, KeyspaceConfigConflictError, InvalidKeyspaceError
+   * @throws PD_KEYSPACE_NOT_FOUND, PD_KEYSPACE_STATE, PD_KEYSPACE_CONFIG_CONFLICT, PD_INVALID_KEYSPACE
    */
   async changeConfig(
     id: number,
@@ -181,10 +181,10 @@ export class Keyspaces {
     return this.#deps.queue.run(async () => {
       const old = this.#getOrThrow(id)
       if (old.state !== 'enabled' && old.state !== 'disabled')
-        throw new KeyspaceStateError(old.name, old.state, 'change its config')
+        throw keyspaceStateError(old.name, old.state, 'change its config')
       const config = new Map(Object.entries(old.config))
       for (const [key, value] of expected) {
-        if (config.get(key) !== value) throw new KeyspaceConfigConflictError(key, value, config.get(key))
+        if (config.get(key) !== value) throw keyspaceConfigConflictError(key, value, config.get(key))
       }
       for (const [key, value] of changes) {
         if (value === undefined) config.delete(key)
@@ -253,7 +253,7 @@ export class Keyspaces {
 
   #getOrThrow(id: number): Keyspace {
     const found = this.byId(id)
-    if (found === undefined) throw new KeyspaceNotFoundError(id)
+    if (found === undefined) throw keyspaceNotFoundError(id)
     return found
   }
 
@@ -264,8 +264,8 @@ export class Keyspaces {
 
   #checkIdAvailable(id: number): number {
     if (!Number.isInteger(id) || id < 0 || id > maxKeyspaceId)
-      throw new InvalidKeyspaceError(`its id must be an integer from 0 to ${maxKeyspaceId}, got ${id}`)
-    if (this.byId(id) !== undefined) throw new KeyspaceExistsError(id)
+      throw invalidKeyspaceError(`its id must be an integer from 0 to ${maxKeyspaceId}, got ${id}`)
+    if (this.byId(id) !== undefined) throw keyspaceExistsError(id)
     return id
   }
 
@@ -274,19 +274,19 @@ export class Keyspaces {
   }
 }
 
-/** @throws InvalidKeyspaceError */
+/** @throws PD_INVALID_KEYSPACE */
 export function checkKeyspaceName(name: string): void {
   if (!namePattern.test(name))
-    throw new InvalidKeyspaceError(`its name must be 1 to 20 letters, digits, - and _, got ${JSON.stringify(name)}`)
+    throw invalidKeyspaceError(`its name must be 1 to 20 letters, digits, - and _, got ${JSON.stringify(name)}`)
 }
 
 function checkConfig(config: KeyspaceConfig): void {
   const { length } = JSON.stringify(config)
-  if (length > maxConfigLength) throw new PdLimitError('length of the config of a keyspace', maxConfigLength, length)
+  if (length > maxConfigLength) throw pdLimitError('length of the config of a keyspace', maxConfigLength, length)
   // In PD, this entry enables keyspace-level GC. It is rejected here, because per-keyspace safe points are not
   // implemented.
   if (config.gc_management_type === 'keyspace_level')
-    throw new InvalidKeyspaceError(
+    throw invalidKeyspaceError(
       'gc_management_type=keyspace_level is not supported: all keyspaces share one GC safe point',
     )
 }

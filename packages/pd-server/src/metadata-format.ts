@@ -1,5 +1,6 @@
 import { crc32 } from './crc32.ts'
-import { MetadataCorruptionError, MetadataVersionError } from './errors.ts'
+import { metadataCorruptionError } from './errors.ts'
+import { MetadataError } from './metadata-error.ts'
 
 /**
  * Encodes and decodes the metadata file. The package's `FORMAT.md` has the grammar and a worked example. The values of
@@ -84,7 +85,7 @@ export interface RecoveredMetadata {
  *
  * At most one record is unsynced at any time, so a crash can tear only the last record. A valid record after an invalid
  * one, or an invalid record in the snapshot, is reported as corruption.
- * @throws MetadataCorruptionError, MetadataVersionError
+ * @throws PD_METADATA_CORRUPTION, PD_METADATA_VERSION
  */
 export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetadata {
   const snapshotBytes = decodeHeader(path, file)
@@ -95,18 +96,17 @@ export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetada
   while (offset < file.length) {
     const end = recordEnd(file, offset, sequence + 1n)
     if (end === undefined) {
-      if (offset < snapshotEnd)
-        throw new MetadataCorruptionError(path, offset, 'checksum mismatch in a snapshot record')
+      if (offset < snapshotEnd) throw metadataCorruptionError(path, offset, 'checksum mismatch in a snapshot record')
       const next = findNextValidRecord(file, offset + 1, sequence)
       if (next !== undefined) {
-        throw new MetadataCorruptionError(
+        throw metadataCorruptionError(
           path,
           offset,
           `checksum mismatch in a record that is followed by a valid record at byte ${next}`,
         )
       }
       if (file.length - offset > maxRecordBytes) {
-        throw new MetadataCorruptionError(
+        throw metadataCorruptionError(
           path,
           offset,
           `${file.length - offset} unreadable bytes exceed the size of one torn record`,
@@ -121,18 +121,18 @@ export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetada
     sequence += 1n
     offset = end
   }
-  if (offset < snapshotEnd) throw new MetadataCorruptionError(path, offset, 'the snapshot is truncated')
+  if (offset < snapshotEnd) throw metadataCorruptionError(path, offset, 'the snapshot is truncated')
   return { state, sequence, validBytes: offset, snapshotBytes }
 }
 
 /**
  * Decodes a record that is not part of a file, such as an entry of a Raft log. Values are views of `record`.
  * @param source describes the origin of the record in error messages
- * @throws MetadataCorruptionError
+ * @throws PD_METADATA_CORRUPTION
  */
 export function decodeRecord(source: string, record: Uint8Array): MetadataChange[] {
   if (recordEnd(record, 0, 0n) !== record.length) {
-    throw new MetadataCorruptionError(source, 0, 'record checksum mismatch')
+    throw metadataCorruptionError(source, 0, 'record checksum mismatch')
   }
   const changes: MetadataChange[] = []
   readChanges(source, record, recordHeaderBytes, record.length, (key, value) => changes.push({ key, value }))
@@ -141,16 +141,20 @@ export function decodeRecord(source: string, record: Uint8Array): MetadataChange
 
 function decodeHeader(path: string, file: Uint8Array): number {
   if (file.length < headerBytes)
-    throw new MetadataCorruptionError(path, 0, `the file has ${file.length} bytes, less than its header`)
+    throw metadataCorruptionError(path, 0, `the file has ${file.length} bytes, less than its header`)
   for (let offset = 0; offset < magic.length; offset++) {
-    if (file[offset] !== magic[offset]) throw new MetadataCorruptionError(path, offset, 'bad magic number')
+    if (file[offset] !== magic[offset]) throw metadataCorruptionError(path, offset, 'bad magic number')
   }
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   if (view.getUint32(24, true) !== crc32(file.subarray(0, 24))) {
-    throw new MetadataCorruptionError(path, 0, 'header checksum mismatch')
+    throw metadataCorruptionError(path, 0, 'header checksum mismatch')
   }
   const version = view.getUint32(8, true)
-  if (version !== formatVersion) throw new MetadataVersionError(path, version, formatVersion)
+  if (version !== formatVersion)
+    throw new MetadataError(
+      'PD_METADATA_VERSION',
+      `${path} has format version ${version}, but this build supports up to ${formatVersion}: use the build that wrote it, or a newer one`,
+    )
   return Number(view.getBigUint64(16, true))
 }
 
@@ -199,18 +203,18 @@ function readChanges(
     const op = file[offset]
     const keyStart = offset + 3
     const keyEnd = keyStart <= end ? keyStart + view.getUint16(offset + 1, true) : Number.POSITIVE_INFINITY
-    if (keyEnd > end) throw new MetadataCorruptionError(path, offset, 'a change runs past the end of its record')
+    if (keyEnd > end) throw metadataCorruptionError(path, offset, 'a change runs past the end of its record')
     const key = decodeKey(path, file, keyStart, keyEnd)
     if (op === opDelete) {
       onChange(key, undefined)
       offset = keyEnd
     } else if (op === opPut) {
       const valueEnd = keyEnd + 4 <= end ? keyEnd + 4 + view.getUint32(keyEnd, true) : Number.POSITIVE_INFINITY
-      if (valueEnd > end) throw new MetadataCorruptionError(path, offset, 'a value runs past the end of its record')
+      if (valueEnd > end) throw metadataCorruptionError(path, offset, 'a value runs past the end of its record')
       onChange(key, file.subarray(keyEnd + 4, valueEnd))
       offset = valueEnd
     } else {
-      throw new MetadataCorruptionError(path, offset, `unknown change type ${op}`)
+      throw metadataCorruptionError(path, offset, `unknown change type ${op}`)
     }
   }
 }
@@ -219,6 +223,6 @@ function decodeKey(path: string, file: Uint8Array, start: number, end: number): 
   try {
     return decoder.decode(file.subarray(start, end))
   } catch (cause) {
-    throw new MetadataCorruptionError(path, start, 'a key is not UTF-8', { cause })
+    throw metadataCorruptionError(path, start, 'a key is not UTF-8', { cause })
   }
 }

@@ -21,7 +21,7 @@ export interface PlacementDriverRecords {
  * Reads PD's metadata file without opening PD or modifying anything. Returns `undefined` if there is no file, or if it
  * belongs to a member that has not joined a cluster yet.
  *
- * @throws MetadataCorruptionError, MetadataVersionError, MetadataValueError
+ * @throws PD_METADATA_CORRUPTION, PD_METADATA_VERSION, PD_METADATA_VALUE
  */
 export async function readPlacementDriverRecords(
   fs: FileSystem,
@@ -47,7 +47,7 @@ export async function readPlacementDriverRecords(
   }
 }
 
-/** Returns `undefined` if there is no file. @throws MetadataCorruptionError, MetadataVersionError */
+/** Returns `undefined` if there is no file. @throws PD_METADATA_CORRUPTION, PD_METADATA_VERSION */
 export async function readMetadataFile(
   fs: FileSystem,
   path: string,

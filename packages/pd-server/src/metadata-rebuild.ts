@@ -13,7 +13,7 @@ import { regionLabelRuleJson } from '@stratakv/pd-scheduler/internal'
 import { createMemberId } from './cluster.ts'
 import { createDurableDirectory } from './durable-directory.ts'
 import { keyspaceLabelRule } from './keyspace-boundaries.ts'
-import { InvalidKeyspaceError } from './keyspace-errors.ts'
+import { invalidKeyspaceError } from './keyspace-errors.ts'
 import { decodeKeyspace, type Keyspace } from './keyspace-record.ts'
 import { checkKeyspaceName } from './keyspaces.ts'
 import { decodeMember, groupKeys } from './member/group-records.ts'
@@ -52,7 +52,7 @@ export interface SurvivingMetadata {
  * in it are applied, because the member may not have learned which of them were committed.
  *
  * @returns `undefined` if there is no metadata, or if the member has not joined a cluster
- * @throws MetadataCorruptionError, MetadataVersionError, MetadataValueError
+ * @throws PD_METADATA_CORRUPTION, PD_METADATA_VERSION, PD_METADATA_VALUE
  */
 export async function readSurvivingMetadata(
   fs: FileSystem,
@@ -110,7 +110,7 @@ export interface RebuiltMetadata {
  * Builds the metadata of a standalone, bootstrapped PD that continues a cluster whose PD is lost, as PD's `pd-recover`
  * does. Like any standalone PD, it can become the first member of a new group.
  *
- * @throws InvalidKeyspaceError, MetadataValueError
+ * @throws PD_INVALID_KEYSPACE, PD_METADATA_VALUE
  */
 export function rebuildMetadata(rebuild: MetadataRebuild, random: Random): RebuiltMetadata {
   const { clusterId, idFloor, timestampFloorMs } = rebuild
@@ -188,9 +188,9 @@ function addKeyspaces(state: Map<string, Uint8Array>, values: PersistedValues, r
     if (name === recordedName) continue
     checkKeyspaceName(name)
     if (recordedName !== undefined && recordedName !== placeholder)
-      throw new InvalidKeyspaceError(`id ${id} already has the name ${recordedName}, not ${name}`)
+      throw invalidKeyspaceError(`id ${id} already has the name ${recordedName}, not ${name}`)
     if (name === 'DEFAULT' || [...byId.values()].some((other) => other.name === name))
-      throw new InvalidKeyspaceError(`the name ${name} belongs to another id than ${id}`)
+      throw invalidKeyspaceError(`the name ${name} belongs to another id than ${id}`)
     const fresh = { id, state: 'enabled', createdAt, stateChangedAt: createdAt, config: {} } as const
     const keyspace: Keyspace = { ...fresh, ...byId.get(id), name }
     byId.set(id, keyspace)

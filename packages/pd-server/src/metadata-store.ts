@@ -1,6 +1,7 @@
 import { assert, ClosedError, type File, type FileSystem } from '@stratakv/core'
-import { MetadataPoisonedError, PdBusyError, PdLimitError } from './errors.ts'
+import { metadataPoisonedError, pdBusyError, pdLimitError } from './errors.ts'
 import type { Metadata } from './metadata.ts'
+import type { MetadataError } from './metadata-error.ts'
 import {
   changeBytes,
   encodeHeader,
@@ -26,7 +27,7 @@ export interface MetadataStoreOptions {
   readonly rewriteAfterBytes: number
 }
 
-/** Maximum number of queued commits. Further ones fail with {@link PdBusyError}. */
+/** Maximum number of queued commits. Further ones fail with `PD_BUSY`. */
 const maxPendingCommits = 65_536
 /** Approximate size of a record in a snapshot, in bytes. Encoding one record must not block the event loop for long. */
 const snapshotRecordBytes = 1024 * 1024
@@ -57,7 +58,7 @@ export class MetadataStore implements Metadata {
   #sizeBytes: number
   readonly #pendingCommits: PendingCommit[] = []
   #writeTask: Promise<void> | undefined
-  #poisonError: MetadataPoisonedError | undefined
+  #poisonError: MetadataError | undefined
   #closed = false
 
   private constructor(fs: FileSystem, options: MetadataStoreOptions, path: string, file: File, opened: OpenedMetadata) {
@@ -71,7 +72,7 @@ export class MetadataStore implements Metadata {
     this.#sizeBytes = opened.sizeBytes
   }
 
-  /** @throws MetadataCorruptionError, MetadataVersionError, and file system errors */
+  /** @throws PD_METADATA_CORRUPTION, PD_METADATA_VERSION, and file system errors */
   static async open(fs: FileSystem, options: MetadataStoreOptions): Promise<MetadataStore> {
     const path = `${options.directory}/${metadataFileName}`
     const temporary = temporaryPath(path)
@@ -109,21 +110,21 @@ export class MetadataStore implements Metadata {
   /**
    * Commits the changes atomically, and resolves when they are durable. Commits become visible and resolve in the order
    * of the calls. The metadata store takes ownership of the values.
-   * @throws PdBusyError, PdLimitError, MetadataPoisonedError, ClosedError
+   * @throws PD_BUSY, PD_LIMIT, PD_METADATA_POISONED, ClosedError
    */
   commit(changes: readonly MetadataChange[]): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#closed) throw new ClosedError('metadata store')
       if (this.#poisonError !== undefined) throw this.#poisonError
-      if (this.#pendingCommits.length >= maxPendingCommits) throw new PdBusyError('metadata commits', maxPendingCommits)
+      if (this.#pendingCommits.length >= maxPendingCommits) throw pdBusyError('metadata commits', maxPendingCommits)
       let sizeBytes = 0
       for (const change of changes) {
         if (change.key.length * 3 > maxKeyBytes)
-          throw new PdLimitError('metadata key length', maxKeyBytes, change.key.length * 3)
+          throw pdLimitError('metadata key length', maxKeyBytes, change.key.length * 3)
         sizeBytes += changeBytes(change)
       }
       const limit = maxRecordBytes - recordHeaderBytes
-      if (sizeBytes > limit) throw new PdLimitError('bytes in one metadata commit', limit, sizeBytes)
+      if (sizeBytes > limit) throw pdLimitError('bytes in one metadata commit', limit, sizeBytes)
       this.#pendingCommits.push({ changes, sizeBytes, resolve, reject })
       this.#writeTask ??= this.#runWriteLoop()
     })
@@ -140,7 +141,7 @@ export class MetadataStore implements Metadata {
   /**
    * Atomically replaces all entries with `state`. Must not be called while a commit is in flight. The metadata store
    * takes ownership of the values.
-   * @throws MetadataPoisonedError, ClosedError
+   * @throws PD_METADATA_POISONED, ClosedError
    */
   async replace(state: ReadonlyMap<string, Uint8Array>): Promise<void> {
     if (this.#closed) throw new ClosedError('metadata store')
@@ -199,7 +200,7 @@ export class MetadataStore implements Metadata {
   }
 
   #fail(cause: unknown, group: readonly PendingCommit[]): void {
-    this.#poisonError = new MetadataPoisonedError(this.path, { cause })
+    this.#poisonError = metadataPoisonedError(this.path, { cause })
     for (const commit of [...group, ...this.#pendingCommits.splice(0)]) commit.reject(this.#poisonError)
   }
 

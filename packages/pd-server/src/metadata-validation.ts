@@ -1,5 +1,5 @@
 import { readGroup, readRegionLabelRule } from '@stratakv/pd-scheduler/internal'
-import { InvalidMetadataError, PdLimitError } from './errors.ts'
+import { invalidMetadataError, pdLimitError } from './errors.ts'
 import { decodeEntry } from './etcd-entry.ts'
 import { decodeHistoryRecord } from './etcd-history.ts'
 import { decodeLease } from './etcd-leases.ts'
@@ -81,21 +81,21 @@ const maxKeyLength = maxKeyBytes / 3
 /**
  * Checks that a commit can be applied, and that the decoders that run at startup accept each record. A committed Raft
  * entry cannot be withdrawn: an entry that cannot be applied or decoded would crash every member, on every restart.
- * @throws InvalidMetadataError, PdLimitError
+ * @throws PD_INVALID_METADATA, PD_LIMIT
  */
 export function validateChanges(changes: readonly MetadataChange[]): void {
   const sizeBytes = changes.reduce((sum, change) => sum + changeBytes(change), 0)
-  if (sizeBytes > maxCommitBytes) throw new PdLimitError('bytes in one metadata commit', maxCommitBytes, sizeBytes)
+  if (sizeBytes > maxCommitBytes) throw pdLimitError('bytes in one metadata commit', maxCommitBytes, sizeBytes)
   for (const { key, value } of changes) {
-    if (key.length > maxKeyLength) throw new PdLimitError('metadata key length', maxKeyLength, key.length)
+    if (key.length > maxKeyLength) throw pdLimitError('metadata key length', maxKeyLength, key.length)
     checkWellFormed(key)
     const found = decoders.find(([name]) => (name.endsWith('/') ? key.startsWith(name) : key === name))
-    if (found === undefined) throw new InvalidMetadataError(key, 'no decoder is registered for this key')
+    if (found === undefined) throw invalidMetadataError(key, 'no decoder is registered for this key')
     const [name, decode] = found
     try {
       if (value !== undefined) decode(value, key.slice(name.length))
     } catch (cause) {
-      throw new InvalidMetadataError(key, (cause as Error).message, { cause })
+      throw invalidMetadataError(key, (cause as Error).message, { cause })
     }
   }
 }

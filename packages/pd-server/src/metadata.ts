@@ -11,7 +11,7 @@ export interface Metadata extends EntrySource {
   /**
    * Commits the changes atomically, and resolves when they are durable. Commits become visible and resolve in the order
    * of the calls. The implementation takes ownership of the values.
-   * @throws PdBusyError, PdLimitError, ClosedError, or an implementation-specific error if writes are no longer
+   * @throws PD_BUSY, PD_LIMIT, ClosedError, or an implementation-specific error if writes are no longer
    * possible
    */
   commit(changes: readonly MetadataChange[]): Promise<void>

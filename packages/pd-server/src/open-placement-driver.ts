@@ -19,7 +19,7 @@ import {
  * @throws FileLockedError when another process has locked the directory
  * @throws GroupDirectoryError when the directory belongs to a member of a multi-member PD
  * @throws InvalidPdConfigError before anything is written
- * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file is corrupted,
+ * @throws PD_METADATA_CORRUPTION, PD_METADATA_VALUE, PD_METADATA_VERSION when the metadata file is corrupted,
  * invalid or from a newer version
  */
 export async function openPlacementDriver(

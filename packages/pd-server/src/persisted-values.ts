@@ -1,5 +1,6 @@
 import { fromHex, type Peer, type PeerRole, type Region, type StoreMeta, toHex } from '@stratakv/core'
-import { InvalidMetadataError, MetadataValueError } from './errors.ts'
+import { invalidMetadataError } from './errors.ts'
+import { MetadataError } from './metadata-error.ts'
 import type { StoreSettings } from './stores.ts'
 
 /**
@@ -78,7 +79,7 @@ export interface EntrySource {
   entries(prefix: string): [key: string, value: Uint8Array][]
 }
 
-/** Reads typed entries. Each method throws {@link MetadataValueError} when the entry is invalid. */
+/** Reads typed entries. Each method throws `PD_METADATA_VALUE` when the entry is invalid. */
 export class PersistedValues {
   readonly #store: EntrySource
   constructor(store: EntrySource) {
@@ -137,8 +138,13 @@ export class PersistedValues {
     })
   }
 
-  #invalidEntry(key: string, reason: string, options?: ErrorOptions): MetadataValueError {
-    return new MetadataValueError(this.#store.path, key, reason, options)
+  #invalidEntry(key: string, reason: string, options?: ErrorOptions): MetadataError {
+    return new MetadataError(
+      'PD_METADATA_VALUE',
+      `${this.#store.path} has an invalid entry "${key}": ${reason}. PD cannot run, because it could reissue timestamps and ` +
+        'ids. Restore the file from a copy taken after the last clean shutdown.',
+      options,
+    )
   }
 }
 
@@ -228,10 +234,10 @@ export function decodeRegion(json: RegionJson): Region {
 
 /**
  * Rejects names with lone surrogates. UTF-8 encodes every lone surrogate as the same replacement character, so
- * different names would map to the same key. @throws InvalidMetadataError
+ * different names would map to the same key. @throws PD_INVALID_METADATA
  */
 export function checkWellFormed(name: string): void {
-  if (/\p{Surrogate}/u.test(name)) throw new InvalidMetadataError(name, 'the name is not valid Unicode')
+  if (/\p{Surrogate}/u.test(name)) throw invalidMetadataError(name, 'the name is not valid Unicode')
 }
 
 /** User-supplied names may contain any character, so they are hex-encoded. */

@@ -36,9 +36,9 @@ import {
   type RegionState,
   StaleRegionError,
   type StoreLimitType,
-  StoreNotFoundError,
   type StoreStateName,
   type StoreWeights,
+  storeNotFoundError,
 } from '@stratakv/pd-scheduler'
 import {
   type RegionHeartbeatResult,
@@ -50,13 +50,7 @@ import { isExactObject, isId, isIds, isNonNegative, isStoreLimitType, isStoreSta
 import { ClusterRegistry } from './cluster-registry.ts'
 import { ClusterResolvedTs } from './cluster-resolved-ts.ts'
 import { compareVersions, defaultVersion, parseVersion } from './cluster-version.ts'
-import {
-  InvalidCountError,
-  InvalidTimestampError,
-  InvalidVersionError,
-  UnknownRegionError,
-  UnsafeRecoveryError,
-} from './errors.ts'
+import { invalidCountError, invalidTimestampError, invalidVersionError, unknownRegionError } from './errors.ts'
 import { EtcdKv } from './etcd-kv.ts'
 import { etcdRecords } from './etcd-records.ts'
 import { GcSafePoints, neverExpires } from './gc-safe-points.ts'
@@ -68,6 +62,7 @@ import {
 } from './key-visualizer/key-visualizer.ts'
 import { Keyspaces } from './keyspaces.ts'
 import type { Metadata } from './metadata.ts'
+import { PdRequestError } from './pd-request-error.ts'
 import { decodeRegion, encodeDecimal, metadataKeys, PersistedValues } from './persisted-values.ts'
 import { RegionSaver } from './region-saver.ts'
 import { Coordinator } from './schedule/coordinator.ts'
@@ -324,11 +319,11 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /**
    * Sets the cluster version, which gates store features. The new version may be lower than the current one, but the
    * next store that registers can raise it again. Resolves when the change is durable.
-   * @throws InvalidVersionError
+   * @throws PD_INVALID_VERSION
    */
   async setClusterVersion(text: string): Promise<void> {
     const version = parseVersion(text)
-    if (version === undefined) throw new InvalidVersionError(text)
+    if (version === undefined) throw invalidVersionError(text)
     await this.#runSerialized(() => this.#cluster.setVersion(version))
   }
 
@@ -351,18 +346,18 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return this.bootstrapped
   }
 
-  /** @throws InvalidBootstrapError, InvalidStoreError */
+  /** @throws PD_INVALID_BOOTSTRAP, PD_INVALID_STORE */
   async bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
     return this.#runSerialized(() => this.#cluster.bootstrap(store, region))
   }
 
-  /** @throws InvalidCountError */
+  /** @throws PD_INVALID_COUNT */
   async allocateIds(count: number): Promise<number> {
     this.#checkOpen()
     return this.#ids.allocate(count)
   }
 
-  /** @throws NotBootstrappedError, InvalidStoreError, DuplicateStoreAddressError, StoreTombstoneError */
+  /** @throws PD_NOT_BOOTSTRAPPED, PD_INVALID_STORE, PD_DUPLICATE_STORE_ADDRESS, PD_STORE_TOMBSTONE */
   async putStore(store: StoreMeta): Promise<void> {
     return this.#runSerialized(() => this.#cluster.putStore(store))
   }
@@ -372,7 +367,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * store, if it is reachable, reports none either. Resolves when the change is durable. Idempotent for an offline store.
    * @param options.force marks the store as physically destroyed: it is removed even if fewer than `max-replicas`
    * stores remain, it cannot return to the `up` state, and a new store may reuse its address.
-   * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError, InvalidStoreError
+   * @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE, PD_STORE_DESTROYED, PD_INVALID_STORE
    */
   async removeStore(id: StoreId, options: { readonly force: boolean }): Promise<void> {
     return this.#runSerialized(() => this.#cluster.removeStore(id, options))
@@ -381,7 +376,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /**
    * Changes the state of an offline store back to `up`. It keeps the replicas that have not been moved yet. Resolves
    * when the change is durable. No-op for a store that is up.
-   * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError
+   * @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE, PD_STORE_DESTROYED
    */
   async cancelStoreRemoval(id: StoreId): Promise<void> {
     return this.#runSerialized(() => this.#cluster.cancelStoreRemoval(id))
@@ -390,7 +385,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /**
    * Changes the labels of a store. A label with an empty value is removed. Resolves when the change is durable.
    * @param options.replace also removes all labels that are not in `labels`
-   * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, InvalidStoreError
+   * @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE, PD_INVALID_STORE
    */
   async setStoreLabels(
     id: StoreId,
@@ -400,7 +395,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return this.#runSerialized(() => this.#cluster.setStoreLabels(id, labels, options))
   }
 
-  /** Sets a store's leader and region weights. @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
+  /** Sets a store's leader and region weights. @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE */
   async setStoreWeights(id: StoreId, weights: StoreWeights): Promise<void> {
     checkArgument('id', id, isId)
     checkArgument('weights', weights, isExactObject({ leader: isNonNegative, region: isNonNegative }))
@@ -411,7 +406,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * Sets the store limit: how many replicas may be added to or removed from a store per minute. Small regions count as
    * a fraction of a replica.
    * @param stores the store ids, or `all`, which also sets the limit for stores that join later
-   * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, InvalidPdConfigError
+   * @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE, InvalidPdConfigError
    */
   async setStoreLimit(stores: readonly StoreId[] | 'all', limitType: StoreLimitType, perMinute: number): Promise<void> {
     if (stores !== 'all') checkArgument('stores', stores, isIds)
@@ -433,11 +428,11 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /** Returns the store limit, in replicas per minute. @throws StoreNotFoundError */
   storeLimit(id: StoreId, limitType: StoreLimitType): number {
     const record = this.storeRecord(id)
-    if (record === undefined) throw new StoreNotFoundError(id)
+    if (record === undefined) throw storeNotFoundError(id)
     return storeLimit(record, limitType, this.placement)
   }
 
-  /** Deletes the records of tombstone stores. Resolves when the change is durable. @throws NotBootstrappedError */
+  /** Deletes the records of tombstone stores. Resolves when the change is durable. @throws PD_NOT_BOOTSTRAPPED */
   removeTombstones(): Promise<void> {
     return this.#runSerialized(() => this.#cluster.removeTombstones())
   }
@@ -487,7 +482,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     await this.#regionSaver.flush()
   }
 
-  /** Handles a store heartbeat. @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
+  /** Handles a store heartbeat. @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE */
   async reportStore(report: StoreHeartbeatStats): Promise<void> {
     checkArgument('report', report, isStoreStats)
     this.#checkOpen()
@@ -509,7 +504,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return this.coordinator.operators.addsPeerTo(id) || !this.#regions.isFullyReported
   }
 
-  /** @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
+  /** @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE */
   async reportResolvedTs(storeId: StoreId, timestamp: Timestamp): Promise<void> {
     this.#checkOpen()
     this.checkBootstrapped()
@@ -540,7 +535,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /**
    * Handles a region heartbeat. The region is persisted asynchronously, within a few seconds.
-   * @throws NotBootstrappedError, InvalidRegionError, StoreNotFoundError, StoreTombstoneError, StaleRegionError
+   * @throws PD_NOT_BOOTSTRAPPED, PD_INVALID_REGION, StoreNotFoundError, PD_STORE_TOMBSTONE, StaleRegionError
    */
   reportRegion(report: RegionHeartbeat): RegionHeartbeatResult {
     this.#checkOpen()
@@ -605,18 +600,18 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /**
    * Allocates ids for `count` new regions split from `region`, each with as many peers as `region`.
-   * @throws NotBootstrappedError, InvalidCountError
-   * @throws UnknownRegionError, StaleRegionError if the region is unknown or the caller's epoch is stale
+   * @throws PD_NOT_BOOTSTRAPPED, PD_INVALID_COUNT
+   * @throws PD_UNKNOWN_REGION, StaleRegionError if the region is unknown or the caller's epoch is stale
    */
   async askSplit(region: Region, count: number): Promise<SplitIds[]> {
     this.#checkOpen()
     this.checkBootstrapped()
-    if (this.unsafeRecovery.isRunning) throw new UnsafeRecoveryError('unsafe recovery is running')
+    if (this.unsafeRecovery.isRunning) throw new PdRequestError('PD_UNSAFE_RECOVERY', 'unsafe recovery is running')
     if (!Number.isInteger(count) || count < 1 || count > maxSplitCount) {
-      throw new InvalidCountError('split', count, maxSplitCount)
+      throw invalidCountError('split', count, maxSplitCount)
     }
     const cached = this.regions.byKey(region.startKey)?.region
-    if (cached === undefined) throw new UnknownRegionError(region.id)
+    if (cached === undefined) throw unknownRegionError(region.id)
     if (region.epoch.version < cached.epoch.version || region.epoch.confVer < cached.epoch.confVer) {
       throw new StaleRegionError(
         region.id,
@@ -652,7 +647,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * Synchronous fast path that allocates `count` timestamps and returns the last. It nearly always succeeds. Returns
    * `undefined` if it would have to wait for the disk or the clock; call {@link EmbeddedPlacementDriver.timestamps}
    * then.
-   * @throws InvalidCountError, ClosedError
+   * @throws PD_INVALID_COUNT, ClosedError
    */
   tryTimestamps(count: number): Timestamp | undefined {
     return this.#tso.tryAllocate(count)
@@ -661,15 +656,15 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /**
    * Advances the TSO past `timestamp` (PD's reset-ts). Tools call it after restoring data from another cluster, whose
    * timestamps may be ahead. Resolves when the change is durable.
-   * @throws InvalidTimestampError if the TSO is already past `timestamp`, or if `timestamp` is more than
+   * @throws PD_INVALID_TIMESTAMP if the TSO is already past `timestamp`, or if `timestamp` is more than
    * `pd-server.max-gap-reset-ts` ahead
    */
   async advanceTimestamps(timestamp: Timestamp): Promise<void> {
     this.#checkOpen()
     const aheadMs = physicalMs(timestamp) - this.#tso.unixMs()
-    if (aheadMs < 0) throw new InvalidTimestampError(timestamp, 'the current TSO is already greater')
+    if (aheadMs < 0) throw invalidTimestampError(timestamp, 'the current TSO is already greater')
     if (aheadMs >= this.placement.maxResetTsGapMs) {
-      throw new InvalidTimestampError(timestamp, 'it is further ahead than pd-server.max-gap-reset-ts allows')
+      throw invalidTimestampError(timestamp, 'it is further ahead than pd-server.max-gap-reset-ts allows')
     }
     await this.#tso.skipTo(physicalMs(timestamp) + 1)
   }
@@ -690,7 +685,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return this.gc.updateGcSafePoint(safePoint, caller)
   }
 
-  /** @throws InvalidServiceError, PdLimitError */
+  /** @throws PD_INVALID_SERVICE, PD_LIMIT */
   async updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint> {
     this.#checkOpen()
     const { lowest, ttlSeconds: remainingTtl } = await this.gc.updateServiceSafePoint(
@@ -708,7 +703,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return found && { id: found.id, name: found.name, state: found.state }
   }
 
-  /** @throws NotBootstrappedError */
+  /** @throws PD_NOT_BOOTSTRAPPED */
   checkBootstrapped(): void {
     this.#cluster.checkBootstrapped()
   }

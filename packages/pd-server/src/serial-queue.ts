@@ -1,4 +1,4 @@
-import { PdBusyError } from './errors.ts'
+import { pdBusyError } from './errors.ts'
 
 /**
  * Runs async jobs one at a time, so that the state that a job has read cannot change before the job's write is durable.
@@ -12,7 +12,7 @@ export class SerialQueue {
 
   /**
    * @param description names the jobs in error messages, such as `timestamp requests`
-   * @param maxWaiting maximum number of queued jobs; further ones fail with {@link PdBusyError}
+   * @param maxWaiting maximum number of queued jobs; further ones fail with `PD_BUSY`
    */
   constructor(description: string, maxWaiting: number) {
     this.#description = description
@@ -20,8 +20,7 @@ export class SerialQueue {
   }
 
   run<T>(job: () => Promise<T> | T): Promise<T> {
-    if (this.#waitingCount >= this.#maxWaiting)
-      return Promise.reject(new PdBusyError(this.#description, this.#maxWaiting))
+    if (this.#waitingCount >= this.#maxWaiting) return Promise.reject(pdBusyError(this.#description, this.#maxWaiting))
     this.#waitingCount++
     const result = this.#tail.then(job)
     this.#tail = result.then(this.#onJobSettled, this.#onJobSettled)

@@ -1,7 +1,8 @@
 import type { StoreId, StoreLabel, StoreMeta, StoreStats } from '@stratakv/core'
 import type { StoreLimitType, StoreStateName, StoreWeights } from '@stratakv/pd-scheduler'
 import { compareVersions, isCompatibleVersion, parseVersion, releaseSeries } from './cluster-version.ts'
-import { DuplicateStoreAddressError, InvalidStoreError, StoreTombstoneError } from './errors.ts'
+import { invalidStoreError, storeTombstoneError } from './errors.ts'
+import { PdRequestError } from './pd-request-error.ts'
 
 /** The stats in a store heartbeat. */
 export type StoreHeartbeatStats = StoreStats
@@ -81,17 +82,16 @@ export class StoresInfo {
    *
    * Unlike in PD, a registered store may take the address of a store that is disconnected, because machines can swap
    * addresses, and neither could register first. Stores check each other's ids, so no data reaches the wrong one.
-   * @throws InvalidStoreError, DuplicateStoreAddressError, StoreTombstoneError
+   * @throws PD_INVALID_STORE, PD_DUPLICATE_STORE_ADDRESS, PD_STORE_TOMBSTONE
    */
   validatePut(incoming: StoreMeta, clusterVersion: string | undefined, unixMs: number): StoreMeta {
-    if (!(incoming.id > 0)) throw new InvalidStoreError(incoming.id, 'the store id is zero')
+    if (!(incoming.id > 0)) throw invalidStoreError(incoming.id, 'the store id is zero')
     const existing = this.#records.get(incoming.id)?.meta
-    if (existing?.state === 'tombstone') throw new StoreTombstoneError(incoming.id)
+    if (existing?.state === 'tombstone') throw storeTombstoneError(incoming.id)
     const version = parseVersion(incoming.version)
-    if (version === undefined)
-      throw new InvalidStoreError(incoming.id, `"${incoming.version}" is not a semantic version`)
+    if (version === undefined) throw invalidStoreError(incoming.id, `"${incoming.version}" is not a semantic version`)
     if (clusterVersion !== undefined && !isCompatibleVersion(clusterVersion, version)) {
-      throw new InvalidStoreError(
+      throw invalidStoreError(
         incoming.id,
         `version "${incoming.version}" is older than the cluster version ${releaseSeries(clusterVersion)}`,
       )
@@ -104,7 +104,11 @@ export class StoresInfo {
       if (existing !== undefined && unixMs - lastHeartbeatMs > disconnectedAfterMs) continue
       const duplicateAddress = newAddresses.find((address) => addressesOf(meta).includes(address))
       if (meta.id !== incoming.id && duplicateAddress !== undefined)
-        throw new DuplicateStoreAddressError(incoming.id, meta.id, duplicateAddress)
+        throw new PdRequestError(
+          'PD_DUPLICATE_STORE_ADDRESS',
+          `duplicated store address: store ${incoming.id} at ${duplicateAddress}, already registered by store ${meta.id}. Start this store with ` +
+            `another server.advertise-addr; if store ${meta.id} is permanently lost, remove it first: DELETE /pd/api/v1/store/${meta.id}?force=true`,
+        )
     }
     return {
       ...incoming,

@@ -9,7 +9,7 @@ import {
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
-import { InvalidCountError, PdBusyError } from './errors.ts'
+import { invalidCountError, pdBusyError } from './errors.ts'
 import type { Metadata } from './metadata.ts'
 import { encodeDecimal, encodeJson, metadataKeys, PersistedValues } from './persisted-values.ts'
 import { defaultTsoOptions, TsoAllocator, type TsoResult } from './tso.ts'
@@ -30,7 +30,7 @@ export interface TsoServiceDeps {
 
 /**
  * Maximum number of callers waiting for a TSO window to be persisted or for the physical time to advance. Further
- * callers get {@link PdBusyError}.
+ * callers get `PD_BUSY`.
  */
 const maxWaiters = 65_536
 
@@ -40,7 +40,7 @@ interface Waiter {
   reject(error: unknown): void
 }
 
-/** Resumes the TSO after the window and the time in `metadata`. @throws MetadataValueError */
+/** Resumes the TSO after the window and the time in `metadata`. @throws PD_METADATA_VALUE */
 export function openTso(
   { clock, telemetry, onClockOffset }: Pick<TsoServiceDeps, 'clock' | 'telemetry' | 'onClockOffset'>,
   metadata: Metadata,
@@ -117,7 +117,7 @@ export class TsoService {
   /**
    * Synchronous fast path: returns the last of `count` timestamps, or `undefined` if the caller must use
    * {@link TsoService.allocate}.
-   * @throws InvalidCountError, ClosedError, PdNotLeaderError
+   * @throws PD_INVALID_COUNT, ClosedError, PdNotLeaderError
    */
   tryAllocate(count: number): Timestamp | undefined {
     checkCount(count)
@@ -132,12 +132,12 @@ export class TsoService {
 
   /**
    * Allocates `count` consecutive timestamps and returns the last one.
-   * @throws InvalidCountError, PdBusyError, ClosedError, PdNotLeaderError, MetadataPoisonedError
+   * @throws PD_INVALID_COUNT, PD_BUSY, ClosedError, PdNotLeaderError, PD_METADATA_POISONED
    */
   async allocate(count: number): Promise<Timestamp> {
     const timestamp = this.tryAllocate(count)
     if (timestamp !== undefined) return timestamp
-    if (this.#waiters.length >= maxWaiters) throw new PdBusyError('timestamp requests', maxWaiters)
+    if (this.#waiters.length >= maxWaiters) throw pdBusyError('timestamp requests', maxWaiters)
     return new Promise((resolve, reject) => {
       this.#waiters.push({ count, resolve, reject })
       if (!this.#serving) this.#serveWaiters()
@@ -254,6 +254,5 @@ export class TsoService {
 }
 
 function checkCount(count: number): void {
-  if (!Number.isInteger(count) || count < 1 || count > logicalCount)
-    throw new InvalidCountError('tso', count, logicalCount)
+  if (!Number.isInteger(count) || count < 1 || count > logicalCount) throw invalidCountError('tso', count, logicalCount)
 }

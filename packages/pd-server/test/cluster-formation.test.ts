@@ -1,4 +1,3 @@
-import { JoinListError } from '@stratakv/pd-server'
 import { describe, expect, it } from 'vitest'
 import { type GroupMachine, MemberGroup } from './member-group.ts'
 import { sampleDriver } from './sample-driver.ts'
@@ -30,7 +29,7 @@ describe('cluster formation', () => {
     await group.clock.advance(5000)
     expect(group.serving.map(({ address }) => address)).toEqual([])
     group.heal()
-    expect(await group.clock.settle(b.member!.failed, 5000)).toBeInstanceOf(JoinListError)
+    expect(await group.clock.settle(b.member!.failed, 5000)).toHaveProperty('code', 'PD_JOIN_LIST')
     await group.stop()
     // The directory is still standalone.
     await b.disk.rename('pd', 'data/pd')

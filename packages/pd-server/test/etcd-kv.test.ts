@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { InvalidEtcdRequestError, PdLimitError } from '../src/errors.ts'
+import { InvalidEtcdRequestError } from '../src/errors.ts'
 import type { EtcdRangeResponse } from '../src/etcd-transaction.ts'
 import { key, sampleDriver } from './sample-driver.ts'
 
@@ -86,7 +86,7 @@ describe('etcd keys', () => {
 
   it('enforce limits', async () => {
     const { pd } = await sampleDriver()
-    await expect(pd.etcd.put(key('a'), new Uint8Array(2 * 2 ** 20))).rejects.toBeInstanceOf(PdLimitError)
+    await expect(pd.etcd.put(key('a'), new Uint8Array(2 * 2 ** 20))).rejects.toHaveProperty('code', 'PD_LIMIT')
     await expect(pd.etcd.put(key(''), key('1'))).rejects.toBeInstanceOf(InvalidEtcdRequestError)
     expect(() => pd.etcd.range(one(''), 0)).toThrow(InvalidEtcdRequestError)
     await pd.close()

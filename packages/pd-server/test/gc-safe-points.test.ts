@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { InvalidSafePointError, InvalidServiceError } from '../src/errors.ts'
 import { neverExpires, savedSafePointKey } from '../src/gc-safe-points.ts'
 import { bootstrap, key, sampleDriver } from './sample-driver.ts'
 
@@ -13,10 +12,13 @@ it('rejects safe points in the future, which could never be lowered again', asyn
   const { pd } = await sample()
   const now = await pd.timestamps(1)
   const future = now + (60_000n << 18n)
-  await expect(pd.gc.updateGcSafePoint(future)).rejects.toThrow(InvalidSafePointError)
-  await expect(pd.gc.advanceTxnSafePoint(future)).rejects.toThrow(InvalidSafePointError)
-  await expect(pd.gc.advanceGcSafePoint(future)).rejects.toThrow(InvalidSafePointError)
-  await expect(pd.gc.updateServiceSafePoint('gc_worker', future, neverExpires)).rejects.toThrow(InvalidSafePointError)
+  await expect(pd.gc.updateGcSafePoint(future)).rejects.toHaveProperty('code', 'PD_INVALID_SAFE_POINT')
+  await expect(pd.gc.advanceTxnSafePoint(future)).rejects.toHaveProperty('code', 'PD_INVALID_SAFE_POINT')
+  await expect(pd.gc.advanceGcSafePoint(future)).rejects.toHaveProperty('code', 'PD_INVALID_SAFE_POINT')
+  await expect(pd.gc.updateServiceSafePoint('gc_worker', future, neverExpires)).rejects.toHaveProperty(
+    'code',
+    'PD_INVALID_SAFE_POINT',
+  )
   expect(pd.gc.isExternal).toBe(false)
   expect(await pd.gc.updateGcSafePoint(now)).toBe(now)
   await pd.close()
@@ -70,9 +72,15 @@ describe('service safe points', () => {
     await pd.gc.updateServiceSafePoint('a', 10n, 100n)
     await pd.gc.updateServiceSafePoint('a', 10n, 0n)
     expect(pd.gc.serviceSafePoints().map(({ serviceId }) => serviceId)).toEqual(['gc_worker'])
-    await expect(pd.gc.updateServiceSafePoint('gc_worker', 10n, -1n)).rejects.toBeInstanceOf(InvalidServiceError)
-    await expect(pd.gc.updateServiceSafePoint('gc_worker', 10n, 60n)).rejects.toBeInstanceOf(InvalidServiceError)
-    await expect(pd.gc.updateServiceSafePoint('', 10n, 60n)).rejects.toBeInstanceOf(InvalidServiceError)
+    await expect(pd.gc.updateServiceSafePoint('gc_worker', 10n, -1n)).rejects.toHaveProperty(
+      'code',
+      'PD_INVALID_SERVICE',
+    )
+    await expect(pd.gc.updateServiceSafePoint('gc_worker', 10n, 60n)).rejects.toHaveProperty(
+      'code',
+      'PD_INVALID_SERVICE',
+    )
+    await expect(pd.gc.updateServiceSafePoint('', 10n, 60n)).rejects.toHaveProperty('code', 'PD_INVALID_SERVICE')
     await pd.close()
   })
 
@@ -100,12 +108,12 @@ describe('GC states', () => {
   it('never decrease, and never pass the transaction safe point', async () => {
     const { pd } = await sample()
     await pd.gc.advanceTxnSafePoint(80n)
-    await expect(pd.gc.advanceTxnSafePoint(79n)).rejects.toBeInstanceOf(InvalidSafePointError)
-    await expect(pd.gc.advanceGcSafePoint(81n)).rejects.toBeInstanceOf(InvalidSafePointError)
+    await expect(pd.gc.advanceTxnSafePoint(79n)).rejects.toHaveProperty('code', 'PD_INVALID_SAFE_POINT')
+    await expect(pd.gc.advanceGcSafePoint(81n)).rejects.toHaveProperty('code', 'PD_INVALID_SAFE_POINT')
     expect(await pd.gc.advanceGcSafePoint(70n)).toEqual({ oldGcSafePoint: 0n, newGcSafePoint: 70n })
-    await expect(pd.gc.advanceGcSafePoint(69n)).rejects.toBeInstanceOf(InvalidSafePointError)
-    await expect(pd.gc.setBarrier('late', 79n, 10n)).rejects.toBeInstanceOf(InvalidSafePointError)
-    await expect(pd.gc.setBarrier('gc_worker', 90n, 10n)).rejects.toBeInstanceOf(InvalidServiceError)
+    await expect(pd.gc.advanceGcSafePoint(69n)).rejects.toHaveProperty('code', 'PD_INVALID_SAFE_POINT')
+    await expect(pd.gc.setBarrier('late', 79n, 10n)).rejects.toHaveProperty('code', 'PD_INVALID_SAFE_POINT')
+    await expect(pd.gc.setBarrier('gc_worker', 90n, 10n)).rejects.toHaveProperty('code', 'PD_INVALID_SERVICE')
     await pd.close()
   })
 

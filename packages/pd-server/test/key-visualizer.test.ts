@@ -3,7 +3,7 @@ import { createMemoryDisk } from '@stratakv/memory'
 import { pdHttp } from '@stratakv/pd-server/service'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { PdBusyError } from '../src/errors.ts'
+import { pdBusyError } from '../src/errors.ts'
 import { mergeRows } from '../src/key-visualizer/heatmap.ts'
 import { KeyVisualizer } from '../src/key-visualizer/key-visualizer.ts'
 import type { Metadata } from '../src/metadata.ts'
@@ -207,7 +207,7 @@ describe('Key Visualizer history after a restart', () => {
       get: (name) => metadata.get(name),
       entries: (prefix) => metadata.entries(prefix),
       checkLeadership: () => {},
-      commit: (changes) => (isBusy ? Promise.reject(new PdBusyError('metadata commits', 1)) : metadata.commit(changes)),
+      commit: (changes) => (isBusy ? Promise.reject(pdBusyError('metadata commits', 1)) : metadata.commit(changes)),
     }
     const visualizer = new KeyVisualizer({ clock, metadata: busy }, { columnMs: minuteMs })
     visualizer.record(range('', 'a'), written(60), 0)

@@ -1,4 +1,4 @@
-import { DuplicateMemberError, MemberRemovedError, readSurvivingMetadata, rebuildMetadata } from '@stratakv/pd-server'
+import { readSurvivingMetadata, rebuildMetadata } from '@stratakv/pd-server'
 import { describe, expect, it } from 'vitest'
 import { GroupMachine, MemberGroup } from './member-group.ts'
 
@@ -50,7 +50,7 @@ describe('a copy of a running member', () => {
     const copy = withDiskOf(group, machines.find((machine) => (machine === leader) === isLeader)!, 'copy:1')
     machines.push(copy)
     await group.clock.settle(copy.start({ join: [...group.join, copy.address] }), 1000)
-    expect(await group.clock.settle(copy.member!.failed, 5000)).toBeInstanceOf(DuplicateMemberError)
+    expect(await group.clock.settle(copy.member!.failed, 5000)).toHaveProperty('code', 'PD_DUPLICATE_MEMBER')
     expect(group.serving).toEqual([leader])
     expect(addressesOf(leader)).toEqual(before)
     await group.stop()
@@ -80,7 +80,7 @@ it('a rebuilt PD stops the old members, and forms a new group with empty ones', 
   await rebuilt.write(survivor.disk, 'pd')
   machines[2] = new GroupMachine(group, machines[2]!.address, 'empty')
   await group.start()
-  expect(await group.clock.settle(old.member!.failed, 10_000)).toBeInstanceOf(MemberRemovedError)
+  expect(await group.clock.settle(old.member!.failed, 10_000)).toHaveProperty('code', 'PD_MEMBER_REMOVED')
   await group.until(() => machines[2]!.member!.members.filter(({ isVoter }) => isVoter).length === 2)
   const pd = (await group.leader()).member!.current!
   expect(pd.id).toBe(clusterId)

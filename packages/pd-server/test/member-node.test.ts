@@ -1,5 +1,5 @@
 import { createMemoryDisk, createMemoryRaftLog } from '@stratakv/memory'
-import { PdBusyError, PdLimitError, PdNotLeaderError } from '@stratakv/pd-server'
+import { PdNotLeaderError } from '@stratakv/pd-server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { createGroup, openMemberDirectory, readApplyState } from '../src/member/member-directory.ts'
@@ -44,7 +44,7 @@ describe('member node', () => {
   it('limits the number of pending proposals', async () => {
     const { node, store, clock } = await soleVoterNode()
     const taken = Array.from({ length: 10_000 }, (_, at) => node.propose(put(`${at}`)))
-    await expect(node.propose(put('one more'))).rejects.toThrow(PdBusyError)
+    await expect(node.propose(put('one more'))).rejects.toHaveProperty('code', 'PD_BUSY')
     await clock.settle(Promise.all(taken), 1000)
     expect(store.get('scheduler_config/9999')).toBeDefined()
     expect(store.get('scheduler_config/one more')).toBeUndefined()
@@ -53,14 +53,14 @@ describe('member node', () => {
 
   it('accepts changes up to the maximum record size', async () => {
     const { node } = await soleVoterNode()
-    await expect(node.propose(put('too large', maxCommitBytes))).rejects.toThrow(PdLimitError)
+    await expect(node.propose(put('too large', maxCommitBytes))).rejects.toHaveProperty('code', 'PD_LIMIT')
   })
 
   it('limits the size of pending proposals', { tags: 'long' }, async () => {
     const { node, store, clock } = await soleVoterNode()
     const size = maxCommitBytes - 100
     const taken = Array.from({ length: 4 }, (_, at) => node.propose(put(`large ${at}`, size)))
-    await expect(node.propose(put('one more', size))).rejects.toThrow(PdBusyError)
+    await expect(node.propose(put('one more', size))).rejects.toHaveProperty('code', 'PD_BUSY')
     await clock.settle(Promise.all(taken), 1000)
     expect(store.get('scheduler_config/large 3')).toHaveLength(size)
   })

@@ -5,7 +5,6 @@ import { openRaftEngine } from '@stratakv/raft-engine'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it, vi } from 'vitest'
 import { bootstrapApplyState, emptyApplyState, type MemberApplyState } from '../src/member/group-records.ts'
-import { MemberLogError } from '../src/member/member-errors.ts'
 import { MemberRaftLog } from '../src/member/member-raft-log.ts'
 
 const noBytes = new Uint8Array(0)
@@ -88,7 +87,10 @@ describe('member Raft log', () => {
   it('fails to open if applied entries are missing, or the metadata is older than the log', async () => {
     const disk = createMemoryDisk({ random: seededRandom(3) })
     const engine = await openEngine(disk)
-    await expect(MemberRaftLog.open(engine, progressAt(5, 2), unexpectedSnapshot)).rejects.toThrow(MemberLogError)
+    await expect(MemberRaftLog.open(engine, progressAt(5, 2), unexpectedSnapshot)).rejects.toHaveProperty(
+      'code',
+      'PD_MEMBER_LOG',
+    )
     await MemberRaftLog.create(engine, bootstrapApplyState([7]))
     const log = await MemberRaftLog.open(engine, progressAt(1, 1), unexpectedSnapshot)
     await log.write(written(2, 2, 9))

@@ -2,7 +2,6 @@ import { ClosedError, type File, FileIoError, type FileSystem } from '@stratakv/
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { MetadataCorruptionError, MetadataPoisonedError, MetadataVersionError, PdLimitError } from '../src/errors.ts'
 import { encodeHeader, encodeRecord, headerBytes, maxRecordBytes } from '../src/metadata-format.ts'
 import { MetadataStore } from '../src/metadata-store.ts'
 
@@ -146,7 +145,7 @@ describe('metadata store', () => {
       const fs = await diskWith(corrupted)
       // Four reserved bytes at the end of the header are not read.
       if (at >= 28 && at < headerBytes) continue
-      await expect(open(fs), `byte ${at}`).rejects.toBeInstanceOf(MetadataCorruptionError)
+      await expect(open(fs), `byte ${at}`).rejects.toHaveProperty('code', 'PD_METADATA_CORRUPTION')
       expect(await readAll(fs)).toEqual(corrupted)
     }
   })
@@ -155,7 +154,7 @@ describe('metadata store', () => {
     const { bytes, ends } = await threeCommits()
     bytes[ends[0]! + 20]! ^= 1
     const error = await open(await diskWith(bytes)).catch((thrown) => thrown)
-    expect(error).toBeInstanceOf(MetadataCorruptionError)
+    expect(error).toHaveProperty('code', 'PD_METADATA_CORRUPTION')
     expect(error.path).toBe(path)
     expect(error.offset).toBe(ends[0])
     expect(error.message).toContain('Restore the file from a copy')
@@ -168,9 +167,10 @@ describe('metadata store', () => {
     await store.close()
     const bytes = await readAll(fs)
     bytes[bytes.length - 1]! ^= 1
-    await expect(open(await diskWith(bytes))).rejects.toBeInstanceOf(MetadataCorruptionError)
-    await expect(open(await diskWith(bytes.subarray(0, bytes.length - 1)))).rejects.toBeInstanceOf(
-      MetadataCorruptionError,
+    await expect(open(await diskWith(bytes))).rejects.toHaveProperty('code', 'PD_METADATA_CORRUPTION')
+    await expect(open(await diskWith(bytes.subarray(0, bytes.length - 1)))).rejects.toHaveProperty(
+      'code',
+      'PD_METADATA_CORRUPTION',
     )
   })
 
@@ -178,7 +178,7 @@ describe('metadata store', () => {
     const { bytes } = await threeCommits()
     const longer = new Uint8Array(bytes.length + maxRecordBytes + 1)
     longer.set(bytes)
-    await expect(open(await diskWith(longer))).rejects.toBeInstanceOf(MetadataCorruptionError)
+    await expect(open(await diskWith(longer))).rejects.toHaveProperty('code', 'PD_METADATA_CORRUPTION')
   })
 
   it('rejects a newer format version', async () => {
@@ -188,7 +188,7 @@ describe('metadata store', () => {
     later.set(Uint8Array.of(2), 8)
     later.set(sealOf(later), 24)
     const error = await open(await diskWith(later)).catch((thrown) => thrown)
-    expect(error).toBeInstanceOf(MetadataVersionError)
+    expect(error).toHaveProperty('code', 'PD_METADATA_VERSION')
     expect(error.found).toBe(2)
   })
 
@@ -244,19 +244,20 @@ describe('metadata store', () => {
     await store.commit([put('a', '1')])
     failing = true
     const lost = [store.commit([put('b', '2')]), store.commit([put('c', '3')])]
-    for (const commit of lost) await expect(commit).rejects.toBeInstanceOf(MetadataPoisonedError)
+    for (const commit of lost) await expect(commit).rejects.toHaveProperty('code', 'PD_METADATA_POISONED')
     failing = false
-    await expect(store.commit([put('d', '4')])).rejects.toBeInstanceOf(MetadataPoisonedError)
+    await expect(store.commit([put('d', '4')])).rejects.toHaveProperty('code', 'PD_METADATA_POISONED')
     expect(contents(store)).toEqual({ a: '1' })
     await store.close()
   })
 
   it('rejects a commit that does not fit in a record, and stays usable', async () => {
     const store = await open(disk())
-    await expect(store.commit([{ key: 'a', value: new Uint8Array(maxRecordBytes) }])).rejects.toBeInstanceOf(
-      PdLimitError,
+    await expect(store.commit([{ key: 'a', value: new Uint8Array(maxRecordBytes) }])).rejects.toHaveProperty(
+      'code',
+      'PD_LIMIT',
     )
-    await expect(store.commit([put('k'.repeat(70_000), '')])).rejects.toBeInstanceOf(PdLimitError)
+    await expect(store.commit([put('k'.repeat(70_000), '')])).rejects.toHaveProperty('code', 'PD_LIMIT')
     await store.commit([put('a', '1')])
     expect(contents(store)).toEqual({ a: '1' })
     await store.close()

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { inProcessRpc, type MethodDefinition, noTelemetry, RpcStatusError, rpcStatus } from '@stratakv/core'
-import { type EmbeddedPlacementDriver, InvalidMetadataError, PdLimitError } from '@stratakv/pd-server'
+import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import { pdHttp, pdServices } from '@stratakv/pd-server/service'
 import { etcdKvMethods, pdMethods, regionToMessage, storeToMessage } from '@stratakv/proto'
 import { PutRequest } from '@stratakv/proto/etcdserverpb'
@@ -161,12 +161,17 @@ describe('validation before a record is replicated or persisted', () => {
 
   it('rejects an etcd key that is too long to apply', async () => {
     const { group, pd, expectRecovery } = await startGroup()
-    await expect(group.clock.settle(pd.etcd.put(new Uint8Array(11_000), key('')), 1000)).rejects.toThrow(PdLimitError)
+    await expect(group.clock.settle(pd.etcd.put(new Uint8Array(11_000), key('')), 1000)).rejects.toHaveProperty(
+      'code',
+      'PD_LIMIT',
+    )
     await expectRecovery()
   })
 
   it('rejects a kind of record that has no decoder', () => {
-    expect(() => validateChanges([{ key: 'new_kind', value: key('') }])).toThrow(InvalidMetadataError)
+    expect(() => validateChanges([{ key: 'new_kind', value: key('') }])).toThrow(
+      expect.objectContaining({ code: 'PD_INVALID_METADATA' }),
+    )
   })
 
   it('rejects a store weight that JSON cannot represent', async () => {

@@ -2,9 +2,9 @@ import { deepStrictEqual } from 'node:assert/strict'
 import { assert, concatBytes, type Region, type SeededRandom, type StoreMeta } from '@stratakv/core'
 import type { FuzzTarget } from '@stratakv/testkit'
 import { crc32 } from '../src/crc32.ts'
-import { MetadataCorruptionError, MetadataValueError, MetadataVersionError } from '../src/errors.ts'
 import { decodeEntry, type EtcdKeyValue } from '../src/etcd-entry.ts'
 import { decodeServiceSafePoint, type ServiceSafePointRecord } from '../src/gc-safe-points.ts'
+import { MetadataError } from '../src/metadata-error.ts'
 import {
   encodeHeader,
   encodeRecord,
@@ -42,7 +42,7 @@ function records(random: SeededRandom): Uint8Array[] {
 
 export const metadataFileTarget: FuzzTarget<RecoveredMetadata> = {
   name: 'pd-server/metadata-file',
-  expectedErrors: [MetadataCorruptionError, MetadataVersionError],
+  expectedErrors: [MetadataError, MetadataError],
   seeds: (random) => [
     encodeHeader(0),
     concatBytes(encodeHeader(0), ...records(random)),
@@ -60,7 +60,7 @@ export const metadataFileTarget: FuzzTarget<RecoveredMetadata> = {
 /** Random changes hardly ever pass a checksum. So each input here is only the content of a record, and gets a correct checksum. */
 export const metadataRecordTarget: FuzzTarget<RecoveredMetadata> = {
   name: 'pd-server/metadata-record',
-  expectedErrors: [MetadataCorruptionError],
+  expectedErrors: [MetadataError],
   seeds: (random) => records(random).map((record) => record.slice(recordHeaderBytes)),
   decode(payload) {
     const record = new Uint8Array(recordHeaderBytes + payload.length)
@@ -85,7 +85,7 @@ function valuesOf(bytes: Uint8Array): PersistedValues {
 
 export const storeRecordTarget: FuzzTarget<StoreMeta> = {
   name: 'pd-server/store-record',
-  expectedErrors: [MetadataValueError],
+  expectedErrors: [MetadataError],
   seeds: () => [
     encodeStore(storeMeta(1)),
     encodeStore(storeMeta(9, { state: 'offline', labels: [{ key: 'zone', value: 'a' }] })),
@@ -109,7 +109,7 @@ export const storeRecordTarget: FuzzTarget<StoreMeta> = {
 
 export const regionRecordTarget: FuzzTarget<Region> = {
   name: 'pd-server/region-record',
-  expectedErrors: [MetadataValueError],
+  expectedErrors: [MetadataError],
   seeds: () => [encodeRegion(region(2, ['', ''])), encodeRegion(region(7, ['a', 'b'], { stores: [1, 2, 3] }))],
   decode: (input) => valuesOf(input).decodeAll(metadataKeys.regionPrefix, decodeRegion)[0]!,
   check(decoded) {
@@ -128,7 +128,7 @@ export const regionRecordTarget: FuzzTarget<Region> = {
 
 export const decimalTarget: FuzzTarget<unknown> = {
   name: 'pd-server/decimals',
-  expectedErrors: [MetadataValueError],
+  expectedErrors: [MetadataError],
   maxInputBytes: 200,
   seeds: () => ['0', '17', '18446744073709551615', '00000000000000000001'].map(text),
   decode: (input) => ({ decimal: valuesOf(input).decimal('alloc_id') }),
@@ -144,7 +144,7 @@ export const percentTarget: FuzzTarget<Uint8Array> = {
 
 export const etcdEntryTarget: FuzzTarget<EtcdKeyValue> = {
   name: 'pd-server/etcd-entry',
-  expectedErrors: [MetadataValueError],
+  expectedErrors: [MetadataError],
   seeds: () =>
     ['{"value":"00FF","create":2,"mod":3,"version":1}', '{"value":"","create":0,"mod":0,"version":0}'].map(text),
   decode: (input) => valuesOf(input).decodeAll(metadataKeys.etcdPrefix, (json, _) => decodeEntry(json, '61'))[0]!,
@@ -156,7 +156,7 @@ export const etcdEntryTarget: FuzzTarget<EtcdKeyValue> = {
 
 export const serviceSafePointTarget: FuzzTarget<ServiceSafePointRecord> = {
   name: 'pd-server/service-safe-point',
-  expectedErrors: [MetadataValueError],
+  expectedErrors: [MetadataError],
   seeds: () => ['{"safePoint":"449000000000000000","expiresAt":"9223372036854775807"}'].map(text),
   decode: (input) => valuesOf(input).decodeAll(metadataKeys.serviceSafePointPrefix, decodeServiceSafePoint)[0]!,
   check({ safePoint, expiresAt }) {

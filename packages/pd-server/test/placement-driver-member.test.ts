@@ -1,5 +1,5 @@
 import { inProcessRpc, type MethodDefinition, noTelemetry, rpcStatus } from '@stratakv/core'
-import { GroupDirectoryError, MemberChangeError, openPlacementDriver, PdNotLeaderError } from '@stratakv/pd-server'
+import { GroupDirectoryError, openPlacementDriver, PdNotLeaderError } from '@stratakv/pd-server'
 import { memberServices } from '@stratakv/pd-server/service'
 import { etcdKvMethods, pdMethods } from '@stratakv/proto'
 import { PutRequest, RangeRequest } from '@stratakv/proto/etcdserverpb'
@@ -257,7 +257,7 @@ describe('group members', () => {
     const [left, right] = group.machines.filter((machine) => machine !== leader)
     left!.crash()
     await group.clock.advance(3000)
-    await expect(leader.member!.removeMember(right!.member!.self.id)).rejects.toThrow(MemberChangeError)
+    await expect(leader.member!.removeMember(right!.member!.self.id)).rejects.toHaveProperty('code', 'PD_MEMBER_CHANGE')
     const gone = leader.member!.members.find(({ name }) => left!.address.startsWith(name))!
     await group.clock.settle(leader.member!.removeMember(gone.id), 1000)
     expect(leader.member!.members).toHaveLength(2)

@@ -1,18 +1,8 @@
 import { ClosedError, FileLockedError, noTelemetry, physicalMs } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
-import { StaleRegionError, StoreNotFoundError } from '@stratakv/pd-scheduler'
+import { StaleRegionError } from '@stratakv/pd-scheduler'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import {
-  InvalidCountError,
-  InvalidStoreError,
-  MetadataCorruptionError,
-  MetadataValueError,
-  NotBootstrappedError,
-  StoreDestroyedError,
-  StoreTombstoneError,
-  UnknownRegionError,
-} from '../src/errors.ts'
 import { MetadataStore } from '../src/metadata-store.ts'
 import { openPlacementDriver } from '../src/open-placement-driver.ts'
 import { bootstrap, directory, key, region, report, sampleDriver, storeMeta, wholeRange } from './sample-driver.ts'
@@ -73,7 +63,7 @@ describe('embedded PD', () => {
     const byte = new Uint8Array(1)
     await file.readAt(byte, 70)
     await file.writeAt([Uint8Array.of(byte[0]! ^ 1)], 70)
-    await expect(sampleDriver({ disk })).rejects.toBeInstanceOf(MetadataCorruptionError)
+    await expect(sampleDriver({ disk })).rejects.toHaveProperty('code', 'PD_METADATA_CORRUPTION')
     await file.writeAt([byte], 70)
     await file.close()
     await (await sampleDriver({ disk })).pd.close()
@@ -88,7 +78,7 @@ describe('embedded PD', () => {
         await metadata.commit([{ key: name, value }])
         await metadata.close()
         await expect(sampleDriver({ disk }), name).rejects.toMatchObject({ code: 'PD_METADATA_VALUE', key: name })
-        await expect(sampleDriver({ disk }), name).rejects.toBeInstanceOf(MetadataValueError)
+        await expect(sampleDriver({ disk }), name).rejects.toHaveProperty('code', 'PD_METADATA_VALUE')
       }
     }
   })
@@ -148,11 +138,15 @@ describe('embedded PD', () => {
 
   it('accepts stores and heartbeats only after bootstrap', async () => {
     const { pd } = await sampleDriver()
-    await expect(pd.putStore(storeMeta(1))).rejects.toBeInstanceOf(NotBootstrappedError)
-    await expect(pd.storeHeartbeat(stats(1))).rejects.toBeInstanceOf(NotBootstrappedError)
-    expect(() => pd.reportRegion(report(region(2, wholeRange)))).toThrow(NotBootstrappedError)
+    await expect(pd.putStore(storeMeta(1))).rejects.toHaveProperty('code', 'PD_NOT_BOOTSTRAPPED')
+    await expect(pd.storeHeartbeat(stats(1))).rejects.toHaveProperty('code', 'PD_NOT_BOOTSTRAPPED')
+    expect(() => pd.reportRegion(report(region(2, wholeRange)))).toThrow(
+      expect.objectContaining({ code: 'PD_NOT_BOOTSTRAPPED' }),
+    )
     await bootstrap(pd)
-    expect(() => pd.reportRegion(report(region(2, wholeRange, { stores: [7] })))).toThrow(StoreNotFoundError)
+    expect(() => pd.reportRegion(report(region(2, wholeRange, { stores: [7] })))).toThrow(
+      expect.objectContaining({ code: 'PD_STORE_NOT_FOUND' }),
+    )
     await pd.close()
   })
 
@@ -167,7 +161,10 @@ describe('embedded PD', () => {
     await fixture.pd.putStore(storeMeta(1, { version: '6.4.0-alpha' }))
     await fixture.reopen()
     expect(fixture.pd.clusterVersion).toBe('6.4.0')
-    await expect(fixture.pd.putStore(storeMeta(9, { version: '6.1.0' }))).rejects.toBeInstanceOf(InvalidStoreError)
+    await expect(fixture.pd.putStore(storeMeta(9, { version: '6.1.0' }))).rejects.toHaveProperty(
+      'code',
+      'PD_INVALID_STORE',
+    )
     await fixture.pd.close()
   })
 
@@ -179,7 +176,7 @@ describe('embedded PD', () => {
     fixture.pd.reportRegion(report(region(2, wholeRange)))
     await fixture.pd.removeStore(12, { force: false })
     expect(await state(12)).toBe('tombstone')
-    await expect(fixture.pd.removeStore(1, { force: false })).rejects.toBeInstanceOf(InvalidStoreError)
+    await expect(fixture.pd.removeStore(1, { force: false })).rejects.toHaveProperty('code', 'PD_INVALID_STORE')
     await fixture.pd.removeStore(1, { force: true })
     expect(await state(1)).toBe('offline')
     await fixture.pd.storeHeartbeat(stats(1))
@@ -189,8 +186,8 @@ describe('embedded PD', () => {
     expect(await state(1)).toBe('tombstone')
     await fixture.reopen()
     expect(await state(1)).toBe('tombstone')
-    await expect(fixture.pd.putStore(storeMeta(1))).rejects.toBeInstanceOf(StoreTombstoneError)
-    await expect(fixture.pd.storeHeartbeat(stats(1))).rejects.toBeInstanceOf(StoreTombstoneError)
+    await expect(fixture.pd.putStore(storeMeta(1))).rejects.toHaveProperty('code', 'PD_STORE_TOMBSTONE')
+    await expect(fixture.pd.storeHeartbeat(stats(1))).rejects.toHaveProperty('code', 'PD_STORE_TOMBSTONE')
     await fixture.pd.putStore(storeMeta(20, { address: 'store1:20160' }))
     await fixture.pd.close()
   })
@@ -207,10 +204,10 @@ describe('embedded PD', () => {
     expect(await state(1)).toBe('up')
     await fixture.pd.removeStore(1, { force: true })
     await fixture.reopen()
-    await expect(fixture.pd.cancelStoreRemoval(1)).rejects.toBeInstanceOf(StoreDestroyedError)
-    await expect(fixture.pd.removeStore(1, { force: false })).rejects.toBeInstanceOf(StoreDestroyedError)
+    await expect(fixture.pd.cancelStoreRemoval(1)).rejects.toHaveProperty('code', 'PD_STORE_DESTROYED')
+    await expect(fixture.pd.removeStore(1, { force: false })).rejects.toHaveProperty('code', 'PD_STORE_DESTROYED')
     await fixture.pd.putStore(storeMeta(20, { address: 'store1:20160' }))
-    await expect(fixture.pd.cancelStoreRemoval(99)).rejects.toBeInstanceOf(StoreNotFoundError)
+    await expect(fixture.pd.cancelStoreRemoval(99)).rejects.toHaveProperty('code', 'PD_STORE_NOT_FOUND')
     await fixture.pd.close()
   })
 
@@ -230,7 +227,7 @@ describe('embedded PD', () => {
     await fixture.reopen()
     await fixture.pd.putStore(storeMeta(11))
     expect(limits()).toEqual([60, 60, 60])
-    await expect(fixture.pd.setStoreLimit([12], 'add-peer', 60)).rejects.toBeInstanceOf(StoreNotFoundError)
+    await expect(fixture.pd.setStoreLimit([12], 'add-peer', 60)).rejects.toHaveProperty('code', 'PD_STORE_NOT_FOUND')
     await fixture.pd.close()
   })
 
@@ -243,7 +240,10 @@ describe('embedded PD', () => {
     await expect(join('zone', 'disk')).rejects.toThrow('store label key: disk')
     await join('zone')
     const disk = [{ key: 'disk', value: 'a' }]
-    await expect(fixture.pd.setStoreLabels(10, disk, { replace: false })).rejects.toBeInstanceOf(InvalidStoreError)
+    await expect(fixture.pd.setStoreLabels(10, disk, { replace: false })).rejects.toHaveProperty(
+      'code',
+      'PD_INVALID_STORE',
+    )
     await fixture.pd.close()
   })
 
@@ -319,7 +319,7 @@ describe('embedded PD', () => {
     await expect(pd.askSplit(region(2, wholeRange, { version: 3, confVer: 2 }), 1)).rejects.toBeInstanceOf(
       StaleRegionError,
     )
-    await expect(pd.askSplit(current, 0)).rejects.toBeInstanceOf(InvalidCountError)
+    await expect(pd.askSplit(current, 0)).rejects.toHaveProperty('code', 'PD_INVALID_COUNT')
     await pd.close()
   })
 
@@ -327,7 +327,7 @@ describe('embedded PD', () => {
     const { pd } = await sampleDriver()
     await bootstrap(pd)
     pd.reportRegion(report(region(2, ['', 'm'], { version: 3 })))
-    await expect(pd.askSplit(region(5, ['m', '']), 1)).rejects.toBeInstanceOf(UnknownRegionError)
+    await expect(pd.askSplit(region(5, ['m', '']), 1)).rejects.toHaveProperty('code', 'PD_UNKNOWN_REGION')
     expect((await pd.regionByKey(key('z')))?.region.id).toBe(2)
     await pd.close()
   })

@@ -1,5 +1,4 @@
 import { InvalidPdConfigError, type PdConfig } from '@stratakv/pd-scheduler'
-import { SchedulerNotFoundError, UnknownSchedulerTypeError } from '@stratakv/pd-server'
 import { describe, expect, it } from 'vitest'
 import { MetadataStore } from '../src/metadata-store.ts'
 import { encodeText, metadataKeys } from '../src/persisted-values.ts'
@@ -56,7 +55,9 @@ describe('scheduler set', () => {
     await sample.reopen()
     const { pd } = sample
     expect(pd.placement.leaderScheduleLimit).toBe(9)
-    expect(() => pd.coordinator.schedulers.status(leaders)).toThrow(SchedulerNotFoundError)
+    expect(() => pd.coordinator.schedulers.status(leaders)).toThrow(
+      expect.objectContaining({ code: 'PD_SCHEDULER_NOT_FOUND' }),
+    )
     await pd.coordinator.schedulers.add(leaders, {})
     await sample.reopen()
     expect(sample.pd.coordinator.schedulers.list().map(({ name }) => name)).toContain(leaders)
@@ -90,7 +91,10 @@ describe('scheduler set', () => {
 
   it('rejects unknown schedulers and invalid options without changing anything', async () => {
     const { pd } = await sampleDriver()
-    await expect(pd.coordinator.schedulers.add('my-scheduler', {})).rejects.toThrow(UnknownSchedulerTypeError)
+    await expect(pd.coordinator.schedulers.add('my-scheduler', {})).rejects.toHaveProperty(
+      'code',
+      'PD_UNKNOWN_SCHEDULER_TYPE',
+    )
     await expect(pd.settings.change({ maxReplicas: 0, leaderScheduleLimit: 1 })).rejects.toThrow(InvalidPdConfigError)
     expect(pd.placement.leaderScheduleLimit).toBe(4)
     await pd.close()

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
 import { compareVersions, isCompatibleVersion, parseVersion } from '../src/cluster-version.ts'
-import { DuplicateStoreAddressError, InvalidStoreError, StoreTombstoneError } from '../src/errors.ts'
 import { defaultStoreSettings, disconnectedAfterMs, mergeLabels, StoresInfo, storeStateName } from '../src/stores.ts'
 import { stats, storeMeta } from './sample-driver.ts'
 
@@ -17,15 +16,21 @@ describe('store registry', () => {
   }
 
   it('rejects invalid stores', () => {
-    expect(() => storesInfo().validatePut(storeMeta(0), undefined, 0)).toThrow(InvalidStoreError)
-    expect(() => storesInfo().validatePut(storeMeta(9, { version: 'six' }), undefined, 0)).toThrow(InvalidStoreError)
-    expect(() => storesInfo().validatePut(storeMeta(3), undefined, 0)).toThrow(StoreTombstoneError)
+    expect(() => storesInfo().validatePut(storeMeta(0), undefined, 0)).toThrow(
+      expect.objectContaining({ code: 'PD_INVALID_STORE' }),
+    )
+    expect(() => storesInfo().validatePut(storeMeta(9, { version: 'six' }), undefined, 0)).toThrow(
+      expect.objectContaining({ code: 'PD_INVALID_STORE' }),
+    )
+    expect(() => storesInfo().validatePut(storeMeta(3), undefined, 0)).toThrow(
+      expect.objectContaining({ code: 'PD_STORE_TOMBSTONE' }),
+    )
   })
 
   it('rejects the address of another store, unless that store is a tombstone', () => {
     for (const address of ['store1:20160', 'store2:20160']) {
       expect(() => storesInfo().validatePut(storeMeta(9, { address }), undefined, 0)).toThrow(
-        DuplicateStoreAddressError,
+        expect.objectContaining({ code: 'PD_DUPLICATE_STORE_ADDRESS' }),
       )
     }
     expect(storesInfo().validatePut(storeMeta(9, { address: 'store3:20160' }), undefined, 0).id).toBe(9)
@@ -36,10 +41,14 @@ describe('store registry', () => {
     const stores = storesInfo()
     const moved = storeMeta(2, { address: 'store1:20160' })
     stores.recordHeartbeat(stats(1), 1000)
-    expect(() => stores.validatePut(moved, undefined, 2000)).toThrow(DuplicateStoreAddressError)
+    expect(() => stores.validatePut(moved, undefined, 2000)).toThrow(
+      expect.objectContaining({ code: 'PD_DUPLICATE_STORE_ADDRESS' }),
+    )
     const later = 2000 + disconnectedAfterMs
     const duplicate = storeMeta(9, { address: 'store1:20160' })
-    expect(() => stores.validatePut(duplicate, undefined, later)).toThrow(DuplicateStoreAddressError)
+    expect(() => stores.validatePut(duplicate, undefined, later)).toThrow(
+      expect.objectContaining({ code: 'PD_DUPLICATE_STORE_ADDRESS' }),
+    )
     stores.put(stores.validatePut(moved, undefined, later))
     stores.recordHeartbeat(stats(2), later)
     for (const address of ['store1:20160', 'store2:20160'])
@@ -62,7 +71,9 @@ describe('store registry', () => {
       expect(storesInfo().validatePut(storeMeta(9, { version: joining }), cluster, 0).version).toBe(joining)
     }
     for (const joining of ['6.0.9', '5.4.0', '']) {
-      expect(() => storesInfo().validatePut(storeMeta(9, { version: joining }), cluster, 0)).toThrow(InvalidStoreError)
+      expect(() => storesInfo().validatePut(storeMeta(9, { version: joining }), cluster, 0)).toThrow(
+        expect.objectContaining({ code: 'PD_INVALID_STORE' }),
+      )
     }
   })
 

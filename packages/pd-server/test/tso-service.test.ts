@@ -1,7 +1,7 @@
 import { ClosedError, logicalCount, noTelemetry, physicalMs, type Timestamp } from '@stratakv/core'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { InvalidCountError, MetadataPoisonedError } from '../src/errors.ts'
+import { metadataPoisonedError } from '../src/errors.ts'
 import { defaultTsoOptions, TsoAllocator } from '../src/tso.ts'
 import { TsoService } from '../src/tso-service.ts'
 
@@ -119,16 +119,17 @@ describe('timestamp service', () => {
   it('propagates a disk failure to all callers', async () => {
     const { tso, saves } = service()
     const waiting = Promise.allSettled([tso.allocate(1), tso.allocate(1)])
-    saves[0]!.fail(new MetadataPoisonedError('p', { cause: undefined }))
+    saves[0]!.fail(metadataPoisonedError('p', { cause: undefined }))
     await flushPromises()
-    saves[1]!.fail(new MetadataPoisonedError('p', { cause: undefined }))
+    saves[1]!.fail(metadataPoisonedError('p', { cause: undefined }))
     for (const call of await waiting)
-      expect(call.status === 'rejected' && call.reason).toBeInstanceOf(MetadataPoisonedError)
+      expect(call.status === 'rejected' && call.reason).toHaveProperty('code', 'PD_METADATA_POISONED')
   })
 
   it('rejects counts that exceed the logical range', () => {
     const { tso } = service()
-    for (const count of [0, -1, 1.5, logicalCount + 1]) expect(() => tso.tryAllocate(count)).toThrow(InvalidCountError)
+    for (const count of [0, -1, 1.5, logicalCount + 1])
+      expect(() => tso.tryAllocate(count)).toThrow(expect.objectContaining({ code: 'PD_INVALID_COUNT' }))
   })
 
   it('rejects callers when it is closed', async () => {

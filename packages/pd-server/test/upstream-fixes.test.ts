@@ -1,5 +1,5 @@
 import { inProcessRpc, MiB, noTelemetry, StrataError } from '@stratakv/core'
-import { DuplicateStoreAddressError, InvalidStoreError, PdNotLeaderError } from '@stratakv/pd-server'
+import { PdNotLeaderError } from '@stratakv/pd-server'
 import { pdServices } from '@stratakv/pd-server/service'
 import { pdMethods } from '@stratakv/proto'
 import { Buckets } from '@stratakv/proto/metapb'
@@ -28,7 +28,7 @@ describe('store metadata', () => {
     const { pd } = await bootstrapped()
     await pd.putStore(storeMeta(2, { peerAddress: 'peer:1' }))
     for (const fields of [{ peerAddress: 'peer:1' }, { address: 'peer:1' }, { peerAddress: storeMeta(1).address }]) {
-      await expect(pd.putStore(storeMeta(3, fields))).rejects.toThrow(DuplicateStoreAddressError)
+      await expect(pd.putStore(storeMeta(3, fields))).rejects.toHaveProperty('code', 'PD_DUPLICATE_STORE_ADDRESS')
     }
   })
 
@@ -36,7 +36,7 @@ describe('store metadata', () => {
     const { pd } = await bootstrapped()
     for (const id of [2, 3]) await pd.putStore(storeMeta(id))
     await pd.putStore(storeMeta(4, { labels: [tiFlash] }))
-    await expect(pd.removeStore(3, { force: false })).rejects.toThrow(InvalidStoreError)
+    await expect(pd.removeStore(3, { force: false })).rejects.toHaveProperty('code', 'PD_INVALID_STORE')
     await pd.removeStore(3, { force: true })
     pd.reportRegion(report(region(2, wholeRange)))
     await pd.removeStore(4, { force: false })

@@ -15,12 +15,13 @@ import {
 } from '@stratakv/core'
 import { formatActivity, readActivity } from './activity.ts'
 import { type CpuSampler, openCpuSampler } from './cpu/cpu-sampler.ts'
-import { ProfilerBusyError, recordCpu } from './cpu/on-demand-capture.ts'
+import { recordCpu } from './cpu/on-demand-capture.ts'
 import { WorkerProfileCollector } from './cpu/worker-profile-collector.ts'
 import { type HeapSampler, openHeapSampler } from './heap/heap-sampler.ts'
 import { IntervalRecorder, type IntervalRecorderOptions, windowDurationMs } from './interval-recorder.ts'
 import { type LoopMonitor, openLoopMonitor } from './loop-load.ts'
 import { type ContinuousProfiler, type ProfileKind, type Profiles, profileKindCheck } from './profile.ts'
+import { ProfilerError } from './profiler-error.ts'
 import type { LocateFrame } from './stacks/profile-builder.ts'
 import { encodeChunks } from './stacks/profile-codec.ts'
 import { ProfileStore } from './store/profile-store.ts'
@@ -222,7 +223,11 @@ class ProcessProfiler implements AdjustableProfiler {
       return new TextEncoder().encode(formatActivity({ ...readActivity(), service: describeActivity() }))
     }
     if (kind === 'heap') return encodeChunks((await this.#heapSampler()).capture(clock.unixMs()))
-    if (this.#cpuCaptureCount >= maxCpuCaptureCount) throw new ProfilerBusyError(maxCpuCaptureCount)
+    if (this.#cpuCaptureCount >= maxCpuCaptureCount)
+      throw new ProfilerError(
+        'PROFILER_BUSY',
+        `too many concurrent CPU profiles (limit ${maxCpuCaptureCount}): try again when one has finished`,
+      )
     this.#cpuCaptureCount++
     try {
       const sampler = await this.#cpuSampler()

@@ -14,11 +14,10 @@ export {
   profilerDefaults,
   startProfiler,
 } from './continuous-profiler.ts'
-export { CpuSamplerUnavailableError } from './cpu/cpu-sampler.ts'
-export { ProfilerBusyError } from './cpu/on-demand-capture.ts'
 export { profileThread } from './cpu/worker-recorder.ts'
 export type { IntervalRecorderOptions } from './interval-recorder.ts'
 export type { LoopLoad } from './loop-load.ts'
 export type { ContinuousProfiler, MergeQuery, ProfileEntry, ProfileKind, ProfileQuery, Profiles } from './profile.ts'
+export { ProfilerError } from './profiler-error.ts'
 export type { Frame, LocateFrame } from './stacks/profile-builder.ts'
 export type { RetentionLimits } from './store/retention.ts'

@@ -90,7 +90,7 @@ export interface ContinuousProfiler {
    * `signal` aborts only this capture.
    *
    * @param durationMs only used for `cpu`
-   * @throws ClosedError, CpuSamplerUnavailableError, ProfilerBusyError, or the abort reason of `signal`
+   * @throws ClosedError, PROFILER_CPU_UNAVAILABLE, PROFILER_BUSY, or the abort reason of `signal`
    */
   capture(kind: ProfileKind, durationMs: number, signal?: AbortSignal): Promise<Uint8Array>
   /**

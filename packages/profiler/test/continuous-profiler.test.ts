@@ -1,6 +1,6 @@
 import { ClosedError } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
-import { ProfilerBusyError, type ProfilerOptions, startProfiler } from '@stratakv/profiler'
+import { type ProfilerOptions, startProfiler } from '@stratakv/profiler'
 import { decodeProfile, framesOf, type Profile, timesOf } from '@stratakv/profiler/stacks'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -100,7 +100,7 @@ describe('startProfiler', () => {
     const { profiler } = await start()
     const captures = Array.from({ length: 10 }, () => profiler.capture('cpu', minute))
     const ended = Promise.allSettled(captures)
-    await expect(profiler.capture('cpu', minute)).rejects.toThrow(ProfilerBusyError)
+    await expect(profiler.capture('cpu', minute)).rejects.toHaveProperty('code', 'PROFILER_BUSY')
     await profiler.close()
     expect((await ended).map(({ status }) => status)).toEqual(Array(10).fill('rejected'))
   })

@@ -1,4 +1,4 @@
-import { StrataError } from '@stratakv/core'
+import { RaftEngineError } from './raft-engine-error.ts'
 
 /**
  * Key that marks a batch as part of an atomic group. If rewriting a region needs several batches, they form a group,
@@ -27,15 +27,11 @@ export function decodeGroupPosition(value: Uint8Array): AtomicGroupPosition | un
   return value.length === 1 ? groupPositions[value[0]!] : undefined
 }
 
-/** A caller tried to store a value under the key reserved for atomic group markers. */
-export class RaftEngineReservedKeyError extends StrataError {
-  readonly code = 'RAFT_ENGINE_RESERVED_KEY'
-  constructor() {
-    super('key 5F 5F 01 (hex) is reserved for the atomic group markers of Raft Engine; use another key')
-  }
-}
-
-/** @throws RaftEngineReservedKeyError */
+/** @throws RAFT_ENGINE_RESERVED_KEY */
 export function checkNotReserved(key: Uint8Array): void {
-  if (isGroupMarker(key)) throw new RaftEngineReservedKeyError()
+  if (isGroupMarker(key))
+    throw new RaftEngineError(
+      'RAFT_ENGINE_RESERVED_KEY',
+      'key 5F 5F 01 (hex) is reserved for the atomic group markers of Raft Engine; use another key',
+    )
 }

@@ -7,8 +7,8 @@ import {
   type RaftLogChange,
   type RaftLogEngine,
   type RegionId,
-  StrataError,
 } from '@stratakv/core'
+import { RaftEngineError } from './raft-engine-error.ts'
 
 /** Region that holds the in-progress marker in the target. PD never allocates region id 0. */
 const markerRegionId: RegionId = 0
@@ -40,32 +40,11 @@ export interface RaftLogCopyOptions {
   readonly signal?: AbortSignal
 }
 
-/** The target is neither empty nor an unfinished copy. It was not modified. */
-export class RaftLogNotEmptyError extends StrataError {
-  readonly code = 'RAFT_LOG_NOT_EMPTY'
-  readonly regionCount: number
-  constructor(regionCount: number) {
-    super(`cannot copy Raft logs: the target must be empty, but it contains ${regionCount} regions`)
-    this.regionCount = regionCount
-  }
-}
-
-/** The source is itself an unfinished copy. */
-export class RaftLogUnfinishedCopyError extends StrataError {
-  readonly code = 'RAFT_LOG_UNFINISHED_COPY'
-  constructor() {
-    super('the source is itself an unfinished copy: copy from the original source instead')
-  }
-}
-
-/** The source was modified during the copy, so the copy is inconsistent. The target remains marked as unfinished. */
-export class RaftLogSourceChangedError extends StrataError {
-  readonly code = 'RAFT_LOG_SOURCE_CHANGED'
-  readonly regionId: RegionId
-  constructor(regionId: RegionId) {
-    super(`region ${regionId} changed during the copy: stop all writes to the source and retry`)
-    this.regionId = regionId
-  }
+export function raftLogSourceChangedError(regionId: RegionId): RaftEngineError {
+  return new RaftEngineError(
+    'RAFT_LOG_SOURCE_CHANGED',
+    `region ${regionId} changed during the copy: stop all writes to the source and retry`,
+  )
 }
 
 const raftLogCopyOptionsCheck = is.options<RaftLogCopyOptions>({
@@ -91,7 +70,7 @@ export async function isUnfinishedCopy(engine: RaftLogEngine): Promise<boolean> 
  * once all data is durable. {@link isUnfinishedCopy} checks for it. An unfinished copy is restarted rather than
  * resumed, because the source may have changed since.
  *
- * @throws RaftLogNotEmptyError, RaftLogUnfinishedCopyError, RaftLogSourceChangedError, and any read or write error
+ * @throws RAFT_LOG_NOT_EMPTY, RAFT_LOG_UNFINISHED_COPY, RAFT_LOG_SOURCE_CHANGED, and any read or write error
  */
 export async function copyRaftLogs(
   source: RaftLogEngine,
@@ -101,7 +80,11 @@ export async function copyRaftLogs(
   checkArgument('source', source, is.raftLogEngine)
   checkArgument('target', target, is.raftLogEngine)
   checkArgument('options', options, raftLogCopyOptionsCheck)
-  if (await isUnfinishedCopy(source)) throw new RaftLogUnfinishedCopyError()
+  if (await isUnfinishedCopy(source))
+    throw new RaftEngineError(
+      'RAFT_LOG_UNFINISHED_COPY',
+      'the source is itself an unfinished copy: copy from the original source instead',
+    )
   await clearTarget(target)
   const regions = listRegions(source)
   const writer = new CopyWriter(target, regions, options)
@@ -139,7 +122,11 @@ async function clearTarget(target: RaftLogEngine): Promise<void> {
   // Ignore regions with neither entries nor values: engines may or may not list them.
   const valueCounts = await Promise.all(regionIds.map(async (regionId) => (await target.values(regionId)).length))
   const nonEmpty = regionIds.filter((regionId, at) => valueCounts[at]! > 0 || target.firstIndex(regionId) !== undefined)
-  if (nonEmpty.length > 0 && !(await isUnfinishedCopy(target))) throw new RaftLogNotEmptyError(nonEmpty.length)
+  if (nonEmpty.length > 0 && !(await isUnfinishedCopy(target)))
+    throw new RaftEngineError(
+      'RAFT_LOG_NOT_EMPTY',
+      `cannot copy Raft logs: the target must be empty, but it contains ${nonEmpty.length} regions`,
+    )
   // The marker is removed last, so the target counts as an unfinished copy until then.
   for (const regionId of regionIds.filter((id) => id !== markerRegionId)) {
     await target.write([{ type: 'clean', regionId }], { sync: false })
@@ -165,7 +152,7 @@ async function copyRegion(source: RaftLogEngine, region: SourceRegion, writer: C
  * Runs a read on the source. An entry that existed at the start of the copy and is now missing means that the source
  * was modified.
  *
- * @throws RaftLogSourceChangedError
+ * @throws RAFT_LOG_SOURCE_CHANGED
  */
 async function readSource<T>({ regionId }: SourceRegion, read: () => T | Promise<T>): Promise<T> {
   try {
@@ -173,7 +160,7 @@ async function readSource<T>({ regionId }: SourceRegion, read: () => T | Promise
   } catch (error) {
     const { code } = error as { code?: unknown }
     if (code !== 'RAFT_LOG_COMPACTED' && code !== 'RAFT_LOG_UNAVAILABLE') throw error
-    throw new RaftLogSourceChangedError(regionId)
+    throw raftLogSourceChangedError(regionId)
   }
 }
 
@@ -184,8 +171,8 @@ function checkUnchanged(source: RaftLogEngine, before: readonly SourceRegion[]):
     const previous = before[at]
     return previous?.regionId !== regionId || previous.firstIndex !== firstIndex || previous.endIndex !== endIndex
   })
-  if (changed !== undefined) throw new RaftLogSourceChangedError(changed.regionId)
-  if (after.length < before.length) throw new RaftLogSourceChangedError(before[after.length]!.regionId)
+  if (changed !== undefined) throw raftLogSourceChangedError(changed.regionId)
+  if (after.length < before.length) throw raftLogSourceChangedError(before[after.length]!.regionId)
 }
 
 function totalByteLength(entries: readonly Uint8Array[]): number {

@@ -1,22 +1,13 @@
-import { type FileSystem, StrataError } from '@stratakv/core'
+import type { FileSystem } from '@stratakv/core'
 import { decodeFileHeader, maxFileHeaderBytes } from './format/file-header.ts'
 import { parseFileName } from './format/file-name.ts'
-
-/** A log file has a format version that this engine does not know. */
-export class RaftLogVersionError extends StrataError {
-  readonly code = 'RAFT_ENGINE_VERSION'
-  readonly path: string
-  constructor(path: string, detail: string) {
-    super(`${path} has an ${detail}: run the version that wrote it, or a newer one. Nothing was changed`)
-    this.path = path
-  }
-}
+import { RaftEngineError } from './raft-engine-error.ts'
 
 /**
  * Checks that no newer engine has written to the log in `directory`, by reading the header of each queue's last file.
  * Opening the log rejects such a file too, but may repair other files first. Corruption is not reported.
  *
- * @throws RaftLogVersionError, FileNotFoundError, FileIoError
+ * @throws RAFT_ENGINE_VERSION, FileNotFoundError, FileIoError
  */
 export async function checkLogFormat(fileSystem: FileSystem, directory: string): Promise<void> {
   const names = (await fileSystem.list(directory)).map(({ name }) => name).sort()
@@ -27,6 +18,9 @@ export async function checkLogFormat(fileSystem: FileSystem, directory: string):
     const bytes = new Uint8Array(maxFileHeaderBytes)
     const header = decodeFileHeader(bytes.subarray(0, await file.readAt(bytes, 0).finally(() => file.close())))
     if ('errorKind' in header && header.errorKind === 'version')
-      throw new RaftLogVersionError(`${directory}/${name}`, header.detail)
+      throw new RaftEngineError(
+        'RAFT_ENGINE_VERSION',
+        `${directory}/${name} has an ${header.detail}: run the version that wrote it, or a newer one. Nothing was changed`,
+      )
   }
 }

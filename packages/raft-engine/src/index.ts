@@ -5,15 +5,11 @@
  * @packageDocumentation
  */
 
-export { RaftEngineReservedKeyError } from './atomic-group.ts'
 export {
   copyRaftLogs,
   isUnfinishedCopy,
   type RaftLogCopyOptions,
   type RaftLogCopyProgress,
-  RaftLogNotEmptyError,
-  RaftLogSourceChangedError,
-  RaftLogUnfinishedCopyError,
 } from './copy-raft-logs.ts'
 export {
   decodeFileHeader,
@@ -24,7 +20,8 @@ export {
   maxFileHeaderBytes,
 } from './format/file-header.ts'
 export { type LogFileName, type LogQueue, logFileName, parseFileName, reservedFileName } from './format/file-name.ts'
-export { checkLogFormat, RaftLogVersionError } from './format-check.ts'
+export { checkLogFormat } from './format-check.ts'
 export type { RaftEngineListener } from './listener.ts'
 export { RaftEngineOptionError, type RaftEngineOptions, type RecoveryMode } from './options.ts'
 export { openRaftEngine, type RaftEngine, type RaftEngineDeps, type RaftEngineStats } from './raft-engine.ts'
+export { RaftEngineError } from './raft-engine-error.ts'

@@ -17,14 +17,7 @@ import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { faultyFileSystem } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import {
-  copyRaftLogs,
-  isUnfinishedCopy,
-  openRaftEngine,
-  RaftLogNotEmptyError,
-  RaftLogSourceChangedError,
-  RaftLogUnfinishedCopyError,
-} from '../src/index.ts'
+import { copyRaftLogs, isUnfinishedCopy, openRaftEngine } from '../src/index.ts'
 
 const unsynced = { sync: false }
 const append = (regionId: number, firstIndex: number, entries: readonly Uint8Array[]): RaftLogChange => ({
@@ -143,7 +136,7 @@ describe('copyRaftLogs', () => {
     const [source, target] = [createMemoryRaftLog(), createMemoryRaftLog()]
     await fill(source, 1)
     await target.write([putKey(9, Uint8Array.of(1))], unsynced)
-    expect(await caught(() => copyRaftLogs(source, target))).toBeInstanceOf(RaftLogNotEmptyError)
+    expect(await caught(() => copyRaftLogs(source, target))).toHaveProperty('code', 'RAFT_LOG_NOT_EMPTY')
     expect(await describeRaftLog(target)).toEqual(['9; 01=[01]'])
   })
 
@@ -153,7 +146,10 @@ describe('copyRaftLogs', () => {
     const stop = new AbortController()
     stop.abort(new Error('stopped'))
     expect(await caught(() => copyRaftLogs(source, middle, { signal: stop.signal }))).toBe(stop.signal.reason)
-    expect(await caught(() => copyRaftLogs(middle, createMemoryRaftLog()))).toBeInstanceOf(RaftLogUnfinishedCopyError)
+    expect(await caught(() => copyRaftLogs(middle, createMemoryRaftLog()))).toHaveProperty(
+      'code',
+      'RAFT_LOG_UNFINISHED_COPY',
+    )
   })
 
   it('detects a source that changed during the copy, and leaves the target unfinished', async () => {
@@ -173,7 +169,7 @@ describe('copyRaftLogs', () => {
         changed ??= source.write([change], unsynced)
       }
       const error = await caught(() => copyRaftLogs(source, target, { bytesPerBatch: 300, onProgress }))
-      expect([change.type, error]).toEqual([change.type, expect.any(RaftLogSourceChangedError)])
+      expect([change.type, error]).toEqual([change.type, expect.objectContaining({ code: 'RAFT_LOG_SOURCE_CHANGED' })])
       await changed
       expect(await isUnfinishedCopy(target)).toBe(true)
     }

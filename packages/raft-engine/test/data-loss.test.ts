@@ -3,13 +3,7 @@ import { describeRaftLog } from '@stratakv/core/compliance'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { countingFileSystem, InterceptedFileSystem } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import {
-  openRaftEngine,
-  type RaftEngine,
-  RaftEngineOptionError,
-  type RaftEngineOptions,
-  RaftEngineReservedKeyError,
-} from '../src/index.ts'
+import { openRaftEngine, type RaftEngine, RaftEngineOptionError, type RaftEngineOptions } from '../src/index.ts'
 import { clock } from './crash/log-workload.ts'
 
 /** Ways in which other engines of this format have lost data. Each has a test here. */
@@ -223,7 +217,7 @@ describe('known data-loss scenarios', () => {
   it('the reserved marker key is rejected', async () => {
     const engine = await open(newDisk())
     const write = engine.write([{ type: 'put', regionId: 1, key: Uint8Array.of(0x5f, 0x5f, 1), value: key }], unsynced)
-    await expect(write).rejects.toBeInstanceOf(RaftEngineReservedKeyError)
+    await expect(write).rejects.toHaveProperty('code', 'RAFT_ENGINE_RESERVED_KEY')
     await engine.write([{ type: 'put', regionId: 1, key: Uint8Array.of(0x5f, 0x5f), value: key }], unsynced)
     await engine.close()
   })

@@ -17,7 +17,7 @@ function entersJoint({ transition, changes }: ConfChange): boolean {
 
 /**
  * Applies a committed membership change.
- * @throws RaftMembershipError if the change is invalid; the configuration is then unchanged
+ * @throws RAFT_MEMBERSHIP if the change is invalid; the configuration is then unchanged
  */
 export function applyConfChange(core: RaftCore, change: ConfChange): ConfState {
   const { changer, members } = core

@@ -1,17 +1,17 @@
 import { formatId, messageName, roleName } from './describe.ts'
 import { requestVotes } from './election.ts'
-import { RaftProposalDroppedError } from './errors.ts'
+import { raftProposalDroppedError } from './errors.ts'
 import { handleLeaderMessage } from './follower.ts'
 import type { Message } from './message.ts'
 import type { RaftCore } from './raft-core.ts'
 import { broadcastAppend } from './replication.ts'
 
-/** Handles a message to a candidate or pre-candidate. @throws RaftProposalDroppedError */
+/** Handles a message to a candidate or pre-candidate. @throws RAFT_PROPOSAL_DROPPED */
 export function stepCandidate(core: RaftCore, message: Message): void {
   switch (message.type) {
     case 'propose':
       core.info(() => `${core.name} no leader at term ${core.term}; dropping proposal`)
-      throw new RaftProposalDroppedError()
+      throw raftProposalDroppedError()
     case 'append':
     case 'heartbeat':
     case 'snapshot':

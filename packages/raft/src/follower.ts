@@ -1,15 +1,16 @@
 import { switchToConfig } from './apply-conf-change.ts'
 import { formatConfState, formatId } from './describe.ts'
 import { startElection } from './election.ts'
-import { RaftLogRegressedError, RaftProposalDroppedError } from './errors.ts'
+import { raftProposalDroppedError } from './errors.ts'
 import { type Message, type MessageType, newMessage, type Snapshot } from './message.ts'
 import { formatSnapshot, type RaftCore } from './raft-core.ts'
+import { RaftError } from './raft-error.ts'
 
-/** @throws RaftProposalDroppedError */
+/** @throws RAFT_PROPOSAL_DROPPED */
 export function stepFollower(core: RaftCore, message: Message): void {
   switch (message.type) {
     case 'propose':
-      if (!forward(core, message, 'proposal')) throw new RaftProposalDroppedError()
+      if (!forward(core, message, 'proposal')) throw raftProposalDroppedError()
       return
     case 'append':
     case 'heartbeat':
@@ -41,12 +42,16 @@ export function stepFollower(core: RaftCore, message: Message): void {
   }
 }
 
-/** Handles an append, heartbeat or snapshot from the leader of the current term. @throws RaftLogRegressedError */
+/** Handles an append, heartbeat or snapshot from the leader of the current term. @throws RAFT_LOG_REGRESSED */
 export function handleLeaderMessage(core: RaftCore, message: Message): void {
   if (message.type === 'append') appendEntries(core, message)
   else if (message.type === 'heartbeat') {
     // A heartbeat's commit index is at most what this node has acknowledged.
-    if (message.commit > core.log.lastIndex) throw new RaftLogRegressedError(message.commit, core.log.lastIndex)
+    if (message.commit > core.log.lastIndex)
+      throw new RaftError(
+        'RAFT_LOG_REGRESSED',
+        `entry ${message.commit} was acknowledged earlier, but the Raft log now ends at ${core.log.lastIndex}`,
+      )
     core.log.commitTo(message.commit)
     respond(core, 'heartbeat-response', message.from, { context: message.context })
   } else restoreSnapshot(core, message)

@@ -29,16 +29,10 @@ export {
 } from './describe.ts'
 export type { Entry, EntryType, Proposal } from './entry.ts'
 export { entriesBytes, entryBytes, limitEntries } from './entry-bytes.ts'
-export {
-  RaftLocalMessageError,
-  RaftLogRegressedError,
-  RaftPeerNotFoundError,
-  RaftProposalDroppedError,
-} from './errors.ts'
 export { Lease } from './lease.ts'
 export { MemoryRaftStorage } from './log/memory-storage.ts'
 export { noopRaftLogger, type RaftLogger, type RaftLogLevel } from './logger.ts'
-export { type ChangerOptions, MembershipChanger, RaftMembershipError } from './membership/changer.ts'
+export { type ChangerOptions, MembershipChanger } from './membership/changer.ts'
 export { confStateOf, emptyMembership, type Members, type Membership } from './membership/membership.ts'
 export {
   appendThread,
@@ -68,7 +62,8 @@ export {
   type Voters,
 } from './quorum/majority.ts'
 export type { ReadState } from './raft-core.ts'
+export { RaftError } from './raft-error.ts'
 export type { RaftDeps, RaftOptions } from './raft-options.ts'
 export { RestartVoteGuard } from './restart-vote-guard.ts'
 export type { RaftRole } from './role.ts'
-export { RaftCompactedError, RaftSnapshotUnavailableError, type RaftStorage, RaftUnavailableError } from './storage.ts'
+export { type RaftStorage, raftCompactedError, raftSnapshotUnavailableError, raftUnavailableError } from './storage.ts'

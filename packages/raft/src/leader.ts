@@ -2,7 +2,7 @@ import { leavesJoint } from './apply-conf-change.ts'
 import type { ConfChange } from './conf-change.ts'
 import { formatConfChange, formatId, formatMembership, formatProgress, messageName } from './describe.ts'
 import type { Proposal } from './entry.ts'
-import { RaftProposalDroppedError } from './errors.ts'
+import { raftProposalDroppedError } from './errors.ts'
 import type { Message } from './message.ts'
 import type { Progress } from './progress/progress.ts'
 import { isJoint } from './quorum/joint.ts'
@@ -18,7 +18,7 @@ import {
   sendSnapshot,
 } from './replication.ts'
 
-/** @throws RaftProposalDroppedError */
+/** @throws RAFT_PROPOSAL_DROPPED */
 export function stepLeader(core: RaftCore, message: Message): void {
   switch (message.type) {
     case 'beat':
@@ -68,23 +68,23 @@ export function stepLeader(core: RaftCore, message: Message): void {
   }
 }
 
-/** @throws RaftProposalDroppedError */
+/** @throws RAFT_PROPOSAL_DROPPED */
 export function propose(core: RaftCore, proposals: readonly Proposal[]): void {
   // This leader was removed from the group, so it accepts no proposals, although it stays leader until another node is
   // elected.
-  if (core.progress(core.id) === undefined) throw new RaftProposalDroppedError()
+  if (core.progress(core.id) === undefined) throw raftProposalDroppedError()
   if (core.transferee !== 0) {
     core.debug(() => {
       return `${core.name} [term ${core.term}] transfer leadership to ${formatId(core.transferee)} is in progress; dropping proposal`
     })
-    throw new RaftProposalDroppedError()
+    throw raftProposalDroppedError()
   }
   const lastIndex = core.log.lastIndex
   const { pendingConfIndex } = core
   const checked = proposals.map((proposal, at) => validateConfChange(core, proposal, lastIndex + 1 + at))
   if (!core.appendProposals(checked)) {
     core.pendingConfIndex = pendingConfIndex
-    throw new RaftProposalDroppedError()
+    throw raftProposalDroppedError()
   }
   broadcastAppend(core)
 }

@@ -7,12 +7,12 @@ import { formatId, formatMembership, messageName } from './describe.ts'
 import { formatVote, handleVoteRequest, isTransferCampaign, resendPreVote, startElection } from './election.ts'
 import type { Entry } from './entry.ts'
 import { entriesBytes, payloadBytes } from './entry-bytes.ts'
-import { RaftProposalDroppedError } from './errors.ts'
 import { stepFollower } from './follower.ts'
 import { propose, stepLeader } from './leader.ts'
 import { type Message, newLocalMessage } from './message.ts'
 import { votersOf } from './quorum/joint.ts'
 import { RaftCore } from './raft-core.ts'
+import { RaftError } from './raft-error.ts'
 import { type RaftDeps, type RaftOptions, sanitizeRaftOptions } from './raft-options.ts'
 
 /**
@@ -74,7 +74,7 @@ export class Raft {
     return this.core.role === 'leader'
   }
 
-  /** @throws RaftProposalDroppedError */
+  /** @throws RAFT_PROPOSAL_DROPPED */
   step(message: Message): void {
     const { core } = this
     if (message.term > core.term && !this.#handleHigherTerm(message)) return
@@ -125,7 +125,7 @@ export class Raft {
 
   /**
    * Applies a committed membership change. A change takes effect only when the application calls this.
-   * @throws RaftMembershipError
+   * @throws RAFT_MEMBERSHIP
    */
   applyConfChange(change: ConfChange): ConfState {
     return applyConfChange(this.core, change)
@@ -145,7 +145,7 @@ export class Raft {
         return `initiating automatic transition out of joint configuration ${formatMembership(membership)}`
       })
     } catch (error) {
-      if (!(error instanceof RaftProposalDroppedError)) throw error
+      if (!(error instanceof RaftError && error.code === 'RAFT_PROPOSAL_DROPPED')) throw error
       core.debug(() => {
         return `not initiating automatic transition out of joint configuration ${formatMembership(membership)}: ${error.message}`
       })

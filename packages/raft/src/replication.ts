@@ -5,7 +5,7 @@ import { payloadBytes } from './entry-bytes.ts'
 import type { Snapshot } from './message.ts'
 import type { Progress } from './progress/progress.ts'
 import type { RaftCore } from './raft-core.ts'
-import { RaftCompactedError, RaftSnapshotUnavailableError, RaftUnavailableError } from './storage.ts'
+import { RaftError } from './raft-error.ts'
 
 /**
  * Sends a follower the entries that it lacks, or a snapshot if the log no longer has them. Sends nothing while the follower's
@@ -27,9 +27,9 @@ export function sendAppend(core: RaftCore, to: NodeId, sendIfEmpty: boolean): bo
     progress.recordSentCommit(commit)
     return true
   } catch (error) {
-    if (error instanceof RaftCompactedError) return sendSnapshot(core, to, progress)
+    if (error instanceof RaftError && error.code === 'RAFT_COMPACTED') return sendSnapshot(core, to, progress)
     // The storage does not have the entries in memory yet. The follower's next response triggers a retry.
-    if (error instanceof RaftUnavailableError) return false
+    if (error instanceof RaftError && error.code === 'RAFT_UNAVAILABLE') return false
     throw error
   }
 }
@@ -86,7 +86,7 @@ export function sendSnapshot(core: RaftCore, to: NodeId, progress: Progress): bo
   try {
     snapshot = log.snapshot()
   } catch (error) {
-    if (!(error instanceof RaftSnapshotUnavailableError)) throw error
+    if (!(error instanceof RaftError && error.code === 'RAFT_SNAPSHOT_UNAVAILABLE')) throw error
     core.debug(() => {
       return `${core.name} failed to send snapshot to ${formatId(to)} because snapshot is temporarily unavailable`
     })

@@ -6,7 +6,7 @@ import {
   emptyMembership,
   type Members,
   MembershipChanger,
-  RaftMembershipError,
+  RaftError,
 } from '@stratakv/raft'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -81,7 +81,7 @@ function changedBy(changer: MembershipChanger, members: Members, step: Step): Me
         return changer.enterJoint(members, step.changes, step.autoLeave)
     }
   } catch (error) {
-    if (!(error instanceof RaftMembershipError)) throw error
+    if (!(error instanceof RaftError && error.code === 'RAFT_MEMBERSHIP')) throw error
     return undefined
   }
 }

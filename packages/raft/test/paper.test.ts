@@ -1,6 +1,6 @@
 // One test for each rule of figure 2 in the Raft paper, in the same order (Ongaro and Ousterhout, "In Search of an Understandable
 // Consensus Algorithm", extended version, 2014). Section numbers refer to the dissertation (Ongaro, 2014) where it goes further.
-import { type Entry, type Message, newMessage, RaftProposalDroppedError } from '@stratakv/raft'
+import { type Entry, type Message, newMessage } from '@stratakv/raft'
 import { describe, expect, it } from 'vitest'
 import { electionTicks, Group, text } from './group.ts'
 
@@ -251,7 +251,7 @@ describe('a leader', () => {
     group.elect(1)
     group.isolated.add(2)
     group.node(1).transferLeader(2)
-    expect(() => group.node(1).propose(text('x'))).toThrow(RaftProposalDroppedError)
+    expect(() => group.node(1).propose(text('x'))).toThrow(expect.objectContaining({ code: 'RAFT_PROPOSAL_DROPPED' }))
     group.tick(1, electionTicks)
     group.node(1).propose(text('y'))
     group.run()

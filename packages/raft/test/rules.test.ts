@@ -1,4 +1,4 @@
-import { newMessage, RaftLocalMessageError, RaftProposalDroppedError } from '@stratakv/raft'
+import { newMessage } from '@stratakv/raft'
 import { describe, expect, it } from 'vitest'
 import { electionTicks, Group, text } from './group.ts'
 
@@ -250,7 +250,9 @@ const contextOf = (messages: readonly { readonly type: string; readonly context:
 describe('an invalid call', () => {
   it('is rejected with a specific error', () => {
     const group = new Group(3)
-    expect(() => group.node(1).step(newMessage('hup', 1, 2, 0))).toThrow(RaftLocalMessageError)
-    expect(() => group.node(1).propose(text('x'))).toThrow(RaftProposalDroppedError)
+    expect(() => group.node(1).step(newMessage('hup', 1, 2, 0))).toThrow(
+      expect.objectContaining({ code: 'RAFT_LOCAL_MESSAGE' }),
+    )
+    expect(() => group.node(1).propose(text('x'))).toThrow(expect.objectContaining({ code: 'RAFT_PROPOSAL_DROPPED' }))
   })
 })

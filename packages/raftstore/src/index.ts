@@ -13,26 +13,9 @@
  * await kv.write({ regionId }, [{ type: 'put', cf: 'default', key, value }])
  */
 
-export { PeerChangeError } from './apply/change-peers.ts'
-export { SplitError } from './apply/split-region.ts'
 export type { CommandBody, PeerConfChange, RegionCommand, SplitRequest } from './command/region-command.ts'
 export { DiskSpaceGuard, type DiskSpaceGuardOptions } from './disk-space-guard.ts'
-export {
-  ApiVersionSwitchError,
-  ClusterIdMismatchError,
-  InconsistentReplicaError,
-  InvalidWriteError,
-  OutdatedDirectoryError,
-  RaftLogLostError,
-  RaftLogMismatchError,
-  RecoveryPlanError,
-  RegionObserverError,
-  SenderMismatchError,
-  SnapshotRejectedError,
-  StateRecordError,
-  StoreNotEmptyError,
-  StoreRemovedError,
-} from './errors.ts'
+export { StoreRemovedError } from './errors.ts'
 export {
   applyStateKey,
   dataEndKey,
@@ -49,6 +32,7 @@ export { findLostLogs, type LostLog, type OfflineStore, resetLostLog } from './l
 export { dataSnapshot, type LogReplay, replayLogs } from './offline-replay.ts'
 export type { ExtraMessageKind, PeerMessage, PeerTransport } from './peer-message.ts'
 export { type KvFlow, RaftKv, type RaftKvDeps, type RaftKvOptions } from './raft-kv.ts'
+export { RaftstoreError } from './raftstore-error.ts'
 export { loadRegions } from './region-records.ts'
 export type { ApplyState, LogPosition, MergeState } from './region-state.ts'
 export type { LogGcOptions } from './replica/log-gc.ts'
@@ -78,8 +62,6 @@ export {
   prepareRegions,
   type StoreDescription,
 } from './store-bootstrap.ts'
-export { CommandDecodeError } from './wire/command-decode-error.ts'
-export { PeerMessageError } from './wire/peer-message-codec.ts'
 export type { LoadSplitOptions } from './worker/load-splitter.ts'
 export { PdWorker, type PdWorkerDeps, type PdWorkerOptions } from './worker/pd-worker.ts'
 export type { SplitCheckOptions } from './worker/split-checker.ts'

@@ -1,6 +1,6 @@
 import { assert, type KvEngine, type LogIndex, type RaftLogEngine, type RegionId } from '@stratakv/core'
-import { RaftLogLostError } from './errors.ts'
 import { applyStateKey } from './keys.ts'
+import { RaftstoreError } from './raftstore-error.ts'
 import { loadRegionRecords } from './region-records.ts'
 import type { LogPosition } from './region-state.ts'
 import { loadReplica } from './replica/load-replica.ts'
@@ -31,9 +31,9 @@ export interface LostLog {
 }
 
 /**
- * Finds the regions for which `RaftStore.open` would throw a RaftLogLostError. As a side effect, writes the store ident
+ * Finds the regions for which `RaftStore.open` would throw a RAFTSTORE_LOG_LOST. As a side effect, writes the store ident
  * to the log engine if it has none.
- * @throws RaftLogMismatchError, StateRecordError
+ * @throws RAFTSTORE_LOG_MISMATCH, RAFTSTORE_STATE_RECORD
  */
 export async function findLostLogs(store: OfflineStore): Promise<readonly LostLog[]> {
   const { engine, logEngine } = store
@@ -46,7 +46,7 @@ export async function findLostLogs(store: OfflineStore): Promise<readonly LostLo
     try {
       await loadReplica(engine, logEngine, record)
     } catch (error) {
-      if (!(error instanceof RaftLogLostError)) throw error
+      if (!(error instanceof RaftstoreError && error.code === 'RAFTSTORE_LOG_LOST')) throw error
       const { id: regionId, peers } = record.region
       const { index: appliedIndex, term } = await appliedPosition(engine, record)
       const isOnlyReplica = peers.length === 1 && record.merge === undefined

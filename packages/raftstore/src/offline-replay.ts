@@ -9,10 +9,9 @@ import {
 import type { Entry } from '@stratakv/raft'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { type AppliedEntry, type ApplyContext, applyEntry, commandOf } from './apply/apply-entry.ts'
-import { MergeSourceLostError } from './apply/merge-source.ts'
 import type { CommandBody } from './command/region-command.ts'
-import { RaftLogLostError } from './errors.ts'
 import type { OfflineStore } from './lost-log.ts'
+import { RaftstoreError } from './raftstore-error.ts'
 import { loadRegionRecords } from './region-records.ts'
 import { RegionSnapshot } from './region-snapshot.ts'
 import type { RegionState } from './region-state.ts'
@@ -47,7 +46,7 @@ interface Replaying {
  * Applies all remaining entries of a stopped store's Raft logs to its engine, including splits and merges. Entries
  * that may be uncommitted are applied too, so **pass copies**: the store must never be started from the result.
  *
- * @throws RaftLogMismatchError, StateRecordError, CommandDecodeError, and errors of the engines
+ * @throws RAFTSTORE_LOG_MISMATCH, RAFTSTORE_STATE_RECORD, RAFTSTORE_COMMAND_RECORD, and errors of the engines
  */
 export async function replayLogs(store: OfflineStore): Promise<LogReplay> {
   const { engine, logEngine } = store
@@ -63,7 +62,7 @@ export async function replayLogs(store: OfflineStore): Promise<LogReplay> {
       const firstIndex = progress.truncated.index + 1
       replicas.set(region.id, { state: { region, progress, merging }, commit: hardState.commit, entries, firstIndex })
     } catch (error) {
-      if (!(error instanceof RaftLogLostError)) throw error
+      if (!(error instanceof RaftstoreError && error.code === 'RAFTSTORE_LOG_LOST')) throw error
       incompleteRegions.push(record.region.id)
     }
   }
@@ -90,7 +89,7 @@ export async function replayLogs(store: OfflineStore): Promise<LogReplay> {
     try {
       applied = applyEntry(replica.state, entry, context, command)
     } catch (error) {
-      if (error instanceof MergeSourceLostError) return false
+      if (error instanceof RaftstoreError && error.code === 'RAFTSTORE_MERGE_SOURCE_LOST') return false
       throw error
     }
     await writeMutations(engine, applied)

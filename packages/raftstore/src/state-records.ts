@@ -11,7 +11,7 @@ import {
   StoreIdent,
 } from '@stratakv/proto/raft-serverpb'
 import type { HardState } from '@stratakv/raft'
-import { StateRecordError } from './errors.ts'
+import { stateRecordError } from './errors.ts'
 import type { ApplyState, LogPosition, MergeState } from './region-state.ts'
 
 /**
@@ -43,14 +43,14 @@ export function encodeStoreIdent(identity: StoreIdentity, apiVersion: ApiVersion
 export function decodeStoreApiVersion(key: Uint8Array, record: Uint8Array): ApiVersionName {
   const { apiVersion } = decodeRecord(key, () => StoreIdent.decode(record))
   const name = (Object.keys(apiVersions) as ApiVersionName[]).find((each) => apiVersions[each] === apiVersion)
-  if (name === undefined) throw new StateRecordError(key, `unknown API version ${apiVersion} in the store ident`)
+  if (name === undefined) throw stateRecordError(key, `unknown API version ${apiVersion} in the store ident`)
   return name
 }
 
 export function decodeStoreIdent(key: Uint8Array, record: Uint8Array): StoreIdentity {
   const ident = decodeRecord(key, () => StoreIdent.decode(record))
   if (ident.storeId === 0 || ident.clusterId === 0n)
-    throw new StateRecordError(key, 'the store ident lacks a store id or cluster id')
+    throw stateRecordError(key, 'the store ident lacks a store id or cluster id')
   return { clusterId: ident.clusterId, storeId: ident.storeId }
 }
 
@@ -101,14 +101,14 @@ export function encodeRegionState(
   )
 }
 
-/** @throws StateRecordError */
+/** @throws RAFTSTORE_STATE_RECORD */
 export function decodeRegionRecord(key: Uint8Array, record: Uint8Array): RegionRecord {
   const { state: peerState, region, mergeState } = decodeRecord(key, () => RegionLocalState.decode(record))
   const state = (Object.keys(recordStates) as RegionRecordState[]).find((name) => recordStates[name] === peerState)
-  if (state === undefined) throw new StateRecordError(key, `peer state ${peerState} is not known to this build`)
-  if (region === undefined) throw new StateRecordError(key, 'the region state lacks the region metadata')
+  if (state === undefined) throw stateRecordError(key, `peer state ${peerState} is not known to this build`)
+  if (region === undefined) throw stateRecordError(key, 'the region state lacks the region metadata')
   if (mergeState?.target === undefined) {
-    if (state === 'merging') throw new StateRecordError(key, 'the merge state lacks a target region')
+    if (state === 'merging') throw stateRecordError(key, 'the merge state lacks a target region')
     return { state, region: checkRegion(key, region) }
   }
   const { minIndex, commit, target } = mergeState
@@ -117,14 +117,14 @@ export function decodeRegionRecord(key: Uint8Array, record: Uint8Array): RegionR
 
 /**
  * Returns the region, or `undefined` for a tombstone.
- * @throws StateRecordError if the record is corrupt or the region is applying a snapshot
+ * @throws RAFTSTORE_STATE_RECORD if the record is corrupt or the region is applying a snapshot
  */
 export function decodeRegionState(key: Uint8Array, record: Uint8Array): Region | undefined {
   const state = decodeRecord(key, () => RegionLocalState.decode(record))
   if (state.state === PeerState.Tombstone) return undefined
   const decoded = decodeRegionRecord(key, record)
   if (decoded.state === 'normal' || decoded.state === 'merging') return decoded.region
-  throw new StateRecordError(
+  throw stateRecordError(
     key,
     'the region is unexpectedly in the Applying state, which is valid only while it applies a Raft snapshot',
   )
@@ -134,7 +134,7 @@ export function encodeEpoch(epoch: RegionEpoch): Uint8Array {
   return metapb.RegionEpoch.encode(metapb.RegionEpoch.create(epoch))
 }
 
-/** @throws StateRecordError */
+/** @throws RAFTSTORE_STATE_RECORD */
 export function decodeEpoch(key: Uint8Array, record: Uint8Array): RegionEpoch {
   const { confVer, version } = decodeRecord(key, () => metapb.RegionEpoch.decode(record))
   return { confVer, version }
@@ -165,13 +165,13 @@ export function encodeApplyState({ applied, truncated }: ApplyState): Uint8Array
   )
 }
 
-/** @throws StateRecordError */
+/** @throws RAFTSTORE_STATE_RECORD */
 export function decodeApplyState(key: Uint8Array, record: Uint8Array): ApplyState & { readonly commit: LogPosition } {
   const state = decodeRecord(key, () => RaftApplyState.decode(record))
   const truncated = { index: state.truncatedState?.index ?? 0, term: state.truncatedState?.term ?? 0 }
   const { appliedIndex, commitIndex, commitTerm } = state
   if (appliedIndex < truncated.index || commitIndex < appliedIndex) {
-    throw new StateRecordError(
+    throw stateRecordError(
       key,
       `applied index ${appliedIndex} is not between truncated index ${truncated.index} and commit index ${commitIndex}`,
     )
@@ -196,7 +196,7 @@ export function encodeRaftState({ hardState, lastIndex }: StoredRaftState): Uint
   return RaftLocalState.encode(RaftLocalState.create({ hardState: { term, vote, commit }, lastIndex }))
 }
 
-/** @throws StateRecordError */
+/** @throws RAFTSTORE_STATE_RECORD */
 export function decodeRaftState(record: Uint8Array): StoredRaftState {
   const state = decodeRecord(raftStateKey, () => RaftLocalState.decode(record))
   const { term = 0, vote = 0, commit = 0 } = state.hardState ?? {}
@@ -214,14 +214,14 @@ export function encodePeerId(id: number): Uint8Array {
   return metapb.Peer.encode(metapb.Peer.create({ id }))
 }
 
-/** @throws StateRecordError */
+/** @throws RAFTSTORE_STATE_RECORD */
 export function decodePeerId(record: Uint8Array): number {
   return decodeRecord(peerIdKey, () => metapb.Peer.decode(record)).id
 }
 
 function checkRegion(key: Uint8Array, message: metapb.Region): Region {
   if (message.id === 0 || message.regionEpoch === undefined || message.peers.length === 0) {
-    throw new StateRecordError(key, 'the region lacks an id, an epoch or peers')
+    throw stateRecordError(key, 'the region lacks an id, an epoch or peers')
   }
   return decodeRecord(key, () => regionFromMessage(message))
 }
@@ -230,6 +230,6 @@ function decodeRecord<T>(key: Uint8Array, decode: () => T): T {
   try {
     return decode()
   } catch (cause) {
-    throw new StateRecordError(key, cause instanceof Error ? cause.message : String(cause), { cause })
+    throw stateRecordError(key, cause instanceof Error ? cause.message : String(cause), { cause })
   }
 }

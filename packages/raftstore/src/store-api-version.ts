@@ -1,7 +1,7 @@
 import type { ApiVersionName, KvEngine, RaftLogEngine } from '@stratakv/core'
 import type { Entry } from '@stratakv/raft'
 import { decodeEntry } from '@stratakv/raft/wire'
-import { ApiVersionSwitchError } from './errors.ts'
+import { apiVersionSwitchError } from './errors.ts'
 import { dataMaxKey, dataMinKey, originKey } from './keys.ts'
 import { loadRegionRecords } from './region-records.ts'
 import { loadReplica } from './replica/load-replica.ts'
@@ -15,7 +15,7 @@ import { decodeCommand } from './wire/command-codec.ts'
  * If `logEngine` is given, the unapplied writes in the Raft log are checked too, because the engine may lack them after
  * a crash.
  *
- * @throws ApiVersionSwitchError with one of the store's keys
+ * @throws RAFTSTORE_API_VERSION_SWITCH with one of the store's keys
  */
 export async function checkApiVersionSwitch(
   engine: KvEngine,
@@ -25,7 +25,7 @@ export async function checkApiVersionSwitch(
 ): Promise<void> {
   if (from === to) return
   const key = (await firstStoredKey(engine)) ?? (logEngine && (await firstUnappliedKey(engine, logEngine)))
-  if (key !== undefined) throw new ApiVersionSwitchError(from, to, key)
+  if (key !== undefined) throw apiVersionSwitchError(from, to, key)
 }
 
 /** The first data key of the first column family that has one. */

@@ -9,8 +9,9 @@ import {
   type StoreId,
   type StoreMeta,
 } from '@stratakv/core'
-import { ClusterIdMismatchError, OutdatedDirectoryError, StoreNotEmptyError, StoreRemovedError } from './errors.ts'
+import { outdatedDirectoryError, StoreRemovedError } from './errors.ts'
 import { applyStateKey, outdatedStoreKey, prepareBootstrapKey, regionStateKey, storeIdentKey } from './keys.ts'
+import { RaftstoreError } from './raftstore-error.ts'
 import { loadRegionRecords } from './region-records.ts'
 import {
   decodePreparedRegion,
@@ -42,8 +43,8 @@ export type StoreDescription = Omit<StoreMeta, 'id'>
  * is given, a change of API version is also checked against the unapplied writes in the Raft log (see
  * `checkApiVersionSwitch`). `beforeRegister` runs after step 1, while PD still has the store's previous metadata.
  *
- * @throws ClusterIdMismatchError, StoreNotEmptyError, StoreRemovedError, OutdatedDirectoryError,
- * ApiVersionSwitchError, StateRecordError
+ * @throws RAFTSTORE_CLUSTER_ID_MISMATCH, RAFTSTORE_STORE_NOT_EMPTY, StoreRemovedError, RAFTSTORE_OUTDATED_DIRECTORY,
+ * RAFTSTORE_API_VERSION_SWITCH, RAFTSTORE_STATE_RECORD
  */
 export async function joinCluster(
   engine: KvEngine,
@@ -71,14 +72,22 @@ async function loadOrCreateIdent(
   const record = await engine.get('default', storeIdentKey)
   if (record !== undefined) {
     const identity = decodeStoreIdent(storeIdentKey, record)
-    if (identity.clusterId !== clusterId) throw new ClusterIdMismatchError(identity.clusterId, clusterId)
+    if (identity.clusterId !== clusterId)
+      throw new RaftstoreError(
+        'RAFTSTORE_CLUSTER_ID_MISMATCH',
+        `cluster ID mismatch, local ${identity.clusterId} != remote ${clusterId}, you are trying to connect to another cluster, please reconnect to the correct PD. If PD has lost its data, see "PD is lost" in docs/guides/recovery.md`,
+      )
     await checkMayRejoin(engine, placementDriver, identity.storeId)
     const storedApiVersion = decodeStoreApiVersion(storeIdentKey, record)
     await checkApiVersionSwitch(engine, storedApiVersion, apiVersion, logEngine)
     if (storedApiVersion !== apiVersion) await writeIdent(engine, identity, apiVersion)
     return identity
   }
-  if (await hasData(engine)) throw new StoreNotEmptyError()
+  if (await hasData(engine))
+    throw new RaftstoreError(
+      'RAFTSTORE_STORE_NOT_EMPTY',
+      'kv store is not empty and has already had data: it has no store ident, so StrataKV did not create it; use an empty data directory',
+    )
   const storeId: StoreId = await placementDriver.allocateIds(1)
   const identity = { clusterId, storeId }
   await writeIdent(engine, identity, apiVersion)
@@ -91,7 +100,7 @@ async function checkMayRejoin(engine: KvEngine, placementDriver: PlacementDriver
   if ((await placementDriver.store(storeId))?.state === 'tombstone')
     throw new StoreRemovedError(storeId, records.filter(({ state }) => state !== 'tombstone').length)
   if ((await engine.get('default', outdatedStoreKey)) !== undefined)
-    throw new OutdatedDirectoryError('this store', 'an earlier run has found that')
+    throw outdatedDirectoryError('this store', 'an earlier run has found that')
   // A PD that has gone back in time would give the ids of existing regions and peers to new ones.
   const highestId = records.reduce(
     (id, { region }) => Math.max(id, region.id, ...region.peers.map((peer) => peer.id)),
@@ -99,10 +108,7 @@ async function checkMayRejoin(engine: KvEngine, placementDriver: PlacementDriver
   )
   const nextId = await placementDriver.allocateIds(1)
   if (nextId <= highestId)
-    throw new OutdatedDirectoryError(
-      'PD',
-      `it has issued the id ${nextId}, but store ${storeId} already uses ${highestId}`,
-    )
+    throw outdatedDirectoryError('PD', `it has issued the id ${nextId}, but store ${storeId} already uses ${highestId}`)
 }
 
 function writeIdent(engine: KvEngine, identity: StoreIdentity, apiVersion: ApiVersionName): Promise<void> {

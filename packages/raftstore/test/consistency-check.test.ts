@@ -3,7 +3,6 @@ import { createMemoryEngine } from '@stratakv/memory'
 import { simulatedClock } from '@stratakv/testkit'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
-import { InconsistentReplicaError } from '../src/index.ts'
 import { ConsistencyChecker } from '../src/store/consistency-checker.ts'
 import { ReplicaTable } from '../src/store/replica-table.ts'
 import { wholeRegion } from './store-fixture.ts'
@@ -51,7 +50,7 @@ describe("the leader's hash", () => {
       check.verify(region.id, 7, Uint8Array.of(1, 2, 3, 4))
       await clock.advance(100)
       expect(failures).toHaveLength(1)
-      expect(failures[0]).toBeInstanceOf(InconsistentReplicaError)
+      expect(failures[0]).toHaveProperty('code', 'RAFTSTORE_INCONSISTENT_REPLICA')
       expect(failures[0]).toMatchObject({ regionId: 1, index: 7 })
       await check.close()
     }

@@ -1,7 +1,7 @@
 import { toHex } from '@stratakv/core'
 import { type Message, newMessage } from '@stratakv/raft'
 import { describe, expect, it } from 'vitest'
-import { decodePeerMessage, encodePeerMessage, PeerMessageError } from '../src/wire/peer-message-codec.ts'
+import { decodePeerMessage, encodePeerMessage } from '../src/wire/peer-message-codec.ts'
 import { anyPeerMessage } from './peer-messages.ts'
 
 const entry = {
@@ -54,7 +54,9 @@ describe('the wire format of a peer message', () => {
 
   it('is rejected with the reason if it is malformed', () => {
     const whole = encodePeerMessage(anyPeerMessage(messages[0]!))
-    expect(() => decodePeerMessage(whole.subarray(0, whole.length - 1))).toThrow(PeerMessageError)
+    expect(() => decodePeerMessage(whole.subarray(0, whole.length - 1))).toThrow(
+      expect.objectContaining({ code: 'RAFTSTORE_PEER_MESSAGE' }),
+    )
     expect(() => decodePeerMessage(new Uint8Array(0))).toThrow(/region id is missing/)
     expect(() => decodePeerMessage(Uint8Array.of(0x08, 5))).toThrow(/sender or the receiver is missing/)
     expect(() => decodePeerMessage(encodePeerMessage(anyPeerMessage(messages[0]!, { regionId: 0 })))).toThrow(

@@ -2,12 +2,13 @@ import { deepStrictEqual } from 'node:assert/strict'
 import { newMessage } from '@stratakv/raft'
 import type { FuzzTarget } from '@stratakv/testkit'
 import type { PeerMessage } from '../src/peer-message.ts'
-import { decodePeerMessage, encodePeerMessage, PeerMessageError } from '../src/wire/peer-message-codec.ts'
+import { RaftstoreError } from '../src/raftstore-error.ts'
+import { decodePeerMessage, encodePeerMessage } from '../src/wire/peer-message-codec.ts'
 import { anyPeerMessage } from './peer-messages.ts'
 
 export const peerMessageTarget: FuzzTarget<PeerMessage> = {
   name: 'raftstore/peer-message',
-  expectedErrors: [PeerMessageError],
+  expectedErrors: [RaftstoreError],
   seeds: () => [
     encodePeerMessage(anyPeerMessage(newMessage('heartbeat', 4, 3, 6, { commit: 9 }))),
     encodePeerMessage(

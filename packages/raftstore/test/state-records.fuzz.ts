@@ -1,8 +1,8 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import { assert, type Region } from '@stratakv/core'
 import type { FuzzTarget } from '@stratakv/testkit'
-import { StateRecordError } from '../src/errors.ts'
 import { regionStateKey } from '../src/keys.ts'
+import { RaftstoreError } from '../src/raftstore-error.ts'
 import {
   decodePreparedRegion,
   decodeRegionState,
@@ -27,7 +27,7 @@ const region: Region = {
 
 export const regionStateTarget: FuzzTarget<Region | undefined> = {
   name: 'raftstore/region-state',
-  expectedErrors: [StateRecordError],
+  expectedErrors: [RaftstoreError],
   seeds: () => [encodeRegionState(region), encodeRegionState({ ...region, peers: region.peers.slice(1) })],
   decode: (input) => decodeRegionState(key, input),
   check(decoded) {
@@ -39,7 +39,7 @@ export const regionStateTarget: FuzzTarget<Region | undefined> = {
 
 export const preparedRegionTarget: FuzzTarget<Region> = {
   name: 'raftstore/prepared-region',
-  expectedErrors: [StateRecordError],
+  expectedErrors: [RaftstoreError],
   seeds: () => [encodePreparedRegion(region)],
   decode: (input) => decodePreparedRegion(key, input),
   check(decoded) {
@@ -50,7 +50,7 @@ export const preparedRegionTarget: FuzzTarget<Region> = {
 
 export const storeIdentTarget: FuzzTarget<StoreIdentity> = {
   name: 'raftstore/store-ident',
-  expectedErrors: [StateRecordError],
+  expectedErrors: [RaftstoreError],
   seeds: () => [encodeStoreIdent({ clusterId: 2n ** 63n + 5n, storeId: 17 })],
   decode: (input) => decodeStoreIdent(key, input),
   check: (decoded) => deepStrictEqual(decodeStoreIdent(key, encodeStoreIdent(decoded)), decoded),

@@ -1,6 +1,5 @@
 import { emptyBytes, type Region } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { StateRecordError } from '../src/errors.ts'
 import { applyStateKey, isRegionStateKey, regionStateKey } from '../src/keys.ts'
 import {
   decodeRegionState,
@@ -45,9 +44,9 @@ describe('state records', () => {
   it('name the key when they are corrupt', () => {
     const key = regionStateKey(2)
     for (const corrupt of [Uint8Array.of(0x12, 0xff), Uint8Array.of(0x08, 0x01), emptyBytes]) {
-      expect(() => decodeRegionState(key, corrupt)).toThrow(StateRecordError)
+      expect(() => decodeRegionState(key, corrupt)).toThrow(expect.objectContaining({ code: 'RAFTSTORE_STATE_RECORD' }))
       expect(() => decodeRegionState(key, corrupt)).toThrow(/0103000000000000000201/)
     }
-    expect(() => decodeStoreIdent(key, emptyBytes)).toThrow(StateRecordError)
+    expect(() => decodeStoreIdent(key, emptyBytes)).toThrow(expect.objectContaining({ code: 'RAFTSTORE_STATE_RECORD' }))
   })
 })

@@ -1,13 +1,6 @@
 import { type ApiVersionName, emptyBytes, type KvEngine } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
-import {
-  ApiVersionSwitchError,
-  DiskSpaceGuard,
-  dataKey,
-  prepareRegions,
-  RaftKv,
-  StateRecordError,
-} from '@stratakv/raftstore'
+import { DiskSpaceGuard, dataKey, prepareRegions, RaftKv } from '@stratakv/raftstore'
 import { describe, expect, it } from 'vitest'
 import { decodeStoreApiVersion, encodeStoreIdent } from '../src/state-records.ts'
 import { checkApiVersionSwitch } from '../src/store-api-version.ts'
@@ -33,7 +26,7 @@ async function switches(...keys: readonly string[]): Promise<string[]> {
       const isAllowed = await checkApiVersionSwitch(engine, from, to).then(
         () => true,
         (error) => {
-          expect(error).toBeInstanceOf(ApiVersionSwitchError)
+          expect(error).toHaveProperty('code', 'RAFTSTORE_API_VERSION_SWITCH')
           return false
         },
       )
@@ -81,6 +74,8 @@ describe('switching the API version', () => {
     }
     // api_version = 3: API V3 of newer stores.
     const unknown = Uint8Array.of(0x08, 0x07, 0x10, 0x01, 0x18, 0x03)
-    expect(() => decodeStoreApiVersion(emptyBytes, unknown)).toThrow(StateRecordError)
+    expect(() => decodeStoreApiVersion(emptyBytes, unknown)).toThrow(
+      expect.objectContaining({ code: 'RAFTSTORE_STATE_RECORD' }),
+    )
   })
 })

@@ -8,18 +8,15 @@ import {
   type Region,
 } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine, type MemoryDisk } from '@stratakv/memory'
-import { DuplicateStoreAddressError, type EmbeddedPlacementDriver, openPlacementDriver } from '@stratakv/pd-server'
+import { type EmbeddedPlacementDriver, openPlacementDriver } from '@stratakv/pd-server'
 import {
   applyStateKey,
-  ClusterIdMismatchError,
   dataKey,
   joinCluster,
   loadRegions,
   prepareBootstrapKey,
   regionStateKey,
-  StateRecordError,
   type StoreDescription,
-  StoreNotEmptyError,
   storeIdentKey,
 } from '@stratakv/raftstore'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
@@ -181,7 +178,7 @@ describe('a store that does not belong to the cluster', () => {
     const { engine, outcome } = await firstStart()
     const other = await openPd(newDisk(), 2)
     const rejection = await openStore(engine, other).catch((error: unknown) => error)
-    expect(rejection).toBeInstanceOf(ClusterIdMismatchError)
+    expect(rejection).toHaveProperty('code', 'RAFTSTORE_CLUSTER_ID_MISMATCH')
     const { clusterId } = (outcome as { identity: { clusterId: bigint } }).identity
     expect(rejection).toMatchObject({ localClusterId: clusterId, remoteClusterId: other.id })
     // Nothing was written on either side.
@@ -194,7 +191,7 @@ describe('a store that does not belong to the cluster', () => {
     const { disk } = await firstStart()
     const pd = await openPd(disk)
     const rejection = await openStore(createMemoryEngine(), pd).catch((error: unknown) => error)
-    expect(rejection).toBeInstanceOf(DuplicateStoreAddressError)
+    expect(rejection).toHaveProperty('code', 'PD_DUPLICATE_STORE_ADDRESS')
     expect(String(rejection)).toContain('remove it first')
     expect((await pd.stores({ includeTombstones: true })).map(({ id }) => id)).toEqual([1])
     await pd.close()
@@ -205,7 +202,7 @@ describe('a store that does not belong to the cluster', () => {
       const engine = createMemoryEngine()
       await engine.write([{ type: 'put', cf, key: dataKey(Uint8Array.of(1)), value: emptyBytes }], { sync: true })
       const pd = await openPd(newDisk())
-      await expect(openStore(engine, pd)).rejects.toBeInstanceOf(StoreNotEmptyError)
+      await expect(openStore(engine, pd)).rejects.toHaveProperty('code', 'RAFTSTORE_STORE_NOT_EMPTY')
       expect(await engine.get('default', storeIdentKey)).toBeUndefined()
       await pd.close()
     }
@@ -218,7 +215,7 @@ describe('a store that does not belong to the cluster', () => {
       await engine.write([{ type: 'put', cf, key, value: Uint8Array.of(0xff) }], { sync: true })
       const pd = await openPd(disk)
       const rejection = await openStore(engine, pd).catch((error: unknown) => error)
-      expect(rejection).toBeInstanceOf(StateRecordError)
+      expect(rejection).toHaveProperty('code', 'RAFTSTORE_STATE_RECORD')
       expect(String(rejection).toLowerCase()).toContain(hex(key))
       expect(String(rejection)).toContain('restore the data directory from a backup')
       await pd.close()

@@ -14,8 +14,9 @@
 export { InvalidArgumentError } from '@stratakv/core'
 export { DiskHangError } from '@stratakv/file-io'
 export { readToken, rotateToken } from '@stratakv/grpc/internal'
-export { ApiVersionSwitchError, StoreRemovedError } from '@stratakv/raftstore'
+export { RaftstoreError, StoreRemovedError } from '@stratakv/raftstore'
 export { type HostPort, isLoopback, parseAddress } from './config/addresses.ts'
+export { ConfigError } from './config/config-error.ts'
 export {
   type CheckedConfig,
   type ConfigSchema,
@@ -23,9 +24,8 @@ export {
   readToml,
   type UnknownKey,
 } from './config/config-schema.ts'
-export { ConfigFileError, ConfigValueError, ConfigValuesError } from './config/errors.ts'
+export { ConfigValueError, ConfigValuesError, configFileError } from './config/errors.ts'
 export type { FlowPolicyName } from './config/flow-keys.ts'
-export { JoinAddressError } from './config/join-list.ts'
 export type { ConfigKey, ConfigKeys, ConfigValues, SchemaKeyOptions } from './config/key-types.ts'
 // biome-ignore lint/performance/noReExportAll: a namespace keeps generic names such as `path` and `size` apart
 export * as keyTypes from './config/key-types.ts'
@@ -37,18 +37,15 @@ export {
   type IoBackend,
   tikvVersion,
 } from './config/keys.ts'
-export { ConfigChangeError, ConfigNotSavedError, type LiveConfig } from './config/live-config.ts'
+export type { LiveConfig } from './config/live-config.ts'
 export { formatDuration, formatSize, parseDuration, parseSize } from './config/quantities.ts'
 export { raftStoreOptions } from './config/raft-options.ts'
 export type { ListenKey } from './config/security.ts'
+export { DataDirectoryError } from './data-directory/data-directory-error.ts'
 export {
-  DataDirectoryClusterMismatchError,
-  DataDirectoryIncompleteError,
   DataDirectoryInUseError,
-  DataDirectoryTooNewError,
-  EngineMismatchError,
-  ForeignDataDirectoryError,
-  MarkerCorruptionError,
+  dataDirectoryIncompleteError,
+  foreignDataDirectoryError,
 } from './data-directory/errors.ts'
 export type { HttpPort } from './http/port-access.ts'
 export { cdc } from './modules/cdc.ts'
@@ -71,14 +68,9 @@ export {
 export { type ResolvedTs, resolvedTs } from './modules/resolved-ts.ts'
 export type { Endpoints } from './node/assemble-node.ts'
 export { CompositionError } from './node/errors.ts'
-export { ListenAddressInUseError } from './node/ports.ts'
 export type { NodeOptions } from './node/runtime.ts'
 export { StorageNode, type StorageNodeOptions } from './node/storage-node.ts'
 export { productVersion } from './node/version.ts'
-export { IoBackendUnavailableError } from './parts/node-file-system.ts'
 export type { BaseContext, DirectoryContext, EventLoop, PartFactory, Parts } from './parts/parts.ts'
-export { MissingJoinConfigError } from './pd/node-pd.ts'
 export { PlacementDriverNode, type PlacementDriverNodeOptions } from './pd/placement-driver-node.ts'
-export { ClusterApiVersionError } from './store/cluster-api-version.ts'
-export { KeyspacesDisabledError } from './store/embedded-client.ts'
 export type { EmbeddedClientApi, Store } from './store/store.ts'

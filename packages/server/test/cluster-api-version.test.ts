@@ -1,11 +1,7 @@
 import { createMemoryClusterRecords, createMemoryEngine } from '@stratakv/memory'
 import { storeIdentKey } from '@stratakv/raftstore'
 import { expect, it } from 'vitest'
-import {
-  ClusterApiVersionError,
-  claimClusterApiVersion,
-  publishClusterApiVersion,
-} from '../src/store/cluster-api-version.ts'
+import { claimClusterApiVersion, publishClusterApiVersion } from '../src/store/cluster-api-version.ts'
 
 const newStore = createMemoryEngine
 
@@ -14,7 +10,7 @@ it("a new store must use the cluster's API version", async () => {
   await claimClusterApiVersion(newStore(), records, 'V2')
   await claimClusterApiVersion(newStore(), records, 'V2')
   const rejected = claimClusterApiVersion(newStore(), records, 'V1')
-  await expect(rejected).rejects.toThrow(ClusterApiVersionError)
+  await expect(rejected).rejects.toHaveProperty('code', 'SERVER_CLUSTER_API_VERSION')
   await expect(rejected).rejects.toThrow('the cluster uses API version V2, but this store is configured for V1')
 })
 
@@ -26,7 +22,10 @@ it('new stores must match the version that an existing store has published', asy
   await claimClusterApiVersion(member, records, 'V2')
   await publishClusterApiVersion(records, 'V2')
   await claimClusterApiVersion(newStore(), records, 'V2')
-  await expect(claimClusterApiVersion(newStore(), records, 'V1')).rejects.toThrow(ClusterApiVersionError)
+  await expect(claimClusterApiVersion(newStore(), records, 'V1')).rejects.toHaveProperty(
+    'code',
+    'SERVER_CLUSTER_API_VERSION',
+  )
 })
 
 it('two new stores of different versions cannot both be the first', async () => {

@@ -3,8 +3,9 @@ import { assert } from '@stratakv/core'
 import { parseTarget } from '@stratakv/grpc/http-listener'
 import type { FuzzTarget } from '@stratakv/testkit'
 import { parseAddress } from '../src/config/addresses.ts'
+import { ConfigError } from '../src/config/config-error.ts'
 import { type CheckedConfig, readToml } from '../src/config/config-schema.ts'
-import { ConfigFileError, ConfigValueError, ConfigValuesError } from '../src/config/errors.ts'
+import { ConfigValueError, ConfigValuesError } from '../src/config/errors.ts'
 import { formatDuration, formatSize, parseDuration, parseSize } from '../src/config/quantities.ts'
 import { configSchema } from '../src/modules/default-modules.ts'
 import { CompositionError } from '../src/node/errors.ts'
@@ -25,7 +26,7 @@ function wholeFile(dotted: boolean): string {
 
 export const configFileTarget: FuzzTarget<CheckedConfig> = {
   name: 'server/config-file',
-  expectedErrors: [ConfigFileError, ConfigValueError, ConfigValuesError, CompositionError],
+  expectedErrors: [ConfigError, ConfigValueError, ConfigValuesError, CompositionError],
   maxInputBytes: 4096,
   seeds: () => [
     bytes(wholeFile(true)),

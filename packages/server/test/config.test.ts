@@ -1,5 +1,5 @@
 import { MiB } from '@stratakv/core'
-import { type CheckedConfig, ConfigFileError, ConfigValueError, configSchema, readToml } from '@stratakv/server'
+import { type CheckedConfig, ConfigValueError, configSchema, readToml } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
 
 const schema = configSchema()
@@ -328,7 +328,7 @@ deep = 1
       }
       return undefined
     })()
-    expect(rejection).toBeInstanceOf(ConfigFileError)
+    expect(rejection).toHaveProperty('code', 'SERVER_CONFIG_FILE')
     expect(String(rejection)).toMatch(/\/etc\/node\.toml: line 2, column \d+/)
   })
 

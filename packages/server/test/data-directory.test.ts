@@ -4,18 +4,9 @@ import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { EngineCorruptionError, KiB, type Logger, silentLogger } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
-import { MetadataCorruptionError } from '@stratakv/pd-server'
+import { MetadataError } from '@stratakv/pd-server'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import {
-  DataDirectoryClusterMismatchError,
-  DataDirectoryIncompleteError,
-  DataDirectoryInUseError,
-  DataDirectoryTooNewError,
-  EngineMismatchError,
-  ForeignDataDirectoryError,
-  MarkerCorruptionError,
-  StorageNode,
-} from '@stratakv/server'
+import { DataDirectoryError, DataDirectoryInUseError, StorageNode } from '@stratakv/server'
 import { seededRandom } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type DataDirectory, openDataDirectory, validateMarker } from '../src/data-directory/data-directory.ts'
@@ -89,42 +80,34 @@ describe('openDataDirectory', () => {
   const rejected: Record<string, [marker: string, error: new (...parts: never[]) => Error, message: RegExp]> = {
     'of a newer format': [
       sealed('{"product":"stratakv","format":4,"lastOpenedBy":"9.1.0"'),
-      DataDirectoryTooNewError,
+      DataDirectoryError,
       /has format 4, but this version supports only formats up to 1: run version 9\.1\.0, which wrote it, or a newer one/,
     ],
     'of a newer format without a writer version': [
       sealed('{"product":"stratakv","format":7'),
-      DataDirectoryTooNewError,
+      DataDirectoryError,
       /run the version that wrote it or a newer one/,
     ],
     'of a newer format without its checksum': [
       '{"product":"stratakv","format":3,"engine":"rocksdb"}',
-      MarkerCorruptionError,
+      DataDirectoryError,
       /its checksum is missing/,
     ],
     'of another engine': [
       sealed('{"product":"stratakv","format":1,"engine":"custom","clusterId":null,"parts":[]'),
-      EngineMismatchError,
+      DataDirectoryError,
       /created with a custom engine part, but the node uses RocksDB/,
     ],
-    'of another product': ['{"product":"tikv","format":1}', ForeignDataDirectoryError, /not written by StrataKV/],
-    'that is null': ['null', ForeignDataDirectoryError, /not written by StrataKV/],
-    'that is empty': ['', MarkerCorruptionError, /\/node\/STRATAKV is corrupted/],
+    'of another product': ['{"product":"tikv","format":1}', DataDirectoryError, /not written by StrataKV/],
+    'that is null': ['null', DataDirectoryError, /not written by StrataKV/],
+    'that is empty': ['', DataDirectoryError, /\/node\/STRATAKV is corrupted/],
     'that is truncated': [
       '{"product":"strat',
-      MarkerCorruptionError,
+      DataDirectoryError,
       /stratakv doctor --repair.*replace the file with this line: \{"product":"stratakv","format":1,"engine":"rocksdb",.*\}$/,
     ],
-    'without a format': [
-      '{"product":"stratakv","engine":"rocksdb"}',
-      MarkerCorruptionError,
-      /Restore it from a backup/,
-    ],
-    'without an engine': [
-      sealed('{"product":"stratakv","format":1'),
-      MarkerCorruptionError,
-      /Restore it from a backup/,
-    ],
+    'without a format': ['{"product":"stratakv","engine":"rocksdb"}', DataDirectoryError, /Restore it from a backup/],
+    'without an engine': [sealed('{"product":"stratakv","format":1'), DataDirectoryError, /Restore it from a backup/],
   }
   for (const [name, [marker, error, message]] of Object.entries(rejected)) {
     it(`rejects a marker ${name}, changes nothing and holds no lock`, async () => {
@@ -151,7 +134,7 @@ describe('openDataDirectory', () => {
     await disk.createDirectory('/home')
     await write(disk, '/home/letter.txt', 'dear')
     const rejection = await failure(openOn(disk, '/home'))
-    expect(rejection).toBeInstanceOf(ForeignDataDirectoryError)
+    expect(rejection).toHaveProperty('code', 'SERVER_FOREIGN_DATA_DIRECTORY')
     expect(String(rejection)).toContain('letter.txt')
     expect(await disk.stat('/home/STRATAKV')).toBeUndefined()
   })
@@ -232,7 +215,7 @@ describe('a node on a real directory', () => {
     await rename(join(dataDir, 'pd'), join(parent, 'pd'))
     await rename(join(other, 'pd'), join(dataDir, 'pd'))
     await expectRejected(
-      DataDirectoryClusterMismatchError,
+      DataDirectoryError,
       /belongs to cluster \d+, but its pd\/ belongs to cluster \d+/,
       async () => {
         await rm(join(dataDir, 'pd'), { recursive: true })
@@ -244,7 +227,7 @@ describe('a node on a real directory', () => {
   it('fails to open when pd/ is missing', async () => {
     await nodeWith(dataDir, 'safe')
     await rename(join(dataDir, 'pd'), join(parent, 'pd'))
-    await expectRejected(DataDirectoryIncompleteError, /belongs to cluster \d+, but .*\/pd is missing/, async () => {
+    await expectRejected(DataDirectoryError, /belongs to cluster \d+, but .*\/pd is missing/, async () => {
       await rename(join(parent, 'pd'), join(dataDir, 'pd'))
     })
   })
@@ -252,7 +235,7 @@ describe('a node on a real directory', () => {
   it('fails to open when kv/ is missing, and explains how to start over', async () => {
     await nodeWith(dataDir, 'safe')
     await rename(join(dataDir, 'kv'), join(parent, 'kv'))
-    await expectRejected(DataDirectoryIncompleteError, /\/kv is missing.*start with an empty directory/, async () => {
+    await expectRejected(DataDirectoryError, /\/kv is missing.*start with an empty directory/, async () => {
       await rename(join(parent, 'kv'), join(dataDir, 'kv'))
     })
   })
@@ -264,7 +247,7 @@ describe('a node on a real directory', () => {
     const corrupted = Buffer.from(whole)
     corrupted[40]! ^= 0xff
     await writeFile(path, corrupted)
-    await expectRejected(MetadataCorruptionError, /pd\/metadata\.log is corrupted at byte \d+.*Restore the file/s, () =>
+    await expectRejected(MetadataError, /pd\/metadata\.log is corrupted at byte \d+.*Restore the file/s, () =>
       writeFile(path, whole),
     )
   })

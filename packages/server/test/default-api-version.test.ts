@@ -2,14 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { v1Ttl } from '@stratakv/api-v2'
 import type { ApiVersionName, PlacementDriver } from '@stratakv/core'
-import {
-  ApiVersionSwitchError,
-  ClusterApiVersionError,
-  type ConfigInput,
-  defineModule,
-  StorageNode,
-  type StorageNodeOptions,
-} from '@stratakv/server'
+import { type ConfigInput, defineModule, StorageNode, type StorageNodeOptions } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
 import { failedOpen, inMemory, temporaryDirectory, text } from './support/composition.ts'
 import { anyPorts } from './support/test-node.ts'
@@ -84,7 +77,7 @@ describe('an existing data directory', () => {
     }
     for (const other of versions.filter((each) => each !== version)) {
       const error = await failedOpen({ dataDir, config: configs[other] })
-      expect(error).toBeInstanceOf(ApiVersionSwitchError)
+      expect(error).toHaveProperty('code', 'RAFTSTORE_API_VERSION_SWITCH')
       expect(error.message).toContain('docs/guides/api-v2-migration.md')
     }
     await using node = await StorageNode.open({ dataDir, defaultApiVersion: version === 'V2' ? 1 : 2 })
@@ -98,7 +91,7 @@ describe('an existing data directory', () => {
       await using node = await StorageNode.open({ dataDir, config: configs.V1 })
       await node.txn((txn) => txn.put('member/1', 'x'))
     }
-    expect(await failedOpen({ dataDir, config: configs.V2 })).toBeInstanceOf(ApiVersionSwitchError)
+    expect(await failedOpen({ dataDir, config: configs.V2 })).toHaveProperty('code', 'RAFTSTORE_API_VERSION_SWITCH')
   })
 
   it('can switch while it is empty, and restarts with API V2 although that enables TTL', async () => {
@@ -133,7 +126,7 @@ describe('a store that joins a cluster', () => {
     const options = { dataDir: directory.path, config: { ...anyPorts, 'pd.endpoints': [(await first.serve()).pd] } }
     expect(await versionOf(options)).toBe('V1')
     const error = await failedOpen({ ...options, config: { ...options.config, ...configs.V2 } })
-    expect(error).toBeInstanceOf(ClusterApiVersionError)
+    expect(error).toHaveProperty('code', 'SERVER_CLUSTER_API_VERSION')
     expect(await versionOf(options)).toBe('V1')
   })
 })

@@ -1,7 +1,7 @@
 import { configSchema } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
 import { ConfigValueError } from '../src/config/errors.ts'
-import { applyJoinList, JoinAddressError, type MachineAddresses } from '../src/config/join-list.ts'
+import { applyJoinList, type MachineAddresses } from '../src/config/join-list.ts'
 import type { Config } from '../src/config/keys.ts'
 
 const names: Readonly<Record<string, string>> = { db1: '127.0.1.1', db2: '10.0.0.2', db3: '10.0.0.3' }
@@ -105,7 +105,7 @@ describe('a node in a join list', () => {
     ],
   ])('reports what to configure when %s', async (_case, join, given, reason) => {
     const error = await addressesOf(join, given).catch((thrown) => thrown)
-    expect(error).toBeInstanceOf(JoinAddressError)
+    expect(error).toHaveProperty('code', 'SERVER_JOIN_ADDRESS')
     expect(error.message).toMatch(reason)
   })
 

@@ -7,7 +7,7 @@ import { healthMethods } from '@stratakv/proto'
 import { HealthCheckRequest, HealthCheckResponse_ServingStatus as Status } from '@stratakv/proto/health'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsRequest } from '@stratakv/proto/tikvpb'
-import { type ConfigKeyName, defaultModules, ListenAddressInUseError, StorageNode } from '@stratakv/server'
+import { type ConfigKeyName, defaultModules, StorageNode } from '@stratakv/server'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from './support/rpc-client.ts'
 import { statusRoute } from './support/status-route.ts'
@@ -37,7 +37,7 @@ describe('serving', () => {
       const config = { ...anyPorts, [key]: taken.address }
       await using node = await StorageNode.open({ dataDir, config, modules: [...defaultModules(), statusRoute] })
       const rejection = await node.serve().catch((error: unknown) => error)
-      expect(rejection).toBeInstanceOf(ListenAddressInUseError)
+      expect(rejection).toHaveProperty('code', 'SERVER_ADDRESS_IN_USE')
       expect(String(rejection)).toContain(`${taken.address} is in use by another process`)
       expect(String(rejection)).toContain(key)
       await node.close()
@@ -56,7 +56,7 @@ describe('serving', () => {
       dataDir,
       config: { ...anyPorts, 'server.addr': store, 'embedded-pd.addr': taken.address },
     })
-    await expect(node.serve()).rejects.toBeInstanceOf(ListenAddressInUseError)
+    await expect(node.serve()).rejects.toHaveProperty('code', 'SERVER_ADDRESS_IN_USE')
     // The store's port, which was opened first, is free again although the node is still open.
     const server = createServer()
     await new Promise<void>((resolve, reject) => {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { applyTomlChanges } from '../src/config/config-file.ts'
-import { ConfigChangeError, ConfigNotSavedError, LiveConfig } from '../src/config/live-config.ts'
+import { LiveConfig } from '../src/config/live-config.ts'
 import { configSchema } from '../src/index.ts'
 
 const schema = configSchema()
@@ -31,7 +31,7 @@ describe('an online config change', () => {
       'server.addr': '127.0.0.1:1',
       'no.such-key': 1,
     })
-    await expect(change).rejects.toThrow(ConfigChangeError)
+    await expect(change).rejects.toHaveProperty('code', 'SERVER_CONFIG_CHANGE')
     await expect(change).rejects.toThrow(
       /wake-up-delay-duration: expected a duration[\s\S]*server.addr cannot be changed[\s\S]*unknown configuration key no.such-key/,
     )
@@ -55,7 +55,7 @@ describe('an online config change', () => {
   it('reports when it was applied but not saved', async () => {
     const config = new LiveConfig(schema, schema.complete(), join(directory, 'missing.toml'))
     const change = config.change({ 'pessimistic-txn.pipelined': false })
-    await expect(change).rejects.toThrow(ConfigNotSavedError)
+    await expect(change).rejects.toHaveProperty('code', 'SERVER_CONFIG_NOT_SAVED')
     expect(config.current['pessimistic-txn.pipelined']).toBe(false)
   })
 

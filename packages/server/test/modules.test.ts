@@ -11,7 +11,6 @@ import {
 import { healthMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import {
-  ConfigChangeError,
   ConfigValueError,
   cdc,
   configSchema,
@@ -512,8 +511,8 @@ describe('config keys of a module', () => {
     await using node = await StorageNode.open({ config, configFile, modules, logger })
     expect(node.config['limits.window']).toBe(1000)
     await node.changeConfig({ 'limits.rate': '4KiB' })
-    await expect(node.changeConfig({ 'limits.rate': '0B' })).rejects.toBeInstanceOf(ConfigChangeError)
-    await expect(node.changeConfig({ 'limits.window': '2s' })).rejects.toBeInstanceOf(ConfigChangeError)
+    await expect(node.changeConfig({ 'limits.rate': '0B' })).rejects.toHaveProperty('code', 'SERVER_CONFIG_CHANGE')
+    await expect(node.changeConfig({ 'limits.window': '2s' })).rejects.toHaveProperty('code', 'SERVER_CONFIG_CHANGE')
     expect(node.module(limits)).toEqual([2048, 4096])
     expect(await readFile(configFile, 'utf8')).toContain('rate = "4KiB"')
     expect(errors).toEqual([{ error: 'Error: broken' }])
@@ -621,7 +620,7 @@ describe('mistakes in an extension', () => {
     await using node = await StorageNode.open({ config: inMemory, logger })
     node.store.observe({ onWrite: fail })
     node.raw.put('k', 'v').catch(() => {})
-    expect(await node.failed).toMatchObject({ name: 'RegionObserverError', cause: { message: 'broken' } })
+    expect(await node.failed).toMatchObject({ code: 'RAFTSTORE_REGION_OBSERVER', cause: { message: 'broken' } })
     expect(lines).toContainEqual(expect.stringMatching(/has stopped.*a region observer threw: Error: broken/))
     expect(lines.join()).not.toContain('disk')
   })

@@ -3,14 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Logger } from '@stratakv/core'
 import { findNativeFileSystem } from '@stratakv/file-io-native'
-import {
-  ConfigValueError,
-  configSchema,
-  DataDirectoryInUseError,
-  type IoBackend,
-  IoBackendUnavailableError,
-  StorageNode,
-} from '@stratakv/server'
+import { ConfigValueError, configSchema, DataDirectoryInUseError, type IoBackend, StorageNode } from '@stratakv/server'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type NativeBackendLoader, openNodeFileSystem } from '../src/parts/node-file-system.ts'
 import { bytes } from './support/test-node.ts'
@@ -76,7 +69,7 @@ describe('storage.io-backend', () => {
       const rejection = await openNodeFileSystem(backend, { logger, loadNativeBackend: absent }).catch(
         (error: unknown) => error,
       )
-      expect(rejection).toBeInstanceOf(IoBackendUnavailableError)
+      expect(rejection).toHaveProperty('code', 'SERVER_IO_BACKEND_UNAVAILABLE')
       expect(rejection).toMatchObject({ code: 'SERVER_IO_BACKEND_UNAVAILABLE', backend })
       expect((rejection as Error).message).toMatch(/storage\.io-backend.*no binary.*npm run build:native/)
       expect(lines).toEqual([])
@@ -120,7 +113,7 @@ describe('a node', () => {
     let opened = 0
     for (const backend of backends) {
       if (installed === undefined && backend.startsWith('native')) {
-        await expect(open(backend, logger)).rejects.toBeInstanceOf(IoBackendUnavailableError)
+        await expect(open(backend, logger)).rejects.toHaveProperty('code', 'SERVER_IO_BACKEND_UNAVAILABLE')
         continue
       }
       const node = await open(backend, logger)

@@ -19,13 +19,7 @@ import { openPlacementDriver } from '@stratakv/pd-server'
 import { createLockTable } from '@stratakv/pessimistic-lock'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
-import {
-  EngineMismatchError,
-  type Parts,
-  PlacementDriverNode,
-  StorageNode,
-  type StorageNodeOptions,
-} from '@stratakv/server'
+import { type Parts, PlacementDriverNode, StorageNode, type StorageNodeOptions } from '@stratakv/server'
 import { prometheusTelemetry } from '@stratakv/telemetry'
 import { faultyFileSystem, InProcessNetwork } from '@stratakv/testkit'
 import { createReferenceChecksum, createReferenceCompressor } from '@stratakv/wasm'
@@ -411,7 +405,7 @@ describe('parts that do not fit together', () => {
       return customEngine(context)
     }
     const error = await failedRestart({ parts: { engine } })
-    expect(error).toBeInstanceOf(EngineMismatchError)
+    expect(error).toHaveProperty('code', 'SERVER_ENGINE_MISMATCH')
     expect(error.message).toContain('but a custom engine part is configured')
     expect(files).toEqual([])
   })
@@ -419,7 +413,7 @@ describe('parts that do not fit together', () => {
   it('the default engine in a directory of a custom one', async () => {
     for (const parts of [{}, { engine: ({ createDefault }) => createDefault() }] satisfies Parts[]) {
       const error = await failedRestart({ parts }, { parts: { engine: customEngine } })
-      expect(error).toBeInstanceOf(EngineMismatchError)
+      expect(error).toHaveProperty('code', 'SERVER_ENGINE_MISMATCH')
       expect(error.message).toContain('created with a custom engine part')
     }
   })
@@ -474,7 +468,10 @@ describe.each<[string, Parts, Parts]>([
   it('keeps its engine once the store has joined the cluster', async () => {
     await using directory = await temporaryDirectory()
     await failedOpen(stoppingAt(writeCount, directory.path))
-    expect(await failedOpen({ dataDir: directory.path, parts: otherParts })).toBeInstanceOf(EngineMismatchError)
+    expect(await failedOpen({ dataDir: directory.path, parts: otherParts })).toHaveProperty(
+      'code',
+      'SERVER_ENGINE_MISMATCH',
+    )
   })
 })
 

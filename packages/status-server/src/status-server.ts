@@ -7,15 +7,7 @@ import {
   StrataError,
   textResponse,
 } from '@stratakv/core'
-import {
-  ConfigChangeError,
-  ConfigNotSavedError,
-  defineModule,
-  keyTypes,
-  type LiveConfig,
-  type Module,
-  type ModuleRoute,
-} from '@stratakv/server'
+import { ConfigError, defineModule, keyTypes, type LiveConfig, type Module, type ModuleRoute } from '@stratakv/server'
 import * as v from 'valibot'
 import { flowReport } from './flow-http.ts'
 import { startHistory } from './history/open-history.ts'
@@ -123,7 +115,10 @@ async function changeConfig(config: LiveConfig, body: string): Promise<HttpRespo
     await config.change(output)
     return textResponse(200, '')
   } catch (error) {
-    if (error instanceof ConfigChangeError || error instanceof ConfigNotSavedError)
+    if (
+      (error instanceof ConfigError && error.code === 'SERVER_CONFIG_CHANGE') ||
+      (error instanceof ConfigError && error.code === 'SERVER_CONFIG_NOT_SAVED')
+    )
       return textResponse(500, `${error.message}\n`)
     throw error
   }

@@ -44,7 +44,7 @@ export interface ExecuteOptions {
   readonly deadline?: Instant | undefined
   /**
    * Aborted when the client disconnects. If the write has not been submitted to the Kv by then, the command fails with
-   * CommandCancelledError.
+   * STORAGE_COMMAND_CANCELLED.
    */
   readonly signal?: AbortSignal | undefined
   /**

@@ -29,7 +29,7 @@ import type {
 } from './command-scheduler-options.ts'
 import type { KeyGuard } from './concurrency-manager.ts'
 import { Deadlines } from './deadlines.ts'
-import { CommandCancelledError } from './errors.ts'
+import { commandCancelledError } from './errors.ts'
 import { createLatches, type Latches, type LatchTicket } from './latches.ts'
 import { beginLockRemoval, wakeUpWaiters } from './lock-release.ts'
 import { createWriteTimerFactory, type WriteTimer } from './raft-metrics.ts'
@@ -181,7 +181,7 @@ export class CommandScheduler {
    * is set. If there is nothing to wait for, `Kv.write` is called before `execute` returns.
    *
    * Rejects with WriteOutcomeUnknownError if the changes may be applied, now or later. After any other error they are
-   * not applied and never will be: ServerIsBusyError or another RegionError, CommandCancelledError, ClosedError, or an
+   * not applied and never will be: ServerIsBusyError or another RegionError, STORAGE_COMMAND_CANCELLED, ClosedError, or an
    * error thrown by the command. The changes of earlier rounds of a multi-round command remain.
    */
   execute<R>(command: WriteCommand<R>, options: ExecuteOptions = {}): Promise<R> {
@@ -258,7 +258,7 @@ export class CommandScheduler {
     const priority = job.isHighPriority || options.isHighPriority ? 'high' : 'normal'
     this.#metrics.priorities.add(1, priority)
     if (this.#closed) return Promise.reject(new ClosedError('scheduler'))
-    if (options.signal?.aborted) return Promise.reject(new CommandCancelledError(job.name))
+    if (options.signal?.aborted) return Promise.reject(commandCancelledError(job.name))
     // Every lock contains a copy of the primary key, so a small request can expand to gigabytes of writes.
     // `writeBytes` is only an estimate: the exact size is checked after the changes are built.
     const { raftEntryMaxBytes } = this.#options
@@ -315,7 +315,7 @@ export class CommandScheduler {
     const startedAt = this.#deps.clock.now()
     const { deadline, signal } = task.options
     const fail = (error: unknown) => this.#runStep(task, () => this.#fail(task, error))
-    const onAbort = signal && (() => fail(new CommandCancelledError(task.job.name)))
+    const onAbort = signal && (() => fail(commandCancelledError(task.job.name)))
     if (onAbort) signal.addEventListener('abort', onAbort, { once: true })
     // Without this timer, a command queued behind a stuck one would not time out until the other finishes.
     const timer =
@@ -666,7 +666,7 @@ export class CommandScheduler {
   #failIfCancelled<R>(task: Task<R>): boolean {
     const { deadline, signal } = task.options
     if (this.#closed) this.#fail(task, new ClosedError('scheduler'))
-    else if (signal?.aborted) this.#fail(task, new CommandCancelledError(task.job.name))
+    else if (signal?.aborted) this.#fail(task, commandCancelledError(task.job.name))
     else if (deadline !== undefined && this.#deps.clock.now() >= deadline) {
       this.#fail(task, new ServerIsBusyError('deadline is exceeded'))
     } else return false

@@ -56,14 +56,8 @@ export {
   type LockCheck,
 } from './concurrency-manager.ts'
 export {
-  BelowSafePointError,
-  CommandCancelledError,
-  InvalidKeyRangesError,
-  InvalidRequestRangeError,
-  RawKeyTooLargeError,
-  ResponseTooLargeError,
-  TtlCountMismatchError,
-  UnboundedDestroyRangeError,
+  invalidKeyRangesError,
+  rawKeyTooLargeError,
 } from './errors.ts'
 export type { GarbageCollectorDeps, GarbageCollectorOptions } from './gc/garbage-collector.ts'
 export {
@@ -88,7 +82,6 @@ export {
   type RangeDeletion,
   RangeDeletionLog,
   type RangeDeletionLogDeps,
-  RangeDeletionRecordError,
   type RemovedStore,
   readRangeDeletions,
   readRemovedStores,
@@ -136,6 +129,7 @@ export {
   type StorageDeps,
   type StorageOptions,
 } from './storage.ts'
+export { StorageError } from './storage-error.ts'
 export {
   advanceGenerationMethod,
   readRollbacks,

@@ -11,11 +11,12 @@ import { encodeKey } from '@stratakv/mvcc'
 import type { WriteCommand } from './command.ts'
 import type { CommandCounter } from './command-counter.ts'
 import type { CommandScheduler } from './command-scheduler.ts'
-import { InvalidRequestRangeError, UnboundedDestroyRangeError } from './errors.ts'
+import { invalidRequestRangeError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
 import type { RangeDeletionLog } from './range-deletion-log.ts'
 import { checkBoundInRegion } from './region-snapshot.ts'
 import type { DeleteRangeRequest, UnsafeDestroyRangeRequest } from './request.ts'
+import { StorageError } from './storage-error.ts'
 
 export interface RangeDeletesDeps {
   readonly apiVersion: ApiVersion
@@ -63,11 +64,15 @@ export class RangeDeletes {
 
   async unsafeDestroyRange({ startKey, endKey }: UnsafeDestroyRangeRequest): Promise<void> {
     this.#deps.commandCounter('unsafe_destroy_range')
-    if (startKey.length === 0 || endKey.length === 0) throw new UnboundedDestroyRangeError()
+    if (startKey.length === 0 || endKey.length === 0)
+      throw new StorageError(
+        'STORAGE_UNBOUNDED_DESTROY_RANGE',
+        'unsafe destroy range requires a start key and an end key',
+      )
     const start = encodeKey(startKey)
     const end = encodeKey(endKey)
     const order = compareBytes(start, end)
-    if (order > 0) throw new InvalidRequestRangeError(start, end, emptyBytes, emptyBytes)
+    if (order > 0) throw invalidRequestRangeError(start, end, emptyBytes, emptyBytes)
     if (order === 0) return
     // Delete locks first, as in TiKV, so that a crash between the deletions cannot leave a lock whose data is gone.
     await this.#record(startKey, endKey, async () => {
@@ -86,14 +91,14 @@ export class RangeDeletes {
 
 const dataColumnFamilies = ['default', 'lock', 'write'] as const
 
-/** An empty end means the region's end. @throws KeyNotInRegionError, InvalidRequestRangeError */
+/** An empty end means the region's end. @throws KeyNotInRegionError, KV:Storage:InvalidReqRange */
 function buildRangeDeletions(region: Region, start: Uint8Array, requestedEnd: Uint8Array): readonly Modify[] {
   const end = requestedEnd.length === 0 ? region.endKey : requestedEnd
   checkBoundInRegion(start, region)
   if (end.length !== 0) {
     checkBoundInRegion(end, region)
     const order = compareBytes(start, end)
-    if (order > 0) throw new InvalidRequestRangeError(start, end, region.startKey, region.endKey)
+    if (order > 0) throw invalidRequestRangeError(start, end, region.startKey, region.endKey)
     if (order === 0) return []
   }
   return dataColumnFamilies.map((cf) => ({ type: 'delete-range', cf, start, end }))

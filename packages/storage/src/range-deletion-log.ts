@@ -11,13 +11,12 @@ import {
   removedStoresPrefix,
   ServerIsBusyError,
   type StoreId,
-  StrataError,
   type Timer,
   type Timestamp,
   toHex,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
-import { InvalidRequestRangeError } from './errors.ts'
+import { StorageError } from './storage-error.ts'
 
 /*
  * A range deletion removes versions without writing any, so neither a snapshot nor the change feed shows that it
@@ -55,12 +54,12 @@ export interface RemovedStore {
   readonly removedTs: Timestamp
 }
 
-/** A store's record of range deletions is corrupt, or was written by a newer version. */
-export class RangeDeletionRecordError extends StrataError {
-  readonly code = 'STORAGE_RANGE_DELETION_RECORD'
-  constructor(name: string, options?: ErrorOptions) {
-    super(`cannot parse the record ${name} in PD: it is corrupt, or from a newer version`, options)
-  }
+export function rangeDeletionRecordError(name: string, options?: ErrorOptions): StorageError {
+  return new StorageError(
+    'STORAGE_RANGE_DELETION_RECORD',
+    `cannot parse the record ${name} in PD: it is corrupt, or from a newer version`,
+    options,
+  )
 }
 
 export interface RangeDeletionLogDeps {
@@ -78,7 +77,7 @@ export interface StartingStore {
   readonly isEmpty: boolean
 }
 
-/** Reads the range deletions of all stores that record them. @throws RangeDeletionRecordError, or an error of PD */
+/** Reads the range deletions of all stores that record them. @throws STORAGE_RANGE_DELETION_RECORD, or an error of PD */
 export async function readRangeDeletions(records: ClusterRecords): Promise<Map<StoreId, StoreRangeDeletions>> {
   const found = await records.read(rangeDeletionsPrefix)
   return new Map(
@@ -86,7 +85,7 @@ export async function readRangeDeletions(records: ClusterRecords): Promise<Map<S
   )
 }
 
-/** Reads the stores that PD has removed, also if their tombstones are gone. @throws RangeDeletionRecordError, or an error of PD */
+/** Reads the stores that PD has removed, also if their tombstones are gone. @throws STORAGE_RANGE_DELETION_RECORD, or an error of PD */
 export async function readRemovedStores(records: ClusterRecords): Promise<Map<StoreId, RemovedStore>> {
   const found = await records.read(removedStoresPrefix)
   return new Map(
@@ -199,7 +198,8 @@ export class RangeDeletionLog {
 
   async #end(deletion: RangeDeletion, error: unknown): Promise<void> {
     if (error instanceof WriteOutcomeUnknownError && error.reason !== 'replica-gone') return
-    if (error instanceof RegionError || error instanceof InvalidRequestRangeError) this.#running.delete(deletion)
+    if (error instanceof RegionError || (error instanceof StorageError && error.code === 'KV:Storage:InvalidReqRange'))
+      this.#running.delete(deletion)
     else this.#ended.add(deletion)
     await this.#saveEnded()
   }
@@ -304,7 +304,7 @@ function decodeRecord(name: string, text: string): StoreRangeDeletions {
       })),
     }
   } catch (cause) {
-    throw new RangeDeletionRecordError(name, { cause })
+    throw rangeDeletionRecordError(name, { cause })
   }
 }
 
@@ -314,6 +314,6 @@ function decodeRemoval(name: string, text: string): RemovedStore {
     if (!Number.isFinite(startTimestamp)) throw new TypeError('unknown format')
     return { startTimestamp, removedTs: BigInt(removedTs) }
   } catch (cause) {
-    throw new RangeDeletionRecordError(name, { cause })
+    throw rangeDeletionRecordError(name, { cause })
   }
 }

@@ -9,7 +9,7 @@ import {
   type MaybePromise,
 } from '@stratakv/core'
 import { scanCursor, withCursor } from './cursor-scan.ts'
-import { InvalidKeyRangesError } from './errors.ts'
+import { invalidKeyRangesError } from './errors.ts'
 import { createRawReader } from './newest-versions.ts'
 import type { RawPair } from './raw-request.ts'
 import { checkBoundInRegion } from './region-snapshot.ts'
@@ -70,14 +70,14 @@ export function scanRawRange(
 
 /**
  * Replaces each empty end in the ranges of a batch scan by the start of the next range.
- * @throws InvalidKeyRangesError when a range is empty, or ends before it starts
+ * @throws STORAGE_INVALID_KEY_RANGES when a range is empty, or ends before it starts
  */
 export function fillRangeEnds(ranges: readonly KeyRange[], reverse: boolean): readonly KeyRange[] {
   return ranges.map(({ start, end: requestedEnd }, index) => {
     const end = requestedEnd.length === 0 ? (ranges[index + 1]?.start ?? emptyBytes) : requestedEnd
     if (end.length !== 0) {
       const order = compareBytes(start, end)
-      if (reverse ? order <= 0 : order >= 0) throw new InvalidKeyRangesError()
+      if (reverse ? order <= 0 : order >= 0) throw invalidKeyRangesError()
     }
     return { start, end }
   })

@@ -14,12 +14,12 @@ import {
   type KvSnapshot,
   type MaybePromise,
   StrataError,
-  TtlNotEnabledError,
+  ttlNotEnabledError,
 } from '@stratakv/core'
 import type { CommandCounter } from './command-counter.ts'
 import type { CommandScheduler } from './command-scheduler.ts'
 import { scanCursor, withCursor } from './cursor-scan.ts'
-import { InvalidRequestRangeError, RawKeyTooLargeError, TtlCountMismatchError } from './errors.ts'
+import { invalidRequestRangeError, rawKeyTooLargeError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
 import { createRawReader } from './newest-versions.ts'
 import type { RangeDeletionLog } from './range-deletion-log.ts'
@@ -47,6 +47,7 @@ import type { ReadPool } from './read-pool.ts'
 import { checkBoundInRegion, checkKeyInRegion, forEachSequential, readSnapshot } from './region-snapshot.ts'
 import type { RequestContext } from './request.ts'
 import { type ResponseBudget, type ResponseLimits, withResponseBudget } from './response-budget.ts'
+import { StorageError } from './storage-error.ts'
 import { repeatTimes, startTimeSlice, type TimeSlice } from './time-slice.ts'
 import { unixSeconds } from './unix-seconds.ts'
 import { VersionDensity } from './version-density.ts'
@@ -80,7 +81,7 @@ export interface RawStoreOptions extends ResponseLimits {
  * read and the write of a compare-and-swap. Unlike in TiKV 6.1, raw writes are also subject to flow control,
  * because a compaction backlog affects all writes.
  *
- * Calls throw, or reject with, ApiVersionNotMatchedError, InvalidColumnFamilyError, RawKeyTooLargeError, a RegionError,
+ * Calls throw, or reject with, KV:Storage:ApiVersionNotMatched, KV:Storage:InvalidCF, KV:Storage:KeyTooLarge, a RegionError,
  * or an engine error.
  */
 export class RawStore {
@@ -106,7 +107,7 @@ export class RawStore {
 
   /**
    * Returns the pairs that were found, in the order of `keys`.
-   * @throws ResponseTooLargeError, ServerIsBusyError when the memory quota for responses is exhausted
+   * @throws STORAGE_RESPONSE_TOO_LARGE, ServerIsBusyError when the memory quota for responses is exhausted
    */
   batchGet(request: RawBatchGetRequest): MaybePromise<readonly RawPair[]> {
     const { context, keys } = request
@@ -163,13 +164,16 @@ export class RawStore {
     ])
   }
 
-  /** Writes all pairs or none. @throws TtlCountMismatchError */
+  /** Writes all pairs or none. @throws KV:Storage:TtlLenNotEqualsToPairs */
   batchPut(request: RawBatchPutRequest): Promise<void> {
     const { pairs, ttlsSeconds = [] } = request
     const keys = pairs.map((pair) => pair.key)
     return this.#write('raw_batch_put', request, request.forCas, keys, (cf) => {
       if (ttlsSeconds.length > 1 && ttlsSeconds.length !== pairs.length) {
-        throw new TtlCountMismatchError(ttlsSeconds.length, pairs.length)
+        throw new StorageError(
+          'KV:Storage:TtlLenNotEqualsToPairs',
+          'The length of ttls does not equal to the length of pairs',
+        )
       }
       const ttlOf = (index: number) => (ttlsSeconds.length > 1 ? ttlsSeconds[index] : ttlsSeconds[0])
       return pairs.map(({ key, value }, index) => this.#putChange(cf, key, value, ttlOf(index)))
@@ -192,7 +196,7 @@ export class RawStore {
 
   /**
    * Returns pairs within the region. If fewer than `limit` pairs are returned, the scan reached the end of the range or
-   * of the region. @throws ResponseTooLargeError
+   * of the region. @throws STORAGE_RESPONSE_TOO_LARGE
    */
   scan(request: RawScanRequest): MaybePromise<readonly RawPair[]> {
     const { context, startKey: start, endKey: end, limit } = request
@@ -205,7 +209,7 @@ export class RawStore {
     )
   }
 
-  /** Returns the pairs of all ranges, one range after the other. @throws InvalidKeyRangesError, ResponseTooLargeError */
+  /** Returns the pairs of all ranges, one range after the other. @throws STORAGE_INVALID_KEY_RANGES, STORAGE_RESPONSE_TOO_LARGE */
   batchScan(request: RawBatchScanRequest): MaybePromise<readonly RawPair[]> {
     const { context, ranges, eachLimit, reverse = false } = request
     this.#countCommand('raw_batch_scan')
@@ -224,7 +228,7 @@ export class RawStore {
     })
   }
 
-  /** @throws InvalidRequestRangeError when the range ends before it starts */
+  /** @throws KV:Storage:InvalidReqRange when the range ends before it starts */
   async deleteRange(request: RawDeleteRangeRequest): Promise<void> {
     const { context, startKey: start, endKey: end } = request
     const { apiVersion, scheduler, clock } = this.#deps
@@ -241,7 +245,7 @@ export class RawStore {
     if (encodedEnd.length !== 0) {
       checkBoundInRegion(encodedEnd, region)
       const order = compareBytes(encodedStart, encodedEnd)
-      if (order > 0) throw new InvalidRequestRangeError(encodedStart, encodedEnd, region.startKey, region.endKey)
+      if (order > 0) throw invalidRequestRangeError(encodedStart, encodedEnd, region.startKey, region.endKey)
       if (order === 0) return
     }
     const contextWithEpoch = { ...context.kv, epoch: context.kv.epoch ?? region.epoch }
@@ -255,7 +259,7 @@ export class RawStore {
 
   /**
    * Writes a value if the current one matches. Atomic with respect to other compare-and-swaps and writes with `forCas`.
-   * @throws TtlNotEnabledError
+   * @throws KV:Storage:TtlNotEnabled
    */
   async compareAndSwap(request: RawCompareAndSwapRequest): Promise<RawCompareAndSwapResponse> {
     const { context, key, previousValue } = request
@@ -283,13 +287,13 @@ export class RawStore {
 
   /**
    * Returns the seconds until the value expires, 0 if it does not expire, and `undefined` if the key was not found.
-   * @throws TtlNotEnabledError (TiKV 6.1 panics instead if TTL is disabled)
+   * @throws KV:Storage:TtlNotEnabled (TiKV 6.1 panics instead if TTL is disabled)
    */
   getKeyTtl(request: RawGetRequest): MaybePromise<number | undefined> {
     const { context, key } = request
     const { apiVersion } = this.#deps
     const cf = this.#checkKeys('raw_get_key_ttl', request, [key])
-    if (!apiVersion.hasTtl) throw new TtlNotEnabledError()
+    if (!apiVersion.hasTtl) throw ttlNotEnabledError()
     const encodedKey = apiVersion.encodeRawKey(key)
     return readSnapshot(this.#deps, context, (snapshot) => {
       checkKeyInRegion(encodedKey, snapshot.region)
@@ -449,7 +453,7 @@ export class RawStore {
   #checkWrite(command: string, request: RawRequest, keys: readonly Uint8Array[]): ColumnFamily {
     const cf = this.#checkKeys(command, request, keys)
     const { maxKeyBytes } = this.#options
-    for (const key of keys) if (key.length > maxKeyBytes) throw new RawKeyTooLargeError(key.length, maxKeyBytes)
+    for (const key of keys) if (key.length > maxKeyBytes) throw rawKeyTooLargeError(key.length, maxKeyBytes)
     return cf
   }
 

@@ -14,7 +14,7 @@ export interface RequestContext {
   readonly maxExecutionDurationMs?: number
   /**
    * Aborted when the client disconnects. A long read, or a write not yet submitted to the Kv, then fails with
-   * CommandCancelledError.
+   * STORAGE_COMMAND_CANCELLED.
    */
   readonly signal?: AbortSignal
   /**

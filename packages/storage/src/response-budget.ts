@@ -1,11 +1,11 @@
 import { type ByteQuota, isPromise, KiB, type MaybePromise, MiB, ServerIsBusyError } from '@stratakv/core'
 import type { LockInfo } from '@stratakv/mvcc'
-import { ResponseTooLargeError } from './errors.ts'
+import { responseTooLargeError } from './errors.ts'
 
 /** Tracks the size of a result while it is being built. */
 export interface ResponseBudget {
   /**
-   * Charges the size of one pair, and of the lock reported with it, to the budget. @throws ResponseTooLargeError,
+   * Charges the size of one pair, and of the lock reported with it, to the budget. @throws STORAGE_RESPONSE_TOO_LARGE,
    * ServerIsBusyError when the memory quota for responses is exhausted
    */
   charge(key: Uint8Array, value: Uint8Array, lock?: LockInfo): void
@@ -53,7 +53,7 @@ export function withResponseBudget<T>(
   const budget: ResponseBudget = {
     charge(key, value, lock) {
       const pairBytes = key.length + value.length + pairOverheadBytes + (lock === undefined ? 0 : lockInfoBytes(lock))
-      if (chargedBytes + pairBytes > maxResultBytes) throw new ResponseTooLargeError(maxResultBytes)
+      if (chargedBytes + pairBytes > maxResultBytes) throw responseTooLargeError(maxResultBytes)
       if (chargedBytes + pairBytes <= smallResponseBytes) quota.acquire(pairBytes)
       else if (!quota.tryAcquire(pairBytes)) {
         throw new ServerIsBusyError(`the memory quota for read results (${quota.limitBytes} bytes) is exhausted`)

@@ -150,7 +150,7 @@ export interface ExecuteContext extends Omit<RequestContext, 'kv'> {
  * Calls throw, or reject with:
  * - RegionError: this store cannot serve the request; retry, possibly on another store.
  * - MvccError: the transaction's client must act, for example because a key is locked.
- * - ApiVersionNotMatchedError, the errors in `errors.ts`, or an engine error.
+ * - KV:Storage:ApiVersionNotMatched, the errors in `errors.ts`, or an engine error.
  */
 export class Storage {
   readonly apiVersion: ApiVersion
@@ -231,7 +231,7 @@ export class Storage {
 
   /**
    * Returns `undefined` when the key has no value.
-   * @throws KeyIsLockedError, WriteConflictError (isolation level `rc-check-ts`)
+   * @throws KeyIsLockedError, MvccWriteConflictError (isolation level `rc-check-ts`)
    */
   get(request: GetRequest): MaybePromise<Uint8Array | undefined> {
     return this.#reads.get(request)
@@ -240,15 +240,15 @@ export class Storage {
   /**
    * Returns the values in the order of `keys`. Keys without a value are left out, and a locked key is returned as an
    * entry with an error.
-   * @throws KeyIsLockedError for a memory lock in the concurrency manager, ResponseTooLargeError
+   * @throws KeyIsLockedError for a memory lock in the concurrency manager, STORAGE_RESPONSE_TOO_LARGE
    */
   batchGet(request: BatchGetRequest): MaybePromise<readonly KvPair[]> {
     return this.#reads.batchGet(request)
   }
 
   /**
-   * @throws InvalidRequestRangeError, ResponseTooLargeError, KeyIsLockedError for a memory lock in the concurrency
-   *   manager, WriteConflictError (isolation level `rc-check-ts`)
+   * @throws KV:Storage:InvalidReqRange, STORAGE_RESPONSE_TOO_LARGE, KeyIsLockedError for a memory lock in the concurrency
+   *   manager, MvccWriteConflictError (isolation level `rc-check-ts`)
    */
   scan(request: ScanRequest): MaybePromise<readonly KvPair[]> {
     return this.#reads.scan(request)
@@ -256,7 +256,7 @@ export class Storage {
 
   /**
    * Returns the locks with a start timestamp up to `maxVersion`, in key order.
-   * @throws KeyIsLockedError if such a lock is still a memory lock (not applied yet), ResponseTooLargeError
+   * @throws KeyIsLockedError if such a lock is still a memory lock (not applied yet), STORAGE_RESPONSE_TOO_LARGE
    */
   scanLock(request: ScanLockRequest): MaybePromise<readonly LockInfo[]> {
     return this.#reads.scanLock(request)
@@ -309,8 +309,8 @@ export class Storage {
    * `allowsConflict`, the call itself retries after a release.
    *
    * @returns the state of the keys, in request order
-   * @throws KeyIsLockedError if the wait timed out, WriteConflictError if the lock was released or a key has a newer
-   * version, DeadlockError, PessimisticLockRolledBackError, AlreadyExistError, LockTypeNotMatchError, KeyTooLargeError,
+   * @throws KeyIsLockedError if the wait timed out, MvccWriteConflictError if the lock was released or a key has a newer
+   * version, MvccDeadlockError, PessimisticLockRolledBackError, AlreadyExistError, LockTypeNotMatchError, MvccKeyTooLargeError,
    * InvalidTxnRequestError
    */
   async lockKeys(request: PessimisticLockRequest): Promise<readonly LockedKeyResult[]> {
@@ -329,12 +329,12 @@ export class Storage {
     }
   }
 
-  /** @throws InvalidRequestRangeError */
+  /** @throws KV:Storage:InvalidReqRange */
   deleteRange(request: DeleteRangeRequest): Promise<void> {
     return this.#rangeDeletes.deleteRange(request)
   }
 
-  /** @throws UnboundedDestroyRangeError, InvalidRequestRangeError */
+  /** @throws STORAGE_UNBOUNDED_DESTROY_RANGE, KV:Storage:InvalidReqRange */
   unsafeDestroyRange(request: UnsafeDestroyRangeRequest): Promise<void> {
     return this.#rangeDeletes.unsafeDestroyRange(request)
   }

@@ -13,7 +13,7 @@ import {
   type Timestamp,
   unary,
 } from '@stratakv/core'
-import { RangeDeletionRecordError } from './range-deletion-log.ts'
+import { rangeDeletionRecordError } from './range-deletion-log.ts'
 
 /** The store's ID follows it. `packages/admin/FORMAT.md` describes the record. */
 const recordPrefix = '/stratakv/generations/'
@@ -117,7 +117,7 @@ export class StoreGeneration {
 
 /**
  * Returns the timestamp at which each store last found its data directory rolled back, or 0 if it never did.
- * @throws RangeDeletionRecordError, or an error of PD
+ * @throws STORAGE_RANGE_DELETION_RECORD, or an error of PD
  */
 export async function readRollbacks(records: ClusterRecords): Promise<Map<StoreId, Timestamp>> {
   const found = await records.read(recordPrefix)
@@ -128,6 +128,6 @@ export async function readRollbacks(records: ClusterRecords): Promise<Map<StoreI
 
 function decodeRecord(name: string, text: string): GenerationRecord {
   const fields = /^(\d{1,15}) (\d{1,20})$/.exec(text)
-  if (fields === null) throw new RangeDeletionRecordError(name)
+  if (fields === null) throw rangeDeletionRecordError(name)
   return { generation: Number(fields[1]), rolledBackTs: BigInt(fields[2]!) }
 }

@@ -1,5 +1,5 @@
 import { type Clock, chain, isPromise, type MaybePromise, ServerIsBusyError, sleep } from '@stratakv/core'
-import { CommandCancelledError } from './errors.ts'
+import { commandCancelledError } from './errors.ts'
 import { deadlineOf, type ExecutionLimits } from './execution-limits.ts'
 import type { ReadPool, ReadPoolTask } from './read-pool.ts'
 
@@ -15,7 +15,7 @@ export interface TimeSlice {
   isExhausted(): boolean
   /**
    * Yields to the event loop, waits until this read is scheduled again, and starts the next slice. Rejects with
-   * ServerIsBusyError if the deadline has passed, and with CommandCancelledError if the client has cancelled.
+   * ServerIsBusyError if the deadline has passed, and with STORAGE_COMMAND_CANCELLED if the client has cancelled.
    */
   pause(): Promise<void>
   /** Call when the work has finished or failed, so that other reads can run. */
@@ -52,7 +52,7 @@ export function startTimeSlice(
       poolTask ??= readPool?.enter()
       await (poolTask === undefined ? sleep(clock, 0) : poolTask.acquire(usedMs))
       startedAt = clock.now()
-      if (limits.signal?.aborted) throw new CommandCancelledError(command)
+      if (limits.signal?.aborted) throw commandCancelledError(command)
       if (deadline !== undefined && startedAt >= deadline) throw new ServerIsBusyError('deadline is exceeded')
     },
   }

@@ -34,7 +34,7 @@ import {
 } from '@stratakv/mvcc'
 import type { CommandCounter } from './command-counter.ts'
 import type { ConcurrencyManager } from './concurrency-manager.ts'
-import { InvalidRequestRangeError } from './errors.ts'
+import { invalidRequestRangeError } from './errors.ts'
 import type { ReadPool } from './read-pool.ts'
 import { checkKeyInRegion, readSnapshot } from './region-snapshot.ts'
 import type {
@@ -321,7 +321,7 @@ function isEmptyRange({ start, end }: Bounds): boolean {
 function checkRangeInRegion({ start, end }: Bounds, { region }: KvSnapshot): void {
   const below = start.length !== 0 && compareBytes(start, region.startKey) < 0
   const above = end.length !== 0 && region.endKey.length !== 0 && compareBytes(end, region.endKey) > 0
-  if (below || above) throw new InvalidRequestRangeError(start, end, region.startKey, region.endKey)
+  if (below || above) throw invalidRequestRangeError(start, end, region.startKey, region.endKey)
 }
 
 function readView(readTs: Timestamp, { isolation = 'si', resolvedLocks, committedLocks }: ReadContext): ReadView {

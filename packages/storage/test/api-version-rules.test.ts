@@ -1,4 +1,4 @@
-import { ApiVersionNotMatchedError, KeyModeError } from '@stratakv/core'
+import { ApiVersionError, KeyModeError } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { prewriteCommand } from '../src/commands/prewrite.ts'
 import type { RequestContext } from '../src/request.ts'
@@ -47,7 +47,7 @@ async function outcomeOf(call: () => unknown): Promise<string> {
     await call()
     return 'ok'
   } catch (error) {
-    if (error instanceof ApiVersionNotMatchedError) return 'version'
+    if (error instanceof ApiVersionError && error.code === 'KV:Storage:ApiVersionNotMatched') return 'version'
     if (error instanceof KeyModeError) return 'mode'
     throw error
   }

@@ -14,7 +14,6 @@ import { writeSizeBytes } from '../src/command-admission.ts'
 import { CommandScheduler } from '../src/command-scheduler.ts'
 import type { CommandSchedulerOptions } from '../src/command-scheduler-options.ts'
 import { type ConcurrencyManager, createConcurrencyManager } from '../src/concurrency-manager.ts'
-import { CommandCancelledError } from '../src/errors.ts'
 import { bytes, wholeRegion } from './memory-kv.ts'
 import {
   context,
@@ -398,7 +397,10 @@ describe('a deadline', () => {
 describe('client cancellation', () => {
   it('before the command starts prevents it from running', async () => {
     const gone = AbortSignal.abort()
-    await expect(scheduler.execute(writing('k', 1), { signal: gone })).rejects.toThrow(CommandCancelledError)
+    await expect(scheduler.execute(writing('k', 1), { signal: gone })).rejects.toHaveProperty(
+      'code',
+      'STORAGE_COMMAND_CANCELLED',
+    )
     await expectNothingHeld('k')
   })
 
@@ -410,7 +412,7 @@ describe('client cancellation', () => {
     const second = scheduler.execute(writing('k', 2), { signal: client.signal })
     const third = scheduler.execute(writing('k', 3))
     client.abort()
-    await expect(second).rejects.toThrow(CommandCancelledError)
+    await expect(second).rejects.toHaveProperty('code', 'STORAGE_COMMAND_CANCELLED')
     expect(scheduler.pendingCommandCount()).toBe(2)
     write.resolve()
     expect(await Promise.all([first, third])).toEqual([1, 3])
@@ -424,7 +426,7 @@ describe('client cancellation', () => {
       if (stage === 'snapshot') kv.onSnapshot = (open) => gate.promise.then(open)
       else admission.onCharge = () => gate.promise
       const running = scheduler.execute(guarding('k'), { signal: client.signal })
-      const rejected = expect(running).rejects.toThrow(CommandCancelledError)
+      const rejected = expect(running).rejects.toHaveProperty('code', 'STORAGE_COMMAND_CANCELLED')
       client.abort()
       gate.resolve('charged')
       await rejected

@@ -1,5 +1,5 @@
 import { randomBelow } from '@stratakv/core'
-import { KeyIsLockedError, WriteConflictError } from '@stratakv/mvcc'
+import { KeyIsLockedError, MvccWriteConflictError } from '@stratakv/mvcc'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { commitCommand } from '../src/commands/commit.ts'
@@ -126,7 +126,7 @@ async function incrementInTransaction(storage: Storage, key: Uint8Array, nextTs:
     )
     if (locked.length > 0) return false
   } catch (error) {
-    if (!(error instanceof WriteConflictError)) throw error
+    if (!(error instanceof MvccWriteConflictError)) throw error
     await storage.execute(batchRollbackCommand({ context, keys: [key], startTs }))
     return false
   }
@@ -148,7 +148,7 @@ async function incrementInOnePhase(storage: Storage, key: Uint8Array, nextTs: ()
     expect(onePhaseCommitTs).toBeGreaterThan(startTs)
     return true
   } catch (error) {
-    if (error instanceof WriteConflictError) return false
+    if (error instanceof MvccWriteConflictError) return false
     throw error
   }
 }

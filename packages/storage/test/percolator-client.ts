@@ -4,9 +4,9 @@ import {
   CommittedError,
   KeyIsLockedError,
   type LockInfo,
+  MvccWriteConflictError,
   TxnLockNotFoundError,
   type TxnStatus,
-  WriteConflictError,
 } from '@stratakv/mvcc'
 import type { SeededRandom } from '@stratakv/testkit'
 import { commitCommand } from '../src/commands/commit.ts'
@@ -228,7 +228,7 @@ export class PercolatorClient {
           await this.resolve(lockInfo, startTs)
         }
       } catch (error) {
-        if (error instanceof WriteConflictError) return 'conflict'
+        if (error instanceof MvccWriteConflictError) return 'conflict'
         throw error
       }
     }

@@ -11,9 +11,9 @@ import {
   encodeKey,
   InvalidTxnRequestError,
   KeyIsLockedError,
-  KeyTooLargeError,
   LockTypeNotMatchError,
-  WriteConflictError,
+  MvccKeyTooLargeError,
+  MvccWriteConflictError,
 } from '@stratakv/mvcc'
 import { flushPromises, plainMemoryLocks, type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
@@ -197,7 +197,7 @@ describe.each([
     await expect(lock(6n, 'abcd', { waitTimeoutMs: -1 })).rejects.toBeInstanceOf(KeyIsLockedError)
     await prewrite(7n, 'x')
     await commit(7n, 9n, 'x')
-    await expect(lock(8n, 'abx')).rejects.toBeInstanceOf(WriteConflictError)
+    await expect(lock(8n, 'abx')).rejects.toBeInstanceOf(MvccWriteConflictError)
     const insert = { keys: [{ key: bytes('a') }, { key: bytes('x'), mustNotExist: true }], forUpdateTs: 9n }
     await expect(lock(8n, '', insert)).rejects.toBeInstanceOf(AlreadyExistError)
     await prewrite(5n, 'c')
@@ -244,7 +244,7 @@ it.each([
 it('rejects invalid requests', async () => {
   await expect(lock(0n, 'a')).rejects.toBeInstanceOf(InvalidTxnRequestError)
   await expect(lock(5n, 'a', { primary: bytes('') })).rejects.toBeInstanceOf(InvalidTxnRequestError)
-  await expect(lock(5n, '', { keys: [{ key: bytes('k'.repeat(9000)) }] })).rejects.toBeInstanceOf(KeyTooLargeError)
+  await expect(lock(5n, '', { keys: [{ key: bytes('k'.repeat(9000)) }] })).rejects.toBeInstanceOf(MvccKeyTooLargeError)
   expect(await lock(5n, '')).toEqual([])
   expect(await locked()).toEqual([])
 })
@@ -322,7 +322,7 @@ describe('a lock wait', () => {
     await prewrite(5n, 'a')
     // Both are submitted together. The commit acquires the latch in the same step in which the lock request releases
     // it.
-    const notified = expect(lock(6n, 'a')).rejects.toBeInstanceOf(WriteConflictError)
+    const notified = expect(lock(6n, 'a')).rejects.toBeInstanceOf(MvccWriteConflictError)
     await commit(5n, 8n, 'a')
     await notified
     clock.assertIdle()

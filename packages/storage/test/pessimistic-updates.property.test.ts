@@ -1,5 +1,5 @@
 import { type MemoryLocks, noMemoryLocks, randomBelow, type Timestamp } from '@stratakv/core'
-import { KeyIsLockedError, PessimisticLockNotFoundError, WriteConflictError } from '@stratakv/mvcc'
+import { KeyIsLockedError, MvccWriteConflictError, PessimisticLockNotFoundError } from '@stratakv/mvcc'
 import { plainMemoryLocks, type SeededRandom, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { commitCommand } from '../src/commands/commit.ts'
@@ -89,7 +89,7 @@ async function lockAndRead(
       return { value: response!.value, forUpdateTs }
     } catch (error) {
       // Another transaction committed first or still holds the lock.
-      if (!(error instanceof WriteConflictError || error instanceof KeyIsLockedError)) throw error
+      if (!(error instanceof MvccWriteConflictError || error instanceof KeyIsLockedError)) throw error
     }
   }
 }

@@ -1,25 +1,14 @@
 import {
-  ApiVersionNotMatchedError,
   type Clock,
   EpochNotMatchError,
   emptyBytes,
-  InvalidColumnFamilyError,
   KeyNotInRegionError,
   type KvContext,
   RaftEntryTooLargeError,
   type Region,
-  TtlNotEnabledError,
 } from '@stratakv/core'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import {
-  CommandCancelledError,
-  InvalidKeyRangesError,
-  InvalidRequestRangeError,
-  RawKeyTooLargeError,
-  ResponseTooLargeError,
-  TtlCountMismatchError,
-} from '../src/errors.ts'
 import type { RawStore } from '../src/raw.ts'
 import type { RawPair } from '../src/raw-request.ts'
 import type { RequestContext } from '../src/request.ts'
@@ -67,7 +56,7 @@ describe('raw put, get and delete', () => {
     await raw.put({ ...at('k'), cf: 'write', value: bytes('w') })
     expect(await raw.get(at('k'))).toBe(undefined)
     expect(text(await raw.get({ ...at('k'), cf: 'write' }))).toBe('w')
-    expect(() => raw.get({ ...at('k'), cf: 'raft' })).toThrow(InvalidColumnFamilyError)
+    expect(() => raw.get({ ...at('k'), cf: 'raft' })).toThrow(expect.objectContaining({ code: 'KV:Storage:InvalidCF' }))
   })
 
   it('leaves missing keys out of a batch, in the order of the request', async () => {
@@ -87,17 +76,20 @@ describe('raw requests are rejected if they', () => {
     const { raw } = storage
     const value = bytes('v')
     expect(() => raw.get({ context: { ...context, apiVersion: 2 }, key: bytes('k') })).toThrow(
-      ApiVersionNotMatchedError,
+      expect.objectContaining({ code: 'KV:Storage:ApiVersionNotMatched' }),
     )
-    await expect(raw.put({ ...at('12345'), value })).rejects.toThrow(RawKeyTooLargeError)
+    await expect(raw.put({ ...at('12345'), value })).rejects.toHaveProperty('code', 'KV:Storage:KeyTooLarge')
     await expect(raw.put({ ...at('12345'), value, forCas: true })).rejects.toThrow(
       'max key size exceeded, size: 5, limit: 4',
     )
-    await expect(raw.put({ ...at('k'), value, ttlSeconds: 1 })).rejects.toThrow(TtlNotEnabledError)
-    await expect(raw.compareAndSwap({ ...at('k'), value, previousValue: undefined, ttlSeconds: 1 })).rejects.toThrow(
-      TtlNotEnabledError,
+    await expect(raw.put({ ...at('k'), value, ttlSeconds: 1 })).rejects.toHaveProperty(
+      'code',
+      'KV:Storage:TtlNotEnabled',
     )
-    expect(() => raw.getKeyTtl(at('k'))).toThrow(TtlNotEnabledError)
+    await expect(
+      raw.compareAndSwap({ ...at('k'), value, previousValue: undefined, ttlSeconds: 1 }),
+    ).rejects.toHaveProperty('code', 'KV:Storage:TtlNotEnabled')
+    expect(() => raw.getKeyTtl(at('k'))).toThrow(expect.objectContaining({ code: 'KV:Storage:TtlNotEnabled' }))
     expect(kv.writes).toEqual([])
     expect(kv.openSnapshotCount()).toBe(0)
   })
@@ -105,10 +97,16 @@ describe('raw requests are rejected if they', () => {
   it('have the wrong number of TTLs', async () => {
     const { raw } = storageOn().storage
     const pairs = ['a', 'b', 'c'].map((key) => ({ key: bytes(key), value: bytes('v') }))
-    await expect(raw.batchPut({ context, pairs, ttlsSeconds: [0, 0] })).rejects.toThrow(TtlCountMismatchError)
+    await expect(raw.batchPut({ context, pairs, ttlsSeconds: [0, 0] })).rejects.toHaveProperty(
+      'code',
+      'KV:Storage:TtlLenNotEqualsToPairs',
+    )
     await raw.batchPut({ context, pairs, ttlsSeconds: [0] })
     await raw.batchPut({ context, pairs, ttlsSeconds: [0, 0, 0] })
-    await expect(raw.batchPut({ context, pairs, ttlsSeconds: [0, 9, 0] })).rejects.toThrow(TtlNotEnabledError)
+    await expect(raw.batchPut({ context, pairs, ttlsSeconds: [0, 9, 0] })).rejects.toHaveProperty(
+      'code',
+      'KV:Storage:TtlNotEnabled',
+    )
   })
 
   it('are larger than a Raft entry', async () => {
@@ -120,7 +118,10 @@ describe('raw requests are rejected if they', () => {
   it('were cancelled by the client', async () => {
     const { raw } = storageOn().storage
     const gone = { ...context, signal: AbortSignal.abort() }
-    await expect(raw.put({ context: gone, key: bytes('k'), value: bytes('v') })).rejects.toThrow(CommandCancelledError)
+    await expect(raw.put({ context: gone, key: bytes('k'), value: bytes('v') })).rejects.toHaveProperty(
+      'code',
+      'STORAGE_COMMAND_CANCELLED',
+    )
   })
 })
 
@@ -153,9 +154,11 @@ describe('a raw scan', () => {
     await filled(storage.raw, 'abcde')
     expect(await scan(storage.raw, 'a', '', { limit: 2 })).toHaveLength(2)
     expect(() => storage.raw.scan({ context, startKey: bytes('a'), endKey: emptyBytes, limit: 3 })).toThrow(
-      ResponseTooLargeError,
+      expect.objectContaining({ code: 'STORAGE_RESPONSE_TOO_LARGE' }),
     )
-    expect(() => storage.raw.batchGet({ context, keys: [...'abc'].map(bytes) })).toThrow(ResponseTooLargeError)
+    expect(() => storage.raw.batchGet({ context, keys: [...'abc'].map(bytes) })).toThrow(
+      expect.objectContaining({ code: 'STORAGE_RESPONSE_TOO_LARGE' }),
+    )
     expect(kv.openSnapshotCount()).toBe(0)
   })
 
@@ -177,7 +180,7 @@ describe('a raw scan', () => {
     const client = new AbortController()
     const everything = { startKey: emptyBytes, endKey: emptyBytes, limit: 1000 }
     const running = storage.raw.scan({ context: { ...context, signal: client.signal }, ...everything })
-    const rejected = expect(running).rejects.toThrow(CommandCancelledError)
+    const rejected = expect(running).rejects.toHaveProperty('code', 'STORAGE_COMMAND_CANCELLED')
     client.abort()
     await clock.advance(0)
     await rejected
@@ -237,15 +240,18 @@ describe('a raw batch scan', () => {
 
   it('rejects empty or inverted ranges', async () => {
     const { raw } = storageOn().storage
-    await expect(scan(raw, [['b', 'a']])).rejects.toThrow(InvalidKeyRangesError)
+    await expect(scan(raw, [['b', 'a']])).rejects.toHaveProperty('code', 'STORAGE_INVALID_KEY_RANGES')
     await expect(scan(raw, [['a', 'a']])).rejects.toThrow('Invalid KeyRanges')
     await expect(
       scan(raw, [
         ['b', ''],
         ['a', ''],
       ]),
-    ).rejects.toThrow(InvalidKeyRangesError)
-    await expect(scan(raw, [['a', 'b']], { reverse: true })).rejects.toThrow(InvalidKeyRangesError)
+    ).rejects.toHaveProperty('code', 'STORAGE_INVALID_KEY_RANGES')
+    await expect(scan(raw, [['a', 'b']], { reverse: true })).rejects.toHaveProperty(
+      'code',
+      'STORAGE_INVALID_KEY_RANGES',
+    )
   })
 })
 
@@ -290,7 +296,7 @@ describe('gets that share a message', () => {
   it('fail together when one is of another API version', () => {
     const { raw } = storageOn().storage
     expect(() => raw.batchGetCommand([at('a'), { context: { ...context, apiVersion: 2 }, key: bytes('b') }])).toThrow(
-      ApiVersionNotMatchedError,
+      expect.objectContaining({ code: 'KV:Storage:ApiVersionNotMatched' }),
     )
     expect(raw.batchGetCommand([])).toEqual([])
   })
@@ -327,7 +333,7 @@ describe('a region', () => {
       storage.raw.deleteRange({ context, startKey: bytes(startKey), endKey: bytes(endKey) })
     await expect(deleteRange('d', 'i')).rejects.toThrow(KeyNotInRegionError)
     await expect(deleteRange('a', 'e')).rejects.toThrow(KeyNotInRegionError)
-    await expect(deleteRange('f', 'e')).rejects.toThrow(InvalidRequestRangeError)
+    await expect(deleteRange('f', 'e')).rejects.toHaveProperty('code', 'KV:Storage:InvalidReqRange')
     await deleteRange('e', 'e')
     await deleteRange('d', 'e')
     const left = storage.raw.scan({ context, startKey: bytes('d'), endKey: emptyBytes, limit: 9 })

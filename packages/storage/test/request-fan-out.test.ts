@@ -4,7 +4,6 @@ import { describe, expect, it, vi } from 'vitest'
 import { commitCommand } from '../src/commands/commit.ts'
 import { type PrewriteRequest, prewriteCommand } from '../src/commands/prewrite.ts'
 import { checkSecondaryLocksCommand } from '../src/commands/txn-status.ts'
-import { ResponseTooLargeError } from '../src/errors.ts'
 import { bytes } from './memory-kv.ts'
 import { storageOn } from './storage-fixture.ts'
 
@@ -31,9 +30,13 @@ describe('a small request', () => {
     const { storage } = storageOn()
     await storage.execute(prewrite(5n, 1, { asyncCommitSecondaries: times(256, new Uint8Array(KiB(4))) }))
     const keys = times(100, key)
-    await expect(async () => storage.batchGet({ context, keys, version: 9n })).rejects.toThrow(ResponseTooLargeError)
-    await expect(storage.execute(checkSecondaryLocksCommand({ context, keys, startTs: 5n }))).rejects.toThrow(
-      ResponseTooLargeError,
+    await expect(async () => storage.batchGet({ context, keys, version: 9n })).rejects.toHaveProperty(
+      'code',
+      'STORAGE_RESPONSE_TOO_LARGE',
+    )
+    await expect(storage.execute(checkSecondaryLocksCommand({ context, keys, startTs: 5n }))).rejects.toHaveProperty(
+      'code',
+      'STORAGE_RESPONSE_TOO_LARGE',
     )
     expect((await storage.execute(prewrite(9n, 100))).locked.length).toBeLessThanOrEqual(64)
   })
@@ -54,8 +57,9 @@ describe('a small request', () => {
     await storage.execute(prewrite(5n, 1, { mutations: [{ kind: 'put', key, value: new Uint8Array(MiB(1)) }] }))
     await storage.execute(commitCommand({ context, keys: [key], startTs: 5n, commitTs: 6n }))
     const request = { context, keys: times(100, { key }), primary: key, startTs: 9n, forUpdateTs: 9n, lockTtlMs: 1 }
-    await expect(storage.lockKeys({ ...request, returns: 'value' }).then(() => {})).rejects.toThrow(
-      ResponseTooLargeError,
+    await expect(storage.lockKeys({ ...request, returns: 'value' }).then(() => {})).rejects.toHaveProperty(
+      'code',
+      'STORAGE_RESPONSE_TOO_LARGE',
     )
   })
 

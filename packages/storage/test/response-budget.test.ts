@@ -1,6 +1,5 @@
 import { ByteQuota, KiB, ServerIsBusyError } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { ResponseTooLargeError } from '../src/errors.ts'
 import { type ResponseBudget, withResponseBudget } from '../src/response-budget.ts'
 
 const key = new Uint8Array(4)
@@ -41,7 +40,7 @@ describe('the reply budget', () => {
       withResponseBudget(limits, (budget) => {
         for (let count = 0; count < 3; count++) budget.charge(key, value)
       }),
-    ).toThrow(ResponseTooLargeError)
+    ).toThrow(expect.objectContaining({ code: 'STORAGE_RESPONSE_TOO_LARGE' }))
     withResponseBudget(limits, (first) => {
       first.charge(key, value)
       first.charge(key, value)

@@ -1,5 +1,4 @@
 import {
-  ApiVersionNotMatchedError,
   ClosedError,
   type ColumnFamily,
   emptyBytes,
@@ -13,7 +12,6 @@ import { decodeKey, encodeKey } from '@stratakv/mvcc'
 import { describe, expect, it } from 'vitest'
 import { commitCommand } from '../src/commands/commit.ts'
 import { prewriteCommand } from '../src/commands/prewrite.ts'
-import { InvalidRequestRangeError, UnboundedDestroyRangeError } from '../src/errors.ts'
 import type { Storage } from '../src/storage.ts'
 import { bytes, text, wholeRegion } from './memory-kv.ts'
 import { storageOn } from './storage-fixture.ts'
@@ -63,10 +61,10 @@ describe('a transactional delete range', () => {
     const range = (startKey: string, endKey: string) => ({ context, startKey: bytes(startKey), endKey: bytes(endKey) })
     await expect(storage.deleteRange(range('a', 'c'))).rejects.toThrow(KeyNotInRegionError)
     await expect(storage.deleteRange(range('c', 'z'))).rejects.toThrow(KeyNotInRegionError)
-    await expect(storage.deleteRange(range('d', 'c'))).rejects.toThrow(InvalidRequestRangeError)
-    await expect(storage.deleteRange({ ...range('c', 'd'), context: { ...context, apiVersion: 1 } })).rejects.toThrow(
-      ApiVersionNotMatchedError,
-    )
+    await expect(storage.deleteRange(range('d', 'c'))).rejects.toHaveProperty('code', 'KV:Storage:InvalidReqRange')
+    await expect(
+      storage.deleteRange({ ...range('c', 'd'), context: { ...context, apiVersion: 1 } }),
+    ).rejects.toHaveProperty('code', 'KV:Storage:ApiVersionNotMatched')
     expect(kv.writes).toEqual([])
   })
 })
@@ -86,12 +84,13 @@ describe('an unsafe destroy range', () => {
       ['a', ''],
       ['', ''],
     ] as const) {
-      await expect(storage.unsafeDestroyRange({ startKey: bytes(startKey), endKey: bytes(endKey) })).rejects.toThrow(
-        UnboundedDestroyRangeError,
-      )
+      await expect(
+        storage.unsafeDestroyRange({ startKey: bytes(startKey), endKey: bytes(endKey) }),
+      ).rejects.toHaveProperty('code', 'STORAGE_UNBOUNDED_DESTROY_RANGE')
     }
-    await expect(storage.unsafeDestroyRange({ startKey: bytes('b'), endKey: bytes('a') })).rejects.toThrow(
-      InvalidRequestRangeError,
+    await expect(storage.unsafeDestroyRange({ startKey: bytes('b'), endKey: bytes('a') })).rejects.toHaveProperty(
+      'code',
+      'KV:Storage:InvalidReqRange',
     )
     expect([destroyed.length, kv.writes.length]).toEqual([3, 0])
   })
@@ -102,8 +101,9 @@ describe('the facade', () => {
     const { storage, kv } = storageOn()
     const mutations = [{ kind: 'put' as const, key: bytes('k'), value: bytes('v') }]
     const command = () => prewriteCommand({ context, mutations, primary: bytes('k'), startTs: 10n, lockTtlMs: 1 })
-    await expect(storage.execute(command(), { apiVersion: 2, keysToCheck: [bytes('k')] })).rejects.toThrow(
-      ApiVersionNotMatchedError,
+    await expect(storage.execute(command(), { apiVersion: 2, keysToCheck: [bytes('k')] })).rejects.toHaveProperty(
+      'code',
+      'KV:Storage:ApiVersionNotMatched',
     )
     expect(kv.writes).toEqual([])
     await storage.execute(command(), { apiVersion: 0, keysToCheck: [bytes('k')] })

@@ -1,24 +1,16 @@
-import {
-  ApiVersionNotMatchedError,
-  emptyBytes,
-  KeyNotInRegionError,
-  maxTimestamp,
-  type Region,
-  type Timestamp,
-} from '@stratakv/core'
+import { emptyBytes, KeyNotInRegionError, maxTimestamp, type Region, type Timestamp } from '@stratakv/core'
 import {
   createLock,
   encodeKey,
   KeyIsLockedError,
   type LockKind,
   type MutationKind,
-  WriteConflictError,
+  MvccWriteConflictError,
 } from '@stratakv/mvcc'
 import { flushPromises } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { commitCommand } from '../src/commands/commit.ts'
 import { type PrewriteRequest, prewriteCommand } from '../src/commands/prewrite.ts'
-import { InvalidRequestRangeError, ResponseTooLargeError } from '../src/errors.ts'
 import type { KvPair, ReadContext, ScanRequest } from '../src/request.ts'
 import { bytes, text, wholeRegion } from './memory-kv.ts'
 import { type StorageFixture, storageOn } from './storage-fixture.ts'
@@ -88,14 +80,16 @@ describe('a transactional get', () => {
     expect(get('k', 15n)).toEqual(bytes('1'))
     expect(() => get('k', 25n)).toThrow(KeyIsLockedError)
     expect(get('k', 25n, { isolation: 'rc' })).toEqual(bytes('1'))
-    expect(() => get('k', 15n, { isolation: 'rc-check-ts' })).toThrow(WriteConflictError)
+    expect(() => get('k', 15n, { isolation: 'rc-check-ts' })).toThrow(MvccWriteConflictError)
     expect(get('k', 25n, { resolvedLocks: [20n] })).toEqual(bytes('1'))
     expect(get('k', 25n, { committedLocks: [20n] })).toEqual(bytes('2'))
     expect(fixture.kv.openSnapshotCount()).toBe(0)
   })
 
   it('rejects another API version', () => {
-    expect(() => get('k', 1n, { apiVersion: 2 })).toThrow(ApiVersionNotMatchedError)
+    expect(() => get('k', 1n, { apiVersion: 2 })).toThrow(
+      expect.objectContaining({ code: 'KV:Storage:ApiVersionNotMatched' }),
+    )
   })
 })
 
@@ -282,7 +276,7 @@ describe('a transactional scan', () => {
     fixture = storageOn([wholeRegion], { maxResultBytes: 40 })
     await write('a=1 b=2 c=3', 10n, 11n)
     expect(await scan({ limit: 2 })).toHaveLength(2)
-    await expect(scan()).rejects.toThrow(ResponseTooLargeError)
+    await expect(scan()).rejects.toHaveProperty('code', 'STORAGE_RESPONSE_TOO_LARGE')
     expect(fixture.kv.openSnapshotCount()).toBe(0)
   })
 
@@ -350,8 +344,8 @@ describe('a region', () => {
     expect(await scan()).toEqual(['d=1', 'g=2'])
     expect(await scan({ reverse: true })).toEqual(['g=2', 'd=1'])
     expect(await scan({ from: 'd', to: 'h' })).toHaveLength(2)
-    await expect(scan({ from: 'c', to: 'h' })).rejects.toThrow(InvalidRequestRangeError)
-    await expect(scan({ from: 'd', to: 'i' })).rejects.toThrow(InvalidRequestRangeError)
+    await expect(scan({ from: 'c', to: 'h' })).rejects.toHaveProperty('code', 'KV:Storage:InvalidReqRange')
+    await expect(scan({ from: 'd', to: 'i' })).rejects.toHaveProperty('code', 'KV:Storage:InvalidReqRange')
     expect(fixture.kv.openSnapshotCount()).toBe(0)
   })
 })

@@ -1,29 +1,29 @@
 import type { BackupProgress } from '@stratakv/admin'
 import { composeTimestamp, physicalMs, StrataError, type Timestamp } from '@stratakv/core'
 import { parseDuration, parseSize } from '@stratakv/server'
-import { FlagValueError } from './flag-value.ts'
+import { flagValueError } from './flag-value.ts'
 
 /** The PD address of a node with the default configuration. */
 export const defaultPdAddress = '127.0.0.1:2379'
 
-/** @throws FlagValueError */
+/** @throws STRATAKV_FLAG_VALUE */
 export function parseEndpoints(text: string): string[] {
   const endpoints = text
     .split(',')
     .map((endpoint) => endpoint.trim())
     .filter((endpoint) => endpoint !== '')
-  if (endpoints.length === 0) throw new FlagValueError('--pd', text, 'addresses such as 127.0.0.1:2379,127.0.0.2:2379')
+  if (endpoints.length === 0) throw flagValueError('--pd', text, 'addresses such as 127.0.0.1:2379,127.0.0.2:2379')
   return endpoints
 }
 
-/** Parses a TSO timestamp or a time such as `2026-11-25T22:28:14Z`. Without a zone it is local. @throws FlagValueError */
+/** Parses a TSO timestamp or a time such as `2026-11-25T22:28:14Z`. Without a zone it is local. @throws STRATAKV_FLAG_VALUE */
 export function parseTimestampFlag(text: string, flag = '--at'): Timestamp {
   if (/^\d{10,19}$/.test(text)) return BigInt(text)
   // `Date.parse` would guess what other texts mean, take a date without a time for UTC, and read February 30 as March 2.
   const date = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)?$/.exec(text)?.[1]
   const unixMs = Date.parse(text)
   if (date === undefined || !(unixMs >= 0 && unixMs < 2 ** 46) || !new Date(date).toISOString().startsWith(date))
-    throw new FlagValueError(flag, text, 'a TSO timestamp or a time such as 2026-11-25T22:28:14Z')
+    throw flagValueError(flag, text, 'a TSO timestamp or a time such as 2026-11-25T22:28:14Z')
   return composeTimestamp(unixMs, 0)
 }
 
@@ -32,7 +32,7 @@ export function formatTimestamp(ts: Timestamp): string {
   return `${ts} (${new Date(physicalMs(ts)).toISOString()})`
 }
 
-/** @throws FlagValueError */
+/** @throws STRATAKV_FLAG_VALUE */
 export function parseSizeFlag(
   flag: string,
   text: string,
@@ -40,23 +40,23 @@ export function parseSizeFlag(
 ): number {
   const bytes = parseSize(text)
   if (bytes === undefined || bytes < limits.min || bytes > limits.max) {
-    throw new FlagValueError(flag, text, `a size such as 64MiB, from ${limits.min} to ${limits.max} bytes`)
+    throw flagValueError(flag, text, `a size such as 64MiB, from ${limits.min} to ${limits.max} bytes`)
   }
   return bytes
 }
 
-/** Parses a duration into seconds, rounded up. @throws FlagValueError */
+/** Parses a duration into seconds, rounded up. @throws STRATAKV_FLAG_VALUE */
 export function parseSecondsFlag(flag: string, text: string): number {
   const durationMs = parseDuration(text)
   if (durationMs === undefined || durationMs < 1000)
-    throw new FlagValueError(flag, text, 'a duration of at least 1s, such as 1h')
+    throw flagValueError(flag, text, 'a duration of at least 1s, such as 1h')
   return Math.ceil(durationMs / 1000)
 }
 
-/** @throws FlagValueError */
+/** @throws STRATAKV_FLAG_VALUE */
 export function parseCountFlag(flag: string, text: string, max: number): number {
   const count = /^\d{1,6}$/.test(text) ? Number(text) : 0
-  if (count < 1 || count > max) throw new FlagValueError(flag, text, `an integer from 1 to ${max}`)
+  if (count < 1 || count > max) throw flagValueError(flag, text, `an integer from 1 to ${max}`)
   return count
 }
 

@@ -2,7 +2,8 @@ import { PdHttpClient } from '@stratakv/client/pd-http'
 import { systemClock } from '@stratakv/core'
 import { Command, Option } from 'commander'
 import { defaultPdAddress, parseEndpoints, parseSecondsFlag } from './backup-flags.ts'
-import { DrainWaitError, StoreDrainer } from './drain/store-drainer.ts'
+import { CommandError } from './command-error.ts'
+import { StoreDrainer } from './drain/store-drainer.ts'
 import { ProgressLine } from './progress-line.ts'
 import { withErrorReporting } from './run-node.ts'
 import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
@@ -70,7 +71,8 @@ function drain(idOrAddress: string, flags: DrainFlags): Promise<void> {
       try {
         await drainer.awaitStoppable(target, timeoutMs)
       } catch (error) {
-        if (error instanceof DrainWaitError && outcome === 'drained') await drainer.end(target)
+        if (error instanceof CommandError && error.code === 'STRATAKV_DRAIN_WAIT' && outcome === 'drained')
+          await drainer.end(target)
         throw error
       }
       print(`${name} is safe to stop`)

@@ -26,7 +26,7 @@ export function addFaultFlags(command: Command, isHidden = false): Command {
   return command
 }
 
-/** Returns `undefined` if fault injection is disabled. @throws FlagValueError */
+/** Returns `undefined` if fault injection is disabled. @throws STRATAKV_FLAG_VALUE */
 export function parseFaultFlags({ faults, fault, faultSeed, faultsExposed }: FaultFlags): FaultOptions | undefined {
   if (!faults && fault.length === 0) return undefined
   const seed =

@@ -1,22 +1,17 @@
-import { StrataError } from '@stratakv/core'
 import { type Command, Option } from 'commander'
+import { CommandError } from './command-error.ts'
 
-/** A flag has an invalid value. */
-export class FlagValueError extends StrataError {
-  readonly code = 'STRATAKV_FLAG_VALUE'
-  readonly flag: string
-  readonly actual: string
-  constructor(flag: string, actual: string, expected: string) {
-    super(`invalid value ${JSON.stringify(actual)} for ${flag}: expected ${expected}`)
-    this.flag = flag
-    this.actual = actual
-  }
+export function flagValueError(flag: string, actual: string, expected: string): CommandError {
+  return new CommandError(
+    'STRATAKV_FLAG_VALUE',
+    `invalid value ${JSON.stringify(actual)} for ${flag}: expected ${expected}`,
+  )
 }
 
-/** Parses an integer flag within a range. @throws FlagValueError */
+/** Parses an integer flag within a range. @throws STRATAKV_FLAG_VALUE */
 export function parseIntegerFlag(flag: string, actual: string, min: number, max: number): number {
   const value = /^\d+$/.test(actual) ? Number(actual) : Number.NaN
-  if (!(value >= min && value <= max)) throw new FlagValueError(flag, actual, `an integer from ${min} to ${max}`)
+  if (!(value >= min && value <= max)) throw flagValueError(flag, actual, `an integer from ${min} to ${max}`)
   return value
 }
 
@@ -24,28 +19,28 @@ export function parseIntegerFlag(flag: string, actual: string, min: number, max:
  * Reports a `--data-dir` for an engine that writes nothing to disk. If the engine comes from the configuration file, that
  * is only a warning, because launchers pass the same flags whatever the file says.
  *
- * @throws FlagValueError if `--memory` is given too
+ * @throws STRATAKV_FLAG_VALUE if `--memory` is given too
  */
 export function checkDataDirFlag({ dataDir, memory }: { dataDir?: string; memory?: boolean }, engine: string): void {
   if (dataDir === undefined || engine !== 'memory') return
-  if (memory) throw new FlagValueError('--data-dir', dataDir, 'no directory with --memory')
+  if (memory) throw flagValueError('--data-dir', dataDir, 'no directory with --memory')
   process.stderr.write(
     `warning: storage.engine is "memory", so nothing is written to ${dataDir} and all data is lost on exit\n`,
   )
 }
 
-/** Parses `--labels zone=a,host=b`. The configuration validates the names and values. @throws FlagValueError */
+/** Parses `--labels zone=a,host=b`. The configuration validates the names and values. @throws STRATAKV_FLAG_VALUE */
 export function parseLabelsFlag(text: string): Record<string, string> {
   const labels = text === '' ? [] : text.split(',').map((label) => label.split('='))
   if (labels.some((parts) => parts.length !== 2) || new Set(labels.map(([name]) => name)).size < labels.length)
-    throw new FlagValueError('--labels', text, 'a list such as zone=a,host=b, with each name once')
+    throw flagValueError('--labels', text, 'a list such as zone=a,host=b, with each name once')
   return Object.fromEntries(labels)
 }
 
-/** Rejects `--metrics-addr`, the address of a Prometheus Pushgateway. @throws FlagValueError */
+/** Rejects `--metrics-addr`, the address of a Prometheus Pushgateway. @throws STRATAKV_FLAG_VALUE */
 export function checkMetricsAddrFlag({ metricsAddr }: { readonly metricsAddr?: string }): void {
   if (metricsAddr)
-    throw new FlagValueError('--metrics-addr', metricsAddr, 'no such flag: metrics are not pushed, so scrape /metrics')
+    throw flagValueError('--metrics-addr', metricsAddr, 'no such flag: metrics are not pushed, so scrape /metrics')
 }
 
 /** The argument parser of a flag that takes a comma-separated list, and may be repeated. */

@@ -1,7 +1,7 @@
 import type { KeySelection } from '@stratakv/admin'
 import { fromHex } from '@stratakv/core'
 import { type Command, Option } from 'commander'
-import { FlagValueError } from './flag-value.ts'
+import { flagValueError } from './flag-value.ts'
 
 /** The flags that {@link withSelectionFlags} adds. */
 export interface SelectionFlags {
@@ -24,7 +24,7 @@ export function withSelectionFlags(command: Command): Command {
     .option('--end <hex>', 'only keys before this one')
 }
 
-/** @throws FlagValueError */
+/** @throws STRATAKV_FLAG_VALUE */
 export function toKeySelection({ keyspace, tidb, txn, raw, start, end }: SelectionFlags): KeySelection {
   const range = { start: parseHexFlag('--start', start), end: parseHexFlag('--end', end) }
   return {
@@ -36,7 +36,7 @@ export function toKeySelection({ keyspace, tidb, txn, raw, start, end }: Selecti
 }
 
 function parseHexFlag(flag: string, text?: string): Uint8Array {
-  const invalid = () => new FlagValueError(flag, text!, 'a key in hex such as 7573657231')
+  const invalid = () => flagValueError(flag, text!, 'a key in hex such as 7573657231')
   // An unset shell variable must not widen the range that a restore replaces.
   if (text === '') throw invalid()
   try {

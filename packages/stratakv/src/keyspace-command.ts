@@ -1,7 +1,7 @@
 import { PdHttpClient } from '@stratakv/client/pd-http'
-import { StrataError } from '@stratakv/core'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
+import { CommandError } from './command-error.ts'
 import { withErrorReporting } from './run-node.ts'
 import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 import { formatTable } from './table-format.ts'
@@ -29,14 +29,6 @@ interface KeyspacePage {
 
 /** Keyspaces per request. */
 const pageSize = 1000
-
-/** A keyspace config entry is not in `key=value` form. */
-class ConfigEntryError extends StrataError {
-  readonly code = 'STRATAKV_KEYSPACE_CONFIG_ENTRY'
-  constructor(entry: string) {
-    super(`invalid config entry ${JSON.stringify(entry)}: expected key=value`)
-  }
-}
 
 const stateCommands = [
   ['enable', 'ENABLED', 'Enable a disabled keyspace.'],
@@ -148,12 +140,16 @@ function keyspacePath(name: string, resource: 'config' | 'state'): string {
   return `/keyspaces/${encodeURIComponent(name)}/${resource}`
 }
 
-/** @throws ConfigEntryError */
+/** @throws STRATAKV_KEYSPACE_CONFIG_ENTRY */
 function parseConfigEntries(entries: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     entries.map((entry) => {
       const separatorIndex = entry.indexOf('=')
-      if (separatorIndex < 1) throw new ConfigEntryError(entry)
+      if (separatorIndex < 1)
+        throw new CommandError(
+          'STRATAKV_KEYSPACE_CONFIG_ENTRY',
+          `invalid config entry ${JSON.stringify(entry)}: expected key=value`,
+        )
       return [entry.slice(0, separatorIndex), entry.slice(separatorIndex + 1)]
     }),
   )

@@ -1,11 +1,12 @@
 import { sendHttpRequest } from '@stratakv/client/pd-http'
-import { type StoreMeta, StrataError, systemClock, systemRandom } from '@stratakv/core'
+import { type StoreMeta, systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { readToken } from '@stratakv/server'
 import type { LocksReport } from '@stratakv/status-server/reports'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
+import { CommandError } from './command-error.ts'
 import { formatLocks, type StoreLocks } from './locks-format.ts'
 import { withErrorReporting } from './run-node.ts'
 import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
@@ -13,11 +14,6 @@ import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 interface LocksFlags extends SecurityFlags {
   readonly pd: string
   readonly json?: boolean
-}
-
-/** The locks of a store could not be fetched. */
-class FetchLocksError extends StrataError {
-  readonly code = 'STRATAKV_NO_LOCKS_REPORT'
 }
 
 /** Per-store request timeout. A store that times out is skipped. */
@@ -73,7 +69,8 @@ async function fetchLocks(
   token: string,
   flags: SecurityFlags,
 ): Promise<LocksReport | Error> {
-  if (statusAddress === '') return new FetchLocksError('it has no status port (server.status-addr)')
+  if (statusAddress === '')
+    return new CommandError('STRATAKV_NO_LOCKS_REPORT', 'it has no status port (server.status-addr)')
   try {
     const { status, text } = await sendHttpRequest({
       method: 'GET',
@@ -83,10 +80,12 @@ async function fetchLocks(
       security: toSecurityOptions(flags),
       timeoutMs: requestTimeoutMs,
     })
-    if (status === 404) return new FetchLocksError('it is not a StrataKV store')
-    if (status !== 200) return new FetchLocksError(`its status port returned HTTP ${status}`)
+    if (status === 404) return new CommandError('STRATAKV_NO_LOCKS_REPORT', 'it is not a StrataKV store')
+    if (status !== 200) return new CommandError('STRATAKV_NO_LOCKS_REPORT', `its status port returned HTTP ${status}`)
     return JSON.parse(text) as LocksReport
   } catch (cause) {
-    return new FetchLocksError(cause instanceof Error ? cause.message : String(cause), { cause })
+    return new CommandError('STRATAKV_NO_LOCKS_REPORT', cause instanceof Error ? cause.message : String(cause), {
+      cause,
+    })
   }
 }

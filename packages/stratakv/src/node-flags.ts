@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import {
   type CheckedConfig,
-  ConfigFileError,
   type ConfigKeyName,
+  configFileError,
   configSchema,
   type Module,
   readToml,
@@ -26,7 +26,7 @@ export interface ConfigSources {
 /**
  * Builds a node's configuration. Flags override the file, which overrides the command's defaults.
  *
- * @throws ConfigFileError, ConfigValueError
+ * @throws SERVER_CONFIG_FILE, ConfigValueError
  */
 export function nodeConfig({ modules, defaults = {}, file, flags, translate }: ConfigSources): CheckedConfig {
   const schema = configSchema(modules)
@@ -53,6 +53,6 @@ function readConfigFile(path: string): string {
   try {
     return readFileSync(path === '-' ? stdinFd : path, 'utf8')
   } catch (cause) {
-    throw new ConfigFileError(path, cause instanceof Error ? cause.message : String(cause), { cause })
+    throw configFileError(path, cause instanceof Error ? cause.message : String(cause), { cause })
   }
 }

@@ -1,23 +1,18 @@
 import { spawnSync } from 'node:child_process'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { checkArgument, is, StrataError } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core'
 import { dashboard } from '@stratakv/dashboard'
 import { defaultModules, type Module, type StorageNodeOptions } from '@stratakv/server'
 import { type ProfilerOptions, profiler, statusServer } from '@stratakv/status-server'
 import { Option } from 'commander'
+import { CommandError } from './command-error.ts'
 
 /** What a plugin adds to a node. It is the default export of the plugin's file. */
 export type Plugin = Pick<StorageNodeOptions, 'parts' | 'schedulers' | 'modules'>
 
-/**
- * A plugin cannot be loaded, conflicts with another plugin, or provides something that the command does not support.
- */
-export class PluginError extends StrataError {
-  readonly code = 'STRATAKV_PLUGIN'
-  constructor(path: string, reason: string, options?: ErrorOptions) {
-    super(`plugin ${path}: ${reason}`, options)
-  }
+export function pluginError(path: string, reason: string, options?: ErrorOptions): CommandError {
+  return new CommandError('STRATAKV_PLUGIN', `plugin ${path}: ${reason}`, options)
 }
 
 /** The modules of every node that the `stratakv` CLI starts. */
@@ -37,7 +32,7 @@ const pluginCheck = is.options<Plugin>({ parts: is.plainObject, schedulers: is.a
  * Loads plugins and combines them with the standard modules. A plugin's module replaces the standard module with the
  * same name. If there is none, it starts after the standard modules.
  *
- * @throws PluginError
+ * @throws STRATAKV_PLUGIN
  */
 export async function loadPlugins(paths: readonly string[] = []): Promise<Required<Plugin>> {
   const standard = standardModules()
@@ -47,7 +42,7 @@ export async function loadPlugins(paths: readonly string[] = []): Promise<Requir
   for (const path of paths) {
     const plugin = await importPlugin(path)
     const duplicate = Object.keys(plugin.parts ?? {}).find((name) => Object.hasOwn(parts, name))
-    if (duplicate !== undefined) throw new PluginError(path, `an earlier plugin also provides the part ${duplicate}`)
+    if (duplicate !== undefined) throw pluginError(path, `an earlier plugin also provides the part ${duplicate}`)
     Object.assign(parts, plugin.parts)
     schedulers.push(...(plugin.schedulers ?? []))
     for (const module of plugin.modules ?? []) {
@@ -61,11 +56,11 @@ export async function loadPlugins(paths: readonly string[] = []): Promise<Requir
 async function importPlugin(path: string): Promise<Plugin> {
   let onStall = () => {}
   const stalled = new Promise<never>((_, reject) => {
-    onStall = () => reject(new PluginError(path, 'its import never finished: a top-level await can never settle'))
+    onStall = () => reject(pluginError(path, 'its import never finished: a top-level await can never settle'))
   })
   process.once('beforeExit', onStall)
   const imported = import(pathToFileURL(resolve(path)).href).catch((cause) => {
-    throw new PluginError(path, describeImportError(path, cause), { cause })
+    throw pluginError(path, describeImportError(path, cause), { cause })
   })
   const { default: plugin } = await Promise.race([imported, stalled]).finally(() => process.off('beforeExit', onStall))
   try {
@@ -73,7 +68,7 @@ async function importPlugin(path: string): Promise<Plugin> {
     checkArgument('its default export', plugin, pluginCheck)
     return plugin
   } catch (cause) {
-    throw new PluginError(path, cause instanceof Error ? cause.message : String(cause), { cause })
+    throw pluginError(path, cause instanceof Error ? cause.message : String(cause), { cause })
   }
 }
 

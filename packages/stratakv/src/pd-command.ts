@@ -4,7 +4,7 @@ import { memberEndpoints } from '@stratakv/server/internal'
 import { Command, Option } from 'commander'
 import { checkDataDirFlag, checkMetricsAddrFlag } from './flag-value.ts'
 import { nodeConfig } from './node-flags.ts'
-import { loadPlugins, PluginError, pluginOption } from './node-modules.ts'
+import { loadPlugins, pluginError, pluginOption } from './node-modules.ts'
 import { pdMembersCommand } from './pd-members-command.ts'
 import { pdServerSettings, translatePdServerSettings } from './pd-server-settings.ts'
 import { pdStatusCommand } from './pd-status-command.ts'
@@ -94,7 +94,7 @@ function runPd(flags: PdFlags, command: Command): Promise<void> {
     const engine = flags.memory ? { 'storage.engine': 'memory' } : {}
     const { parts, ...composition } = await loadPlugins(flags.plugin)
     if (Object.keys(parts).length > 0)
-      throw new PluginError(flags.plugin!.join(', '), 'a standalone PD takes schedulers and modules, but no parts')
+      throw pluginError(flags.plugin!.join(', '), 'a standalone PD takes schedulers and modules, but no parts')
     checkMetricsAddrFlag(flags)
     let checkUrls = (_: Config) => {}
     const { config, unknownKeys } = nodeConfig({

@@ -1,7 +1,7 @@
 import { PdHttpClient } from '@stratakv/client/pd-http'
-import { StrataError } from '@stratakv/core'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
+import { CommandError } from './command-error.ts'
 import { withErrorReporting } from './run-node.ts'
 import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 import { formatTable } from './table-format.ts'
@@ -28,12 +28,11 @@ interface MemberRow {
   readonly state: 'leader' | 'follower' | 'unreachable'
 }
 
-/** PD has no such member. */
-class UnknownMemberError extends StrataError {
-  readonly code = 'STRATAKV_UNKNOWN_MEMBER'
-  constructor(nameOrAddress: string, members: readonly MemberRow[]) {
-    super(`PD member ${nameOrAddress} not found. Known members: ${members.map(({ name }) => name).join(', ')}`)
-  }
+function unknownMemberError(nameOrAddress: string, members: readonly MemberRow[]): CommandError {
+  return new CommandError(
+    'STRATAKV_UNKNOWN_MEMBER',
+    `PD member ${nameOrAddress} not found. Known members: ${members.map(({ name }) => name).join(', ')}`,
+  )
 }
 
 /** `stratakv pd members` lists and manages the PD members. */
@@ -107,10 +106,10 @@ async function listMembers(pd: PdHttpClient): Promise<readonly MemberRow[]> {
     .toSorted((left, right) => (left.name < right.name ? -1 : 1))
 }
 
-/** @throws UnknownMemberError */
+/** @throws STRATAKV_UNKNOWN_MEMBER */
 function findMember(nameOrAddress: string, members: readonly MemberRow[]): MemberRow {
   const found = members.find(({ name, address }) => name === nameOrAddress || address === nameOrAddress)
-  if (found === undefined) throw new UnknownMemberError(nameOrAddress, members)
+  if (found === undefined) throw unknownMemberError(nameOrAddress, members)
   return found
 }
 

@@ -1,5 +1,5 @@
 import { type Config, type ConfigKeyName, ConfigValueError, parseAddress } from '@stratakv/server'
-import { FlagValueError } from './flag-value.ts'
+import { flagValueError } from './flag-value.ts'
 
 /** The settings of `pd-server` that are both flags and top-level keys of its file (pd v6.1.0, server/config/config.go). */
 export const pdServerSettings = [
@@ -24,7 +24,7 @@ const defaultPeerAddress = '127.0.0.1:2380'
  * its peer URL too, where the others ask for its client URL. All later traffic uses the client URLs.
  *
  * @returns a function that checks the schemes of the URLs against the TLS settings of the complete configuration
- * @throws FlagValueError, ConfigValueError
+ * @throws STRATAKV_FLAG_VALUE, ConfigValueError
  */
 export function translatePdServerSettings(values: Map<string, unknown>): (config: Config) => void {
   const take = (name: string): string | undefined => {
@@ -38,7 +38,7 @@ export function translatePdServerSettings(values: Map<string, unknown>): (config
   const toAddress = (name: Setting, url: string): string => {
     const address = /^https?:\/\/([^/,]+)\/?$/.exec(url)?.[1]
     if (address === undefined || parseAddress(address) === undefined)
-      throw new FlagValueError(`--${name}`, url, 'one URL such as http://10.0.0.1:2379; 0.0.0.0 is every interface')
+      throw flagValueError(`--${name}`, url, 'one URL such as http://10.0.0.1:2379; 0.0.0.0 is every interface')
     urls.push([name, url])
     return address
   }
@@ -48,7 +48,7 @@ export function translatePdServerSettings(values: Map<string, unknown>): (config
   }
 
   if (values.get('force-new-cluster') === true)
-    throw new FlagValueError('--force-new-cluster', 'true', 'no such flag: rebuild PD with `stratakv recover pd`')
+    throw flagValueError('--force-new-cluster', 'true', 'no such flag: rebuild PD with `stratakv recover pd`')
   if (values.get('force-new-cluster') === false) values.delete('force-new-cluster')
   const name = take('name')
   set('embedded-pd.name', name)
@@ -66,16 +66,16 @@ export function translatePdServerSettings(values: Map<string, unknown>): (config
   }
 
   if (initialCluster !== undefined) {
-    if (join !== undefined) throw new FlagValueError('--join', join, 'no such flag together with --initial-cluster')
+    if (join !== undefined) throw flagValueError('--join', join, 'no such flag together with --initial-cluster')
     const members = initialCluster.split(',').map((entry) => /^([^=]+)=(.*)$/.exec(entry.trim())?.slice(1) ?? [])
     const names = members.map(([each]) => each)
     if (names.includes(undefined) || new Set(names).size < names.length)
-      throw new FlagValueError('--initial-cluster', initialCluster, 'NAME=PEER_URL for each member, once')
+      throw flagValueError('--initial-cluster', initialCluster, 'NAME=PEER_URL for each member, once')
     const addresses = members.map(([, url]) => toAddress('initial-cluster', url!))
     const ownName = names[addresses.indexOf(ownPeer!)]
     if (ownName === undefined || ownName !== (name ?? ownName)) {
       const expected = `an entry for this member, with the name ${name ?? 'of your choice'} and the peer address ${ownPeer}`
-      throw new FlagValueError('--initial-cluster', initialCluster, expected)
+      throw flagValueError('--initial-cluster', initialCluster, expected)
     }
     set('embedded-pd.name', ownName)
     set('embedded-pd.join', addresses)
@@ -91,6 +91,6 @@ export function translatePdServerSettings(values: Map<string, unknown>): (config
     const scheme = config['security.cert-path'] === '' ? 'http://' : 'https://'
     const reason = scheme === 'http://' ? 'TLS is off; set --cacert, --cert and --key to enable it' : 'TLS is on'
     for (const [setting, url] of urls)
-      if (!url.startsWith(scheme)) throw new FlagValueError(`--${setting}`, url, `${scheme}, because ${reason}`)
+      if (!url.startsWith(scheme)) throw flagValueError(`--${setting}`, url, `${scheme}, because ${reason}`)
   }
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { FaultOptions } from '@stratakv/fault-injection'
 import { Command } from 'commander'
 import { addFaultFlags, type FaultFlags, parseFaultFlags } from './fault-flags.ts'
-import { FlagValueError, parseIntegerFlag } from './flag-value.ts'
+import { flagValueError, parseIntegerFlag } from './flag-value.ts'
 import { type ConfigValues, nodeConfig } from './node-flags.ts'
 import { standardModules } from './node-modules.ts'
 import { runCluster } from './run-cluster.ts'
@@ -71,7 +71,7 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
   return withErrorReporting(async () => {
     const storeCount = parseIntegerFlag('--stores', flags.stores, 1, maxStoreCount)
     if (flags.memory && flags.dir !== undefined) {
-      throw new FlagValueError('--dir', flags.dir, 'either --dir or --memory, not both')
+      throw flagValueError('--dir', flags.dir, 'either --dir or --memory, not both')
     }
     const faults = parseFaultFlags(flags)
     const isCluster = storeCount > 1 || flags.processes === true

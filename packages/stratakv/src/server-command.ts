@@ -3,7 +3,7 @@ import { Command, Option } from 'commander'
 import { addFaultFlags, type FaultFlags, parseFaultFlags, toFaultArguments } from './fault-flags.ts'
 import { addFlagAliases, appendToList, checkDataDirFlag, checkMetricsAddrFlag, parseLabelsFlag } from './flag-value.ts'
 import { nodeConfig } from './node-flags.ts'
-import { loadPlugins, PluginError, pluginOption } from './node-modules.ts'
+import { loadPlugins, pluginError, pluginOption } from './node-modules.ts'
 import { runAndExit, runNode } from './run-node.ts'
 import { lastStoreCount } from './supervisor/machine-directory.ts'
 import { runMachine } from './supervisor/run-machine.ts'
@@ -173,7 +173,7 @@ function runServer(flags: ServerFlags): Promise<void> {
     const storeCount = flags.stores === undefined ? lastCount : parseStoreCount(flags.stores, config)
     if (storeCount === undefined) return runNode({ checkedConfig, composition, configFile, dataLocation, faults })
     if (config['pd.endpoints'].length > 0 && composition.schedulers.length > 0)
-      throw new PluginError(flags.plugin!.join(', '), 'schedulers run inside PD: pass them to the PD nodes instead')
+      throw pluginError(flags.plugin!.join(', '), 'schedulers run inside PD: pass them to the PD nodes instead')
     const storeFlags = [
       ...(flags.plugin ?? []).flatMap((path) => ['--plugin', path]),
       ...(configFile === undefined ? [] : ['--online-config', configFile]),

@@ -50,11 +50,10 @@ export {
   type PendingTimer,
   type SimulatedClock,
   type SimulatedClockOptions,
-  StillPendingError,
   simulatedClock,
-  TimersPendingError,
 } from './simulated-clock.ts'
 export { SimulatedLsmTree, type SimulatedLsmTreeOptions } from './simulated-lsm-tree.ts'
+export { SimulationError } from './simulation-error.ts'
 export type { Anomaly, AnomalyType, History, HistoryTxn } from './snapshot-history.ts'
 export { snapshotIsolationAnomalies } from './snapshot-isolation.ts'
 export { findTimestampViolation, type TimestampAllocation } from './timestamp-order.ts'

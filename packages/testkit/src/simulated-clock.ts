@@ -1,5 +1,6 @@
-import { assert, type Clock, checkArgument, type Instant, is, StrataError, type Timer } from '@stratakv/core'
+import { assert, type Clock, checkArgument, type Instant, is, type Timer } from '@stratakv/core'
 import { flushPromises } from './event-loop.ts'
+import { SimulationError } from './simulation-error.ts'
 
 export interface SimulatedClockOptions {
   /** Initial wall-clock time, in integer milliseconds since the Unix epoch. Default: 2023-01-01. */
@@ -31,38 +32,23 @@ export interface SimulatedClock extends Clock {
   advanceToNext(): Promise<boolean>
   /**
    * Fires timers until `promise` settles, and returns its result.
-   * @throws StillPendingError when it does not settle within `withinMs` of simulated time, or when no timer is left
+   * @throws TESTKIT_STILL_PENDING when it does not settle within `withinMs` of simulated time, or when no timer is left
    */
   settle<T>(promise: Promise<T>, withinMs: number): Promise<T>
   /** Steps the wall clock by `ms`, which may be negative. Timers are not affected. */
   stepWallClock(ms: number): void
   /** All pending timers, in firing order. */
   pendingTimers(): readonly PendingTimer[]
-  /** Call this at the end of a test. @throws TimersPendingError when a timer has neither fired nor been cancelled */
+  /** Call this at the end of a test. @throws TESTKIT_TIMERS_PENDING when a timer has neither fired nor been cancelled */
   assertIdle(): void
 }
 
-/** Some timers have neither fired nor been cancelled. */
-export class TimersPendingError extends StrataError {
-  readonly code = 'TESTKIT_TIMERS_PENDING'
-  readonly timers: readonly PendingTimer[]
-  constructor(now: Instant, timers: readonly PendingTimer[]) {
-    const due = timers.map((timer) => `due at ${timer.firesAt} (armed at ${timer.armedAt})`).join(', ')
-    super(`timers are still pending at ${now} ms: ${due}; advance the clock or cancel them`)
-    this.timers = timers
-  }
-}
-
-/** A promise did not settle within the simulated time that the test allowed. */
-export class StillPendingError extends StrataError {
-  readonly code = 'TESTKIT_STILL_PENDING'
-  readonly elapsedMs: number
-  readonly timerCount: number
-  constructor(elapsedMs: number, timerCount: number) {
-    super(`the promise did not settle in ${elapsedMs} simulated ms; ${timerCount} timers are armed`)
-    this.elapsedMs = elapsedMs
-    this.timerCount = timerCount
-  }
+export function timersPendingError(now: Instant, timers: readonly PendingTimer[]): SimulationError {
+  const due = timers.map((timer) => `due at ${timer.firesAt} (armed at ${timer.armedAt})`).join(', ')
+  return new SimulationError(
+    'TESTKIT_TIMERS_PENDING',
+    `timers are still pending at ${now} ms: ${due}; advance the clock or cancel them`,
+  )
 }
 
 interface ArmedTimer extends PendingTimer {
@@ -147,7 +133,11 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
       await flushPromises()
       while (!done) {
         const next = timers[0]
-        if (next === undefined || next.firesAt > deadline) throw new StillPendingError(now - start, timers.length)
+        if (next === undefined || next.firesAt > deadline)
+          throw new SimulationError(
+            'TESTKIT_STILL_PENDING',
+            `the promise did not settle in ${now - start} simulated ms; ${timers.length} timers are armed`,
+          )
         await advanceTo(next.firesAt, () => !done)
       }
       return trackedPromise
@@ -157,7 +147,7 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
     },
     pendingTimers: () => timers.map(({ armedAt, firesAt }) => ({ armedAt, firesAt })),
     assertIdle() {
-      if (timers.length > 0) throw new TimersPendingError(now, this.pendingTimers())
+      if (timers.length > 0) throw timersPendingError(now, this.pendingTimers())
     },
   }
 }

@@ -1,5 +1,5 @@
 import { AssertionError, sleep } from '@stratakv/core'
-import { StillPendingError, simulatedClock, TimersPendingError } from '@stratakv/testkit'
+import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
 describe('advance', () => {
@@ -125,7 +125,7 @@ describe('settle', () => {
 
   it('throws if the promise does not settle in time', async () => {
     const clock = simulatedClock()
-    await expect(clock.settle(new Promise(() => {}), 100)).rejects.toBeInstanceOf(StillPendingError)
+    await expect(clock.settle(new Promise(() => {}), 100)).rejects.toHaveProperty('code', 'TESTKIT_STILL_PENDING')
     const slow = sleep(clock, 200)
     const error = await clock.settle(slow, 100).catch((caught: unknown) => caught)
     expect(error).toMatchObject({ code: 'TESTKIT_STILL_PENDING', timerCount: 1 })
@@ -151,7 +151,7 @@ describe('a leaked timer', () => {
     await clock.advance(3)
     const timer = clock.after(10, () => {})
     expect(clock.pendingTimers()).toEqual([{ armedAt: 3, firesAt: 13 }])
-    expect(() => clock.assertIdle()).toThrow(TimersPendingError)
+    expect(() => clock.assertIdle()).toThrow(expect.objectContaining({ code: 'TESTKIT_TIMERS_PENDING' }))
     expect(() => clock.assertIdle()).toThrow('13 (armed at 3)')
     timer.cancel()
     clock.assertIdle()

@@ -4,15 +4,15 @@ import {
   AssertionFailedError,
   CommitTsExpiredError,
   CommitTsTooLargeError,
-  DeadlockError,
   KeyIsLockedError,
   type LockInfo,
   type LockKind,
+  MvccDeadlockError,
   MvccError,
+  MvccWriteConflictError,
   PrimaryMismatchError,
   TxnLockNotFoundError,
   TxnNotFoundError,
-  WriteConflictError,
 } from '@stratakv/mvcc'
 import { WaitForEntry } from '@stratakv/proto/deadlock'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
@@ -45,7 +45,7 @@ export function lockInfoToMessage(lock: LockInfo): kvrpcpb.LockInfo {
  */
 export function keyErrorToMessage(error: unknown): kvrpcpb.KeyError {
   if (error instanceof KeyIsLockedError) return kvrpcpb.KeyError.create({ locked: lockInfoToMessage(error.lockInfo) })
-  if (error instanceof WriteConflictError) {
+  if (error instanceof MvccWriteConflictError) {
     // Old clients read the message string, newer ones the field `conflict`. Like TiKV, this sends both.
     return kvrpcpb.KeyError.create({
       retryable: formatDebugString(error),
@@ -90,7 +90,7 @@ export function keyErrorToMessage(error: unknown): kvrpcpb.KeyError {
       }),
     })
   }
-  if (error instanceof DeadlockError) {
+  if (error instanceof MvccDeadlockError) {
     return kvrpcpb.KeyError.create({
       deadlock: kvrpcpb.Deadlock.create({
         lockTs: error.lockTs,

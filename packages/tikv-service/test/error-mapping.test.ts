@@ -1,5 +1,5 @@
 import { FileIoError, RegionNotFoundError, RpcStatusError, rpcStatus, WriteOutcomeUnknownError } from '@stratakv/core'
-import { RawKeyTooLargeError } from '@stratakv/storage'
+import { rawKeyTooLargeError } from '@stratakv/storage'
 import { describe, expect, it } from 'vitest'
 import { createCommandRunner } from '../src/error-mapping.ts'
 
@@ -24,7 +24,7 @@ describe('createCommandRunner', () => {
 
   it('returns a response for a write that definitely failed', async () => {
     const response = createCommandRunner(() => {})
-    expect(await response(failures, () => Promise.reject(new RawKeyTooLargeError(9000, 8192)))).toBe('command error')
+    expect(await response(failures, () => Promise.reject(rawKeyTooLargeError(9000, 8192)))).toBe('command error')
     expect(await response(failures, () => Promise.reject(new RegionNotFoundError(7)))).toBe('region error')
   })
 })

@@ -2,7 +2,7 @@ import * as core from '@stratakv/core'
 import * as mvcc from '@stratakv/mvcc'
 import * as errorpb from '@stratakv/proto/errorpb'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import { InvalidKeyRangesError, RawKeyTooLargeError } from '@stratakv/storage'
+import { invalidKeyRangesError, rawKeyTooLargeError } from '@stratakv/storage'
 import { describe, expect, it } from 'vitest'
 import { keyErrorToMessage } from '../src/key-error-message.ts'
 import { regionErrorToMessage } from '../src/region-error-message.ts'
@@ -168,8 +168,8 @@ const mvccErrors: Record<string, [error: Error, fields: Record<string, unknown>]
       }),
     },
   ],
-  WriteConflictError: [
-    new mvcc.WriteConflictError(10n, 11n, 12n, key, primary),
+  MvccWriteConflictError: [
+    new mvcc.MvccWriteConflictError(10n, 11n, 12n, key, primary),
     {
       conflict: expect.objectContaining({ startTs: 10n, conflictTs: 11n, conflictCommitTs: 12n, key, primary }),
       retryable:
@@ -210,8 +210,8 @@ const mvccErrors: Record<string, [error: Error, fields: Record<string, unknown>]
     new mvcc.PessimisticLockRolledBackError(10n, key),
     { abort: 'Error(Txn(Error(Mvcc(Error(PessimisticLockRolledBack { start_ts: TimeStamp(10), key: [107] })))))' },
   ],
-  DeadlockError: [
-    new mvcc.DeadlockError(10n, 11n, key, 7n, [
+  MvccDeadlockError: [
+    new mvcc.MvccDeadlockError(10n, 11n, key, 7n, [
       { startTs: 11n, waitsForTs: 10n, key: primary, keyHash: 7n, tag: text('t') },
       { startTs: 10n, waitsForTs: 11n, key, keyHash: 8n, tag: text('') },
     ]),
@@ -249,8 +249,8 @@ const mvccErrors: Record<string, [error: Error, fields: Record<string, unknown>]
     new mvcc.InvalidTxnTsoError(11n, 10n),
     { abort: expect.stringContaining('InvalidTxnTso { start_ts: TimeStamp(11), commit_ts: TimeStamp(10) }') },
   ],
-  KeyTooLargeError: [
-    new mvcc.KeyTooLargeError(9, 8),
+  MvccKeyTooLargeError: [
+    new mvcc.MvccKeyTooLargeError(9, 8),
     { abort: expect.stringContaining('KeyTooLarge { size: 9, limit: 8 }') },
   ],
   InvalidTxnRequestError: [
@@ -260,14 +260,8 @@ const mvccErrors: Record<string, [error: Error, fields: Record<string, unknown>]
 }
 
 const otherErrors: Record<string, [error: unknown, abort: string]> = {
-  'an error of storage': [
-    new RawKeyTooLargeError(9, 8),
-    'Error(KeyTooLarge { max key size exceeded, size: 9, limit: 8 })',
-  ],
-  'an error with a plain code': [
-    new InvalidKeyRangesError(),
-    'Error(STORAGE_INVALID_KEY_RANGES { Invalid KeyRanges })',
-  ],
+  'an error of storage': [rawKeyTooLargeError(9, 8), 'Error(KeyTooLarge { max key size exceeded, size: 9, limit: 8 })'],
+  'an error with a plain code': [invalidKeyRangesError(), 'Error(STORAGE_INVALID_KEY_RANGES { Invalid KeyRanges })'],
   'a bug': [new TypeError('x is not a function'), 'Error(Other(x is not a function))'],
   'no error at all': ['a string', 'Error(Other(a string))'],
 }

@@ -1,5 +1,5 @@
 import { type ClusterId, randomBelow } from '@stratakv/core'
-import { JoinListError } from '@stratakv/pd-server'
+import { MemberError } from '@stratakv/pd-server'
 import { pick } from '../pick.ts'
 import type { Feature, FeatureContext } from './feature.ts'
 
@@ -38,7 +38,9 @@ async function formCluster({ cluster, random, count }: FeatureContext): Promise<
           `${host} serves cluster ${current.id}, but nodes in its join list have data of cluster ${standaloneClusterIds.join(', ')}`,
         )
       }
-      const failure = failures.find((error) => standaloneClusterIds.length < 2 || !(error instanceof JoinListError))
+      const failure = failures.find(
+        (error) => standaloneClusterIds.length < 2 || !(error instanceof MemberError && error.code === 'PD_JOIN_LIST'),
+      )
       if (failure !== undefined) throw failure
     }
   }

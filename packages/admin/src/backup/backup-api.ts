@@ -145,9 +145,9 @@ const restoreOptionsCheck = is.options<RestoreOptions>({
  *
  * @param directory a new or empty directory, or one with an interrupted backup, which is resumed at its timestamp. It
  * may be a URL `s3://BUCKET/PREFIX`, with the optional parameters `endpoint`, `region` and `force-path-style`
- * @throws InvalidArgumentError, BackupDirectoryError, BackupResumeError, FutureTimestampError,
- * SnapshotBelowSafePointError, HistoryForkedError, ScanOrderError, BackupChainError, RangeDeletedError,
- * ChangesNotCapturedError, S3RequestError, or an error of the client or the file system
+ * @throws InvalidArgumentError, BACKUP_DIRECTORY, BACKUP_RESUME, BACKUP_FUTURE_TIMESTAMP,
+ * BACKUP_SNAPSHOT_LOST, BACKUP_HISTORY_FORKED, BACKUP_SCAN_ORDER, BACKUP_CHAIN, BACKUP_RANGE_DELETED,
+ * BACKUP_CHANGES_NOT_CAPTURED, S3RequestError, or an error of the client or the file system
  */
 export async function backUpCluster(
   cluster: ClusterAccess,
@@ -220,8 +220,8 @@ function rejectOptions<T>(options: T, condition: boolean, names: readonly (keyof
  * @param directory a directory or S3 URL. An incremental backup finds those that it continues, unless they were moved. In
  * that case, list them all
  * @returns what was restored, or `undefined` if `options.confirm` has declined
- * @throws InvalidArgumentError, the errors of {@link verifyBackup}, RestoreTargetError, TargetNotEmptyError,
- * RestoreTimeError, RestoreMismatchError, or an error of the client or the file system
+ * @throws InvalidArgumentError, the errors of {@link verifyBackup}, RESTORE_TARGET, RESTORE_TARGET_NOT_EMPTY,
+ * RESTORE_TIME, RESTORE_MISMATCH, or an error of the client or the file system
  */
 export async function restoreCluster(
   cluster: ClusterAccess,
@@ -255,7 +255,7 @@ export async function restoreCluster(
  * cluster and writes nothing.
  *
  * @param directory as for {@link restoreCluster}
- * @throws InvalidArgumentError, BackupNotFoundError, BackupTooNewError, BackupCorruptedError, BackupChainError,
+ * @throws InvalidArgumentError, BACKUP_MISSING, BACKUP_TOO_NEW, BackupCorruptedError, BACKUP_CHAIN,
  * S3RequestError
  */
 export async function verifyBackup(
@@ -277,7 +277,7 @@ export async function verifyBackup(
 /**
  * Reads only the manifests in one directory. For a followed backup, `ts` is the follower's durable checkpoint.
  *
- * @throws InvalidArgumentError, BackupNotFoundError, BackupTooNewError, BackupCorruptedError, S3RequestError
+ * @throws InvalidArgumentError, BACKUP_MISSING, BACKUP_TOO_NEW, BackupCorruptedError, S3RequestError
  */
 export async function describeBackup(directory: string): Promise<BackupSummary> {
   checkArgument('directory', directory, is.nonEmptyString)

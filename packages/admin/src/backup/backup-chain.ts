@@ -1,13 +1,14 @@
 import { composeTimestamp, FileNotFoundError, type Timestamp } from '@stratakv/core'
+import { BackupError } from './backup-error.ts'
 import { resolveReference } from './backup-location.ts'
 import type { BackupStorage } from './backup-storage.ts'
 import { type ChangeLog, fullPageFileNames, type LogSpan, logFileName, pageName, readChangeLog } from './change-log.ts'
 import {
-  BackupChainError,
   BackupCorruptedError,
-  BackupNotFoundError,
+  backupChainError,
+  backupNotFoundError,
   formatTimestamp,
-  RestoreTimeError,
+  restoreTimeError,
 } from './errors.ts'
 import { isSnapshot, type Manifest, manifestFileName, progressFileName, readManifest } from './manifest.ts'
 import type { Scope } from './scope.ts'
@@ -36,22 +37,22 @@ export interface BackupChain {
 /** PD's time can be 3 s ahead after a crash or a change of its leader. */
 export const negligibleOffsetMs = 5000
 
-/** Reads the manifests in a directory. @throws BackupNotFoundError, BackupCorruptedError, BackupTooNewError */
+/** Reads the manifests in a directory. @throws BACKUP_MISSING, BackupCorruptedError, BACKUP_TOO_NEW */
 export async function readLink(fs: BackupStorage, directory: string): Promise<ChainLink> {
   const missing = (name: string) => new BackupCorruptedError(`${directory}/${name}`, 0, 'file is missing')
   const full = await readManifest(fs, directory, manifestFileName)
   if (full === undefined && (await fs.stat(`${directory}/${progressFileName}`)) !== undefined)
-    throw new BackupNotFoundError(directory, true)
+    throw backupNotFoundError(directory, true)
   const log = await readChangeLog(fs, directory)
   if (log === undefined) {
     if (full?.since !== undefined || (await hasPages(fs, directory))) throw missing(logFileName)
-    if (full === undefined) throw new BackupNotFoundError(directory, false)
+    if (full === undefined) throw backupNotFoundError(directory, false)
     return { directory, full, log, latest: full }
   }
   if (full === undefined && log.parent === undefined) throw missing(manifestFileName)
   if (full !== undefined && full.id !== log.id)
     throw new BackupCorruptedError(`${directory}/${logFileName}`, 0, 'it belongs to another backup')
-  if (log.until !== undefined && log.ts < log.until) throw new BackupNotFoundError(directory, true)
+  if (log.until !== undefined && log.ts < log.until) throw backupNotFoundError(directory, true)
   return { directory, full, log, latest: log }
 }
 
@@ -89,7 +90,7 @@ async function hasPages(fs: BackupStorage, directory: string): Promise<boolean> 
  *
  * @param directories in any order. Parents that are not listed are looked up where their children recorded them
  * @param to default: the end of the newest backup
- * @throws BackupChainError, RestoreTimeError, and the errors of {@link readLink}
+ * @throws BACKUP_CHAIN, RESTORE_TIME, and the errors of {@link readLink}
  */
 export async function readChain(
   fs: BackupStorage,
@@ -106,21 +107,18 @@ export async function readChain(
   const links = [last]
   while (links[0]!.full === undefined) links.unshift(await readParent(fs, links, listed))
   const stray = listed.find((link) => !links.includes(link))
-  if (stray !== undefined) throw new BackupChainError(stray.directory, `${last.directory} does not continue it`)
+  if (stray !== undefined) throw backupChainError(stray.directory, `${last.directory} does not continue it`)
   const { directory } = links[0]!
   const full = links[0]!.full!
   const ts = typeof to === 'object' ? timestampAt(to, links) : (to ?? last.latest.ts)
   if (ts < full.ts || ts > last.latest.ts)
-    throw new RestoreTimeError(
-      ts,
-      `the backup covers ${formatTimestamp(full.ts)} to ${formatTimestamp(last.latest.ts)}`,
-    )
+    throw restoreTimeError(ts, `the backup covers ${formatTimestamp(full.ts)} to ${formatTimestamp(last.latest.ts)}`)
   const spans: LogSpan[] = []
   let reached = full.since ?? full.ts
   for (const [index, { directory, log }] of links.entries()) {
     if (log === undefined || reached >= ts) continue
     if (log.since > reached)
-      throw new BackupChainError(directory, `the changes from ${reached} to ${log.since} are missing`)
+      throw backupChainError(directory, `the changes from ${reached} to ${log.since} are missing`)
     // A followed parent goes on after its child has started, but maybe in a history that was rolled back later.
     let end = log.ts
     for (const limit of [ts, links[index + 1]?.log?.since ?? ts]) if (limit < end) end = limit
@@ -129,16 +127,16 @@ export async function readChain(
   }
   const { scope } = spans.at(-1)?.log ?? full
   if (to !== undefined && !isSnapshot({ ...full, scope }))
-    throw new RestoreTimeError(ts, 'the backup is not a snapshot at one timestamp')
+    throw restoreTimeError(ts, 'the backup is not a snapshot at one timestamp')
   return { directory, full, spans, ts, scope, lastId: last.latest.id }
 }
 
-/** @throws RestoreTimeError if PD's clock was ahead, because `time` could then mean either clock */
+/** @throws RESTORE_TIME if PD's clock was ahead, because `time` could then mean either clock */
 function timestampAt(time: Date, links: readonly ChainLink[]): Timestamp {
   const ts = composeTimestamp(time.getTime(), 0)
   const offsetMs = Math.max(...links.flatMap(({ full, log }) => [full, log].map((each) => each?.maxClockOffsetMs ?? 0)))
   if (offsetMs <= negligibleOffsetMs) return ts
-  throw new RestoreTimeError(
+  throw restoreTimeError(
     ts,
     `PD's clock was up to ${Math.round(offsetMs / 1000)} s ahead during the backup, so pass a TSO timestamp instead of a time. ` +
       `That time is ${ts} if the offset arose later, and at most ${composeTimestamp(time.getTime() + offsetMs, 0)}. ` +
@@ -154,7 +152,7 @@ async function readParent(
   const { directory, log } = links[0]!
   const { id, location } = log!.parent!
   const gap = (detail: string, cause?: unknown) =>
-    new BackupChainError(
+    backupChainError(
       directory,
       `it needs a backup that reaches ${log!.since}, but ${detail}. List the directories of all earlier backups too`,
       { cause },
@@ -163,7 +161,7 @@ async function readParent(
   const parent =
     listed.find(({ latest }) => latest.id === id) ??
     (await readLink(fs, resolveReference(directory, location)).catch((error: unknown) => {
-      throw error instanceof BackupNotFoundError ? gap(error.message, error) : error
+      throw error instanceof BackupError && error.code === 'BACKUP_MISSING' ? gap(error.message, error) : error
     }))
   if (parent.latest.id !== id) throw gap(`${parent.directory} has been replaced by another backup`)
   return parent

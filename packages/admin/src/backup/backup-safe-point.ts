@@ -1,6 +1,6 @@
 import type { Clock, Instant, Timestamp } from '@stratakv/core'
 import type { Cluster } from './cluster.ts'
-import { SnapshotBelowSafePointError } from './errors.ts'
+import { snapshotBelowSafePointError } from './errors.ts'
 
 /** A follower's safe point advances when it is renewed, so this is how much a follower delays GC. */
 const maxRenewalIntervalMs = 60_000
@@ -23,11 +23,11 @@ export class BackupSafePoint {
     this.#ttlSeconds = ttlSeconds
   }
 
-  /** Keeps the snapshot at `ts` and all later changes. @throws SnapshotBelowSafePointError if GC has passed `ts` */
+  /** Keeps the snapshot at `ts` and all later changes. @throws BACKUP_SNAPSHOT_LOST if GC has passed `ts` */
   async hold(ts: Timestamp, ttlSeconds = this.#ttlSeconds): Promise<void> {
     const now = this.#deps.clock.now()
     const minSafePoint = await this.#deps.cluster.updateServiceSafePoint(this.#serviceId, ts, ttlSeconds)
-    if (minSafePoint > ts) throw new SnapshotBelowSafePointError(ts, minSafePoint)
+    if (minSafePoint > ts) throw snapshotBelowSafePointError(ts, minSafePoint)
     this.#renewedAt = now
   }
 

@@ -48,7 +48,7 @@ export function pageName(pageNumber: number): string {
   return `log-${String(pageNumber).padStart(6, '0')}`
 }
 
-/** Returns `undefined` if the directory has no log. @throws BackupCorruptedError, BackupTooNewError */
+/** Returns `undefined` if the directory has no log. @throws BackupCorruptedError, BACKUP_TOO_NEW */
 export function readChangeLog(fs: BackupStorage, directory: string): Promise<ChangeLog | undefined> {
   return readHead(fs, `${directory}/${logFileName}`)
 }
@@ -178,7 +178,7 @@ export interface LogSpan {
 /**
  * Reads changes in timestamp order. Only the files that hold changes of the span are read, each to its end, where some
  * corruption is first detected.
- * @throws BackupCorruptedError, BackupTooNewError
+ * @throws BackupCorruptedError, BACKUP_TOO_NEW
  */
 export async function* readChanges(
   deps: ChangeLogDeps,

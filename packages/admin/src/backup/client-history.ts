@@ -12,10 +12,10 @@ import {
 import { readRangeDeletions, readRemovedStores, readRollbacks } from '@stratakv/storage'
 import type { BackupMark, ClusterHistory, HistoryBatch, LoggedChange, MarkTime } from './cluster.ts'
 import {
-  ChangesNotCapturedError,
-  HistoryForkedError,
-  RangeDeletedError,
-  SnapshotBelowSafePointError,
+  changesNotCapturedError,
+  historyForkedError,
+  rangeDeletedError,
+  snapshotBelowSafePointError,
 } from './errors.ts'
 import { clip } from './key-ranges.ts'
 import { type Clients, KeyRoute } from './key-router.ts'
@@ -89,10 +89,10 @@ export class ClientHistory implements ClusterHistory {
         yield { changes, checkpoint: batch.checkpoint }
       }
     } catch (cause) {
-      if (cause instanceof ChangesExpiredError) throw new SnapshotBelowSafePointError(cause.from, cause.safePoint)
+      if (cause instanceof ChangesExpiredError) throw snapshotBelowSafePointError(cause.from, cause.safePoint)
       if (!(cause instanceof ChangesUnavailableError || cause instanceof CallRejectedError)) throw cause
       const hint = 'A full backup with --txn or --no-consistent needs no change feed'
-      throw new ChangesNotCapturedError('no-change-feed', `${cause.message}. ${hint}`, { cause })
+      throw changesNotCapturedError(`${cause.message}. ${hint}`, { cause })
     }
   }
 
@@ -122,7 +122,7 @@ export class ClientHistory implements ClusterHistory {
   async #readMark({ id, markTs }: BackupMark): Promise<ClusterRecord | undefined> {
     const [record] = await this.#records.read(`${markPrefix}${id}`)
     const isKnown = markTs === 0n || marksOf(record).some((each) => each === markTs || each === this.#lastMarks.get(id))
-    if (!isKnown) throw new HistoryForkedError('PD has no record of the last checkpoint')
+    if (!isKnown) throw historyForkedError('PD has no record of the last checkpoint')
     return record
   }
 
@@ -150,14 +150,13 @@ export class ClientHistory implements ClusterHistory {
       const startTimestamp = (removal ?? stores.find((store) => store.id === id))?.startTimestamp ?? 0
       const record = recorded.get(id)
       if (record !== undefined && record.startTimestamp >= startTimestamp && record.sinceTs <= since) continue
-      throw new ChangesNotCapturedError(
-        'unrecorded-store',
+      throw changesNotCapturedError(
         `store ${id} cannot account for all data since ${since}: there was an unsafe recovery or a rebuild of PD. Take a new full backup once all stores are running or removed`,
       )
     }
   }
 
-  /** @throws RangeDeletedError, HistoryForkedError */
+  /** @throws BACKUP_RANGE_DELETED, BACKUP_HISTORY_FORKED */
   async #readStoreRecords(ranges: readonly KeyRange[], ts: Timestamp) {
     const { clients, apiVersion } = this.#deps
     const records = this.#records
@@ -167,7 +166,7 @@ export class ClientHistory implements ClusterHistory {
       readRollbacks(records),
     ])
     for (const [storeId, rolledBackTs] of rollbacks)
-      if (rolledBackTs > ts) throw new HistoryForkedError(`store ${storeId} was started from an earlier copy`)
+      if (rolledBackTs > ts) throw historyForkedError(`store ${storeId} was started from an earlier copy`)
     // With API V1, only the deletions of transactional keys are recorded.
     const stored = ranges.flatMap((range) => {
       const route = new KeyRoute(clients, apiVersion, range.start)
@@ -178,7 +177,7 @@ export class ClientHistory implements ClusterHistory {
       if (removal !== undefined && removal.removedTs <= ts) continue
       const deletion = deletions.find((each) => each.beforeTs > ts && clip(stored, each).length > 0)
       if (deletion === undefined) continue
-      throw new RangeDeletedError(storeId, deletion, ts, removal === undefined && deletion.beforeTs === maxTimestamp)
+      throw rangeDeletedError(storeId, deletion, ts, removal === undefined && deletion.beforeTs === maxTimestamp)
     }
     return { recorded, removed }
   }

@@ -102,15 +102,15 @@ export interface ClusterHistory {
   readonly disconnectCount: number
   /**
    * The changes after `from`. It ends only with an error, such as after `signal` is aborted.
-   * @throws SnapshotBelowSafePointError, ChangesNotCapturedError
+   * @throws BACKUP_SNAPSHOT_LOST, BACKUP_CHANGES_NOT_CAPTURED
    */
   changes(ranges: readonly KeyRange[], from: Timestamp, signal: AbortSignal): AsyncIterable<HistoryBatch>
-  /** Adds a mark after `previous`. @throws HistoryForkedError if the mark is missing */
+  /** Adds a mark after `previous`. @throws BACKUP_HISTORY_FORKED if the mark is missing */
   mark(previous: BackupMark): Promise<MarkTime>
-  /** @throws HistoryForkedError if the mark is missing */
+  /** @throws BACKUP_HISTORY_FORKED if the mark is missing */
   checkMark(mark: BackupMark): Promise<void>
-  /** @throws RangeDeletedError, HistoryForkedError if the snapshot at `ts` is known to have been altered */
+  /** @throws BACKUP_RANGE_DELETED, BACKUP_HISTORY_FORKED if the snapshot at `ts` is known to have been altered */
   checkSnapshot(ranges: readonly KeyRange[], ts: Timestamp): Promise<void>
-  /** @throws as `checkSnapshot`; ChangesNotCapturedError unless `changes` shows all that happened after `since` */
+  /** @throws as `checkSnapshot`; BACKUP_CHANGES_NOT_CAPTURED unless `changes` shows all that happened after `since` */
   checkChanges(ranges: readonly KeyRange[], since: Timestamp): Promise<void>
 }

@@ -10,7 +10,7 @@ import {
   varintBytes,
   varintTruncated,
 } from '@stratakv/core'
-import { BackupCorruptedError, BackupTooNewError } from './errors.ts'
+import { BackupCorruptedError, backupTooNewError } from './errors.ts'
 import type { Pair } from './pair-checksum.ts'
 
 /*
@@ -64,7 +64,7 @@ export function encodeFileHeader(checksum: Checksum, fileNumber: number): Uint8A
   return header
 }
 
-/** @throws BackupCorruptedError, BackupTooNewError */
+/** @throws BackupCorruptedError, BACKUP_TOO_NEW */
 export function checkFileHeader(checksum: Checksum, path: string, header: Uint8Array, fileNumber: number): void {
   const view = new DataView(header.buffer, header.byteOffset, header.byteLength)
   if (header.length < fileHeaderBytes || compareBytes(header.subarray(0, magic.length), magic) !== 0) {
@@ -74,7 +74,7 @@ export function checkFileHeader(checksum: Checksum, path: string, header: Uint8A
     throw new BackupCorruptedError(path, 0, 'header checksum mismatch')
   }
   const version = view.getUint16(8, true)
-  if (version > dataFormatVersion) throw new BackupTooNewError(path, version, dataFormatVersion)
+  if (version > dataFormatVersion) throw backupTooNewError(path, version, dataFormatVersion)
   if (view.getUint32(12, true) !== fileNumber) {
     throw new BackupCorruptedError(
       path,

@@ -12,7 +12,7 @@ import {
   fileHeaderBytes,
   pairBytes,
 } from './data-file-format.ts'
-import { BackupCorruptedError, ScanOrderError } from './errors.ts'
+import { BackupCorruptedError, scanOrderError } from './errors.ts'
 import { type DataFileEntry, dataFileName, isDataFileName } from './manifest.ts'
 import { equalChecksums, type Pair, PairChecksummer } from './pair-checksum.ts'
 
@@ -70,11 +70,11 @@ export class DataFileWriter {
 
   /**
    * Adds a pair. Keys must be in ascending order. The caller must not modify the pair's bytes before {@link finish}.
-   * @throws ScanOrderError
+   * @throws BACKUP_SCAN_ORDER
    */
   async add(pair: Pair): Promise<void> {
     if (this.#lastKey !== undefined && compareBytes(pair.key, this.#lastKey) <= 0) {
-      throw new ScanOrderError(this.#lastKey, pair.key)
+      throw scanOrderError(this.#lastKey, pair.key)
     }
     this.#firstKey ??= pair.key
     this.#lastKey = pair.key
@@ -126,7 +126,7 @@ export class DataFileWriter {
  * Reads the pairs of one file, block by block. Each block is verified before its pairs are returned. The whole file
  * (hash, checksum, first and last key) is verified after the last block, so corruption may only be detected at the end.
  *
- * @throws BackupCorruptedError, BackupTooNewError
+ * @throws BackupCorruptedError, BACKUP_TOO_NEW
  */
 export async function* readDataFile(
   { fs, checksum }: DataFileDeps,

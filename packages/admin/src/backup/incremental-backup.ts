@@ -1,22 +1,22 @@
 import { keyModeOf } from '@stratakv/api-v2'
 import { type ChainLink, checkFilesExist, readLink } from './backup-chain.ts'
+import { BackupError } from './backup-error.ts'
 import { referenceTo } from './backup-location.ts'
 import { BackupSafePoint } from './backup-safe-point.ts'
 import { createDurableDirectory } from './backup-storage.ts'
 import { captureChanges } from './capture-changes.ts'
 import { type ChangeLog, ChangeLogWriter, logFileName, logLockFileName, readChangeLog } from './change-log.ts'
 import type { ClusterHistory } from './cluster.ts'
-import {
-  BackupChainError,
-  BackupDirectoryError,
-  BackupResumeError,
-  ChangesNotCapturedError,
-  HistoryForkedError,
-  RangeDeletedError,
-} from './errors.ts'
+import { backupChainError, backupDirectoryError, backupResumeError, changesNotCapturedError } from './errors.ts'
 import { findSourceDifference, type Manifest, manifestFileName, progressFileName } from './manifest.ts'
 import { rangesOf, type Scope } from './scope.ts'
 import { type BackupDeps, type BackupTaskOptions, createManifest, emptyLog, takeBackup } from './take-backup.ts'
+
+const finalErrorCodes: readonly BackupError['code'][] = [
+  'BACKUP_RANGE_DELETED',
+  'BACKUP_CHANGES_NOT_CAPTURED',
+  'BACKUP_HISTORY_FORKED',
+]
 
 export interface IncrementalDeps extends BackupDeps {
   readonly history: ClusterHistory
@@ -33,7 +33,7 @@ export interface IncrementalTaskOptions extends BackupTaskOptions {
 /**
  * Backs up the changes since an earlier backup, or resumes doing so.
  *
- * @throws BackupChainError, ChangesNotCapturedError, and the errors of {@link takeBackup}
+ * @throws BACKUP_CHAIN, BACKUP_CHANGES_NOT_CAPTURED, and the errors of {@link takeBackup}
  */
 export async function takeIncrementalBackup(deps: IncrementalDeps, task: IncrementalTaskOptions): Promise<void> {
   const { fs, cluster, history } = deps
@@ -66,8 +66,7 @@ export async function takeIncrementalBackup(deps: IncrementalDeps, task: Increme
       log = writer.log
     } catch (error) {
       // The log can never continue, so it must not hold back GC.
-      if ([RangeDeletedError, ChangesNotCapturedError, HistoryForkedError].some((type) => error instanceof type))
-        await safePoint.release(log.ts)
+      if (error instanceof BackupError && finalErrorCodes.includes(error.code)) await safePoint.release(log.ts)
       throw error
     }
     if (log.until !== undefined && log.ts < log.until) signal?.throwIfAborted()
@@ -80,7 +79,7 @@ export async function takeIncrementalBackup(deps: IncrementalDeps, task: Increme
 
 /**
  * Raw keys of API V1 have no changes to capture. They are left out without being asked only if there are none.
- * @throws ChangesNotCapturedError
+ * @throws BACKUP_CHANGES_NOT_CAPTURED
  */
 async function capturedScope({ cluster }: IncrementalDeps, scope: Scope, parent?: ChainLink): Promise<Scope> {
   const { apiVersion } = cluster
@@ -92,8 +91,7 @@ async function capturedScope({ cluster }: IncrementalDeps, scope: Scope, parent?
     return false
   }
   if (apiVersion === 'V1' && scope.mode === undefined && !(await hasRawKeys())) return { ...scope, mode: 'txn' }
-  throw new ChangesNotCapturedError(
-    'raw-v1',
+  throw changesNotCapturedError(
     'raw keys have timestamps only in API V2. Take full backups of them, and pass --txn to leave them out here',
   )
 }
@@ -113,17 +111,16 @@ async function prepareLog(deps: IncrementalDeps, options: IncrementalTaskOptions
     const difference = findSourceDifference(latest, requested)
     if (difference !== undefined) {
       const { property, expected, found } = difference
-      throw new BackupChainError(directory, `it would have ${property} ${found}, but ${parent} has ${expected}`)
+      throw backupChainError(directory, `it would have ${property} ${found}, but ${parent} has ${expected}`)
     }
-    if (latest.consistent === false)
-      throw new BackupChainError(directory, `${parent} is not a snapshot at one timestamp`)
+    if (latest.consistent === false) throw backupChainError(directory, `${parent} is not a snapshot at one timestamp`)
   }
   if (since === undefined) {
     const { full, log, latest } = await readLink(fs, directory)
     // With API V1, the log has only the transactional keys of the full backup.
     const isNarrowed = log === undefined && latest.apiVersion === 'V1' && latest.scope.mode === undefined
     requireContinuation(directory, isNarrowed ? { ...latest, scope: { ...latest.scope, mode: 'txn' } } : latest)
-    if (at !== undefined && at !== full?.ts) throw new BackupResumeError(directory, 'timestamp', `${full?.ts}`, `${at}`)
+    if (at !== undefined && at !== full?.ts) throw backupResumeError(directory, 'timestamp', `${full?.ts}`, `${at}`)
     return { ...(log ?? emptyLog({ ...latest, scope }, latest.ts)), until: undefined }
   }
   requireContinuation(since.directory, { ...since.latest, scope })
@@ -131,10 +128,9 @@ async function prepareLog(deps: IncrementalDeps, options: IncrementalTaskOptions
   if (existing !== undefined) return checkResumable(existing, requested, since, options)
   const names = (await fs.list(directory)).map(({ name }) => name)
   const unexpectedName = names.find((name) => name !== logLockFileName && name !== `${logFileName}.new`)
-  if (unexpectedName !== undefined) throw new BackupDirectoryError(directory, `it contains ${unexpectedName}`)
+  if (unexpectedName !== undefined) throw backupDirectoryError(directory, `it contains ${unexpectedName}`)
   const { id, ts } = since.latest
-  if (at !== undefined && ts > at)
-    throw new BackupChainError(directory, `it would end at ${at}, before its start at ${ts}`)
+  if (at !== undefined && ts > at) throw backupChainError(directory, `it would end at ${at}, before its start at ${ts}`)
   const parent = { id, location: referenceTo(directory, since.directory) }
   return { ...emptyLog(requested, ts), parent, until: follow ? undefined : requested.ts }
 }
@@ -146,12 +142,12 @@ function checkResumable(
   { directory, follow, at }: IncrementalTaskOptions,
 ): ChangeLog {
   if (log.parent === undefined || (!follow && (log.until === undefined || log.ts >= log.until)))
-    throw new BackupDirectoryError(directory, 'it already contains a complete backup')
+    throw backupDirectoryError(directory, 'it already contains a complete backup')
   const difference = findSourceDifference(log, requested)
   if (difference !== undefined)
-    throw new BackupResumeError(directory, difference.property, difference.expected, difference.found)
+    throw backupResumeError(directory, difference.property, difference.expected, difference.found)
   if (log.parent.id !== since.latest.id)
-    throw new BackupResumeError(directory, '--since', log.parent.location, `another backup in ${since.directory}`)
-  if (at !== undefined && at !== log.until) throw new BackupResumeError(directory, 'timestamp', `${log.until}`, `${at}`)
+    throw backupResumeError(directory, '--since', log.parent.location, `another backup in ${since.directory}`)
+  if (at !== undefined && at !== log.until) throw backupResumeError(directory, 'timestamp', `${log.until}`, `${at}`)
   return follow ? { ...log, until: undefined } : log
 }

@@ -11,7 +11,7 @@ import {
 import type { BackupStorage } from './backup-storage.ts'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
 import type { Keyspace, MarkTime } from './cluster.ts'
-import { BackupCorruptedError, BackupTooNewError } from './errors.ts'
+import { BackupCorruptedError, backupTooNewError } from './errors.ts'
 import { equalConfigs, keyspaceNamePattern, keyspaceStates } from './keyspace-catalog.ts'
 import { combineChecksums, type PairChecksum } from './pair-checksum.ts'
 import { formatScope, modesOf, type Scope } from './scope.ts'
@@ -153,7 +153,7 @@ export function encodeManifest(manifest: Manifest): object {
   }
 }
 
-/** Reads a manifest. Returns `undefined` if the file does not exist. @throws BackupCorruptedError, BackupTooNewError */
+/** Reads a manifest. Returns `undefined` if the file does not exist. @throws BackupCorruptedError, BACKUP_TOO_NEW */
 export async function readManifest(fs: BackupStorage, directory: string, name: string): Promise<Manifest | undefined> {
   const path = `${directory}/${name}`
   const fields = await readChecksummedJson(fs, path)
@@ -162,13 +162,13 @@ export async function readManifest(fs: BackupStorage, directory: string, name: s
 
 /**
  * Validates the fields returned by {@link readChecksummedJson}. `path` is used in error messages. @throws
- * BackupCorruptedError, BackupTooNewError
+ * BackupCorruptedError, BACKUP_TOO_NEW
  */
 export function decodeManifest(path: string, fields: Record<string, unknown>): Manifest {
   const reader = new FieldReader(path, fields)
   if (fields.product !== product) throw new BackupCorruptedError(path, 0, 'not a backup manifest')
   const format = reader.unsignedInteger('format')
-  if (format > manifestFormat) throw new BackupTooNewError(path, format, manifestFormat)
+  if (format > manifestFormat) throw backupTooNewError(path, format, manifestFormat)
   if (format < manifestFormat) throw new BackupCorruptedError(path, 0, 'invalid field format')
   return {
     id: reader.string('id'),

@@ -5,7 +5,7 @@ import { type BackupPhase, type ProgressListener, ProgressMeter } from './backup
 import { BackupState, type BackupStateDeps } from './backup-state.ts'
 import { type BackupSummary, summarizeChain } from './backup-summary.ts'
 import type { Keyspace, RestoreCluster } from './cluster.ts'
-import { RestoreMismatchError, TargetNotEmptyError } from './errors.ts'
+import { restoreMismatchError, targetNotEmptyError } from './errors.ts'
 import { allKeys, contains } from './key-ranges.ts'
 import { type Difference, findDifferences } from './restore-differences.ts'
 import { type ConflictPolicy, planKeyspaces } from './restore-keyspaces.ts'
@@ -76,8 +76,8 @@ export const defaultRestoreOptions = {
  * Restores a backup into any cluster, not necessarily the one that was backed up. It writes only the keys that differ from
  * the backup, so repeating it resumes it. Resolves to `undefined` if `confirm` has declined.
  *
- * @throws BackupNotFoundError, BackupCorruptedError, BackupTooNewError, BackupChainError, RestoreTimeError,
- * RestoreTargetError, TargetNotEmptyError, RestoreMismatchError, and any error from the cluster
+ * @throws BACKUP_MISSING, BackupCorruptedError, BACKUP_TOO_NEW, BACKUP_CHAIN, RESTORE_TIME,
+ * RESTORE_TARGET, RESTORE_TARGET_NOT_EMPTY, RESTORE_MISMATCH, and any error from the cluster
  */
 export async function restoreBackup(
   deps: RestoreDeps,
@@ -88,7 +88,7 @@ export async function restoreBackup(
   const { chain, placement, existing, record, isResumed, firstKey } = await prepareRestore(deps, options)
   const { scope, full } = chain
   const describeKeys = (key: Uint8Array) => describeGroup(key, [...placement.keyspaces, ...existing])
-  const notEmpty = (key: Uint8Array) => new TargetNotEmptyError(`the ${describeKeys(key)} include ${userKeyOf(key)}`)
+  const notEmpty = (key: Uint8Array) => targetNotEmptyError(`the ${describeKeys(key)} include ${userKeyOf(key)}`)
   if (policy === 'keep' && firstKey !== undefined && !isResumed) throw notEmpty(firstKey)
   const restoresSettings = into === undefined && scope.mode === undefined && contains(scope.range, allKeys)
   const updates = planKeyspaces(placement.keyspaces, existing, { policy, restoresSettings, isResumed })
@@ -133,10 +133,7 @@ export async function restoreBackup(
   for await (const [first] of options.compare ? differences('comparing') : []) {
     if (first === undefined) continue
     const { key, kind } = first
-    throw new RestoreMismatchError(
-      `${userKeyOf(key)} of the ${describeKeys(key)}`,
-      kind === 'expiry' ? 'different' : kind,
-    )
+    throw restoreMismatchError(`${userKeyOf(key)} of the ${describeKeys(key)}`, kind === 'expiry' ? 'different' : kind)
   }
   await record.finish()
   return { ...backup, isResumed, keys: written }

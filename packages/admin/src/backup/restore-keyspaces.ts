@@ -1,5 +1,5 @@
 import type { Keyspace } from './cluster.ts'
-import { RestoreTargetError, TargetNotEmptyError } from './errors.ts'
+import { restoreTargetError, targetNotEmptyError } from './errors.ts'
 import { equalConfigs, keyspaceStates } from './keyspace-catalog.ts'
 
 /**
@@ -23,7 +23,7 @@ export interface KeyspacePolicy {
 
 /**
  * Returns the keyspaces to create or change, so that the target has those of the backup.
- * @throws RestoreTargetError, TargetNotEmptyError
+ * @throws RESTORE_TARGET, RESTORE_TARGET_NOT_EMPTY
  */
 export function planKeyspaces(
   wanted: readonly Keyspace[],
@@ -38,7 +38,7 @@ export function planKeyspaces(
     const [from, to] = [keyspaceStates.indexOf(current.state), keyspaceStates.indexOf(state)]
     const isFinal = current.state === 'archived' || current.state === 'tombstone'
     if (isFinal && to < from) {
-      throw new RestoreTargetError(
+      throw restoreTargetError(
         `keyspace ${name} has the state ${current.state}, which cannot be undone. Restore the keyspaces one by one with --keyspace, and this one --into a new one`,
       )
     }
@@ -47,7 +47,7 @@ export function planKeyspaces(
     const config = isFinal ? current.config : { ...(policy === 'replace' ? {} : current.config), ...keyspace.config }
     const changesConfig = Object.entries(current.config).some(([key, value]) => config[key] !== value)
     if (policy === 'keep' && (changesConfig || to < from || (to > from && !isResumed)))
-      throw new TargetNotEmptyError(`keyspace ${name} has other settings than in the backup`)
+      throw targetNotEmptyError(`keyspace ${name} has other settings than in the backup`)
     return from === to && equalConfigs(config, current.config)
       ? []
       : [{ keyspace: { ...keyspace, config }, isNew: false }]

@@ -1,7 +1,7 @@
 import { keyspacePrefix } from '@stratakv/api-v2'
 import { type ApiVersionName, compareBytes, emptyBytes, InvalidArgumentError, type KeyRange } from '@stratakv/core'
 import type { Keyspace } from './cluster.ts'
-import { RestoreTargetError } from './errors.ts'
+import { restoreTargetError } from './errors.ts'
 import { clip, gapsOf, withPrefix } from './key-ranges.ts'
 import { modesOf, rangesOf, type Scope, tidbPrefix, tidbRanges } from './scope.ts'
 import type { KeyGroup } from './verify-backup.ts'
@@ -42,7 +42,7 @@ export interface RestoreTarget {
 
 /**
  * Decides where the keys of a backup go. Keyspaces are matched by name. A new one keeps its ID if that is free.
- * @throws RestoreTargetError, InvalidArgumentError
+ * @throws RESTORE_TARGET, InvalidArgumentError
  */
 export function placeKeys(source: RestoreSource, target: RestoreTarget): Placement {
   const { apiVersion, scope } = source
@@ -52,15 +52,15 @@ export function placeKeys(source: RestoreSource, target: RestoreTarget): Placeme
   if (into !== undefined && target.apiVersion !== 'V2')
     throw new InvalidArgumentError('options.into', `does not apply: the cluster has API ${target.apiVersion}`)
   if (target.apiVersion === 'V1' && groups.some(({ canExpire }) => canExpire))
-    throw new RestoreTargetError('it has values with TTLs, which need storage.enable-ttl or API V2')
+    throw restoreTargetError('it has values with TTLs, which need storage.enable-ttl or API V2')
   if (target.apiVersion === 'V1ttl' && groups.some(({ mode }) => mode === 'txn'))
-    throw new RestoreTargetError('it has transactional keys, which API V1TTL does not support. Pass --raw')
+    throw restoreTargetError('it has transactional keys, which API V1TTL does not support. Pass --raw')
   const isWhole = apiVersion === 'V2' && scope.owner === undefined
   if (isWhole && target.apiVersion === 'V2' && into === undefined) return placeCluster(source, target)
 
   const owners = new Set(groups.map(({ owner }) => owner))
   if (isWhole && owners.size > 1)
-    throw new RestoreTargetError('its keys are in several keyspaces. Select one with --keyspace, or pass --tidb')
+    throw restoreTargetError('its keys are in several keyspaces. Select one with --keyspace, or pass --tidb')
   const owner = scope.owner ?? [...owners][0] ?? 0
   if (owner === 'tidb') {
     if (into !== undefined) throw new InvalidArgumentError('options.into', "does not apply to TiDB's keys")
@@ -79,7 +79,7 @@ function targetKeyspace({ keyspaces }: RestoreSource, id: number, into: string |
   const keyspace = keyspaces.find((each) => each.id === id)
   if (into !== undefined) return { id, createdAt: 0, config: keyspace?.config ?? {}, name: into, state: 'enabled' }
   if (keyspace !== undefined) return keyspace
-  throw new RestoreTargetError(
+  throw restoreTargetError(
     "its keys are in no keyspace, and the cluster uses API V2. Name a keyspace with --into, or pass --tidb for TiDB's keys",
   )
 }
@@ -94,7 +94,7 @@ function placeCluster(source: RestoreSource, target: RestoreTarget): Placement {
   const [vacated, taken] = [new Set(moves.map(({ from }) => from)), new Set(moves.map(({ to }) => to))]
   const unnamed = groups.find(({ owner }) => owner !== 'tidb' && taken.has(owner) && !vacated.has(owner))
   if (unnamed !== undefined)
-    throw new RestoreTargetError(`it has keys under the unnamed keyspace ID ${unnamed.owner}, which is in use`)
+    throw restoreTargetError(`it has keys under the unnamed keyspace ID ${unnamed.owner}, which is in use`)
   const segments: Segment[] = []
   const moved: KeyRange[] = []
   for (const mode of modesOf('V2', scope)) {

@@ -1,5 +1,6 @@
 import { keyModeOf } from '@stratakv/api-v2'
 import { type Checksum, type Clock, emptyBytes, GiB, MiB, type Random, type Timestamp } from '@stratakv/core'
+import { BackupError } from './backup-error.ts'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { BackupSafePoint } from './backup-safe-point.ts'
 import { type BackupStorage, createDurableDirectory } from './backup-storage.ts'
@@ -7,7 +8,7 @@ import { captureChanges } from './capture-changes.ts'
 import { type ChangeLog, ChangeLogWriter, readChangeLog } from './change-log.ts'
 import type { Cluster, ClusterHistory } from './cluster.ts'
 import { DataFileWriter, readDataFile } from './data-file.ts'
-import { BackupCorruptedError, BackupDirectoryError, BackupResumeError, FutureTimestampError } from './errors.ts'
+import { BackupCorruptedError, backupDirectoryError, backupResumeError } from './errors.ts'
 import { clip, nextKey } from './key-ranges.ts'
 import {
   type DataFileEntry,
@@ -79,8 +80,8 @@ export const fileBytesLimits = { min: MiB(1), max: GiB(4) } as const
  * file, followed by the progress file that lists it; finally the manifest, after which the progress file is removed.
  * After a crash at any point, the directory therefore records the progress and lists only durable files.
  *
- * @throws BackupDirectoryError, BackupResumeError, FutureTimestampError, SnapshotBelowSafePointError, ScanOrderError,
- * RangeDeletedError, HistoryForkedError, ChangesNotCapturedError, BackupCorruptedError, FileLockedError, and any error from the cluster
+ * @throws BACKUP_DIRECTORY, BACKUP_RESUME, BACKUP_FUTURE_TIMESTAMP, BACKUP_SNAPSHOT_LOST, BACKUP_SCAN_ORDER,
+ * BACKUP_RANGE_DELETED, BACKUP_HISTORY_FORKED, BACKUP_CHANGES_NOT_CAPTURED, BackupCorruptedError, FileLockedError, and any error from the cluster
  */
 export async function takeBackup(deps: BackupDeps, options: BackupTaskOptions): Promise<Manifest> {
   const { fs } = deps
@@ -104,24 +105,23 @@ async function findInterruptedBackup(deps: BackupDeps, options: BackupTaskOption
   const { fs } = deps
   const { directory, at } = options
   const names = (await fs.list(directory)).map(({ name }) => name)
-  if (names.includes(manifestFileName))
-    throw new BackupDirectoryError(directory, 'it already contains a complete backup')
+  if (names.includes(manifestFileName)) throw backupDirectoryError(directory, 'it already contains a complete backup')
   const interrupted = await readManifest(fs, directory, progressFileName)
   if (interrupted === undefined) {
     // An interruption can leave the first progress file under its temporary name.
     const unexpectedName = names.find((name) => name !== lockFileName && name !== `${progressFileName}.new`)
-    if (unexpectedName !== undefined) throw new BackupDirectoryError(directory, `it contains ${unexpectedName}`)
+    if (unexpectedName !== undefined) throw backupDirectoryError(directory, `it contains ${unexpectedName}`)
     return undefined
   }
   const requested = await createManifest(deps, options)
   const difference = findSourceDifference(interrupted, requested)
   if (difference !== undefined)
-    throw new BackupResumeError(directory, difference.property, difference.expected, difference.found)
+    throw backupResumeError(directory, difference.property, difference.expected, difference.found)
   if (at !== undefined && at !== interrupted.ts)
-    throw new BackupResumeError(directory, 'timestamp', `${interrupted.ts}`, `${at}`)
+    throw backupResumeError(directory, 'timestamp', `${interrupted.ts}`, `${at}`)
   const { consistent } = requested
   if (consistent ? !interrupted.consistent : interrupted.since !== undefined)
-    throw new BackupResumeError(directory, 'consistency', consistent ? 'off' : 'on', consistent ? 'on' : 'off')
+    throw backupResumeError(directory, 'consistency', consistent ? 'off' : 'on', consistent ? 'on' : 'off')
   return { ...interrupted, consistent, files: await findIntactFiles(deps, directory, interrupted.files) }
 }
 
@@ -162,13 +162,17 @@ export function emptyLog(manifest: Manifest, since: Timestamp): ChangeLog {
   return { ...manifest, ...empty, since, ts: since, until: undefined, parent: undefined }
 }
 
-/** Describes a new backup at `options.at` or now, without files. @throws FutureTimestampError */
+/** Describes a new backup at `options.at` or now, without files. @throws BACKUP_FUTURE_TIMESTAMP */
 export async function createManifest({ cluster, random }: BackupDeps, options: BackupTaskOptions): Promise<Manifest> {
   const { scope, at, version: createdBy, consistent = true } = options
   const { clusterId, storeId, apiVersion } = cluster
   const now = await cluster.timestamp()
   const ts = at ?? now
-  if (ts > now) throw new FutureTimestampError(ts, now)
+  if (ts > now)
+    throw new BackupError(
+      'BACKUP_FUTURE_TIMESTAMP',
+      `backup timestamp ${ts} is in the future: the current cluster timestamp is ${now}`,
+    )
   const empty = { markTs: 0n, clockOffsetMs: 0, maxClockOffsetMs: 0, keyspaces: [], files: [] }
   return { ...empty, id: randomId(random), clusterId, storeId, apiVersion, ts, consistent, scope, createdBy }
 }

@@ -55,7 +55,7 @@ function groupOf(key: Uint8Array): KeyGroup {
 /**
  * Reads and verifies every byte that a restore of the chain needs. Does not need a cluster.
  *
- * @throws BackupTooNewError; BackupCorruptedError naming the first corrupted file
+ * @throws BACKUP_TOO_NEW; BackupCorruptedError naming the first corrupted file
  */
 export async function verifyChain(deps: VerifyDeps, chain: BackupChain, signal?: AbortSignal): Promise<VerifiedChain> {
   const { directory, full, spans } = chain
@@ -102,7 +102,7 @@ function keyspacesOf({ full, spans, ts, scope }: BackupChain, groups: readonly K
  * never be used.
  *
  * @param ranges files without keys in them are skipped
- * @throws BackupCorruptedError, BackupTooNewError
+ * @throws BackupCorruptedError, BACKUP_TOO_NEW
  */
 export async function* readPairs(
   deps: Pick<VerifyDeps, 'fs' | 'checksum'>,

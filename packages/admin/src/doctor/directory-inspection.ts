@@ -11,7 +11,7 @@ import {
 } from '@stratakv/core'
 import { type PlacementDriverRecords, readPlacementDriverRecords } from '@stratakv/pd-server'
 import { openRocksdbEngine, SyncedWritesLostError } from '@stratakv/rocksdb-engine'
-import { MarkerCorruptionError, productVersion } from '@stratakv/server'
+import { productVersion } from '@stratakv/server'
 import {
   customEngineDirectory,
   engineDirectory,
@@ -159,13 +159,9 @@ export class DirectoryInspection {
       this.#findings.add({ ...findingFields, code: 'MARKER_MISSING', detail: 'the file is missing', advice })
       return undefined
     }
-    try {
-      return validateMarker(this.#path, readResult, productVersion)
-    } catch (error) {
-      if (!(error instanceof MarkerCorruptionError)) throw error
-      this.#findings.add({ ...findingFields, code: 'MARKER_CORRUPTED', detail: error.reason, advice })
-      return undefined
-    }
+    if (readResult.kind !== 'corrupted') return validateMarker(this.#path, readResult, productVersion)
+    this.#findings.add({ ...findingFields, code: 'MARKER_CORRUPTED', detail: readResult.reason, advice })
+    return undefined
   }
 
   async #checkPlacementDriver(isExpected: boolean): Promise<PlacementDriverRecords | undefined> {

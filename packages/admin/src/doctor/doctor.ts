@@ -1,5 +1,5 @@
 import { checkArgument, type FileSystem, is, StrataError } from '@stratakv/core'
-import { ForeignDataDirectoryError } from '@stratakv/server'
+import { foreignDataDirectoryError } from '@stratakv/server'
 import {
   customEngineDirectory,
   engineDirectory,
@@ -41,7 +41,7 @@ const optionsCheck = is.options<DoctorOptions>({
  * changes nothing except for creating the `LOCK` file. Corruption is reported as findings, not thrown. The files of a
  * custom engine or Raft log are neither read nor changed, and each gets a `NOT_CHECKED` finding.
  *
- * @throws InvalidArgumentError, DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError,
+ * @throws InvalidArgumentError, DataDirectoryInUseError, SERVER_DATA_DIRECTORY_TOO_NEW, SERVER_FOREIGN_DATA_DIRECTORY,
  * DataDirectoryNotFoundError, FileIoError
  */
 export async function inspectDataDirectory(directory: string, options: DoctorOptions = {}): Promise<DoctorReport> {
@@ -78,7 +78,7 @@ export class DataDirectoryNotFoundError extends StrataError {
  */
 async function checkIsDataDirectory(fs: FileSystem, path: string): Promise<void> {
   const foreign = (detail: string) =>
-    new ForeignDataDirectoryError(path, detail, { advice: 'Specify the data directory of a stopped node' })
+    foreignDataDirectoryError(path, detail, { advice: 'Specify the data directory of a stopped node' })
   const status = await fs.stat(path)
   if (status === undefined) throw new DataDirectoryNotFoundError(path)
   if (status.kind !== 'directory') throw foreign('it is a file')

@@ -56,8 +56,8 @@ const optionsCheck = is.options<ExportOptions>({
  * @param directory the store's data directory
  * @param target the backup's location, as for `backUpCluster`
  * @returns `undefined` if `options.confirm` has declined
- * @throws InvalidArgumentError, RecoveryError, DataDirectoryInUseError, DataDirectoryTooNewError,
- * EngineCorruptionError, MvccCorruptionError, BackupDirectoryError, BackupResumeError, FileIoError
+ * @throws InvalidArgumentError, RecoveryError, DataDirectoryInUseError, SERVER_DATA_DIRECTORY_TOO_NEW,
+ * EngineCorruptionError, MvccCorruptionError, BACKUP_DIRECTORY, BACKUP_RESUME, FileIoError
  */
 export async function exportStore(
   directory: string,

@@ -89,7 +89,7 @@ const optionsCheck = is.options<PdRebuildOptions>({
  * Reads the data directory of a stopped node, and writes what {@link rebuildPd} needs of it to `file`, to be copied to
  * the machine on which PD is rebuilt. The directory is not changed.
  *
- * @throws InvalidArgumentError, RecoveryError, DataDirectoryInUseError, DataDirectoryTooNewError, EngineCorruptionError
+ * @throws InvalidArgumentError, RecoveryError, DataDirectoryInUseError, SERVER_DATA_DIRECTORY_TOO_NEW, EngineCorruptionError
  */
 export async function writeSurvey(
   directory: string,
@@ -114,8 +114,8 @@ export async function writeSurvey(
  * `directory` only.
  *
  * @returns false if `options.confirm` has declined
- * @throws InvalidArgumentError, RecoveryError, InvalidKeyspaceError, DataDirectoryInUseError,
- * DataDirectoryTooNewError, MetadataVersionError, EngineCorruptionError, FileIoError
+ * @throws InvalidArgumentError, RecoveryError, PD_INVALID_KEYSPACE, DataDirectoryInUseError,
+ * SERVER_DATA_DIRECTORY_TOO_NEW, PD_METADATA_VERSION, EngineCorruptionError, FileIoError
  */
 export async function rebuildPd(directory: string, options: PdRebuildOptions): Promise<boolean> {
   checkArgument('directory', directory, is.nonEmptyString)

@@ -59,7 +59,7 @@ export async function withTempDirectory<T>(options: StoppedStoreOptions, use: (p
  * Calls `use` with a copy of the store in `directory`, which is not changed. The caller must hold its lock.
  *
  * @returns `undefined` if the directory has no store that has joined a cluster
- * @throws RecoveryError, DataDirectoryTooNewError, MarkerCorruptionError, EngineCorruptionError, FileIoError
+ * @throws RecoveryError, SERVER_DATA_DIRECTORY_TOO_NEW, SERVER_MARKER_CORRUPTION, EngineCorruptionError, FileIoError
  */
 export async function withStoppedStore<T>(
   deps: LostLogDeps,

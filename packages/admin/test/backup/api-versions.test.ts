@@ -3,7 +3,6 @@ import type { ApiVersionName } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import type { Keyspace } from '../../src/backup/cluster.ts'
-import { RestoreTargetError, TargetNotEmptyError } from '../../src/backup/errors.ts'
 import { defaultKeyspace } from '../../src/backup/keyspace-catalog.ts'
 import type { Pair } from '../../src/backup/pair-checksum.ts'
 import { withExpiry } from '../../src/backup/raw-expiry.ts'
@@ -65,7 +64,7 @@ describe('a restore into another API version', () => {
     source.put(raw(0), bytes('v'), hourFromNow)
     const restore = await backupOf(source)
     for (const target of [clusterOf('V1'), clusterOf('V1ttl')]) {
-      await expect(restore(target)).rejects.toThrow(RestoreTargetError)
+      await expect(restore(target)).rejects.toHaveProperty('code', 'RESTORE_TARGET')
       expect(target.writeCount).toBe(0)
     }
     expect(await restore(clusterOf('V1'), { selection: { mode: 'txn' } })).toEqual([txn(0)])
@@ -108,8 +107,8 @@ describe('a restore of keyspaces', () => {
       const { state, config } = target.keyspacesByName.get('shop')!
       return { state, ...config }
     }
-    await expect(settingsAfter({}, { state: 'enabled' })).rejects.toThrow(TargetNotEmptyError)
-    await expect(settingsAfter({}, { config: {} })).rejects.toThrow(TargetNotEmptyError)
+    await expect(settingsAfter({}, { state: 'enabled' })).rejects.toHaveProperty('code', 'RESTORE_TARGET_NOT_EMPTY')
+    await expect(settingsAfter({}, { config: {} })).rejects.toHaveProperty('code', 'RESTORE_TARGET_NOT_EMPTY')
     expect(await settingsAfter({}, { state: 'enabled', config: {} })).toEqual({ state: 'enabled', a: '1' })
     expect(await settingsAfter({ policy: 'overwrite' })).toEqual({ state: 'enabled', a: '1', b: '2' })
     expect(await settingsAfter({ policy: 'replace' })).toEqual({ state: 'enabled', a: '1' })
@@ -127,7 +126,7 @@ describe('a restore of keyspaces', () => {
     target.breaksAfter = 0
     await expect(restore(target, { into: 'shop' })).rejects.toThrow(ClusterGoneError)
     target.breaksAfter = Number.POSITIVE_INFINITY
-    await expect(restore(target, { into: 'DEFAULT' })).rejects.toThrow(TargetNotEmptyError)
+    await expect(restore(target, { into: 'DEFAULT' })).rejects.toHaveProperty('code', 'RESTORE_TARGET_NOT_EMPTY')
   })
 })
 

@@ -3,13 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ConfigInput, StorageNode } from '@stratakv/server'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import {
-  backUpCluster,
-  inspectDataDirectory,
-  restoreCluster,
-  TargetNotEmptyError,
-  verifyBackup,
-} from '../../src/index.ts'
+import { backUpCluster, inspectDataDirectory, restoreCluster, verifyBackup } from '../../src/index.ts'
 
 let directory: string
 beforeEach(async () => {
@@ -38,7 +32,10 @@ it('backs up and restores nodes that have no ports, and takes the TTL setting fr
   await restoreCluster(target, directory, { into: 'DEFAULT', onProgress: ({ phase }) => phases.add(phase) })
   expect([...phases]).toEqual(['verifying', 'restoring', 'comparing'])
   expect(await target.raw.getKeyTtl('a')).toBeGreaterThan(0)
-  await expect(restoreCluster(target, directory, { into: 'DEFAULT' })).rejects.toThrow(TargetNotEmptyError)
+  await expect(restoreCluster(target, directory, { into: 'DEFAULT' })).rejects.toHaveProperty(
+    'code',
+    'RESTORE_TARGET_NOT_EMPTY',
+  )
   await restoreCluster(target, directory, { into: 'DEFAULT', overwrite: true })
 })
 

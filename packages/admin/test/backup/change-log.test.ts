@@ -3,7 +3,7 @@ import type { MemoryDisk } from '@stratakv/memory'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { ChangeLogWriter, readChangeLog } from '../../src/backup/change-log.ts'
-import { BackupCorruptedError, RestoreTimeError } from '../../src/backup/errors.ts'
+import { BackupCorruptedError } from '../../src/backup/errors.ts'
 import { defaultRestoreOptions, restoreBackup } from '../../src/backup/restore-backup.ts'
 import { emptyLog, takeBackup } from '../../src/backup/take-backup.ts'
 import {
@@ -58,7 +58,7 @@ describe('a log of changes', () => {
       expect(contentOf(target)).toBe(contentOf(source, to))
     }
     for (const to of [full.ts - 1n, source.now()])
-      await expect(restore(disk, new MemoryCluster(8n), { to })).rejects.toThrow(RestoreTimeError)
+      await expect(restore(disk, new MemoryCluster(8n), { to })).rejects.toHaveProperty('code', 'RESTORE_TIME')
   })
 
   it('is restorable after a power loss at any sync, and can be continued', { tags: 'long' }, async () => {

@@ -3,7 +3,7 @@ import { toHex } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { decodeChecksummedJson, encodeChecksummedJson } from '../../src/backup/checksummed-json.ts'
 import { DataFileWriter, readDataFile } from '../../src/backup/data-file.ts'
-import { BackupCorruptedError, BackupTooNewError } from '../../src/backup/errors.ts'
+import { BackupCorruptedError } from '../../src/backup/errors.ts'
 import { dataFileName, decodeManifest, readManifest, writeManifest } from '../../src/backup/manifest.ts'
 import { bytesOfFile, checksum, newDisk, replaceFile } from '../support/backup-disk.ts'
 
@@ -88,7 +88,7 @@ describe('a data file', () => {
     new DataView(newer.buffer).setUint32(20, checksum.crc32c(newer.subarray(0, 20)), true)
     await replaceFile(disk, '/b/data-000001.skb', newer)
     const read = readDataFile({ fs: disk, checksum }, '/b', manifest.files[0], 1).next()
-    await expect(read).rejects.toThrow(BackupTooNewError)
+    await expect(read).rejects.toHaveProperty('code', 'BACKUP_TOO_NEW')
   })
 })
 
@@ -129,7 +129,9 @@ describe('the manifest', () => {
   }
 
   it('of a newer version is rejected with the version number', () => {
-    expect(() => decodeManifest('/b/backup.json', fieldsOf({ format: 2 }))).toThrow(BackupTooNewError)
+    expect(() => decodeManifest('/b/backup.json', fieldsOf({ format: 2 }))).toThrow(
+      expect.objectContaining({ code: 'BACKUP_TOO_NEW' }),
+    )
   })
 
   it('with a valid checksum but an invalid field is rejected with the field name', () => {

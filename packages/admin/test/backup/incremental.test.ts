@@ -9,19 +9,7 @@ import { StorageNode } from '@stratakv/server'
 import { RangeDeletionLog, readRangeDeletions } from '@stratakv/storage'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ClientCluster } from '../../src/backup/client-cluster.ts'
-import {
-  BackupChainError,
-  BackupDirectoryError,
-  BackupNotFoundError,
-  type BackupOptions,
-  backUpCluster,
-  describeBackup,
-  RangeDeletedError,
-  RestoreTimeError,
-  restoreCluster,
-  SnapshotBelowSafePointError,
-  verifyBackup,
-} from '../../src/index.ts'
+import { type BackupOptions, backUpCluster, describeBackup, restoreCluster, verifyBackup } from '../../src/index.ts'
 import { contentOf, follow, now, openNode, restored } from '../support/live-backup.ts'
 
 let root: string
@@ -72,8 +60,11 @@ describe('an incremental backup', () => {
     expect(await restored(at('moved/second'))).toEqual({ kept: '2', empty: '' })
     expect(await restored(at('moved/first'))).toEqual({ kept: '2' })
     expect(await restored(at('moved/second'), { to: between })).toEqual({ kept: '2', deleted: '1' })
-    await expect(restored(at('moved/second'), { to: new Date(0) })).rejects.toThrow(RestoreTimeError)
-    await expect(backUp('moved/second', { since: at('moved/first') })).rejects.toThrow(BackupDirectoryError)
+    await expect(restored(at('moved/second'), { to: new Date(0) })).rejects.toHaveProperty('code', 'RESTORE_TIME')
+    await expect(backUp('moved/second', { since: at('moved/first') })).rejects.toHaveProperty(
+      'code',
+      'BACKUP_DIRECTORY',
+    )
   })
 
   it('is rejected if its parent has been replaced by a newer backup', async () => {
@@ -86,7 +77,7 @@ describe('an incremental backup', () => {
   it('is rejected if the chain has a gap', async () => {
     await takeChain()
     await rename(at('first'), at('elsewhere'))
-    await expect(verifyBackup(at('second'))).rejects.toThrow(BackupChainError)
+    await expect(verifyBackup(at('second'))).rejects.toHaveProperty('code', 'BACKUP_CHAIN')
     await expect(restored([at('full'), at('second')])).rejects.toThrow(/needs a backup that reaches/)
     expect(await verifyBackup([at('second'), at('full'), at('elsewhere')])).toMatchObject({ count: 2, changeCount: 3 })
   })
@@ -106,14 +97,14 @@ describe('an incremental backup', () => {
     expect((await backUp('narrow', { since: at('full'), mode: 'txn' })).omissions).toEqual(['raw keys'])
     expect(await restored(at('narrow'))).toEqual({ txn: '1' })
     await expect(backUp('wide', { since: at('narrow'), mode: 'raw' })).rejects.toThrow('does not have')
-    await expect(follow(source, at('full'), { mode: 'txn' }).done).rejects.toThrow(BackupChainError)
+    await expect(follow(source, at('full'), { mode: 'txn' }).done).rejects.toHaveProperty('code', 'BACKUP_CHAIN')
   })
 
   it('is not restorable until it is complete, and resumes', async () => {
     await backUp('full')
     await put('key', 'value')
     await expect(backUp('changes', { since: at('full'), signal: AbortSignal.abort() })).rejects.toThrow('aborted')
-    await expect(verifyBackup(at('changes'))).rejects.toThrow(BackupNotFoundError)
+    await expect(verifyBackup(at('changes'))).rejects.toHaveProperty('code', 'BACKUP_MISSING')
     await put('later', 'value')
     await backUp('changes', { since: at('full') })
     expect(await restored(at('changes'))).toEqual({ key: 'value' })
@@ -123,7 +114,7 @@ describe('an incremental backup', () => {
     await backUp('forgotten')
     const { ts } = await backUp('retained', { retainSeconds: 600 })
     expect(await collectGarbage()).toBe(ts)
-    await expect(backUp('first', { since: at('forgotten') })).rejects.toThrow(SnapshotBelowSafePointError)
+    await expect(backUp('first', { since: at('forgotten') })).rejects.toHaveProperty('code', 'BACKUP_SNAPSHOT_LOST')
     await backUp('second', { since: at('retained') })
   })
 })
@@ -193,7 +184,7 @@ it('a raw API V2 backup is a snapshot although keys change during its scan', asy
   const expected = await contentOf(source, 'raw')
   await source.raw.put('later', 'value')
   expect(await restored(at('raw'))).toEqual(expected)
-  await expect(restored(at('raw'), { to: ts - 1n })).rejects.toThrow(RestoreTimeError)
+  await expect(restored(at('raw'), { to: ts - 1n })).rejects.toHaveProperty('code', 'RESTORE_TIME')
   await backUpCluster(source, at('changes'), { since: at('raw') })
   expect(await restored(at('changes'))).toEqual({ ...expected, later: 'value' })
   await rm(at('raw/log.json'))
@@ -225,10 +216,10 @@ describe('an operation that the change feed cannot see', () => {
       const follower = follow(source, at('log'), { mode })
       await follower.catchUp()
       await deleteRange()
-      await expect(follower.done).rejects.toThrow(RangeDeletedError)
+      await expect(follower.done).rejects.toHaveProperty('code', 'BACKUP_RANGE_DELETED')
       expect(await restored(at('log'))).toEqual({ a1: 'value' })
-      await expect(follow(source, at('log'), { mode }).done).rejects.toThrow(RangeDeletedError)
-      await expect(backUp('changes', { since: at('full') })).rejects.toThrow(RangeDeletedError)
+      await expect(follow(source, at('log'), { mode }).done).rejects.toHaveProperty('code', 'BACKUP_RANGE_DELETED')
+      await expect(backUp('changes', { since: at('full') })).rejects.toHaveProperty('code', 'BACKUP_RANGE_DELETED')
       await backUp('outside-changes', { since: at('outside') })
       await backUp('new', { mode })
       await backUp('new-changes', { since: at('new') })
@@ -240,7 +231,7 @@ describe('an operation that the change feed cannot see', () => {
     await source.store.storage.unsafeDestroyRange({ startKey: txnKey('a', 1), endKey: txnKey('b', 1) })
     await backUp('intact', past)
     await source.store.storage.unsafeDestroyRange(range)
-    await expect(backUp('altered', past)).rejects.toThrow(RangeDeletedError)
+    await expect(backUp('altered', past)).rejects.toHaveProperty('code', 'BACKUP_RANGE_DELETED')
     await backUp('altered', { ...past, consistent: false })
     await expect(backUp('changes', { since: at('altered') })).rejects.toThrow(/is not a snapshot/)
   })
@@ -323,7 +314,7 @@ describe('an operation that the change feed cannot see', () => {
       expect(await readEnd()).toBe(maxTimestamp)
       commit()
       await expect.poll(readEnd).toBeLessThan(maxTimestamp)
-      await expect(backUp('changes', { since: at('before') })).rejects.toThrow(RangeDeletedError)
+      await expect(backUp('changes', { since: at('before') })).rejects.toHaveProperty('code', 'BACKUP_RANGE_DELETED')
       await backUp('full', { mode })
     },
   )

@@ -2,7 +2,7 @@ import { toHex } from '@stratakv/core'
 import { forSeeds, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { BackupProgress } from '../../src/backup/backup-progress.ts'
-import { BackupCorruptedError, RestoreMismatchError, TargetNotEmptyError } from '../../src/backup/errors.ts'
+import { BackupCorruptedError } from '../../src/backup/errors.ts'
 import { RateLimiter } from '../../src/backup/rate-limiter.ts'
 import { defaultRestoreOptions, type RestorePlan, restoreBackup } from '../../src/backup/restore-backup.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
@@ -85,7 +85,7 @@ describe('a restore', () => {
     for (const key of [lastKey, txnKey(200)]) {
       const target = await interruptedTarget()
       target.put(key, Uint8Array.of(0xee))
-      await expect(restore(target)).rejects.toThrow(TargetNotEmptyError)
+      await expect(restore(target)).rejects.toHaveProperty('code', 'RESTORE_TARGET_NOT_EMPTY')
       expect(target.writeCount).toBe(3)
     }
   })
@@ -94,7 +94,7 @@ describe('a restore', () => {
     const target = new MemoryCluster(8n)
     await restore(target)
     target.put(source.pairsAt(source.now())[0]!.key, undefined)
-    await expect(restore(target)).rejects.toThrow(TargetNotEmptyError)
+    await expect(restore(target)).rejects.toHaveProperty('code', 'RESTORE_TARGET_NOT_EMPTY')
   })
 
   it('that replaces announces its writes, makes only those, and resumes', async () => {
@@ -144,7 +144,7 @@ describe('a restore', () => {
     target.put(mine, Uint8Array.of(1))
     target.put(other, Uint8Array.of(2))
     const rejection = restore(target)
-    await expect(rejection).rejects.toThrow(TargetNotEmptyError)
+    await expect(rejection).rejects.toHaveProperty('code', 'RESTORE_TARGET_NOT_EMPTY')
     await expect(rejection).rejects.toThrow('key 000909')
     expect(target.writeCount).toBe(0)
     await restore(target, { policy: 'overwrite' })
@@ -161,7 +161,7 @@ describe('a restore', () => {
         target.put(key, kind === 'missing' ? undefined : Uint8Array.of(0xee))
       }
       const rejection = restore(target)
-      await expect(rejection).rejects.toThrow(RestoreMismatchError)
+      await expect(rejection).rejects.toHaveProperty('code', 'RESTORE_MISMATCH')
       await expect(rejection).rejects.toMatchObject({ kind, message: expect.stringContaining(toHex(key.subarray(4))) })
       // Follow the advice in the error message.
       target.write = write

@@ -6,7 +6,7 @@ import { StorageNode } from '@stratakv/server'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { anyPorts } from '../../../server/test/support/test-node.ts'
 import { ClientCluster } from '../../src/backup/client-cluster.ts'
-import { type BackupOptions, backUpCluster, describeBackup, HistoryForkedError } from '../../src/index.ts'
+import { type BackupOptions, backUpCluster, describeBackup } from '../../src/index.ts'
 import { contentOf, now, restored } from '../support/live-backup.ts'
 
 let root: string
@@ -89,13 +89,16 @@ describe.each([
     await awaitCheckpoint()
     await putBack(names)
     await put('new')
-    await expect(follower.done).rejects.toThrow(HistoryForkedError)
+    await expect(follower.done).rejects.toHaveProperty('code', 'BACKUP_HISTORY_FORKED')
     // A refusal is final: it must not leave a mark that lets the next attempt pass.
     for (const attempt of [1, 2]) {
       for (const parent of ['full', 'first', 'live'])
-        await expect(backUp(`${parent}-${attempt}`, { since: at(parent) })).rejects.toThrow(HistoryForkedError)
-      await expect(backUp('live', { follow: true })).rejects.toThrow(HistoryForkedError)
-      await expect(backUp('interrupted')).rejects.toThrow(HistoryForkedError)
+        await expect(backUp(`${parent}-${attempt}`, { since: at(parent) })).rejects.toHaveProperty(
+          'code',
+          'BACKUP_HISTORY_FORKED',
+        )
+      await expect(backUp('live', { follow: true })).rejects.toHaveProperty('code', 'BACKUP_HISTORY_FORKED')
+      await expect(backUp('interrupted')).rejects.toHaveProperty('code', 'BACKUP_HISTORY_FORKED')
     }
     for (const name of ['first', 'live']) expect(await restored(at(name))).toEqual({ kept: 'v', lost: 'v' })
     await backUp('new')
@@ -120,7 +123,7 @@ it('a copy of a backup from the lost history is not continued after its older co
   const follower = await startFollower(10)
   await awaitCheckpoint()
   await follower.stop()
-  await expect(backUp('mixed', { since: at('offsite') })).rejects.toThrow(HistoryForkedError)
+  await expect(backUp('mixed', { since: at('offsite') })).rejects.toHaveProperty('code', 'BACKUP_HISTORY_FORKED')
   await backUp('next', { since: at('live') })
   expect(await restored(at('next'))).toEqual({ kept: 'v' })
 })

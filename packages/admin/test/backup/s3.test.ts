@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { FileLockedError } from '@stratakv/core'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { BackupNotFoundError, backUpCluster, restoreCluster, verifyBackup } from '../../src/index.ts'
+import { backUpCluster, restoreCluster, verifyBackup } from '../../src/index.ts'
 import { contentOf, follow, openNode, restored } from '../support/live-backup.ts'
 import { canRunS3Server, credentials, type S3Server, startS3Server } from '../support/s3-server.ts'
 
@@ -63,7 +63,7 @@ describe.skipIf(!canRunS3Server)('backups in S3 (skipped without micromamba)', {
   })
 
   it('report a wrong prefix and wrong credentials', async () => {
-    await expect(verifyBackup(url('nothing'))).rejects.toThrow(BackupNotFoundError)
+    await expect(verifyBackup(url('nothing'))).rejects.toHaveProperty('code', 'BACKUP_MISSING')
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'wrong')
     await expect(verifyBackup(url('nothing'))).rejects.toMatchObject({ code: 'BACKUP_S3', status: 403 })
   })

@@ -3,13 +3,6 @@ import type { MemoryDisk } from '@stratakv/memory'
 import { forSeeds, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { readLink } from '../../src/backup/backup-chain.ts'
-import {
-  BackupDirectoryError,
-  BackupNotFoundError,
-  BackupResumeError,
-  ScanOrderError,
-  SnapshotBelowSafePointError,
-} from '../../src/backup/errors.ts'
 import { totalChecksum } from '../../src/backup/manifest.ts'
 import { PairChecksummer } from '../../src/backup/pair-checksum.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
@@ -98,7 +91,7 @@ describe('an interrupted backup', () => {
           break
         } catch (error) {
           if (!(error instanceof ClusterGoneError)) throw error
-          await expect(pairsInBackup(disk)).rejects.toThrow(BackupNotFoundError)
+          await expect(pairsInBackup(disk)).rejects.toHaveProperty('code', 'BACKUP_MISSING')
           ts ??= [...cluster.protections.values()][0]!
           writeAtRandom(cluster, random, 30)
         }
@@ -168,14 +161,20 @@ describe('an interrupted backup', () => {
     await rejected({ at: 3n }, /has timestamp \d+, but 3 was requested/)
     await rejected({ scope: { range: { start: Uint8Array.of(1), end: Uint8Array.of(2) } } }, /in \[01, 02\) was/)
     await rejected({}, /has cluster 7, but 8 was requested/, new MemoryCluster(8n))
-    await expect(takeBackup(backupDeps(disk, cluster), { ...smallBackup, scope })).rejects.toThrow(BackupResumeError)
+    await expect(takeBackup(backupDeps(disk, cluster), { ...smallBackup, scope })).rejects.toHaveProperty(
+      'code',
+      'BACKUP_RESUME',
+    )
   })
 
   it('cannot be resumed once garbage collection has passed its timestamp', async () => {
     const { cluster, disk } = await interruptedBackup()
     cluster.protections.clear()
     cluster.safePoint = cluster.now()
-    await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(SnapshotBelowSafePointError)
+    await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toHaveProperty(
+      'code',
+      'BACKUP_SNAPSHOT_LOST',
+    )
   })
 })
 
@@ -201,7 +200,10 @@ describe('the service safe point', () => {
       cluster.protections.clear()
       cluster.safePoint = cluster.now()
     }
-    await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(SnapshotBelowSafePointError)
+    await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toHaveProperty(
+      'code',
+      'BACKUP_SNAPSHOT_LOST',
+    )
     await expect(readLink(disk, '/backup')).rejects.toThrow(/contains an interrupted backup/)
   })
 
@@ -226,9 +228,9 @@ describe('a backup directory', () => {
     await disk.createDirectory('/home')
     await replaceFile(disk, '/home/letter.txt', Uint8Array.of(1))
     const rejection = takeBackup(backupDeps(disk, cluster), { ...smallBackup, directory: '/home' })
-    await expect(rejection).rejects.toThrow(BackupDirectoryError)
+    await expect(rejection).rejects.toHaveProperty('code', 'BACKUP_DIRECTORY')
     await expect(rejection).rejects.toThrow(/letter\.txt/)
-    await expect(readLink(disk, '/home')).rejects.toThrow(BackupNotFoundError)
+    await expect(readLink(disk, '/home')).rejects.toHaveProperty('code', 'BACKUP_MISSING')
   })
 
   it('allows only one backup at a time', async () => {
@@ -246,7 +248,7 @@ it('out-of-order keys are rejected, and the error names both', async () => {
     for await (const batch of scan(request)) yield [...batch].reverse()
   }
   const rejection = takeBackup(backupDeps(newDisk(), cluster), smallBackup)
-  await expect(rejection).rejects.toThrow(ScanOrderError)
+  await expect(rejection).rejects.toHaveProperty('code', 'BACKUP_SCAN_ORDER')
   const [first, second] = cluster.pairsAt(cluster.now()).slice(5, 7)
   await expect(rejection).rejects.toThrow(`out of order: ${toHex(first!.key)} after ${toHex(second!.key)}`)
 })

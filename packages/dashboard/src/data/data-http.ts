@@ -11,9 +11,9 @@ import {
 } from '@stratakv/core'
 import type { EmbeddedClientApi, Store } from '@stratakv/server'
 import * as v from 'valibot'
+import { DashboardError } from '../dashboard-error.ts'
 import type { StoredRecord } from '../notation/value-text.ts'
 import { type DataRequest, parseDataRequest, parseKey, parseListRequest } from './data-request.ts'
-import { DataRequestError } from './errors.ts'
 import { describeKey, listKeys, readValue, writeKey } from './stored-data.ts'
 
 /** Node properties that every data API response includes. */
@@ -96,7 +96,8 @@ async function handleData(
   } catch (error) {
     if (deadline.signal.aborted)
       return textResponse(504, `the stores did not respond within ${requestTimeoutMs / 1000} s\n`)
-    if (error instanceof DataRequestError) return textResponse(400, `${error.message}\n`)
+    if (error instanceof DashboardError && error.code === 'SERVER_DATA_REQUEST')
+      return textResponse(400, `${error.message}\n`)
     // The stores rejected the request or are unreachable. The page displays the reason.
     if (error instanceof StrataError && !(error instanceof AssertionError))
       return textResponse(502, `${error.message}\n`)
@@ -130,7 +131,8 @@ const valueBody = v.pipe(
 
 function parseRecord(body: string): StoredRecord {
   const { success, output } = v.safeParse(valueBody, body)
-  if (!success) throw new DataRequestError('the body must be JSON with a hex value, such as {"value": "00ff"}')
+  if (!success)
+    throw new DashboardError('SERVER_DATA_REQUEST', 'the body must be JSON with a hex value, such as {"value": "00ff"}')
   return { value: fromHex(output.value), expiresAtMs: output.expires_at_ms }
 }
 

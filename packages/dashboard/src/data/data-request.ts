@@ -1,5 +1,5 @@
 import { fromHex, InvalidHexError } from '@stratakv/core'
-import { DataRequestError } from './errors.ts'
+import { DashboardError } from '../dashboard-error.ts'
 
 /** The parameters that all Data page requests share. */
 export interface DataRequest {
@@ -22,26 +22,27 @@ export interface ListRequest extends DataRequest {
 const maxListLimit = 500
 const defaultListLimit = 50
 
-/** @throws DataRequestError */
+/** @throws SERVER_DATA_REQUEST */
 export function parseDataRequest(query: URLSearchParams): DataRequest {
   const mode = query.get('mode') ?? 'txn'
-  if (mode !== 'raw' && mode !== 'txn') throw new DataRequestError(`mode must be raw or txn, got ${mode}`)
+  if (mode !== 'raw' && mode !== 'txn')
+    throw new DashboardError('SERVER_DATA_REQUEST', `mode must be raw or txn, got ${mode}`)
   return { mode, keyspace: query.get('keyspace') || undefined }
 }
 
-/** @throws DataRequestError */
+/** @throws SERVER_DATA_REQUEST */
 export function parseListRequest(query: URLSearchParams): ListRequest {
   const limit = Number(query.get('limit') ?? defaultListLimit)
   if (!Number.isInteger(limit) || limit < 1 || limit > maxListLimit) {
-    throw new DataRequestError(`limit must be an integer from 1 to ${maxListLimit}`)
+    throw new DashboardError('SERVER_DATA_REQUEST', `limit must be an integer from 1 to ${maxListLimit}`)
   }
   return { ...parseDataRequest(query), start: parseHexParam(query, 'start'), end: parseHexParam(query, 'end'), limit }
 }
 
-/** Parses the `key` parameter. @throws DataRequestError */
+/** Parses the `key` parameter. @throws SERVER_DATA_REQUEST */
 export function parseKey(query: URLSearchParams): Uint8Array {
   const key = parseHexParam(query, 'key')
-  if (key.length === 0) throw new DataRequestError('key must be a non-empty hex string')
+  if (key.length === 0) throw new DashboardError('SERVER_DATA_REQUEST', 'key must be a non-empty hex string')
   return key
 }
 
@@ -49,7 +50,8 @@ function parseHexParam(query: URLSearchParams, name: string): Uint8Array {
   try {
     return fromHex(query.get(name) ?? '')
   } catch (error) {
-    if (error instanceof InvalidHexError) throw new DataRequestError(`${name} must be a hex string`)
+    if (error instanceof InvalidHexError)
+      throw new DashboardError('SERVER_DATA_REQUEST', `${name} must be a hex string`)
     throw error
   }
 }

@@ -1,10 +1,10 @@
 import { type KeyVersion, type KeyVersions, maxScanPageSize } from '@stratakv/client'
 import { assert, toHex } from '@stratakv/core'
 import type { EmbeddedClientApi } from '@stratakv/server'
+import { DashboardError } from '../dashboard-error.ts'
 import { isTupleKey } from '../notation/key-text.ts'
 import { putRecord, type StoredRecord, toRecord } from '../notation/value-text.ts'
 import type { DataRequest, ListRequest } from './data-request.ts'
-import { DataRequestError } from './errors.ts'
 
 /** A value, possibly truncated, without the header of `@stratakv/kv`. */
 export interface ValueReport {
@@ -122,7 +122,7 @@ export async function readValue(
   return recordOf(mode, key, await snapshot.get(key, { signal }))?.value
 }
 
-/** Puts a value, or deletes the key when `record` is `undefined`. @throws DataRequestError */
+/** Puts a value, or deletes the key when `record` is `undefined`. @throws SERVER_DATA_REQUEST */
 export async function writeKey(
   client: EmbeddedClientApi,
   { mode }: DataRequest,
@@ -131,7 +131,7 @@ export async function writeKey(
   signal: AbortSignal,
 ): Promise<void> {
   if (record?.expiresAtMs !== undefined && (mode === 'raw' || !isTupleKey(key)))
-    throw new DataRequestError('expires_at_ms requires a transactional tuple key')
+    throw new DashboardError('SERVER_DATA_REQUEST', 'expires_at_ms requires a transactional tuple key')
   if (mode === 'txn') {
     await client.txn((txn) => (record === undefined ? txn.delete(key) : putRecord(txn, key, record)), { signal })
   } else if (record === undefined) await client.raw.delete(key, { signal })

@@ -1,12 +1,12 @@
 import type { ClusterId, PlacementDriver, Rpc, StoreId } from '@stratakv/core'
-import { DuplicateStoreError } from './errors.ts'
+import { GrpcSetupError } from '../grpc-setup-error.ts'
 import { performHandshake } from './store-connection.ts'
 
 /**
  * Checks that a store that is about to register `address` does not run at the address that PD has for it. Call it
  * before the store listens. A store that cannot be reached counts as stopped.
  *
- * @throws DuplicateStoreError, and errors of the PD client
+ * @throws GRPC_DUPLICATE_STORE, and errors of the PD client
  */
 export async function checkStoreIsStopped(
   deps: { readonly rpc: Rpc; readonly placementDriver: PlacementDriver },
@@ -20,5 +20,9 @@ export async function checkStoreIsStopped(
     () => true,
     () => false,
   )
-  if (isRunning) throw new DuplicateStoreError(storeId, registered.address)
+  if (isRunning)
+    throw new GrpcSetupError(
+      'GRPC_DUPLICATE_STORE',
+      `store ${storeId} is already running at ${registered.address}, so this data directory is a copy. To move the store, stop it first. To add a store, start it with an empty data directory`,
+    )
 }

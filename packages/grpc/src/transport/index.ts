@@ -7,6 +7,7 @@
  * const transport = new GrpcTransport({ rpc, clock, random, resolve }, { clusterId, storeId })
  * const server = await startRpcServer({ clock, methods: transport.methods, onUnexpectedError }, options)
  */
+
+export { GrpcSetupError } from '../grpc-setup-error.ts'
 export { checkStoreIsStopped } from './duplicate-store.ts'
-export { DuplicateStoreError, NotStrataKvError } from './errors.ts'
 export { GrpcTransport, type GrpcTransportDeps, type GrpcTransportOptions } from './grpc-transport.ts'

@@ -9,7 +9,7 @@ import {
   type StoreId,
   type Timer,
 } from '@stratakv/core'
-import { NotStrataKvError } from './errors.ts'
+import { GrpcSetupError } from '../grpc-setup-error.ts'
 import { checkHandshake, type Handshake, handshakeHeaders, handshakeMethod } from './handshake.ts'
 import { batchRaftMethod } from './raw-messages.ts'
 
@@ -222,7 +222,7 @@ const handshakeTimeoutMs = 5000
 
 /**
  * Exchanges handshakes with the store at `address` and validates its response.
- * @throws RpcStatusError (FAILED_PRECONDITION if a different store responds), NotStrataKvError
+ * @throws RpcStatusError (FAILED_PRECONDITION if a different store responds), GRPC_NOT_STRATAKV
  */
 export async function performHandshake(rpc: Rpc, address: string, local: Handshake): Promise<void> {
   let response: Handshake
@@ -232,7 +232,11 @@ export async function performHandshake(rpc: Rpc, address: string, local: Handsha
     response = await rpc.unary(address, handshakeMethod, local, { timeoutMs: handshakeTimeoutMs, skipBackoff: true })
   } catch (error) {
     if (!(error instanceof RpcStatusError) || error.status !== rpcStatus.unimplemented) throw error
-    throw new NotStrataKvError(local.to, address, { cause: error })
+    throw new GrpcSetupError(
+      'GRPC_NOT_STRATAKV',
+      `store ${local.to} at ${address} is not a StrataKV store (it may be TiKV), so regions cannot be replicated to it. Remove it from the cluster`,
+      { cause: error },
+    )
   }
   checkHandshake({ clusterId: local.clusterId, storeId: local.from }, response)
 }

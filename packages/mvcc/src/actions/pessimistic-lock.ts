@@ -3,8 +3,8 @@ import {
   AlreadyExistError,
   KeyIsLockedError,
   LockTypeNotMatchError,
+  MvccWriteConflictError,
   PessimisticLockRolledBackError,
-  WriteConflictError,
 } from '../errors.ts'
 import { decodeKey } from '../key.ts'
 import { lockInfo } from '../lock-info.ts'
@@ -30,7 +30,7 @@ export interface PessimisticLockProperties {
   /** Do not acquire a new lock on a key that has no value. Default: false. */
   readonly locksOnlyIfExists?: boolean
   /**
-   * Lock a key that has a version newer than `forUpdateTs` instead of throwing WriteConflictError (TiKV's
+   * Lock a key that has a version newer than `forUpdateTs` instead of throwing MvccWriteConflictError (TiKV's
    * `allow_lock_with_conflict`, for fair locking). Default: false.
    */
   readonly allowsConflict?: boolean
@@ -58,7 +58,7 @@ export interface PessimisticLockOutcome {
  *
  * @param key encoded
  * @param mustNotExist the client is going to insert the key
- * @throws KeyIsLockedError, LockTypeNotMatchError, WriteConflictError, PessimisticLockRolledBackError,
+ * @throws KeyIsLockedError, LockTypeNotMatchError, MvccWriteConflictError, PessimisticLockRolledBackError,
  * AlreadyExistError
  */
 export function* acquirePessimisticLock(
@@ -106,7 +106,7 @@ export function* acquirePessimisticLock(
   return yield* buildOutcome(reader, key, returns, dataWrite, takesLock ? newLock(properties) : undefined)
 }
 
-/** Locks a key whose newest record is above `forUpdateTs`, if the request allows that. @throws WriteConflictError */
+/** Locks a key whose newest record is above `forUpdateTs`, if the request allows that. @throws MvccWriteConflictError */
 function* lockWithConflict(
   reader: MvccReader,
   properties: PessimisticLockProperties,
@@ -128,7 +128,7 @@ function* lockWithConflict(
       return { lock, exists, value, conflictTs: commitTs }
     }
   }
-  throw new WriteConflictError(startTs, newest.write.startTs, commitTs, decodeKey(key), primary)
+  throw new MvccWriteConflictError(startTs, newest.write.startTs, commitTs, decodeKey(key), primary)
 }
 
 /**

@@ -7,8 +7,8 @@ import {
   KeyIsLockedError,
   LockTypeNotMatchError,
   type MutationAssertion,
+  MvccWriteConflictError,
   PessimisticLockNotFoundError,
-  WriteConflictError,
 } from '../errors.ts'
 import { decodeKey } from '../key.ts'
 import { lockInfo } from '../lock-info.ts'
@@ -88,7 +88,7 @@ export interface TxnConcurrencyControl {
  * returns 0 when the key has to be committed in a second phase.
  *
  * @param secondaries raw keys to be stored in the lock; `undefined` if this key does not use async commit
- * @throws KeyIsLockedError, WriteConflictError, AlreadyExistError, PessimisticLockNotFoundError, LockTypeNotMatchError,
+ * @throws KeyIsLockedError, MvccWriteConflictError, AlreadyExistError, PessimisticLockNotFoundError, LockTypeNotMatchError,
  * AssertionFailedError, InvalidTxnRequestError; CommitTsTooLargeError *after* the key was prewritten as an ordinary
  * lock
  */
@@ -195,7 +195,8 @@ function* checkNoCommitRecord(
   key: Uint8Array,
 ): Steps<void> {
   const record = yield* reader.commitRecordSteps(key, startTs)
-  if (record.type !== 'none') throw new WriteConflictError(startTs, startTs, record.commitTs, decodeKey(key), primary)
+  if (record.type !== 'none')
+    throw new MvccWriteConflictError(startTs, startTs, record.commitTs, decodeKey(key), primary)
 }
 
 function skipsConstraintCheck(mode: PrewriteMode, mutation: KeyMutation): boolean {
@@ -225,7 +226,7 @@ function* checkForNewerVersion(
   const { commitTs, write } = newest
   const isOwnRollback = commitTs === startTs && (write.kind === 'rollback' || write.hasOverlappedRollback)
   if ((commitTs > startTs && !checksForUpdateTs) || isOwnRollback) {
-    throw new WriteConflictError(startTs, write.startTs, commitTs, decodeKey(mutation.key), primary)
+    throw new MvccWriteConflictError(startTs, write.startTs, commitTs, decodeKey(mutation.key), primary)
   }
   if (mustNotExist && (yield* reader.newestDataSteps(mutation.key, newest))?.write.kind === 'put') {
     throw new AlreadyExistError(decodeKey(mutation.key))

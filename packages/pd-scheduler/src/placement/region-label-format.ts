@@ -1,18 +1,12 @@
-import { StrataError } from '@stratakv/core'
 import * as v from 'valibot'
 import { parseGoDuration } from '../go-duration.ts'
 import { goField, jsonInteger, jsonObject, parseOrThrow } from '../json-validation.ts'
+import { SchedulingError } from '../scheduling-error.ts'
 import type { RegionLabel, RegionLabelRule } from './region-label.ts'
 import { parseHexRange, rangeJson } from './rule-format.ts'
 
-/** A region label rule is invalid. Nothing was changed. */
-export class InvalidRegionLabelError extends StrataError {
-  readonly code = 'PD_INVALID_REGION_LABEL'
-  readonly reason: string
-  constructor(reason: string) {
-    super(`invalid region rule content, ${reason}`)
-    this.reason = reason
-  }
+export function invalidRegionLabelError(reason: string): SchedulingError {
+  return new SchedulingError('PD_INVALID_REGION_LABEL', `invalid region rule content, ${reason}`)
 }
 
 const nonEmptyString = (message: string) => v.pipe(v.string(message), v.nonEmpty(message))
@@ -53,13 +47,13 @@ export function regionLabelRuleJson({ id, index, labels, ranges }: RegionLabelRu
 /**
  * Parses a rule, with PD's validation and error messages.
  * @param unixMs the current time, used for labels without `start_at`
- * @throws InvalidRegionLabelError, InvalidHexKeyError
+ * @throws PD_INVALID_REGION_LABEL, PD_INVALID_HEX_KEY
  */
 export function readRegionLabelRule(json: unknown, unixMs: number): RegionLabelRule {
   const reject = (reason: string): never => {
-    throw new InvalidRegionLabelError(reason)
+    throw invalidRegionLabelError(reason)
   }
-  const { id, index, labels, data } = parseOrThrow(ruleSchema, json, (reason) => new InvalidRegionLabelError(reason))
+  const { id, index, labels, data } = parseOrThrow(ruleSchema, json, (reason) => invalidRegionLabelError(reason))
   const parsed = labels.map(({ key, value, ttl, start_at: startAt }): RegionLabel => {
     const startedAtMs = startAt === '' ? unixMs : Date.parse(startAt)
     const ttlMs = ttl === '' ? Number.POSITIVE_INFINITY : parseGoDuration(ttl)

@@ -1,26 +1,11 @@
-import { compareBytes, fromHex, type RegionRange, StrataError, toHex } from '@stratakv/core'
+import { compareBytes, fromHex, type RegionRange, toHex } from '@stratakv/core'
 import * as v from 'valibot'
 import { goField, jsonObject, parseOrThrow } from '../json-validation.ts'
+import { SchedulingError } from '../scheduling-error.ts'
 import type { LabelConstraint, PlacementRule, RuleGroup } from './placement-rule.ts'
 
-/** A placement rule or its group is invalid. Nothing was changed. */
-export class InvalidPlacementRuleError extends StrataError {
-  readonly code = 'PD_INVALID_PLACEMENT_RULE'
-  readonly reason: string
-  constructor(reason: string) {
-    super(`invalid rule content, ${reason}`)
-    this.reason = reason
-  }
-}
-
-/** A key in a request is not hex. */
-export class InvalidHexKeyError extends StrataError {
-  readonly code = 'PD_INVALID_HEX_KEY'
-  readonly text: string
-  constructor(text: string) {
-    super(`decode string ${text} error`)
-    this.text = text
-  }
+export function invalidPlacementRuleError(reason: string): SchedulingError {
+  return new SchedulingError('PD_INVALID_PLACEMENT_RULE', `invalid rule content, ${reason}`)
 }
 
 /**
@@ -93,24 +78,24 @@ const ruleSchema = v.pipe(
   ),
 )
 
-/** Validates part of a placement rule request. @throws InvalidPlacementRuleError */
+/** Validates part of a placement rule request. @throws PD_INVALID_PLACEMENT_RULE */
 export function parseRuleJson<Schema extends v.GenericSchema>(schema: Schema, json: unknown): v.InferOutput<Schema> {
-  return parseOrThrow(schema, json, (reason) => new InvalidPlacementRuleError(reason))
+  return parseOrThrow(schema, json, (reason) => invalidPlacementRuleError(reason))
 }
 
 /**
  * Parses a rule, with PD's validation and error messages.
  * @param expectedGroupId the group that the rule must belong to; also the default if the rule specifies no group
- * @throws InvalidPlacementRuleError, InvalidHexKeyError
+ * @throws PD_INVALID_PLACEMENT_RULE, PD_INVALID_HEX_KEY
  */
 export function readRule(json: unknown, expectedGroupId = ''): PlacementRule {
   const scope = parseRuleJson(ruleScopeSchema, json)
   const range = parseHexRange(scope.start_key, scope.end_key)
-  if (range === undefined) throw new InvalidPlacementRuleError('endKey should be greater than startKey')
+  if (range === undefined) throw invalidPlacementRuleError('endKey should be greater than startKey')
   const groupId = scope.group_id || expectedGroupId
-  if (groupId === '') throw new InvalidPlacementRuleError('group ID should not be empty')
+  if (groupId === '') throw invalidPlacementRuleError('group ID should not be empty')
   if (expectedGroupId !== '' && groupId !== expectedGroupId)
-    throw new InvalidPlacementRuleError(`rule group ${groupId} does not match group ID ${expectedGroupId}`)
+    throw invalidPlacementRuleError(`rule group ${groupId} does not match group ID ${expectedGroupId}`)
   const {
     label_constraints: constraints,
     location_labels: locationLabels,
@@ -121,12 +106,12 @@ export function readRule(json: unknown, expectedGroupId = ''): PlacementRule {
   return { groupId, ...fields, ...range, constraints, locationLabels, isolationLevel, createdAt }
 }
 
-/** @throws InvalidPlacementRuleError */
+/** @throws PD_INVALID_PLACEMENT_RULE */
 export function readGroup(json: unknown): RuleGroup {
   return parseRuleJson(groupSchema, json)
 }
 
-/** Parses two hex keys. Returns `undefined` if the end is not greater than the start. @throws InvalidHexKeyError */
+/** Parses two hex keys. Returns `undefined` if the end is not greater than the start. @throws PD_INVALID_HEX_KEY */
 export function parseHexRange(start: string, end: string): RegionRange | undefined {
   const [startKey, endKey] = [parseHexKey(start), parseHexKey(end)]
   return endKey.length > 0 && compareBytes(endKey, startKey) <= 0 ? undefined : { startKey, endKey }
@@ -136,6 +121,6 @@ function parseHexKey(text: string): Uint8Array {
   try {
     return fromHex(text)
   } catch {
-    throw new InvalidHexKeyError(text)
+    throw new SchedulingError('PD_INVALID_HEX_KEY', `decode string ${text} error`)
   }
 }

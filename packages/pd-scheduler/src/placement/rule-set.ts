@@ -1,15 +1,10 @@
-import { type RegionRange, StrataError, toHex } from '@stratakv/core'
+import { type RegionRange, toHex } from '@stratakv/core'
+import { SchedulingError } from '../scheduling-error.ts'
 import type { PlacementRule, RuleGroup } from './placement-rule.ts'
 import { RangeIndex } from './range-index.ts'
 
-/** The combined rules would leave some key range without any rule or without a valid leader. Nothing was changed. */
-export class RuleCoverageError extends StrataError {
-  readonly code = 'PD_RULE_COVERAGE'
-  readonly reason: string
-  constructor(reason: string) {
-    super(`build rule list failed, ${reason}`)
-    this.reason = reason
-  }
+export function ruleCoverageError(reason: string): SchedulingError {
+  return new SchedulingError('PD_RULE_COVERAGE', `build rule list failed, ${reason}`)
 }
 
 /** Placement rules and their groups. Immutable: a change creates a new set. */
@@ -52,11 +47,11 @@ export class RuleIndex {
   readonly #all: RangeIndex<PlacementRule>
   readonly #applied: RangeIndex<PlacementRule>
 
-  /** @throws RuleCoverageError */
+  /** @throws PD_RULE_COVERAGE */
   constructor(set: RuleSet) {
     this.#all = new RangeIndex(sortedRules(set).map((item) => ({ range: item, item })))
     const { segments } = this.#all
-    if (segments.length === 0) throw new RuleCoverageError('no rule left')
+    if (segments.length === 0) throw ruleCoverageError('no rule left')
     const applied = segments.flatMap(({ startKey, items }, index) => {
       const range: RegionRange = { startKey, endKey: segments[index + 1]?.startKey ?? new Uint8Array(0) }
       const rules = appliedRules(items, set)
@@ -64,7 +59,7 @@ export class RuleIndex {
       return rules.map((item) => ({ range, item }))
     })
     if (segments[0]!.startKey.length > 0) {
-      throw new RuleCoverageError(`no rule for range {, ${toHex(segments[0]!.startKey)}}`)
+      throw ruleCoverageError(`no rule for range {, ${toHex(segments[0]!.startKey)}}`)
     }
     this.#applied = new RangeIndex(applied)
   }
@@ -113,7 +108,7 @@ function appliedRules(rules: readonly PlacementRule[], set: RuleSet): PlacementR
 
 function checkRules(rules: readonly PlacementRule[], { startKey, endKey }: RegionRange): void {
   const reject = (reason: string): never => {
-    throw new RuleCoverageError(`${reason} for range {${toHex(startKey)}, ${toHex(endKey)}}`)
+    throw ruleCoverageError(`${reason} for range {${toHex(startKey)}, ${toHex(endKey)}}`)
   }
   if (rules.length === 0) reject('no rule')
   const countOf = (role: PlacementRule['role']) =>

@@ -7,8 +7,9 @@ import {
   type RegionId,
   type StoreId,
 } from '@stratakv/core'
-import { InvalidRegionError, StaleRegionError } from '../errors.ts'
+import { StaleRegionError } from '../errors.ts'
 import { countQueries } from '../flow/region-flows.ts'
+import { SchedulingError } from '../scheduling-error.ts'
 import { FallbackRegionRoutes, type RegionRoutes } from './fallback-region-routes.ts'
 import { type RegionList, RegionSet } from './region-list.ts'
 import type { RegionBuckets, RegionState } from './region-state.ts'
@@ -271,10 +272,10 @@ const initialRegionState: Omit<RegionState, 'region'> = {
   buckets: undefined,
 }
 
-/** @throws InvalidRegionError if the heartbeat is malformed */
+/** @throws PD_INVALID_REGION if the heartbeat is malformed */
 export function validateRegionHeartbeat({ region, leader }: RegionHeartbeat): void {
   const check = (condition: boolean, reason: string) => {
-    if (!condition) throw new InvalidRegionError(region.id, reason)
+    if (!condition) throw new SchedulingError('PD_INVALID_REGION', `invalid region ${region.id}: ${reason}`)
   }
   check(region.id > 0, 'the region id is zero')
   check(region.peers.length > 0, 'the region has no peers')

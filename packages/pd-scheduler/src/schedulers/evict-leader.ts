@@ -23,5 +23,5 @@ export const evictLeaderScheduler: SchedulerType = {
     }
   },
   change: (current, request, view) => withStore(current, parseRequestedStoreId(name, request, view), request.ranges),
-  withoutStore: (current, id) => withoutStore(name, current, id),
+  withoutStore,
 }

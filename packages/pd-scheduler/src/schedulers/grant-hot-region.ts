@@ -1,7 +1,7 @@
 import type { StoreId } from '@stratakv/core'
 import * as v from 'valibot'
 import type { ClusterView } from '../cluster-view.ts'
-import { InvalidSchedulerError, StoreNotFoundError } from '../errors.ts'
+import { InvalidSchedulerError, storeNotFoundError } from '../errors.ts'
 import { hottestRegions } from '../flow/hottest-regions.ts'
 import { jsonInteger, jsonObject } from '../json-validation.ts'
 import { caughtUpFollowers, createTransferPlan } from '../leader-eviction.ts'
@@ -51,7 +51,7 @@ export const grantHotRegionScheduler: SchedulerType = {
   change(_current, request, view) {
     const [leader] = parseStoreIds(request, 'store-leader-id', 'missing leader id')
     const stores = parseStoreIds(request, 'store-id', 'missing store id')
-    for (const id of stores) if (view.store(id) === undefined) throw new StoreNotFoundError(id)
+    for (const id of stores) if (view.store(id) === undefined) throw storeNotFoundError(id)
     return { 'store-id': stores, 'store-leader-id': leader }
   },
 }

@@ -32,7 +32,7 @@ export const grantLeaderScheduler: SchedulerType = {
     }
   },
   change: (current, request, view) => withStore(current, parseRequestedStoreId(name, request, view), request.ranges),
-  withoutStore: (current, id) => withoutStore(name, current, id),
+  withoutStore,
 }
 
 function grantLeaders(

@@ -1,4 +1,4 @@
-import { JoinListError } from './member-errors.ts'
+import { joinListError } from './member-errors.ts'
 import { addressOf, addressOfMember, type MemberId, type MemberInfo } from './member-info.ts'
 
 /** The identity that a member advertises to the others. */
@@ -20,13 +20,13 @@ export function ownJoinEntry({ clientUrls, join, peerAddress }: JoinOptions): st
   return join?.map(addressOf).find((address) => address === peerAddress) ?? addressOfMember({ clientUrls })
 }
 
-/** The sorted, deduplicated addresses of all members, including this one. @throws JoinListError */
+/** The sorted, deduplicated addresses of all members, including this one. @throws PD_JOIN_LIST */
 export function sortedJoinList(options: JoinOptions): readonly string[] {
   const { join } = options
   const selfAddress = ownJoinEntry(options)
-  if (selfAddress === '') throw new JoinListError('this member has no client URL')
+  if (selfAddress === '') throw joinListError('this member has no client URL')
   const list = [...new Set((join ?? [selfAddress]).map(addressOf))].sort()
   if (!list.includes(selfAddress))
-    throw new JoinListError(`${list.join(',')} does not include this member's address, ${selfAddress}`)
+    throw joinListError(`${list.join(',')} does not include this member's address, ${selfAddress}`)
   return list
 }

@@ -7,7 +7,7 @@ export class LeaderTerm {
   readonly term: Term
   readonly driver: EmbeddedPlacementDriver
 
-  /** @throws MetadataValueError when the metadata is invalid */
+  /** @throws PD_METADATA_VALUE when the metadata is invalid */
   constructor(
     deps: PlacementDriverDeps,
     options: PlacementDriverOptions,

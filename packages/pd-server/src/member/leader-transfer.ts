@@ -1,5 +1,5 @@
 import type { Clock } from '@stratakv/core'
-import { MemberChangeError, MemberNotFoundError, PdNotLeaderError } from './member-errors.ts'
+import { memberChangeError, memberNotFoundError, PdNotLeaderError } from './member-errors.ts'
 import type { GroupMember, MemberId } from './member-info.ts'
 import type { MemberNode } from './member-node.ts'
 
@@ -34,13 +34,13 @@ export class LeaderTransfer {
     const { node, self, findMember } = this.#deps
     if (node.activeLeaderTerm === undefined) throw new PdNotLeaderError(findMember(node.leader))
     const transferee = findMember(id)
-    if (transferee === undefined) throw new MemberNotFoundError(id)
+    if (transferee === undefined) throw memberNotFoundError(id)
     if (id === self) return
     if (!transferee.isVoter)
-      throw new MemberChangeError(`${transferee.name} has not caught up and cannot become the leader yet`)
+      throw memberChangeError(`${transferee.name} has not caught up and cannot become the leader yet`)
     node.transferLeader(id)
     await this.#waitForNewLeader()
-    if (node.leader !== id) throw new MemberChangeError(`leader transfer to ${transferee.name} did not complete`)
+    if (node.leader !== id) throw memberChangeError(`leader transfer to ${transferee.name} did not complete`)
   }
 
   /** See `PlacementDriverMember.resign`. */
@@ -48,7 +48,7 @@ export class LeaderTransfer {
     const { node, findMember, pickTransferee } = this.#deps
     if (node.activeLeaderTerm === undefined) throw new PdNotLeaderError(findMember(node.leader))
     const transferee = pickTransferee()
-    if (transferee === undefined) throw new MemberChangeError('no other member can become the leader')
+    if (transferee === undefined) throw memberChangeError('no other member can become the leader')
     await this.transferTo(transferee)
   }
 

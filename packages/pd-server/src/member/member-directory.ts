@@ -14,7 +14,7 @@ import {
   groupKeys,
   type MemberApplyState,
 } from './group-records.ts'
-import { MemberLogError } from './member-errors.ts'
+import { memberLogError } from './member-errors.ts'
 import type { GroupMember, MemberId, MemberInfo } from './member-info.ts'
 import { MemberRaftLog } from './member-raft-log.ts'
 import { putMember } from './membership-changes.ts'
@@ -52,7 +52,7 @@ export async function markOutdated(fs: FileSystem, directory: string): Promise<v
   await fs.syncDirectory(directory)
 }
 
-/** @throws FileLockedError, MemberLogError, MetadataCorruptionError, MetadataValueError, MetadataVersionError */
+/** @throws FileLockedError, PD_MEMBER_LOG, PD_METADATA_CORRUPTION, PD_METADATA_VALUE, PD_METADATA_VERSION */
 export async function openMemberDirectory(
   { fs, random }: { readonly fs: FileSystem; readonly random: Random },
   options: { readonly directory: string; readonly rewriteAfterBytes: number },
@@ -63,7 +63,7 @@ export async function openMemberDirectory(
   let store: MetadataStore | undefined
   try {
     if ((await fs.stat(`${directory}/${outdatedFileName}`)) !== undefined)
-      throw new MemberLogError('an earlier run has found that', 'outdated')
+      throw memberLogError('an earlier run has found that', 'outdated')
     store = await MetadataStore.open(fs, options)
     const isNew = store.entries('').length === 0
     if (isNew) {

@@ -1,4 +1,5 @@
 import { StrataError } from '@stratakv/core'
+import { MemberError } from './member-error.ts'
 import type { MemberId, MemberInfo } from './member-info.ts'
 
 /**
@@ -32,78 +33,41 @@ export class GroupDirectoryError extends StrataError {
   }
 }
 
-/** A member's Raft log and metadata file are inconsistent, or one of them is incomplete or outdated. */
-export class MemberLogError extends StrataError {
-  readonly code = 'PD_MEMBER_LOG'
-  readonly kind: 'inconsistent' | 'outdated'
-  constructor(detail: string, kind: 'inconsistent' | 'outdated' = 'inconsistent') {
-    const problem =
-      kind === 'outdated'
-        ? 'this PD member was started from an old copy of its data directory, or has lost synced writes'
-        : 'the Raft log of this PD member does not match its metadata'
-    super(
-      `${problem}: ${detail}. The member cannot run, because it may have lost its vote or acknowledged entries. If the other ` +
-        'members are healthy, start it with an empty pd/ directory. If the stores of its machine are old copies too, see ' +
-        '"Replace a machine" in docs/guides/three-machines.md',
-    )
-    this.kind = kind
-  }
+export function memberLogError(detail: string, kind: 'inconsistent' | 'outdated' = 'inconsistent'): MemberError {
+  const problem =
+    kind === 'outdated'
+      ? 'this PD member was started from an old copy of its data directory, or has lost synced writes'
+      : 'the Raft log of this PD member does not match its metadata'
+  return new MemberError(
+    kind === 'outdated' ? 'PD_MEMBER_OUTDATED' : 'PD_MEMBER_LOG',
+    `${problem}: ${detail}. The member cannot run, because it may have lost its vote or acknowledged entries. If the other ` +
+      'members are healthy, start it with an empty pd/ directory. If the stores of its machine are old copies too, see ' +
+      '"Replace a machine" in docs/guides/three-machines.md',
+  )
 }
 
-/** The `join` list is invalid or conflicts with this member's address or data. */
-export class JoinListError extends StrataError {
-  readonly code = 'PD_JOIN_LIST'
-  constructor(detail: string) {
-    super(`invalid PD join list: ${detail}`)
-  }
+export function joinListError(detail: string): MemberError {
+  return new MemberError('PD_JOIN_LIST', `invalid PD join list: ${detail}`)
 }
 
-/** No member of the group has this id. */
-export class MemberNotFoundError extends StrataError {
-  readonly code = 'PD_MEMBER_NOT_FOUND'
-  readonly id: MemberId
-  constructor(id: MemberId) {
-    super(`PD member ${id} not found`)
-    this.id = id
-  }
+export function memberNotFoundError(id: MemberId): MemberError {
+  return new MemberError('PD_MEMBER_NOT_FOUND', `PD member ${id} not found`)
 }
 
-/**
- * A membership change or leader transfer failed, for example because it would leave the group without a quorum or
- * another change is in progress. Nothing was changed.
- */
-export class MemberChangeError extends StrataError {
-  readonly code = 'PD_MEMBER_CHANGE'
-  readonly reason: string
-  constructor(reason: string) {
-    super(`cannot change PD membership or leader: ${reason}`)
-    this.reason = reason
-  }
+export function memberChangeError(reason: string): MemberError {
+  return new MemberError('PD_MEMBER_CHANGE', `cannot change PD membership or leader: ${reason}`)
 }
 
-/** This member was removed from the group. Its data directory can no longer be used. */
-export class MemberRemovedError extends StrataError {
-  readonly code = 'PD_MEMBER_REMOVED'
-  readonly id: MemberId
-  constructor(id: MemberId) {
-    super(
-      `this member (${id}) was removed from the PD cluster, or PD was rebuilt without it. To add it again, start it with an empty pd/ directory`,
-    )
-    this.id = id
-  }
+export function memberRemovedError(id: MemberId): MemberError {
+  return new MemberError(
+    'PD_MEMBER_REMOVED',
+    `this member (${id}) was removed from the PD cluster, or PD was rebuilt without it. To add it again, start it with an empty pd/ directory`,
+  )
 }
 
-/** The data directory is a copy: the member to which it belongs is running at another address. */
-export class DuplicateMemberError extends StrataError {
-  readonly code = 'PD_DUPLICATE_MEMBER'
-  readonly id: MemberId
-  /** `host:port` of the running member. */
-  readonly address: string
-  constructor(id: MemberId, address: string) {
-    super(
-      `PD member ${id} is already running at ${address}, so this data directory is a copy. To move the member, stop it first. To add a member, start it with an empty data directory`,
-    )
-    this.id = id
-    this.address = address
-  }
+export function duplicateMemberError(id: MemberId, address: string): MemberError {
+  return new MemberError(
+    'PD_DUPLICATE_MEMBER',
+    `PD member ${id} is already running at ${address}, so this data directory is a copy. To move the member, stop it first. To add a member, start it with an empty data directory`,
+  )
 }

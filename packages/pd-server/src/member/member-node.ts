@@ -5,16 +5,13 @@ import {
   type Entry,
   type Message,
   type NumberedReady,
-  RaftLogRegressedError,
-  RaftMembershipError,
-  RaftPeerNotFoundError,
-  RaftProposalDroppedError,
+  RaftError,
   type RaftStatus,
   RestartVoteGuard,
   type Snapshot,
 } from '@stratakv/raft'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
-import { PdBusyError } from '../errors.ts'
+import { pdBusyError } from '../errors.ts'
 import { decodeRecord, encodeRecord, type MetadataChange } from '../metadata-format.ts'
 import type { MetadataStore } from '../metadata-store.ts'
 import { validateChanges } from '../metadata-validation.ts'
@@ -22,7 +19,7 @@ import { encodeDecimal, metadataKeys } from '../persisted-values.ts'
 import { encodeApplyState, groupKeys, type MemberApplyState } from './group-records.ts'
 import { InflightWrites } from './inflight-writes.ts'
 import { LeaderLease } from './leader-lease.ts'
-import { MemberLogError, PdNotLeaderError } from './member-errors.ts'
+import { memberLogError, PdNotLeaderError } from './member-errors.ts'
 import type { MemberId } from './member-info.ts'
 import type { MemberRaftLog } from './member-raft-log.ts'
 import { type MemberTiming, maxLeaseMs } from './member-timing.ts'
@@ -212,9 +209,10 @@ export class MemberNode {
     try {
       this.#node.step(message)
     } catch (error) {
-      if (error instanceof RaftLogRegressedError) this.#fail(new MemberLogError(error.message, 'outdated'))
+      if (error instanceof RaftError && error.code === 'RAFT_LOG_REGRESSED')
+        this.#fail(memberLogError(error.message, 'outdated'))
       // The sender is unknown because the two members have not yet applied the same membership changes.
-      else if (!(error instanceof RaftPeerNotFoundError)) throw error
+      else if (!(error instanceof RaftError && error.code === 'RAFT_PEER_NOT_FOUND')) throw error
     }
     const pendingSnapshot = this.#node.pendingSnapshot
     if (
@@ -247,7 +245,7 @@ export class MemberNode {
 
   /**
    * Proposes metadata changes. Resolves when they are committed and durably applied on this member.
-   * @throws PdNotLeaderError, PdBusyError, PdLimitError, InvalidMetadataError
+   * @throws PdNotLeaderError, PD_BUSY, PD_LIMIT, PD_INVALID_METADATA
    */
   propose(changes: readonly MetadataChange[]): Promise<void> {
     return this.#propose('normal', changes, (record) => this.#node.propose(record))
@@ -255,7 +253,7 @@ export class MemberNode {
 
   /**
    * Proposes a membership change, with metadata changes that are applied atomically with it.
-   * @throws PdNotLeaderError, PdBusyError, MemberChangeError
+   * @throws PdNotLeaderError, PD_BUSY, PD_MEMBER_CHANGE
    */
   proposeConfChange(changes: readonly ConfChangeSingle[], metadataChanges: readonly MetadataChange[]): Promise<void> {
     return this.#propose('conf-change-v2', metadataChanges, (context) => {
@@ -296,15 +294,15 @@ export class MemberNode {
   ): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#isStopped || this.#node.role !== 'leader') throw new PdNotLeaderError(undefined)
-      if (this.#proposals.count >= maxProposalCount) throw new PdBusyError('metadata changes', maxProposalCount)
+      if (this.#proposals.count >= maxProposalCount) throw pdBusyError('metadata changes', maxProposalCount)
       validateChanges(changes)
       try {
         submit(encodeRecord(0n, changes))
       } catch (error) {
-        if (!(error instanceof RaftProposalDroppedError)) throw error
+        if (!(error instanceof RaftError && error.code === 'RAFT_PROPOSAL_DROPPED')) throw error
         const isSteppingDown = this.#node.status.transferee !== 0 || !this.#node.progress.has(this.#options.id)
         if (isSteppingDown) throw new PdNotLeaderError(undefined, { cause: error, isDropped: true })
-        throw new PdBusyError('bytes of metadata changes', maxUncommittedBytes)
+        throw pdBusyError('bytes of metadata changes', maxUncommittedBytes)
       }
       this.#proposals.add(this.#node.lastIndex, { term: this.#node.term, type, resolve, reject })
       this.#schedulePoll()
@@ -425,7 +423,7 @@ export class MemberNode {
     } catch (error) {
       // The membership change is invalid for the current configuration. Every member skips it, so their states stay
       // identical.
-      if (error instanceof RaftMembershipError) return []
+      if (error instanceof RaftError && error.code === 'RAFT_MEMBERSHIP') return []
       throw error
     }
     return decodeChanges(change.context)

@@ -3,7 +3,7 @@ import { type Entry, type HardState, MemoryRaftStorage, type NumberedReady, type
 import { decodeEntry, encodeEntry } from '@stratakv/raft/wire'
 import { decodeRecord, type MetadataChange } from '../metadata-format.ts'
 import type { MemberApplyState } from './group-records.ts'
-import { MemberLogError } from './member-errors.ts'
+import { memberLogError } from './member-errors.ts'
 
 /** The fixed region id under which the log is stored. A member's log engine holds no other log. */
 const regionId = 1
@@ -76,7 +76,7 @@ export class MemberRaftLog {
   /**
    * @param applyState the apply state stored in the metadata file
    * @param takeSnapshot returns a snapshot of the current state machine
-   * @throws MemberLogError
+   * @throws PD_MEMBER_LOG
    */
   static async open(
     engine: RaftLogEngine,
@@ -87,7 +87,7 @@ export class MemberRaftLog {
     const { base } = state
     const lastIndex = engine.lastIndex(regionId) ?? base.index
     if (applyState.index < base.index || applyState.index > lastIndex) {
-      throw new MemberLogError(
+      throw memberLogError(
         `the log has entries ${base.index + 1} to ${lastIndex}, but the applied index of the metadata is ${applyState.index}`,
       )
     }
@@ -100,7 +100,7 @@ export class MemberRaftLog {
       storage.append((isPromise(read) ? await read : read).map(decodeEntry))
     }
     if (storage.term(applyState.index) !== applyState.term) {
-      throw new MemberLogError(
+      throw memberLogError(
         `entry ${applyState.index} has term ${storage.term(applyState.index)}, but was applied with term ${applyState.term}`,
       )
     }
@@ -239,7 +239,7 @@ async function readState(engine: RaftLogEngine, applyState: MemberApplyState): P
   const read = engine.get(regionId, stateKey)
   const record = isPromise(read) ? await read : read
   if (record === undefined) {
-    if (applyState.index > 0) throw new MemberLogError('the log is missing')
+    if (applyState.index > 0) throw memberLogError('the log is missing')
     return initialLogState
   }
   const state = JSON.parse(new TextDecoder().decode(record)) as LogState

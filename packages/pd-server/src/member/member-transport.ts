@@ -9,7 +9,7 @@ import {
   unary,
 } from '@stratakv/core'
 import type { Message, Snapshot } from '@stratakv/raft'
-import { decodeMessage, RaftCodecError } from '@stratakv/raft/wire'
+import { decodeMessage, RaftError } from '@stratakv/raft/wire'
 import type { MetadataStore } from '../metadata-store.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'
 import { groupKeys } from './group-records.ts'
@@ -209,7 +209,7 @@ function decodeOrReject(record: Uint8Array): Message {
   try {
     return decodeMessage(record)
   } catch (cause) {
-    if (!(cause instanceof RaftCodecError)) throw cause
+    if (!(cause instanceof RaftError && cause.code === 'RAFT_RECORD')) throw cause
     throw new RpcStatusError(rpcStatus.invalidArgument, cause.message, { cause })
   }
 }

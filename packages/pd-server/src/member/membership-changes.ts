@@ -2,7 +2,7 @@ import { checkArgument } from '@stratakv/core'
 import type { ConfChangeSingle } from '@stratakv/raft'
 import type { MetadataChange } from '../metadata.ts'
 import { encodeMember, groupKeys } from './group-records.ts'
-import { MemberChangeError, MemberNotFoundError, PdNotLeaderError } from './member-errors.ts'
+import { memberChangeError, memberNotFoundError, PdNotLeaderError } from './member-errors.ts'
 import {
   addressOfMember,
   type GroupMember,
@@ -43,42 +43,42 @@ export class MembershipChanges {
   /**
    * Adds a member as a learner, which is promoted once it has caught up. For an existing member, updates its name and
    * URLs. Resolves when the change is applied.
-   * @throws InvalidArgumentError, PdNotLeaderError, MemberChangeError, PdBusyError
+   * @throws InvalidArgumentError, PdNotLeaderError, PD_MEMBER_CHANGE, PD_BUSY
    */
   async add(info: MemberInfo): Promise<void> {
     const { node, members, isRemoved } = this.#deps
     checkArgument('member', info, isMemberInfo)
     if (node.activeLeaderTerm === undefined) throw new PdNotLeaderError(undefined)
-    if (isRemoved(info.id)) throw new MemberChangeError(`member ${info.id} was removed and cannot rejoin`)
+    if (isRemoved(info.id)) throw memberChangeError(`member ${info.id} was removed and cannot rejoin`)
     const existing = members().find(({ id }) => id === info.id)
     if (existing !== undefined && isSameMemberInfo(existing, info)) return
     if (existing === undefined && members().length >= maxMemberCount) {
-      throw new MemberChangeError(`there are already ${maxMemberCount} members; remove one first`)
+      throw memberChangeError(`there are already ${maxMemberCount} members; remove one first`)
     }
     // A member at the same address is being replaced, and may pass on its name.
     const isNamesake = (other: MemberInfo) =>
       other.id !== info.id && other.name === info.name && addressOfMember(other) !== addressOfMember(info)
-    if (members().some(isNamesake)) throw new MemberChangeError(`another member is named ${info.name}; remove it first`)
+    if (members().some(isNamesake)) throw memberChangeError(`another member is named ${info.name}; remove it first`)
     const record = putMember(info)
     if (existing !== undefined) await node.propose([record])
     else await node.proposeConfChange([{ type: 'add-learner-node', nodeId: info.id }], [record])
   }
 
   /**
-   * @throws MemberNotFoundError
-   * @throws MemberChangeError if the remaining members would have no active quorum
-   * @throws PdNotLeaderError, PdBusyError
+   * @throws PD_MEMBER_NOT_FOUND
+   * @throws PD_MEMBER_CHANGE if the remaining members would have no active quorum
+   * @throws PdNotLeaderError, PD_BUSY
    */
   async remove(id: MemberId): Promise<void> {
     const { node, members } = this.#deps
     if (node.activeLeaderTerm === undefined) throw new PdNotLeaderError(undefined)
     const all = members()
-    if (!all.some((member) => member.id === id)) throw new MemberNotFoundError(id)
+    if (!all.some((member) => member.id === id)) throw memberNotFoundError(id)
     const voters = all.filter((member) => member.isVoter && member.id !== id)
     const activeCount = voters.filter((voter) => this.#isActive(voter.id)).length
-    if (voters.length === 0) throw new MemberChangeError('the last voter cannot be removed')
+    if (voters.length === 0) throw memberChangeError('the last voter cannot be removed')
     if (activeCount * 2 <= voters.length) {
-      throw new MemberChangeError(
+      throw memberChangeError(
         `only ${activeCount} of the ${voters.length} remaining voters are active, which is not a majority`,
       )
     }

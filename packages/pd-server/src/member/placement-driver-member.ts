@@ -36,7 +36,8 @@ import {
   readApplyState,
   readMembers,
 } from './member-directory.ts'
-import { DuplicateMemberError, JoinListError, MemberLogError, MemberRemovedError } from './member-errors.ts'
+import { MemberError } from './member-error.ts'
+import { duplicateMemberError, joinListError, memberRemovedError } from './member-errors.ts'
 import { type GroupMember, isMemberInfo, isSameMemberInfo, type MemberId, type MemberInfo } from './member-info.ts'
 import { type DescribeResponse, type MemberResponse, memberMethods } from './member-methods.ts'
 import { MemberNode, type MemberNodeOptions } from './member-node.ts'
@@ -138,9 +139,7 @@ export class PlacementDriverMember {
     const clusterId = () => this.clusterId?.toString()
     const onRejected = ({ activeAt }: MemberResponse) =>
       this.#fail(
-        activeAt === undefined
-          ? new MemberRemovedError(this.self.id)
-          : new DuplicateMemberError(this.self.id, activeAt),
+        activeAt === undefined ? memberRemovedError(this.self.id) : duplicateMemberError(this.self.id, activeAt),
       )
     this.#addresses = new MemberAddresses(
       { rpc: deps.rpc, self: this.self, findMember: (id) => this.#findMember(id), clusterId },
@@ -172,7 +171,7 @@ export class PlacementDriverMember {
         addresses: this.#addresses,
         ownRecord: () => this.#findMember(this.self.id),
         onRejected,
-        onConflict: (reason) => this.#fail(new JoinListError(reason)),
+        onConflict: (reason) => this.#fail(joinListError(reason)),
         onChange: () => this.#notify(),
       },
       { join, ownEntry: ownJoinEntry(options), intervalMs: discoveryIntervalMs, timeoutMs },
@@ -186,11 +185,11 @@ export class PlacementDriverMember {
    * - A new directory: see `options.join`.
    * - A standalone PD's directory: once all other members have confirmed that they have no data, this member creates
    *   the group from its existing data, and the others join. If any other member has data, `failed` resolves with a
-   *   JoinListError.
+   *   PD_JOIN_LIST.
    * - A member's directory: it resumes as that member, even at another address.
    *
-   * @throws JoinListError, MemberLogError, FileLockedError
-   * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file is corrupted,
+   * @throws PD_JOIN_LIST, PD_MEMBER_LOG, FileLockedError
+   * @throws PD_METADATA_CORRUPTION, PD_METADATA_VALUE, PD_METADATA_VERSION when the metadata file is corrupted,
    * invalid or from a newer version
    */
   static async open(
@@ -283,7 +282,7 @@ export class PlacementDriverMember {
    * Adds a member as a learner, which is promoted once it has caught up. If it has the same address as an existing
    * member, the promotion also removes that member. For an existing member, updates its name and URLs. Resolves when
    * the change is applied.
-   * @throws PdNotLeaderError, MemberChangeError, PdBusyError
+   * @throws PdNotLeaderError, PD_MEMBER_CHANGE, PD_BUSY
    */
   addMember(info: MemberInfo): Promise<void> {
     return this.#membershipChanges.add(info)
@@ -292,9 +291,9 @@ export class PlacementDriverMember {
   /**
    * Removes a member. Resolves when the change is committed. The leader can remove itself, and another member then
    * takes over.
-   * @throws MemberNotFoundError
-   * @throws MemberChangeError if the remaining members would have no active quorum
-   * @throws PdNotLeaderError, PdBusyError
+   * @throws PD_MEMBER_NOT_FOUND
+   * @throws PD_MEMBER_CHANGE if the remaining members would have no active quorum
+   * @throws PdNotLeaderError, PD_BUSY
    */
   async removeMember(id: MemberId): Promise<void> {
     return this.#membershipChanges.remove(id)
@@ -302,8 +301,8 @@ export class PlacementDriverMember {
 
   /**
    * Transfers leadership to another member. Resolves when that member is the leader.
-   * @throws MemberNotFoundError, PdNotLeaderError
-   * @throws MemberChangeError if the member is still a learner, or does not take over within two election timeouts
+   * @throws PD_MEMBER_NOT_FOUND, PdNotLeaderError
+   * @throws PD_MEMBER_CHANGE if the member is still a learner, or does not take over within two election timeouts
    */
   async transferLeader(id: MemberId): Promise<void> {
     return this.#leaderTransfer.transferTo(id)
@@ -312,7 +311,7 @@ export class PlacementDriverMember {
   /**
    * Transfers leadership to the most up-to-date active voter. Call it before shutdown, so that clients need not wait
    * for an election.
-   * @throws PdNotLeaderError, MemberChangeError if no other member can become the leader
+   * @throws PdNotLeaderError, PD_MEMBER_CHANGE if no other member can become the leader
    */
   resign(): Promise<void> {
     return this.#leaderTransfer.resign()
@@ -350,7 +349,7 @@ export class PlacementDriverMember {
     this.#stop()
     void this.#endLeaderTerm()
     const report = () => this.#resolveFailed(error)
-    if (error instanceof MemberLogError && error.kind === 'outdated')
+    if (error instanceof MemberError && error.code === 'PD_MEMBER_OUTDATED')
       markOutdated(this.#deps.fs, this.#options.directory).then(report, report)
     else report()
     this.#notify()
@@ -413,13 +412,13 @@ export class PlacementDriverMember {
     }
   }
 
-  /** Keeps a copy of a running member from recording its own address. @throws DuplicateMemberError, RpcStatusError */
+  /** Keeps a copy of a running member from recording its own address. @throws PD_DUPLICATE_MEMBER, RpcStatusError */
   async #checkIdentity(info: MemberInfo): Promise<void> {
     checkArgument('member', info, isMemberInfo)
     const progress = this.#node.activeLeaderTerm === undefined ? undefined : this.#node.progress.get(info.id)
     if (progress === undefined || this.#addresses.tryAccept(info)) return
     const activeAt = await this.#addresses.verifyMove(info, { mayBeEmpty: progress.match === 0 })
-    if (activeAt !== undefined) throw new DuplicateMemberError(info.id, activeAt)
+    if (activeAt !== undefined) throw duplicateMemberError(info.id, activeAt)
   }
 
   get #rebuiltAtMs(): number | undefined {
@@ -484,7 +483,7 @@ export class PlacementDriverMember {
       this.#beginLeaderTerm(term)
     }
     this.#hasSeenLeader ||= this.#leaderTerm !== undefined || (node.leader !== 0 && node.leader !== this.self.id)
-    if (this.#isRemoved && node.status.role !== 'leader') this.#fail(new MemberRemovedError(this.self.id))
+    if (this.#isRemoved && node.status.role !== 'leader') this.#fail(memberRemovedError(this.self.id))
     this.#notify()
   }
 

@@ -1,6 +1,6 @@
 import type { LogIndex, Term } from '@stratakv/core'
 import type { Entry } from '@stratakv/raft'
-import { MemberChangeError, PdNotLeaderError } from './member-errors.ts'
+import { memberChangeError, PdNotLeaderError } from './member-errors.ts'
 
 interface Proposal {
   readonly term: Term
@@ -30,7 +30,7 @@ export class Proposals {
     this.#pending.delete(index)
     if (proposal.term !== term) proposal.reject(new PdNotLeaderError(undefined))
     // Raft replaces a membership change that it cannot accept now with an empty entry.
-    else if (proposal.type !== type) proposal.reject(new MemberChangeError('another change is in progress'))
+    else if (proposal.type !== type) proposal.reject(memberChangeError('another change is in progress'))
     else proposal.resolve()
   }
 

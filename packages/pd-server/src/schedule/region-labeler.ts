@@ -2,8 +2,9 @@ import { type Clock, checkArgument, is, type RegionRange } from '@stratakv/core'
 import type { RegionLabelRule, RegionLabels } from '@stratakv/pd-scheduler'
 import { noRegionLabels, RangeIndex, readRegionLabelRule, regionLabelRuleJson } from '@stratakv/pd-scheduler/internal'
 import { isFiniteNumber, isKeyRange, isStrings } from '../argument-checks.ts'
-import { PdLimitError, RegionLabelNotFoundError } from '../errors.ts'
+import { pdLimitError } from '../errors.ts'
 import type { Metadata, MetadataChange } from '../metadata.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 import { encodeJson, metadataKeys, type PersistedValues } from '../persisted-values.ts'
 import type { SerialQueue } from '../serial-queue.ts'
 
@@ -40,7 +41,7 @@ export class RegionLabeler implements RegionLabels {
   /** Time at which the next label expires, in Unix ms. */
   #validUntilMs = Number.POSITIVE_INFINITY
 
-  /** @throws MetadataValueError */
+  /** @throws PD_METADATA_VALUE */
   constructor(deps: RegionLabelerDeps) {
     this.#deps = deps
     // Parsing rejects a rule whose labels have all expired, so pass 0 as the current time. `#rebuildIndex` then drops
@@ -73,14 +74,14 @@ export class RegionLabeler implements RegionLabels {
     return this.#index.boundaries(range)
   }
 
-  /** Parses a label rule from PD's JSON format. @throws InvalidRegionLabelError, InvalidHexKeyError */
+  /** Parses a label rule from PD's JSON format. @throws PD_INVALID_REGION_LABEL, PD_INVALID_HEX_KEY */
   parse(json: unknown): RegionLabelRule {
     return readRegionLabelRule(json, this.#deps.clock.unixMs())
   }
 
   /**
    * Atomically adds or replaces the rules in `put` and removes those in `removed`. Resolves when the change is durable.
-   * @throws PdLimitError
+   * @throws PD_LIMIT
    */
   async change(put: readonly RegionLabelRule[], removed: readonly string[]): Promise<void> {
     checkArgument('put', put, is.arrayOf(isRule))
@@ -101,7 +102,7 @@ export class RegionLabeler implements RegionLabels {
     const rules = new Map(this.#rules)
     for (const id of removed) rules.delete(id)
     for (const rule of put) rules.set(rule.id, rule)
-    if (rules.size > maxRules) throw new PdLimitError('region label rules', maxRules, rules.size)
+    if (rules.size > maxRules) throw pdLimitError('region label rules', maxRules, rules.size)
     const ids = new Set([...removed, ...put.map(({ id }) => id)])
     const changes = [...ids].map((id) => {
       const rule = rules.get(id)
@@ -113,9 +114,10 @@ export class RegionLabeler implements RegionLabels {
     this.#index = this.#rebuildIndex()
   }
 
-  /** @throws RegionLabelNotFoundError */
+  /** @throws PD_REGION_LABEL_NOT_FOUND */
   async remove(id: string): Promise<void> {
-    if (this.get(id) === undefined) throw new RegionLabelNotFoundError(id)
+    if (this.get(id) === undefined)
+      throw new PdRequestError('PD_REGION_LABEL_NOT_FOUND', `region label rule not found for id ${id}`)
     await this.change([], [id])
   }
 

@@ -1,5 +1,5 @@
 import { type Clock, compareBytes } from '@stratakv/core'
-import { InvalidPlacementRuleError, type PdConfig, type PlacementRule, type RuleSet } from '@stratakv/pd-scheduler'
+import { invalidPlacementRuleError, type PdConfig, type PlacementRule, type RuleSet } from '@stratakv/pd-scheduler'
 import {
   defaultRule,
   groupJson,
@@ -10,7 +10,7 @@ import {
   ruleJson,
   ruleKey,
 } from '@stratakv/pd-scheduler/internal'
-import { PdLimitError } from '../errors.ts'
+import { pdLimitError } from '../errors.ts'
 import type { Metadata, MetadataChange } from '../metadata.ts'
 import { encodeJson, metadataKeys, type PersistedValues } from '../persisted-values.ts'
 import type { SerialQueue } from '../serial-queue.ts'
@@ -64,7 +64,7 @@ export class RuleManager {
   #isDefaultRemoved: boolean
   #effective: EffectiveRules | undefined
 
-  /** @throws MetadataValueError, RuleCoverageError if the persisted rules are invalid */
+  /** @throws PD_METADATA_VALUE, PD_RULE_COVERAGE if the persisted rules are invalid */
   constructor(deps: RuleManagerDeps) {
     const { values } = deps
     this.#deps = deps
@@ -96,7 +96,7 @@ export class RuleManager {
   /**
    * Changes rules and groups atomically. Resolves when the change is durable.
    * @param edit derives the new set from the current one. It may be called twice.
-   * @throws InvalidPlacementRuleError, RuleCoverageError, InvalidPdConfigError, PdLimitError
+   * @throws PD_INVALID_PLACEMENT_RULE, PD_RULE_COVERAGE, InvalidPdConfigError, PD_LIMIT
    */
   async change(edit: (effective: RuleSet) => RuleSet): Promise<void> {
     const { settings, queue } = this.#deps
@@ -152,7 +152,7 @@ export class RuleManager {
   }
 
   #check(requested: RuleSet): void {
-    if (requested.rules.size > maxRules) throw new PdLimitError('placement rules', maxRules, requested.rules.size)
+    if (requested.rules.size > maxRules) throw pdLimitError('placement rules', maxRules, requested.rules.size)
     const before = this.set
     for (const [key, rule] of requested.rules) if (before.rules.get(key) !== rule) this.#checkRule(rule)
     new RuleIndex(requested)
@@ -163,11 +163,11 @@ export class RuleManager {
     for (const [name, key] of [['start', rule.startKey] as const, ['end', rule.endKey] as const]) {
       const problem = keyType === 'raw' || key.length === 0 ? undefined : checkMemcomparable(key)
       if (problem !== undefined)
-        throw new InvalidPlacementRuleError(`${name} key should be encoded in ${keyType} mode: ${problem}`)
+        throw invalidPlacementRuleError(`${name} key should be encoded in ${keyType} mode: ${problem}`)
     }
     const stores = this.#deps.stores()
     if (stores.length > 0 && !stores.some(({ meta }) => matchesLabelConstraints(rule, meta.labels))) {
-      throw new InvalidPlacementRuleError(`rule '${rule.id}' from rule group '${rule.groupId}' can not match any store`)
+      throw invalidPlacementRuleError(`rule '${rule.id}' from rule group '${rule.groupId}' can not match any store`)
     }
   }
 
@@ -189,7 +189,7 @@ export class RuleManager {
   }
 }
 
-/** Returns `undefined` for the marker of a removed default rule. @throws InvalidPlacementRuleError, InvalidHexKeyError */
+/** Returns `undefined` for the marker of a removed default rule. @throws PD_INVALID_PLACEMENT_RULE, PD_INVALID_HEX_KEY */
 export function decodeRule(json: object | RemovedRule): PlacementRule | undefined {
   return 'isRemoved' in json ? undefined : readRule(json)
 }

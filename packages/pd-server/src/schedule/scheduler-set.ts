@@ -4,8 +4,8 @@ import {
   type Scheduler,
   type SchedulerInstance,
   type SchedulerSettings,
-  SchedulerStoreNotFoundError,
   type SchedulerType,
+  schedulerStoreNotFoundError,
   schedulerTypes,
 } from '@stratakv/pd-scheduler'
 import {
@@ -14,8 +14,8 @@ import {
   type Operator,
   unsupportedSchedulerTypes,
 } from '@stratakv/pd-scheduler/internal'
-import { SchedulerExistsError, SchedulerNotFoundError, UnknownSchedulerTypeError } from '../errors.ts'
 import type { Metadata } from '../metadata.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 import { encodeJson, metadataKeys, type PersistedValues } from '../persisted-values.ts'
 import type { SerialQueue } from '../serial-queue.ts'
 import { SchedulerController, type SchedulerControllerDeps, type SchedulerStatus } from './scheduler-controller.ts'
@@ -77,7 +77,7 @@ export class SchedulerSet {
     return [...this.#controllers.keys()].sort().map((name) => this.status(name))
   }
 
-  /** @throws SchedulerNotFoundError */
+  /** @throws PD_SCHEDULER_NOT_FOUND */
   status(name: string): SchedulerStatus {
     return this.#getController(name).status
   }
@@ -103,18 +103,18 @@ export class SchedulerSet {
    * Adds a scheduler from an API request. For evict-leader and grant-leader, which have one scheduler for several
    * stores, the request adds a store to the existing scheduler. Resolves to the scheduler's name when the change is
    * durable.
-   * @throws UnknownSchedulerTypeError, InvalidSchedulerError, SchedulerExistsError, StoreNotFoundError
+   * @throws PD_UNKNOWN_SCHEDULER_TYPE, InvalidSchedulerError, PD_SCHEDULER_EXISTS, StoreNotFoundError
    */
   async add(typeName: string, request: SchedulerSettings): Promise<string> {
     return this.#deps.queue.run(async () => {
       const type = this.#types.find(({ name }) => name === typeName)
       if (unsupportedSchedulerTypes.includes(typeName))
         throw new InvalidSchedulerError(typeName, `StrataKV does not support ${typeName}`)
-      if (type === undefined) throw new UnknownSchedulerTypeError(typeName)
+      if (type === undefined) throw new PdRequestError('PD_UNKNOWN_SCHEDULER_TYPE', 'unknown scheduler')
       const current = this.#controllers.get(typeName)?.scheduler
       const scheduler = this.#createWithChanges(type, current?.settings ?? {}, request)
       if (this.#controllers.has(scheduler.name) && type.withoutStore === undefined)
-        throw new SchedulerExistsError(scheduler.name)
+        throw new PdRequestError('PD_SCHEDULER_EXISTS', 'scheduler existed')
       await this.#persistAndApply(scheduler)
       return scheduler.name
     })
@@ -123,7 +123,7 @@ export class SchedulerSet {
   /**
    * Changes the settings of an existing scheduler. Resolves to true when the change is durable, or to false if nothing
    * changed.
-   * @throws SchedulerNotFoundError, InvalidSchedulerError, StoreNotFoundError
+   * @throws PD_SCHEDULER_NOT_FOUND, InvalidSchedulerError, StoreNotFoundError
    */
   async configure(name: string, request: SchedulerSettings): Promise<boolean> {
     return this.#deps.queue.run(async () => {
@@ -139,13 +139,13 @@ export class SchedulerSet {
    * Removes one store from a scheduler's settings. If it was the last store, the scheduler is removed. Resolves when
    * the change is durable.
    * @returns `last` if it was the last store, otherwise `more`
-   * @throws SchedulerNotFoundError, SchedulerStoreNotFoundError
+   * @throws PD_SCHEDULER_NOT_FOUND, PD_SCHEDULER_STORE_NOT_FOUND
    */
   async removeStore(name: string, id: StoreId): Promise<'last' | 'more'> {
     return this.#deps.queue.run(async () => {
       const { settings } = this.#getController(name).scheduler
       const type = this.#typeOf(name)!
-      if (type.withoutStore === undefined) throw new SchedulerStoreNotFoundError(name, id)
+      if (type.withoutStore === undefined) throw schedulerStoreNotFoundError()
       const remainingSettings = type.withoutStore(settings, id)
       if (remainingSettings === undefined) await this.#drop(name)
       else await this.#persistAndApply(type.create(remainingSettings))
@@ -153,7 +153,7 @@ export class SchedulerSet {
     })
   }
 
-  /** Removes a scheduler. Resolves when the change is durable. @throws SchedulerNotFoundError */
+  /** Removes a scheduler. Resolves when the change is durable. @throws PD_SCHEDULER_NOT_FOUND */
   async remove(name: string): Promise<void> {
     return this.#deps.queue.run(async () => {
       this.#getController(name)
@@ -164,7 +164,7 @@ export class SchedulerSet {
   /**
    * Pauses a scheduler; a duration of 0 resumes it. Pauses are not persisted.
    * @param name a scheduler name, or `all`
-   * @throws SchedulerNotFoundError
+   * @throws PD_SCHEDULER_NOT_FOUND
    */
   pause(name: string, durationMs: number): void {
     checkArgument('durationMs', durationMs, is.number(0))
@@ -243,7 +243,7 @@ export class SchedulerSet {
 
   #getController(name: string): SchedulerController {
     const controller = this.#controllers.get(name)
-    if (controller === undefined) throw new SchedulerNotFoundError(name)
+    if (controller === undefined) throw new PdRequestError('PD_SCHEDULER_NOT_FOUND', 'scheduler not found')
     return controller
   }
 

@@ -1,6 +1,6 @@
 import { jsonInteger } from '@stratakv/pd-scheduler/internal'
 import * as v from 'valibot'
-import { InvalidTimestampError, UnsafeRecoveryError } from '../errors.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { formatRfc3339 } from './http-json.ts'
 import { idParameter } from './http-parameters.ts'
@@ -30,7 +30,8 @@ export function adminRoutes(pd: EmbeddedPlacementDriver): Route[] {
           await pd.advanceTimestamps(BigInt(tso))
         } catch (error) {
           // BR (Backup & Restore) treats status 403 as "no reset is needed".
-          if (error instanceof InvalidTimestampError) throw new HttpError(403, error.message)
+          if (error instanceof PdRequestError && error.code === 'PD_INVALID_TIMESTAMP')
+            throw new HttpError(403, error.message)
           throw error
         }
         return 'Reset ts successfully.'
@@ -62,7 +63,7 @@ function startRecovery(pd: EmbeddedPlacementDriver, body: string, isDryRun: bool
   try {
     pd.unsafeRecovery.start(stores, { timeoutMs: timeout * 1000, isDryRun })
   } catch (error) {
-    if (error instanceof UnsafeRecoveryError) throw new HttpError(500, error.message)
+    if (error instanceof PdRequestError && error.code === 'PD_UNSAFE_RECOVERY') throw new HttpError(500, error.message)
     throw error
   }
   return 'Request has been accepted.'

@@ -1,5 +1,5 @@
 import { compareBytes, type MethodBinding, RpcStatusError, rpcStatus, type SplitIds } from '@stratakv/core'
-import { StaleRegionError, StoreNotFoundError } from '@stratakv/pd-scheduler'
+import { StaleRegionError, storeNotFoundError } from '@stratakv/pd-scheduler'
 import {
   pdMethods,
   recoveryPlanToMessage,
@@ -30,7 +30,7 @@ import {
   StoreHeartbeatResponse,
 } from '@stratakv/proto/pdpb'
 import { ReplicationMode, type ReplicationStatus } from '@stratakv/proto/replication-modepb'
-import { UnknownRegionError } from '../errors.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { memberMessage, storeMessage } from './messages.ts'
 import { bindCall, HeaderError } from './pd-call.ts'
@@ -72,7 +72,7 @@ export function clusterBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     }),
     bindCall(pd, pdMethods.getStore, GetStoreResponse, 'bootstrapped', ({ storeId }) => {
       const record = pd.storeRecord(storeId)
-      if (record === undefined) throw new StoreNotFoundError(storeId)
+      if (record === undefined) throw storeNotFoundError(storeId)
       return { store: storeMessage(record), stats: record.stats && storeStatsToMessage(record.stats) }
     }),
     bindCall(pd, pdMethods.getAllStores, GetAllStoresResponse, 'bootstrapped', ({ excludeTombstoneStores }) => ({
@@ -130,7 +130,7 @@ async function askSplit(
   try {
     return await pd.askSplit(regionFromMessage(requireField(region, 'missing region for split')), count)
   } catch (error) {
-    if (error instanceof UnknownRegionError || error instanceof StaleRegionError) {
+    if ((error instanceof PdRequestError && error.code === 'PD_UNKNOWN_REGION') || error instanceof StaleRegionError) {
       throw new HeaderError(ErrorType.UNKNOWN, error.message, { cause: error })
     }
     throw error

@@ -10,9 +10,10 @@ import {
 } from '@stratakv/core'
 import type { ResponseHeader } from '@stratakv/proto/etcdserverpb'
 import type { KeyValue } from '@stratakv/proto/mvccpb'
-import { InvalidEtcdRequestError, PdBusyError, PdLimitError } from '../errors.ts'
+import { InvalidEtcdRequestError } from '../errors.ts'
 import type { EtcdKeyValue } from '../etcd-entry.ts'
 import { PdNotLeaderError } from '../member/member-errors.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { toStatusError } from './pd-call.ts'
 
@@ -52,8 +53,10 @@ function toEtcdStatus(error: unknown): RpcStatusError {
   const withStatus = (status: RpcStatusCode, message: string) => new RpcStatusError(status, message, { cause: error })
   if (error instanceof InvalidEtcdRequestError)
     return withStatus(statusOfReason[error.reason] ?? rpcStatus.invalidArgument, error.message)
-  if (error instanceof PdLimitError) return withStatus(rpcStatus.invalidArgument, 'etcdserver: request is too large')
-  if (error instanceof PdBusyError) return withStatus(rpcStatus.resourceExhausted, 'etcdserver: too many requests')
+  if (error instanceof PdRequestError && error.code === 'PD_LIMIT')
+    return withStatus(rpcStatus.invalidArgument, 'etcdserver: request is too large')
+  if (error instanceof PdRequestError && error.code === 'PD_BUSY')
+    return withStatus(rpcStatus.resourceExhausted, 'etcdserver: too many requests')
   if (error instanceof PdNotLeaderError)
     return withStatus(rpcStatus.unavailable, error.isDropped ? notExecutedMessage : 'etcdserver: leader changed')
   if (error instanceof ClosedError) return withStatus(rpcStatus.unavailable, 'etcdserver: server stopped')

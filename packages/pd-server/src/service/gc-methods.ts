@@ -15,9 +15,9 @@ import {
   UpdateGCSafePointResponse,
   UpdateServiceGCSafePointResponse,
 } from '@stratakv/proto/pdpb'
-import { InvalidSafePointError, InvalidServiceError, PdLimitError } from '../errors.ts'
 import type { GcBarrier } from '../gc-safe-points.ts'
 import { nullKeyspaceId } from '../keyspaces.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { bindCall, HeaderError } from './pd-call.ts'
 
@@ -130,9 +130,9 @@ async function withHeaderErrors<T>(result: Promise<T>): Promise<T> {
     return await result
   } catch (error) {
     if (
-      error instanceof InvalidSafePointError ||
-      error instanceof InvalidServiceError ||
-      error instanceof PdLimitError
+      (error instanceof PdRequestError && error.code === 'PD_INVALID_SAFE_POINT') ||
+      (error instanceof PdRequestError && error.code === 'PD_INVALID_SERVICE') ||
+      (error instanceof PdRequestError && error.code === 'PD_LIMIT')
     ) {
       throw new HeaderError(ErrorType.UNKNOWN, error.message, { cause: error })
     }

@@ -1,5 +1,5 @@
 import { type MethodBinding, RpcStatusError, rpcStatus, type StoreId, streaming } from '@stratakv/core'
-import { InvalidRegionError, StaleRegionError } from '@stratakv/pd-scheduler'
+import { SchedulingError, StaleRegionError } from '@stratakv/pd-scheduler'
 import { operatorToMessage, pdMethods } from '@stratakv/proto'
 import {
   ErrorType,
@@ -7,7 +7,7 @@ import {
   RegionHeartbeatResponse,
   type ReportBucketsRequest,
 } from '@stratakv/proto/pdpb'
-import { NotBootstrappedError } from '../errors.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { type HeartbeatStream, maxQueuedSteps } from '../schedule/heartbeat-streams.ts'
 import { regionHeartbeatFromMessage } from './messages.ts'
@@ -67,11 +67,14 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
         bindStream(request.leader?.storeId ?? 0)
         pd.reportRegion(regionHeartbeatFromMessage(request))
       } catch (error) {
-        if (error instanceof StaleRegionError || error instanceof InvalidRegionError) {
+        if (
+          error instanceof StaleRegionError ||
+          (error instanceof SchedulingError && error.code === 'PD_INVALID_REGION')
+        ) {
           reject(request, new HeaderError(ErrorType.UNKNOWN, error.message))
           return
         }
-        if (error instanceof NotBootstrappedError) {
+        if (error instanceof PdRequestError && error.code === 'PD_NOT_BOOTSTRAPPED') {
           reject(request, new HeaderError(ErrorType.NOT_BOOTSTRAPPED, error.message))
           end()
           stream.end()

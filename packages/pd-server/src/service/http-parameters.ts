@@ -1,12 +1,6 @@
 import { fromHex, StrataError } from '@stratakv/core'
-import { InvalidPdConfigError, StoreNotFoundError } from '@stratakv/pd-scheduler'
-import {
-  InvalidServiceError,
-  InvalidStoreError,
-  InvalidVersionError,
-  StoreDestroyedError,
-  StoreTombstoneError,
-} from '../errors.ts'
+import { InvalidPdConfigError, SchedulingError } from '@stratakv/pd-scheduler'
+import { PdRequestError } from '../pd-request-error.ts'
 import { HttpError, isInvalidRequest, type RouteRequest } from './http-routes.ts'
 
 const defaultRegionLimit = 16
@@ -64,13 +58,13 @@ export async function withHttpErrors<T>(operation: Promise<T>): Promise<T> {
   try {
     return await operation
   } catch (error) {
-    if (error instanceof StoreNotFoundError) throw new HttpError(404, error.message)
-    if (error instanceof StoreTombstoneError) throw new HttpError(410, error.message)
+    if (error instanceof SchedulingError && error.code === 'PD_STORE_NOT_FOUND') throw new HttpError(404, error.message)
+    if (error instanceof PdRequestError && error.code === 'PD_STORE_TOMBSTONE') throw new HttpError(410, error.message)
     const isBadRequest =
-      error instanceof InvalidStoreError ||
-      error instanceof StoreDestroyedError ||
-      error instanceof InvalidServiceError ||
-      error instanceof InvalidVersionError ||
+      (error instanceof PdRequestError && error.code === 'PD_INVALID_STORE') ||
+      (error instanceof PdRequestError && error.code === 'PD_STORE_DESTROYED') ||
+      (error instanceof PdRequestError && error.code === 'PD_INVALID_SERVICE') ||
+      (error instanceof PdRequestError && error.code === 'PD_INVALID_VERSION') ||
       error instanceof InvalidPdConfigError
     if (isBadRequest) throw new HttpError(400, error.message)
     if (isInvalidRequest(error)) throw error

@@ -1,6 +1,6 @@
 import { type HttpHandler, type HttpResponse, InvalidArgumentError, type MaybePromise } from '@stratakv/core'
 import { HttpRouter } from '@stratakv/grpc/http-router'
-import { InvalidMetadataError, PdLimitError } from '../errors.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 import { formatJson, type Json, RawJson } from './json-format.ts'
 
 /** The request that is passed to a route handler. */
@@ -68,7 +68,8 @@ export function jsonApiHandler(routes: readonly Route[]): HttpHandler {
 
 /** True for the validation errors that any route may throw. */
 export function isInvalidRequest(error: unknown): boolean {
-  return [InvalidArgumentError, InvalidMetadataError, PdLimitError].some((type) => error instanceof type)
+  if (error instanceof PdRequestError) return error.code === 'PD_INVALID_METADATA' || error.code === 'PD_LIMIT'
+  return error instanceof InvalidArgumentError
 }
 
 /** @param search the query string, with or without the leading `?` */

@@ -1,30 +1,21 @@
-import type { StrataError } from '@stratakv/core'
-import { PdLimitError } from '../errors.ts'
-import {
-  DefaultKeyspaceError,
-  InvalidKeyspaceError,
-  KeyspaceConfigConflictError,
-  KeyspaceExistsError,
-  KeyspaceNotFoundError,
-  KeyspaceStateError,
-} from '../keyspace-errors.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 
 /** PD's error code prefixes for errors that the client causes. Tools match on these prefixes. */
-const pdErrorPrefixes: ReadonlyMap<unknown, string> = new Map<unknown, string>([
-  [KeyspaceNotFoundError, '[PD:keyspace:ErrKeyspaceNotFound]'],
-  [KeyspaceExistsError, '[PD:keyspace:ErrKeyspaceExists]'],
-  [DefaultKeyspaceError, '[PD:keyspace:ErrModifyDefaultKeyspace]'],
-  [KeyspaceConfigConflictError, '[PD:keyspace:ErrKeyspaceConfigPreconditionFailed]'],
-  [InvalidKeyspaceError, ''],
-  [KeyspaceStateError, ''],
-  [PdLimitError, ''],
-])
-
-/** True for keyspace errors that are caused by the request. */
-export function isKeyspaceRequestError(error: unknown): error is StrataError {
-  return error instanceof Error && pdErrorPrefixes.has(error.constructor)
+const pdErrorPrefixes: Partial<Record<PdRequestError['code'], string>> = {
+  PD_KEYSPACE_NOT_FOUND: '[PD:keyspace:ErrKeyspaceNotFound]',
+  PD_KEYSPACE_EXISTS: '[PD:keyspace:ErrKeyspaceExists]',
+  PD_DEFAULT_KEYSPACE: '[PD:keyspace:ErrModifyDefaultKeyspace]',
+  PD_KEYSPACE_CONFIG_CONFLICT: '[PD:keyspace:ErrKeyspaceConfigPreconditionFailed]',
+  PD_INVALID_KEYSPACE: '',
+  PD_KEYSPACE_STATE: '',
+  PD_LIMIT: '',
 }
 
-export function formatKeyspaceError(error: StrataError): string {
-  return `${pdErrorPrefixes.get(error.constructor) ?? ''}${error.message}`
+/** True for keyspace errors that are caused by the request. */
+export function isKeyspaceRequestError(error: unknown): error is PdRequestError {
+  return error instanceof PdRequestError && error.code in pdErrorPrefixes
+}
+
+export function formatKeyspaceError(error: PdRequestError): string {
+  return `${pdErrorPrefixes[error.code] ?? ''}${error.message}`
 }

@@ -9,8 +9,9 @@ import {
   UpdateKeyspaceStateResponse,
 } from '@stratakv/proto/keyspacepb'
 import { ErrorType } from '@stratakv/proto/pdpb'
-import { KeyspaceNotFoundError } from '../keyspace-errors.ts'
+import { keyspaceNotFoundError } from '../keyspace-errors.ts'
 import type { Keyspace, KeyspaceState } from '../keyspace-record.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { formatKeyspaceError, isKeyspaceRequestError } from './keyspace-errors.ts'
 import { watchKeyspacesBinding } from './keyspace-watch.ts'
@@ -95,7 +96,7 @@ function rejectNamespace(reference: NamespaceRef | undefined): void {
 }
 
 function requireKeyspace(keyspace: Keyspace | undefined, nameOrId: string | number): Keyspace {
-  if (keyspace === undefined) throw new KeyspaceNotFoundError(nameOrId)
+  if (keyspace === undefined) throw keyspaceNotFoundError(nameOrId)
   return keyspace
 }
 
@@ -108,7 +109,10 @@ async function withHeaderErrors<T>(handle: () => T | Promise<T>): Promise<T> {
     return await handle()
   } catch (error) {
     if (!isKeyspaceRequestError(error)) throw error
-    const type = error instanceof KeyspaceNotFoundError ? ErrorType.ENTRY_NOT_FOUND : ErrorType.UNKNOWN
+    const type =
+      error instanceof PdRequestError && error.code === 'PD_KEYSPACE_NOT_FOUND'
+        ? ErrorType.ENTRY_NOT_FOUND
+        : ErrorType.UNKNOWN
     throw new HeaderError(type, formatKeyspaceError(error), { cause: error })
   }
 }

@@ -1,7 +1,8 @@
 import { anyJsonObject } from '@stratakv/pd-scheduler/internal'
 import * as v from 'valibot'
-import { KeyspaceConfigConflictError, KeyspaceNotFoundError } from '../keyspace-errors.ts'
+import { keyspaceNotFoundError } from '../keyspace-errors.ts'
 import { type Keyspace, type KeyspaceConfig, parseKeyspaceState } from '../keyspace-record.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { integerQueryParameter, nameParameter } from './http-parameters.ts'
 import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
@@ -83,7 +84,7 @@ function keyspaceJson({ id, name, state, createdAt, stateChangedAt, config }: Ke
 }
 
 function requireKeyspace(keyspace: Keyspace | undefined, nameOrId: string | number): Keyspace {
-  if (keyspace === undefined) throw new KeyspaceNotFoundError(nameOrId)
+  if (keyspace === undefined) throw keyspaceNotFoundError(nameOrId)
   return keyspace
 }
 
@@ -93,7 +94,10 @@ async function withKeyspaceHttpErrors(handle: () => Json | Promise<Json>): Promi
     return await handle()
   } catch (error) {
     if (!isKeyspaceRequestError(error)) throw error
-    throw new HttpError(error instanceof KeyspaceConfigConflictError ? 409 : 500, formatKeyspaceError(error))
+    throw new HttpError(
+      error instanceof PdRequestError && error.code === 'PD_KEYSPACE_CONFIG_CONFLICT' ? 409 : 500,
+      formatKeyspaceError(error),
+    )
   }
 }
 

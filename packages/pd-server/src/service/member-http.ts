@@ -7,7 +7,7 @@ import {
   textResponse,
 } from '@stratakv/core'
 import { HttpRouter } from '@stratakv/grpc/http-router'
-import { MemberNotFoundError } from '../member/member-errors.ts'
+import { MemberError } from '../member/member-error.ts'
 import { addressOfMember, type GroupMember } from '../member/member-info.ts'
 import { memberMethods } from '../member/member-methods.ts'
 import type { PlacementDriverMember } from '../member/placement-driver-member.ts'
@@ -130,7 +130,7 @@ async function applyChange(change: Promise<void>, successMessage: string): Promi
     await change
     return successMessage
   } catch (error) {
-    if (error instanceof MemberNotFoundError) throw new HttpError(404, error.message)
+    if (error instanceof MemberError && error.code === 'PD_MEMBER_NOT_FOUND') throw new HttpError(404, error.message)
     if (error instanceof StrataError) throw new HttpError(500, error.message)
     throw error
   }

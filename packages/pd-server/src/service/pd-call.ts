@@ -13,8 +13,8 @@ import {
 } from '@stratakv/core'
 import type { MessageDefinition } from '@stratakv/proto'
 import { ErrorType, type RequestHeader, type ResponseHeader } from '@stratakv/proto/pdpb'
-import { NotBootstrappedError, PdBusyError, StoreTombstoneError } from '../errors.ts'
 import { PdNotLeaderError } from '../member/member-errors.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 
 /** The preconditions of an RPC. Each level includes the preceding ones (pd v6.1.0, server/grpc_service.go). */
@@ -107,8 +107,10 @@ export function checkClusterId(pd: EmbeddedPlacementDriver, header: WithRequestH
  */
 export function toHeaderError(error: unknown): HeaderError {
   if (error instanceof HeaderError) return error
-  if (error instanceof NotBootstrappedError) return new HeaderError(ErrorType.NOT_BOOTSTRAPPED, error.message)
-  if (error instanceof StoreTombstoneError) return new HeaderError(ErrorType.STORE_TOMBSTONE, error.message)
+  if (error instanceof PdRequestError && error.code === 'PD_NOT_BOOTSTRAPPED')
+    return new HeaderError(ErrorType.NOT_BOOTSTRAPPED, error.message)
+  if (error instanceof PdRequestError && error.code === 'PD_STORE_TOMBSTONE')
+    return new HeaderError(ErrorType.STORE_TOMBSTONE, error.message)
   throw isUnexpectedError(error) ? error : toStatusError(error)
 }
 
@@ -122,7 +124,8 @@ export function toStatusError(error: unknown): RpcStatusError {
   // The message `not leader` makes clients rediscover the leader, which they should also do when this PD shuts down.
   if (error instanceof ClosedError || error instanceof PdNotLeaderError)
     return new RpcStatusError(rpcStatus.unavailable, 'not leader', errorOptions)
-  if (error instanceof PdBusyError) return new RpcStatusError(rpcStatus.resourceExhausted, error.message, errorOptions)
+  if (error instanceof PdRequestError && error.code === 'PD_BUSY')
+    return new RpcStatusError(rpcStatus.resourceExhausted, error.message, errorOptions)
   const status = isUnexpectedError(error) ? rpcStatus.internal : rpcStatus.unknown
   return new RpcStatusError(status, error instanceof Error ? error.message : String(error), errorOptions)
 }

@@ -1,6 +1,6 @@
 import { goField, regionLabelRuleJson } from '@stratakv/pd-scheduler/internal'
 import * as v from 'valibot'
-import { UnknownRegionError } from '../errors.ts'
+import { unknownRegionError } from '../errors.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { idParameter, nameParameter } from './http-parameters.ts'
 import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
@@ -12,7 +12,7 @@ export function regionLabelRoutes({ regionLabels, regions }: EmbeddedPlacementDr
   const labelsOf = (request: RouteRequest): ReadonlyMap<string, string> => {
     const id = idParameter(request)
     const state = regions.byId(id)
-    if (state === undefined) throw new HttpError(404, new UnknownRegionError(id).message)
+    if (state === undefined) throw new HttpError(404, unknownRegionError(id).message)
     return regionLabels.forRegion(state.region)
   }
   return [

@@ -12,7 +12,7 @@ import {
   type RegionResponse,
   ScanRegionsResponse,
 } from '@stratakv/proto/pdpb'
-import { NotBootstrappedError } from '../errors.ts'
+import { notBootstrappedError } from '../errors.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { regionFields } from './messages.ts'
 import {
@@ -141,7 +141,7 @@ function queryRegionBinding(pd: EmbeddedPlacementDriver): MethodBinding {
 
 function queryRegions(pd: EmbeddedPlacementDriver, request: QueryRegionRequest): QueryRegionResponse {
   if (!pd.bootstrapped) {
-    return QueryRegionResponse.create({ header: responseHeader(pd, toHeaderError(new NotBootstrappedError())) })
+    return QueryRegionResponse.create({ header: responseHeader(pd, toHeaderError(notBootstrappedError())) })
   }
   const regionsById = new Map<number, RegionResponse>()
   const included = new Map<number, RegionState>()

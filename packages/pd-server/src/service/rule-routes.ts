@@ -13,7 +13,7 @@ import {
   sortedRules,
 } from '@stratakv/pd-scheduler/internal'
 import * as v from 'valibot'
-import { UnknownRegionError } from '../errors.ts'
+import { unknownRegionError } from '../errors.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import {
   type RuleBundle,
@@ -60,7 +60,7 @@ export function ruleRoutes(pd: EmbeddedPlacementDriver): Route[] {
     get('/config/rules/region/:id', (request) => {
       const id = idParameter(request)
       const state = pd.regions.byId(id)
-      if (state === undefined) throw new HttpError(404, new UnknownRegionError(id).message)
+      if (state === undefined) throw new HttpError(404, unknownRegionError(id).message)
       return orNull((rules.index.forRegion(state.region) ?? []).map(ruleJson))
     }),
     get('/config/rules/key/:key', (request) => rules.index.at(parseHexKey(request.parameter('key'))).map(ruleJson)),

@@ -1,7 +1,7 @@
 import { StrataError } from '@stratakv/core'
-import { InvalidSchedulerError, SchedulerStoreNotFoundError } from '@stratakv/pd-scheduler'
+import { InvalidSchedulerError } from '@stratakv/pd-scheduler'
 import * as v from 'valibot'
-import { SchedulerExistsError, SchedulerNotFoundError, UnknownSchedulerTypeError } from '../errors.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { SchedulerStatus } from '../schedule/scheduler-controller.ts'
 import type { SchedulerSet } from '../schedule/scheduler-set.ts'
@@ -129,11 +129,11 @@ function diagnosticJson(schedulers: SchedulerSet, name: string): Json {
 }
 
 /** PD's error codes, which prefix its error messages. Tools match on them. */
-const pdErrorCodes: ReadonlyMap<unknown, string> = new Map<unknown, string>([
-  [SchedulerNotFoundError, 'ErrSchedulerNotFound'],
-  [SchedulerExistsError, 'ErrSchedulerExisted'],
-  [SchedulerStoreNotFoundError, 'ErrScheduleConfigNotExist'],
-])
+const pdErrorCodes: Readonly<Record<string, string>> = {
+  PD_SCHEDULER_NOT_FOUND: 'ErrSchedulerNotFound',
+  PD_SCHEDULER_EXISTS: 'ErrSchedulerExisted',
+  PD_SCHEDULER_STORE_NOT_FOUND: 'ErrScheduleConfigNotExist',
+}
 
 /** Converts user errors to HTTP errors with PD's status codes and messages. */
 async function withSchedulerHttpErrors<T>(
@@ -144,11 +144,12 @@ async function withSchedulerHttpErrors<T>(
     return await (typeof operation === 'function' ? operation() : operation)
   } catch (error) {
     if (error instanceof InvalidSchedulerError) throw new HttpError(400, error.reason)
-    if (error instanceof UnknownSchedulerTypeError) throw new HttpError(400, error.message)
+    if (error instanceof PdRequestError && error.code === 'PD_UNKNOWN_SCHEDULER_TYPE')
+      throw new HttpError(400, error.message)
     if (!(error instanceof StrataError)) throw error
-    const name = pdErrorCodes.get(error.constructor)
+    const name = pdErrorCodes[error.code]
     const text = name === undefined ? error.message : `[PD:scheduler:${name}]${error.message}`
-    const isNotFound = error instanceof SchedulerNotFoundError || error instanceof SchedulerStoreNotFoundError
+    const isNotFound = error.code === 'PD_SCHEDULER_NOT_FOUND' || error.code === 'PD_SCHEDULER_STORE_NOT_FOUND'
     throw new HttpError(isNotFound ? notFoundStatus : 500, text)
   }
 }

@@ -1,5 +1,5 @@
 import type { StoreId } from '@stratakv/core'
-import { type StoreLimitType, StoreNotFoundError } from '@stratakv/pd-scheduler'
+import { type StoreLimitType, storeNotFoundError } from '@stratakv/pd-scheduler'
 import { anyJsonObject } from '@stratakv/pd-scheduler/internal'
 import * as v from 'valibot'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
@@ -158,7 +158,7 @@ function findStoresByState(pd: EmbeddedPlacementDriver, states: readonly string[
 function findStore(pd: EmbeddedPlacementDriver, request: RouteRequest): StoreRecord {
   const id = idParameter(request)
   const record = pd.storeRecord(id)
-  if (record === undefined) throw new HttpError(404, new StoreNotFoundError(id).message)
+  if (record === undefined) throw new HttpError(404, storeNotFoundError(id).message)
   return record
 }
 

@@ -11,7 +11,7 @@ import {
   toHex,
 } from '@stratakv/core'
 import type { RegionLookup } from '@stratakv/pd-scheduler'
-import { UnsafeRecoveryError } from '../errors.ts'
+import { PdRequestError } from '../pd-request-error.ts'
 import { analyzeReports, type Hole, nextStage, overlaps, type Survivors } from './recovery-planner.ts'
 
 export interface UnsafeRecoveryDeps {
@@ -96,20 +96,21 @@ export class UnsafeRecoveryController {
 
   /**
    * Starts a recovery, which continues with the store heartbeats. Nothing changes until all other stores have reported.
-   * @throws UnsafeRecoveryError if a recovery is running, one of the stores is up, or no store would remain
+   * @throws PD_UNSAFE_RECOVERY if a recovery is running, one of the stores is up, or no store would remain
    */
   start(failedStores: readonly StoreId[], options: UnsafeRecoveryOptions): void {
     checkArgument('failedStores', failedStores, is.arrayOf(is.unsigned))
     checkArgument('options', options, optionsCheck)
     const { clock, stores, cancelOperators } = this.#deps
-    if (this.isRunning) throw new UnsafeRecoveryError('unsafe recovery is running')
-    if (failedStores.length === 0) throw new UnsafeRecoveryError('no store specified')
+    if (this.isRunning) throw new PdRequestError('PD_UNSAFE_RECOVERY', 'unsafe recovery is running')
+    if (failedStores.length === 0) throw new PdRequestError('PD_UNSAFE_RECOVERY', 'no store specified')
     const alive = stores().find(({ id, state }) => failedStores.includes(id) && state === 'reachable')
-    if (alive !== undefined) throw new UnsafeRecoveryError(`store ${alive.id} is up and connected`)
+    if (alive !== undefined) throw new PdRequestError('PD_UNSAFE_RECOVERY', `store ${alive.id} is up and connected`)
     const survivors = stores().flatMap(({ id, state }) =>
       state === 'tombstone' || failedStores.includes(id) ? [] : id,
     )
-    if (survivors.length === 0) throw new UnsafeRecoveryError('no store would remain: start a surviving store first')
+    if (survivors.length === 0)
+      throw new PdRequestError('PD_UNSAFE_RECOVERY', 'no store would remain: start a surviving store first')
     const now = clock.now()
     this.#run = {
       ...options,
@@ -169,11 +170,12 @@ export class UnsafeRecoveryController {
     const registered = new Set(stores().map(({ id }) => id))
     const withPeers = new Set(survivors.regions.flatMap(({ peers }) => peers.map(({ storeId }) => storeId)))
     const unknown = run.failedStores.find((id) => !registered.has(id) && !withPeers.has(id))
-    if (unknown !== undefined) throw new UnsafeRecoveryError(`store ${unknown} doesn't exist`)
+    if (unknown !== undefined) throw new PdRequestError('PD_UNSAFE_RECOVERY', `store ${unknown} doesn't exist`)
     // A rebuilt PD knows only the stores that have registered since.
     const unlisted = [...withPeers].filter((id) => !registered.has(id) && !run.failedStores.includes(id))
     if (unlisted.length > 0) {
-      throw new UnsafeRecoveryError(
+      throw new PdRequestError(
+        'PD_UNSAFE_RECOVERY',
         `stores ${unlisted.join(', ')} have replicas but are not registered: start them, or list them as failed`,
       )
     }
@@ -251,7 +253,7 @@ export class UnsafeRecoveryController {
       const stores = run.survivors.filter((id) => !run.reports.get(id)!.some(({ region }) => overlaps(region, hole)))
       const storeId = stores[index % stores.length]
       if (storeId === undefined)
-        throw new UnsafeRecoveryError(`every store has a lagging replica in ${formatRange(hole)}`)
+        throw new PdRequestError('PD_UNSAFE_RECOVERY', `every store has a lagging replica in ${formatRange(hole)}`)
       const id = firstId + 2 * index
       const peers = [{ id: id + 1, storeId, role: 'voter' } as const]
       return { storeId, region: { id, ...hole, epoch: { version: 1, confVer: 1 }, peers } }

@@ -1,5 +1,6 @@
 import type { Profiler } from 'node:inspector'
-import { type Random, StrataError } from '@stratakv/core'
+import type { Random } from '@stratakv/core'
+import { ProfilerError } from '../profiler-error.ts'
 
 /**
  * Samples the stack of the thread that opened it.
@@ -20,11 +21,6 @@ export interface CpuRecording {
   end(): Profiler.Profile
 }
 
-/** CPU profiling is unavailable: Node was built without the inspector, or another tool is using it. */
-export class CpuSamplerUnavailableError extends StrataError {
-  readonly code = 'PROFILER_CPU_UNAVAILABLE'
-}
-
 /**
  * Opens a sampler on Node's in-process inspector, without opening a port.
  *
@@ -33,11 +29,11 @@ export class CpuSamplerUnavailableError extends StrataError {
  *
  * @param random generates unique recording names
  * @param frequencyHz samples per second
- * @throws CpuSamplerUnavailableError
+ * @throws PROFILER_CPU_UNAVAILABLE
  */
 export async function openCpuSampler(random: Random, frequencyHz: number): Promise<CpuSampler> {
   const inspector = await import('node:inspector').catch((cause) => {
-    throw new CpuSamplerUnavailableError('this Node build has no inspector', { cause })
+    throw new ProfilerError('PROFILER_CPU_UNAVAILABLE', 'this Node build has no inspector', { cause })
   })
   const session = new inspector.Session()
   session.connect()
@@ -56,7 +52,7 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
     activeNames.delete(name)
     const profile = finishedProfiles.get(name)
     finishedProfiles.delete(name)
-    if (profile === undefined) throw new CpuSamplerUnavailableError('the inspector returned no profile')
+    if (profile === undefined) throw new ProfilerError('PROFILER_CPU_UNAVAILABLE', 'the inspector returned no profile')
     return profile
   }
   return {

@@ -1,20 +1,8 @@
-import { type Clock, StrataError } from '@stratakv/core'
+import type { Clock } from '@stratakv/core'
 import type { Profile } from 'pprof-format'
 import type { LocateFrame } from '../stacks/profile-builder.ts'
 import type { CpuSampler } from './cpu-sampler.ts'
 import { WindowRecorder } from './window-recorder.ts'
-
-/** The limit of concurrent on-demand CPU profiles has been reached. Retry when one has finished. */
-export class ProfilerBusyError extends StrataError {
-  readonly code = 'PROFILER_BUSY'
-
-  readonly maxCaptureCount: number
-
-  constructor(maxCaptureCount: number) {
-    super(`too many concurrent CPU profiles (limit ${maxCaptureCount}): try again when one has finished`)
-    this.maxCaptureCount = maxCaptureCount
-  }
-}
 
 export interface CpuCaptureOptions {
   readonly locate: LocateFrame

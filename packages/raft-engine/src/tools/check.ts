@@ -80,7 +80,7 @@ export const logHoleCheck = is.having<LogHole>({
  *
  * Needs memory for the largest batch of a file, and about 100 bytes per region.
  *
- * @throws RaftLogNotFoundError, FileNotFoundError, FileIoError
+ * @throws RAFT_ENGINE_LOG_NOT_FOUND, FileNotFoundError, FileIoError
  */
 export async function checkLog(deps: LogToolDeps, options: LogToolOptions): Promise<LogCheckReport> {
   checkArgument('deps', deps, logToolDepsCheck)

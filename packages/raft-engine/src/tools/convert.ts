@@ -17,7 +17,7 @@ import {
   type LogToolOptions,
   logToolDepsCheck,
 } from './tool-deps.ts'
-import { RaftLogConversionError } from './tool-errors.ts'
+import { raftLogConversionError } from './tool-errors.ts'
 import { ToolProgress } from './tool-progress.ts'
 
 export interface ConvertOptions extends LogToolOptions {
@@ -58,7 +58,7 @@ const convertOptionsCheck = is.object<ConvertOptions>({
  * key-value pairs. So version 1 is written without the markers and without incomplete groups.
  *
  * @throws FileLockedError while an engine has the source open, FileExistsError if the target exists,
- * RaftLogCorruptionError if the source must be repaired first, RaftLogConversionError, RaftLogNotFoundError,
+ * RaftLogCorruptionError if the source must be repaired first, RAFT_ENGINE_CONVERSION, RAFT_ENGINE_LOG_NOT_FOUND,
  * FileNotFoundError, FileIoError, NoSpaceError
  */
 export async function convertLog(deps: LogToolDeps, options: ConvertOptions): Promise<ConvertReport> {
@@ -158,7 +158,7 @@ class LogConverter {
 
   async verify(source: LogFile, copy: LogFile, progress: ToolProgress): Promise<void> {
     const [expected, actual] = [await this.#digest(source, progress), await this.#digest(copy)]
-    if (expected !== actual) throw new RaftLogConversionError(copy.path, `digest is ${actual}, expected ${expected}`)
+    if (expected !== actual) throw raftLogConversionError(copy.path, `digest is ${actual}, expected ${expected}`)
     progress.fileDone('verify', source.sizeBytes)
   }
 
@@ -217,7 +217,7 @@ class LogConverter {
         if (isSource && this.#skipped.has(batchId(file, batch.offset))) continue
         digest.addBatch(items, unwrapEntries(scan.decodeEntries(batch), file.path, batch.offset))
       }
-      if (!isSource && scan.stop!.kind !== 'end') throw new RaftLogConversionError(file.path, 'the copy is unreadable')
+      if (!isSource && scan.stop!.kind !== 'end') throw raftLogConversionError(file.path, 'the copy is unreadable')
       return digest.value
     } finally {
       await scan.close()

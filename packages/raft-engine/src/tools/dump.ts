@@ -78,7 +78,7 @@ const dumpOptionsCheck = is.object<DumpOptions>({
  * Yields the contents of a log in recovery order: first the rewrite files, then the append files. Read-only. Later
  * items override earlier ones.
  *
- * @throws RaftLogNotFoundError, FileNotFoundError, FileIoError
+ * @throws RAFT_ENGINE_LOG_NOT_FOUND, FileNotFoundError, FileIoError
  */
 export async function* dumpLog(deps: LogToolDeps, options: DumpOptions): AsyncGenerator<DumpRecord> {
   checkArgument('deps', deps, logToolDepsCheck)

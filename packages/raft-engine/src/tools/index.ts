@@ -6,6 +6,7 @@
 
 export type { AtomicGroupPosition } from '../atomic-group.ts'
 export type { BatchCompression } from '../format/batch-header.ts'
+export { RaftEngineError } from '../raft-engine-error.ts'
 export {
   checkLog,
   type LogCheckReport,
@@ -27,10 +28,3 @@ export {
 } from './repair-plan.ts'
 export { parseRepairRule, type RepairCondition, type RepairRule, type RepairRuleAction } from './repair-rule.ts'
 export type { LogToolDeps, LogToolOptions, LogToolProgress } from './tool-deps.ts'
-export {
-  RaftLogChangedError,
-  RaftLogConversionError,
-  RaftLogNotFoundError,
-  RaftLogRepairRuleError,
-  RaftLogRepairUnresolvedError,
-} from './tool-errors.ts'

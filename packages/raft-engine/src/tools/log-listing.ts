@@ -1,6 +1,6 @@
 import { type FileSystem, is } from '@stratakv/core'
 import { type LogQueue, logQueueCheck, parseFileName } from '../format/file-name.ts'
-import { RaftLogNotFoundError } from './tool-errors.ts'
+import { RaftEngineError } from '../raft-engine-error.ts'
 
 /** A log file found in a directory listing. */
 export interface LogFile {
@@ -25,10 +25,10 @@ export interface LogListing {
   readonly totalBytes: number
 }
 
-/** @throws RaftLogNotFoundError, FileNotFoundError */
+/** @throws RAFT_ENGINE_LOG_NOT_FOUND, FileNotFoundError */
 export async function listLog(fs: FileSystem, paths: readonly string[]): Promise<LogListing> {
   const found = (await Promise.all(paths.map((path) => findLogFiles(fs, path)))).flat()
-  if (found.length === 0) throw new RaftLogNotFoundError(paths)
+  if (found.length === 0) throw new RaftEngineError('RAFT_ENGINE_LOG_NOT_FOUND', `no log files at ${paths.join(', ')}`)
   const queues = (['rewrite', 'append'] as const).map((queue) =>
     splitAtLastGap(found.filter((file) => file.queue === queue).toSorted((left, right) => left.seq - right.seq)),
   )

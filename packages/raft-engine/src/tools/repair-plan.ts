@@ -90,7 +90,7 @@ const repairPlanOptionsCheck = is.object<RepairPlanOptions>({
  *
  * Trailing bytes left by preallocation or recycling do not affect recovery, so the plan leaves them alone.
  *
- * @throws RaftLogRepairRuleError, RaftLogNotFoundError, FileNotFoundError, FileIoError; RaftLogCorruptionError if no
+ * @throws RAFT_ENGINE_REPAIR_RULE, RAFT_ENGINE_LOG_NOT_FOUND, FileNotFoundError, FileIoError; RaftLogCorruptionError if no
  * file has a readable header (as with an encrypted log) or a file has an unknown format version, because such files
  * must not be emptied
  */

@@ -2,7 +2,7 @@ import { is, type RegionId } from '@stratakv/core'
 import { type LogQueue, logQueueCheck } from '../format/file-name.ts'
 import type { LogItem } from './item-list.ts'
 import type { AppendPosition } from './region-spans.ts'
-import { RaftLogRepairRuleError } from './tool-errors.ts'
+import { raftLogRepairRuleError } from './tool-errors.ts'
 
 /**
  * What a rule applies to.
@@ -60,11 +60,11 @@ export const repairRuleCheck = is.having<RepairRule>({
  * Parses a rule such as `hole:drop-incoming queue=append regions=1,2,3`: a condition and an action, then optional
  * filters, separated by spaces.
  *
- * @throws RaftLogRepairRuleError
+ * @throws RAFT_ENGINE_REPAIR_RULE
  */
 export function parseRepairRule(text: string): RepairRule {
   const fail = (detail: string): never => {
-    throw new RaftLogRepairRuleError(JSON.stringify(text), detail)
+    throw raftLogRepairRuleError(JSON.stringify(text), detail)
   }
   const [head = '', ...rest] = text.trim().split(/\s+/)
   const [on, action, ...extraFields] = head.split(':')
@@ -84,10 +84,10 @@ export function parseRepairRule(text: string): RepairRule {
   return rule
 }
 
-/** @throws RaftLogRepairRuleError */
+/** @throws RAFT_ENGINE_REPAIR_RULE */
 export function assertRepairRule(rule: RepairRule): void {
   if ((rule.on === 'compact' || rule.on === 'clean') && rule.action === 'drop-existing') {
-    throw new RaftLogRepairRuleError(`${rule.on}:${rule.action}`, 'drop-existing applies only to entries')
+    throw raftLogRepairRuleError(`${rule.on}:${rule.action}`, 'drop-existing applies only to entries')
   }
 }
 

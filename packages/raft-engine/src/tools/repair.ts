@@ -1,5 +1,6 @@
 import { assert, checkArgument, type FileLock, type FileSystem, is, type LogIndex } from '@stratakv/core'
 import { encodeFileHeader } from '../format/file-header.ts'
+import { RaftEngineError } from '../raft-engine-error.ts'
 import { BatchRewriter } from './batch-rewriter.ts'
 import { ItemList, type LogItem } from './item-list.ts'
 import { unwrapEntries } from './log-digest.ts'
@@ -14,7 +15,7 @@ import {
   type LogToolOptions,
   logToolDepsCheck,
 } from './tool-deps.ts'
-import { RaftLogChangedError, RaftLogRepairUnresolvedError } from './tool-errors.ts'
+import { raftLogChangedError } from './tool-errors.ts'
 import { ToolProgress } from './tool-progress.ts'
 
 /** Compacting a log to this index drops all its entries. */
@@ -37,7 +38,7 @@ const optionsCheck = is.having({ signal: is.optional(is.abortSignal), onProgress
  * On failure, all old files are restored. After a crash some files may be new and some old; planning again finds the
  * remaining work.
  *
- * @throws RaftLogRepairUnresolvedError, RaftLogChangedError, FileLockedError, FileIoError, NoSpaceError
+ * @throws RAFT_ENGINE_REPAIR_UNRESOLVED, RAFT_ENGINE_LOG_CHANGED, FileLockedError, FileIoError, NoSpaceError
  */
 export async function applyRepair(
   deps: LogToolDeps,
@@ -50,7 +51,10 @@ export async function applyRepair(
   const [hole] = plan.unresolved
   if (hole !== undefined) {
     const text = `region ${hole.regionId} has no entries between ${hole.lastGoodIndex} and ${hole.nextIndex}`
-    throw new RaftLogRepairUnresolvedError(plan.unresolved.length, text)
+    throw new RaftEngineError(
+      'RAFT_ENGINE_REPAIR_UNRESOLVED',
+      `${plan.unresolved.length} holes need a repair rule; first hole: ${text}`,
+    )
   }
   const context = createToolContext(deps)
   const { fs } = context
@@ -61,7 +65,7 @@ export async function applyRepair(
     for (const directory of directories) locks.push(await fs.lock(`${directory}/LOCK`))
     for (const file of affectedFiles) {
       const stat = await fs.stat(file.path)
-      if (stat?.sizeBytes !== file.sizeBytes) throw new RaftLogChangedError(file.path)
+      if (stat?.sizeBytes !== file.sizeBytes) throw raftLogChangedError(file.path)
     }
     try {
       await writeRepaired(context, plan, options)
@@ -154,7 +158,7 @@ async function writeBatches(
     if (bytes !== undefined) await output.write(bytes)
     progress.update('write', scan.offset)
   }
-  if (nextActionIndex < actions.length) throw new RaftLogChangedError(scan.file.path)
+  if (nextActionIndex < actions.length) throw raftLogChangedError(scan.file.path)
 }
 
 function repairBatch(

@@ -1,7 +1,7 @@
 import { countingFileSystem } from '@stratakv/testkit'
 import { createReferenceCompressor } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
-import { checkLog, RaftLogNotFoundError } from '../../src/tools/index.ts'
+import { checkLog } from '../../src/tools/index.ts'
 import { naiveBatch } from '../format/naive-batch.ts'
 import {
   batchOffsets,
@@ -239,7 +239,10 @@ describe('checkLog', () => {
 
   it('throws for a directory without a log', async () => {
     const disk = await diskWith()
-    await expect(checkLog({ fileSystem: disk }, { paths: [directory] })).rejects.toThrow(RaftLogNotFoundError)
+    await expect(checkLog({ fileSystem: disk }, { paths: [directory] })).rejects.toHaveProperty(
+      'code',
+      'RAFT_ENGINE_LOG_NOT_FOUND',
+    )
     await expect(checkLog({ fileSystem: disk }, { paths: ['/nowhere'] })).rejects.toMatchObject({
       code: 'FS_NOT_FOUND',
     })

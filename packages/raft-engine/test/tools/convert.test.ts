@@ -3,7 +3,8 @@ import { faultyFileSystem } from '@stratakv/testkit'
 import { createReferenceCompressor } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { encodeFileHeader } from '../../src/format/file-header.ts'
-import { checkLog, convertLog, dumpLog, RaftLogConversionError } from '../../src/tools/index.ts'
+import { RaftEngineError } from '../../src/raft-engine-error.ts'
+import { checkLog, convertLog, dumpLog } from '../../src/tools/index.ts'
 import { naiveBatch } from '../format/naive-batch.ts'
 import {
   contentsOf,
@@ -168,7 +169,9 @@ describe('convertLog', () => {
       rules: [{ on: 'read', path: /part\/.*257/, nth: 2, fault: { type: 'flip-bit' } }],
     })
     await expect(convert(lying, 1)).rejects.toSatisfy(
-      (error) => error instanceof RaftLogConversionError || error instanceof RaftLogCorruptionError,
+      (error) =>
+        (error instanceof RaftEngineError && error.code === 'RAFT_ENGINE_CONVERSION') ||
+        error instanceof RaftLogCorruptionError,
     )
     expect(await disk.stat(target)).toBeUndefined()
   })

@@ -2,16 +2,7 @@ import { equalBytes, type FileSystem, RaftLogCorruptionError, seededRandom, syst
 import { countingFileSystem, faultyFileSystem, fileOperations, forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { openRaftEngine } from '../../src/index.ts'
-import {
-  applyRepair,
-  checkLog,
-  parseRepairRule,
-  planRepair,
-  RaftLogChangedError,
-  RaftLogRepairRuleError,
-  RaftLogRepairUnresolvedError,
-  type RepairPlanOptions,
-} from '../../src/tools/index.ts'
+import { applyRepair, checkLog, parseRepairRule, planRepair, type RepairPlanOptions } from '../../src/tools/index.ts'
 import type { Item } from '../format/batch-items.ts'
 import {
   batchOffsets,
@@ -86,7 +77,10 @@ describe('repair', () => {
       { regionId: 1, lastGoodIndex: 3, nextIndex: 6, path: pathOf(second), offset: offsets[2] },
     ])
     const before = await contentsOf(disk)
-    await expect(applyRepair({ fileSystem: disk }, planned)).rejects.toThrow(RaftLogRepairUnresolvedError)
+    await expect(applyRepair({ fileSystem: disk }, planned)).rejects.toHaveProperty(
+      'code',
+      'RAFT_ENGINE_REPAIR_UNRESOLVED',
+    )
     expect(await contentsOf(disk)).toEqual(before)
 
     await repair(disk, { ...skip, rules: [parseRepairRule('hole:drop-incoming queue=append regions=1')] })
@@ -212,7 +206,7 @@ describe('repair', () => {
     await expect(applyRepair({ fileSystem: disk }, planned)).rejects.toMatchObject({ code: 'FS_LOCKED' })
     await lock.release()
     await writeFile(disk, pathOf(second), fileBytes(second))
-    await expect(applyRepair({ fileSystem: disk }, planned)).rejects.toThrow(RaftLogChangedError)
+    await expect(applyRepair({ fileSystem: disk }, planned)).rejects.toHaveProperty('code', 'RAFT_ENGINE_LOG_CHANGED')
     expect([...(await contentsOf(disk)).keys()]).toHaveLength(2)
   })
 
@@ -356,6 +350,6 @@ describe('a repair rule', () => {
     'clean:drop-existing',
     'compact:drop-existing',
   ])('is rejected: %j', (text) => {
-    expect(() => parseRepairRule(text)).toThrow(RaftLogRepairRuleError)
+    expect(() => parseRepairRule(text)).toThrow(expect.objectContaining({ code: 'RAFT_ENGINE_REPAIR_RULE' }))
   })
 })

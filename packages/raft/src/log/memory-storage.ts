@@ -3,7 +3,7 @@ import type { ConfState } from '../conf-state.ts'
 import type { Entry } from '../entry.ts'
 import { limitEntries } from '../entry-bytes.ts'
 import { type HardState, type Snapshot, snapshotCheck } from '../message.ts'
-import { RaftCompactedError, type RaftStorage, RaftUnavailableError } from '../storage.ts'
+import { type RaftStorage, raftCompactedError, raftUnavailableError } from '../storage.ts'
 
 const emptyConfState: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
 const noBytes = new Uint8Array(0)
@@ -38,16 +38,16 @@ export class MemoryRaftStorage implements RaftStorage {
   }
 
   term(index: LogIndex): Term {
-    if (index < this.#prevIndex) throw new RaftCompactedError(index, this.firstIndex())
+    if (index < this.#prevIndex) throw raftCompactedError(index, this.firstIndex())
     if (index === this.#prevIndex) return this.#prevTerm
     const entry = this.#entries[index - this.#prevIndex - 1]
-    if (entry === undefined) throw new RaftUnavailableError(index, this.lastIndex())
+    if (entry === undefined) throw raftUnavailableError(index, this.lastIndex())
     return entry.term
   }
 
   entries(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
-    if (from <= this.#prevIndex) throw new RaftCompactedError(from, this.firstIndex())
-    if (to > this.lastIndex() + 1) throw new RaftUnavailableError(to - 1, this.lastIndex())
+    if (from <= this.#prevIndex) throw raftCompactedError(from, this.firstIndex())
+    if (to > this.lastIndex() + 1) throw raftUnavailableError(to - 1, this.lastIndex())
     return limitEntries(this.#entries.slice(from - this.#prevIndex - 1, to - this.#prevIndex - 1), maxBytes)
   }
 
@@ -90,10 +90,10 @@ export class MemoryRaftStorage implements RaftStorage {
     return this.#snapshot
   }
 
-  /** Drops the entries up to and including `index`. @throws RaftCompactedError, RaftUnavailableError */
+  /** Drops the entries up to and including `index`. @throws RAFT_COMPACTED, RAFT_UNAVAILABLE */
   compact(index: LogIndex): void {
     const term = this.term(index)
-    if (index === this.#prevIndex) throw new RaftCompactedError(index, this.firstIndex())
+    if (index === this.#prevIndex) throw raftCompactedError(index, this.firstIndex())
     this.#entries = this.#entries.slice(index - this.#prevIndex)
     this.#prevIndex = index
     this.#prevTerm = term

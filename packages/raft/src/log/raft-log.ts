@@ -3,7 +3,8 @@ import type { Entry } from '../entry.ts'
 import { entriesBytes, limitEntries } from '../entry-bytes.ts'
 import type { RaftLogger } from '../logger.ts'
 import type { Snapshot } from '../message.ts'
-import { RaftCompactedError, type RaftStorage, RaftUnavailableError } from '../storage.ts'
+import { RaftError } from '../raft-error.ts'
+import { type RaftStorage, raftCompactedError, raftUnavailableError } from '../storage.ts'
 import { UnstableLog } from './unstable.ts'
 
 /** Consecutive entries that follow the entry at `prevIndex`, as carried by an append message. */
@@ -74,12 +75,12 @@ export class RaftLog {
     return this.term(this.lastIndex)
   }
 
-  /** Term of an entry in `[firstIndex - 1, lastIndex]`. @throws RaftCompactedError, RaftUnavailableError */
+  /** Term of an entry in `[firstIndex - 1, lastIndex]`. @throws RAFT_COMPACTED, RAFT_UNAVAILABLE */
   term(index: LogIndex): Term {
     const unstableTerm = this.unstable.term(index)
     if (unstableTerm !== undefined) return unstableTerm
-    if (index + 1 < this.firstIndex) throw new RaftCompactedError(index, this.firstIndex)
-    if (index > this.lastIndex) throw new RaftUnavailableError(index, this.lastIndex)
+    if (index + 1 < this.firstIndex) throw raftCompactedError(index, this.firstIndex)
+    if (index > this.lastIndex) throw raftUnavailableError(index, this.lastIndex)
     return this.#storage.term(index)
   }
 
@@ -88,7 +89,11 @@ export class RaftLog {
     try {
       return this.term(index)
     } catch (error) {
-      if (error instanceof RaftCompactedError || error instanceof RaftUnavailableError) return 0
+      if (
+        (error instanceof RaftError && error.code === 'RAFT_COMPACTED') ||
+        (error instanceof RaftError && error.code === 'RAFT_UNAVAILABLE')
+      )
+        return 0
       throw error
     }
   }
@@ -109,7 +114,7 @@ export class RaftLog {
 
   /**
    * Entries from `index` to the end of the log, at most `maxBytes` as in `slice`. Empty when `index` is beyond the end.
-   * @throws RaftCompactedError
+   * @throws RAFT_COMPACTED
    */
   entriesFrom(index: LogIndex, maxBytes: number): readonly Entry[] {
     const { lastIndex } = this
@@ -119,11 +124,11 @@ export class RaftLog {
   /**
    * Returns the longest prefix of the entries `[from, to)` whose total size is at most `maxBytes`. The first entry is
    * always included.
-   * @throws RaftCompactedError, RaftUnavailableError
+   * @throws RAFT_COMPACTED, RAFT_UNAVAILABLE
    */
   slice(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     if (from >= to) return []
-    if (from < this.firstIndex) throw new RaftCompactedError(from, this.firstIndex)
+    if (from < this.firstIndex) throw raftCompactedError(from, this.firstIndex)
     assert(to <= this.lastIndex + 1, 'the slice must not extend past the last index')
     const { offset } = this.unstable
     if (from >= offset) return limitEntries(this.unstable.slice(from, to), maxBytes)
@@ -259,7 +264,7 @@ export class RaftLog {
     this.unstable.restore(snapshot)
   }
 
-  /** @throws RaftSnapshotUnavailableError */
+  /** @throws RAFT_SNAPSHOT_UNAVAILABLE */
   snapshot(): Snapshot {
     return this.unstable.snapshot ?? this.#storage.snapshot()
   }

@@ -1,15 +1,11 @@
-import { assert, type LogIndex, StrataError } from '@stratakv/core'
+import { assert, type LogIndex } from '@stratakv/core'
 import type { ConfChangeSingle } from '../conf-change.ts'
 import type { ConfState, NodeId } from '../conf-state.ts'
 import { Inflights } from '../progress/inflights.ts'
 import { Progress } from '../progress/progress.ts'
 import { isJoint } from '../quorum/joint.ts'
+import { RaftError } from '../raft-error.ts'
 import { emptyMembership, type Members } from './membership.ts'
-
-/** The current membership does not allow this change. */
-export class RaftMembershipError extends StrataError {
-  readonly code = 'RAFT_MEMBERSHIP'
-}
 
 export interface ChangerOptions {
   /** Last index of the log. Probing of a new member starts at this index. */
@@ -32,26 +28,27 @@ export class MembershipChanger {
 
   /**
    * Applies changes without a joint configuration.
-   * @throws RaftMembershipError if more than one voter would change, or the configuration is joint
+   * @throws RAFT_MEMBERSHIP if more than one voter would change, or the configuration is joint
    */
   simple(members: Members, changes: readonly ConfChangeSingle[]): Members {
     if (isJoint(members.membership.voters)) {
-      throw new RaftMembershipError("can't apply simple config change in joint config")
+      throw new RaftError('RAFT_MEMBERSHIP', "can't apply simple config change in joint config")
     }
     const builder = new MembershipBuilder(members, this.#options)
     builder.apply(changes)
     const before = members.membership.voters.incoming
     const removed = [...before].filter((id) => !builder.incoming.has(id)).length
     const added = [...builder.incoming].filter((id) => !before.has(id)).length
-    if (removed + added > 1) throw new RaftMembershipError('more than one voter changed without entering joint config')
+    if (removed + added > 1)
+      throw new RaftError('RAFT_MEMBERSHIP', 'more than one voter changed without entering joint config')
     return builder.build()
   }
 
-  /** @throws RaftMembershipError */
+  /** @throws RAFT_MEMBERSHIP */
   enterJoint(members: Members, changes: readonly ConfChangeSingle[], autoLeave: boolean): Members {
-    if (isJoint(members.membership.voters)) throw new RaftMembershipError('config is already joint')
+    if (isJoint(members.membership.voters)) throw new RaftError('RAFT_MEMBERSHIP', 'config is already joint')
     if (members.membership.voters.incoming.size === 0) {
-      throw new RaftMembershipError("can't make a zero-voter config joint")
+      throw new RaftError('RAFT_MEMBERSHIP', "can't make a zero-voter config joint")
     }
     const builder = new MembershipBuilder(members, this.#options)
     builder.outgoing = new Set(builder.incoming)
@@ -60,15 +57,15 @@ export class MembershipChanger {
     return builder.build()
   }
 
-  /** @throws RaftMembershipError */
+  /** @throws RAFT_MEMBERSHIP */
   leaveJoint(members: Members): Members {
-    if (!isJoint(members.membership.voters)) throw new RaftMembershipError("can't leave a non-joint config")
+    if (!isJoint(members.membership.voters)) throw new RaftError('RAFT_MEMBERSHIP', "can't leave a non-joint config")
     const builder = new MembershipBuilder(members, this.#options)
     builder.leaveJoint()
     return builder.build()
   }
 
-  /** Rebuilds the membership and each member's progress from a stored `ConfState`. @throws RaftMembershipError */
+  /** Rebuilds the membership and each member's progress from a stored `ConfState`. @throws RAFT_MEMBERSHIP */
   restore(state: ConfState): Members {
     const add = (nodeId: NodeId): ConfChangeSingle => ({ type: 'add-node', nodeId })
     const addLearner = (nodeId: NodeId): ConfChangeSingle => ({ type: 'add-learner-node', nodeId })
@@ -112,7 +109,7 @@ class MembershipBuilder {
       else if (type === 'add-learner-node') this.#makeLearner(nodeId)
       else if (type === 'remove-node') this.#remove(nodeId)
     }
-    if (this.incoming.size === 0) throw new RaftMembershipError('removed all voters')
+    if (this.incoming.size === 0) throw new RaftError('RAFT_MEMBERSHIP', 'removed all voters')
   }
 
   leaveJoint(): void {

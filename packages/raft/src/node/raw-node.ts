@@ -3,11 +3,11 @@ import type { ConfChange } from '../conf-change.ts'
 import type { ConfState, NodeId } from '../conf-state.ts'
 import { requestVotes } from '../election.ts'
 import type { Entry } from '../entry.ts'
-import { RaftLocalMessageError, RaftPeerNotFoundError } from '../errors.ts'
 import type { Membership } from '../membership/membership.ts'
 import { appendThread, applyThread, type Message, type MessageType, newLocalMessage } from '../message.ts'
 import type { Progress } from '../progress/progress.ts'
 import { Raft } from '../raft.ts'
+import { RaftError } from '../raft-error.ts'
 import { type RaftDeps, type RaftOptions, raftDepsCheck, raftOptionsCheck } from '../raft-options.ts'
 import { expediteCommit, sendHeartbeat } from '../replication.ts'
 import type { RaftRole } from '../role.ts'
@@ -98,12 +98,14 @@ export abstract class RawNode {
     core.electionElapsed = Math.max(core.electionElapsed, Math.min(count, electionTicks - heartbeatTicks))
   }
 
-  /** Handles a message from another node. @throws RaftLocalMessageError, RaftPeerNotFoundError, RaftProposalDroppedError */
+  /** Handles a message from another node. @throws RAFT_LOCAL_MESSAGE, RAFT_PEER_NOT_FOUND, RAFT_PROPOSAL_DROPPED */
   step(message: Message): void {
     const { type, from } = message
     const isFromStorage = from === appendThread || from === applyThread
-    if (localTypes.has(type) && !isFromStorage) throw new RaftLocalMessageError(type)
-    if (responseTypes.has(type) && this.raft.core.progress(from) === undefined) throw new RaftPeerNotFoundError()
+    if (localTypes.has(type) && !isFromStorage)
+      throw new RaftError('RAFT_LOCAL_MESSAGE', 'raft: cannot step raft local message')
+    if (responseTypes.has(type) && this.raft.core.progress(from) === undefined)
+      throw new RaftError('RAFT_PEER_NOT_FOUND', 'raft: cannot step as peer not found')
     this.raft.step(message)
   }
 
@@ -112,7 +114,7 @@ export abstract class RawNode {
     this.#stepLocal('hup', {})
   }
 
-  /** @throws RaftProposalDroppedError */
+  /** @throws RAFT_PROPOSAL_DROPPED */
   propose(data: Uint8Array, context: Uint8Array = noBytes): void {
     checkBytes('data', data)
     checkBytes('context', context)
@@ -121,7 +123,7 @@ export abstract class RawNode {
 
   /**
    * Proposes one entry for each payload. Either all are accepted or all are dropped. Followers receive them in the same
-   * append. @throws RaftProposalDroppedError
+   * append. @throws RAFT_PROPOSAL_DROPPED
    */
   proposeAll(entries: readonly Uint8Array[]): void {
     checkArgument('entries', entries, is.byteArrays)
@@ -131,7 +133,7 @@ export abstract class RawNode {
   /**
    * Proposes a membership change, with `data` encoded by the group's codec. If the change is not allowed when the
    * leader receives it, an empty entry is committed instead.
-   * @throws RaftProposalDroppedError
+   * @throws RAFT_PROPOSAL_DROPPED
    */
   proposeConfChange(type: 'conf-change' | 'conf-change-v2', data: Uint8Array, context: Uint8Array = noBytes): void {
     checkArgument('type', type, confChangeEntryTypeCheck)
@@ -140,7 +142,7 @@ export abstract class RawNode {
     this.#propose([{ type, term: 0, index: 0, data, context }])
   }
 
-  /** Must be called when the application applies a committed membership change. @throws RaftMembershipError */
+  /** Must be called when the application applies a committed membership change. @throws RAFT_MEMBERSHIP */
   applyConfChange(change: ConfChange): ConfState {
     return this.raft.applyConfChange(change)
   }

@@ -1,11 +1,5 @@
-import { StrataError } from '@stratakv/core'
+import { RaftError } from '../raft-error.ts'
 
-/**
- * The bytes are not a valid encoding of a Raft entry, message or conf change, or a value has no wire representation.
- */
-export class RaftCodecError extends StrataError {
-  readonly code = 'RAFT_RECORD'
-  constructor(detail: string, options?: ErrorOptions) {
-    super(`invalid Raft record: ${detail}`, options)
-  }
+export function raftCodecError(detail: string, options?: ErrorOptions): RaftError {
+  return new RaftError('RAFT_RECORD', `invalid Raft record: ${detail}`, options)
 }

@@ -1,6 +1,6 @@
 import * as eraftpb from '@stratakv/proto/eraftpb'
 import type { ConfChange, ConfChangeCodec, ConfChangeSingle, ConfChangeTransition } from '../conf-change.ts'
-import { RaftCodecError } from './codec-error.ts'
+import { raftCodecError } from './codec-error.ts'
 
 const transitions: readonly ConfChangeTransition[] = ['auto', 'implicit', 'explicit']
 const types = ['add-node', 'remove-node', 'add-learner-node'] as const
@@ -16,7 +16,7 @@ export const eraftConfChangeCodec: ConfChangeCodec = {
         transition: transitions.indexOf(transition) as eraftpb.ConfChangeTransition,
         changes: changes.map(({ type, nodeId }) => {
           const changeType = (types as readonly string[]).indexOf(type)
-          if (changeType < 0) throw new RaftCodecError(`unsupported conf change type ${type}`)
+          if (changeType < 0) throw raftCodecError(`unsupported conf change type ${type}`)
           return eraftpb.ConfChangeSingle.create({ changeType: changeType as eraftpb.ConfChangeType, nodeId })
         }),
         context,
@@ -30,7 +30,7 @@ export const eraftConfChangeCodec: ConfChangeCodec = {
     }
     const { transition: number, changes, context } = decodeOrThrow(eraftpb.ConfChangeV2, data)
     const transition = transitions[number]
-    if (transition === undefined) throw new RaftCodecError(`unknown conf change transition ${number}`)
+    if (transition === undefined) throw raftCodecError(`unknown conf change transition ${number}`)
     return {
       transition,
       changes: changes.map(({ changeType, nodeId }) => toConfChangeSingle(changeType, nodeId)),
@@ -43,12 +43,12 @@ function decodeOrThrow<T>(definition: { decode(bytes: Uint8Array): T }, data: Ui
   try {
     return definition.decode(data)
   } catch (cause) {
-    throw new RaftCodecError(`conf change: ${(cause as Error).message}`, { cause })
+    throw raftCodecError(`conf change: ${(cause as Error).message}`, { cause })
   }
 }
 
 function toConfChangeSingle(changeType: number, nodeId: number): ConfChangeSingle {
   const type = types[changeType]
-  if (type === undefined) throw new RaftCodecError(`unknown conf change type ${changeType}`)
+  if (type === undefined) throw raftCodecError(`unknown conf change type ${changeType}`)
   return { type, nodeId }
 }

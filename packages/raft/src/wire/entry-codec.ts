@@ -1,7 +1,7 @@
 import type { LogIndex, Term } from '@stratakv/core'
 import * as eraftpb from '@stratakv/proto/eraftpb'
 import type { Entry, EntryType } from '../entry.ts'
-import { RaftCodecError } from './codec-error.ts'
+import { raftCodecError } from './codec-error.ts'
 
 const entryTypes: readonly EntryType[] = ['normal', 'conf-change', 'conf-change-v2']
 
@@ -11,11 +11,11 @@ export function entryToProto(entry: Entry): eraftpb.Entry {
   return eraftpb.Entry.create({ entryType, term, index, data, context })
 }
 
-/** @throws RaftCodecError */
+/** @throws RAFT_RECORD */
 export function entryFromProto(entry: eraftpb.Entry): Entry {
   const { entryType, term, index, data, context } = entry
   const type = entryTypes[entryType]
-  if (type === undefined) throw new RaftCodecError(`unknown entry type ${entryType}`)
+  if (type === undefined) throw raftCodecError(`unknown entry type ${entryType}`)
   return { type, term, index, data, context }
 }
 
@@ -73,14 +73,14 @@ function pushField(header: number[], tag: number, value: number): void {
 }
 
 /**
- * Decodes an eraftpb.Entry. The entry's `data` and `context` are views of `record`, not copies. @throws RaftCodecError
+ * Decodes an eraftpb.Entry. The entry's `data` and `context` are views of `record`, not copies. @throws RAFT_RECORD
  */
 export function decodeEntry(record: Uint8Array): Entry {
   let entry: eraftpb.Entry
   try {
     entry = eraftpb.Entry.decode(record)
   } catch (cause) {
-    throw new RaftCodecError(`entry: ${(cause as Error).message}`, { cause })
+    throw raftCodecError(`entry: ${(cause as Error).message}`, { cause })
   }
   return entryFromProto(entry)
 }

@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 
-export { RaftCodecError } from './codec-error.ts'
+export { RaftError } from '../raft-error.ts'
 export { eraftConfChangeCodec } from './conf-change-codec.ts'
 export {
   decodeEntry,

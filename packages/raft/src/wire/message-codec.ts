@@ -1,7 +1,8 @@
 import { FieldBudget } from '@stratakv/core'
 import * as eraftpb from '@stratakv/proto/eraftpb'
 import { type Message, newMessage, type PeerMessageType, type Snapshot } from '../message.ts'
-import { RaftCodecError } from './codec-error.ts'
+import { RaftError } from '../raft-error.ts'
+import { raftCodecError } from './codec-error.ts'
 import { entryFromProto, entryToProto } from './entry-codec.ts'
 
 const { MessageType } = eraftpb
@@ -25,12 +26,11 @@ const protoTypes: Readonly<Record<PeerMessageType, eraftpb.MessageType>> = {
 }
 const typesByProtoType = new Map(Object.entries(protoTypes).map(([type, number]) => [number, type as PeerMessageType]))
 
-/** Converts a message for another node to eraftpb.Message. @throws RaftCodecError for local message types */
+/** Converts a message for another node to eraftpb.Message. @throws RAFT_RECORD for local message types */
 export function messageToProto(message: Message): eraftpb.Message {
   const { type, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message
   const msgType = protoTypes[type as PeerMessageType]
-  if (msgType === undefined)
-    throw new RaftCodecError(`message type ${type} is local to a node and has no wire encoding`)
+  if (msgType === undefined) throw raftCodecError(`message type ${type} is local to a node and has no wire encoding`)
   return eraftpb.Message.create({
     msgType,
     to,
@@ -48,13 +48,13 @@ export function messageToProto(message: Message): eraftpb.Message {
   })
 }
 
-/** @throws RaftCodecError if the type is unknown, or a snapshot is missing or unexpected */
+/** @throws RAFT_RECORD if the type is unknown, or a snapshot is missing or unexpected */
 export function messageFromProto(message: eraftpb.Message): Message {
   const { msgType, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message
   const type = typesByProtoType.get(msgType)
-  if (type === undefined) throw new RaftCodecError(`unknown message type ${msgType}`)
+  if (type === undefined) throw raftCodecError(`unknown message type ${msgType}`)
   if ((type === 'snapshot') !== (snapshot !== undefined))
-    throw new RaftCodecError(
+    throw raftCodecError(
       type === 'snapshot' ? 'snapshot message has no snapshot' : `unexpected snapshot in a message of type ${type}`,
     )
   return newMessage(type, to, from, term, {
@@ -75,14 +75,14 @@ export function encodeMessage(message: Message): Uint8Array {
 }
 
 /**
- * Decodes an eraftpb.Message. The byte arrays of its entries are views of `record`, not copies. @throws RaftCodecError
+ * Decodes an eraftpb.Message. The byte arrays of its entries are views of `record`, not copies. @throws RAFT_RECORD
  */
 export function decodeMessage(record: Uint8Array): Message {
   try {
     return messageFromProto(eraftpb.Message.decode(record, new FieldBudget()))
   } catch (cause) {
-    if (cause instanceof RaftCodecError || !(cause instanceof Error)) throw cause
-    throw new RaftCodecError(cause.message, { cause })
+    if ((cause instanceof RaftError && cause.code === 'RAFT_RECORD') || !(cause instanceof Error)) throw cause
+    throw raftCodecError(cause.message, { cause })
   }
 }
 
@@ -105,7 +105,7 @@ function snapshotToProto({ index, term, confState, data }: Snapshot): eraftpb.Sn
 
 function snapshotFromProto({ data, metadata }: eraftpb.Snapshot): Snapshot {
   const confState = metadata?.confState
-  if (metadata === undefined || confState === undefined) throw new RaftCodecError('snapshot metadata is missing')
+  if (metadata === undefined || confState === undefined) throw raftCodecError('snapshot metadata is missing')
   const { voters, learners, votersOutgoing, learnersNext, autoLeave } = confState
   const { index, term } = metadata
   return { index, term, confState: { voters, learners, votersOutgoing, learnersNext, autoLeave }, data }

@@ -4,10 +4,10 @@ import {
   type Entry,
   entryBytes,
   type HardState,
-  RaftCompactedError,
-  RaftSnapshotUnavailableError,
   type RaftStorage,
-  RaftUnavailableError,
+  raftCompactedError,
+  raftSnapshotUnavailableError,
+  raftUnavailableError,
   type Snapshot,
 } from '@stratakv/raft'
 
@@ -143,16 +143,16 @@ export class Disk implements RaftStorage {
   }
 
   term(index: LogIndex): Term {
-    if (index < this.image.base.index) throw new RaftCompactedError(index, this.firstIndex())
+    if (index < this.image.base.index) throw raftCompactedError(index, this.firstIndex())
     const term = termAt(this.image, index)
-    if (term === undefined) throw new RaftUnavailableError(index, this.lastIndex())
+    if (term === undefined) throw raftUnavailableError(index, this.lastIndex())
     return term
   }
 
   entries(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     const { base, entries } = this.image
-    if (from <= base.index) throw new RaftCompactedError(from, this.firstIndex())
-    if (to > this.lastIndex() + 1) throw new RaftUnavailableError(to - 1, this.lastIndex())
+    if (from <= base.index) throw raftCompactedError(from, this.firstIndex())
+    if (to > this.lastIndex() + 1) throw raftUnavailableError(to - 1, this.lastIndex())
     const taken: Entry[] = []
     let bytes = 0
     for (let index = from; index < to; index++) {
@@ -165,7 +165,7 @@ export class Disk implements RaftStorage {
   }
 
   snapshot(): Snapshot {
-    if (randomBelow(this.#random, 4) === 0) throw new RaftSnapshotUnavailableError()
+    if (randomBelow(this.#random, 4) === 0) throw raftSnapshotUnavailableError()
     return snapshotOf(this.image.machine)
   }
 }

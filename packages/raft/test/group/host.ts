@@ -9,9 +9,8 @@ import {
   type NodeId,
   type NumberedReady,
   type RaftDeps,
-  RaftMembershipError,
+  RaftError,
   type RaftOptions,
-  RaftPeerNotFoundError,
   type RawNode,
   type Ready,
   SyncNode,
@@ -162,7 +161,7 @@ export class Host {
           confState = this.node.applyConfChange(jsonConfChanges.decode(type, data))
         } catch (error) {
           // The change is no longer possible. All nodes reject it in the same way.
-          if (!(error instanceof RaftMembershipError)) throw error
+          if (!(error instanceof RaftError && error.code === 'RAFT_MEMBERSHIP')) throw error
         }
       }
       this.machine = { index, term, confState, digest: digestOf(this.machine.digest, data) }
@@ -277,7 +276,7 @@ class MessagesDriver implements Driver {
       this.node.step(response)
     } catch (error) {
       // The sender has left the group in the meantime.
-      if (!(error instanceof RaftPeerNotFoundError)) throw error
+      if (!(error instanceof RaftError && error.code === 'RAFT_PEER_NOT_FOUND')) throw error
     }
   }
 }

@@ -6,9 +6,8 @@ import {
   isJoint,
   isVoter,
   type NodeId,
+  RaftError,
   type RaftOptions,
-  RaftPeerNotFoundError,
-  RaftProposalDroppedError,
   type RawNode,
 } from '@stratakv/raft'
 import { changeData } from '../json-conf-changes.ts'
@@ -268,7 +267,13 @@ export class Simulation {
     try {
       host.do(what)
     } catch (error) {
-      if (!(error instanceof RaftProposalDroppedError || error instanceof RaftPeerNotFoundError)) throw error
+      if (
+        !(
+          (error instanceof RaftError && error.code === 'RAFT_PROPOSAL_DROPPED') ||
+          (error instanceof RaftError && error.code === 'RAFT_PEER_NOT_FOUND')
+        )
+      )
+        throw error
     }
   }
 

@@ -13,6 +13,7 @@ import {
 import type { ConfChange, ConfChangeCodec, Entry } from '@stratakv/raft'
 import { type CommandBody, epochChecks, type RegionCommand } from '../command/region-command.ts'
 import { applyStateKey, dataEndKey, dataKey, regionStateKey } from '../keys.ts'
+import { RaftstoreError } from '../raftstore-error.ts'
 import type { LogPosition, MergeState, RegionState } from '../region-state.ts'
 import {
   encodeApplyState,
@@ -21,15 +22,10 @@ import {
   type RegionRecordState,
 } from '../state-records.ts'
 import { decodeCommand } from '../wire/command-codec.ts'
-import { changePeers, confChangeOf, PeerChangeError } from './change-peers.ts'
-import {
-  MergeError,
-  regionAfterCommitMerge,
-  regionAfterPrepareMerge,
-  regionAfterRollbackMerge,
-} from './merge-region.ts'
-import { type MergeSource, MergeSourceLostError } from './merge-source.ts'
-import { SplitError, splitRegion } from './split-region.ts'
+import { changePeers, confChangeOf } from './change-peers.ts'
+import { regionAfterCommitMerge, regionAfterPrepareMerge, regionAfterRollbackMerge } from './merge-region.ts'
+import { type MergeSource, mergeSourceLostError } from './merge-source.ts'
+import { splitRegion } from './split-region.ts'
 
 /** One engine mutation. Its keys are as stored in the engine, so data keys include the prefix `z`. */
 export type EngineMutation =
@@ -108,7 +104,7 @@ export interface ApplyContext {
 /**
  * Computes the result of an entry without writing anything. An entry that is no longer valid for the region only
  * advances the applied index. `decodedCommand` is the entry's command, if it is already decoded.
- * @throws CommandDecodeError, MergeSourceLostError
+ * @throws RAFTSTORE_COMMAND_RECORD, RAFTSTORE_MERGE_SOURCE_LOST
  */
 export function applyEntry(
   state: RegionState,
@@ -234,7 +230,7 @@ function catchUpLogs(
   context: ApplyContext,
 ): AppliedEntry[] {
   const localSource = context.getMergeSource(source.id)
-  if (localSource === undefined) throw new MergeSourceLostError(source.id, 'it does not exist')
+  if (localSource === undefined) throw mergeSourceLostError(source.id, 'it does not exist')
   let state = localSource.state
   const from = state.progress.applied.index + 1
   if (from > commit) return []
@@ -244,14 +240,14 @@ function catchUpLogs(
   const localEntries = from < firstSentIndex ? localSource.entries(from, firstSentIndex) : []
   const missing = [...localEntries, ...entries.filter(({ index }) => index >= Math.max(from, firstSentIndex))]
   return missing.map((entry, at) => {
-    if (entry.index !== from + at) throw new MergeSourceLostError(source.id, `its log lacks entry ${from + at}`)
+    if (entry.index !== from + at) throw mergeSourceLostError(source.id, `its log lacks entry ${from + at}`)
     const applied = applyEntry(state, entry, context)
     state = applied.stateAfter
     return applied
   })
 }
 
-/** The command of an entry; `undefined` for an empty entry. @throws CommandDecodeError */
+/** The command of an entry; `undefined` for an empty entry. @throws RAFTSTORE_COMMAND_RECORD */
 export function commandOf({ type, data }: Entry, confChangeCodec: ConfChangeCodec): RegionCommand | undefined {
   if (type === 'normal') return data.length === 0 ? undefined : decodeCommand(data)
   const change = confChangeCodec.decode(type, data)
@@ -277,7 +273,11 @@ function catchRejection(stateAfter: RegionState, run: () => AppliedEntry): Appli
   try {
     return run()
   } catch (error) {
-    if (error instanceof PeerChangeError || error instanceof SplitError || error instanceof MergeError)
+    if (
+      (error instanceof RaftstoreError && error.code === 'RAFTSTORE_PEER_CHANGE') ||
+      (error instanceof RaftstoreError && error.code === 'RAFTSTORE_SPLIT') ||
+      (error instanceof RaftstoreError && error.code === 'RAFTSTORE_MERGE')
+    )
       return noopResult(stateAfter, error)
     throw error
   }

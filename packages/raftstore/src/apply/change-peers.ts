@@ -1,14 +1,11 @@
-import { type Peer, type PeerRole, type Region, StrataError } from '@stratakv/core'
+import type { Peer, PeerRole, Region } from '@stratakv/core'
 import type { ConfChange, ConfState } from '@stratakv/raft'
 import type { PeerConfChange } from '../command/region-command.ts'
+import { RaftstoreError } from '../raftstore-error.ts'
 import { areDistinctIds } from './ids.ts'
 
-/** A conf change is invalid for the region and has no effect. */
-export class PeerChangeError extends StrataError {
-  readonly code = 'RAFTSTORE_PEER_CHANGE'
-  constructor(region: Region, detail: string) {
-    super(`region ${region.id}: ${detail}`)
-  }
+export function peerChangeError(region: Region, detail: string): RaftstoreError {
+  return new RaftstoreError('RAFTSTORE_PEER_CHANGE', `region ${region.id}: ${detail}`)
 }
 
 /**
@@ -47,21 +44,20 @@ export function confChangeOf(changes: readonly PeerConfChange[], context: Uint8A
 
 /**
  * Returns the region after the conf changes. Its `confVer` is incremented once for each peer that changes.
- * @throws PeerChangeError
+ * @throws RAFTSTORE_PEER_CHANGE
  */
 export function changePeers(region: Region, changes: readonly PeerConfChange[]): Region {
   if (changes.length === 0) return leaveJoint(region)
-  if (isJointRegion(region))
-    throw new PeerChangeError(region, 'a joint configuration is in effect and must be left first')
+  if (isJointRegion(region)) throw peerChangeError(region, 'a joint configuration is in effect and must be left first')
   const stores = new Set(changes.map(({ peer }) => peer.storeId))
-  if (stores.size < changes.length) throw new PeerChangeError(region, 'two changes target the same store')
+  if (stores.size < changes.length) throw peerChangeError(region, 'two changes target the same store')
   const entersJoint = changes.length > 1
   const peers = changes.reduce<readonly Peer[]>(
     (before, change) => applyPeerChange(region, before, change, entersJoint),
     region.peers,
   )
   if (!peers.some(({ role }) => role === 'voter' || role === 'incoming-voter')) {
-    throw new PeerChangeError(region, 'the conf change would leave the region without a voter')
+    throw peerChangeError(region, 'the conf change would leave the region without a voter')
   }
   const allPeers = [
     ...region.peers,
@@ -69,19 +65,19 @@ export function changePeers(region: Region, changes: readonly PeerConfChange[]):
   ]
   if (!areDistinctIds(allPeers.map(({ id }) => id)) || !areDistinctIds([...stores])) {
     const list = allPeers.map(({ id, storeId }) => `${id} on store ${storeId}`).join(', ')
-    throw new PeerChangeError(region, `peers and stores need distinct positive ids: ${list}`)
+    throw peerChangeError(region, `peers and stores need distinct positive ids: ${list}`)
   }
   // If no voter changes, Raft would enter a joint configuration although no peer has a joint role. The region would
   // not appear to be in a joint state, so it could never leave that state.
   if (entersJoint && !peers.some(({ role }) => isJointRole(role))) {
-    throw new PeerChangeError(region, 'a joint change must change a voter; change learners one at a time')
+    throw peerChangeError(region, 'a joint change must change a voter; change learners one at a time')
   }
   return withPeers(region, peers, changes.length)
 }
 
 function leaveJoint(region: Region): Region {
   if (!isJointRegion(region))
-    throw new PeerChangeError(region, 'cannot leave a joint configuration: the region is not in one')
+    throw peerChangeError(region, 'cannot leave a joint configuration: the region is not in one')
   let changeCount = 0
   const peers = region.peers.map((peer): Peer => {
     if (!isJointRole(peer.role)) return peer
@@ -100,12 +96,9 @@ function applyPeerChange(
   const existing = peers.find(({ storeId }) => storeId === peer.storeId)
   if (type === 'remove-node') {
     if (existing === undefined || existing.id !== peer.id)
-      throw new PeerChangeError(region, `cannot remove peer ${peer.id}: no such peer`)
+      throw peerChangeError(region, `cannot remove peer ${peer.id}: no such peer`)
     if (entersJoint && existing.role === 'voter') {
-      throw new PeerChangeError(
-        region,
-        `voter ${peer.id} must be demoted to a learner before a joint change can remove it`,
-      )
+      throw peerChangeError(region, `voter ${peer.id} must be demoted to a learner before a joint change can remove it`)
     }
     return peers.filter((candidate) => candidate !== existing)
   }
@@ -114,9 +107,8 @@ function applyPeerChange(
     const role = targetRole === 'voter' && entersJoint ? 'incoming-voter' : targetRole
     return [...peers, { ...peer, role }]
   }
-  if (existing.id !== peer.id)
-    throw new PeerChangeError(region, `store ${peer.storeId} already has peer ${existing.id}`)
-  if (existing.role === targetRole) throw new PeerChangeError(region, `peer ${peer.id} is already a ${targetRole}`)
+  if (existing.id !== peer.id) throw peerChangeError(region, `store ${peer.storeId} already has peer ${existing.id}`)
+  if (existing.role === targetRole) throw peerChangeError(region, `peer ${peer.id} is already a ${targetRole}`)
   const role = !entersJoint ? targetRole : targetRole === 'voter' ? 'incoming-voter' : 'demoting-voter'
   return peers.map((candidate) => (candidate === existing ? { ...existing, role } : candidate))
 }

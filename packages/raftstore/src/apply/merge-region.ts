@@ -1,12 +1,9 @@
-import { compareBytes, type LogIndex, type Region, StrataError } from '@stratakv/core'
+import { compareBytes, type LogIndex, type Region } from '@stratakv/core'
+import { RaftstoreError } from '../raftstore-error.ts'
 import type { MergeState } from '../region-state.ts'
 
-/** A merge is invalid for the region and has no effect. */
-export class MergeError extends StrataError {
-  readonly code = 'RAFTSTORE_MERGE'
-  constructor(region: Region, detail: string) {
-    super(`region ${region.id}: ${detail}`)
-  }
+export function mergeError(region: Region, detail: string): RaftstoreError {
+  return new RaftstoreError('RAFTSTORE_MERGE', `region ${region.id}: ${detail}`)
 }
 
 /** True when one of the regions begins where the other ends. */
@@ -27,26 +24,26 @@ export function haveSameStores({ peers: left }: Region, { peers: right }: Region
 
 /**
  * Returns the source region after PrepareMerge. The epoch is bumped, so requests with the old epoch are rejected.
- * @throws MergeError
+ * @throws RAFTSTORE_MERGE
  */
 export function regionAfterPrepareMerge(region: Region, target: Region): Region {
-  if (!areAdjacent(region, target)) throw new MergeError(region, `merge target ${target.id} is not adjacent`)
+  if (!areAdjacent(region, target)) throw mergeError(region, `merge target ${target.id} is not adjacent`)
   const { confVer, version } = region.epoch
   return { ...region, epoch: { confVer: confVer + 1, version: version + 1 } }
 }
 
-/** The target region after CommitMerge. Its epoch version exceeds that of both input regions. @throws MergeError */
+/** The target region after CommitMerge. Its epoch version exceeds that of both input regions. @throws RAFTSTORE_MERGE */
 export function regionAfterCommitMerge(target: Region, source: Region): Region {
   const isSourceOnRight = precedes(target, source)
   if (!isSourceOnRight && !precedes(source, target))
-    throw new MergeError(target, `merge source ${source.id} is not adjacent`)
+    throw mergeError(target, `merge source ${source.id} is not adjacent`)
   const version = Math.max(target.epoch.version, source.epoch.version) + 1
   const range = isSourceOnRight ? { endKey: source.endKey } : { startKey: source.startKey }
   return { ...target, ...range, epoch: { ...target.epoch, version } }
 }
 
-/** The source region after RollbackMerge. @throws MergeError if the pending merge was not prepared at index `commit` */
+/** The source region after RollbackMerge. @throws RAFTSTORE_MERGE if the pending merge was not prepared at index `commit` */
 export function regionAfterRollbackMerge(region: Region, merging: MergeState | undefined, commit: LogIndex): Region {
-  if (merging?.commit !== commit) throw new MergeError(region, `no merge was prepared at index ${commit}`)
+  if (merging?.commit !== commit) throw mergeError(region, `no merge was prepared at index ${commit}`)
   return { ...region, epoch: { ...region.epoch, version: region.epoch.version + 1 } }
 }

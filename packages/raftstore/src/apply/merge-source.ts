@@ -1,5 +1,6 @@
-import { type LogIndex, type RegionId, StrataError } from '@stratakv/core'
+import type { LogIndex, RegionId } from '@stratakv/core'
 import type { Entry } from '@stratakv/raft'
+import { RaftstoreError } from '../raftstore-error.ts'
 import type { RegionState } from '../region-state.ts'
 
 /** This store's replica of the source of a merge. */
@@ -10,17 +11,10 @@ export interface MergeSource {
   readonly entries: (from: LogIndex, to: LogIndex) => readonly Entry[]
 }
 
-/**
- * A merge cannot be applied because the local source replica is missing or lacks entries. Continuing would lose data.
- */
-export class MergeSourceLostError extends StrataError {
-  readonly code = 'RAFTSTORE_MERGE_SOURCE_LOST'
-  readonly regionId: RegionId
-  constructor(regionId: RegionId, detail: string) {
-    super(
-      `cannot apply the merge of region ${regionId} to its local replica: ${detail}. ` +
-        'Remove this store from the cluster and start it empty, or restore its directories from a backup',
-    )
-    this.regionId = regionId
-  }
+export function mergeSourceLostError(regionId: RegionId, detail: string): RaftstoreError {
+  return new RaftstoreError(
+    'RAFTSTORE_MERGE_SOURCE_LOST',
+    `cannot apply the merge of region ${regionId} to its local replica: ${detail}. ` +
+      'Remove this store from the cluster and start it empty, or restore its directories from a backup',
+  )
 }

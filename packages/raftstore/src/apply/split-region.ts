@@ -1,13 +1,10 @@
-import { compareBytes, emptyBytes, keyInRange, type Peer, type Region, StrataError, toHex } from '@stratakv/core'
+import { compareBytes, emptyBytes, keyInRange, type Peer, type Region, toHex } from '@stratakv/core'
 import type { SplitRequest } from '../command/region-command.ts'
+import { RaftstoreError } from '../raftstore-error.ts'
 import { areDistinctIds } from './ids.ts'
 
-/** A split is invalid for the region and has no effect. */
-export class SplitError extends StrataError {
-  readonly code = 'RAFTSTORE_SPLIT'
-  constructor(region: Region, detail: string) {
-    super(`region ${region.id}: ${detail}`)
-  }
+export function splitError(region: Region, detail: string): RaftstoreError {
+  return new RaftstoreError('RAFTSTORE_SPLIT', `region ${region.id}: ${detail}`)
 }
 
 export interface SplitResult {
@@ -22,20 +19,20 @@ export interface SplitResult {
  * otherwise the first. Every other range becomes a new region with peers on the same stores and in the same roles. The
  * ranges do not overlap and together cover the original range. The epoch version of all resulting regions increases by
  * the number of new regions.
- * @throws SplitError
+ * @throws RAFTSTORE_SPLIT
  */
 export function splitRegion(region: Region, requests: readonly SplitRequest[], rightDerive: boolean): SplitResult {
-  if (requests.length === 0) throw new SplitError(region, 'a split needs at least one split key')
+  if (requests.length === 0) throw splitError(region, 'a split needs at least one split key')
   const regionIds = requests.map(({ regionId }) => regionId)
   if (!areDistinctIds([region.id, ...regionIds])) {
-    throw new SplitError(region, `new regions need distinct positive ids: ${regionIds.join(', ')}`)
+    throw splitError(region, `new regions need distinct positive ids: ${regionIds.join(', ')}`)
   }
   const keys = requests.map(({ splitKey }) => splitKey)
   for (const [at, key] of keys.entries()) {
     const previousKey = at === 0 ? region.startKey : keys[at - 1]!
     const isInside = keyInRange(key, region.startKey, region.endKey) && key.length > 0
     if (!isInside || compareBytes(key, previousKey) <= 0) {
-      throw new SplitError(
+      throw splitError(
         region,
         `split key ${toHex(key)} is outside the region or not greater than the previous split key`,
       )
@@ -52,13 +49,13 @@ export function splitRegion(region: Region, requests: readonly SplitRequest[], r
 
 function peersOf(region: Region, { regionId, peerIds }: SplitRequest): Peer[] {
   if (peerIds.length !== region.peers.length) {
-    throw new SplitError(
+    throw splitError(
       region,
       `the region has ${region.peers.length} peers, but new region ${regionId} has ${peerIds.length} peer ids`,
     )
   }
   if (!areDistinctIds(peerIds)) {
-    throw new SplitError(region, `the peers of region ${regionId} need distinct positive ids: ${peerIds.join(', ')}`)
+    throw splitError(region, `the peers of region ${regionId} need distinct positive ids: ${peerIds.join(', ')}`)
   }
   return region.peers.map((peer, at): Peer => ({ ...peer, id: peerIds[at]! }))
 }

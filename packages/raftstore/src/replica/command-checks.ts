@@ -2,9 +2,9 @@ import { columnFamilies, type Modify, type Region, type RegionId } from '@strata
 import type { Entry } from '@stratakv/raft'
 import { checkCommandEpoch } from '../apply/apply-entry.ts'
 import { changePeers } from '../apply/change-peers.ts'
-import { SplitError, splitRegion } from '../apply/split-region.ts'
+import { splitError, splitRegion } from '../apply/split-region.ts'
 import type { RegionCommand } from '../command/region-command.ts'
-import { InvalidWriteError } from '../errors.ts'
+import { invalidWriteError } from '../errors.ts'
 import { decodeCommand, encodeCommand } from '../wire/command-codec.ts'
 
 export interface CommandLimits {
@@ -18,7 +18,7 @@ export interface CommandLimits {
  * Validates a command before it is proposed. A committed entry that cannot be applied would crash every replica, and
  * would do so again after each restart. Only writes, conf changes and splits are validated, because they carry external
  * input. `MergeDriver` builds merge commands from the store's own replicas.
- * @throws InvalidWriteError, EpochNotMatchError, PeerChangeError, SplitError
+ * @throws RAFTSTORE_INVALID_WRITE, EpochNotMatchError, RAFTSTORE_PEER_CHANGE, RAFTSTORE_SPLIT
  */
 export function checkCommand(region: Region, command: RegionCommand, limits: CommandLimits): void {
   const { body } = command
@@ -31,11 +31,11 @@ export function checkCommand(region: Region, command: RegionCommand, limits: Com
     return
   }
   for (const { id } of splitRegion(region, body.requests, body.rightDerive).created) {
-    if (limits.isKnownRegion(id)) throw new SplitError(region, `region ${id} exists already; check PD's id allocator`)
+    if (limits.isKnownRegion(id)) throw splitError(region, `region ${id} exists already; check PD's id allocator`)
   }
   const { length } = encodeCommand(command)
   if (length > limits.maxEntryBytes) {
-    throw new SplitError(
+    throw splitError(
       region,
       `the split command (${length} bytes) exceeds raftstore.raft-entry-max-size; use fewer split keys`,
     )
@@ -44,13 +44,13 @@ export function checkCommand(region: Region, command: RegionCommand, limits: Com
 
 function checkChange({ id }: Region, change: Modify): void {
   const { type, cf } = change
-  if (!columnFamilies.includes(cf)) throw new InvalidWriteError(id, `unknown column family ${String(cf)}`)
+  if (!columnFamilies.includes(cf)) throw invalidWriteError(id, `unknown column family ${String(cf)}`)
   let isValid: boolean
   if (type === 'put') isValid = isBytes(change.key) && isBytes(change.value)
   else if (type === 'delete') isValid = isBytes(change.key)
   else if (type === 'delete-range') isValid = isBytes(change.start) && isBytes(change.end)
-  else throw new InvalidWriteError(id, `unknown type of change ${String(type)}`)
-  if (!isValid) throw new InvalidWriteError(id, `the keys and values of a ${type} must be Uint8Arrays`)
+  else throw invalidWriteError(id, `unknown type of change ${String(type)}`)
+  if (!isValid) throw invalidWriteError(id, `the keys and values of a ${type} must be Uint8Arrays`)
 }
 
 /** Unlike `instanceof`, this also accepts arrays from another realm, such as a test runner's sandbox. */

@@ -13,7 +13,7 @@ import {
 import type { Entry, HardState } from '@stratakv/raft'
 import { decodeEntry, eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { commandOf } from '../apply/apply-entry.ts'
-import { RaftLogLostError, StateRecordError } from '../errors.ts'
+import { raftLogLostError, stateRecordError } from '../errors.ts'
 import { applyStateKey, regionStateKey, snapshotEpochKey } from '../keys.ts'
 import type { ApplyState, LogPosition, MergeState } from '../region-state.ts'
 import {
@@ -47,7 +47,7 @@ const noTerm = 0
  * After a crash the KV engine may lag behind the Raft log, because most engine writes are not synced. Nothing is lost,
  * because the entries after `progress.applied` are applied again. The engine is never ahead of the log, unless the log
  * itself was lost.
- * @throws StateRecordError, RaftLogLostError
+ * @throws RAFTSTORE_STATE_RECORD, RAFTSTORE_LOG_LOST
  */
 export async function loadReplica(
   engine: KvEngine,
@@ -71,7 +71,7 @@ export async function loadReplica(
   const termOf = (index: LogIndex) =>
     index === truncated.index ? truncated.term : (entries[index - truncated.index - 1]?.term ?? noTerm)
   if (lastIndex < commit.index || termOf(commit.index) !== commit.term || hardState.term < commit.term) {
-    throw new RaftLogLostError(region.id, commit.index, lastIndex)
+    throw raftLogLostError(region.id, commit.index, lastIndex)
   }
   return {
     region,
@@ -84,7 +84,7 @@ export async function loadReplica(
   }
 }
 
-/** See `Replica.snapshotEpoch`. @throws StateRecordError */
+/** See `Replica.snapshotEpoch`. @throws RAFTSTORE_STATE_RECORD */
 export async function loadSnapshotEpoch(engine: KvEngine, regionId: RegionId): Promise<RegionEpoch | undefined> {
   const record = await engine.get('raft', snapshotEpochKey(regionId))
   return record && decodeEpoch(snapshotEpochKey(regionId), record)
@@ -100,9 +100,9 @@ async function readLog(
   const first = logEngine.firstIndex(regionId)
   const last = logEngine.lastIndex(regionId)
   if (first !== undefined && first > truncated.index + 1)
-    throw new RaftLogLostError(regionId, truncated.index + 1, lastIndex, first)
+    throw raftLogLostError(regionId, truncated.index + 1, lastIndex, first)
   if (last === undefined || last < lastIndex) {
-    throw new RaftLogLostError(regionId, lastIndex, last ?? truncated.index)
+    throw raftLogLostError(regionId, lastIndex, last ?? truncated.index)
   }
   const read = logEngine.entries(regionId, truncated.index + 1, lastIndex + 1)
   return (isPromise(read) ? await read : read).map(decodeEntry)
@@ -130,7 +130,7 @@ export function replicaFromSplit(region: Region, previousHardState: HardState | 
 }
 
 /**
- * Decodes the hard state from a Raft state record. Returns a zero state if there is no record. @throws StateRecordError
+ * Decodes the hard state from a Raft state record. Returns a zero state if there is no record. @throws RAFTSTORE_STATE_RECORD
  */
 export function hardStateOf(record: Uint8Array | undefined): HardState {
   return record === undefined ? { term: 0, vote: 0, commit: 0 } : decodeRaftState(record).hardState
@@ -149,7 +149,7 @@ function hardStateAt({ index: commit, term }: LogPosition, previousHardState: Ha
 /**
  * Finds this store's peer in the conf change entry that removed it from the region. This is needed if the store stopped
  * after the replica had applied its own removal but before it wrote the tombstone.
- * @throws StateRecordError if the log contains no removal of this store's peer
+ * @throws RAFTSTORE_STATE_RECORD if the log contains no removal of this store's peer
  */
 export function findRemovedPeer({ region, entries }: LoadedReplica, storeId: StoreId): Peer {
   for (const entry of entries.toReversed()) {
@@ -158,7 +158,7 @@ export function findRemovedPeer({ region, entries }: LoadedReplica, storeId: Sto
     const removal = body.changes.find(({ type, peer }) => type === 'remove-node' && peer.storeId === storeId)
     if (removal !== undefined) return removal.peer
   }
-  throw new StateRecordError(
+  throw stateRecordError(
     regionStateKey(region.id),
     `the region has no peer on store ${storeId}, and its Raft log has no entry that removed one`,
   )

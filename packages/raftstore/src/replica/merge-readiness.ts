@@ -1,7 +1,7 @@
 import { equalBytes, type LogIndex, MergingModeError, NotLeaderError, type Region } from '@stratakv/core'
-import { type Entry, entryBytes, type Progress, RaftUnavailableError } from '@stratakv/raft'
+import { type Entry, entryBytes, type Progress, RaftError } from '@stratakv/raft'
 import { isJointRegion } from '../apply/change-peers.ts'
-import { areAdjacent, haveSameStores, MergeError } from '../apply/merge-region.ts'
+import { areAdjacent, haveSameStores, mergeError } from '../apply/merge-region.ts'
 import type { CommandBody, RegionCommand } from '../command/region-command.ts'
 import { decodeCommand } from '../wire/command-codec.ts'
 import type { PeerStorage } from './peer-storage.ts'
@@ -36,12 +36,12 @@ export interface MergeContext {
  * merge is rejected if a replica lags by too many entries. It is also rejected if a replica may lack an admin command
  * that changes the region, because that command would have to be applied during the merge. (TiKV
  * components/raftstore/src/store/peer.rs, pre_propose_prepare_merge.)
- * @throws MergeError
+ * @throws RAFTSTORE_MERGE
  */
 function computeMergeMinIndex(context: MergeContext, limits: MergeLimits): LogIndex {
   const { region, target, otherPeersProgress, committed, lastIndex, persisted, log } = context
   const reject = (detail: string): never => {
-    throw new MergeError(region, `cannot merge now: ${detail}`)
+    throw mergeError(region, `cannot merge now: ${detail}`)
   }
   if (isJointRegion(region) || isJointRegion(target)) reject('the source or the target is in a joint configuration')
   if (!areAdjacent(region, target)) reject(`target region ${target.id} is not adjacent`)
@@ -72,7 +72,7 @@ export function entriesAfter(log: Pick<PeerStorage, 'entries'>, from: LogIndex, 
       entries.push(...log.entries(from + entries.length + 1, to + 1, Number.POSITIVE_INFINITY))
     }
   } catch (error) {
-    if (error instanceof RaftUnavailableError) return undefined
+    if (error instanceof RaftError && error.code === 'RAFT_UNAVAILABLE') return undefined
     throw error
   }
   return entries
@@ -100,7 +100,7 @@ export function isSameRegion(left: Region, right: Region): boolean {
  * Builds the PrepareMerge command that merges the replica's region into `target`, an adjacent region with a local
  * replica. The command must be proposed immediately, because its `minIndex` reflects the current replication progress.
  * The store then completes the merge.
- * @throws MergeError if the regions are incompatible or a replica lags; NotLeaderError, MergingModeError
+ * @throws RAFTSTORE_MERGE if the regions are incompatible or a replica lags; NotLeaderError, MergingModeError
  */
 export function buildPrepareMerge(replica: Replica, target: Region, limits: MergeLimits): RegionCommand {
   const { region, regionId, node, log, merging, meta } = replica

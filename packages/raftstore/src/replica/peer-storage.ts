@@ -4,10 +4,10 @@ import {
   type Entry,
   type HardState,
   limitEntries,
-  RaftCompactedError,
-  RaftSnapshotUnavailableError,
   type RaftStorage,
-  RaftUnavailableError,
+  raftCompactedError,
+  raftSnapshotUnavailableError,
+  raftUnavailableError,
   type Snapshot,
 } from '@stratakv/raft'
 import type { LogPosition } from '../region-state.ts'
@@ -70,7 +70,7 @@ export interface PeerStorageDeps {
 /**
  * The Raft storage of a replica (TiKV's `peer_storage.rs`). The newest entries are cached until they are applied and every
  * active follower has them. Older entries are read from the log engine; if that read is asynchronous, Raft gets a
- * RaftUnavailableError and retries later. All terms are kept in memory.
+ * RAFT_UNAVAILABLE and retries later. All terms are kept in memory.
  */
 export class PeerStorage implements RaftStorage {
   readonly #deps: PeerStorageDeps
@@ -129,14 +129,14 @@ export class PeerStorage implements RaftStorage {
   }
 
   term(index: LogIndex): Term {
-    if (index < this.#truncated) throw new RaftCompactedError(index, this.firstIndex())
-    if (index > this.#lastIndex) throw new RaftUnavailableError(index, this.#lastIndex)
+    if (index < this.#truncated) throw raftCompactedError(index, this.firstIndex())
+    if (index > this.#lastIndex) throw raftUnavailableError(index, this.#lastIndex)
     return this.#terms.at(index)
   }
 
   entries(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
-    if (from <= this.#truncated) throw new RaftCompactedError(from, this.firstIndex())
-    if (to > this.#lastIndex + 1) throw new RaftUnavailableError(to - 1, this.#lastIndex)
+    if (from <= this.#truncated) throw raftCompactedError(from, this.firstIndex())
+    if (to > this.#lastIndex + 1) throw raftUnavailableError(to - 1, this.#lastIndex)
     if (from >= this.#cacheFirstIndex)
       return limitEntries(this.#cache.slice(from - this.#cacheFirstIndex, to - this.#cacheFirstIndex), maxBytes)
     const offset = from - (this.#fetched[0]?.index ?? Number.POSITIVE_INFINITY)
@@ -148,7 +148,7 @@ export class PeerStorage implements RaftStorage {
 
   snapshot(): Snapshot {
     const snapshot = this.#deps.snapshot()
-    if (snapshot === undefined) throw new RaftSnapshotUnavailableError()
+    if (snapshot === undefined) throw raftSnapshotUnavailableError()
     return snapshot
   }
 
@@ -239,6 +239,6 @@ export class PeerStorage implements RaftStorage {
         },
       )
     }
-    throw new RaftUnavailableError(from, this.#lastIndex)
+    throw raftUnavailableError(from, this.#lastIndex)
   }
 }

@@ -8,7 +8,7 @@ import {
   WriteOutcomeUnknownError,
   type WriteStage,
 } from '@stratakv/core'
-import { type AsyncReadyNode, type ConfChangeCodec, RaftProposalDroppedError } from '@stratakv/raft'
+import { type AsyncReadyNode, type ConfChangeCodec, RaftError } from '@stratakv/raft'
 import { putEntryHeader } from '@stratakv/raft/wire'
 import { type AppliedEntry, isDataOnlyWrite } from '../apply/apply-entry.ts'
 import { confChangeOf } from '../apply/change-peers.ts'
@@ -84,7 +84,7 @@ const lazyCommitTypes: ReadonlySet<CommandBody['type']> = new Set([
   'verify-hash',
 ])
 
-/** Proposes a batch to Raft. @throws RaftProposalDroppedError if Raft drops the whole batch */
+/** Proposes a batch to Raft. @throws RAFT_PROPOSAL_DROPPED if Raft drops the whole batch */
 function proposeBatch(node: AsyncReadyNode, confChangeCodec: ConfChangeCodec, { queued, data }: CommandBatch): void {
   const { body } = queued[0]!.command
   if (body.type === 'write') node.proposeAll(data)
@@ -274,7 +274,7 @@ export class Proposer {
       proposeBatch(this.#deps.node, this.#deps.confChangeCodec, batch)
       return true
     } catch (error) {
-      if (!(error instanceof RaftProposalDroppedError)) throw error
+      if (!(error instanceof RaftError && error.code === 'RAFT_PROPOSAL_DROPPED')) throw error
       return false
     }
   }

@@ -20,16 +20,14 @@ import {
   type AsyncReadyNode,
   type HardState,
   type Message,
-  RaftLogRegressedError,
-  RaftPeerNotFoundError,
-  RaftProposalDroppedError,
+  RaftError,
   type RaftRole,
   RestartVoteGuard,
 } from '@stratakv/raft'
 import type { AppliedEntry, ApplyDelegate } from '../apply/apply-entry.ts'
-import { confStateOfRegion, PeerChangeError } from '../apply/change-peers.ts'
+import { confStateOfRegion, peerChangeError } from '../apply/change-peers.ts'
 import type { RegionCommand } from '../command/region-command.ts'
-import { OutdatedDirectoryError } from '../errors.ts'
+import { outdatedDirectoryError } from '../errors.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { ApplyState, LogPosition, MergeState, RegionState } from '../region-state.ts'
 import { isSoleVoter } from '../region-voters.ts'
@@ -276,11 +274,11 @@ export class Replica {
       this.node.step(raftMessage)
     } catch (error) {
       // Ignore a response from an unknown peer. The sender and this replica have applied different conf changes.
-      if (error instanceof RaftPeerNotFoundError) return
-      if (error instanceof RaftLogRegressedError)
-        throw new OutdatedDirectoryError('this store', `region ${this.regionId}: ${error.message}`)
+      if (error instanceof RaftError && error.code === 'RAFT_PEER_NOT_FOUND') return
+      if (error instanceof RaftError && error.code === 'RAFT_LOG_REGRESSED')
+        throw outdatedDirectoryError('this store', `region ${this.regionId}: ${error.message}`)
       // Raft dropped a command that a follower forwarded. The follower's store retries.
-      if (!(error instanceof RaftProposalDroppedError)) throw error
+      if (!(error instanceof RaftError && error.code === 'RAFT_PROPOSAL_DROPPED')) throw error
     }
     if (message.type === 'timeout-now' && this.node.role === 'follower') {
       const index = this.node.status.committed
@@ -321,7 +319,7 @@ export class Replica {
    * committed and staged in the write batch; reads then wait until it is in the engine.
    *
    * A deposed leader keeps waiting for the outcome of commands that Raft has accepted: see `Proposals`.
-   * @throws NotLeaderError, EpochNotMatchError and other region errors, PeerChangeError, SplitError, MergeError: the
+   * @throws NotLeaderError, EpochNotMatchError and other region errors, RAFTSTORE_PEER_CHANGE, RAFTSTORE_SPLIT, RAFTSTORE_MERGE: the
    * command has no effect and never will. WriteOutcomeUnknownError: it may take effect, now or later
    */
   propose(command: RegionCommand, onStage?: (stage: WriteStage) => void): Promise<void> {
@@ -523,7 +521,7 @@ export class Replica {
    * when it rejects the change.
    */
   #confChangeDroppedError(): Error {
-    return new PeerChangeError(this.region, 'another conf change is in progress')
+    return peerChangeError(this.region, 'another conf change is in progress')
   }
 
   /**

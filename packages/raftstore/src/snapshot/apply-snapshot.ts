@@ -10,10 +10,11 @@ import {
 } from '@stratakv/core'
 import type { HardState } from '@stratakv/raft'
 import { applyStateKey, dataEndKey, dataKey, regionStateKey, snapshotEpochKey } from '../keys.ts'
+import { RaftstoreError } from '../raftstore-error.ts'
 import type { LogPosition } from '../region-state.ts'
 import { encodeApplyState, encodeEpoch, encodeRaftState, encodeRegionState, raftStateKey } from '../state-records.ts'
 import type { SnapshotFileStore, SnapshotKey } from './snapshot-file-store.ts'
-import { pairBytes, SnapshotCorruptionError, snapshotColumnFamilies } from './snapshot-format.ts'
+import { pairBytes, snapshotColumnFamilies } from './snapshot-format.ts'
 
 export interface ApplySnapshotDeps {
   readonly engine: KvEngine
@@ -120,7 +121,7 @@ export async function finishSnapshot(
     records.push({ type: 'put', cf: 'raft', key: regionStateKey(region.id), value: encodeRegionState(region) })
     isApplied = true
   } catch (error) {
-    if (!(error instanceof SnapshotCorruptionError)) throw error
+    if (!(error instanceof RaftstoreError && error.code === 'RAFTSTORE_SNAPSHOT_CORRUPTION')) throw error
     deps.onSnapshotCorrupted?.(region.id, error)
     await deleteData(engine, region)
   }
@@ -130,7 +131,7 @@ export async function finishSnapshot(
   return isApplied
 }
 
-/** Copies a snapshot's file into the engine. Not synced. @throws SnapshotCorruptionError */
+/** Copies a snapshot's file into the engine. Not synced. @throws RAFTSTORE_SNAPSHOT_CORRUPTION */
 async function writeData(
   { engine, snapshotFiles }: ApplySnapshotDeps,
   snapshotKey: SnapshotKey,

@@ -12,7 +12,7 @@ import {
   type RegionId,
   type Term,
 } from '@stratakv/core'
-import { decodeChunk, SnapshotChecker, type SnapshotChunk, SnapshotCorruptionError } from './snapshot-format.ts'
+import { decodeChunk, SnapshotChecker, type SnapshotChunk, snapshotCorruptionError } from './snapshot-format.ts'
 
 /** Identifies a Raft snapshot: its region, and the position of the last log entry that it covers. */
 export interface SnapshotKey {
@@ -52,7 +52,7 @@ export class SnapshotFileStore {
 
   /**
    * Writes a snapshot of `region` to its file, which is durable when this resolves.
-   * @throws SnapshotCorruptionError, NoSpaceError, FileIoError
+   * @throws RAFTSTORE_SNAPSHOT_CORRUPTION, NoSpaceError, FileIoError
    */
   async receive(key: SnapshotKey, region: Region, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const temporary = `${this.#directory}/${++this.#tempFileCount}.incoming`
@@ -67,7 +67,7 @@ export class SnapshotFileStore {
         await file.writeAt([length, chunk], offset)
         offset += lengthPrefixBytes + chunk.length
       }
-      if (!checker.isComplete) throw new SnapshotCorruptionError('the stream ended before the end marker')
+      if (!checker.isComplete) throw snapshotCorruptionError('the stream ended before the end marker')
       await file.sync('all')
     } catch (error) {
       await file.close()
@@ -83,7 +83,7 @@ export class SnapshotFileStore {
     return (await this.#fileSystem.stat(this.#pathOf(key))) !== undefined
   }
 
-  /** Yields the data chunks. @throws SnapshotCorruptionError, also when the file is missing or unreadable */
+  /** Yields the data chunks. @throws RAFTSTORE_SNAPSHOT_CORRUPTION, also when the file is missing or unreadable */
   async *read(key: SnapshotKey, region: Region): AsyncGenerator<SnapshotChunk & { readonly type: 'data' }> {
     let file: File | undefined
     try {
@@ -93,7 +93,7 @@ export class SnapshotFileStore {
         const length = new DataView((await readExactly(file, offset, lengthPrefixBytes)).buffer).getUint32(0, true)
         const size = await file.sizeBytes()
         if (offset + lengthPrefixBytes + length > size)
-          throw new SnapshotCorruptionError('the file is truncated inside a chunk')
+          throw snapshotCorruptionError('the file is truncated inside a chunk')
         const chunk = decodeChunk(await readExactly(file, offset + lengthPrefixBytes, length), this.#checksum)
         checker.check(chunk)
         if (chunk.type === 'data') yield chunk
@@ -101,7 +101,7 @@ export class SnapshotFileStore {
       }
     } catch (cause) {
       if (!(cause instanceof FileNotFoundError || cause instanceof FileIoError)) throw cause
-      throw new SnapshotCorruptionError(cause.message, { cause })
+      throw snapshotCorruptionError(cause.message, { cause })
     } finally {
       await file?.close()
     }
@@ -137,6 +137,6 @@ function createChecker({ startKey, endKey }: Region): SnapshotChecker {
 async function readExactly(file: File, offset: number, length: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(length)
   const count = await file.readAt(bytes, offset)
-  if (count < length) throw new SnapshotCorruptionError('the file is truncated')
+  if (count < length) throw snapshotCorruptionError('the file is truncated')
   return bytes
 }

@@ -1,4 +1,5 @@
-import { type Checksum, type ColumnFamily, StrataError } from '@stratakv/core'
+import type { Checksum, ColumnFamily } from '@stratakv/core'
+import { RaftstoreError } from '../raftstore-error.ts'
 
 /*
  * The transfer format of a region's data: a sequence of chunks, each with its own checksum.
@@ -17,12 +18,8 @@ const endChunkBytes = 1 + 6 + 4 + crcBytes
 
 export const snapshotColumnFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
 
-/** A chunk of a snapshot is corrupt, missing, or out of order. The whole snapshot is discarded. */
-export class SnapshotCorruptionError extends StrataError {
-  readonly code = 'RAFTSTORE_SNAPSHOT_CORRUPTION'
-  constructor(detail: string, options?: ErrorOptions) {
-    super(`snapshot is corrupt: ${detail}`, options)
-  }
+export function snapshotCorruptionError(detail: string, options?: ErrorOptions): RaftstoreError {
+  return new RaftstoreError('RAFTSTORE_SNAPSHOT_CORRUPTION', `snapshot is corrupt: ${detail}`, options)
 }
 
 export interface SnapshotPair {
@@ -73,14 +70,14 @@ function withChecksum(bytes: Uint8Array, view: DataView, checksum: Checksum): Ui
 
 /**
  * Decodes a chunk and verifies its checksum. The returned keys and values are views of `bytes`.
- * @throws SnapshotCorruptionError
+ * @throws RAFTSTORE_SNAPSHOT_CORRUPTION
  */
 export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChunk {
-  if (bytes.length < 2 + crcBytes) throw new SnapshotCorruptionError(`chunk is too short (${bytes.length} bytes)`)
+  if (bytes.length < 2 + crcBytes) throw snapshotCorruptionError(`chunk is too short (${bytes.length} bytes)`)
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   const end = bytes.length - crcBytes
   if (checksum.crc32c(bytes.subarray(0, end)) !== view.getUint32(end, true)) {
-    throw new SnapshotCorruptionError('chunk checksum mismatch')
+    throw snapshotCorruptionError('chunk checksum mismatch')
   }
   if (bytes[0] === endKind && bytes.length === endChunkBytes) {
     const pairCount = view.getUint32(1, true) + view.getUint16(5, true) * 2 ** 32
@@ -88,7 +85,7 @@ export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChun
   }
   const cf = snapshotColumnFamilies[bytes[1]!]
   if (bytes[0] !== dataKind || cf === undefined) {
-    throw new SnapshotCorruptionError(
+    throw snapshotCorruptionError(
       `unknown chunk kind ${bytes[0]} or column family ${bytes[1]}, possibly from a newer version`,
     )
   }
@@ -96,8 +93,7 @@ export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChun
   let offset = 2
   const readField = (): Uint8Array => {
     const length = offset + 4 <= end ? view.getUint32(offset, true) : Number.POSITIVE_INFINITY
-    if (offset + 4 + length > end)
-      throw new SnapshotCorruptionError('a key-value pair extends past the end of its chunk')
+    if (offset + 4 + length > end) throw snapshotCorruptionError('a key-value pair extends past the end of its chunk')
     offset += 4 + length
     return bytes.subarray(offset - length, offset)
   }
@@ -127,12 +123,12 @@ export class SnapshotChecker {
     return this.#isComplete
   }
 
-  /** @throws SnapshotCorruptionError */
+  /** @throws RAFTSTORE_SNAPSHOT_CORRUPTION */
   check(chunk: SnapshotChunk): void {
-    if (this.#isComplete) throw new SnapshotCorruptionError('unexpected chunk after the end marker')
+    if (this.#isComplete) throw snapshotCorruptionError('unexpected chunk after the end marker')
     if (chunk.type === 'end') {
       if (chunk.pairCount !== this.#pairCount || chunk.chunkCount !== this.#chunkCount) {
-        throw new SnapshotCorruptionError(
+        throw snapshotCorruptionError(
           `received ${this.#pairCount} pairs in ${this.#chunkCount} chunks, expected ${chunk.pairCount} in ${chunk.chunkCount}`,
         )
       }
@@ -141,14 +137,14 @@ export class SnapshotChecker {
     }
     this.#chunkCount++
     const cfIndex = snapshotColumnFamilies.indexOf(chunk.cf)
-    if (cfIndex < this.#cfIndex) throw new SnapshotCorruptionError('column families are out of order')
+    if (cfIndex < this.#cfIndex) throw snapshotCorruptionError('column families are out of order')
     if (cfIndex > this.#cfIndex) this.#lastKey = undefined
     this.#cfIndex = cfIndex
     for (const { key } of chunk.pairs) {
       if (this.#lastKey !== undefined && this.#compare(this.#lastKey, key) >= 0) {
-        throw new SnapshotCorruptionError('keys are out of order')
+        throw snapshotCorruptionError('keys are out of order')
       }
-      if (!this.#contains(key)) throw new SnapshotCorruptionError('a key is outside the region')
+      if (!this.#contains(key)) throw snapshotCorruptionError('a key is outside the region')
       this.#lastKey = key
       this.#pairCount++
     }

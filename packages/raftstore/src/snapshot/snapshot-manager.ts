@@ -1,6 +1,6 @@
 import { type Checksum, type Clock, type LogIndex, type Region, type RegionId, toHex } from '@stratakv/core'
 import type { Snapshot } from '@stratakv/raft'
-import { SnapshotRejectedError } from '../errors.ts'
+import { snapshotRejectedError } from '../errors.ts'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaReady } from '../replica/replica-options.ts'
@@ -117,19 +117,19 @@ export class SnapshotManager {
   /**
    * Receives a snapshot from another store's `send`. Resolves when it is complete and durable; the message may then be
    * stepped into Raft.
-   * @throws SnapshotRejectedError, SnapshotCorruptionError, NoSpaceError, FileIoError
+   * @throws RAFTSTORE_SNAPSHOT_REJECTED, RAFTSTORE_SNAPSHOT_CORRUPTION, NoSpaceError, FileIoError
    */
   async receive({ regionId, to, message }: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { snapshot } = message
-    if (snapshot === undefined) throw new SnapshotRejectedError(regionId, 'the message contains no snapshot')
+    if (snapshot === undefined) throw snapshotRejectedError(regionId, 'the message contains no snapshot')
     const region = decodeSnapshotData(snapshot.data)
-    if (region.id !== regionId) throw new SnapshotRejectedError(regionId, `the snapshot belongs to region ${region.id}`)
+    if (region.id !== regionId) throw snapshotRejectedError(regionId, `the snapshot belongs to region ${region.id}`)
     if (!region.peers.some(({ id, storeId }) => id === to.id && storeId === to.storeId)) {
-      throw new SnapshotRejectedError(regionId, `the receiving peer ${to.id} is not among the snapshot's peers`)
+      throw snapshotRejectedError(regionId, `the receiving peer ${to.id} is not among the snapshot's peers`)
     }
     this.#checkOverlap(region)
     if (this.#receiving.has(regionId))
-      throw new SnapshotRejectedError(regionId, 'another snapshot of the region is being received')
+      throw snapshotRejectedError(regionId, 'another snapshot of the region is being received')
     this.#receiving.add(regionId)
     try {
       await this.#deps.snapshotFiles.receive({ regionId, index: snapshot.index, term: snapshot.term }, region, chunks)
@@ -233,10 +233,7 @@ export class SnapshotManager {
     const [blocker] = this.#deps.findOverlaps(region).blockers
     if (blocker === undefined) return
     const { id, startKey, endKey } = blocker.region
-    throw new SnapshotRejectedError(
-      region.id,
-      `it overlaps the local region ${id}, [${toHex(startKey)}, ${toHex(endKey)})`,
-    )
+    throw snapshotRejectedError(region.id, `it overlaps the local region ${id}, [${toHex(startKey)}, ${toHex(endKey)})`)
   }
 }
 

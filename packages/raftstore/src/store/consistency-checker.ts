@@ -12,7 +12,7 @@ import {
   type Timer,
 } from '@stratakv/core'
 import type { CommandBody } from '../command/region-command.ts'
-import { InconsistentReplicaError } from '../errors.ts'
+import { inconsistentReplicaError } from '../errors.ts'
 import { dataEndKey, dataKey, regionStateKey } from '../keys.ts'
 import { snapshotColumnFamilies } from '../snapshot/snapshot-format.ts'
 import type { ReplicaTable } from './replica-table.ts'
@@ -185,6 +185,6 @@ export class ConsistencyChecker {
     if (hash === undefined || expected === undefined) return
     this.#hashStates.delete(regionId)
     if (equalBytes(hash, expected)) this.#passedCount++
-    else this.#deps.onFailed(new InconsistentReplicaError(regionId, index, expected, hash))
+    else this.#deps.onFailed(inconsistentReplicaError(regionId, index, expected, hash))
   }
 }

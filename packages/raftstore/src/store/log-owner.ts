@@ -1,5 +1,5 @@
 import type { KvEngine, RaftLogEngine, RegionId } from '@stratakv/core'
-import { RaftLogMismatchError } from '../errors.ts'
+import { raftLogMismatchError } from '../errors.ts'
 import { storeIdentKey } from '../keys.ts'
 import { decodeStoreIdent, encodeStoreIdent } from '../state-records.ts'
 
@@ -15,7 +15,7 @@ const logStoreIdentKey: Uint8Array = Uint8Array.of(0x01)
  * this data ends, but its votes and entries belong to other peers. If the log has no store ident yet, this store's
  * ident is written to it. Does nothing if the engine has no store ident.
  *
- * @throws RaftLogMismatchError, StateRecordError
+ * @throws RAFTSTORE_LOG_MISMATCH, RAFTSTORE_STATE_RECORD
  */
 export async function checkLogOwner(engine: KvEngine, logEngine: RaftLogEngine): Promise<void> {
   const identRecord = await engine.get('default', storeIdentKey)
@@ -29,6 +29,6 @@ export async function checkLogOwner(engine: KvEngine, logEngine: RaftLogEngine):
   }
   const { clusterId, storeId } = decodeStoreIdent(logStoreIdentKey, owner)
   if (clusterId !== identity.clusterId || storeId !== identity.storeId) {
-    throw new RaftLogMismatchError(identity, { clusterId, storeId })
+    throw raftLogMismatchError(identity, { clusterId, storeId })
   }
 }

@@ -1,5 +1,5 @@
 import { type Region, type RegionEpoch, type RegionId, RegionNotFoundError, type StoreId } from '@stratakv/core'
-import { MergeError } from '../apply/merge-region.ts'
+import { mergeError } from '../apply/merge-region.ts'
 import type { RegionCommand } from '../command/region-command.ts'
 import type { MergeState, RegionState } from '../region-state.ts'
 import { buildPrepareMerge, entriesAfter, isSameRegion, type MergeLimits } from '../replica/merge-readiness.ts'
@@ -65,21 +65,21 @@ export class MergeDriver {
     await source.handover(() => source.propose(this.#buildPrepareMerge(sourceId, target)))
   }
 
-  /** @throws MergeError, RegionNotFoundError, NotLeaderError, MergingModeError */
+  /** @throws RAFTSTORE_MERGE, RegionNotFoundError, NotLeaderError, MergingModeError */
   #buildPrepareMerge(sourceId: RegionId, target: Region): RegionCommand {
     const { replicas, storeId, limits } = this.#deps
     const source = replicas.get(sourceId)
     const localTarget = replicas.get(target.id)
     if (source === undefined) throw new RegionNotFoundError(sourceId)
     if (localTarget === undefined || !isSameRegion(localTarget.region, target) || localTarget.merging !== undefined) {
-      throw new MergeError(
+      throw mergeError(
         source.region,
         `target region ${target.id} is missing, has changed or is merging on store ${storeId}`,
       )
     }
     for (const { merging } of replicas.values()) {
       if (merging?.target.id === sourceId)
-        throw new MergeError(source.region, 'another region is being merged into this one')
+        throw mergeError(source.region, 'another region is being merged into this one')
     }
     return buildPrepareMerge(source, localTarget.region, limits)
   }

@@ -16,9 +16,10 @@ import {
   StoreStoppedError,
 } from '@stratakv/core'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
-import { OutdatedDirectoryError, RegionObserverError, SnapshotRejectedError, StoreRemovedError } from '../errors.ts'
+import { regionObserverError, StoreRemovedError, snapshotRejectedError } from '../errors.ts'
 import { dataEndKey, dataKey, outdatedStoreKey } from '../keys.ts'
 import type { PeerMessage } from '../peer-message.ts'
+import { RaftstoreError } from '../raftstore-error.ts'
 import { loadRegionRecords } from '../region-records.ts'
 import { isSoleVoter } from '../region-voters.ts'
 import { CommitLatencyHistogram } from '../replica/commit-latency-histogram.ts'
@@ -113,9 +114,7 @@ export class RaftStore {
       destroy: (replica) => this.#lifecycle.destroy(replica),
     })
     const onFailed = (error: Error) => this.#fail(error)
-    this.#observers = new RegionObservers(
-      deps.onObserverRejected ?? ((cause) => onFailed(new RegionObserverError(cause))),
-    )
+    this.#observers = new RegionObservers(deps.onObserverRejected ?? ((cause) => onFailed(regionObserverError(cause))))
     this.#spaceReclaimer = new SpaceReclaimer(
       { ...deps, onError: deps.onEngineError ?? (() => {}) },
       options.compaction,
@@ -246,7 +245,7 @@ export class RaftStore {
   /**
    * Opens the replicas recorded in the engine, after finishing removals and snapshots that a crash interrupted. A
    * replica that is its region's only voter campaigns immediately.
-   * @throws StateRecordError, RaftLogMismatchError, RaftLogLostError
+   * @throws RAFTSTORE_STATE_RECORD, RAFTSTORE_LOG_MISMATCH, RAFTSTORE_LOG_LOST
    */
   static async open(deps: RaftStoreDeps, options: RaftStoreOptions): Promise<RaftStore> {
     await checkLogOwner(deps.engine, deps.logEngine)
@@ -380,17 +379,17 @@ export class RaftStore {
   /**
    * Receives a Raft snapshot from another store. Resolves when it is complete and durable, and can be acknowledged to
    * the sender. It is applied later, if Raft accepts it.
-   * @throws SnapshotRejectedError, SnapshotCorruptionError, NoSpaceError, FileIoError
+   * @throws RAFTSTORE_SNAPSHOT_REJECTED, RAFTSTORE_SNAPSHOT_CORRUPTION, NoSpaceError, FileIoError
    */
   async receiveSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { regionId, to } = message
     const replica = this.replicas.get(regionId)
-    if (this.#isStopped) throw new SnapshotRejectedError(regionId, 'the store is stopped')
+    if (this.#isStopped) throw snapshotRejectedError(regionId, 'the store is stopped')
     if (this.#recovery.failedStores.has(message.from.storeId))
-      throw new SnapshotRejectedError(regionId, 'its sender was removed by unsafe recovery')
-    if (to.storeId !== this.storeId) throw new SnapshotRejectedError(regionId, `it is addressed to store ${to.storeId}`)
+      throw snapshotRejectedError(regionId, 'its sender was removed by unsafe recovery')
+    if (to.storeId !== this.storeId) throw snapshotRejectedError(regionId, `it is addressed to store ${to.storeId}`)
     if (replica?.meta.id !== to.id) {
-      throw new SnapshotRejectedError(regionId, `peer ${to.id} does not exist on this store`)
+      throw snapshotRejectedError(regionId, `peer ${to.id} does not exist on this store`)
     }
     await this.#snapshots.receive(message, chunks)
     this.receive(message)
@@ -410,7 +409,7 @@ export class RaftStore {
   /**
    * Starts merging a region that this store leads into `target`. Resolves when the merge is prepared. The stores then
    * commit it in the background, or roll it back if that is impossible.
-   * @throws MergeError, RegionNotFoundError, NotLeaderError, MergingModeError
+   * @throws RAFTSTORE_MERGE, RegionNotFoundError, NotLeaderError, MergingModeError
    */
   async mergeInto(regionId: RegionId, target: Region): Promise<void> {
     return this.#merges.start(regionId, target)
@@ -427,7 +426,7 @@ export class RaftStore {
   /**
    * Executes one step of PD's unsafe recovery, and resolves to the state of all replicas after it. Calls must not
    * overlap. **This can discard acknowledged writes.**
-   * @throws RecoveryPlanError, and errors of the engines
+   * @throws RAFTSTORE_RECOVERY_PLAN, and errors of the engines
    */
   async recover(plan: RecoveryPlan): Promise<StoreReport> {
     if (this.#isStopped) throw new StoreStoppedError(this.storeId)
@@ -551,7 +550,7 @@ export class RaftStore {
     this.#failure = error
     this.#stopReplicas()
     this.#applyLoop.flush()
-    if (error instanceof OutdatedDirectoryError) {
+    if (error instanceof RaftstoreError && error.code === 'RAFTSTORE_OUTDATED_DIRECTORY') {
       // Only the current leader knows of the lost entries. After a restart, the store could vote under the next one.
       const report = () => this.#reportFailure(error)
       this.engine

@@ -1,6 +1,6 @@
 import type { AppliedWrite, Region, RegionObserver, WriteBeforeHandover } from '@stratakv/core'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
-import { RegionObserverError } from '../errors.ts'
+import { regionObserverError } from '../errors.ts'
 
 /** The observers of a store. */
 export class RegionObservers {
@@ -34,12 +34,12 @@ export class RegionObservers {
     if (result instanceof Promise) result.catch(this.#onRejected)
   }
 
-  /** @throws RegionObserverError */
+  /** @throws RAFTSTORE_REGION_OBSERVER */
   notify(call: (observer: RegionObserver) => unknown): void {
     try {
       for (const observer of this.#observers) this.watch(call(observer))
     } catch (cause) {
-      throw new RegionObserverError(cause)
+      throw regionObserverError(cause)
     }
   }
 

@@ -80,7 +80,7 @@ export class ReplicaLifecycle {
     this.#host = host
   }
 
-  /** Loads the replicas and tombstones at startup. @throws StateRecordError, RaftLogLostError */
+  /** Loads the replicas and tombstones at startup. @throws RAFTSTORE_STATE_RECORD, RAFTSTORE_LOG_LOST */
   async load(records: readonly RegionRecord[]): Promise<void> {
     const { engine, logEngine, replicas } = this.#deps
     const { storeId } = this.#host

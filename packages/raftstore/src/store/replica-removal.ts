@@ -1,5 +1,5 @@
 import type { KvEngine, RaftLogEngine, Region } from '@stratakv/core'
-import { StateRecordError } from '../errors.ts'
+import { stateRecordError } from '../errors.ts'
 import { applyStateKey, regionStateKey } from '../keys.ts'
 import { type ApplySnapshotDeps, deleteData, deleteStaleData, finishSnapshot } from '../snapshot/apply-snapshot.ts'
 import {
@@ -60,7 +60,7 @@ export async function recoverInterruptedOperations(
     if (state !== 'applying') continue
     const record = await engine.get('raft', applyStateKey(id))
     if (record === undefined)
-      throw new StateRecordError(applyStateKey(id), 'the region is applying a snapshot but has no apply state')
+      throw stateRecordError(applyStateKey(id), 'the region is applying a snapshot but has no apply state')
     const { applied } = decodeApplyState(applyStateKey(id), record)
     const raftRecord = await logEngine.get(id, raftStateKey)
     const { term, vote } = raftRecord === undefined ? { term: 0, vote: 0 } : decodeRaftState(raftRecord).hardState

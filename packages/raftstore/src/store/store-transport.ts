@@ -1,6 +1,6 @@
 import type { StoreId, Transport, TransportReceiver } from '@stratakv/core'
-import { SenderMismatchError } from '../errors.ts'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
+import { RaftstoreError } from '../raftstore-error.ts'
 import { decodePeerMessage, encodePeerMessage } from '../wire/peer-message-codec.ts'
 import type { RaftStore } from './raft-store.ts'
 
@@ -35,7 +35,10 @@ export class StoreTransport implements PeerTransport {
     const decodeChecked = (from: StoreId, bytes: Uint8Array): PeerMessage => {
       const message = decodePeerMessage(bytes)
       if (message.from.storeId !== from) {
-        throw new SenderMismatchError(from, message.from.storeId)
+        throw new RaftstoreError(
+          'RAFTSTORE_SENDER_MISMATCH',
+          `store ${from} sent a message that claims to be from store ${message.from.storeId}`,
+        )
       }
       return message
     }

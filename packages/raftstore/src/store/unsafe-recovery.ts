@@ -15,7 +15,7 @@ import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { commandOf } from '../apply/apply-entry.ts'
 import { isJointRegion } from '../apply/change-peers.ts'
 import type { CommandBody, PeerConfChange } from '../command/region-command.ts'
-import { RecoveryPlanError } from '../errors.ts'
+import { recoveryPlanError } from '../errors.ts'
 import { applyStateKey, regionStateKey } from '../keys.ts'
 import { type LoadedReplica, replicaFromSplit } from '../replica/load-replica.ts'
 import type { Replica } from '../replica/replica.ts'
@@ -71,7 +71,7 @@ export class UnsafeRecovery {
     const { replicas, lifecycle } = this.#deps
     if (forceLeader !== undefined) {
       if (creates.length + tombstones.length + demotes.length > 0)
-        throw new RecoveryPlanError('a step that forces leaders cannot change regions')
+        throw recoveryPlanError('a step that forces leaders cannot change regions')
       await this.#ignoreStores(forceLeader.failedStores)
       await this.#forceLeaders(forceLeader.regionIds)
     } else {
@@ -92,7 +92,7 @@ export class UnsafeRecovery {
 
   async #ignoreStores(ids: readonly StoreId[]): Promise<void> {
     const { logEngine, replicas, storeId } = this.#deps
-    if (ids.includes(storeId)) throw new RecoveryPlanError(`it lists this store, ${storeId}, as failed`)
+    if (ids.includes(storeId)) throw recoveryPlanError(`it lists this store, ${storeId}, as failed`)
     if (ids.length === 0) return
     this.failedStores = new Set([...this.failedStores, ...ids])
     const value = new TextEncoder().encode([...this.failedStores].join(','))
@@ -147,9 +147,9 @@ export class UnsafeRecovery {
     const { id, peers } = region
     if (replicas.getIncludingInactive(id) !== undefined || replicas.tombstone(id) !== undefined) return
     if (peers.length !== 1 || peers[0]!.storeId !== storeId || peers[0]!.role !== 'voter')
-      throw new RecoveryPlanError(`the new region ${id} must have a single voter, on store ${storeId}`)
+      throw recoveryPlanError(`the new region ${id} must have a single voter, on store ${storeId}`)
     const [overlap] = replicas.overlapping(region)
-    if (overlap !== undefined) throw new RecoveryPlanError(`the new region ${id} overlaps region ${overlap.regionId}`)
+    if (overlap !== undefined) throw recoveryPlanError(`the new region ${id} overlaps region ${overlap.regionId}`)
     await deleteData(engine, region)
     await engine.write(
       [
@@ -176,11 +176,11 @@ export class UnsafeRecovery {
     const { clock, isStopped } = this.#deps
     let deadline = clock.now() + waitTimeoutMs
     for (let waiting = replicas; ; await sleep(clock, pollIntervalMs)) {
-      if (isStopped()) throw new RecoveryPlanError('the store has stopped')
+      if (isStopped()) throw recoveryPlanError('the store has stopped')
       const remaining = waiting.filter((replica) => replica.stopped === undefined && !isDone(replica))
       if (remaining.length === 0) return
       if (remaining.length < waiting.length) deadline = clock.now() + waitTimeoutMs
-      if (clock.now() > deadline) throw new RecoveryPlanError(`region ${remaining[0]!.regionId} makes no progress`)
+      if (clock.now() > deadline) throw recoveryPlanError(`region ${remaining[0]!.regionId} makes no progress`)
       waiting = remaining
     }
   }

@@ -5,7 +5,7 @@ import type * as metapb from '@stratakv/proto/metapb'
 import * as raftCmd from '@stratakv/proto/raft-cmdpb'
 import { entryFromProto, entryToProto } from '@stratakv/raft/wire'
 import type { CommandBody, PeerConfChange, RegionCommand, SplitRequest } from '../command/region-command.ts'
-import { CommandDecodeError } from './command-decode-error.ts'
+import { commandDecodeError } from './command-decode-error.ts'
 
 const { CmdType, AdminCmdType } = raftCmd
 
@@ -20,13 +20,13 @@ export function encodeCommand({ epoch, body }: RegionCommand): Uint8Array {
   return raftCmd.RaftCmdRequest.encode(raftCmd.RaftCmdRequest.create({ header, adminRequest: toAdmin(body) }))
 }
 
-/** Keys and values are views of `data`. @throws CommandDecodeError */
+/** Keys and values are views of `data`. @throws RAFTSTORE_COMMAND_RECORD */
 export function decodeCommand(data: Uint8Array): RegionCommand {
   let request: raftCmd.RaftCmdRequest
   try {
     request = raftCmd.RaftCmdRequest.decode(data)
   } catch (cause) {
-    throw new CommandDecodeError(cause instanceof Error ? cause.message : String(cause), { cause })
+    throw commandDecodeError(cause instanceof Error ? cause.message : String(cause), { cause })
   }
   const epoch = request.header?.regionEpoch
   return {
@@ -67,14 +67,14 @@ function fromRequest({ cmdType, put, delete: deleteRequest, deleteRange }: raftC
     const { cf, startKey, endKey } = deleteRange
     return { type: 'delete-range', cf: parseColumnFamily(cf), start: startKey, end: endKey }
   }
-  throw new CommandDecodeError(`unsupported or incomplete request of type ${cmdType}`)
+  throw commandDecodeError(`unsupported or incomplete request of type ${cmdType}`)
 }
 
 /** TiKV omits the name of the default column family. */
 function parseColumnFamily(name: string): ColumnFamily {
   if (name === '') return 'default'
   const family = columnFamilies.find((known) => known === name)
-  if (family === undefined) throw new CommandDecodeError(`unknown column family ${name}`)
+  if (family === undefined) throw commandDecodeError(`unknown column family ${name}`)
   return family
 }
 
@@ -174,11 +174,11 @@ function fromAdmin(request: raftCmd.AdminRequest): CommandBody {
     const { index, hash, context } = verifyHash
     return { type: 'verify-hash', index, hash, context }
   }
-  throw new CommandDecodeError(`unsupported or incomplete admin command of type ${cmdType}`)
+  throw commandDecodeError(`unsupported or incomplete admin command of type ${cmdType}`)
 }
 
 function requireRegion(message: metapb.Region | undefined): Region {
-  if (message === undefined) throw new CommandDecodeError('a merge command lacks its source or target region')
+  if (message === undefined) throw commandDecodeError('a merge command lacks its source or target region')
   return regionFromMessage(message)
 }
 
@@ -186,9 +186,7 @@ function fromChangePeer({ changeType, peer }: raftCmd.ChangePeerRequest): PeerCo
   for (const type of ['add-node', 'remove-node', 'add-learner-node'] as const) {
     if (changeTypes[type] === changeType && peer !== undefined) return { type, peer: peerFromMessage(peer) }
   }
-  throw new CommandDecodeError(
-    `invalid conf change of type ${changeType}${peer === undefined ? ' without a peer' : ''}`,
-  )
+  throw commandDecodeError(`invalid conf change of type ${changeType}${peer === undefined ? ' without a peer' : ''}`)
 }
 
 function fromSplit({ splitKey, newRegionId: regionId, newPeerIds: peerIds }: raftCmd.SplitRequest): SplitRequest {

@@ -1,9 +1,5 @@
-import { StrataError } from '@stratakv/core'
+import { RaftstoreError } from '../raftstore-error.ts'
 
-/** The command in a Raft log entry, or the metadata of a Raft snapshot, is invalid. */
-export class CommandDecodeError extends StrataError {
-  readonly code = 'RAFTSTORE_COMMAND_RECORD'
-  constructor(detail: string, options?: ErrorOptions) {
-    super(`cannot decode a Raft command or snapshot: ${detail}`, options)
-  }
+export function commandDecodeError(detail: string, options?: ErrorOptions): RaftstoreError {
+  return new RaftstoreError('RAFTSTORE_COMMAND_RECORD', `cannot decode a Raft command or snapshot: ${detail}`, options)
 }

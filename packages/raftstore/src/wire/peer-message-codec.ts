@@ -1,9 +1,10 @@
-import { FieldBudget, type Peer, StrataError } from '@stratakv/core'
+import { FieldBudget, type Peer } from '@stratakv/core'
 import { peerFromMessage, peerToMessage, regionFromMessage, regionToMessage } from '@stratakv/proto'
 import { RegionEpoch } from '@stratakv/proto/metapb'
 import { ExtraMessage, ExtraMessageType, RaftMessage } from '@stratakv/proto/raft-serverpb'
 import { messageFromProto, messageToProto } from '@stratakv/raft/wire'
 import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
+import { RaftstoreError } from '../raftstore-error.ts'
 
 const extraTypes: Readonly<Record<ExtraMessageKind, ExtraMessageType>> = {
   'wake-up': ExtraMessageType.MsgRegionWakeUp,
@@ -12,17 +13,17 @@ const extraTypes: Readonly<Record<ExtraMessageKind, ExtraMessageType>> = {
 }
 const extraKindsByType = new Map(Object.entries(extraTypes).map(([extra, type]) => [type, extra as ExtraMessageKind]))
 
-/** A message from another store cannot be decoded. It is dropped, and Raft retransmits. */
-export class PeerMessageError extends StrataError {
-  readonly code = 'RAFTSTORE_PEER_MESSAGE'
-  constructor(detail: string, options?: ErrorOptions) {
-    super(`cannot decode a Raft message from another store: ${detail}`, options)
-  }
+export function peerMessageError(detail: string, options?: ErrorOptions): RaftstoreError {
+  return new RaftstoreError(
+    'RAFTSTORE_PEER_MESSAGE',
+    `cannot decode a Raft message from another store: ${detail}`,
+    options,
+  )
 }
 
 /**
  * Encodes a message as raft_serverpb.RaftMessage.
- * @throws RaftCodecError for local Raft messages, which are never sent to another store
+ * @throws RAFT_RECORD for local Raft messages, which are never sent to another store
  */
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
   const { regionId, from, to, epoch, range, isTombstone, mergedInto, extra } = message
@@ -44,13 +45,14 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
   )
 }
 
-/** @throws PeerMessageError if the bytes are not a RaftMessage, or a field is missing or invalid */
+/** @throws RAFTSTORE_PEER_MESSAGE if the bytes are not a RaftMessage, or a field is missing or invalid */
 export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
   try {
     return fromRaftMessage(RaftMessage.decode(bytes, new FieldBudget()))
   } catch (cause) {
-    if (cause instanceof PeerMessageError || !(cause instanceof Error)) throw cause
-    throw new PeerMessageError(cause.message, { cause })
+    if ((cause instanceof RaftstoreError && cause.code === 'RAFTSTORE_PEER_MESSAGE') || !(cause instanceof Error))
+      throw cause
+    throw peerMessageError(cause.message, { cause })
   }
 }
 
@@ -68,10 +70,9 @@ function fromRaftMessage(record: RaftMessage): PeerMessage {
     mergeTarget,
     extraMsg,
   } = record
-  if (regionId === 0) throw new PeerMessageError('the region id is missing')
-  if (fromPeer === undefined || toPeer === undefined)
-    throw new PeerMessageError('the sender or the receiver is missing')
-  if (message === undefined) throw new PeerMessageError('the message body is missing')
+  if (regionId === 0) throw peerMessageError('the region id is missing')
+  if (fromPeer === undefined || toPeer === undefined) throw peerMessageError('the sender or the receiver is missing')
+  if (message === undefined) throw peerMessageError('the message body is missing')
   return {
     regionId,
     from: validatePeer(peerFromMessage(fromPeer)),
@@ -87,13 +88,13 @@ function fromRaftMessage(record: RaftMessage): PeerMessage {
 
 function parseExtraKind({ type }: ExtraMessage): ExtraMessageKind {
   const extra = extraKindsByType.get(type)
-  if (extra === undefined) throw new PeerMessageError(`unsupported ExtraMessage type ${type}`)
+  if (extra === undefined) throw peerMessageError(`unsupported ExtraMessage type ${type}`)
   return extra
 }
 
 function validatePeer(peer: Peer): Peer {
   if (peer.id === 0 || peer.storeId === 0)
-    throw new PeerMessageError('the sender or the receiver has no peer id or no store id')
+    throw peerMessageError('the sender or the receiver has no peer id or no store id')
   return peer
 }
 

@@ -1,7 +1,7 @@
 import type { Region } from '@stratakv/core'
 import { regionFromMessage, regionToMessage } from '@stratakv/proto'
 import { RaftSnapshotData } from '@stratakv/proto/raft-serverpb'
-import { CommandDecodeError } from './command-decode-error.ts'
+import { commandDecodeError } from './command-decode-error.ts'
 
 /** TiKV's snapshot version for file-based snapshots. StrataKV streams the data in its own chunk format. */
 const snapshotVersion = 2
@@ -11,10 +11,9 @@ export function encodeSnapshotData(region: Region): Uint8Array {
   return RaftSnapshotData.encode(RaftSnapshotData.create({ region: regionToMessage(region), version: snapshotVersion }))
 }
 
-/** @throws CommandDecodeError, DecodeError */
+/** @throws RAFTSTORE_COMMAND_RECORD, DecodeError */
 export function decodeSnapshotData(data: Uint8Array): Region {
   const { region } = RaftSnapshotData.decode(data)
-  if (region === undefined || region.id === 0)
-    throw new CommandDecodeError('the metadata of a Raft snapshot has no region')
+  if (region === undefined || region.id === 0) throw commandDecodeError('the metadata of a Raft snapshot has no region')
   return regionFromMessage(region)
 }

@@ -24,10 +24,10 @@ import {
   type Telemetry,
   type Timer,
 } from '@stratakv/core'
-import { changePeers, PeerChangeError } from '../apply/change-peers.ts'
-import { MergeError } from '../apply/merge-region.ts'
-import { SplitError, splitRegion } from '../apply/split-region.ts'
+import { changePeers, peerChangeError } from '../apply/change-peers.ts'
+import { splitRegion } from '../apply/split-region.ts'
 import type { PeerConfChange } from '../command/region-command.ts'
+import { RaftstoreError } from '../raftstore-error.ts'
 import { isSoleVoter } from '../region-voters.ts'
 import type { Replica } from '../replica/replica.ts'
 import { isTransferReady } from '../store/leader-eviction.ts'
@@ -241,9 +241,9 @@ export class PdWorker {
     // These errors are expected: the leader has moved, the region is busy, or PD resent a step that is already done.
     const isExpected =
       error instanceof RegionError ||
-      error instanceof PeerChangeError ||
-      error instanceof SplitError ||
-      error instanceof MergeError
+      (error instanceof RaftstoreError && error.code === 'RAFTSTORE_PEER_CHANGE') ||
+      (error instanceof RaftstoreError && error.code === 'RAFTSTORE_SPLIT') ||
+      (error instanceof RaftstoreError && error.code === 'RAFTSTORE_MERGE')
     if (!this.#isClosed && !isExpected) this.#deps.onError?.(error, regionId)
   }
 
@@ -285,7 +285,7 @@ export class PdWorker {
     const { region, meta, peerTracker } = replica
     const newRegion = changePeers(region, changes)
     if (!newRegion.peers.some(({ id, role }) => id === meta.id && role !== 'learner')) {
-      throw new PeerChangeError(region, `peer ${meta.id} is the leader; transfer the leadership first`)
+      throw peerChangeError(region, `peer ${meta.id} is the leader; transfer the leadership first`)
     }
     const startedAt = clock.now()
     // A sole voter may add a second voter directly. The new peer is exempt from the health check, because it does not
@@ -296,7 +296,7 @@ export class PdWorker {
     if (!hasQuorum()) for (const { id } of peerTracker.others) replica.hibernation.wakeUpPeer(id)
     while (!hasQuorum()) {
       if (this.#isClosed || clock.now() >= startedAt + maxCatchUpMs) {
-        throw new PeerChangeError(region, 'the responsive voters would not be a quorum after the change')
+        throw peerChangeError(region, 'the responsive voters would not be a quorum after the change')
       }
       await sleep(clock, catchUpPollIntervalMs)
     }

@@ -1,6 +1,5 @@
 import { seededRandom } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { InconsistentReplicaError } from '../../src/index.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'
 
 const text = (word: string) => new TextEncoder().encode(word)
@@ -45,7 +44,7 @@ describe('the replicas of a region', () => {
     const changed = { type: 'put', cf: 'write', key: text('zkey'), value: text('wrong') } as const
     await cluster.clock.settle(other.engines.engine.write([changed], { sync: true }), 1_000)
     await cluster.clock.advance(3 * intervalMs)
-    expect(other.store.failure).toBeInstanceOf(InconsistentReplicaError)
+    expect(other.store.failure).toHaveProperty('code', 'RAFTSTORE_INCONSISTENT_REPLICA')
     expect(other.store.failure).toMatchObject({ code: 'RAFTSTORE_INCONSISTENT_REPLICA', regionId: 1 })
     for (const { id, store } of cluster.stores) if (id !== other.id) expect(store.failure).toBeUndefined()
     // The two matching stores keep running.

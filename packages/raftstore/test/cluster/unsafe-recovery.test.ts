@@ -11,7 +11,7 @@ import {
   silentLogger,
 } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
-import { type EmbeddedPlacementDriver, openPlacementDriver, StoreTombstoneError } from '@stratakv/pd-server'
+import { type EmbeddedPlacementDriver, openPlacementDriver } from '@stratakv/pd-server'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { DiskSpaceGuard, PdWorker, StoreHeartbeater, StoreRemovedError } from '../../src/index.ts'
@@ -194,7 +194,7 @@ describe('unsafe recovery', () => {
     ])
     await recovery.pd.removeTombstones()
     await recovery.restartPd()
-    await expect(recovery.pd.putStore(metaOf(1))).rejects.toThrow(StoreTombstoneError)
+    await expect(recovery.pd.putStore(metaOf(1))).rejects.toHaveProperty('code', 'PD_STORE_TOMBSTONE')
     await recovery.close()
   })
 
@@ -278,7 +278,7 @@ describe('unsafe recovery', () => {
     expect(cluster.store(3)!.store.failure).toBeUndefined()
     expect(await recovery.read(text('diverged'))).toBeUndefined()
 
-    await expect(recovery.connect(1)).rejects.toThrow(StoreTombstoneError)
+    await expect(recovery.connect(1)).rejects.toHaveProperty('code', 'PD_STORE_TOMBSTONE')
     expect(await cluster.store(1)!.store.failed).toBeInstanceOf(StoreRemovedError)
     await recovery.close()
   })

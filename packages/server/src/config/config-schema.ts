@@ -1,7 +1,7 @@
 import { checkArgument, is } from '@stratakv/core'
 import { loadLevenshtein, loadToml } from '../../commonjs.cjs'
 import { CompositionError } from '../node/errors.ts'
-import { ConfigFileError, ConfigValueError, ConfigValuesError } from './errors.ts'
+import { ConfigValueError, ConfigValuesError, configFileError } from './errors.ts'
 import type { ConfigKey, ConfigKeys } from './key-types.ts'
 import { type Config, type ConfigInput, configKeys } from './keys.ts'
 import { checkRelatedKeys, dependentDefaults } from './related-keys.ts'
@@ -228,7 +228,7 @@ export function nestTables(values: Iterable<readonly [string, unknown]>): Record
  * Parses TOML into values keyed by dotted name. A table is not flattened if `schema` has a key of that name, such as
  * `server.labels`. `path` is used only in errors.
  *
- * @throws ConfigFileError with the position of the syntax error
+ * @throws SERVER_CONFIG_FILE with the position of the syntax error
  */
 export function readToml(path: string, source: string, schema = new ConfigSchema([])): Map<string, unknown> {
   checkArgument('path', path, is.string)
@@ -246,7 +246,7 @@ export function readToml(path: string, source: string, schema = new ConfigSchema
     flatten(loadToml().parse(source), '')
   } catch (cause) {
     if (!(cause instanceof loadToml().TomlError)) throw cause
-    throw new ConfigFileError(path, `line ${cause.line}, column ${cause.column}: not valid TOML`, { cause })
+    throw configFileError(path, `line ${cause.line}, column ${cause.column}: not valid TOML`, { cause })
   }
   return values
 }

@@ -1,4 +1,5 @@
 import { formatValueForError, StrataError } from '@stratakv/core'
+import { ConfigError } from './config-error.ts'
 
 /** A config value is invalid. The node does not start. */
 export class ConfigValueError extends StrataError {
@@ -28,12 +29,6 @@ export class ConfigValuesError extends StrataError {
   }
 }
 
-/** The configuration file cannot be read, or is not valid TOML. */
-export class ConfigFileError extends StrataError {
-  readonly code = 'SERVER_CONFIG_FILE'
-  readonly path: string
-  constructor(path: string, detail: string, options?: ErrorOptions) {
-    super(`configuration file ${path}: ${detail}`, options)
-    this.path = path
-  }
+export function configFileError(path: string, detail: string, options?: ErrorOptions): ConfigError {
+  return new ConfigError('SERVER_CONFIG_FILE', `configuration file ${path}: ${detail}`, options)
 }

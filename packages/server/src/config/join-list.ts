@@ -1,8 +1,8 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { StrataError } from '@stratakv/core'
 import { isLoopback, parseAddress } from './addresses.ts'
+import { ConfigError } from './config-error.ts'
 import { ConfigValueError } from './errors.ts'
 import type { Config } from './keys.ts'
 
@@ -14,16 +14,11 @@ export interface MachineAddresses {
   resolve(host: string): Promise<readonly string[]>
 }
 
-/** This node cannot determine which address in `embedded-pd.join` is its own. */
-export class JoinAddressError extends StrataError {
-  readonly code = 'SERVER_JOIN_ADDRESS'
-  readonly join: readonly string[]
-  constructor(join: readonly string[], reason: string) {
-    super(
-      `cannot determine which of ${join.join(', ')} is this node (${reason}): set embedded-pd.advertise-addr to its address in the list`,
-    )
-    this.join = join
-  }
+export function joinAddressError(join: readonly string[], reason: string): ConfigError {
+  return new ConfigError(
+    'SERVER_JOIN_ADDRESS',
+    `cannot determine which of ${join.join(', ')} is this node (${reason}): set embedded-pd.advertise-addr to its address in the list`,
+  )
 }
 
 /**
@@ -34,7 +29,7 @@ export class JoinAddressError extends StrataError {
  * A node listed by host name listens on all interfaces, because the name may resolve to several interfaces, or may
  * resolve to a loopback address on the node's own machine.
  *
- * @throws JoinAddressError, ConfigValueError
+ * @throws SERVER_JOIN_ADDRESS, ConfigValueError
  */
 export async function applyJoinList(config: Config, machine = localMachineAddresses()): Promise<Config> {
   // With a peer port, the list need not contain the client address, so all addresses are taken as configured.
@@ -94,7 +89,7 @@ async function findOwnAddress(config: Config, machine: MachineAddresses): Promis
   const advertised = config['embedded-pd.advertise-addr']
   if (advertised !== '') {
     if (join.includes(advertised)) return advertised
-    throw new JoinAddressError(join, `embedded-pd.advertise-addr is ${advertised}, which is not in the list`)
+    throw joinAddressError(join, `embedded-pd.advertise-addr is ${advertised}, which is not in the list`)
   }
   if (join.includes(config['embedded-pd.addr'])) return config['embedded-pd.addr']
   const localAddresses: string[] = []
@@ -104,7 +99,7 @@ async function findOwnAddress(config: Config, machine: MachineAddresses): Promis
     if (ips.some((ip) => machine.interfaceIps.has(ip) || isLoopback(withHost(ip, 0)))) localAddresses.push(address)
   }
   if (localAddresses.length === 0)
-    throw new JoinAddressError(
+    throw joinAddressError(
       join,
       `none of them is local; this machine has the addresses ${[...machine.interfaceIps].join(', ')}`,
     )
@@ -115,7 +110,7 @@ async function findOwnAddress(config: Config, machine: MachineAddresses): Promis
       ? localAddresses
       : localAddresses.filter((address) => parseAddress(address)!.port === port)
   if (ownAddress === undefined || others.length > 0)
-    throw new JoinAddressError(join, `${localAddresses.join(' and ')} are on this machine`)
+    throw joinAddressError(join, `${localAddresses.join(' and ')} are on this machine`)
   return ownAddress
 }
 

@@ -1,20 +1,11 @@
 import { isDeepStrictEqual } from 'node:util'
 import { checkArgument, is, type Logger, StrataError, silentLogger } from '@stratakv/core'
+import { ConfigError } from './config-error.ts'
 import { type ConfigChanges, loadConfigFile, saveConfigFile } from './config-file.ts'
 import type { ConfigSchema } from './config-schema.ts'
 import type { ConfigKey } from './key-types.ts'
 import type { Config, ConfigInput } from './keys.ts'
 import { checkRelatedKeys } from './related-keys.ts'
-
-/** A config change was rejected. None of the requested values were applied. */
-export class ConfigChangeError extends StrataError {
-  readonly code = 'SERVER_CONFIG_CHANGE'
-}
-
-/** The change has taken effect, but is not in the configuration file: it is lost when the node restarts. */
-export class ConfigNotSavedError extends StrataError {
-  readonly code = 'SERVER_CONFIG_NOT_SAVED'
-}
 
 /** The config of a running node, some of whose keys can be changed online. */
 export class LiveConfig<Values extends Config = Config> {
@@ -64,10 +55,10 @@ export class LiveConfig<Values extends Config = Config> {
    * Reloads the config file and applies its online keys. Other keys keep their values until the next restart.
    *
    * @returns the keys whose values in the file still differ from the running config
-   * @throws ConfigChangeError if there is no file, ConfigFileError, ConfigValueError; the config is then unchanged
+   * @throws SERVER_CONFIG_CHANGE if there is no file, SERVER_CONFIG_FILE, ConfigValueError; the config is then unchanged
    */
   async reload(): Promise<string[]> {
-    if (this.#file === undefined) throw new ConfigChangeError('this node has no configuration file')
+    if (this.#file === undefined) throw new ConfigError('SERVER_CONFIG_CHANGE', 'this node has no configuration file')
     const loaded: ConfigInput = await loadConfigFile(this.#file, this.schema)
     const online = [...this.schema.keys].filter(([, { isOnline }]) => isOnline).map(([key]) => [key, loaded[key]])
     const updated = { ...this.#current, ...Object.fromEntries(online) }
@@ -88,7 +79,7 @@ export class LiveConfig<Values extends Config = Config> {
   /**
    * Validates, applies and saves all values. Numbers and booleans may be given as strings, as TiKV's tools send them.
    *
-   * @throws ConfigChangeError, ConfigNotSavedError
+   * @throws SERVER_CONFIG_CHANGE, SERVER_CONFIG_NOT_SAVED
    */
   async change(values: Readonly<Record<string, unknown>>): Promise<void> {
     checkArgument('values', values, is.record)
@@ -98,8 +89,9 @@ export class LiveConfig<Values extends Config = Config> {
     for (const [key, value] of Object.entries(values)) {
       try {
         const definition = this.schema.keys.get(key)
-        if (definition === undefined) throw new ConfigChangeError(`unknown configuration key ${key}`)
-        if (!definition.isOnline) throw new ConfigChangeError(`configuration key ${key} cannot be changed online`)
+        if (definition === undefined) throw new ConfigError('SERVER_CONFIG_CHANGE', `unknown configuration key ${key}`)
+        if (!definition.isOnline)
+          throw new ConfigError('SERVER_CONFIG_CHANGE', `configuration key ${key} cannot be changed online`)
         parsedValues[key] = parseOnlineValue(definition, key, value)
         changes.set(key, definition.format(parsedValues[key]))
       } catch (error) {
@@ -113,7 +105,7 @@ export class LiveConfig<Values extends Config = Config> {
     } catch (error) {
       rejections.push((error as Error).message)
     }
-    if (rejections.length > 0) throw new ConfigChangeError(rejections.join('\n'))
+    if (rejections.length > 0) throw new ConfigError('SERVER_CONFIG_CHANGE', rejections.join('\n'))
     this.#replace(updated)
     const saved = this.#saving.then(() => this.#save(changes))
     this.#saving = saved.catch(() => {})
@@ -121,9 +113,13 @@ export class LiveConfig<Values extends Config = Config> {
       await saved
     } catch (cause) {
       const reason = cause instanceof Error ? cause.message : String(cause)
-      throw new ConfigNotSavedError(`the change was applied but not saved, and will be lost at restart: ${reason}`, {
-        cause,
-      })
+      throw new ConfigError(
+        'SERVER_CONFIG_NOT_SAVED',
+        `the change was applied but not saved, and will be lost at restart: ${reason}`,
+        {
+          cause,
+        },
+      )
     }
   }
 

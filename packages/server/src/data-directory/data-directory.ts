@@ -8,14 +8,14 @@ import {
 } from '@stratakv/core'
 import { readPlacementDriverRecords } from '@stratakv/pd-server'
 import type { Config } from '../config/keys.ts'
+import { DataDirectoryError } from './data-directory-error.ts'
 import {
-  DataDirectoryClusterMismatchError,
-  DataDirectoryIncompleteError,
   DataDirectoryInUseError,
-  DataDirectoryTooNewError,
-  EngineMismatchError,
-  ForeignDataDirectoryError,
-  MarkerCorruptionError,
+  dataDirectoryClusterMismatchError,
+  dataDirectoryIncompleteError,
+  dataDirectoryTooNewError,
+  engineMismatchError,
+  foreignDataDirectoryError,
 } from './errors.ts'
 import {
   encodeMarker,
@@ -90,7 +90,7 @@ export interface DataDirectory {
   readonly requiredDirectories: readonly string[]
   /**
    * Checks that the directory holds data of `engine`. A directory that has no engine yet is assigned to it.
-   * @throws EngineMismatchError
+   * @throws SERVER_ENGINE_MISMATCH
    */
   claimEngine(engine: Marker['engine']): Promise<void>
   /** Durably records the required subdirectories in the marker. The subdirectories must already be durable. */
@@ -108,13 +108,13 @@ export interface DataDirectory {
  * written. The marker file is written before any data, so a directory without a marker is either empty or not a data
  * directory. The directory and its marker are durable on return. A directory that fails validation is left unchanged.
  *
- * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, MarkerCorruptionError,
- * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterMismatchError, MetadataCorruptionError,
+ * @throws DataDirectoryInUseError, SERVER_DATA_DIRECTORY_TOO_NEW, SERVER_FOREIGN_DATA_DIRECTORY, SERVER_MARKER_CORRUPTION,
+ * SERVER_ENGINE_MISMATCH, SERVER_DATA_DIRECTORY_INCOMPLETE, SERVER_DATA_DIRECTORY_CLUSTER, PD_METADATA_CORRUPTION,
  * FileIoError
  */
 export async function openDataDirectory(fs: FileSystem, options: DataDirectoryOptions): Promise<DataDirectory> {
   const path = normalizeDirectoryPath(options.path)
-  if ((await fs.stat(path))?.kind === 'file') throw new ForeignDataDirectoryError(path, 'it is a file')
+  if ((await fs.stat(path))?.kind === 'file') throw foreignDataDirectoryError(path, 'it is a file')
   const missing = await missingDirectories(fs, path)
   await fs.createDirectory(path)
   const lock = await lockDirectory(fs, path)
@@ -150,7 +150,7 @@ export async function openDataDirectory(fs: FileSystem, options: DataDirectoryOp
         marker.clusterId === undefined &&
         marker.engine === 'rocksdb' &&
         (await isEmptyOrMissing(fs, `${path}/${engineDirectory}`))
-      if (!isNew && engine !== marker.engine) throw new EngineMismatchError(path, marker.engine)
+      if (!isNew && engine !== marker.engine) throw engineMismatchError(path, marker.engine)
       await updateMarker({ ...marker, engine })
     },
     setRequiredDirectories: (requiredDirectories) => updateMarker({ ...marker, parts: requiredDirectories }),
@@ -197,10 +197,7 @@ async function loadOrCreateMarker(
       (entry) => ![lockFileName, tempMarkerFileName].includes(entry.name),
     )
     if (unexpectedEntries.length > 0)
-      throw new ForeignDataDirectoryError(
-        path,
-        `it contains ${unexpectedEntries[0]!.name} but no ${markerFileName} file`,
-      )
+      throw foreignDataDirectoryError(path, `it contains ${unexpectedEntries[0]!.name} but no ${markerFileName} file`)
     const marker = createMarker(options.version)
     await writeMarker(fs, path, marker)
     // A new directory is durable only once its parent is synced. This is done even if `path` already existed, because
@@ -209,7 +206,7 @@ async function loadOrCreateMarker(
     return marker
   }
   const marker = validateMarker(path, readResult, options.version)
-  if (marker.engine === 'custom' && !options.hasCustomEngine) throw new EngineMismatchError(path, marker.engine)
+  if (marker.engine === 'custom' && !options.hasCustomEngine) throw engineMismatchError(path, marker.engine)
   if (marker.clusterId !== undefined)
     await checkRequiredDirectories(fs, path, options, { ...marker, clusterId: marker.clusterId })
   return marker
@@ -219,7 +216,7 @@ async function loadOrCreateMarker(
  * Checks that all directories listed in the marker exist, that none has a newer format, and that `pd/` belongs to the
  * same cluster. This must run before any engine or the embedded PD is opened, because they write when they open.
  *
- * @throws DataDirectoryIncompleteError, DataDirectoryClusterMismatchError, or an error from reading PD's metadata file
+ * @throws SERVER_DATA_DIRECTORY_INCOMPLETE, SERVER_DATA_DIRECTORY_CLUSTER, or an error from reading PD's metadata file
  */
 async function checkRequiredDirectories(
   fs: FileSystem,
@@ -234,7 +231,7 @@ async function checkRequiredDirectories(
     const isEmpty = await isEmptyOrMissing(fs, directory)
     if (isEmpty && name === placementDriverDirectory && options.isMultiMemberPd) continue
     // An engine would treat a missing or empty directory as new and start without data.
-    if (isEmpty) throw new DataDirectoryIncompleteError(path, directory, clusterId)
+    if (isEmpty) throw dataDirectoryIncompleteError(path, directory, clusterId)
     if (name === raftEngineDirectory) await (await import('@stratakv/raft-engine')).checkLogFormat(fs, directory)
     if (name === engineDirectory && engine === 'rocksdb')
       await (await import('@stratakv/rocksdb-engine')).checkEngineFormat(directory)
@@ -243,30 +240,30 @@ async function checkRequiredDirectories(
   if (!isPdEmbedded || (options.hasCustomPd && !parts.includes(placementDriverDirectory))) return
   const records = await readPlacementDriverRecords(fs, `${path}/${placementDriverDirectory}`)
   if (records === undefined && options.isMultiMemberPd) return
-  if (records === undefined)
-    throw new DataDirectoryIncompleteError(path, `${path}/${placementDriverDirectory}`, clusterId)
-  if (records.clusterId !== clusterId) throw new DataDirectoryClusterMismatchError(path, clusterId, records.clusterId)
+  if (records === undefined) throw dataDirectoryIncompleteError(path, `${path}/${placementDriverDirectory}`, clusterId)
+  if (records.clusterId !== clusterId) throw dataDirectoryClusterMismatchError(path, clusterId, records.clusterId)
 }
 
 /**
  * Returns the marker if it is usable, and otherwise throws the corresponding error.
  *
  * @param version the software version for the replacement that the error of a corrupted marker suggests
- * @throws DataDirectoryTooNewError, ForeignDataDirectoryError, MarkerCorruptionError
+ * @throws SERVER_DATA_DIRECTORY_TOO_NEW, SERVER_FOREIGN_DATA_DIRECTORY, SERVER_MARKER_CORRUPTION
  */
 export function validateMarker(path: string, readResult: MarkerReadResult, version: string): Marker {
   switch (readResult.kind) {
     case 'marker':
       return readResult.marker
     case 'too-new':
-      throw new DataDirectoryTooNewError(path, readResult.format, formatVersion, readResult.lastOpenedBy)
+      throw dataDirectoryTooNewError(path, readResult.format, formatVersion, readResult.lastOpenedBy)
     case 'foreign':
-      throw new ForeignDataDirectoryError(path, `its ${markerFileName} file was not written by StrataKV`)
+      throw foreignDataDirectoryError(path, `its ${markerFileName} file was not written by StrataKV`)
     case 'corrupted':
-      throw new MarkerCorruptionError(
-        `${path}/${markerFileName}`,
-        readResult.reason,
-        encodeMarker(createMarker(version)).trimEnd(),
+      throw new DataDirectoryError(
+        'SERVER_MARKER_CORRUPTION',
+        `the marker file ${path}/${markerFileName} is corrupted (${readResult.reason}). Restore it from a backup, or ` +
+          `run \`stratakv doctor --repair\` to rebuild it from the directory's contents. If the directory was written by this ` +
+          `version, you can also replace the file with this line: ${encodeMarker(createMarker(version)).trimEnd()}`,
       )
   }
 }

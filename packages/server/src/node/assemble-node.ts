@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from '@stratakv/core'
 import { verifyFileSystem, watchDisks } from '@stratakv/file-io'
-import { MemberRemovedError } from '@stratakv/pd-server'
+import { MemberError } from '@stratakv/pd-server'
 import { configKeys } from '../config/keys.ts'
 import {
   type DataDirectory,
@@ -73,7 +73,7 @@ export async function assembleNode(runtime: NodeRuntime): Promise<AssembledNode>
 
   // A member that was removed from PD is not a failure of the node, because the store uses the remaining members.
   const memberFailed = pd?.member?.failed.then((error) => {
-    if (!(error instanceof MemberRemovedError)) return error
+    if (!(error instanceof MemberError && error.code === 'PD_MEMBER_REMOVED')) return error
     context.logger.warn(error.message)
     return new Promise<never>(() => {})
   })

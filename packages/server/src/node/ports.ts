@@ -1,26 +1,14 @@
-import { type Logger, type MethodBinding, StrataError } from '@stratakv/core'
-import { AddressInUseError, type ServerSecurity, startRpcServer, type UnexpectedErrorHandler } from '@stratakv/grpc'
+import type { Logger, MethodBinding } from '@stratakv/core'
+import { GrpcSetupError, type ServerSecurity, startRpcServer, type UnexpectedErrorHandler } from '@stratakv/grpc'
 import { createHttpListener } from '@stratakv/grpc/http-listener'
 import { HttpAuthorizer } from '@stratakv/grpc/internal'
 import { parseAddress } from '../config/addresses.ts'
-import { isTlsEnabled, type ListenKey, openServerSecurity, warnIfUnprotected } from '../config/security.ts'
+import { ConfigError } from '../config/config-error.ts'
+import { isTlsEnabled, openServerSecurity, warnIfUnprotected } from '../config/security.ts'
 import { type HttpPort, portAccessPolicy, reachableAddress } from '../http/port-access.ts'
 import { fileDescriptorLimit } from './descriptor-limit.ts'
 import type { DisposalStack } from './disposal-stack.ts'
 import type { NodeRuntime } from './runtime.ts'
-
-/** A configured listen address is already in use. */
-export class ListenAddressInUseError extends StrataError {
-  readonly code = 'SERVER_ADDRESS_IN_USE'
-  readonly address: string
-  /** The configuration key that holds the address. */
-  readonly key: ListenKey
-  constructor(address: string, key: ListenKey, options?: ErrorOptions) {
-    super(`${address} is in use by another process: stop it, or set ${key} to another address`, options)
-    this.address = address
-    this.key = key
-  }
-}
 
 /** Logs errors that no handler mapped to a response. Each is a bug, so the stack is logged too. */
 export function createUnexpectedErrorLogger(logger: Logger): UnexpectedErrorHandler {
@@ -54,7 +42,7 @@ export class Ports {
    * Listens at the configured address until `stack` is disposed.
    *
    * @returns `host:port`, with the bound port, which differs from the configured one if that is 0
-   * @throws ListenAddressInUseError, ListenError, SecurityFilesError, ConfigValueError
+   * @throws SERVER_ADDRESS_IN_USE, GRPC_LISTEN, SecurityFilesError, ConfigValueError
    */
   async listen(
     port: keyof typeof listenKeys,
@@ -91,7 +79,13 @@ export class Ports {
         maxConnectionCount: Math.floor(fileDescriptorLimit() / 4),
       },
     ).catch((cause: unknown) => {
-      throw cause instanceof AddressInUseError ? new ListenAddressInUseError(config[key], key, { cause }) : cause
+      throw cause instanceof GrpcSetupError && cause.code === 'GRPC_ADDRESS_IN_USE'
+        ? new ConfigError(
+            'SERVER_ADDRESS_IN_USE',
+            `${config[key]} is in use by another process: stop it, or set ${key} to another address`,
+            { cause },
+          )
+        : cause
     })
     stack.defer(() => server.close(port === 'status' ? 0 : closeGracePeriodMs))
     stack.defer(context.memory.track(() => server.memoryUsage()))

@@ -79,10 +79,10 @@ export class StorageNode implements AsyncDisposable {
    * Opens the node, creating its data directory if necessary. With `embedded-pd.join`, it also opens the PD port and
    * waits for a PD leader.
    *
-   * @throws InvalidArgumentError, ConfigValueError, CompositionError, JoinAddressError, MissingJoinConfigError,
-   * IoBackendUnavailableError, DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError,
-   * MarkerCorruptionError, EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterMismatchError,
-   * ClusterApiVersionError, ApiVersionSwitchError, a typed error of PD, a part or a module, or the reason of
+   * @throws InvalidArgumentError, ConfigValueError, CompositionError, SERVER_JOIN_ADDRESS, SERVER_JOIN_MISSING,
+   * SERVER_IO_BACKEND_UNAVAILABLE, DataDirectoryInUseError, SERVER_DATA_DIRECTORY_TOO_NEW, SERVER_FOREIGN_DATA_DIRECTORY,
+   * SERVER_MARKER_CORRUPTION, SERVER_ENGINE_MISMATCH, SERVER_DATA_DIRECTORY_INCOMPLETE, SERVER_DATA_DIRECTORY_CLUSTER,
+   * SERVER_CLUSTER_API_VERSION, RAFTSTORE_API_VERSION_SWITCH, a typed error of PD, a part or a module, or the reason of
    * `options.signal`. On failure, everything is closed and the directory is unlocked.
    */
   static async open(options: StorageNodeOptions = {}): Promise<StorageNode> {
@@ -139,7 +139,7 @@ export class StorageNode implements AsyncDisposable {
    * V2, the node's own methods use the keyspace `DEFAULT`. Repeated calls with the same name return the same object,
    * which is closed with the node.
    *
-   * @throws KeyspacesDisabledError with API V1, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD
+   * @throws SERVER_KEYSPACES_DISABLED with API V1, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD
    * client
    */
   async keyspace(name: string): Promise<EmbeddedClientApi> {
@@ -176,7 +176,7 @@ export class StorageNode implements AsyncDisposable {
 
   /**
    * Changes config keys online and saves them to `configFile`. The values have the same format as in the config file.
-   * @throws ConfigChangeError, in which case nothing has changed, ConfigNotSavedError, ClosedError
+   * @throws SERVER_CONFIG_CHANGE, in which case nothing has changed, SERVER_CONFIG_NOT_SAVED, ClosedError
    */
   async changeConfig(values: Readonly<Record<string, unknown>>): Promise<void> {
     if (this.#runtime.closing.aborted) throw new ClosedError('storage node')
@@ -187,7 +187,7 @@ export class StorageNode implements AsyncDisposable {
    * Opens the configured ports (store, PD, status) and registers their addresses with PD. Repeated calls return the
    * same addresses. With API V2, clients must name a keyspace, such as `DEFAULT`: see `defaultApiVersion`.
    *
-   * @throws ListenAddressInUseError with the config key, ListenError, SecurityFilesError, ConfigValueError,
+   * @throws SERVER_ADDRESS_IN_USE with the config key, GRPC_LISTEN, SecurityFilesError, ConfigValueError,
    * ClosedError. On failure, the ports are closed again.
    */
   async serve(): Promise<Endpoints> {

@@ -28,7 +28,7 @@ export interface Engines {
   requiredDirectories(pdDirectories: readonly string[]): Promise<string[]>
 }
 
-/** @param directory `undefined` for an in-memory node @throws CompositionError, EngineMismatchError, engine errors */
+/** @param directory `undefined` for an in-memory node @throws CompositionError, SERVER_ENGINE_MISMATCH, engine errors */
 export async function openEngines(runtime: NodeRuntime, directory: DataDirectory | undefined): Promise<Engines> {
   const { parts, context } = runtime
   const checksum = await createPart(parts, 'checksum', context, () =>

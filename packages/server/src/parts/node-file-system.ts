@@ -1,5 +1,6 @@
-import { type FileSystem, type Logger, StrataError } from '@stratakv/core'
+import type { FileSystem, Logger } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
+import { ConfigError } from '../config/config-error.ts'
 import type { IoBackend } from '../config/keys.ts'
 
 /** The local file system, accessed through the backend that `storage.io-backend` selects. */
@@ -12,22 +13,6 @@ export interface NodeFileSystem {
   logBackend(): void
   /** Waits for in-flight calls. Later calls fail. */
   close(): Promise<void>
-}
-
-/** `storage.io-backend` selects a backend that is not available. The process does not start. */
-export class IoBackendUnavailableError extends StrataError {
-  readonly code = 'SERVER_IO_BACKEND_UNAVAILABLE'
-  readonly backend: string
-  readonly reason: string
-  constructor(backend: string, reason: string, options?: ErrorOptions) {
-    super(
-      `storage.io-backend is ${JSON.stringify(backend)}, which is not available: ${reason}. ` +
-        'Build the native addon from the repository with npm run build:native, or use "auto" or "node"',
-      options,
-    )
-    this.backend = backend
-    this.reason = reason
-  }
 }
 
 type NativeBackend = Exclude<IoBackend, 'auto' | 'node'>
@@ -51,7 +36,7 @@ export interface LoadedNativeBackend {
 /**
  * Opens the file system. `auto` uses the native backend where it is available, otherwise `node:fs`.
  *
- * @throws IoBackendUnavailableError when the named backend is not available; never for `auto` and `node`
+ * @throws SERVER_IO_BACKEND_UNAVAILABLE when the named backend is not available; never for `auto` and `node`
  */
 export async function openNodeFileSystem(
   backend: IoBackend,
@@ -61,7 +46,12 @@ export async function openNodeFileSystem(
   if (backend === 'node') return openDefaultBackend(logger, 'configured explicitly')
   const loadResult = await loadNativeBackend(backend === 'auto' ? 'native' : backend)
   if ('unavailableReason' in loadResult) {
-    if (backend !== 'auto') throw new IoBackendUnavailableError(backend, loadResult.unavailableReason)
+    if (backend !== 'auto')
+      throw new ConfigError(
+        'SERVER_IO_BACKEND_UNAVAILABLE',
+        `storage.io-backend is ${JSON.stringify(backend)}, which is not available: ${loadResult.unavailableReason}. ` +
+          'Build the native addon from the repository with npm run build:native, or use "auto" or "node"',
+      )
     return openDefaultBackend(logger, loadResult.unavailableReason)
   }
   const { fs, fallbackReason } = loadResult

@@ -19,13 +19,14 @@ import {
   type EmbeddedPlacementDriver,
   GroupDirectoryError,
   logPdConfig,
-  MemberRemovedError,
+  MemberError,
   openPlacementDriver,
   PdMemberLogger,
   PlacementDriverMember,
   ReplicationReporter,
   readPlacementDriverRecords,
 } from '@stratakv/pd-server'
+import { ConfigError } from '../config/config-error.ts'
 import { memberEndpoints } from '../config/join-list.ts'
 import { pdConfigOverrides } from '../config/raft-options.ts'
 import { clientTlsOptions, isTlsEnabled } from '../config/security.ts'
@@ -41,25 +42,12 @@ export interface NodePd {
   readonly embedded?: EmbeddedPlacementDriver
   /** Set if the embedded PD has several members. */
   readonly member?: PlacementDriverMember
-  /** Waits until PD responds. @throws RpcStatusError CANCELLED if startup is aborted, JoinListError */
+  /** Waits until PD responds. @throws RpcStatusError CANCELLED if startup is aborted, PD_JOIN_LIST */
   connect(): Promise<PlacementDriver & { readonly records: ClusterRecords }>
   /** Runs a phase of startup after `connect`. Until startup is aborted, PD calls are retried until PD responds. */
   withStartupRetries<T>(phase: () => Promise<T>): Promise<T>
   /** Opens the PD port if it is not open yet, and returns its address. Missing if PD is external. */
   serve?(stack: DisposalStack): Promise<string>
-}
-
-/** The directory belongs to a multi-member PD, but `embedded-pd.join` is not set. */
-export class MissingJoinConfigError extends StrataError {
-  readonly code = 'SERVER_JOIN_MISSING'
-  readonly directory: string
-  constructor(directory: string, options?: ErrorOptions) {
-    super(
-      `${directory} belongs to a member of a multi-member PD: start this node with the same --join (embedded-pd.join) as before`,
-      options,
-    )
-    this.directory = directory
-  }
 }
 
 /** Opens an embedded PD with its metadata in `directory`. It has several members if `embedded-pd.join` is set. */
@@ -95,7 +83,13 @@ const loadServices = () => import('@stratakv/pd-server/service')
 async function openSingleMember(runtime: NodeRuntime, ports: Ports, directory: string): Promise<NodePd> {
   const { deps, options, logger } = pdArguments(runtime, directory)
   const embedded = await openPlacementDriver(deps, options).catch((error) => {
-    throw error instanceof GroupDirectoryError ? new MissingJoinConfigError(directory, { cause: error }) : error
+    throw error instanceof GroupDirectoryError
+      ? new ConfigError(
+          'SERVER_JOIN_MISSING',
+          `${directory} belongs to a member of a multi-member PD: start this node with the same --join (embedded-pd.join) as before`,
+          { cause: error },
+        )
+      : error
   })
   runtime.stack.use(embedded)
   logPdConfig(embedded, logger)
@@ -216,7 +210,8 @@ async function waitUntilJoined(member: PlacementDriverMember, signal: AbortSigna
       if (member.members.length > 0 && record.clientUrls[0] === member.self.clientUrls[0]) resolve(member.clusterId!)
       else if (signal.aborted) reject(new RpcStatusError(rpcStatus.cancelled, 'aborted while joining the PD cluster'))
     }
-    const canGoOn = (error: Error) => error instanceof MemberRemovedError && member.members.length > 0
+    const canGoOn = (error: Error) =>
+      error instanceof MemberError && error.code === 'PD_MEMBER_REMOVED' && member.members.length > 0
     void member.failed.then((error) => (canGoOn(error) ? resolve(member.clusterId!) : reject(error)))
   })
   const unsubscribe = member.subscribe(check)

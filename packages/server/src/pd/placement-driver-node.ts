@@ -41,8 +41,8 @@ export class PlacementDriverNode implements AsyncDisposable {
   /**
    * Opens PD's metadata. With `embedded-pd.join`, it also opens the PD port, but does not wait for the other members.
    *
-   * @throws InvalidArgumentError, ConfigValueError, CompositionError, JoinAddressError, ListenAddressInUseError,
-   * FileLockedError, MetadataCorruptionError, FileIoError. On failure, everything is closed.
+   * @throws InvalidArgumentError, ConfigValueError, CompositionError, SERVER_JOIN_ADDRESS, SERVER_ADDRESS_IN_USE,
+   * FileLockedError, PD_METADATA_CORRUPTION, FileIoError. On failure, everything is closed.
    */
   static async open(options: PlacementDriverNodeOptions): Promise<PlacementDriverNode> {
     checkArgument('options', options, is.record)
@@ -87,7 +87,7 @@ export class PlacementDriverNode implements AsyncDisposable {
    * Listens at `embedded-pd.addr` and waits for a PD leader. Repeated calls return the same result.
    *
    * @returns the address as `host:port`, with the bound port, and the id of the cluster
-   * @throws ListenAddressInUseError, ListenError, SecurityFilesError, JoinListError, ClosedError, or the reason of
+   * @throws SERVER_ADDRESS_IN_USE, GRPC_LISTEN, SecurityFilesError, PD_JOIN_LIST, ClosedError, or the reason of
    * `options.signal` if it aborts the wait
    */
   async serve(): Promise<{ readonly address: string; readonly clusterId: ClusterId }> {

@@ -1,28 +1,16 @@
-import {
-  type ApiVersionName,
-  type ClusterRecords,
-  type KvEngine,
-  type PlacementDriver,
-  StrataError,
-} from '@stratakv/core'
+import type { ApiVersionName, ClusterRecords, KvEngine, PlacementDriver } from '@stratakv/core'
 import { decodeStoreApiVersion, decodeStoreIdent, storeIdentKey } from '@stratakv/raftstore'
+import { ConfigError } from '../config/config-error.ts'
 import { ConfigValueError } from '../config/errors.ts'
 
 /** PD record that holds the cluster's API version, written by the most recently started store. */
 const recordName = 'stratakv/api-version'
 
-/** A store's configured API version differs from that of the other stores of its cluster. */
-export class ClusterApiVersionError extends StrataError {
-  readonly code = 'SERVER_CLUSTER_API_VERSION'
-  readonly localVersion: ApiVersionName
-  readonly clusterVersion: string
-  constructor(localVersion: ApiVersionName, clusterVersion: string) {
-    super(
-      `the cluster uses API version ${clusterVersion}, but this store is configured for ${localVersion}: remove storage.api-version and storage.enable-ttl from its config. To change the version of a cluster, see docs/guides/api-v2-migration.md`,
-    )
-    this.localVersion = localVersion
-    this.clusterVersion = clusterVersion
-  }
+export function clusterApiVersionError(localVersion: ApiVersionName, clusterVersion: string): ConfigError {
+  return new ConfigError(
+    'SERVER_CLUSTER_API_VERSION',
+    `the cluster uses API version ${clusterVersion}, but this store is configured for ${localVersion}: remove storage.api-version and storage.enable-ttl from its config. To change the version of a cluster, see docs/guides/api-v2-migration.md`,
+  )
 }
 
 export interface ClusterVersionDeps {
@@ -49,7 +37,7 @@ export async function existingApiVersion(deps: ClusterVersionDeps): Promise<stri
  * Prevents a store from leaving the API version of the other stores. Even an empty store must not: it would receive
  * their regions later, and misread them.
  *
- * @throws ClusterApiVersionError
+ * @throws SERVER_CLUSTER_API_VERSION
  */
 export async function checkClusterAllowsSwitch(deps: ClusterVersionDeps, localVersion: ApiVersionName): Promise<void> {
   const ident = await deps.engine.get('default', storeIdentKey)
@@ -58,7 +46,7 @@ export async function checkClusterAllowsSwitch(deps: ClusterVersionDeps, localVe
   if (storedVersion === localVersion || (await deps.records?.read(recordName))?.[0]?.text === localVersion) return
   const { storeId } = decodeStoreIdent(storeIdentKey, ident)
   const stores = await deps.placementDriver.stores({ includeTombstones: false })
-  if (stores.some(({ id }) => id !== storeId)) throw new ClusterApiVersionError(localVersion, storedVersion)
+  if (stores.some(({ id }) => id !== storeId)) throw clusterApiVersionError(localVersion, storedVersion)
 }
 
 /**
@@ -67,7 +55,7 @@ export async function checkClusterAllowsSwitch(deps: ClusterVersionDeps, localVe
  * nothing for a store that has already joined, because that store's existing data determines which versions are
  * allowed.
  *
- * @throws ClusterApiVersionError
+ * @throws SERVER_CLUSTER_API_VERSION
  */
 export async function claimClusterApiVersion(
   engine: KvEngine,
@@ -78,7 +66,7 @@ export async function claimClusterApiVersion(
   for (;;) {
     const [record] = await records.read(recordName)
     if (record?.text === localVersion) return
-    if (record !== undefined) throw new ClusterApiVersionError(localVersion, record.text)
+    if (record !== undefined) throw clusterApiVersionError(localVersion, record.text)
     // If another new store records its version first, the next iteration compares that version with ours.
     if (await records.replace(recordName, 0, localVersion)) return
   }

@@ -10,9 +10,9 @@ import {
   type PlacementDriver,
   type Random,
   type Rpc,
-  StrataError,
   type Telemetry,
 } from '@stratakv/core'
+import { ConfigError } from '../config/config-error.ts'
 import { CompositionError } from '../node/errors.ts'
 
 export interface EmbeddedClientDeps {
@@ -61,11 +61,15 @@ export class EmbeddedClient {
     return this.#getClient(this.#deps.apiVersion === 'V2' ? defaultKeyspace : undefined)
   }
 
-  /** @throws KeyspacesDisabledError, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client */
+  /** @throws SERVER_KEYSPACES_DISABLED, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client */
   async keyspace(name: string): Promise<TikvClient> {
     checkArgument('name', name, is.nonEmptyString)
     const { apiVersion } = this.#deps
-    if (apiVersion !== 'V2') throw new KeyspacesDisabledError(apiVersion)
+    if (apiVersion !== 'V2')
+      throw new ConfigError(
+        'SERVER_KEYSPACES_DISABLED',
+        `API ${apiVersion} has no keyspaces: set storage.api-version to 2 in a new cluster, and restore a backup into it (docs/guides/api-v2-migration.md)`,
+      )
     return this.#getClient(await findKeyspace(this.#deps.placementDriver, name))
   }
 
@@ -125,17 +129,5 @@ export class EmbeddedClient {
           : remoteRpc.stream(address, method, options),
       close: () => localRpc.close(),
     }
-  }
-}
-
-/** `node.keyspace` was called, but the node does not use API V2. */
-export class KeyspacesDisabledError extends StrataError {
-  readonly code = 'SERVER_KEYSPACES_DISABLED'
-  readonly apiVersion: ApiVersionName
-  constructor(apiVersion: ApiVersionName) {
-    super(
-      `API ${apiVersion} has no keyspaces: set storage.api-version to 2 in a new cluster, and restore a backup into it (docs/guides/api-v2-migration.md)`,
-    )
-    this.apiVersion = apiVersion
   }
 }

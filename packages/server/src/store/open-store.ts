@@ -22,12 +22,11 @@ import {
   DiskSpaceGuard,
   decodeStoreIdent,
   joinCluster,
-  OutdatedDirectoryError,
   openWriteBackEngine,
   PdWorker,
   RaftKv,
   RaftStore,
-  RegionObserverError,
+  RaftstoreError,
   type StoreDescription,
   StoreHeartbeater,
   StoreRemovedError,
@@ -346,8 +345,12 @@ async function openReplication(
   storeTransport.deliverTo(raftStore)
   const failed = raftStore.failed.then((error) => {
     const cause =
-      error instanceof RegionObserverError ? 'a region observer that threw' : 'usually a failed, corrupt or full disk'
-    const hasOwnAdvice = error instanceof StoreRemovedError || error instanceof OutdatedDirectoryError
+      error instanceof RaftstoreError && error.code === 'RAFTSTORE_REGION_OBSERVER'
+        ? 'a region observer that threw'
+        : 'usually a failed, corrupt or full disk'
+    const hasOwnAdvice =
+      error instanceof StoreRemovedError ||
+      (error instanceof RaftstoreError && error.code === 'RAFTSTORE_OUTDATED_DIRECTORY')
     const advice = hasOwnAdvice ? '' : `: fix the cause, ${cause}, and restart it`
     logger.error(`the store has stopped${advice}`, { error: String(error) })
     return error

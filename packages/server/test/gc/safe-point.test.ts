@@ -15,7 +15,6 @@ import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { encodeKey } from '@stratakv/mvcc'
 import { AdvanceGCSafePointRequest, AdvanceTxnSafePointRequest, RequestHeader } from '@stratakv/proto/pdpb'
-import { BelowSafePointError } from '@stratakv/storage'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { gcKeysCommand } from '../../../storage/src/commands/gc-keys.ts'
 import { pdMethods } from '../support/rpc-client.ts'
@@ -40,7 +39,7 @@ describe('a store', () => {
       async (version: bigint) =>
         (await storage.scan({ context, startKey: key, endKey: emptyBytes, limit: 1, version }))[0]?.value,
     ]) {
-      await expect(read(old)).rejects.toThrow(BelowSafePointError)
+      await expect(read(old)).rejects.toHaveProperty('code', 'KV:Storage:BelowSafePoint')
       expect(await read(safePoint)).toEqual(bytes('new'))
     }
   })

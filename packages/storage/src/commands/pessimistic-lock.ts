@@ -8,23 +8,23 @@ import {
 } from '@stratakv/core'
 import {
   acquirePessimisticLock,
-  DeadlockError,
   decodeKey,
   encodeKey,
   InvalidTxnRequestError,
   KeyIsLockedError,
-  KeyTooLargeError,
   type LockReturnMode,
   lockFromMemory,
+  MvccDeadlockError,
   type MvccError,
+  MvccKeyTooLargeError,
   type MvccReader,
   MvccTxn,
+  MvccWriteConflictError,
   type PessimisticLockOutcome,
   type Steps,
-  WriteConflictError,
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
-import { ResponseTooLargeError } from '../errors.ts'
+import { responseTooLargeError } from '../errors.ts'
 import type { RequestContext } from '../request.ts'
 import { maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
@@ -97,8 +97,8 @@ export type PessimisticLockResult =
   | { readonly type: 'waiting'; readonly blocker: KeyIsLockedError; readonly wait: Promise<LockWaitResult> }
 
 /**
- * Implements KvPessimisticLock. Throws KeyIsLockedError if the client does not want to wait, WriteConflictError,
- * PessimisticLockRolledBackError, AlreadyExistError, LockTypeNotMatchError, KeyTooLargeError, InvalidTxnRequestError.
+ * Implements KvPessimisticLock. Throws KeyIsLockedError if the client does not want to wait, MvccWriteConflictError,
+ * PessimisticLockRolledBackError, AlreadyExistError, LockTypeNotMatchError, MvccKeyTooLargeError, InvalidTxnRequestError.
  */
 export function pessimisticLockCommand(
   request: PessimisticLockRequest,
@@ -162,9 +162,9 @@ export function errorAfterWait(
     case 'timeout':
       return blocker
     case 'released':
-      return new WriteConflictError(startTs, waitResult.lockTs, waitResult.commitTs, key, primary)
+      return new MvccWriteConflictError(startTs, waitResult.lockTs, waitResult.commitTs, key, primary)
     case 'deadlock':
-      return new DeadlockError(startTs, lockTs, key, waitResult.deadlockKeyHash, waitResult.chain)
+      return new MvccDeadlockError(startTs, lockTs, key, waitResult.deadlockKeyHash, waitResult.chain)
   }
 }
 
@@ -181,7 +181,7 @@ function checkRequest(
   }
   if (allowsConflict && keys.length !== 1)
     throw new InvalidTxnRequestError(`WakeUpModeForceLock requires exactly one key, got ${keys.length}`)
-  for (const key of keys) if (key.length > env.maxKeyBytes) throw new KeyTooLargeError(key.length, env.maxKeyBytes)
+  for (const key of keys) if (key.length > env.maxKeyBytes) throw new MvccKeyTooLargeError(key.length, env.maxKeyBytes)
 }
 
 interface LockBatch {
@@ -222,7 +222,7 @@ function* acquireLocks(
     )
     if (lock !== undefined) locks.push({ key, lock })
     valueBytes += value?.length ?? 0
-    if (valueBytes > maxCommandResponseBytes) throw new ResponseTooLargeError(maxCommandResponseBytes)
+    if (valueBytes > maxCommandResponseBytes) throw responseTooLargeError(maxCommandResponseBytes)
     results.push(conflictTs === undefined ? { exists, value } : { exists, value, conflictTs })
     if (yielder.isPauseDue()) yield yielder.pause()
   }

@@ -9,18 +9,18 @@ import {
   InvalidTxnRequestError,
   KeyIsLockedError,
   type KeyMutation,
-  KeyTooLargeError,
   type MutationAssertion,
   type MutationKind,
+  MvccKeyTooLargeError,
   type MvccReader,
   MvccTxn,
+  MvccWriteConflictError,
   maxTimestampOf,
   PessimisticLockNotFoundError,
   type PrewriteProperties,
   prewriteKey,
   type Steps,
   type TxnConcurrencyControl,
-  WriteConflictError,
   wait,
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
@@ -97,8 +97,8 @@ export interface PrewriteResponse {
 
 /**
  * Implements KvPrewrite, for optimistic and pessimistic transactions. Locks of other transactions are part of the
- * response; every other failure is thrown: WriteConflictError, AlreadyExistError, PessimisticLockNotFoundError,
- * LockTypeNotMatchError, AssertionFailedError, KeyTooLargeError, InvalidTxnRequestError. If the client requests async
+ * response; every other failure is thrown: MvccWriteConflictError, AlreadyExistError, PessimisticLockNotFoundError,
+ * LockTypeNotMatchError, AssertionFailedError, MvccKeyTooLargeError, InvalidTxnRequestError. If the client requests async
  * or one-phase commit and `max_ts` is not synced, throws MaxTimestampNotSyncedError.
  */
 export function prewriteCommand(request: PrewriteRequest): WriteCommand<PrewriteResponse> {
@@ -194,7 +194,7 @@ class Prewriter implements TxnConcurrencyControl {
       )
     }
     for (const { key } of this.mutations) {
-      if (key.length > this.env.maxKeyBytes) throw new KeyTooLargeError(key.length, this.env.maxKeyBytes)
+      if (key.length > this.env.maxKeyBytes) throw new MvccKeyTooLargeError(key.length, this.env.maxKeyBytes)
     }
     // After an idle period, the store's upper bound on max_ts is stale. Refreshing the bound from PD is cheaper than
     // falling back to two-phase commit.
@@ -369,7 +369,7 @@ class Prewriter implements TxnConcurrencyControl {
 
 /** True for errors that a late prewrite may get because its own transaction is already committed. */
 function needsCommitRecordCheck(error: unknown, startTs: Timestamp): boolean {
-  if (error instanceof WriteConflictError) return error.conflictCommitTs > startTs
+  if (error instanceof MvccWriteConflictError) return error.conflictCommitTs > startTs
   return (
     error instanceof PessimisticLockNotFoundError ||
     error instanceof KeyIsLockedError ||

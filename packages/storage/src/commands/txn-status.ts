@@ -10,7 +10,7 @@ import {
   wait,
 } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
-import { ResponseTooLargeError } from '../errors.ts'
+import { responseTooLargeError } from '../errors.ts'
 import type { RequestContext } from '../request.ts'
 import { lockInfoBytes, maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
@@ -103,7 +103,7 @@ export function checkSecondaryLocksCommand(
         const status = yield* checkSecondaryLock(reader, txn, key)
         if (status.type !== 'locked') return resultWithReleasedLocks(txn, 0n, status)
         lockBytes += lockInfoBytes(status.lock)
-        if (lockBytes > maxCommandResponseBytes) throw new ResponseTooLargeError(maxCommandResponseBytes)
+        if (lockBytes > maxCommandResponseBytes) throw responseTooLargeError(maxCommandResponseBytes)
         locks.push(status.lock)
         if (yielder.isPauseDue()) yield yielder.pause()
       }

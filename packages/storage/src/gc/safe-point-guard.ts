@@ -7,7 +7,7 @@ import {
   type Timer,
   type Timestamp,
 } from '@stratakv/core'
-import { BelowSafePointError } from '../errors.ts'
+import { StorageError } from '../storage-error.ts'
 import { maxSafePointAgeMs } from './gc-worker.ts'
 
 export interface SafePointGuardDeps {
@@ -57,11 +57,15 @@ export class SafePointGuard {
 
   /**
    * Checks that GC has not passed `timestamp`. Call this after the request has taken its snapshot.
-   * @throws BelowSafePointError
+   * @throws KV:Storage:BelowSafePoint
    * @throws ServerIsBusyError if the cached safe point has expired and the timestamp is older than `gc.life-time`
    */
   check(timestamp: Timestamp): void {
-    if (timestamp < this.#safePoint) throw new BelowSafePointError(timestamp, this.#safePoint)
+    if (timestamp < this.#safePoint)
+      throw new StorageError(
+        'KV:Storage:BelowSafePoint',
+        `timestamp ${timestamp} is below the GC safe point ${this.#safePoint}: use a newer one, or raise gc.life-time`,
+      )
     const { clock } = this.#deps
     if (clock.now() >= this.#validUntil && physicalMs(timestamp) < clock.unixMs() - this.#lifeTimeMs) {
       throw new ServerIsBusyError('cannot read the GC safe point from PD')

@@ -6,9 +6,9 @@ import {
   createWrite,
   InvalidTxnRequestError,
   KeyIsLockedError,
-  KeyTooLargeError,
+  MvccKeyTooLargeError,
+  MvccWriteConflictError,
   PessimisticLockNotFoundError,
-  WriteConflictError,
 } from '@stratakv/mvcc'
 import { describe, expect, it } from 'vitest'
 import { type PrewriteRequest, prewriteCommand } from '../../src/commands/prewrite.ts'
@@ -55,7 +55,7 @@ describe('prewrite', () => {
     const runner = new CommandRunner()
     await prewrite(runner, 5n, [put('a')])
     await runner.placeWrite('b', 9n, createWrite('put', 8n, bytes('v')))
-    await expect(prewrite(runner, 7n, [put('a'), put('b')])).rejects.toBeInstanceOf(WriteConflictError)
+    await expect(prewrite(runner, 7n, [put('a'), put('b')])).rejects.toBeInstanceOf(MvccWriteConflictError)
     const insert = { kind: 'insert', key: bytes('b') } as const
     await expect(prewrite(runner, 10n, [insert])).rejects.toBeInstanceOf(AlreadyExistError)
     expect(runner.concurrency.maxTs()).toBe(10n)
@@ -71,7 +71,7 @@ describe('prewrite', () => {
     await runner.placeLock('b', { startTs: 5n })
     expect((await prewrite(runner, 7n, [wrong, put('b')], strict)).locked).toHaveLength(1)
     await runner.placeWrite('c', 9n, createWrite('put', 8n))
-    await expect(prewrite(runner, 7n, [wrong, put('c')], strict)).rejects.toBeInstanceOf(WriteConflictError)
+    await expect(prewrite(runner, 7n, [wrong, put('c')], strict)).rejects.toBeInstanceOf(MvccWriteConflictError)
   })
 
   it('rejects keys that are too long in their encoded form', async () => {
@@ -80,7 +80,7 @@ describe('prewrite', () => {
     await prewrite(runner, 5n, [put('x'.repeat(15))])
     const attempt = prewrite(runner, 5n, [put('a'), put('x'.repeat(16))])
     await expect(attempt).rejects.toMatchObject({ code: 'MVCC_KEY_TOO_LARGE', keyBytes: 27, limitBytes: 18 })
-    await expect(prewrite(runner, 5n, [put('x'.repeat(16))])).rejects.toBeInstanceOf(KeyTooLargeError)
+    await expect(prewrite(runner, 5n, [put('x'.repeat(16))])).rejects.toBeInstanceOf(MvccKeyTooLargeError)
   })
 
   it('rejects keys of another region', async () => {
@@ -151,7 +151,7 @@ describe('a large optimistic prewrite', () => {
     for (const name of ['k00', 'k12', 'k99']) {
       const runner = new CommandRunner()
       await runner.placeWrite(name, 9n, createWrite('put', 8n))
-      await expect(prewrite(runner, 5n, many)).rejects.toBeInstanceOf(WriteConflictError)
+      await expect(prewrite(runner, 5n, many)).rejects.toBeInstanceOf(MvccWriteConflictError)
     }
   })
 })
@@ -232,7 +232,7 @@ describe('async commit', () => {
   it('releases its guards on failure, and those it did not need', async () => {
     const runner = new CommandRunner()
     await runner.placeWrite('b', 9n, createWrite('put', 8n))
-    await expect(prewrite(runner, 5n, [put('a'), put('b')], secondaries)).rejects.toBeInstanceOf(WriteConflictError)
+    await expect(prewrite(runner, 5n, [put('a'), put('b')], secondaries)).rejects.toBeInstanceOf(MvccWriteConflictError)
     expect(runner.concurrency.lockedKeyCount()).toBe(0)
     await runner.placeLock('c', { startTs: 4n })
     expect((await prewrite(runner, 5n, [put('a'), put('c')], secondaries)).locked).toHaveLength(1)

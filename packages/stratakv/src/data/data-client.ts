@@ -1,8 +1,8 @@
 import type { ChangeBatch, KeyRangeInput, KeyValue, TikvClient, Transaction } from '@stratakv/client'
 import { physicalMs, type Timestamp } from '@stratakv/core'
 import { putRecord, type StoredRecord } from '@stratakv/dashboard/internal'
-import { FlagValueError } from '../flag-value.ts'
-import { FlagConflictError } from './errors.ts'
+import { CommandError } from '../command-error.ts'
+import { flagValueError } from '../flag-value.ts'
 
 /** `txn` for transactional keys, `raw` for raw keys. Each API reads only its own kind. */
 export type KeyMode = 'txn' | 'raw'
@@ -33,11 +33,13 @@ export class DataClient {
   /** Returns the timestamp at which to read transactional keys: `at`, the start of the transaction, or now. */
   async readTimestamp(at?: Timestamp): Promise<Timestamp | undefined> {
     if (at === undefined) return this.mode === 'raw' ? undefined : (this.#txn?.startTs ?? this.#client.timestamp())
-    if (this.mode === 'raw') throw new FlagConflictError('--at is only supported for transactional keys')
-    if (this.#txn !== undefined) throw new FlagConflictError('--at cannot be used in a transaction')
+    if (this.mode === 'raw')
+      throw new CommandError('STRATAKV_FLAG_CONFLICT', '--at is only supported for transactional keys')
+    if (this.#txn !== undefined)
+      throw new CommandError('STRATAKV_FLAG_CONFLICT', '--at cannot be used in a transaction')
     const now = await this.#client.timestamp()
     if (at > now)
-      throw new FlagValueError(
+      throw flagValueError(
         '--at',
         String(at),
         `a time that is not in the future; PD's time is ${new Date(physicalMs(now)).toISOString()}`,
@@ -96,7 +98,8 @@ export class DataClient {
     from: Timestamp | undefined,
     signal: AbortSignal | undefined,
   ): AsyncIterable<ChangeBatch> {
-    if (this.#txn !== undefined) throw new FlagConflictError('watch cannot be used in a transaction')
+    if (this.#txn !== undefined)
+      throw new CommandError('STRATAKV_FLAG_CONFLICT', 'watch cannot be used in a transaction')
     return this.#client.changes({ ...range, kind: this.mode, from, signal }).batches()
   }
 

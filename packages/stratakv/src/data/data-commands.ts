@@ -3,9 +3,9 @@ import { physicalMs } from '@stratakv/core'
 import { describeIndexKey, isJson, isTupleKey, type StoredRecord, toRecord } from '@stratakv/dashboard/internal'
 import { Command } from 'commander'
 import { parseCountFlag, parseSecondsFlag, parseTimestampFlag } from '../backup-flags.ts'
+import { CommandError } from '../command-error.ts'
 import type { DataClient } from './data-client.ts'
 import { getDataFormat } from './data-format.ts'
-import { FlagConflictError, KeyNotFoundError } from './errors.ts'
 import { readValueInput, writeValueFile } from './value-io.ts'
 
 /** Dependencies of the data commands, for a single `stratakv` invocation or a whole shell session. */
@@ -91,19 +91,22 @@ export function dataCommands(deps: DataDeps): Command[] {
 
 async function get(call: Call, keyText: string): Promise<void> {
   const { client, flags, write, printNotice } = call
-  if (flags.output !== undefined && flags.json) throw new FlagConflictError('--output cannot be combined with --json')
+  if (flags.output !== undefined && flags.json)
+    throw new CommandError('STRATAKV_FLAG_CONFLICT', '--output cannot be combined with --json')
   const format = getDataFormat(flags.hex)
   const key = format.parseKey(keyText)
   const at = await client.readTimestamp(parseTime('--at', flags.at))
   const stored = await client.get(key, at)
   if (stored === undefined)
-    throw new KeyNotFoundError(
+    throw new CommandError(
+      'STRATAKV_KEY_NOT_FOUND',
       client.mode === 'raw'
         ? `raw key ${keyText} not found`
         : `transactional key ${keyText} not found (it may exist as a raw key)`,
     )
   const record = recordOf(call, key, stored)
-  if (hasExpired(record, at)) throw new KeyNotFoundError(`key ${keyText} expired at ${formatExpiry(record)}`)
+  if (hasExpired(record, at))
+    throw new CommandError('STRATAKV_KEY_NOT_FOUND', `key ${keyText} expired at ${formatExpiry(record)}`)
   if (flags.json) return printRow(call, key, record, at)
   if (flags.output === undefined) write(`${format.formatValue(record.value)}\n`)
   else if (flags.output === '-') write(record.value)
@@ -113,12 +116,15 @@ async function get(call: Call, keyText: string): Promise<void> {
 
 async function put({ client, flags, stdin, printNotice }: Call, keyText: string, valueText?: string): Promise<void> {
   if (valueText !== undefined && flags.file !== undefined)
-    throw new FlagConflictError('a value cannot be combined with --file')
+    throw new CommandError('STRATAKV_FLAG_CONFLICT', 'a value cannot be combined with --file')
   const format = getDataFormat(flags.hex)
   const key = format.parseKey(keyText)
   const isRecord = client.mode === 'txn' && !flags.hex && isTupleKey(key)
   if (flags.ttl !== undefined && client.mode === 'txn' && !isRecord)
-    throw new FlagConflictError('--ttl is only supported for raw keys, and for tuple keys such as ["sessions",1]')
+    throw new CommandError(
+      'STRATAKV_FLAG_CONFLICT',
+      '--ttl is only supported for raw keys, and for tuple keys such as ["sessions",1]',
+    )
   const ttlSeconds = flags.ttl === undefined ? 0 : parseSecondsFlag('--ttl', flags.ttl)
   const value = valueText === undefined ? await readValueInput(flags.file, stdin?.()) : format.parseValue(valueText)
   if (!isRecord) return client.put(key, value, ttlSeconds)
@@ -204,12 +210,12 @@ function formatExpiry({ expiresAtMs }: StoredRecord): string | undefined {
   return expiresAtMs === undefined ? undefined : (new Date(expiresAtMs).toJSON() ?? `${expiresAtMs} ms`)
 }
 
-/** @throws FlagConflictError, and the errors of parsing a key */
+/** @throws STRATAKV_FLAG_CONFLICT, and the errors of parsing a key */
 function toRange(prefix: string | undefined, { start, end, hex }: Flags): KeyRangeInput {
   const { parseKey, parsePrefix } = getDataFormat(hex)
   if (prefix === undefined) return { start: parseKey(start ?? ''), end: parseKey(end ?? '') }
   if (start !== undefined || end !== undefined)
-    throw new FlagConflictError('a prefix cannot be combined with --start or --end')
+    throw new CommandError('STRATAKV_FLAG_CONFLICT', 'a prefix cannot be combined with --start or --end')
   return parsePrefix(prefix)
 }
 

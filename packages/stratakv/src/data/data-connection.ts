@@ -2,8 +2,8 @@ import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
 import type { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from '../backup-flags.ts'
+import { CommandError } from '../command-error.ts'
 import { type SecurityFlags, toSecurityOptions } from '../security-flags.ts'
-import { FlagConflictError } from './errors.ts'
 
 export interface DataFlags extends SecurityFlags {
   readonly pd: string
@@ -40,7 +40,10 @@ export async function connectDataClient(flags: DataFlags): Promise<TikvClient> {
     if (!(error instanceof ApiVersionMismatchError)) throw error
     if (error.storageVersion === 'V2') return connectTo(flags, 'DEFAULT')
     if (error.storageVersion !== 'V1ttl') throw error
-    throw new FlagConflictError('the cluster uses API V1TTL, which has no transactional keys: use --raw')
+    throw new CommandError(
+      'STRATAKV_FLAG_CONFLICT',
+      'the cluster uses API V1TTL, which has no transactional keys: use --raw',
+    )
   }
 }
 

@@ -1,7 +1,7 @@
 import type { KeyRangeInput } from '@stratakv/client'
 import { fromHex, toHex } from '@stratakv/core'
 import { formatKey, formatValue, parseKey, parsePrefix, parseValue } from '@stratakv/dashboard/internal'
-import { FlagValueError } from '../flag-value.ts'
+import { flagValueError } from '../flag-value.ts'
 
 /** How keys and values are parsed and printed. Parsing a printed key or value returns the same bytes. */
 export interface DataFormat {
@@ -24,7 +24,7 @@ function parseHex(text: string): Uint8Array {
   try {
     return fromHex(text)
   } catch {
-    throw new FlagValueError('--hex', text, 'pairs of hexadecimal digits such as 7573657231')
+    throw flagValueError('--hex', text, 'pairs of hexadecimal digits such as 7573657231')
   }
 }
 

@@ -7,26 +7,13 @@ import {
   type PdStores,
   StoreDrainClient,
 } from '@stratakv/client/pd-http'
-import { type Clock, StrataError, sleep } from '@stratakv/core'
+import { type Clock, sleep } from '@stratakv/core'
+import { CommandError } from '../command-error.ts'
 import { regionsAtRisk, regionsWithLaggingPeer } from './quorum-check.ts'
 
-/** The cluster has no such store. */
-class UnknownStoreError extends StrataError {
-  readonly code = 'STRATAKV_UNKNOWN_STORE'
-  constructor(idOrAddress: string, stores: readonly PdStore[]) {
-    const known = stores.map(({ store }) => `${store.id} (${store.address})`).join(', ')
-    super(`store ${idOrAddress} not found. Known stores: ${known || 'none'}`)
-  }
-}
-
-/** The store cannot be drained in the cluster's current state. Nothing was changed. */
-class UndrainableStoreError extends StrataError {
-  readonly code = 'STRATAKV_UNDRAINABLE_STORE'
-}
-
-/** Waiting for a drain timed out, or the drain ended early. */
-export class DrainWaitError extends StrataError {
-  readonly code = 'STRATAKV_DRAIN_WAIT'
+function unknownStoreError(idOrAddress: string, stores: readonly PdStore[]): CommandError {
+  const known = stores.map(({ store }) => `${store.id} (${store.address})`).join(', ')
+  return new CommandError('STRATAKV_UNKNOWN_STORE', `store ${idOrAddress} not found. Known stores: ${known || 'none'}`)
 }
 
 export interface StoreDrainerDeps {
@@ -60,30 +47,34 @@ export class StoreDrainer {
 
   /**
    * @param idOrAddress the store's ID or address
-   * @throws UnknownStoreError, and any `PdHttpClient` error
+   * @throws STRATAKV_UNKNOWN_STORE, and any `PdHttpClient` error
    */
   async findStore(idOrAddress: string): Promise<PdStore> {
     const stores = await this.#listStores()
     const found = stores.find(({ store }) => String(store.id) === idOrAddress || store.address === idOrAddress)
-    if (found === undefined) throw new UnknownStoreError(idOrAddress, stores)
+    if (found === undefined) throw unknownStoreError(idOrAddress, stores)
     return found
   }
 
   /**
    * Starts evicting the store's leaders. Returns `already-evicted` if the store has an `evict-leader-scheduler` entry
    * that was not created by a drain. That entry is left unchanged and does not expire.
-   * @throws UndrainableStoreError, and any `PdHttpClient` error
+   * @throws STRATAKV_UNDRAINABLE_STORE, and any `PdHttpClient` error
    */
   async begin(target: PdStore, durationSeconds: number): Promise<'drained' | 'already-evicted'> {
     const { id, state_name } = target.store
     if (state_name !== 'Up')
-      throw new UndrainableStoreError(`store ${id} is ${state_name}: only a running store can be drained`)
+      throw new CommandError(
+        'STRATAKV_UNDRAINABLE_STORE',
+        `store ${id} is ${state_name}: only a running store can be drained`,
+      )
     const otherCount = (await this.#listStores()).filter(
       ({ store }) => store.id !== id && store.state_name === 'Up',
     ).length
     if (otherCount < minOtherStores) {
       const others = otherCount === 0 ? 'no other store is' : 'only one other store is'
-      throw new UndrainableStoreError(
+      throw new CommandError(
+        'STRATAKV_UNDRAINABLE_STORE',
         `${others} running: regions would lose quorum without store ${id}. Start more stores first`,
       )
     }
@@ -101,13 +92,13 @@ export class StoreDrainer {
 
   /**
    * Resolves when the store has no leaders and every region has a quorum without it.
-   * @throws DrainWaitError after `timeoutMs`, or if the drain has ended in the meantime
+   * @throws STRATAKV_DRAIN_WAIT after `timeoutMs`, or if the drain has ended in the meantime
    */
   async awaitStoppable({ store: { id, start_timestamp } }: PdStore, timeoutMs: number): Promise<void> {
     await this.#pollUntil(`store ${id} cannot be stopped yet`, timeoutMs, async () => {
       const { store, status } = await this.#getStore(id)
       if (store.start_timestamp !== start_timestamp)
-        throw new DrainWaitError(`store ${id} restarted in the meantime, which ended the drain`)
+        throw new CommandError('STRATAKV_DRAIN_WAIT', `store ${id} restarted in the meantime, which ended the drain`)
       if (status.leader_count) return `${pluralize(status.leader_count, 'leader')} left`
       // Another drained store may be stopped at any moment, so it does not count toward a quorum.
       const upStores = (await this.#listStores())
@@ -125,7 +116,7 @@ export class StoreDrainer {
   /**
    * Resolves when the store has restarted since the drain began, is up, and its replicas have caught up. Ends the drain
    * if the restarted store has not done so itself.
-   * @throws DrainWaitError after `timeoutMs`
+   * @throws STRATAKV_DRAIN_WAIT after `timeoutMs`
    */
   async awaitRecovered({ store: { id } }: PdStore, timeoutMs: number): Promise<void> {
     await this.#pollUntil(`store ${id} has not recovered`, timeoutMs, async () => {
@@ -169,12 +160,12 @@ export class StoreDrainer {
     for (;;) {
       const checkedAt = clock.now()
       const reason = await check().catch((error) => {
-        if (error instanceof DrainWaitError) throw error
+        if (error instanceof CommandError && error.code === 'STRATAKV_DRAIN_WAIT') throw error
         return String(error instanceof Error ? error.message : error)
       })
       if (reason === undefined) return
       const now = clock.now()
-      if (now - startedAt >= timeoutMs) throw new DrainWaitError(`${description}: ${reason}`)
+      if (now - startedAt >= timeoutMs) throw new CommandError('STRATAKV_DRAIN_WAIT', `${description}: ${reason}`)
       onProgress(`${description}: ${reason}`)
       // Listing the regions of a large store is expensive, so poll less often when the check is slow.
       await sleep(clock, Math.max(pollIntervalMs, 4 * (now - checkedAt)))

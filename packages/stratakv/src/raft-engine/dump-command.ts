@@ -1,7 +1,7 @@
 import type { RegionId } from '@stratakv/core'
 import { type DumpRecord, dumpLog } from '@stratakv/raft-engine/tools'
 import { Command } from 'commander'
-import { FlagValueError } from '../flag-value.ts'
+import { flagValueError } from '../flag-value.ts'
 import { BufferedOutput } from './buffered-output.ts'
 import { type LogFlags, logExitCodes, pluralize, runOnLog, toLowerHex, withLogFlags } from './log-command.ts'
 
@@ -44,10 +44,10 @@ export function dumpCommand(): Command {
     )
 }
 
-/** @throws FlagValueError */
+/** @throws STRATAKV_FLAG_VALUE */
 function parseRegionIds(text: string): RegionId[] {
   const ids = text.split(',').map((id) => (/^\d{1,16}$/.test(id) ? Number(id) : Number.NaN))
-  if (!ids.every(Number.isSafeInteger)) throw new FlagValueError('--regions', text, 'region IDs such as 1,2,3')
+  if (!ids.every(Number.isSafeInteger)) throw flagValueError('--regions', text, 'region IDs such as 1,2,3')
   return ids
 }
 

@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline/promises'
-import { StrataError } from '@stratakv/core'
 import { type Command, Option } from 'commander'
+import { CommandError } from '../command-error.ts'
 
 /** The flags that {@link withConfirmationFlags} adds. */
 export interface ConfirmationFlags {
@@ -13,10 +13,6 @@ export interface RecoveryPlan {
   readonly changes: readonly string[]
   readonly losses: readonly string[]
   readonly warnings?: readonly string[]
-}
-
-class NotConfirmedError extends StrataError {
-  readonly code = 'STRATAKV_NOT_CONFIRMED'
 }
 
 export function withConfirmationFlags(command: Command): Command {
@@ -45,11 +41,12 @@ export async function confirmPlan(
   )
   if (flags.dryRun) output.write('This was a dry run: nothing was changed.\n')
   if (flags.dryRun || flags.yes) return !flags.dryRun
-  if (!process.stdin.isTTY) throw new NotConfirmedError('nothing was changed: pass --yes to go ahead')
+  if (!process.stdin.isTTY)
+    throw new CommandError('STRATAKV_NOT_CONFIRMED', 'nothing was changed: pass --yes to go ahead')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   const closed = new Promise<string>((resolve) => terminal.once('close', () => resolve('')))
   const answer = await Promise.race([terminal.question('Type "yes" to go ahead: ').catch(() => ''), closed])
   terminal.close()
-  if (answer.trim() !== 'yes') throw new NotConfirmedError('not confirmed: nothing was changed')
+  if (answer.trim() !== 'yes') throw new CommandError('STRATAKV_NOT_CONFIRMED', 'not confirmed: nothing was changed')
   return true
 }

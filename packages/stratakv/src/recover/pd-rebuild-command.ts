@@ -1,7 +1,7 @@
 import { type PdRebuildPlan, rebuildPd, writeSurvey } from '@stratakv/admin'
 import { physicalMs } from '@stratakv/core'
 import { Command, Option } from 'commander'
-import { FlagValueError, parseIntegerFlag } from '../flag-value.ts'
+import { flagValueError, parseIntegerFlag } from '../flag-value.ts'
 import { withErrorReporting } from '../run-node.ts'
 import { type ConfirmationFlags, confirmPlan, type RecoveryPlan, withConfirmationFlags } from './confirmation.ts'
 import { type StoreFlags, storeOptions, withStoreFlags } from './store-flags.ts'
@@ -46,7 +46,7 @@ async function survey(flags: PdRebuildFlags, file: string): Promise<void> {
 async function rebuild(flags: PdRebuildFlags): Promise<void> {
   const { minId, minTimestamp } = flags
   if (minTimestamp !== undefined && !/^\d{1,19}$/.test(minTimestamp))
-    throw new FlagValueError('--min-timestamp', minTimestamp, 'a TSO timestamp as a decimal number')
+    throw flagValueError('--min-timestamp', minTimestamp, 'a TSO timestamp as a decimal number')
   const isDone = await rebuildPd(flags.dataDir, {
     ...storeOptions(flags),
     from: flags.from,
@@ -63,7 +63,7 @@ function parseKeyspaces(values: readonly string[]): Record<string, number> {
   const ids = new Map<string, number>()
   for (const value of values) {
     const [, name, id] = /^([^=]+)=(\d+)$/.exec(value) ?? []
-    if (name === undefined || ids.has(name)) throw new FlagValueError('--keyspace', value, 'name=id, each name once')
+    if (name === undefined || ids.has(name)) throw flagValueError('--keyspace', value, 'name=id, each name once')
     ids.set(name, Number(id))
   }
   return Object.fromEntries(ids)

@@ -4,9 +4,9 @@ import type { TikvClient } from '@stratakv/client'
 import { StrataError } from '@stratakv/core'
 import { formatKey } from '@stratakv/dashboard/internal'
 import { Command, CommanderError } from 'commander'
+import { CommandError } from '../command-error.ts'
 import { DataClient, type KeyMode } from '../data/data-client.ts'
 import { dataCommands } from '../data/data-commands.ts'
-import { KeyNotFoundError, ShellTransactionError } from '../data/errors.ts'
 import { readHistory, saveHistory } from './shell-history.ts'
 import { completionRange, parsePartialWord, quoteWord, splitWords } from './shell-line.ts'
 import { ShellTransaction } from './shell-transaction.ts'
@@ -108,7 +108,11 @@ export class Shell {
       else if (!(error instanceof CommanderError)) throw error
       this.#failureCount++
       // If the script continued, it would commit only a part of the transaction.
-      if (isTransactional && !this.#options.isInteractive && !(error instanceof KeyNotFoundError)) {
+      if (
+        isTransactional &&
+        !this.#options.isInteractive &&
+        !(error instanceof CommandError && error.code === 'STRATAKV_KEY_NOT_FOUND')
+      ) {
         this.#isExiting = true
         this.#deps.errors.write('the rest of the input was skipped, because a transaction failed\n')
       }
@@ -119,12 +123,13 @@ export class Shell {
 
   #checkNoTransaction(): void {
     if (this.#transaction !== undefined)
-      throw new ShellTransactionError('a transaction is open: run commit or rollback first')
+      throw new CommandError('STRATAKV_SHELL_TRANSACTION', 'a transaction is open: run commit or rollback first')
   }
 
   #endTransaction(): ShellTransaction {
     const transaction = this.#transaction
-    if (transaction === undefined) throw new ShellTransactionError('no transaction is open: run begin first')
+    if (transaction === undefined)
+      throw new CommandError('STRATAKV_SHELL_TRANSACTION', 'no transaction is open: run begin first')
     this.#transaction = undefined
     return transaction
   }
@@ -135,7 +140,7 @@ export class Shell {
       new Command('begin').description('Begin a transaction. The prompt shows * while it is open.').action(async () => {
         this.#checkNoTransaction()
         if (this.#dataClient.mode === 'raw')
-          throw new ShellTransactionError('raw keys have no transactions: run txn first')
+          throw new CommandError('STRATAKV_SHELL_TRANSACTION', 'raw keys have no transactions: run txn first')
         this.#transaction = new ShellTransaction(client, await client.begin())
       }),
       new Command('commit')

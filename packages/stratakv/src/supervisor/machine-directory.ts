@@ -1,9 +1,9 @@
 import { mkdir, open, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { resolve, sep } from 'node:path'
-import { type FileLock, type Logger, StrataError, systemRandom } from '@stratakv/core'
+import { type FileLock, type Logger, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import { type Config, DataDirectoryIncompleteError, ForeignDataDirectoryError, productVersion } from '@stratakv/server'
+import { type Config, dataDirectoryIncompleteError, foreignDataDirectoryError, productVersion } from '@stratakv/server'
 import {
   lockDirectory,
   markerFileName,
@@ -11,6 +11,7 @@ import {
   readPlacementDriverRecords,
   validateMarker,
 } from '@stratakv/server/internal'
+import { CommandError } from '../command-error.ts'
 import { storeDirectory, storeName } from './store-configs.ts'
 
 /*
@@ -44,10 +45,6 @@ export interface MachineState {
   readonly removing: Readonly<Record<number, number>>
 }
 
-class MachineStateError extends StrataError {
-  readonly code = 'STRATAKV_MACHINE_STATE'
-}
-
 /** The suffix keeps apart machines that have the same name. */
 export function newHostLabel(): string {
   return `${hostname().replace(/[^-\w.]/g, '-')}-${systemRandom().uint32().toString(16)}`
@@ -57,7 +54,7 @@ const isMissing = (error: unknown) => ['ENOENT', 'ENOTDIR'].includes(Object(erro
 const list = (path: string) =>
   readdir(path).catch((error): string[] | Promise<never> => (isMissing(error) ? [] : Promise.reject(error)))
 
-/** Returns `undefined` if the directory has never been used with `--stores`. @throws MachineStateError */
+/** Returns `undefined` if the directory has never been used with `--stores`. @throws STRATAKV_MACHINE_STATE */
 export async function readMachineState(directory: string): Promise<MachineState | undefined> {
   const path = `${directory}/${stateFileName}`
   try {
@@ -72,7 +69,11 @@ export async function readMachineState(directory: string): Promise<MachineState 
     throw new Error('a field is missing')
   } catch (cause) {
     if (isMissing(cause)) return undefined
-    throw new MachineStateError(`cannot read ${path} (${cause}): delete it, and start with --stores`, { cause })
+    throw new CommandError(
+      'STRATAKV_MACHINE_STATE',
+      `cannot read ${path} (${cause}): delete it, and start with --stores`,
+      { cause },
+    )
   }
 }
 
@@ -107,13 +108,13 @@ export class MachineDirectory {
    * Opens or creates the directory. The files of a single node become the first store.
    *
    * @param configFile is never moved, like every path that the configuration names
-   * @throws DataDirectoryInUseError, ForeignDataDirectoryError, DataDirectoryTooNewError, MarkerCorruptionError,
-   * DataDirectoryIncompleteError, MachineStateError
+   * @throws DataDirectoryInUseError, SERVER_FOREIGN_DATA_DIRECTORY, SERVER_DATA_DIRECTORY_TOO_NEW, SERVER_MARKER_CORRUPTION,
+   * SERVER_DATA_DIRECTORY_INCOMPLETE, STRATAKV_MACHINE_STATE
    */
   static async open(config: Config, configFile: string | undefined, logger: Logger): Promise<MachineDirectory> {
     const fs = createNodeFileSystem()
     const path = config['storage.data-dir']
-    if ((await fs.stat(path))?.kind === 'file') throw new ForeignDataDirectoryError(path, 'it is a file')
+    if ((await fs.stat(path))?.kind === 'file') throw foreignDataDirectoryError(path, 'it is a file')
     const created = await mkdir(path, { recursive: true })
     const directory = new MachineDirectory(config, logger, await lockDirectory(fs, path))
     try {
@@ -160,13 +161,14 @@ export class MachineDirectory {
 
   /**
    * Checks that the stores beyond `storeCount` have their directories, without which their regions cannot be moved.
-   * @throws MachineStateError
+   * @throws STRATAKV_MACHINE_STATE
    */
   async checkSurplusExists(storeCount: number): Promise<void> {
     const existing = await listStores(this.path)
     for (let number = storeCount + 1; number <= this.#state.storeCount; number++) {
       if (existing.includes(number)) continue
-      throw new MachineStateError(
+      throw new CommandError(
+        'STRATAKV_MACHINE_STATE',
         `${storeDirectory(this.path, number)} is missing, so --stores cannot remove its store: restore it, or start with ` +
           `--stores ${this.#state.storeCount}, remove the store from PD, and create an empty directory in its place`,
       )
@@ -184,9 +186,9 @@ export class MachineDirectory {
     const foreign = names.find((name) => !machineEntry.test(name))
     const isNew = state === undefined && stores.length === 0
     if (isNew && !isSingleNode && foreign !== undefined)
-      throw new ForeignDataDirectoryError(this.path, `it contains ${foreign} but no ${markerFileName} file`)
+      throw foreignDataDirectoryError(this.path, `it contains ${foreign} but no ${markerFileName} file`)
     if (isSingleNode && stores.includes(1))
-      throw new ForeignDataDirectoryError(this.path, `it has both a ${markerFileName} file and ${storeName(1)}`, {
+      throw foreignDataDirectoryError(this.path, `it has both a ${markerFileName} file and ${storeName(1)}`, {
         advice: 'Move one of the two stores away',
       })
     await this.#checkPd(config, ['', newFirstStore, ...stores.map(storeName)])
@@ -210,7 +212,7 @@ export class MachineDirectory {
       if (found === undefined) continue
       const { clusterId } = validateMarker(path, found, productVersion)
       if (isPdLost && clusterId !== undefined)
-        throw new DataDirectoryIncompleteError(this.path, `${this.path}/pd`, clusterId)
+        throw dataDirectoryIncompleteError(this.path, `${this.path}/pd`, clusterId)
     }
   }
 

@@ -11,7 +11,7 @@ const maxAutoStoreCount = 20
 /** The memory that is kept for the supervisor and PD. */
 const supervisorBytes = MiB(256)
 
-/** Parses `--stores`. `auto` is one store per core, if each gets at least 1 GiB of memory. @throws FlagValueError */
+/** Parses `--stores`. `auto` is one store per core, if each gets at least 1 GiB of memory. @throws STRATAKV_FLAG_VALUE */
 export function parseStoreCount(flag: string, config: Config, coreCount = availableParallelism()): number {
   if (flag !== 'auto') return parseIntegerFlag('--stores', flag, 1, maxStoreCount)
   const byMemory = Math.floor((memoryBudgets(config).limitBytes - supervisorBytes) / GiB(1))

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { type Clock, type Logger, StrataError } from '@stratakv/core'
+import type { Clock, Logger } from '@stratakv/core'
+import { CommandError } from '../command-error.ts'
 import { abortableSleep } from './abortable-sleep.ts'
 
 /** What a store process sends to its supervisor once it serves requests. */
@@ -18,12 +19,11 @@ export interface StoreRemoved {
   readonly replicaCount: number
 }
 
-/** A store process exited before it was ready, or did not shut down cleanly. */
-class StoreProcessError extends StrataError {
-  readonly code = 'STRATAKV_STORE_PROCESS'
-  constructor(name: string, exitStatus: string, when: string) {
-    super(`the process of ${name} exited (exit code or signal: ${exitStatus}) ${when}; see its log`)
-  }
+function storeProcessError(name: string, exitStatus: string, when: string): CommandError {
+  return new CommandError(
+    'STRATAKV_STORE_PROCESS',
+    `the process of ${name} exited (exit code or signal: ${exitStatus}) ${when}; see its log`,
+  )
 }
 
 export interface SupervisedStoreOptions {
@@ -48,7 +48,7 @@ const stableAfterMs = 60_000
 export class SupervisedStore {
   /**
    * Resolves when the store first serves requests, or has exited because it was removed. Rejects with
-   * StoreProcessError if the process exits for another reason before that.
+   * STRATAKV_STORE_PROCESS if the process exits for another reason before that.
    */
   readonly ready: Promise<StoreReady | StoreRemoved>
   /** Resolves with the cause if the store has exited on its own and is not restarted. */
@@ -107,15 +107,15 @@ export class SupervisedStore {
       const status = await this.#runProcess(onReady)
       // SIGTERM ends a process that has not installed its handlers yet, and so has opened nothing.
       if (signal.aborted)
-        return ['0', 'SIGTERM'].includes(status) ? undefined : new StoreProcessError(name, status, 'during shutdown')
+        return ['0', 'SIGTERM'].includes(status) ? undefined : storeProcessError(name, status, 'during shutdown')
       if (this.#removed !== undefined) {
         if (this.#wasReady)
           logger.warn('PD has removed a store; the next start replaces it with an empty one', { store: name })
         onReady(this.#removed)
         return undefined
       }
-      if (!this.#wasReady) return new StoreProcessError(name, status, 'before it was ready')
-      if (!isRestartable) return new StoreProcessError(name, status, 'and its in-memory data is lost')
+      if (!this.#wasReady) return storeProcessError(name, status, 'before it was ready')
+      if (!isRestartable) return storeProcessError(name, status, 'and its in-memory data is lost')
       if (clock.now() - startedAt >= stableAfterMs) backoffMs = minBackoffMs
       logger.warn('store process exited; restarting it', { store: name, status, afterMs: backoffMs })
       await abortableSleep(clock, backoffMs, signal).catch(() => {})

@@ -1,0 +1,20 @@
+import { CodedError } from '@stratakv/core'
+
+/** The data directory cannot be opened. Nothing in it was changed. */
+export class DataDirectoryError extends CodedError<
+  /** A newer version wrote the directory, in a format that this version cannot read. Nothing in it was changed. */
+  | 'SERVER_DATA_DIRECTORY_TOO_NEW'
+  /** The directory is not empty and is not a StrataKV data directory. */
+  | 'SERVER_FOREIGN_DATA_DIRECTORY'
+  /** The marker file of the data directory cannot be read. The other files were not checked. */
+  | 'SERVER_MARKER_CORRUPTION'
+  /** The directory was created with RocksDB and the node has a custom engine part, or the reverse. */
+  | 'SERVER_ENGINE_MISMATCH'
+  /**
+   * A required subdirectory is missing. The node refuses to start, because starting would recreate the subdirectory
+   * without its data.
+   */
+  | 'SERVER_DATA_DIRECTORY_INCOMPLETE'
+  /** `pd/` belongs to a different cluster than the one in the marker. */
+  | 'SERVER_DATA_DIRECTORY_CLUSTER'
+> {}
