@@ -116,7 +116,7 @@ export {
   withComponent,
 } from './logger.ts'
 export type { LoopDelayMonitor } from './loop-delay.ts'
-export { chain, isPromise, type MaybePromise } from './maybe-promise.ts'
+export { chain, isPromise, type MaybePromise, withCatch, withFinally } from './maybe-promise.ts'
 export type { MemoryLockTable, RegionLock } from './memory-lock-table.ts'
 export {
   type LockRemoval,

@@ -1,4 +1,4 @@
-import { chain, isPromise } from '@stratakv/core'
+import { chain, isPromise, withCatch, withFinally } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 
 describe('chain', () => {
@@ -44,5 +44,29 @@ describe('isPromise', () => {
     // Everything with a `then` can be awaited, not only the platform's promises.
     class Eventual extends Promise<number> {}
     expect(isPromise(Eventual.resolve(1))).toBe(true)
+  })
+})
+
+const fail = (): never => {
+  throw new Error('failed')
+}
+
+describe('withCatch', () => {
+  it('handles an error that is thrown or rejected, and stays synchronous if it can', async () => {
+    expect([withCatch(() => 'value', String), withCatch(fail, String)]).toEqual(['value', 'Error: failed'])
+    expect(await withCatch(async () => fail(), String)).toBe('Error: failed')
+  })
+})
+
+describe('withFinally', () => {
+  it('cleans up once, after the outcome is known', async () => {
+    let count = 0
+    const cleanUp = () => void count++
+    expect([withFinally(() => count, cleanUp), count]).toEqual([0, 1])
+    expect(() => withFinally(fail, cleanUp)).toThrow('failed')
+    const rejected = withFinally(async () => fail(), cleanUp)
+    expect(count).toBe(2)
+    await expect(rejected).rejects.toThrow('failed')
+    expect(count).toBe(3)
   })
 })

@@ -2,10 +2,10 @@ import {
   chain,
   type EngineIterator,
   type EngineReader,
-  isPromise,
   type MaybePromise,
   maxTimestamp,
   type Timestamp,
+  withFinally,
 } from '@stratakv/core'
 import { visitVersions } from './batch-lookup.ts'
 import { DefaultNotFoundError, MvccError, MvccWriteConflictError } from './errors.ts'
@@ -52,16 +52,10 @@ function readNewest(source: EngineReader, key: Uint8Array, view: ReadView): Mayb
     expectedCount: 1,
     prefixSeekSuffixBytes: timestampBytes,
   })
-  let result: MaybePromise<Uint8Array | undefined>
-  try {
-    result = readWithCursor(cursor, source, key, view)
-  } catch (error) {
-    cursor.close()
-    throw error
-  }
-  if (isPromise(result)) return result.finally(() => cursor.close())
-  cursor.close()
-  return result
+  return withFinally(
+    () => readWithCursor(cursor, source, key, view),
+    () => cursor.close(),
+  )
 }
 
 /** The timestamp to seek to: the read timestamp, except for `rc-check-ts`, which must also see newer versions. */

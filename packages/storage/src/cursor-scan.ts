@@ -1,4 +1,4 @@
-import { type EngineIterator, isPromise, type MaybePromise } from '@stratakv/core'
+import { type EngineIterator, isPromise, type MaybePromise, withFinally } from '@stratakv/core'
 import { repeat, type TimeSlice } from './time-slice.ts'
 
 /** Runs `body` with the cursor, and closes the cursor afterwards. */
@@ -6,16 +6,10 @@ export function withCursor<T>(
   cursor: EngineIterator,
   body: (cursor: EngineIterator) => MaybePromise<T>,
 ): MaybePromise<T> {
-  let result: MaybePromise<T>
-  try {
-    result = body(cursor)
-  } catch (error) {
-    cursor.close()
-    throw error
-  }
-  if (isPromise(result)) return result.finally(() => cursor.close())
-  cursor.close()
-  return result
+  return withFinally(
+    () => body(cursor),
+    () => cursor.close(),
+  )
 }
 
 /** Number of entries visited between clock checks. */

@@ -7,7 +7,6 @@ import {
   compareBytes,
   type EngineReader,
   emptyBytes,
-  isPromise,
   type KeyChange,
   type Kv,
   type KvContext,
@@ -15,6 +14,7 @@ import {
   type MaybePromise,
   StrataError,
   ttlNotEnabledError,
+  withCatch,
 } from '@stratakv/core'
 import type { CommandCounter } from './command-counter.ts'
 import type { CommandScheduler } from './command-scheduler.ts'
@@ -371,12 +371,7 @@ export class RawStore {
         }
       })
     }
-    try {
-      const done = readSnapshot(this.#deps, { kv }, read)
-      return isPromise(done) ? done.catch(fail) : done
-    } catch (error) {
-      return fail(error)
-    }
+    return withCatch(() => readSnapshot(this.#deps, { kv }, read), fail)
   }
 
   #readWithBudget<T>(

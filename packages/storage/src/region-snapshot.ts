@@ -11,6 +11,7 @@ import {
   type Region,
   type ReplicaRead,
   ServerIsBusyError,
+  withFinally,
 } from '@stratakv/core'
 import type { RequestContext } from './request.ts'
 
@@ -28,18 +29,11 @@ export function readSnapshot<T>(
   const pendingSnapshot = kv.snapshot(context, replicaRead)
   return chain(
     isPromise(pendingSnapshot) && limitMs > 0 ? withTimeout(pendingSnapshot, clock, limitMs) : pendingSnapshot,
-    (snapshot) => {
-      let result: MaybePromise<T>
-      try {
-        result = read(snapshot)
-      } catch (error) {
-        snapshot.release()
-        throw error
-      }
-      if (isPromise(result)) return result.finally(() => snapshot.release())
-      snapshot.release()
-      return result
-    },
+    (snapshot) =>
+      withFinally(
+        () => read(snapshot),
+        () => snapshot.release(),
+      ),
   )
 }
 

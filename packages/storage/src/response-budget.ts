@@ -1,4 +1,4 @@
-import { type ByteQuota, isPromise, KiB, type MaybePromise, MiB, ServerIsBusyError } from '@stratakv/core'
+import { type ByteQuota, KiB, type MaybePromise, MiB, ServerIsBusyError, withFinally } from '@stratakv/core'
 import type { LockInfo } from '@stratakv/mvcc'
 import { responseTooLargeError } from './errors.ts'
 
@@ -61,14 +61,8 @@ export function withResponseBudget<T>(
       chargedBytes += pairBytes
     },
   }
-  let result: MaybePromise<T>
-  try {
-    result = read(budget)
-  } catch (error) {
-    quota.release(chargedBytes)
-    throw error
-  }
-  if (isPromise(result)) return result.finally(() => quota.release(chargedBytes))
-  quota.release(chargedBytes)
-  return result
+  return withFinally(
+    () => read(budget),
+    () => quota.release(chargedBytes),
+  )
 }

@@ -5,13 +5,13 @@ import {
   compareBytes,
   concatBytes,
   emptyBytes,
-  isPromise,
   type KeyRange,
   type Kv,
   type KvSnapshot,
   type MaybePromise,
   type ReplicaRead,
   type Timestamp,
+  withFinally,
 } from '@stratakv/core'
 import {
   batchGet,
@@ -256,16 +256,11 @@ export class TxnReads {
         return entries.length === pageLimit
       })
     }
-    let done: MaybePromise<void>
-    try {
-      done = repeat(slice, readPage)
-    } catch (error) {
-      scanner.close()
-      throw error
-    }
-    if (isPromise(done)) return done.finally(() => scanner.close()).then(() => pairs)
-    scanner.close()
-    return pairs
+    const done = withFinally(
+      () => repeat(slice, readPage),
+      () => scanner.close(),
+    )
+    return chain(done, () => pairs)
   }
 
   #countAndCheckKeys(command: string, context: RequestContext, keys: readonly Uint8Array[]): void {

@@ -4,7 +4,6 @@ import {
   EngineCorruptionError,
   EnginePoisonedError,
   FileIoError,
-  isPromise,
   type MaybePromise,
   NoSpaceError,
   RegionError,
@@ -12,6 +11,7 @@ import {
   rpcStatus,
   StrataError,
   WriteOutcomeUnknownError,
+  withCatch,
 } from '@stratakv/core'
 import { DefaultNotFoundError, MvccCorruptionError } from '@stratakv/mvcc'
 import * as errorpb from '@stratakv/proto/errorpb'
@@ -64,12 +64,7 @@ export function createCommandRunner(onInternalError: InternalErrorHandler): RunC
       if (error instanceof FileIoError) throw new RpcStatusError(rpcStatus.unknown, error.message, { cause: error })
       return errorResponses.command(error)
     }
-    try {
-      const result = run()
-      return isPromise(result) ? result.catch(onError) : result
-    } catch (error) {
-      return onError(error)
-    }
+    return withCatch(run, onError)
   }
 }
 

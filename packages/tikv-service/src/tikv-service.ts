@@ -12,6 +12,7 @@ import {
   streaming,
   type Telemetry,
   unary,
+  withCatch,
 } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import type { Context } from '@stratakv/proto/kvrpcpb'
@@ -192,12 +193,5 @@ function withRegionErrors<Req, Res>(method: MethodDefinition<Req, Res>, command:
     // Decoding an empty buffer yields a response with no fields set.
     return { ...method.response.decode(emptyBytes), regionError: regionErrorToMessage(error) }
   }
-  return (request, call) => {
-    try {
-      const result = command(request, call)
-      return isPromise(result) ? result.catch(onError) : result
-    } catch (error) {
-      return onError(error)
-    }
-  }
+  return (request, call) => withCatch(() => command(request, call), onError)
 }
