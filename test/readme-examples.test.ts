@@ -32,7 +32,10 @@ const { readmeExample } = await import(join(root, 'tools', 'packages', 'readme-e
 
 /** The TypeScript examples of a page. A package's README also starts with one in JavaScript. */
 function examplesOf(path: string): string[] {
-  const first = /^(packages\/[^/]+|wasm)\/README\.md$/.test(path) ? readmeExample(join(root, path)) : undefined
+  const isPublicPackage =
+    /^(packages\/[^/]+|wasm)\/README\.md$/.test(path) &&
+    !JSON.parse(readFileSync(join(root, path, '..', 'package.json'), 'utf8')).internal
+  const first = isPublicPackage ? readmeExample(join(root, path)) : undefined
   const others = examplesIn(readFileSync(join(root, path), 'utf8'))
   return [...new Set<string>(first?.language === 'js' ? [first.code, ...others] : others)]
 }

@@ -5,25 +5,20 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor'
-import { readPublished, root } from './release/workspace.mjs'
+import { publicEntryPoints, readPublished, root } from './release/workspace.mjs'
 
 const { check } = parseArgs({ options: { check: { type: 'boolean' } } }).values
 const reportDirectory = join(root, 'api')
 const compilerOptions = { module: 'NodeNext', target: 'ESNext', types: ['node'], strict: true, skipLibCheck: true }
 
 function entriesOf({ directory, manifest }) {
-  return Object.entries(manifest.exports)
-    .filter(([subpath]) => subpath !== './package.json')
-    .map(([subpath, { types }]) => ({
-      name: manifest.name + subpath.slice(1),
-      directory,
-      path: join(directory, types),
-    }))
+  return publicEntryPoints(manifest).map((name) => {
+    const { types } = manifest.exports[`.${name.slice(manifest.name.length)}`]
+    return { name, directory, path: join(directory, types) }
+  })
 }
 
-const isGenerated = ({ name }) => name.startsWith('@stratakv/proto/')
-
-function configOf({ name, directory, path }, scratch) {
+function configOf({ directory, path }, scratch) {
   const silent = { default: { logLevel: 'none' } }
   return ExtractorConfig.prepare({
     packageJsonFullPath: join(directory, 'package.json'),
@@ -38,7 +33,7 @@ function configOf({ name, directory, path }, scratch) {
         reportFolder: scratch,
         reportTempFolder: scratch,
         // Users also depend on the types that a signature names but the package does not export.
-        includeForgottenExports: name !== '@stratakv/proto',
+        includeForgottenExports: true,
       },
       messages: { extractorMessageReporting: silent, tsdocMessageReporting: silent },
     },
@@ -47,7 +42,6 @@ function configOf({ name, directory, path }, scratch) {
 
 /** The declarations of one entry point, as a code block. */
 async function declarationsOf(entry, compilerState, scratch) {
-  if (isGenerated(entry)) return 'Generated from `packages/proto/proto`, where changes show.'
   const errors = []
   const messageCallback = (message) => {
     message.handled = true

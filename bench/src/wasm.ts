@@ -1,15 +1,8 @@
 import { crc32 as zlibCrc32 } from 'node:zlib'
 import { crc32 as nodeRsCrc32, crc32c as nodeRsCrc32c } from '@node-rs/crc32'
 import { seededRandom } from '@stratakv/testkit'
-import {
-  createChecksum,
-  createKernels,
-  createReferenceChecksum,
-  encodeBytes,
-  encodeBytesInto,
-  encodedLength,
-  findNativeChecksum,
-} from '@stratakv/wasm'
+import { createChecksum, createKernels, createReferenceChecksum, encodeBytes, findNativeChecksum } from '@stratakv/wasm'
+import { encodeBytesInto, encodedLength } from '@stratakv/wasm/internal'
 import type { Bench, BenchContext } from './bench.ts'
 import { type Compare, contender, inputCount, randomInputs } from './kernel-contender.ts'
 import { measureInRounds } from './rounds.ts'

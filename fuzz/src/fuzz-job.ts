@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads'
 import type { Clock } from '@stratakv/core'
-import type { FuzzReport } from '@stratakv/testkit'
+import type { FuzzReport } from '@stratakv/testkit/internal'
 
 export interface WorkerTask {
   readonly targetName: string

@@ -1,5 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads'
-import { FuzzFindingError, fuzz, tryInput } from '@stratakv/testkit'
+import { FuzzFindingError, fuzz, tryInput } from '@stratakv/testkit/internal'
 import { installAllocationGuard } from './allocation-guard.ts'
 import type { WorkerResult, WorkerTask } from './fuzz-job.ts'
 import { targets } from './targets.ts'

@@ -1,4 +1,4 @@
-import type { FuzzTarget } from '@stratakv/testkit'
+import type { FuzzTarget } from '@stratakv/testkit/internal'
 import {
   backupBlockHeaderTarget,
   backupFileHeaderTarget,

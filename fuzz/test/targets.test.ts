@@ -1,7 +1,7 @@
 // @module-tag long
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fuzz, tryInput } from '@stratakv/testkit'
+import { fuzz, tryInput } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import { targets } from '../src/targets.ts'
 

@@ -3,7 +3,8 @@ import { dashboard } from '@stratakv/dashboard'
 import { faultInjection } from '@stratakv/fault-injection'
 import { createMemoryEngine } from '@stratakv/memory'
 import { createLockTable } from '@stratakv/pessimistic-lock'
-import { configKeys, configSchema, defaultModules, defineModule, keyTypes, StorageNode } from '@stratakv/server'
+import { configSchema, defaultModules, defineModule, keyTypes, StorageNode } from '@stratakv/server'
+import { configKeys } from '@stratakv/server/internal'
 import { profiler, statusServer } from '@stratakv/status-server'
 import { describe, expect, it } from 'vitest'
 import { moduleKeyPatterns } from '../../packages/server/src/config/config-schema.ts'
@@ -16,13 +17,7 @@ import {
   recording,
 } from '../../packages/server/test/support/composition.ts'
 
-const allModules = () => [
-  faultInjection(),
-  ...defaultModules(),
-  profiler(),
-  statusServer(),
-  dashboard(),
-]
+const allModules = () => [faultInjection(), ...defaultModules(), profiler(), statusServer(), dashboard()]
 const config = { ...inMemory, 'server.status-addr': '127.0.0.1:0' }
 const getJson = async (url: string) => (await fetch(url)).json()
 

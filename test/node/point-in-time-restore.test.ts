@@ -6,15 +6,8 @@ import { promisify } from 'node:util'
 import { keyspaceKey } from '@stratakv/api-v2'
 import { type Change, KeyspaceNotFoundError, type TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
-import {
-  composeTimestamp,
-  physicalMs,
-  randomBelow,
-  seededRandom,
-  systemRandom,
-  type Timestamp,
-  toHex,
-} from '@stratakv/core'
+import { composeTimestamp, physicalMs, randomBelow, seededRandom, systemRandom, type Timestamp } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { encodeKey } from '@stratakv/mvcc'
 import { expect, it, onTestFinished } from 'vitest'
 import { type PdRegion, StrataCluster } from '../../conformance/src/strata-cluster.ts'

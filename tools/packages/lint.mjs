@@ -69,6 +69,7 @@ async function checkInstalledAlone(archive, example, everything, into) {
   const adapters = archive.entries.filter((entry) => entry in adapterPeers)
   if (archive.entries.length > 0) await checkEntries(archive.entries.filter((entry) => !adapters.includes(entry)))
   for (const command of Object.keys(archive.manifest.bin ?? {})) await consumer.runCommand(command, ['--version'])
+  if (archive.manifest.internal) return []
   const failures = installLineProblems(archive.name, example)
   if (archive.name === 'stratakv') failures.push(...(await checkCommandIsComplete(consumer)))
   if (archive.name === '@stratakv/server') {
@@ -160,7 +161,9 @@ try {
   const examples = await packExamples(into)
   const entries = archives.flatMap((archive) => archive.entries)
   const firstExamples = new Map(
-    archives.map(({ name, directory }) => [name, readmeExample(join(directory, 'README.md'))]),
+    archives
+      .filter(({ manifest }) => !manifest.internal)
+      .map(({ name, directory }) => [name, readmeExample(join(directory, 'README.md'))]),
   )
   const programs = [...archives, ...examples, ...(await readGuides())].flatMap(programsOf)
   // Other people's packages that the examples need. They get the version that our tests use, if there is one.

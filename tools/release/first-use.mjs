@@ -124,10 +124,12 @@ export async function firstUseChecks({ directory, env, published }) {
       [`Node ${major}: the server's version, engine and native file I/O`, () => checkServer(major)],
     ]),
     ['Node 20, 22 and 24: README of the repository', () => checkReadme(rootExample())],
-    ...(await readPublished()).map(({ directory, manifest }) => [
-      `Node 20, 22 and 24: README of ${manifest.name}`,
-      () => checkReadme(readmeExample(join(directory, 'README.md'))),
-    ]),
+    ...(await readPublished())
+      .filter(({ manifest }) => !manifest.internal)
+      .map(({ directory, manifest }) => [
+        `Node 20, 22 and 24: README of ${manifest.name}`,
+        () => checkReadme(readmeExample(join(directory, 'README.md'))),
+      ]),
     ...Object.entries(others).map(([name, runtime]) => [
       `${name}: README of @stratakv/kv from disk, and a directory shared with Node`,
       () => checkFromDisk(runtime),

@@ -79,11 +79,11 @@ export async function checkPublished(tree, registryUrl) {
       const names = Object.keys(ranges).filter((each) => !(each in binaries))
       assert.deepEqual(names, Object.keys(before.get(name)[field] ?? {}), `the ${field} of ${name} have changed`)
       for (const each of names.filter(isOurs)) {
-        const isRight = ranges[each].startsWith('^') && semver.satisfies(published.get(each)?.version, ranges[each])
-        assert(
-          isRight,
-          `${name} has ${each}@${ranges[each]} in its ${field}, not a caret range of the published version`,
-        )
+        const { version: current } = published.get(each)
+        const isRight = before.get(each).internal
+          ? ranges[each] === current
+          : ranges[each].startsWith('^') && semver.satisfies(current, ranges[each])
+        assert(isRight, `${name} has ${each}@${ranges[each]} in its ${field}, but the published version is ${current}`)
       }
     }
     assert.deepEqual(published.get(name).peerDependenciesMeta, before.get(name).peerDependenciesMeta, name)

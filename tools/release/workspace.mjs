@@ -34,3 +34,11 @@ function readPackages(directories) {
 export const dependencyFields = ['dependencies', 'devDependencies', 'optionalDependencies', 'peerDependencies']
 
 export const isOurs = (name) => name === 'stratakv' || name.startsWith('@stratakv/')
+
+/** The names of a package's public entry points. Internal packages and `/internal` subpaths serve only our other packages. */
+export function publicEntryPoints({ name, internal, exports = {} }) {
+  const subpaths = internal ? [] : Object.keys(exports)
+  return subpaths
+    .filter((subpath) => !/^\.\/(internal|package\.json)/.test(subpath))
+    .map((subpath) => name + subpath.slice(1))
+}

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { publicEntryPoints } from '../release/workspace.mjs'
 
 export const root = join(import.meta.dirname, '..', '..')
 export const siteDirectory = join(root, 'docs', 'site')
@@ -37,19 +38,13 @@ export const packages = files
   .map((file) => ({ ...JSON.parse(readFileSync(join(root, file), 'utf8')), directory: dirname(file) }))
   .sort((left, right) => left.name.localeCompare(right.name))
 
-/**
- * The entry points of a package that have an API reference. `./internal` is not a public API, and `src/gen` holds the
- * generated protobuf types.
- */
-export function entryPointsOf({ name, directory, exports = {} }) {
-  return Object.entries(exports)
-    .map(([subpath, target]) => ({ name: name + subpath.slice(1), source: target['stratakv-source'] }))
-    .filter(({ name, source }) => source !== undefined && !name.endsWith('/internal') && !source.includes('/gen/'))
-    .map(({ name, source }) => ({
-      name,
-      path: join(root, directory, source),
-      link: `/api/modules/${name.replace(/[@/]/g, '_')}.html`,
-    }))
+/** The entry points of a package that have an API reference. */
+export function entryPointsOf(manifest) {
+  return publicEntryPoints(manifest).map((name) => ({
+    name,
+    path: join(root, manifest.directory, manifest.exports[`.${name.slice(manifest.name.length)}`]['stratakv-source']),
+    link: `/api/modules/${name.replace(/[@/]/g, '_')}.html`,
+  }))
 }
 
 const tutorials = ['getting-started', 'kv', 'embed', 'client']
@@ -109,7 +104,11 @@ export function sidebars(benchmarks) {
       ...group('All results', results),
     ],
     '/packages/': [
-      ...group('Packages', [item('docs/packages/README.md', 'Overview'), ...packages.map(packageItem)]),
+      ...group('Packages', [
+        item('docs/packages/README.md', 'Overview'),
+        ...packages.filter(({ internal }) => !internal).map(packageItem),
+      ]),
+      ...group('Internal packages', packages.filter(({ internal }) => internal).map(packageItem)),
       ...group(
         'Storage formats',
         pagesMatching(/\/FORMAT\.md$/).map((file) => item(file, dirname(file).replace(/^packages\/|src\//g, ''))),

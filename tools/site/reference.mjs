@@ -21,7 +21,6 @@ const app = await Application.bootstrap({
   entryPoints: entries.map(({ path }) => path),
   // TypeDoc reads the sources, as the tests do. `npm run types` checks their types.
   tsconfig: join(import.meta.dirname, 'tsconfig.json'),
-  exclude: ['**/src/gen/**'],
   excludeExternals: true,
   excludeInternal: true,
   excludePrivate: true,
@@ -57,22 +56,8 @@ app.validate(project)
 // TypeDoc reports types that a signature needs but that are not exported only for the project's own package.
 app.options.setValue('validation', false)
 app.options.setValue('validation', { notExported: true })
-/** `@stratakv/pd-server` exposes these types of `@stratakv/pd-scheduler/internal`. */
-const schedulerInternals = [
-  'CheckerController',
-  'Operator',
-  'OperatorController',
-  'OperatorRecord',
-  'RegionFlows',
-  'RegionHeartbeatResult',
-  'RegionPatrol',
-  'RegionRoutes',
-]
-// The types of `@stratakv/proto` are left out on purpose.
-for (const { name } of packages.filter(({ name }) => name !== '@stratakv/proto')) {
-  app.options.setValue('intentionallyNotExported', name === '@stratakv/pd-scheduler' ? schedulerInternals : [])
+for (const { name } of packages.filter(({ internal }) => !internal))
   app.validate(Object.assign(project, { packageName: name }))
-}
 let router
 app.renderer.on(RendererEvent.END, () => {
   router = app.renderer.router

@@ -1,4 +1,5 @@
-import { type Checksum, checkArgument, checkBytes, is } from '@stratakv/core'
+import type { Checksum } from '@stratakv/core'
+import { checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import { type Kernels, kernelsCheck } from './kernels.ts'
 import { type NativeChecksum, nativeChecksumCheck } from './native-checksum.ts'
 

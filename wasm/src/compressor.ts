@@ -1,4 +1,5 @@
-import { assert, type Compressor, checkArgument, checkBytes, is } from '@stratakv/core'
+import type { Compressor } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import { lz4Bytes } from './gen/lz4.ts'
 import { trackLinearMemory } from './linear-memories.ts'
 import { assertAcceleration, checkPlausibleLength, lz4CompressBound } from './lz4-block.ts'

@@ -1,4 +1,4 @@
-import { assert, checkArgument, checkBytes, is } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import { KernelMemoryError, MemcomparableError, type MemcomparableErrorKind } from './errors.ts'
 import { kernelBytes } from './gen/kernels.ts'
 import { lz4Bytes } from './gen/lz4.ts'

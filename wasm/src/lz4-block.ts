@@ -1,4 +1,5 @@
-import { assert, CompressedBlockError, checkArgument, is, maxCompressorRawBytes } from '@stratakv/core'
+import { CompressedBlockError } from '@stratakv/core'
+import { assert, checkArgument, is, maxCompressorRawBytes } from '@stratakv/core/internal'
 
 /** Minimum match length in bytes. A token stores the match length minus this value. */
 export const minLz4MatchBytes = 4

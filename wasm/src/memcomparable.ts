@@ -1,4 +1,4 @@
-import { assert, checkArgument, checkBytes, is } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import { MemcomparableError, type MemcomparableErrorKind } from './errors.ts'
 
 /** Number of key bytes in a group. */

@@ -1,4 +1,4 @@
-import { is } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 
 /**
  * Checksum functions provided by a native library. `seed` has the same meaning as in core's `Checksum`. Results are

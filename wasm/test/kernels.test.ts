@@ -1,4 +1,5 @@
-import { AssertionError, toHex } from '@stratakv/core'
+import { AssertionError } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {

@@ -1,5 +1,6 @@
-import { assert, CompressedBlockError, equalBytes, type SeededRandom } from '@stratakv/core'
-import type { FuzzTarget } from '@stratakv/testkit'
+import { CompressedBlockError, equalBytes, type SeededRandom } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
+import type { FuzzTarget } from '@stratakv/testkit/internal'
 import { createKernels } from '../src/kernels.ts'
 import { lz4CompressBound } from '../src/lz4-block.ts'
 import { createReferenceCompressor } from '../src/reference/compressor.ts'

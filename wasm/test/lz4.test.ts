@@ -1,11 +1,5 @@
-import {
-  AssertionError,
-  CompressedBlockError,
-  type Compressor,
-  maxCompressorRawBytes,
-  seededRandom,
-  toHex,
-} from '@stratakv/core'
+import { AssertionError, CompressedBlockError, type Compressor, seededRandom } from '@stratakv/core'
+import { maxCompressorRawBytes, toHex } from '@stratakv/core/internal'
 import fc from 'fast-check'
 import { compressSync, uncompressSync } from 'lz4-napi'
 import { describe, expect, it } from 'vitest'

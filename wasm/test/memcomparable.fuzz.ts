@@ -1,5 +1,5 @@
 import { deepStrictEqual } from 'node:assert/strict'
-import type { FuzzTarget } from '@stratakv/testkit'
+import type { FuzzTarget } from '@stratakv/testkit/internal'
 import { MemcomparableError } from '../src/errors.ts'
 import { createKernels } from '../src/kernels.ts'
 import { type DecodedBytes, decodeBytes, encodeBytes } from '../src/memcomparable.ts'

@@ -1,15 +1,9 @@
-import { compareBytes, concatBytes, equalBytes, toHex } from '@stratakv/core'
+import { compareBytes, concatBytes, equalBytes } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import {
-  createKernels,
-  type DecodedBytes,
-  decodeBytes,
-  encodeBytes,
-  encodeBytesInto,
-  encodedLength,
-  MemcomparableError,
-} from '../src/index.ts'
+import { createKernels, type DecodedBytes, decodeBytes, encodeBytes, MemcomparableError } from '../src/index.ts'
+import { encodeBytesInto, encodedLength } from '../src/memcomparable.ts'
 
 /** The common interface of both implementations, in the form of the TypeScript one. */
 interface Codec {

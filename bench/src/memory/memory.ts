@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
 import { MiB, type Random, randomBelow, seededRandom, sleep, systemClock } from '@stratakv/core'
-import type { MemoryReport } from '@stratakv/status-server/reports'
+import type { MemoryReport } from '@stratakv/status-server/internal/reports'
 import type { Bench, BenchContext } from '../bench.ts'
 import { startStrata } from '../kv/servers.ts'
 

@@ -1,6 +1,7 @@
 import { removeFailedStores } from '@stratakv/admin'
 import { connect } from '@stratakv/client/grpc'
-import { fetchClusterStatus, PdHttpClient, type PdRegions } from '@stratakv/client/pd-http'
+import { fetchClusterStatus } from '@stratakv/client/internal/pd-http'
+import { PdHttpClient, type PdRegions } from '@stratakv/client/pd-http'
 import { StrataCluster } from '@stratakv/conformance'
 import { sleep, systemClock } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { Timestamp } from '@stratakv/core'
-import { snapshotIsolationAnomalies } from '@stratakv/testkit'
+import { snapshotIsolationAnomalies } from '@stratakv/testkit/internal'
 import { runProgram } from '../child-program.ts'
 import { buildGo } from '../go-toolchain.ts'
 import {

@@ -1,7 +1,7 @@
 import { createWriteStream } from 'node:fs'
 import { pipeline } from 'node:stream/promises'
 import type { Timestamp } from '@stratakv/core'
-import type { HistoryTxn } from '@stratakv/testkit'
+import type { HistoryTxn } from '@stratakv/testkit/internal'
 
 /**
  * A get or compare-and-swap on a raw key. Values are unique, and '' stands for a missing key. Calls that definitely had

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
-import { type Clock, type Random, randomBelow, type SeededRandom, sleep, toHex } from '@stratakv/core'
+import { type Clock, type Random, randomBelow, type SeededRandom, sleep } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { regionKey } from '../api-mode.ts'
 import type { MachineCluster } from '../machine-cluster.ts'
 import { pick } from '../pick.ts'

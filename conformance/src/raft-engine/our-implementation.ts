@@ -1,5 +1,6 @@
 import { cp, mkdir, rename, rm } from 'node:fs/promises'
-import { assert, type RaftLogChange, systemClock } from '@stratakv/core'
+import { type RaftLogChange, systemClock } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { openRaftEngine, type RaftEngine, type RecoveryMode } from '@stratakv/raft-engine'
 import { dataBytes, encodeEntry, toHex } from './data.ts'

@@ -1,5 +1,5 @@
 import { StrataError } from '@stratakv/core'
-import type { ScenarioCommand } from '@stratakv/testkit'
+import type { ScenarioCommand } from '@stratakv/testkit/internal'
 
 /**
  * An unknown command or invalid arguments in a scenario file. Unlike an error from a Raft node, this error is not part

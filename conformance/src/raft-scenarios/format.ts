@@ -2,18 +2,13 @@ import {
   appendThread,
   applyThread,
   type Entry,
-  entryName,
-  formatChanges,
-  formatConfState,
-  formatId,
   type HardState,
   type Message,
-  messageName,
   type NodeId,
   type Ready,
-  roleName,
   type Snapshot,
 } from '@stratakv/raft'
+import { entryName, formatChanges, formatConfState, formatId, messageName, roleName } from '@stratakv/raft/internal'
 import { scenarioConfChanges } from './conf-changes.ts'
 
 /** Formats a Ready as in etcd's scenario files. */

@@ -2,16 +2,12 @@ import {
   appendThread,
   applyThread,
   type ConfChangeTransition,
-  formatProgress,
-  isVoter,
   type Message,
-  messageName,
   type NodeId,
-  newMessage,
-  roleName,
   type Snapshot,
 } from '@stratakv/raft'
-import type { ScenarioCommand } from '@stratakv/testkit'
+import { formatProgress, isVoter, messageName, newMessage, roleName } from '@stratakv/raft/internal'
+import type { ScenarioCommand } from '@stratakv/testkit/internal'
 import { Arguments, ScenarioCommandError } from './arguments.ts'
 import { parseChanges, scenarioConfChanges } from './conf-changes.ts'
 import { formatEntries, formatMessage, formatReady } from './format.ts'

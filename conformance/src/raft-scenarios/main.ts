@@ -1,7 +1,7 @@
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { ScenarioSyntaxError } from '@stratakv/testkit'
+import { ScenarioSyntaxError } from '@stratakv/testkit/internal'
 import { runScenarioText } from './scenario-run.ts'
 
 /** Default location of etcd's scenario files, next to this checkout. They are not part of this repository. */

@@ -1,5 +1,11 @@
-import { emptyMembership, formatMembership, formatProgress, type Members, MembershipChanger } from '@stratakv/raft'
-import type { ScenarioCommand } from '@stratakv/testkit'
+import {
+  emptyMembership,
+  formatMembership,
+  formatProgress,
+  type Members,
+  MembershipChanger,
+} from '@stratakv/raft/internal'
+import type { ScenarioCommand } from '@stratakv/testkit/internal'
 import { Arguments, ScenarioCommandError } from './arguments.ts'
 import { parseChanges } from './conf-changes.ts'
 

@@ -1,12 +1,6 @@
-import {
-  type JointVoters,
-  jointCommittedIndex,
-  jointVoteResult,
-  type NodeId,
-  type VoteResult,
-  votersOf,
-} from '@stratakv/raft'
-import type { ScenarioCommand } from '@stratakv/testkit'
+import type { JointVoters, NodeId } from '@stratakv/raft'
+import { jointCommittedIndex, jointVoteResult, type VoteResult, votersOf } from '@stratakv/raft/internal'
+import type { ScenarioCommand } from '@stratakv/testkit/internal'
 import { Arguments, ScenarioCommandError } from './arguments.ts'
 
 const voteNames: Readonly<Record<VoteResult, string>> = {

@@ -1,4 +1,4 @@
-import { parseScenarioFile, runScenario, type ScenarioCommand } from '@stratakv/testkit'
+import { parseScenarioFile, runScenario, type ScenarioCommand } from '@stratakv/testkit/internal'
 import { InteractionEnv } from './interaction-env.ts'
 import { MembershipScenario } from './membership.ts'
 import { runQuorumCommand } from './quorum.ts'

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
-import { type Clock, sleep, toHex } from '@stratakv/core'
+import { type Clock, sleep } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { regionKey, splitRegions } from '../api-mode.ts'
 import type { Machine, MachineCluster } from '../machine-cluster.ts'
 import { poll } from '../poll.ts'

@@ -1,9 +1,8 @@
+import assert from 'node:assert/strict'
 import { createRequire } from 'node:module'
 import {
-  assert,
   ClosedError,
   type ColumnFamily,
-  checkArgument,
   columnFamilies,
   type EngineIterator,
   EnginePoisonedError,
@@ -12,8 +11,8 @@ import {
   type EngineWriteOptions,
   type FileLock,
   type FileSystem,
+  InvalidArgumentError,
   type IterateOptions,
-  is,
   type KeyChange,
   type KvEngine,
 } from '@stratakv/core'
@@ -25,11 +24,6 @@ import { type Statements, schema, sqlStatements } from './sqlite-schema.ts'
 // declarations.
 const sqlite = createRequire(import.meta.url)('node-sqlite3-wasm') as typeof import('node-sqlite3-wasm')
 
-const depsCheck = is.satisfying(
-  'an object with a FileSystem, as in openSqliteEngine({ fs: fileSystem }, directory)',
-  (deps) => is.having({ fs: is.fileSystem })(deps) === undefined,
-)
-
 /**
  * Opens or creates the engine in `directory`. `fs` must be the real file system, because SQLite accesses its files
  * directly.
@@ -40,8 +34,12 @@ const depsCheck = is.satisfying(
  * @throws FileLockedError if another process has the directory open
  */
 export async function openSqliteEngine(deps: { readonly fs: FileSystem }, directory: string): Promise<KvEngine> {
-  checkArgument('deps', deps, depsCheck)
-  checkArgument('directory', directory, is.nonEmptyString)
+  if (deps?.fs === undefined)
+    throw new InvalidArgumentError(
+      'deps',
+      'must be an object with a FileSystem, as in openSqliteEngine({ fs: fileSystem }, directory)',
+    )
+  if (!directory) throw new InvalidArgumentError('directory', 'must not be empty')
   const { fs } = deps
   await fs.createDirectory(directory)
   const lock = await fs.lock(`${directory}/LOCK`)

@@ -1,5 +1,5 @@
+import assert from 'node:assert/strict'
 import {
-  assert,
   ClosedError,
   type ColumnFamily,
   columnFamilies,

@@ -24,7 +24,6 @@ export {
 } from './backup/errors.ts'
 export type { KeyCounts, RestorePlan, RestoreSummary } from './backup/restore-backup.ts'
 export type { BackupMode, KeySelection } from './backup/scope.ts'
-export { fileBytesLimits } from './backup/take-backup.ts'
 export { inspectCluster } from './doctor/cluster-check.ts'
 export type { DirectoryInfo, DoctorProgress, DoctorReport } from './doctor/directory-inspection.ts'
 export { DataDirectoryNotFoundError, type DoctorOptions, inspectDataDirectory } from './doctor/doctor.ts'

@@ -8,19 +8,17 @@
  * version.checkKeys(2, 'raw', 'raw_put', [key])
  * const stored = version.encodeRawValue(value, 0)
  */
-export { type KeyMode, keyModeOf, rangeModeOf } from './key-mode.ts'
+export { type KeyMode, keyModeOf } from './key-mode.ts'
 export {
   type KeyspaceKey,
   type KeyspaceMode,
   keyspaceKey,
   keyspacePrefix,
-  keyspacePrefixBytes,
   keyspaceRange,
   maxKeyspaceId,
   splitKeyspaceKey,
 } from './keyspace.ts'
-export { requestVersionName } from './request-version.ts'
-export { isTidbKey, isVersionedKey } from './txn-key-layout.ts'
+export { isTidbKey } from './txn-key-layout.ts'
 export { v1 } from './v1.ts'
 export { v1Ttl } from './v1-ttl.ts'
 export { v2 } from './v2.ts'

@@ -1,4 +1,5 @@
-import { assert, checkArgument, checkBytes, concatBytes, is, type KeyRange } from '@stratakv/core'
+import { concatBytes, type KeyRange } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 
 /** Keyspace IDs occupy three bytes of each key, so they are below 2^24. */
 export const maxKeyspaceId = 0xff_ffff

@@ -1,4 +1,5 @@
-import { type ApiVersion, apiVersionNotMatchedError, malformedRawDataError } from '@stratakv/core'
+import type { ApiVersion } from '@stratakv/core'
+import { apiVersionNotMatchedError, malformedRawDataError } from '@stratakv/core/internal'
 import { expiryBytes, readExpiry, writeExpiry } from './expiry.ts'
 import { requestVersionName } from './request-version.ts'
 import { v1ColumnFamily } from './v1-column-family.ts'

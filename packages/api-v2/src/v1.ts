@@ -1,4 +1,5 @@
-import { type ApiVersion, apiVersionNotMatchedError, ttlNotEnabledError } from '@stratakv/core'
+import type { ApiVersion } from '@stratakv/core'
+import { apiVersionNotMatchedError, ttlNotEnabledError } from '@stratakv/core/internal'
 import { requestVersionName } from './request-version.ts'
 import { v1ColumnFamily } from './v1-column-family.ts'
 

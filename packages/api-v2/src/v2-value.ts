@@ -1,4 +1,5 @@
-import { malformedRawDataError, type RawValue } from '@stratakv/core'
+import type { RawValue } from '@stratakv/core'
+import { malformedRawDataError } from '@stratakv/core/internal'
 import { expiryBytes, readExpiry, writeExpiry } from './expiry.ts'
 
 /** The last byte of a stored value holds these flags. The other bits are reserved. */

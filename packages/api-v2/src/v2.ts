@@ -1,13 +1,5 @@
-import {
-  type ApiVersion,
-  ApiVersionError,
-  apiVersionNotMatchedError,
-  assert,
-  type CommandKind,
-  KeyModeError,
-  malformedRawDataError,
-  type RawVersionFormat,
-} from '@stratakv/core'
+import { type ApiVersion, ApiVersionError, type CommandKind, KeyModeError, type RawVersionFormat } from '@stratakv/core'
+import { apiVersionNotMatchedError, assert, malformedRawDataError } from '@stratakv/core/internal'
 import { decodeBytes, encodeBytes, MemcomparableError } from '@stratakv/wasm'
 import { type KeyMode, keyModeOf, rangeModeOf } from './key-mode.ts'
 import { requestVersionName } from './request-version.ts'

@@ -1,4 +1,5 @@
-import { composeTimestamp, toHex } from '@stratakv/core'
+import { composeTimestamp } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { describe, expect, it } from 'vitest'
 import { keyspaceKey } from '../src/keyspace.ts'
 import { v1Ttl } from '../src/v1-ttl.ts'

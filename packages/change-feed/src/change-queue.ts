@@ -1,4 +1,5 @@
-import type { ByteQuota, Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
+import type { ByteQuota } from '@stratakv/core/internal'
 import type { ChangeEvent, SubscriptionId } from './change-event.ts'
 
 export interface ChangeQueueOptions {

@@ -1,4 +1,5 @@
-import type { ByteQuota, Modify, Region, Timestamp } from '@stratakv/core'
+import type { Modify, Region, Timestamp } from '@stratakv/core'
+import type { ByteQuota } from '@stratakv/core/internal'
 import { decodeLock, MvccCorruptionError } from '@stratakv/mvcc'
 
 /** Memory overhead in V8 of a map entry with a short string key and a bigint value, excluding the characters. */

@@ -1,5 +1,6 @@
 import { keyModeOf } from '@stratakv/api-v2'
-import { type ApiVersion, assert, type Modify, type StoredVersion } from '@stratakv/core'
+import type { ApiVersion, Modify, StoredVersion } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { type ChangeRow, noBytes } from './change-row.ts'
 import { RowArena } from './row-arena.ts'
 

@@ -1,12 +1,5 @@
-import {
-  type ApiVersion,
-  assert,
-  type EngineIterator,
-  type KeyRange,
-  type KvSnapshot,
-  type MaybePromise,
-  type Timestamp,
-} from '@stratakv/core'
+import type { ApiVersion, EngineIterator, KeyRange, KvSnapshot, MaybePromise, Timestamp } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { runSteps, type Steps, wait } from '@stratakv/mvcc'
 import { type ChangeRow, rowBytes } from './change-row.ts'
 import { type ChangeScan, maxPageBytes, maxPageRecords, skipVersions } from './change-scan.ts'

@@ -1,6 +1,5 @@
 import {
   type AppliedWrite,
-  ByteQuota,
   type Clock,
   compareBytes,
   isPromise,
@@ -15,6 +14,7 @@ import {
   type Term,
   type Timestamp,
 } from '@stratakv/core'
+import { ByteQuota } from '@stratakv/core/internal'
 import type { InFlightWrites } from './in-flight-writes.ts'
 import { dataLockStartTs, LockTracker } from './lock-tracker.ts'
 import type { LeaderView, RegionLeaders } from './region-leaders.ts'

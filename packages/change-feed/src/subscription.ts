@@ -1,6 +1,5 @@
 import { type KeyMode, keyModeOf } from '@stratakv/api-v2'
 import {
-  assert,
   type KeyRange,
   keyInRange,
   type LogIndex,
@@ -8,6 +7,7 @@ import {
   type StrataError,
   type Timestamp,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { SubscriptionId } from './change-event.ts'
 import type { ChangeQueue } from './change-queue.ts'
 import { type ChangeRow, rowBytes } from './change-row.ts'

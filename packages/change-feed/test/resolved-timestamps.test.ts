@@ -1,4 +1,5 @@
-import { ByteQuota, type Modify, type Timestamp } from '@stratakv/core'
+import type { Modify, Timestamp } from '@stratakv/core'
+import { ByteQuota } from '@stratakv/core/internal'
 import { createLock, encodeKey, encodeLock, type LockKind } from '@stratakv/mvcc'
 import { describe, expect, it } from 'vitest'
 import { LockTracker } from '../src/lock-tracker.ts'

@@ -1,13 +1,6 @@
 /// <reference lib="es2024.string" />
-import {
-  type Check,
-  checkArgument,
-  emptyBytes,
-  InvalidArgumentError,
-  is,
-  type KeyRange,
-  type Shape,
-} from '@stratakv/core'
+import { emptyBytes, InvalidArgumentError, type KeyRange } from '@stratakv/core'
+import { type Check, checkArgument, is, type Shape } from '@stratakv/core/internal'
 
 /** A key or value argument. Strings are encoded as UTF-8. */
 export type Bytes = Uint8Array | string

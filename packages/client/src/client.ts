@@ -1,17 +1,5 @@
-import {
-  type Clock,
-  type ClusterId,
-  checkArgument,
-  is,
-  type KeyspaceInfo,
-  type PlacementDriver,
-  type Random,
-  type Rpc,
-  type Shape,
-  type Telemetry,
-  type Timestamp,
-  withDefaults,
-} from '@stratakv/core'
+import type { Clock, ClusterId, KeyspaceInfo, PlacementDriver, Random, Rpc, Telemetry, Timestamp } from '@stratakv/core'
+import { checkArgument, is, type Shape, withDefaults } from '@stratakv/core/internal'
 import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import { type BatchTransportOptions, batchTransport, defaultBatchTransportOptions } from './batch-transport.ts'
 import type { Bytes, KeyRangeInput } from './bytes.ts'

@@ -1,4 +1,5 @@
-import { type RegionId, type RpcStatusError, StrataError, toHex } from '@stratakv/core'
+import { type RegionId, type RpcStatusError, StrataError } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import type { BackoffKind } from './backoff-config.ts'
 
 export { InvalidArgumentError } from '@stratakv/core'

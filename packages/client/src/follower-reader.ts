@@ -1,4 +1,5 @@
-import { is, isPromise, type Random, RpcStatusError, randomBelow } from '@stratakv/core'
+import { isPromise, type Random, RpcStatusError, randomBelow } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import type * as errorpb from '@stratakv/proto/errorpb'
 import { Context } from '@stratakv/proto/kvrpcpb'
 import type { CallScope } from './call-scope.ts'

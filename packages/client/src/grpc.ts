@@ -8,15 +8,14 @@
  */
 import {
   type ClusterId,
-  checkArgument,
   InvalidArgumentError,
-  is,
   type KeyspaceInfo,
   noTelemetry,
   systemClock,
   systemRandom,
   type Telemetry,
 } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { type GrpcRpcOptions, grpcRpc, validGrpcRpcOptions } from '@stratakv/grpc/channel'
 import { PdClient, validEndpoints } from '@stratakv/grpc/pd-client'
 import { type ClientOptions, clientOptionsShape, createClient, type TikvClient } from './client.ts'

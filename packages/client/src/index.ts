@@ -5,18 +5,16 @@
  * @packageDocumentation
  */
 export type { BackoffKind } from './backoff-config.ts'
-export { type BatchTransportOptions, defaultBatchTransportOptions } from './batch-transport.ts'
+export type { BatchTransportOptions } from './batch-transport.ts'
 export type { Bytes, KeyRangeInput } from './bytes.ts'
-export {
-  type Change,
-  type ChangeBatch,
-  type ChangeKind,
-  type ChangeOptions,
-  type ChangeRetention,
-  type Changes,
-  type ChangesOptions,
-  defaultChangeBufferBytes,
-  defaultCheckpointIntervalMs,
+export type {
+  Change,
+  ChangeBatch,
+  ChangeKind,
+  ChangeOptions,
+  ChangeRetention,
+  Changes,
+  ChangesOptions,
 } from './changes/change.ts'
 export { ChangesExpiredError, ChangesSpillError, ChangesUnavailableError } from './changes/errors.ts'
 export { type ClientDeps, type ClientKeyspace, type ClientOptions, createClient, type TikvClient } from './client.ts'
@@ -33,39 +31,30 @@ export {
   KeyTooLargeError,
   MixedDataError,
   RegionRejectedError,
-  RetryableRegionError,
-  RouteUnknownError,
   ServerError,
   UndeterminedError,
   WriteTooLargeError,
 } from './errors.ts'
 export type { ReadFrom } from './follower-reader.ts'
-export { findKeyspace, KeyspaceNotEnabledError, KeyspaceNotFoundError } from './keyspace/find-keyspace.ts'
+export { KeyspaceNotEnabledError, KeyspaceNotFoundError } from './keyspace/find-keyspace.ts'
 export type { RawClient } from './raw-client.ts'
-export {
-  type CompareAndSwap,
-  type CompareAndSwapResult,
-  defaultRawClientOptions,
-  type KeyValue,
-  maxScanPageSize,
-  type RawCallOptions,
-  type RawChecksum,
-  type RawClientOptions,
-  type RawDeleteRangeOptions,
-  type RawPair,
-  type RawPutOptions,
-  type RawReadOptions,
-  type RawScanOptions,
-  type RawWriteOptions,
+export type {
+  CompareAndSwap,
+  CompareAndSwapResult,
+  KeyValue,
+  RawCallOptions,
+  RawChecksum,
+  RawClientOptions,
+  RawDeleteRangeOptions,
+  RawPair,
+  RawPutOptions,
+  RawReadOptions,
+  RawScanOptions,
+  RawWriteOptions,
 } from './raw-options.ts'
-export { defaultRegionCacheOptions, type RegionCacheOptions } from './region-cache.ts'
+export type { RegionCacheOptions } from './region-cache.ts'
 export type { BackgroundTasksOptions } from './txn/background-tasks.ts'
-export {
-  type BaseTransaction,
-  defaultLockWaitTimeoutMs,
-  type TransactionOptions,
-  type TransactionState,
-} from './txn/base-transaction.ts'
+export type { BaseTransaction, TransactionOptions, TransactionState } from './txn/base-transaction.ts'
 export type { CommitOptions } from './txn/committer.ts'
 export {
   DeadlockError,
@@ -85,20 +74,18 @@ export {
 } from './txn/errors.ts'
 export type { KeyVersion, KeyVersions, VersionKind } from './txn/key-versions.ts'
 export type { LockResolverOptions } from './txn/lock-resolver.ts'
-export { defaultMemBufferLimits, type MemBufferLimits } from './txn/mem-buffer.ts'
+export type { MemBufferLimits } from './txn/mem-buffer.ts'
 export type { LockOptions, PessimisticTransaction } from './txn/pessimistic-transaction.ts'
-export { firstKeyFrom } from './txn/region-boundary.ts'
-export { defaultLockPageSize, type ResolveLocksOptions, type ResolveLocksResult } from './txn/scan-and-resolve-locks.ts'
+export type { ResolveLocksOptions, ResolveLocksResult } from './txn/scan-and-resolve-locks.ts'
 export type { Snapshot } from './txn/snapshot.ts'
 export type { SnapshotOptions } from './txn/snapshot-reads.ts'
-export { defaultScanPageSize, type TxnScanOptions } from './txn/snapshot-scan.ts'
+export type { TxnScanOptions } from './txn/snapshot-scan.ts'
 export type { Transaction } from './txn/transaction.ts'
-export {
-  defaultTxnClientOptions,
-  type RunOptions,
-  type SnapshotAtOptions,
-  type TransactionByMode,
-  type TransactionMode,
-  type TxnClientOptions,
+export type {
+  RunOptions,
+  SnapshotAtOptions,
+  TransactionByMode,
+  TransactionMode,
+  TxnClientOptions,
 } from './txn/txn-client.ts'
 export type { TxnCallOptions } from './txn/txn-env.ts'

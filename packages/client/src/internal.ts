@@ -1,2 +1,7 @@
 // The order of writes, for `@stratakv/kv`. It is not a public API and may change in any version.
+
+export { findKeyspace } from './keyspace/find-keyspace.ts'
+export { maxScanPageSize } from './raw-options.ts'
+export { firstKeyFrom } from './txn/region-boundary.ts'
+export { defaultScanPageSize } from './txn/snapshot-scan.ts'
 export { WriteOrder, type WriteTarget, type WriteTurn } from './write-order.ts'

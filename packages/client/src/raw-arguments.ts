@@ -1,4 +1,5 @@
-import { compareBytes, InvalidArgumentError, is, type KeyRange } from '@stratakv/core'
+import { compareBytes, InvalidArgumentError, type KeyRange } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import { type ByteSlab, bytesInputCheck, type KeyRangeInput, keyRangeInputCheck, toByteRange } from './bytes.ts'
 import { validReadFrom } from './follower-reader.ts'
 import {

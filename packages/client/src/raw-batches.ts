@@ -1,4 +1,4 @@
-import { toHex } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import type { RegionGroup } from './region-requests.ts'
 
 /** One request of a batch call. `indexes` are the positions, in the caller's list, of the keys to send to `region`. */

@@ -1,15 +1,5 @@
-import {
-  type Check,
-  chain,
-  checkArgument,
-  equalBytes,
-  type Histogram,
-  type KeyRange,
-  type MaybePromise,
-  type Telemetry,
-  toHex,
-  withDefaults,
-} from '@stratakv/core'
+import { chain, equalBytes, type Histogram, type KeyRange, type MaybePromise, type Telemetry } from '@stratakv/core'
+import { type Check, checkArgument, toHex, withDefaults } from '@stratakv/core/internal'
 import { tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { AdaptivePageSize, splitOversizedRequest } from './adaptive-page-size.ts'

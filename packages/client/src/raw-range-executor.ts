@@ -1,4 +1,4 @@
-import { isVersionedKey } from '@stratakv/api-v2'
+import { isVersionedKey } from '@stratakv/api-v2/internal'
 import { compareBytes, type KeyRange, type Region } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'

@@ -1,5 +1,4 @@
 import {
-  assert,
   type Clock,
   ClosedError,
   type Counter,
@@ -8,10 +7,9 @@ import {
   type Random,
   type Region,
   type RegionId,
-  randomFraction,
   type Telemetry,
-  toHex,
 } from '@stratakv/core'
+import { assert, randomFraction, toHex } from '@stratakv/core/internal'
 import type { CallScope } from './call-scope.ts'
 import { CallAbortedError, RouteUnknownError } from './errors.ts'
 import type { RegionRoute } from './region-route.ts'

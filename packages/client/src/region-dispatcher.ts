@@ -1,5 +1,4 @@
 import {
-  assert,
   type Clock,
   ClosedError,
   type Counter,
@@ -14,6 +13,7 @@ import {
   rpcStatus,
   type Telemetry,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { regionFromMessage } from '@stratakv/proto'
 import type * as errorpb from '@stratakv/proto/errorpb'
 import type { CallScope } from './call-scope.ts'

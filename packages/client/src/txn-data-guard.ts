@@ -1,5 +1,6 @@
-import { isVersionedKey } from '@stratakv/api-v2'
-import { compareBytes, concatBytes, type KeyRange, toHex } from '@stratakv/core'
+import { isVersionedKey } from '@stratakv/api-v2/internal'
+import { compareBytes, concatBytes, type KeyRange } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { MixedDataError } from './errors.ts'
 import { forEachConcurrently } from './raw-batches.ts'
 import type { KeyValue } from './raw-options.ts'

@@ -35,7 +35,6 @@ export {
   type RaftLogEngineFixture,
   raftLogEngineCompliance,
 } from './raft-log-engine.ts'
-export { describeRaftLog, RaftLogGenerator, ReferenceRaftLog, type ReferenceRegion } from './raft-log-model.ts'
 export { type RandomComplianceOptions, randomCompliance } from './random.ts'
 export { type RegionObserverComplianceOptions, regionObserverCompliance } from './region-observer.ts'
 export type { RegionObserverFixture } from './region-observer-fixture.ts'

@@ -8,43 +8,23 @@
 export {
   type ApiVersion,
   type ApiVersionName,
-  apiVersionNotMatchedError,
   type CommandKind,
   KeyModeError,
-  malformedRawDataError,
   type RawValue,
   type RawVersionFormat,
   type StoredVersion,
-  ttlNotEnabledError,
 } from './api-version.ts'
 export { ApiVersionError } from './api-version-error.ts'
-export {
-  type Check,
-  checkArgument,
-  checkBytes,
-  InvalidArgumentError,
-  is,
-  type Shape,
-  type Violation,
-  withDefaults,
-} from './arguments.ts'
-export { assert, unreachable } from './assert.ts'
-export { type ByteCount, bytes, GiB, KiB, MiB } from './byte-count.ts'
+export { InvalidArgumentError } from './arguments.ts'
+export { type ByteCount, GiB, KiB, MiB } from './byte-count.ts'
 export { compareBytes, concatBytes, emptyBytes, equalBytes, type KeyRange, keyInRange } from './byte-order.ts'
-export { ByteQuota } from './byte-quota.ts'
 export type { Checksum } from './checksum.ts'
 export { type Clock, type Instant, sleep, type Timer } from './clock.ts'
 export type { ClusterRecord, ClusterRecords } from './cluster-records.ts'
 export { type ColumnFamily, columnFamilies } from './column-family.ts'
-export {
-  CompressedBlockError,
-  type CompressedBlockErrorReason,
-  type Compressor,
-  maxCompressorRawBytes,
-} from './compressor.ts'
+export { CompressedBlockError, type CompressedBlockErrorReason, type Compressor } from './compressor.ts'
 export { AssertionError, ClosedError, CodedError, StrataError } from './errors.ts'
-export { fromEscapedText, InvalidEscapeError, toEscapedText } from './escaped-text.ts'
-export { FieldBudget, maxMessageFields, TooManyFieldsError } from './field-budget.ts'
+export { FieldBudget } from './field-budget.ts'
 export {
   type DirectoryEntry,
   type DiskSpace,
@@ -57,11 +37,8 @@ export {
   type FileStatus,
   type FileSystem,
   type FileSystemSupports,
-  fileError,
   NoSpaceError,
   type OpenMode,
-  openModeCheck,
-  parentDirectory,
 } from './file-system.ts'
 export type {
   CompactionBacklog,
@@ -69,9 +46,6 @@ export type {
   WriteStallThreshold,
   WriteStallThresholds,
 } from './flow-control-factors.ts'
-export { writeStallThresholdsCheck } from './flow-control-factors.ts'
-export { formatValueForError } from './format-value.ts'
-export { fromHex, InvalidHexError, toHex } from './hex.ts'
 export {
   type HttpAccess,
   type HttpHandler,
@@ -99,24 +73,14 @@ export {
   type EngineSnapshot,
   type EngineStats,
   type EngineWriteOptions,
-  engineWriteOptionsCheck,
   type IterateOptions,
   type KeyChange,
   type KvEngine,
   type KvEngineSupports,
-  keyChangeCheck,
 } from './kv-engine.ts'
-export {
-  type LogFields,
-  type Logger,
-  type LogLevel,
-  loggerCheck,
-  logLevels,
-  silentLogger,
-  withComponent,
-} from './logger.ts'
+export { type LogFields, type Logger, type LogLevel, silentLogger } from './logger.ts'
 export type { LoopDelayMonitor } from './loop-delay.ts'
-export { chain, isPromise, type MaybePromise, withCatch, withFinally } from './maybe-promise.ts'
+export { chain, isPromise, type MaybePromise } from './maybe-promise.ts'
 export type { MemoryLockTable, RegionLock } from './memory-lock-table.ts'
 export {
   type LockRemoval,
@@ -144,7 +108,6 @@ export type {
   StoreMeta,
   StoreStats,
 } from './placement-driver.ts'
-export { builtInGcCaller, externalGcMarkerKey, rangeDeletionsPrefix, removedStoresPrefix } from './placement-driver.ts'
 export {
   RaftLogBatchTooLargeError,
   type RaftLogChange,
@@ -159,26 +122,20 @@ export {
   type RaftLogValue,
   type RaftLogValueRange,
   type RaftLogWriteOptions,
-  raftLogChangeCheck,
-  raftLogWriteOptionsCheck,
 } from './raft-log-engine.ts'
-export { type Random, randomBelow, randomFraction } from './random.ts'
-export type { RawWritesInFlight } from './raw-writes-in-flight.ts'
-export type { RegionRange } from './region.ts'
-export {
-  type ClusterId,
-  formatEpoch,
-  formsQuorum,
-  type LogIndex,
-  type Peer,
-  type PeerId,
-  type PeerRole,
-  type Region,
-  type RegionEpoch,
-  type RegionId,
-  regionCheck,
-  type StoreId,
-  type Term,
+export { type Random, randomBelow } from './random.ts'
+export type {
+  ClusterId,
+  LogIndex,
+  Peer,
+  PeerId,
+  PeerRole,
+  Region,
+  RegionEpoch,
+  RegionId,
+  RegionRange,
+  StoreId,
+  Term,
 } from './region.ts'
 export {
   DataIsNotReadyError,
@@ -201,7 +158,7 @@ export {
 } from './region-errors.ts'
 export type { AppliedWrite, RegionChange, RegionObserver, WriteBeforeHandover } from './region-observer.ts'
 export type { PeerChange, RegionOperator, RegionOperatorStep } from './region-operator.ts'
-export type { ReplicaRead, ReplicaReadGuard } from './replica-read.ts'
+export type { ReplicaRead } from './replica-read.ts'
 export type { Rpc, RpcCallOptions, RpcCallStream, RpcSupports } from './rpc.ts'
 export {
   type MessageCodec,
@@ -231,15 +188,7 @@ export {
   type Span,
   type Telemetry,
 } from './telemetry.ts'
-export {
-  composeTimestamp,
-  logicalBits,
-  logicalCount,
-  logicalPart,
-  maxTimestamp,
-  physicalMs,
-  type Timestamp,
-} from './timestamp.ts'
+export { composeTimestamp, logicalPart, maxTimestamp, physicalMs, type Timestamp } from './timestamp.ts'
 export {
   type SnapshotChunks,
   SnapshotInterruptedError,
@@ -247,18 +196,8 @@ export {
   type Transport,
   type TransportCounts,
   type TransportReceiver,
-  unreachableIntervalMs,
 } from './transport.ts'
 export type { PeerReport, RecoveryPlan, StoreReport } from './unsafe-recovery.ts'
-export {
-  maxVarintBytes,
-  putVarint,
-  VarintCursor,
-  varintBytes,
-  varintOverflow,
-  varintTruncated,
-  varintUnsafe,
-} from './varint.ts'
 export {
   type LockRelease,
   type LockWait,

@@ -1,6 +1,7 @@
 import { runInNewContext } from 'node:vm'
 import { describe, expect, it } from 'vitest'
-import { checkArgument, InvalidArgumentError, is } from '../src/index.ts'
+import { checkArgument, is } from '../src/arguments.ts'
+import { InvalidArgumentError } from '../src/index.ts'
 
 const scanOptions = is.options<{ limit?: number; keys?: Uint8Array[] }>({
   limit: is.integer(1),

@@ -1,6 +1,7 @@
-import { compareBytes, concatBytes, emptyBytes, equalBytes, keyInRange, toHex } from '@stratakv/core'
+import { compareBytes, concatBytes, emptyBytes, equalBytes, keyInRange } from '@stratakv/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { toHex } from '../src/hex.ts'
 
 const someBytes = fc.uint8Array({ maxLength: 6, max: 3 })
 const anyBytes = fc.uint8Array({ maxLength: 12 })

@@ -1,5 +1,7 @@
-import { fromEscapedText, fromHex, InvalidEscapeError, randomBelow, seededRandom, toEscapedText } from '@stratakv/core'
+import { randomBelow, seededRandom } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
+import { fromEscapedText, InvalidEscapeError, toEscapedText } from '../src/escaped-text.ts'
+import { fromHex } from '../src/hex.ts'
 
 const utf8 = (text: string) => new TextEncoder().encode(text)
 

@@ -1,5 +1,6 @@
-import { emptyBytes, fromHex, InvalidHexError, toHex } from '@stratakv/core'
+import { emptyBytes } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
+import { fromHex, InvalidHexError, toHex } from '../src/hex.ts'
 
 describe('toHex', () => {
   it('produces two uppercase digits per byte', () => {

@@ -1,5 +1,6 @@
-import { chain, isPromise, withCatch, withFinally } from '@stratakv/core'
+import { chain, isPromise } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
+import { withCatch, withFinally } from '../src/maybe-promise.ts'
 
 describe('chain', () => {
   it('runs synchronously for a plain value', () => {

@@ -1,6 +1,7 @@
-import { compareBytes, equalBytes, keyInRange, type MemoryLockEntry, type MemoryLocks, toHex } from '@stratakv/core'
+import { compareBytes, equalBytes, keyInRange, type MemoryLockEntry, type MemoryLocks } from '@stratakv/core'
 import { memoryLocksCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
+import { toHex } from '../src/hex.ts'
 
 // Tests the suite itself with a simple implementation that holds locks. The one in core never does, so most of the suite would not run.
 memoryLocksCompliance({ describe, it, expect }, { create: () => ({ locks: plainLocks(100), overflowCount: 101 }) })

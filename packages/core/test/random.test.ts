@@ -1,5 +1,6 @@
-import { InvalidArgumentError, type Random, randomBelow, randomFraction } from '@stratakv/core'
+import { InvalidArgumentError, type Random, randomBelow } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
+import { randomFraction } from '../src/random.ts'
 
 /** Returns these numbers in order, and throws when they run out. */
 function scripted(...numbers: readonly number[]): Random & { leftCount(): number } {

@@ -1,6 +1,7 @@
-import { composeTimestamp, logicalBits, logicalCount, logicalPart, maxTimestamp, physicalMs } from '@stratakv/core'
+import { composeTimestamp, logicalPart, maxTimestamp, physicalMs } from '@stratakv/core'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { logicalBits, logicalCount } from '../src/timestamp.ts'
 
 it('round-trips the physical and logical parts', () => {
   fc.assert(

@@ -1,4 +1,5 @@
-import { type HttpRequestOptions, type PdStore, type PdStores, sendHttpRequest } from '@stratakv/client/pd-http'
+import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
+import type { HttpRequestOptions, PdStore, PdStores } from '@stratakv/client/pd-http'
 import { type HttpResponse, StrataError } from '@stratakv/core'
 import type { ModuleContext } from '@stratakv/server'
 import { DashboardError } from './dashboard-error.ts'

@@ -1,4 +1,5 @@
-import { fetchClusterStatus, type PdHttpClient } from '@stratakv/client/pd-http'
+import { fetchClusterStatus } from '@stratakv/client/internal/pd-http'
+import type { PdHttpClient } from '@stratakv/client/pd-http'
 import { type Clock, type HttpRoute, jsonResponse, textResponse } from '@stratakv/core'
 
 /** Serves the cluster status in the format of `stratakv pd status --json`. */

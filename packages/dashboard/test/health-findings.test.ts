@@ -1,4 +1,4 @@
-import type { ClusterStatus, StoreStatus } from '@stratakv/client/pd-http'
+import type { ClusterStatus, StoreStatus } from '@stratakv/client/internal/pd-http'
 import { expect, it } from 'vitest'
 import type { StoreHistory } from '../pages/data/store-histories.ts'
 import { checkClusterHealth, clockSkewMs } from '../pages/overview/health-findings.ts'

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
-import { sendHttpRequest } from '@stratakv/client/pd-http'
+import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
 import { dashboard } from '@stratakv/dashboard'
 import { type Config, defaultModules, StorageNode } from '@stratakv/server'
 import { statusServer } from '@stratakv/status-server'

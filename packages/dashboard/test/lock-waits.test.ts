@@ -1,4 +1,4 @@
-import { expiredLocks, type LockReport } from '@stratakv/status-server/reports'
+import { expiredLocks, type LockReport } from '@stratakv/status-server/internal/reports'
 import { describe, expect, it } from 'vitest'
 import { findRootBlockers } from '../pages/transactions/lock-waits.ts'
 

@@ -1,5 +1,5 @@
-import { fromHex, toHex } from '@stratakv/core'
-import { encodeKey, encodeRecord } from '@stratakv/kv/format'
+import { fromHex, toHex } from '@stratakv/core/internal'
+import { encodeKey, encodeRecord } from '@stratakv/kv/internal/format'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { formatKey, formatLockedKey, formatValue, parseKey, parseValue, toRecord } from '../src/internal.ts'

@@ -1,4 +1,5 @@
-import { encodeProfile, ProfileBuilder, type StackNode } from '@stratakv/profiler/stacks'
+import { ProfileBuilder } from '@stratakv/profiler/internal'
+import { encodeProfile, type StackNode } from '@stratakv/profiler/stacks'
 import { describe, expect, it } from 'vitest'
 import { type FlameNode, findNeighborBox, flameLayout, matchedFraction } from '../pages/profiles/flame-layout.ts'
 import { analyzeProfiles, exportProfile } from '../pages/profiles/profile-analysis.ts'

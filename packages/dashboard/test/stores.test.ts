@@ -1,4 +1,4 @@
-import type { StoreStatus } from '@stratakv/client/pd-http'
+import type { StoreStatus } from '@stratakv/client/internal/pd-http'
 import { expect, it } from 'vitest'
 import { flattenConfig } from '../pages/stores/config-list.ts'
 import { formatRemaining, parseOperator } from '../pages/stores/operator.ts'

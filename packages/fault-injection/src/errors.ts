@@ -1,4 +1,5 @@
-import { formatValueForError, StrataError } from '@stratakv/core'
+import { StrataError } from '@stratakv/core'
+import { formatValueForError } from '@stratakv/core/internal'
 
 /** A fault rule is not valid. No rule was added. */
 export class FaultRuleError extends StrataError {

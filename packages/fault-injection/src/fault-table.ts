@@ -1,4 +1,5 @@
-import { randomFraction, type SeededRandom, seededRandom } from '@stratakv/core'
+import { type SeededRandom, seededRandom } from '@stratakv/core'
+import { randomFraction } from '@stratakv/core/internal'
 import { distance } from 'fastest-levenshtein'
 import { FaultRuleError } from './errors.ts'
 import {

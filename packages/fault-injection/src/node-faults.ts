@@ -1,4 +1,5 @@
-import { type Counter, checkArgument, is, type Kv, type Logger, type StoreId, type Telemetry } from '@stratakv/core'
+import type { Counter, Kv, Logger, StoreId, Telemetry } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { FaultInjectingKv } from './fault-injecting-kv.ts'
 import type { FaultRule } from './fault-rule.ts'
 import { type ActiveFault, type CallFaultAction, type FaultableMethod, FaultTable } from './fault-table.ts'

@@ -1,4 +1,5 @@
-import { ClosedError, FileIoError, fileError } from '@stratakv/core'
+import { ClosedError, FileIoError } from '@stratakv/core'
+import { fileError } from '@stratakv/core/internal'
 import { NativePanicError } from './errors.ts'
 import type { NativeBinding, NativeDisk, NativeDiskOptions } from './native-binding.ts'
 

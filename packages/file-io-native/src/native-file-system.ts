@@ -1,17 +1,14 @@
-import {
-  assert,
-  checkArgument,
-  type DirectoryEntry,
-  type DiskSpace,
-  type File,
-  type FileLock,
-  type FileStatus,
-  type FileSystem,
-  type FileSystemSupports,
-  is,
-  type OpenMode,
-  openModeCheck,
+import type {
+  DirectoryEntry,
+  DiskSpace,
+  File,
+  FileLock,
+  FileStatus,
+  FileSystem,
+  FileSystemSupports,
+  OpenMode,
 } from '@stratakv/core'
+import { assert, checkArgument, is, openModeCheck } from '@stratakv/core/internal'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { NativeUnavailableError } from './errors.ts'
 import { loadBinding, type NativeBinding } from './native-binding.ts'

@@ -1,4 +1,5 @@
-import { ClosedError, checkArgument, checkBytes, type File, FileIoError, is } from '@stratakv/core'
+import { ClosedError, type File, FileIoError } from '@stratakv/core'
+import { checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import type { NativeCalls } from './native-calls.ts'
 
 /** Sync mode codes, as defined in binding.rs. 0 means no sync. */

@@ -1,4 +1,5 @@
-import { type Clock, checkArgument, type FileSystem, is, StrataError, type Timer } from '@stratakv/core'
+import { type Clock, type FileSystem, StrataError, type Timer } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 /**
  * A synced write did not complete within `raftstore.disk-hang-timeout`. The node cannot be closed gracefully, because

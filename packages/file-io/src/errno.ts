@@ -1,4 +1,5 @@
-import { FileIoError, fileError, StrataError } from '@stratakv/core'
+import { FileIoError, StrataError } from '@stratakv/core'
+import { fileError } from '@stratakv/core/internal'
 
 /**
  * Converts a `node:fs` error during `operation` on `path` to the matching `@stratakv/core` error. The original becomes

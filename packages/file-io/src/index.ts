@@ -5,6 +5,5 @@
  * @packageDocumentation
  */
 
-export { DiskHangError, type DiskWatchdog, watchDisks } from './disk-watchdog.ts'
+export { DiskHangError } from './disk-watchdog.ts'
 export { createNodeFileSystem } from './node-file-system.ts'
-export { verifyFileSystem } from './verify-file-system.ts'

@@ -3,7 +3,6 @@ import { constants, type Dirent } from 'node:fs'
 import { link, mkdir, open, readdir, rename, rm, stat, statfs, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import {
-  checkArgument,
   type DirectoryEntry,
   type DiskSpace,
   type File,
@@ -12,10 +11,9 @@ import {
   type FileStatus,
   type FileSystem,
   type FileSystemSupports,
-  is,
   type OpenMode,
-  openModeCheck,
 } from '@stratakv/core'
+import { checkArgument, is, openModeCheck } from '@stratakv/core/internal'
 import { getErrno, toFileError } from './errno.ts'
 import { lockFile } from './file-lock.ts'
 import { NodeFile } from './node-file.ts'

@@ -1,5 +1,6 @@
 import type { FileHandle } from 'node:fs/promises'
-import { ClosedError, checkArgument, checkBytes, type File, FileIoError, is } from '@stratakv/core'
+import { ClosedError, type File, FileIoError } from '@stratakv/core'
+import { checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import { toFileError } from './errno.ts'
 import { ResizeLock } from './resize-lock.ts'
 import { defaultWriteSyscalls, type WriteSyscalls, writeFully } from './write-fully.ts'

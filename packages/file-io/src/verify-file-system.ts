@@ -1,13 +1,5 @@
-import {
-  checkArgument,
-  equalBytes,
-  type File,
-  type FileSystem,
-  InvalidArgumentError,
-  is,
-  MiB,
-  NoSpaceError,
-} from '@stratakv/core'
+import { equalBytes, type File, type FileSystem, InvalidArgumentError, MiB, NoSpaceError } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 /** Not a multiple of any block size, and larger than the buffers that an implementation is likely to copy through. */
 const sampleBytes = MiB(1) + 4099

@@ -1,4 +1,5 @@
-import { type CompactionBacklog, type Instant, is } from '@stratakv/core'
+import type { CompactionBacklog, Instant } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 
 /** The input to a policy: the engine's state, and the client writes since the previous observation. */
 export interface FlowObservation {

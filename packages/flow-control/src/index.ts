@@ -12,7 +12,6 @@ export {
   type FlowControllerOptions,
   type RecordedFlowAction,
 } from './controller/flow-controller.ts'
-export { ThrottleLogger } from './controller/throttle-logger.ts'
 export {
   type FlowAction,
   type FlowDecision,
@@ -20,7 +19,6 @@ export {
   type FlowObservation,
   type FlowPolicy,
   noLimits,
-  observationIntervalMs,
 } from './flow-policy.ts'
 export {
   defaultFlowThresholds,

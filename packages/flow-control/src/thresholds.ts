@@ -1,12 +1,5 @@
-import {
-  checkArgument,
-  GiB,
-  is,
-  StrataError,
-  type WriteStallThresholds,
-  withDefaults,
-  writeStallThresholdsCheck,
-} from '@stratakv/core'
+import { GiB, StrataError, type WriteStallThresholds } from '@stratakv/core'
+import { checkArgument, is, withDefaults, writeStallThresholdsCheck } from '@stratakv/core/internal'
 import { formatBytes } from './format-bytes.ts'
 
 /**

@@ -1,13 +1,12 @@
 import {
   type Clock,
-  checkArgument,
   type FlowControlFactors,
-  is,
   StrataError,
   systemClock,
   systemRandom,
   type Telemetry,
 } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { AdaptivePolicy } from './adaptive/adaptive-policy.ts'
 import { adaptiveThresholds } from './adaptive/adaptive-thresholds.ts'
 import { FlowController, type RecordedFlowAction } from './controller/flow-controller.ts'

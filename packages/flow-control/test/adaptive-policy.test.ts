@@ -1,5 +1,6 @@
 import { columnFamilies, MiB } from '@stratakv/core'
-import { forSeeds, SimulatedLsmTree } from '@stratakv/testkit'
+import { forSeeds } from '@stratakv/testkit'
+import { SimulatedLsmTree } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import { AdaptivePolicy, adaptiveThresholds, noLimits } from '../src/index.ts'
 import { meanBytes, runLoad, variation } from './support/load-run.ts'

@@ -1,5 +1,6 @@
 import { MiB, seededRandom } from '@stratakv/core'
-import { type SimulatedClock, SimulatedLsmTree, simulatedClock } from '@stratakv/testkit'
+import { type SimulatedClock, simulatedClock } from '@stratakv/testkit'
+import { SimulatedLsmTree } from '@stratakv/testkit/internal'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { AdaptivePolicy, FlowController, type FlowLimits, type FlowPolicy, noLimits } from '../src/index.ts'
 import { idleSignals } from './support/idle-signals.ts'

@@ -1,5 +1,6 @@
 import { MiB } from '@stratakv/core'
-import { SimulatedLsmTree, simulatedClock } from '@stratakv/testkit'
+import { simulatedClock } from '@stratakv/testkit'
+import { SimulatedLsmTree } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import { AdaptivePolicy, adaptiveThresholds, WriteThrottle, WriteThrottledError } from '../src/index.ts'
 import { idleSignals } from './support/idle-signals.ts'

@@ -8,10 +8,10 @@ import {
   type Random,
   type RpcCallOptions,
   RpcStatusError,
-  randomFraction,
   rpcStatus,
   type Timer,
 } from '@stratakv/core'
+import { randomFraction } from '@stratakv/core/internal'
 import type { ChannelSecurity } from './channel-security.ts'
 import { deferSessionDestroy } from './defer-session-destroy.ts'
 import { connectionWindowBytes, streamWindowBytes } from './receive-windows.ts'

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import type { ConnectionOptions } from 'node:tls'
-import { type Check, is } from '@stratakv/core'
+import { type Check, is } from '@stratakv/core/internal'
 
 /**
  * Client-side TLS files. They are read for each new connection, so replaced files take effect on the next connection.

@@ -11,7 +11,6 @@
 import {
   type Clock,
   ClosedError,
-  is,
   type MaybePromise,
   type MethodDefinition,
   type Random,
@@ -21,8 +20,8 @@ import {
   RpcStatusError,
   type RpcSupports,
   rpcStatus,
-  withDefaults,
 } from '@stratakv/core'
+import { is, withDefaults } from '@stratakv/core/internal'
 import type { ChannelCall, ChannelContext } from './channel-call.ts'
 import { ChannelConnection, type ConnectionDeps } from './channel-connection.ts'
 import { type ChannelSecurityOptions, channelSecurity, validChannelSecurity } from './channel-security.ts'

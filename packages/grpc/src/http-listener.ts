@@ -5,7 +5,8 @@
  * @packageDocumentation
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
-import { checkArgument, type HttpResponse, type HttpRoute, is, textResponse } from '@stratakv/core'
+import { type HttpResponse, type HttpRoute, textResponse } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { compressResponse } from './compress-response.ts'
 import type { HttpRouter } from './http-router.ts'
 

@@ -1,4 +1,5 @@
-import { assert, type MethodBinding, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { type MethodBinding, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { toTrailers } from './call-status.ts'
 import type { IncomingCall, ServerContext } from './server-call.ts'
 import { ServerStream } from './server-stream.ts'

@@ -13,7 +13,6 @@ import {
   ClosedError,
   type ClusterId,
   type ClusterRecords,
-  is,
   type KeyspaceInfo,
   type MethodDefinition,
   type PlacementDriver,
@@ -37,6 +36,7 @@ import {
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import {
   keyspaceMethods,
   pdMethods,

@@ -1,12 +1,5 @@
-import {
-  type Clock,
-  type ClusterId,
-  type Logger,
-  type Random,
-  type Rpc,
-  type Telemetry,
-  withComponent,
-} from '@stratakv/core'
+import type { Clock, ClusterId, Logger, Random, Rpc, Telemetry } from '@stratakv/core'
+import { withComponent } from '@stratakv/core/internal'
 import { PdClient, type PdClientOptions, PdUnavailableError } from './pd-client.ts'
 
 /** If PD has not responded after this time, a warning is logged. */

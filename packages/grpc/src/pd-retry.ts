@@ -1,4 +1,5 @@
-import { type Clock, type Instant, type Random, RpcStatusError, randomFraction, rpcStatus } from '@stratakv/core'
+import { type Clock, type Instant, type Random, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { randomFraction } from '@stratakv/core/internal'
 import { NoPdLeaderError, PdUnavailableError } from './pd-errors.ts'
 
 const minWaitMs = 50

@@ -1,4 +1,5 @@
-import { type Clock, type Instant, KiB, maxMessageFields, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { type Clock, type Instant, KiB, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { maxMessageFields } from '@stratakv/core/internal'
 
 /**
  * Estimated heap bytes used by one decoded field or one received chunk: an object or a typed array, plus its slot in an

@@ -1,6 +1,7 @@
 import { createServer as createHttpServer, type RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
-import { ByteQuota, type Clock, type MemoryUsage, type MethodBinding, MiB } from '@stratakv/core'
+import { type Clock, type MemoryUsage, type MethodBinding, MiB } from '@stratakv/core'
+import { ByteQuota } from '@stratakv/core/internal'
 import { ActiveCalls } from './active-calls.ts'
 import { CallScheduler } from './call-scheduler.ts'
 import { createMethodRouter } from './method-routes.ts'

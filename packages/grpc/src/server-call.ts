@@ -8,8 +8,8 @@ import {
   rpcStatus,
   StrataError,
   type Timer,
-  TooManyFieldsError,
 } from '@stratakv/core'
+import { TooManyFieldsError } from '@stratakv/core/internal'
 import type { ActiveCalls } from './active-calls.ts'
 import type { CallScheduler } from './call-scheduler.ts'
 import { type CallOutcome, toTrailers } from './call-status.ts'

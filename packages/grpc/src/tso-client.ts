@@ -4,7 +4,6 @@ import {
   composeTimestamp,
   type Histogram,
   type Instant,
-  logicalCount,
   type Random,
   type Rpc,
   type RpcCallStream,
@@ -14,6 +13,7 @@ import {
   type Timer,
   type Timestamp,
 } from '@stratakv/core'
+import { logicalCount } from '@stratakv/core/internal'
 import { pdMethods } from '@stratakv/proto'
 import { RequestHeader, type TsoRequest, type TsoResponse } from '@stratakv/proto/pdpb'
 import { PdClientError } from './pd-client-error.ts'

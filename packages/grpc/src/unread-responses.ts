@@ -1,4 +1,5 @@
-import { type ByteQuota, type MemoryHolder, MiB } from '@stratakv/core'
+import { type MemoryHolder, MiB } from '@stratakv/core'
+import type { ByteQuota } from '@stratakv/core/internal'
 
 export interface UnreadResponsesOptions {
   /**

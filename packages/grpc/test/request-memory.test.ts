@@ -1,6 +1,7 @@
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { gzipSync } from 'node:zlib'
-import { KiB, MiB, maxMessageFields, rpcStatus, streaming, unary } from '@stratakv/core'
+import { KiB, MiB, rpcStatus, streaming, unary } from '@stratakv/core'
+import { maxMessageFields } from '@stratakv/core/internal'
 import { type RpcServer, startRpcServer } from '@stratakv/grpc'
 import { tikvMethods } from '@stratakv/proto'
 import { KvPair, RawBatchGetResponse, RawBatchPutRequest, RawBatchPutResponse } from '@stratakv/proto/kvrpcpb'

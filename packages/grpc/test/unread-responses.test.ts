@@ -1,6 +1,7 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2'
 import type { Socket } from 'node:net'
-import { ByteQuota, KiB, type MethodDefinition, MiB, streaming, systemClock, unary } from '@stratakv/core'
+import { KiB, type MethodDefinition, MiB, streaming, systemClock, unary } from '@stratakv/core'
+import { ByteQuota } from '@stratakv/core/internal'
 import { type RpcServer, startRpcServer } from '@stratakv/grpc'
 import { simulatedClock } from '@stratakv/testkit'
 import { afterEach, describe, expect, it } from 'vitest'

@@ -1,5 +1,6 @@
 /// <reference lib="es2024.string" />
-import { checkArgument, InvalidArgumentError, is } from '@stratakv/core'
+import { InvalidArgumentError } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 /**
  * Converts values to bytes and back. The bytes of `encode` are copied at once, so it may reuse its buffer. `decode` owns

@@ -1,4 +1,5 @@
-import { checkArgument, InvalidArgumentError, is, systemClock } from '@stratakv/core'
+import { InvalidArgumentError, systemClock } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { type Codec, codecCheck, jsonCodec } from './codec.ts'
 import { type Backend, Connection } from './connection.ts'
 import { ExpirySweeper } from './expiry.ts'

@@ -1,5 +1,6 @@
 import type { TikvClient, Transaction } from '@stratakv/client'
-import { type Clock, checkArgument, is, physicalMs, type Timer } from '@stratakv/core'
+import { type Clock, physicalMs, type Timer } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { expiryOf } from './record.ts'
 
 /** The expiry index lies after all tuples, because no tuple starts with 0xff. See FORMAT.md. */

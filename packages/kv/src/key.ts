@@ -1,5 +1,6 @@
 /// <reference lib="es2024.string" />
-import { checkArgument, InvalidArgumentError, is } from '@stratakv/core'
+import { InvalidArgumentError } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { TupleItem } from 'fdb-tuple'
 import { loadTuple } from '../commonjs.cjs'
 import { DecodeError } from './errors.ts'

@@ -6,7 +6,7 @@
  * const cache = new Keyv({ store: new KeyvStore(db.subspace(['cache'])) })
  */
 import { EventEmitter } from 'node:events'
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { Key } from './key.ts'
 import type { Subspace, Transaction } from './subspace.ts'
 

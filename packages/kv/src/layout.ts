@@ -1,6 +1,7 @@
 import { inspect, isDeepStrictEqual } from 'node:util'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import { checkArgument, InvalidArgumentError, is } from '@stratakv/core'
+import { InvalidArgumentError } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { Codec } from './codec.ts'
 import { DecodeError, SchemaValidationError } from './errors.ts'
 import { decodeKey, encodeKeyArgument, type Key } from './key.ts'

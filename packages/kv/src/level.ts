@@ -5,7 +5,7 @@
  * @example
  * const level = new KvLevel(db.subspace(['level']), { valueEncoding: 'json' })
  */
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel, AbstractSnapshot } from 'abstract-level'
 import { bytesCodec } from './codec.ts'
 import type { Entry } from './layout.ts'

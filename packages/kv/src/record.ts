@@ -1,4 +1,4 @@
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { DecodeError } from './errors.ts'
 
 /** A stored value: the codec's bytes and their expiry. See FORMAT.md. */

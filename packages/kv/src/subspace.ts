@@ -1,6 +1,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { Snapshot as ClientSnapshot } from '@stratakv/client'
-import { checkArgument, InvalidArgumentError, is, type Shape, type Timestamp } from '@stratakv/core'
+import { InvalidArgumentError, type Timestamp } from '@stratakv/core'
+import { checkArgument, is, type Shape } from '@stratakv/core/internal'
 import { type Codec, codecCheck, type UniversalCodec } from './codec.ts'
 import { type Attempt, type Connection, viewOf } from './connection.ts'
 import type { Key, KeyPrefix } from './key.ts'

@@ -5,7 +5,7 @@
  * @example
  * const storage = createStorage({ driver: kvDriver(db.subspace(['storage'])) })
  */
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { Driver, TransactionOptions } from 'unstorage'
 import { textCodec } from './codec.ts'
 import type { Key } from './key.ts'

@@ -1,5 +1,6 @@
 import type { ChangeRetention, Change as ClientChange } from '@stratakv/client'
-import { is, type Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import type { Connection } from './connection.ts'
 import type { Key } from './key.ts'
 import type { Entry, Layout } from './layout.ts'

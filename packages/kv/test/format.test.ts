@@ -1,4 +1,4 @@
-import { DecodeError, decodeKey, decodeRecord, encodeKey, encodeRecord, type Key } from '@stratakv/kv/format'
+import { DecodeError, decodeKey, decodeRecord, encodeKey, encodeRecord, type Key } from '@stratakv/kv/internal/format'
 import fc from 'fast-check'
 import { pack } from 'fdb-tuple'
 import { expect, it } from 'vitest'

@@ -1,4 +1,5 @@
-import { assert, compareBytes, emptyBytes } from '@stratakv/core'
+import { compareBytes, emptyBytes } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 /**
  * Maximum entries per leaf and children per branch. A size of 32 was fastest in benchmarks: 64 makes node copies more

@@ -1,5 +1,4 @@
 import {
-  checkArgument,
   compareBytes,
   type DirectoryEntry,
   type DiskSpace,
@@ -13,11 +12,10 @@ import {
   type FileSystem,
   type FileSystemSupports,
   GiB,
-  is,
   type OpenMode,
-  openModeCheck,
   type Random,
 } from '@stratakv/core'
+import { checkArgument, is, openModeCheck } from '@stratakv/core/internal'
 import { DiskFile } from './disk-file.ts'
 import { type DiskDirectory, DiskNamespace, type DiskNode } from './disk-namespace.ts'
 import { DiskUsage } from './disk-usage.ts'

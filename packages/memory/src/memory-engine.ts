@@ -1,24 +1,26 @@
 import {
-  assert,
   ClosedError,
   type ColumnFamily,
-  checkArgument,
-  checkBytes,
   columnFamilies,
   compareBytes,
   type EngineIterator,
   type EngineSnapshot,
   type EngineWriteOptions,
   emptyBytes,
-  engineWriteOptionsCheck,
   type IterateOptions,
-  is,
   type KeyChange,
   type KvEngine,
-  keyChangeCheck,
   type MemoryUsage,
-  unreachable,
 } from '@stratakv/core'
+import {
+  assert,
+  checkArgument,
+  checkBytes,
+  engineWriteOptionsCheck,
+  is,
+  keyChangeCheck,
+  unreachable,
+} from '@stratakv/core/internal'
 import { bytesBefore, CopyOnWriteTree, findValue, type TreeNode } from './copy-on-write-tree.ts'
 import { TreeCursor } from './tree-cursor.ts'
 

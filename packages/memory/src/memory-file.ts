@@ -1,4 +1,5 @@
-import { assert, ClosedError, checkArgument, checkBytes, concatBytes, type File, FileIoError, is } from '@stratakv/core'
+import { ClosedError, concatBytes, type File, FileIoError } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import type { DiskFile } from './disk-file.ts'
 import type { DiskUsage } from './disk-usage.ts'
 

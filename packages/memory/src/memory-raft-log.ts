@@ -1,9 +1,6 @@
 import {
-  assert,
   ClosedError,
-  checkArgument,
   compareBytes,
-  is,
   type LogIndex,
   type MemoryUsage,
   type RaftLogChange,
@@ -16,10 +13,8 @@ import {
   type RaftLogValueRange,
   type RaftLogWriteOptions,
   type RegionId,
-  raftLogChangeCheck,
-  raftLogWriteOptionsCheck,
-  toHex,
 } from '@stratakv/core'
+import { assert, checkArgument, is, raftLogChangeCheck, raftLogWriteOptionsCheck, toHex } from '@stratakv/core/internal'
 
 /** One region's log entries and key-value pairs. Immutable: a write replaces it. */
 interface RegionLog {

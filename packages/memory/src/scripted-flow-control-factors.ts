@@ -1,14 +1,11 @@
 import {
-  assert,
   type ColumnFamily,
   type CompactionBacklog,
-  checkArgument,
   columnFamilies,
   type FlowControlFactors,
-  is,
   type WriteStallThresholds,
-  writeStallThresholdsCheck,
 } from '@stratakv/core'
+import { assert, checkArgument, is, writeStallThresholdsCheck } from '@stratakv/core/internal'
 
 export interface ScriptedFlowControlFactorsOptions {
   /** The column families of each LSM tree. Default: one tree per column family, as in TiKV. */

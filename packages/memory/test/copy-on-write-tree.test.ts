@@ -1,4 +1,5 @@
-import { assert, compareBytes, emptyBytes, equalBytes, type Random, randomBelow } from '@stratakv/core'
+import { compareBytes, emptyBytes, equalBytes, type Random, randomBelow } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { describe, expect, it } from 'vitest'
 import { bytesBefore, CopyOnWriteTree, findValue, type TreeNode } from '../src/copy-on-write-tree.ts'
 import { TreeCursor } from '../src/tree-cursor.ts'

@@ -1,4 +1,5 @@
-import { StrataError, toHex } from '@stratakv/core'
+import { StrataError } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 
 /** The type of data that failed to decode. */
 export type RecordKind = 'key' | 'lock record' | 'write record'

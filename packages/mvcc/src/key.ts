@@ -1,5 +1,6 @@
 import { equalBytes, type Timestamp } from '@stratakv/core'
-import { decodeBytes, encodeBytes, encodedLength, MemcomparableError } from '@stratakv/wasm'
+import { decodeBytes, encodeBytes, MemcomparableError } from '@stratakv/wasm'
+import { encodedLength } from '@stratakv/wasm/internal'
 import { MvccCorruptionError } from './corruption-error.ts'
 import { readUint64Descending, writeUint64Descending } from './uint64.ts'
 

@@ -1,4 +1,5 @@
-import { assert, type MemoryLock, type Timestamp, varintBytes } from '@stratakv/core'
+import type { MemoryLock, Timestamp } from '@stratakv/core'
+import { assert, varintBytes } from '@stratakv/core/internal'
 import { RecordReader } from './record-reader.ts'
 import { compactBytesLength, RecordWriter, varint64Bytes } from './record-writer.ts'
 

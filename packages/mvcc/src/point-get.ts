@@ -5,8 +5,8 @@ import {
   type MaybePromise,
   maxTimestamp,
   type Timestamp,
-  withFinally,
 } from '@stratakv/core'
+import { withFinally } from '@stratakv/core/internal'
 import { visitVersions } from './batch-lookup.ts'
 import { DefaultNotFoundError, MvccError, MvccWriteConflictError } from './errors.ts'
 import { checkLockConflict, type ReadView } from './isolation.ts'

@@ -1,4 +1,4 @@
-import { assert, putVarint, varintBytes } from '@stratakv/core'
+import { assert, putVarint, varintBytes } from '@stratakv/core/internal'
 import { splitUint64, type Uint64Halves, writeUint64 } from './uint64.ts'
 
 /** Length of `value` as a varint. */

@@ -1,4 +1,5 @@
-import { assert, type Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { type LockKind, maxShortValueBytes } from './lock-record.ts'
 import { RecordReader } from './record-reader.ts'
 import { RecordWriter, varint64Bytes } from './record-writer.ts'

@@ -1,4 +1,5 @@
-import { compareBytes, maxTimestamp, toHex } from '@stratakv/core'
+import { compareBytes, maxTimestamp } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import {

@@ -1,6 +1,6 @@
 import type { EngineReader, IterateOptions } from '@stratakv/core'
 import { isPromise, maxTimestamp, noMemoryLocks } from '@stratakv/core'
-import { plainMemoryLocks } from '@stratakv/testkit'
+import { plainMemoryLocks } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import {
   batchGet,

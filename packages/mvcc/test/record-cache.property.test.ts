@@ -9,8 +9,8 @@ import {
   noTelemetry,
   randomBelow,
   type SeededRandom,
-  toHex,
 } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { appendTs, encodeKey, isVersionOf, keyOf, openRecordCache, timestampBytes, versionsEnd } from '@stratakv/mvcc'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'

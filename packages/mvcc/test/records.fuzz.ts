@@ -1,7 +1,7 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import type { Random } from '@stratakv/core'
 import { randomBelow } from '@stratakv/core'
-import type { FuzzTarget } from '@stratakv/testkit'
+import type { FuzzTarget } from '@stratakv/testkit/internal'
 import { MemcomparableError } from '@stratakv/wasm'
 import { MvccCorruptionError } from '../src/corruption-error.ts'
 import { appendTs, decodeKey, encodeKey, splitTs } from '../src/key.ts'

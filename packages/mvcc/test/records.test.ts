@@ -1,4 +1,5 @@
-import { maxTimestamp, toHex } from '@stratakv/core'
+import { maxTimestamp } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import {

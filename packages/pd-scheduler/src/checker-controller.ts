@@ -1,4 +1,5 @@
-import { type Clock, checkArgument, type Instant, is } from '@stratakv/core'
+import type { Clock, Instant } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { ClusterView } from './cluster-view.ts'
 import { checkMerge } from './merge-checker.ts'
 import type { OperatorPlan } from './operator-plan.ts'

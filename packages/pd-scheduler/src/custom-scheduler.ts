@@ -1,4 +1,5 @@
-import { type Check, checkArgument, InvalidArgumentError, is, isPromise, type StoreId } from '@stratakv/core'
+import { InvalidArgumentError, isPromise, type StoreId } from '@stratakv/core'
+import { type Check, checkArgument, is } from '@stratakv/core/internal'
 import type { ClusterView } from './cluster-view.ts'
 import { type OperatorPlan, storesNeedingPeers } from './operator-plan.ts'
 import { isSchedulingDenied } from './placement/region-label.ts'

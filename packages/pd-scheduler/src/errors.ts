@@ -1,4 +1,5 @@
-import { formatEpoch, type RegionEpoch, type RegionId, type StoreId, StrataError } from '@stratakv/core'
+import { type RegionEpoch, type RegionId, type StoreId, StrataError } from '@stratakv/core'
+import { formatEpoch } from '@stratakv/core/internal'
 import { SchedulingError } from './scheduling-error.ts'
 
 export function storeNotFoundError(storeId: StoreId): SchedulingError {

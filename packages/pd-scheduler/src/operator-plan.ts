@@ -1,4 +1,5 @@
-import { assert, type PeerId, type Region, type StoreId } from '@stratakv/core'
+import type { PeerId, Region, StoreId } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { isJoint, isVoter, type OperatorStep, peerOn, type StepPeer } from './operator-step.ts'
 import type { RegionState } from './regions/region-state.ts'
 

@@ -1,4 +1,5 @@
-import { is, StrataError } from '@stratakv/core'
+import { StrataError } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import {
   booleanOption,
   countOption,

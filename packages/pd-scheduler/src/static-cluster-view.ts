@@ -1,4 +1,5 @@
-import { checkArgument, is, type RegionHeartbeat, withDefaults } from '@stratakv/core'
+import type { RegionHeartbeat } from '@stratakv/core'
+import { checkArgument, is, withDefaults } from '@stratakv/core/internal'
 import { type ClusterView, noInfluence, type StoreView } from './cluster-view.ts'
 import { RegionFlows } from './flow/region-flows.ts'
 import { hasOnlyKnownOptions, type PdConfig, resolvePdConfig } from './pd-config.ts'

@@ -1,4 +1,5 @@
-import { is, type StoreStats } from '@stratakv/core'
+import type { StoreStats } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 
 export const isId = is.integer(0)
 export const isIds = is.arrayOf(isId)

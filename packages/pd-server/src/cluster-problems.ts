@@ -1,4 +1,5 @@
-import { emptyBytes, formsQuorum, type StoreId } from '@stratakv/core'
+import { emptyBytes, type StoreId } from '@stratakv/core'
+import { formsQuorum } from '@stratakv/core/internal'
 import { formatGoDuration } from '@stratakv/pd-scheduler/internal'
 import type { EmbeddedPlacementDriver } from './placement-driver.ts'
 import { maxQuietOffsetMs } from './tso-clock.ts'

@@ -1,15 +1,13 @@
+import type { BootstrapOutcome, Clock, Region, StoreId, StoreLabel, StoreMeta, Timestamp } from '@stratakv/core'
+import { removedStoresPrefix } from '@stratakv/core/internal'
+import { labelValue, type PdConfig } from '@stratakv/pd-scheduler'
 import {
-  type BootstrapOutcome,
-  type Clock,
-  type Region,
-  removedStoresPrefix,
-  type StoreId,
-  type StoreLabel,
-  type StoreMeta,
-  type Timestamp,
-} from '@stratakv/core'
-import { labelValue, type PdConfig, storeNotFoundError } from '@stratakv/pd-scheduler'
-import { countLocations, isLabelKey, isLabelValue, type RegionsInfo } from '@stratakv/pd-scheduler/internal'
+  countLocations,
+  isLabelKey,
+  isLabelValue,
+  type RegionsInfo,
+  storeNotFoundError,
+} from '@stratakv/pd-scheduler/internal'
 import { checkBootstrap } from './cluster.ts'
 import { compareVersions, isCompatibleVersion, parseVersion } from './cluster-version.ts'
 import {

@@ -1,4 +1,5 @@
-import { assert, type ClusterId, type Random, type Region, type StoreMeta } from '@stratakv/core'
+import type { ClusterId, Random, Region, StoreMeta } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { PdRequestError } from './pd-request-error.ts'
 
 /**

@@ -1,4 +1,5 @@
-import { type FileSystem, parentDirectory } from '@stratakv/core'
+import type { FileSystem } from '@stratakv/core'
+import { parentDirectory } from '@stratakv/core/internal'
 
 /**
  * Creates the directory and its missing parents, and syncs their directory entries so that they survive a power

@@ -1,4 +1,5 @@
-import { compareBytes, fromHex, toHex } from '@stratakv/core'
+import { compareBytes } from '@stratakv/core'
+import { fromHex, toHex } from '@stratakv/core/internal'
 import { isNonNegativeInteger } from './persisted-values.ts'
 
 /** A key-value pair with etcd's revision fields. Callers must not modify its bytes. */

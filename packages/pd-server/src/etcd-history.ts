@@ -1,4 +1,5 @@
-import { fromHex, MiB, toHex } from '@stratakv/core'
+import { MiB } from '@stratakv/core'
+import { fromHex, toHex } from '@stratakv/core/internal'
 import { decodeEntry, type EntryJson, type EtcdKeyValue, entryJson } from './etcd-entry.ts'
 import type { MetadataChange } from './metadata.ts'
 import {

@@ -1,4 +1,5 @@
-import { compareBytes, MiB, toHex } from '@stratakv/core'
+import { compareBytes, MiB } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { InvalidEtcdRequestError } from './errors.ts'
 import { decodeEntry, type EtcdKeyValue, type EtcdRange, entryJson } from './etcd-entry.ts'
 import { type EtcdEvent, EtcdHistory, type PreparedChange } from './etcd-history.ts'

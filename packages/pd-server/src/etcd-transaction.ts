@@ -1,4 +1,5 @@
-import { compareBytes, MiB, toHex } from '@stratakv/core'
+import { compareBytes, MiB } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { InvalidEtcdRequestError, pdLimitError } from './errors.ts'
 import { type EtcdKeyValue, type EtcdRange, isUnbounded, rangeContains } from './etcd-entry.ts'
 import type { EtcdEvent, EtcdHistory } from './etcd-history.ts'

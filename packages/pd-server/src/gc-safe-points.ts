@@ -1,4 +1,5 @@
-import { builtInGcCaller, composeTimestamp, emptyBytes, externalGcMarkerKey, type Timestamp } from '@stratakv/core'
+import { composeTimestamp, emptyBytes, type Timestamp } from '@stratakv/core'
+import { builtInGcCaller, externalGcMarkerKey } from '@stratakv/core/internal'
 import { invalidSafePointError, invalidServiceError, pdLimitError } from './errors.ts'
 import type { EtcdKv } from './etcd-kv.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'

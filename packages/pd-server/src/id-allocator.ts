@@ -1,4 +1,4 @@
-import { assert } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { invalidCountError } from './errors.ts'
 
 /**

@@ -10,25 +10,27 @@
 export {
   defaultPdConfig,
   InvalidPdConfigError,
-  InvalidSchedulerError,
-  invalidPlacementRuleError,
   type PdConfig,
   type PdOption,
   type PdOptionName,
   type PlacementRule,
-  pdOptions,
   type RegionLookup,
   type RegionState,
   type Scheduler,
   SchedulingError,
-  StaleRegionError,
-  type StoreLimitType,
   type StoreStateName,
   type StoreWeights,
+} from '@stratakv/pd-scheduler'
+export {
+  InvalidSchedulerError,
+  invalidPlacementRuleError,
+  pdOptions,
+  StaleRegionError,
+  type StoreLimitType,
   schedulerStoreNotFoundError,
   schedulersCheck,
   storeNotFoundError,
-} from '@stratakv/pd-scheduler'
+} from '@stratakv/pd-scheduler/internal'
 export { InvalidEtcdRequestError } from './errors.ts'
 export type { EtcdKeyValue, EtcdRange } from './etcd-entry.ts'
 export type { EtcdEvent } from './etcd-history.ts'

@@ -1,5 +1,5 @@
 import type { RegionRange } from '@stratakv/core'
-import type { RegionLabelRule } from '@stratakv/pd-scheduler'
+import type { RegionLabelRule } from '@stratakv/pd-scheduler/internal'
 
 /** Largest keyspace id. In API V2, each key's prefix holds the id in three bytes. */
 export const maxKeyspaceId = 0xff_ffff

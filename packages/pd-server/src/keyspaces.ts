@@ -1,4 +1,5 @@
-import { type Clock, checkArgument, is } from '@stratakv/core'
+import type { Clock } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { isExactObject } from './argument-checks.ts'
 import { pdLimitError } from './errors.ts'
 import { keyspaceLabelRule, keyspaceLabelRuleId, maxKeyspaceId } from './keyspace-boundaries.ts'

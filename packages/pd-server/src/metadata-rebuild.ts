@@ -5,10 +5,9 @@ import {
   type RaftLogEngine,
   type Random,
   type Region,
-  rangeDeletionsPrefix,
   type StoreId,
-  toHex,
 } from '@stratakv/core'
+import { rangeDeletionsPrefix, toHex } from '@stratakv/core/internal'
 import { regionLabelRuleJson } from '@stratakv/pd-scheduler/internal'
 import { createMemberId } from './cluster.ts'
 import { createDurableDirectory } from './durable-directory.ts'

@@ -1,4 +1,5 @@
-import { assert, ClosedError, type File, type FileSystem } from '@stratakv/core'
+import { ClosedError, type File, type FileSystem } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { metadataPoisonedError, pdBusyError, pdLimitError } from './errors.ts'
 import type { Metadata } from './metadata.ts'
 import type { MetadataError } from './metadata-error.ts'

@@ -1,4 +1,5 @@
-import { fromHex, type Peer, type PeerRole, type Region, type StoreMeta, toHex } from '@stratakv/core'
+import type { Peer, PeerRole, Region, StoreMeta } from '@stratakv/core'
+import { fromHex, toHex } from '@stratakv/core/internal'
 import { invalidMetadataError } from './errors.ts'
 import { MetadataError } from './metadata-error.ts'
 import type { StoreSettings } from './stores.ts'

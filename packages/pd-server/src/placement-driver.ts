@@ -5,7 +5,6 @@ import {
   type ClusterId,
   type ClusterRecords,
   type Counter,
-  checkArgument,
   type FileSystem,
   type KeyspaceInfo,
   type PlacementDriver,
@@ -28,22 +27,23 @@ import {
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
-import type { Scheduler } from '@stratakv/pd-scheduler'
-import {
-  type PdConfig,
-  type RegionBuckets,
-  type RegionLookup,
-  type RegionState,
-  StaleRegionError,
-  type StoreLimitType,
-  type StoreStateName,
-  type StoreWeights,
-  storeNotFoundError,
+import { checkArgument } from '@stratakv/core/internal'
+import type {
+  PdConfig,
+  RegionBuckets,
+  RegionLookup,
+  RegionState,
+  Scheduler,
+  StoreStateName,
+  StoreWeights,
 } from '@stratakv/pd-scheduler'
 import {
   type RegionHeartbeatResult,
   type RegionRoutes,
   RegionsInfo,
+  StaleRegionError,
+  type StoreLimitType,
+  storeNotFoundError,
   validateRegionHeartbeat,
 } from '@stratakv/pd-scheduler/internal'
 import { isExactObject, isId, isIds, isNonNegative, isStoreLimitType, isStoreStats } from './argument-checks.ts'

@@ -1,5 +1,6 @@
 import type { StoreId, StoreLabel, StoreMeta, StoreStats } from '@stratakv/core'
-import type { StoreLimitType, StoreStateName, StoreWeights } from '@stratakv/pd-scheduler'
+import type { StoreStateName, StoreWeights } from '@stratakv/pd-scheduler'
+import type { StoreLimitType } from '@stratakv/pd-scheduler/internal'
 import { compareVersions, isCompatibleVersion, parseVersion, releaseSeries } from './cluster-version.ts'
 import { invalidStoreError, storeTombstoneError } from './errors.ts'
 import { PdRequestError } from './pd-request-error.ts'

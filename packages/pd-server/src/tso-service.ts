@@ -1,14 +1,13 @@
 import {
-  assert,
   type Clock,
   ClosedError,
   type Counter,
   type Gauge,
-  logicalCount,
   sleep,
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
+import { assert, logicalCount } from '@stratakv/core/internal'
 import { invalidCountError, pdBusyError } from './errors.ts'
 import type { Metadata } from './metadata.ts'
 import { encodeDecimal, encodeJson, metadataKeys, PersistedValues } from './persisted-values.ts'

@@ -1,4 +1,5 @@
-import { assert, composeTimestamp, type Instant, logicalCount, type Timestamp } from '@stratakv/core'
+import { composeTimestamp, type Instant, type Timestamp } from '@stratakv/core'
+import { assert, logicalCount } from '@stratakv/core/internal'
 
 export interface TsoOptions {
   /**

@@ -1,4 +1,5 @@
-import { MiB, toHex } from '@stratakv/core'
+import { MiB } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { describe, expect, it } from 'vitest'
 import { MetadataStore } from '../src/metadata-store.ts'
 import { encodeDecimal, encodeJson, metadataKeys } from '../src/persisted-values.ts'

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { parseScenarioFile } from '@stratakv/testkit'
+import { parseScenarioFile } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import { openHttpSession } from './http-session.ts'
 

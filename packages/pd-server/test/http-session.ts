@@ -1,6 +1,6 @@
 import type { Peer, RegionHeartbeats, RegionOperator, StoreLabel } from '@stratakv/core'
 import { pdHttp } from '@stratakv/pd-server/service'
-import type { ScenarioArgument, ScenarioCommand } from '@stratakv/testkit'
+import type { ScenarioArgument, ScenarioCommand } from '@stratakv/testkit/internal'
 import { region, report, sampleDriver, stats, storeMeta } from './sample-driver.ts'
 
 /**

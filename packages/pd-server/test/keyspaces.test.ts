@@ -1,4 +1,5 @@
-import { noTelemetry, type RpcStatusError, type RpcStream, type StreamHandler, toHex } from '@stratakv/core'
+import { noTelemetry, type RpcStatusError, type RpcStream, type StreamHandler } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import type { MemoryDisk } from '@stratakv/memory'
 import { pdServices } from '@stratakv/pd-server/service'
 import { keyspaceMethods } from '@stratakv/proto'

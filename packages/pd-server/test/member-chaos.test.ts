@@ -1,5 +1,6 @@
 import { randomBelow, type Timestamp } from '@stratakv/core'
-import { findTimestampViolation, type SeededRandom, seededRandom, type TimestampAllocation } from '@stratakv/testkit'
+import { type SeededRandom, seededRandom } from '@stratakv/testkit'
+import { findTimestampViolation, type TimestampAllocation } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import { type GroupMachine, MemberGroup } from './member-group.ts'
 import { storeMeta } from './sample-driver.ts'

@@ -10,16 +10,17 @@ import {
   type Rpc,
   type RpcCallOptions,
   RpcStatusError,
-  randomFraction,
   rpcStatus,
   sleep,
   type Timer,
 } from '@stratakv/core'
+import { randomFraction } from '@stratakv/core/internal'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { type MemberTimingOptions, PlacementDriverMember, type PlacementDriverMemberOptions } from '@stratakv/pd-server'
 import { memberServices } from '@stratakv/pd-server/service'
 import { openRaftEngine } from '@stratakv/raft-engine'
-import { InterceptedFileSystem, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
+import { type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
+import { InterceptedFileSystem } from '@stratakv/testkit/internal'
 
 /** The clock of one process. Its timers do not fire while it is paused, or after `kill`. */
 export class ProcessClock implements Clock {

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { InvalidPdConfigError, pdOptions } from '@stratakv/pd-scheduler'
+import { InvalidPdConfigError } from '@stratakv/pd-scheduler'
+import { pdOptions } from '@stratakv/pd-scheduler/internal'
 import { describe, expect, it } from 'vitest'
 import { sampleDriver } from './sample-driver.ts'
 

@@ -1,6 +1,6 @@
 import { ClosedError, FileLockedError, noTelemetry, physicalMs } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
-import { StaleRegionError } from '@stratakv/pd-scheduler'
+import { StaleRegionError } from '@stratakv/pd-scheduler/internal'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { MetadataStore } from '../src/metadata-store.ts'

@@ -1,4 +1,5 @@
-import { noTelemetry, randomBelow, randomFraction, type StoreId, type Telemetry } from '@stratakv/core'
+import { noTelemetry, randomBelow, type StoreId, type Telemetry } from '@stratakv/core'
+import { randomFraction } from '@stratakv/core/internal'
 import type { PdConfig } from '@stratakv/pd-scheduler'
 import { forSeeds, type SeededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'

@@ -1,4 +1,5 @@
-import { ClosedError, logicalCount, noTelemetry, physicalMs, type Timestamp } from '@stratakv/core'
+import { ClosedError, noTelemetry, physicalMs, type Timestamp } from '@stratakv/core'
+import { logicalCount } from '@stratakv/core/internal'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { metadataPoisonedError } from '../src/errors.ts'

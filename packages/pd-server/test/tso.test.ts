@@ -1,4 +1,5 @@
-import { composeTimestamp, logicalCount, logicalPart, physicalMs, type Timestamp } from '@stratakv/core'
+import { composeTimestamp, logicalPart, physicalMs, type Timestamp } from '@stratakv/core'
+import { logicalCount } from '@stratakv/core/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { defaultTsoOptions, TsoAllocator } from '../src/tso.ts'

@@ -1,4 +1,5 @@
-import { checkArgument, is, type MaybePromise, type Timestamp, type WaitForEdge } from '@stratakv/core'
+import type { MaybePromise, Timestamp, WaitForEdge } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { Deadlock } from './wait-for-graph.ts'
 
 /** A request to the detector leader (`deadlock.DeadlockRequest`). See `WaitForGraph` for the meaning of each type. */

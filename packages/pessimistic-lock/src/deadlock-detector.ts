@@ -1,14 +1,5 @@
-import {
-  assert,
-  type Clock,
-  checkArgument,
-  is,
-  type Region,
-  type RegionId,
-  type RegionObserver,
-  type Telemetry,
-  type WaitForEdge,
-} from '@stratakv/core'
+import type { Clock, Region, RegionId, RegionObserver, Telemetry, WaitForEdge } from '@stratakv/core'
+import { assert, checkArgument, is } from '@stratakv/core/internal'
 import {
   type DeadlockClient,
   type DeadlockRequest,

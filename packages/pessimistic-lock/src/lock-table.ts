@@ -1,6 +1,4 @@
 import {
-  checkArgument,
-  is,
   keyInRange,
   type MemoryLockEntry,
   type MemoryLocks,
@@ -14,6 +12,7 @@ import {
   type Term,
   type WriteBeforeHandover,
 } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { encodeLock, lockFromMemory } from '@stratakv/mvcc'
 import { LockMap, LockMemoryTracker } from './lock-map.ts'
 import { type AcquireLocks, LeaderRegion, staleLocks } from './region-locks.ts'

@@ -1,4 +1,5 @@
-import { checkArgument, type Instant, is, type Timestamp, type WaitForEdge } from '@stratakv/core'
+import type { Instant, Timestamp, WaitForEdge } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 /** A cycle of waiting transactions. */
 export interface Deadlock {

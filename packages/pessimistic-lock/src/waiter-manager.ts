@@ -1,9 +1,7 @@
 import {
   type Clock,
-  checkArgument,
   equalBytes,
   type Instant,
-  is,
   type LockWaitResult,
   type Telemetry,
   type Timer,
@@ -11,6 +9,7 @@ import {
   type WaiterManager,
   type WaitForEdge,
 } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { hashKey } from '@stratakv/mvcc'
 import { type DeadlockDetection, deadlockDetectionCheck } from './deadlock-detector.ts'
 import { fingerprint64 } from './fingerprint.ts'

@@ -2,17 +2,15 @@ import type { MessagePort } from 'node:worker_threads'
 import {
   type Clock,
   ClosedError,
-  checkArgument,
   type FileSystem,
-  is,
   MiB,
   noTelemetry,
   type Random,
   systemClock,
   systemRandom,
   type Telemetry,
-  withDefaults,
 } from '@stratakv/core'
+import { checkArgument, is, withDefaults } from '@stratakv/core/internal'
 import { formatActivity, readActivity } from './activity.ts'
 import { type CpuSampler, openCpuSampler } from './cpu/cpu-sampler.ts'
 import { recordCpu } from './cpu/on-demand-capture.ts'

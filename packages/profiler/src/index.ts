@@ -11,7 +11,6 @@ export {
   type AdjustableProfiler,
   type ProfilerDeps,
   type ProfilerOptions,
-  profilerDefaults,
   startProfiler,
 } from './continuous-profiler.ts'
 export { profileThread } from './cpu/worker-recorder.ts'

@@ -1,5 +1,5 @@
 import type { MessagePort } from 'node:worker_threads'
-import { is } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import type { LoopLoad } from './loop-load.ts'
 
 /**

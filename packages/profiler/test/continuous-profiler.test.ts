@@ -1,10 +1,11 @@
 import { ClosedError } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { type ProfilerOptions, startProfiler } from '@stratakv/profiler'
-import { decodeProfile, framesOf, type Profile, timesOf } from '@stratakv/profiler/stacks'
+import { decodeProfile, type Profile } from '@stratakv/profiler/stacks'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { beginRecording } from '../src/cpu/cpu-sampler.ts'
+import { framesOf, timesOf } from '../src/stacks/profile-merge.ts'
 
 const minute = 60_000
 const unixMs = Date.UTC(2026, 11, 23, 3, 12, 30)

@@ -1,4 +1,5 @@
-import { FieldBudget, TooManyFieldsError } from '@stratakv/core'
+import { FieldBudget } from '@stratakv/core'
+import { TooManyFieldsError } from '@stratakv/core/internal'
 import { RawBatchGetRequest, RawBatchPutRequest } from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsRequest } from '@stratakv/proto/tikvpb'
 import { expect, it } from 'vitest'

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import type { MethodDefinition, SeededRandom } from '@stratakv/core'
-import type { FuzzTarget } from '@stratakv/testkit'
+import type { FuzzTarget } from '@stratakv/testkit/internal'
 import fc from 'fast-check'
 import { TypeIndex } from '../codegen/type-index.ts'
 import { ProtoDecodeError } from '../src/errors.ts'

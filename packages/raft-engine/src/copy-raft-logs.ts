@@ -1,13 +1,12 @@
 import {
   type ByteCount,
-  checkArgument,
-  is,
   type LogIndex,
   MiB,
   type RaftLogChange,
   type RaftLogEngine,
   type RegionId,
 } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { RaftEngineError } from './raft-engine-error.ts'
 
 /** Region that holds the in-progress marker in the target. PD never allocates region id 0. */

@@ -1,4 +1,4 @@
-import { assert } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 /** An entry's location occupies five 32-bit words. */
 const wordsPerEntry = 5

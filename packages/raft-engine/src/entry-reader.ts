@@ -1,4 +1,5 @@
-import { assert, isPromise, type MaybePromise, RaftLogCorruptionError } from '@stratakv/core'
+import { isPromise, type MaybePromise, RaftLogCorruptionError } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { BlockReader } from './block-reader.ts'
 import type { BlockLocation } from './entry-locations.ts'
 import type { FileTable } from './log-file.ts'

@@ -11,16 +11,8 @@ export {
   type RaftLogCopyOptions,
   type RaftLogCopyProgress,
 } from './copy-raft-logs.ts'
-export {
-  decodeFileHeader,
-  encodeFileHeader,
-  type FileHeader,
-  type FormatVersion,
-  type HeaderDecodeError,
-  maxFileHeaderBytes,
-} from './format/file-header.ts'
-export { type LogFileName, type LogQueue, logFileName, parseFileName, reservedFileName } from './format/file-name.ts'
-export { checkLogFormat } from './format-check.ts'
+export type { FormatVersion } from './format/file-header.ts'
+export type { LogQueue } from './format/file-name.ts'
 export type { RaftEngineListener } from './listener.ts'
 export { RaftEngineOptionError, type RaftEngineOptions, type RecoveryMode } from './options.ts'
 export { openRaftEngine, type RaftEngine, type RaftEngineDeps, type RaftEngineStats } from './raft-engine.ts'

@@ -1,4 +1,4 @@
-import { is } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import type { LogQueue } from './format/file-name.ts'
 
 /**

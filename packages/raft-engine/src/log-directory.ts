@@ -1,4 +1,5 @@
-import { type FileLock, type FileSystem, parentDirectory, RaftLogCorruptionError } from '@stratakv/core'
+import { type FileLock, type FileSystem, RaftLogCorruptionError } from '@stratakv/core'
+import { parentDirectory } from '@stratakv/core/internal'
 import { type LogQueue, parseFileName } from './format/file-name.ts'
 import type { RecoveryMode, SanitizedOptions } from './options.ts'
 

@@ -1,4 +1,5 @@
-import { assert, type File } from '@stratakv/core'
+import type { File } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { batchSignature } from './format/batch-writer.ts'
 import type { FileHeader } from './format/file-header.ts'
 import type { LogQueue } from './format/file-name.ts'

@@ -1,11 +1,5 @@
-import {
-  assert,
-  compareBytes,
-  type LogIndex,
-  type RaftLogValue,
-  type RaftLogValueRange,
-  type RegionId,
-} from '@stratakv/core'
+import { compareBytes, type LogIndex, type RaftLogValue, type RaftLogValueRange, type RegionId } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { type BlockLocation, EntryLocations } from './entry-locations.ts'
 import type { LiveCounts } from './live-counts.ts'
 

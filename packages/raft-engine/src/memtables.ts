@@ -1,4 +1,5 @@
-import { assert, type LogIndex, type RegionId } from '@stratakv/core'
+import type { LogIndex, RegionId } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { BlockLocation } from './entry-locations.ts'
 import type { LiveCounts } from './live-counts.ts'
 import { type EntryRun, MemTable } from './memtable.ts'

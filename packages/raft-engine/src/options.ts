@@ -1,4 +1,5 @@
-import { GiB, is, KiB, MiB, StrataError } from '@stratakv/core'
+import { GiB, KiB, MiB, StrataError } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import { type FormatVersion, formatVersionCheck } from './format/file-header.ts'
 
 /**

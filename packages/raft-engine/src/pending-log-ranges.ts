@@ -1,11 +1,11 @@
 import {
-  assert,
   type LogIndex,
   type RaftLogChange,
   RaftLogCompactedError,
   RaftLogGapError,
   type RegionId,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 /** The index range `[firstIndex, nextIndex)` of a region's Raft log. A region without entries has no range. */
 export interface LogRange {

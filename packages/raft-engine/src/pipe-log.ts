@@ -1,4 +1,5 @@
-import { assert, type Clock, type File, type FileSystem, MiB } from '@stratakv/core'
+import { type Clock, type File, type FileSystem, MiB } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { decodeFileHeader, encodeFileHeader, type FileHeader } from './format/file-header.ts'
 import { type LogQueue, logFileName } from './format/file-name.ts'
 import type { RaftEngineListener } from './listener.ts'

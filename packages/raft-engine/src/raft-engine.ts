@@ -3,10 +3,8 @@ import {
   type Clock,
   ClosedError,
   type Compressor,
-  checkArgument,
   type FileLock,
   type FileSystem,
-  is,
   type LogIndex,
   type MaybePromise,
   type MemoryUsage,
@@ -20,10 +18,9 @@ import {
   type RaftLogValueRange,
   type RaftLogWriteOptions,
   type RegionId,
-  raftLogChangeCheck,
-  raftLogWriteOptionsCheck,
   type Telemetry,
 } from '@stratakv/core'
+import { checkArgument, is, raftLogChangeCheck, raftLogWriteOptionsCheck } from '@stratakv/core/internal'
 import { createChecksum, createCompressor, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import { BlockCache } from './block-cache.ts'
 import { BlockReader } from './block-reader.ts'

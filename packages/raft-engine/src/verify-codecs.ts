@@ -3,15 +3,8 @@
  *
  * @packageDocumentation
  */
-import {
-  type Checksum,
-  type Compressor,
-  checkArgument,
-  equalBytes,
-  InvalidArgumentError,
-  is,
-  isPromise,
-} from '@stratakv/core'
+import { type Checksum, type Compressor, equalBytes, InvalidArgumentError, isPromise } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { createChecksum, createCompressor, createKernels } from '@stratakv/wasm'
 
 /** Replacements for the built-in codecs of Raft Engine. */

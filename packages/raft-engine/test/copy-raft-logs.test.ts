@@ -11,7 +11,7 @@ import {
   seededRandom,
   systemClock,
 } from '@stratakv/core'
-import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/compliance'
+import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/internal/compliance'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog, type MemoryDisk } from '@stratakv/memory'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'

@@ -1,5 +1,5 @@
 import { FileLockedError, KiB, RaftLogCorruptionError, type Random, randomBelow } from '@stratakv/core'
-import { describeRaftLog } from '@stratakv/core/compliance'
+import { describeRaftLog } from '@stratakv/core/internal/compliance'
 import type { MemoryDisk } from '@stratakv/memory'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import { type Random, randomBelow } from '@stratakv/core'
-import type { FuzzTarget } from '@stratakv/testkit'
+import type { FuzzTarget } from '@stratakv/testkit/internal'
 import type { BatchDecodeError } from '../src/format/batch-decode-error.ts'
 import { readEntriesBlock } from '../src/format/batch-reader.ts'
 import {

@@ -1,6 +1,6 @@
 import { KiB, noTelemetry, seededRandom } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
-import { InterceptedFileSystem } from '@stratakv/testkit'
+import { InterceptedFileSystem } from '@stratakv/testkit/internal'
 import { expect, it } from 'vitest'
 import { encodeFileHeader } from '../src/format/file-header.ts'
 import { logFileName } from '../src/format/file-name.ts'

@@ -1,4 +1,4 @@
-import { is } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import type { NodeId } from './conf-state.ts'
 import type { EntryType } from './entry.ts'
 

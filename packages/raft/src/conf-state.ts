@@ -1,4 +1,4 @@
-import { is } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 
 /** Id of one node of a Raft group (a peer id in raftstore). 0 means no node. */
 export type NodeId = number

@@ -1,4 +1,4 @@
-import { varintBytes } from '@stratakv/core'
+import { varintBytes } from '@stratakv/core/internal'
 import type { Entry } from './entry.ts'
 
 /** Approximate size of an entry in a protobuf message. Message and batch limits count these bytes. */

@@ -15,25 +15,11 @@ export type {
   ConfChangeType,
 } from './conf-change.ts'
 export type { ConfState, NodeId } from './conf-state.ts'
-export {
-  entryName,
-  formatChanges,
-  formatConfChange,
-  formatConfState,
-  formatId,
-  formatMembership,
-  formatProgress,
-  messageName,
-  type ProgressField,
-  roleName,
-} from './describe.ts'
-export type { Entry, EntryType, Proposal } from './entry.ts'
-export { entriesBytes, entryBytes, limitEntries } from './entry-bytes.ts'
+export type { Entry, EntryType } from './entry.ts'
 export { Lease } from './lease.ts'
 export { MemoryRaftStorage } from './log/memory-storage.ts'
-export { noopRaftLogger, type RaftLogger, type RaftLogLevel } from './logger.ts'
-export { type ChangerOptions, MembershipChanger } from './membership/changer.ts'
-export { confStateOf, emptyMembership, type Members, type Membership } from './membership/membership.ts'
+export type { RaftLogger, RaftLogLevel } from './logger.ts'
+export type { Membership } from './membership/membership.ts'
 export {
   appendThread,
   applyThread,
@@ -41,7 +27,6 @@ export {
   type LocalMessageType,
   type Message,
   type MessageType,
-  newMessage,
   type PeerMessageType,
   type Snapshot,
   type StorageMessageType,
@@ -53,17 +38,11 @@ export type { Ready, SoftState } from './node/ready.ts'
 export { SyncNode } from './node/sync-node.ts'
 export { Inflights } from './progress/inflights.ts'
 export { Progress, type ProgressState } from './progress/progress.ts'
-export { isJoint, isVoter, type JointVoters, jointCommittedIndex, jointVoteResult, votersOf } from './quorum/joint.ts'
-export {
-  majorityCommittedIndex,
-  majorityOf,
-  majorityVoteResult,
-  type VoteResult,
-  type Voters,
-} from './quorum/majority.ts'
+export type { JointVoters } from './quorum/joint.ts'
+export type { Voters } from './quorum/majority.ts'
 export type { ReadState } from './raft-core.ts'
 export { RaftError } from './raft-error.ts'
 export type { RaftDeps, RaftOptions } from './raft-options.ts'
 export { RestartVoteGuard } from './restart-vote-guard.ts'
 export type { RaftRole } from './role.ts'
-export { type RaftStorage, raftCompactedError, raftSnapshotUnavailableError, raftUnavailableError } from './storage.ts'
+export type { RaftStorage } from './storage.ts'

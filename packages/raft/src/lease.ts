@@ -1,4 +1,5 @@
-import { checkArgument, type Instant, is, type Term } from '@stratakv/core'
+import type { Instant, Term } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 /**
  * The leader lease: the period in which a leader may serve reads locally. No other leader can be elected during it,

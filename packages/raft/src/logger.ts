@@ -1,4 +1,4 @@
-import { is } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 
 export type RaftLogLevel = 'debug' | 'info' | 'warn' | 'error'
 

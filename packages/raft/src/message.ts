@@ -1,4 +1,5 @@
-import { is, type LogIndex, type Term } from '@stratakv/core'
+import type { LogIndex, Term } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import { type ConfState, confStateCheck, type NodeId } from './conf-state.ts'
 import type { Entry } from './entry.ts'
 

@@ -1,4 +1,5 @@
-import { assert, type LogIndex, type Random, randomBelow, type Term } from '@stratakv/core'
+import { type LogIndex, type Random, randomBelow, type Term } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { ConfChangeCodec } from './conf-change.ts'
 import type { NodeId } from './conf-state.ts'
 import { formatId } from './describe.ts'

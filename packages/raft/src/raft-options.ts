@@ -1,4 +1,5 @@
-import { assert, is, type LogIndex, type Random } from '@stratakv/core'
+import type { LogIndex, Random } from '@stratakv/core'
+import { assert, is } from '@stratakv/core/internal'
 import { type ConfChangeCodec, confChangeCodecCheck } from './conf-change.ts'
 import type { NodeId } from './conf-state.ts'
 import { noopRaftLogger, type RaftLogger, raftLoggerCheck } from './logger.ts'

@@ -1,4 +1,5 @@
-import { assert, type LogIndex } from '@stratakv/core'
+import type { LogIndex } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { applyConfChange, switchToConfig } from './apply-conf-change.ts'
 import { stepCandidate } from './candidate.ts'
 import type { ConfChange } from './conf-change.ts'

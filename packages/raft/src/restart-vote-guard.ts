@@ -1,4 +1,4 @@
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { Message } from './message.ts'
 
 /**

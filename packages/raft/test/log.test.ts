@@ -1,8 +1,10 @@
 import { type Random, randomBelow } from '@stratakv/core'
-import { type Entry, entryBytes, MemoryRaftStorage, noopRaftLogger, type Snapshot } from '@stratakv/raft'
+import { type Entry, MemoryRaftStorage, type Snapshot } from '@stratakv/raft'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { entryBytes } from '../src/entry-bytes.ts'
 import { RaftLog } from '../src/log/raft-log.ts'
+import { noopRaftLogger } from '../src/logger.ts'
 
 /** Seeds per test run. To run more, set STRATA_SEED=1..100000. */
 const seedCount = 100

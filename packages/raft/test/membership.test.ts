@@ -1,15 +1,9 @@
 import { type Random, randomBelow } from '@stratakv/core'
-import {
-  type ConfChangeSingle,
-  type ConfState,
-  confStateOf,
-  emptyMembership,
-  type Members,
-  MembershipChanger,
-  RaftError,
-} from '@stratakv/raft'
+import { type ConfChangeSingle, type ConfState, RaftError } from '@stratakv/raft'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { MembershipChanger } from '../src/membership/changer.ts'
+import { confStateOf, emptyMembership, type Members } from '../src/membership/membership.ts'
 
 /** Seeds per test run. To run more, set STRATA_SEED=1..100000. */
 const seedCount = 400

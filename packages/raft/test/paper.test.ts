@@ -1,7 +1,8 @@
 // One test for each rule of figure 2 in the Raft paper, in the same order (Ongaro and Ousterhout, "In Search of an Understandable
 // Consensus Algorithm", extended version, 2014). Section numbers refer to the dissertation (Ongaro, 2014) where it goes further.
-import { type Entry, type Message, newMessage } from '@stratakv/raft'
+import type { Entry, Message } from '@stratakv/raft'
 import { describe, expect, it } from 'vitest'
+import { newMessage } from '../src/message.ts'
 import { electionTicks, Group, text } from './group.ts'
 
 const noBytes = new Uint8Array(0)

@@ -1,7 +1,8 @@
 import { randomBelow } from '@stratakv/core'
-import { type JointVoters, jointCommittedIndex, jointVoteResult } from '@stratakv/raft'
+import type { JointVoters } from '@stratakv/raft'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { jointCommittedIndex, jointVoteResult } from '../src/quorum/joint.ts'
 
 /** Seeds per test run. To run more, set STRATA_SEED=1..100000. */
 const seedCount = 2_000

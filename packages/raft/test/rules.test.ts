@@ -1,5 +1,5 @@
-import { newMessage } from '@stratakv/raft'
 import { describe, expect, it } from 'vitest'
+import { newMessage } from '../src/message.ts'
 import { electionTicks, Group, text } from './group.ts'
 
 describe('elections (Raft paper, sections 5.2 and 5.4.1)', () => {

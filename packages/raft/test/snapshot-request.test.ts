@@ -1,5 +1,5 @@
-import { newMessage } from '@stratakv/raft'
 import { expect, it } from 'vitest'
+import { newMessage } from '../src/message.ts'
 import { Group } from './group.ts'
 
 it('a follower that requests a snapshot neither accepts nor acknowledges a snapshot that is behind its log', () => {

@@ -5,8 +5,8 @@ import {
   type RegionId,
   type StoreId,
   StrataError,
-  toHex,
 } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { RaftstoreError } from './raftstore-error.ts'
 
 export function apiVersionSwitchError(from: ApiVersionName, to: ApiVersionName, key: Uint8Array): RaftstoreError {

@@ -1,4 +1,5 @@
-import { assert, type RegionId } from '@stratakv/core'
+import type { RegionId } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 /*
  * The engine key layout of a store, as in TiKV 6.1 (components/keys/src/lib.rs). This is an on-disk format: never renumber.

@@ -1,4 +1,5 @@
-import { assert, type KvEngine, type LogIndex, type RaftLogEngine, type RegionId } from '@stratakv/core'
+import type { KvEngine, LogIndex, RaftLogEngine, RegionId } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { applyStateKey } from './keys.ts'
 import { RaftstoreError } from './raftstore-error.ts'
 import { loadRegionRecords } from './region-records.ts'

@@ -1,5 +1,4 @@
 import {
-  assert,
   type ColumnFamily,
   chain,
   compareBytes,
@@ -17,6 +16,7 @@ import {
   type Region,
   type Term,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { applyStateKey, dataEndKey, dataKey, originKey } from './keys.ts'
 import { decodeApplyState } from './state-records.ts'
 import type { KeySample } from './worker/key-sampler.ts'

@@ -1,6 +1,6 @@
 import type { KvEngine } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
-import { newMessage } from '@stratakv/raft'
+import { newMessage } from '@stratakv/raft/internal'
 import { flushPromises } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { prepareRegions, storeIdentKey } from '../src/index.ts'

@@ -1,5 +1,6 @@
-import { toHex } from '@stratakv/core'
-import { type Message, newMessage } from '@stratakv/raft'
+import { toHex } from '@stratakv/core/internal'
+import type { Message } from '@stratakv/raft'
+import { newMessage } from '@stratakv/raft/internal'
 import { describe, expect, it } from 'vitest'
 import { decodePeerMessage, encodePeerMessage } from '../src/wire/peer-message-codec.ts'
 import { anyPeerMessage } from './peer-messages.ts'

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert/strict'
-import { newMessage } from '@stratakv/raft'
-import type { FuzzTarget } from '@stratakv/testkit'
+import { newMessage } from '@stratakv/raft/internal'
+import type { FuzzTarget } from '@stratakv/testkit/internal'
 import type { PeerMessage } from '../src/peer-message.ts'
 import { RaftstoreError } from '../src/raftstore-error.ts'
 import { decodePeerMessage, encodePeerMessage } from '../src/wire/peer-message-codec.ts'

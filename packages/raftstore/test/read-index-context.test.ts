@@ -1,4 +1,4 @@
-import { toHex } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { describe, expect, it } from 'vitest'
 import {
   decodeReadIndexContext,

@@ -1,6 +1,6 @@
 import { type FileSystem, seededRandom } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
-import { newMessage } from '@stratakv/raft'
+import { newMessage } from '@stratakv/raft/internal'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'

@@ -1,6 +1,7 @@
 import { deepStrictEqual } from 'node:assert/strict'
-import { assert, type Region } from '@stratakv/core'
-import type { FuzzTarget } from '@stratakv/testkit'
+import type { Region } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
+import type { FuzzTarget } from '@stratakv/testkit/internal'
 import { regionStateKey } from '../src/keys.ts'
 import { RaftstoreError } from '../src/raftstore-error.ts'
 import {

@@ -6,4 +6,4 @@
 export { openRocksdbEngine } from './rocksdb-engine.ts'
 export type { RocksdbEngineOptions } from './rocksdb-engine-options.ts'
 export { RocksdbUnavailableError, SyncedWritesLostError } from './rocksdb-errors.ts'
-export { checkEngineFormat, resetSyncMarker } from './sync-marker.ts'
+export { resetSyncMarker } from './sync-marker.ts'

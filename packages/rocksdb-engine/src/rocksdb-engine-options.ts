@@ -1,4 +1,5 @@
-import { type ByteCount, is, KiB, type Logger, loggerCheck, MiB, silentLogger } from '@stratakv/core'
+import { type ByteCount, KiB, type Logger, MiB, silentLogger } from '@stratakv/core'
+import { is, loggerCheck } from '@stratakv/core/internal'
 
 /** The binding applies the same options to every column family. */
 export interface RocksdbEngineOptions {

@@ -2,8 +2,6 @@ import { resolve as resolvePath } from 'node:path'
 import {
   ClosedError,
   type ColumnFamily,
-  checkArgument,
-  checkBytes,
   columnFamilies,
   compareBytes,
   EngineCorruptionError,
@@ -11,20 +9,18 @@ import {
   type EngineSnapshot,
   type EngineStats,
   type EngineWriteOptions,
-  engineWriteOptionsCheck,
   FileIoError,
   FileLockedError,
   type FlowControlFactors,
   type IterateOptions,
-  is,
   type KeyChange,
   KiB,
   type KvEngine,
-  keyChangeCheck,
   type MaybePromise,
   type MemoryUsage,
   type StrataError,
 } from '@stratakv/core'
+import { checkArgument, checkBytes, engineWriteOptionsCheck, is, keyChangeCheck } from '@stratakv/core/internal'
 import { rocksdbSignals } from '@stratakv/flow-control/rocksdb'
 import { loadBinding } from './binding.ts'
 import { closeUnflushedDatabase, Database, type ScanRequest, type ScanResult } from './database.ts'

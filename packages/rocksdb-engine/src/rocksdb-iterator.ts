@@ -1,5 +1,4 @@
 import {
-  assert,
   ClosedError,
   type ColumnFamily,
   compareBytes,
@@ -10,6 +9,7 @@ import {
   KiB,
   type MaybePromise,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { ScanRequest, ScanResult } from './database.ts'
 
 /** Batches grow by this factor, so that a short scan reads little more than it needs and a long one rarely seeks. */

@@ -1,7 +1,7 @@
 import { constants, type FileHandle, mkdir, open, readdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { createCorruptionError, SyncedWritesLostError } from './rocksdb-errors.ts'
 
 const syncMarkerName = 'STRATAKV-SYNCED'

@@ -1,6 +1,5 @@
 import { setImmediate } from 'node:timers/promises'
 import {
-  assert,
   type ColumnFamily,
   type EngineIterator,
   EnginePoisonedError,
@@ -11,6 +10,7 @@ import {
   MiB,
   type StrataError,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { NativeColumnFamily } from './binding.ts'
 import { commitNumberKey, type Database } from './database.ts'
 import type { SharedSnapshots } from './shared-snapshots.ts'

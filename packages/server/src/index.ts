@@ -13,40 +13,18 @@
 
 export { InvalidArgumentError } from '@stratakv/core'
 export { DiskHangError } from '@stratakv/file-io'
-export { readToken, rotateToken } from '@stratakv/grpc/internal'
 export { RaftstoreError, StoreRemovedError } from '@stratakv/raftstore'
-export { type HostPort, isLoopback, parseAddress } from './config/addresses.ts'
 export { ConfigError } from './config/config-error.ts'
-export {
-  type CheckedConfig,
-  type ConfigSchema,
-  type KeyDescription,
-  readToml,
-  type UnknownKey,
-} from './config/config-schema.ts'
-export { ConfigValueError, ConfigValuesError, configFileError } from './config/errors.ts'
+export type { CheckedConfig, ConfigSchema, KeyDescription, UnknownKey } from './config/config-schema.ts'
+export { ConfigValueError, ConfigValuesError } from './config/errors.ts'
 export type { FlowPolicyName } from './config/flow-keys.ts'
-export type { ConfigKey, ConfigKeys, ConfigValues, SchemaKeyOptions } from './config/key-types.ts'
+export type { ConfigKey, ConfigKeys, ConfigValues } from './config/key-types.ts'
 // biome-ignore lint/performance/noReExportAll: a namespace keeps generic names such as `path` and `size` apart
 export * as keyTypes from './config/key-types.ts'
-export {
-  type Config,
-  type ConfigInput,
-  type ConfigKeyName,
-  configKeys,
-  type IoBackend,
-  tikvVersion,
-} from './config/keys.ts'
+export type { Config, ConfigInput, IoBackend } from './config/keys.ts'
 export type { LiveConfig } from './config/live-config.ts'
-export { formatDuration, formatSize, parseDuration, parseSize } from './config/quantities.ts'
-export { raftStoreOptions } from './config/raft-options.ts'
-export type { ListenKey } from './config/security.ts'
 export { DataDirectoryError } from './data-directory/data-directory-error.ts'
-export {
-  DataDirectoryInUseError,
-  dataDirectoryIncompleteError,
-  foreignDataDirectoryError,
-} from './data-directory/errors.ts'
+export { DataDirectoryInUseError } from './data-directory/errors.ts'
 export type { HttpPort } from './http/port-access.ts'
 export { cdc } from './modules/cdc.ts'
 export { configSchema, defaultModules } from './modules/default-modules.ts'

@@ -5,9 +5,16 @@
  * @packageDocumentation
  */
 
+export { readToken, rotateToken } from '@stratakv/grpc/internal'
 export { readPlacementDriverRecords } from '@stratakv/pd-server'
+export { isLoopback, parseAddress } from './config/addresses.ts'
+export { readToml } from './config/config-schema.ts'
+export { configFileError } from './config/errors.ts'
 export { applyJoinList, memberEndpoints } from './config/join-list.ts'
+export { type ConfigKeyName, configKeys } from './config/keys.ts'
 export { memoryBudgets } from './config/memory-budgets.ts'
+export { formatDuration, formatSize, parseDuration, parseSize } from './config/quantities.ts'
+export { raftStoreOptions } from './config/raft-options.ts'
 export { clientTlsOptions } from './config/security.ts'
 export {
   customEngineDirectory,
@@ -23,6 +30,7 @@ export {
   raftEngineDirectory,
   validateMarker,
 } from './data-directory/data-directory.ts'
+export { dataDirectoryIncompleteError, foreignDataDirectoryError } from './data-directory/errors.ts'
 export {
   formatVersion,
   type Marker,

@@ -1,6 +1,7 @@
 import { MiB } from '@stratakv/core'
-import { type CheckedConfig, ConfigValueError, configSchema, readToml } from '@stratakv/server'
+import { type CheckedConfig, ConfigValueError, configSchema } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
+import { readToml } from '../src/config/config-schema.ts'
 
 const schema = configSchema()
 const check = (key: string, value: unknown): CheckedConfig => schema.check(new Map([[key, value]]))

@@ -1,5 +1,5 @@
 import { deepStrictEqual } from 'node:assert/strict'
-import type { FuzzTarget } from '@stratakv/testkit'
+import type { FuzzTarget } from '@stratakv/testkit/internal'
 import { decodeMarker, encodeMarker, type MarkerReadResult } from '../src/data-directory/marker.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)

@@ -1,4 +1,5 @@
-import { DrainWatcher, getStoreDrain, type PdStore, StoreDrainClient } from '@stratakv/client/pd-http'
+import { DrainWatcher, getStoreDrain, StoreDrainClient } from '@stratakv/client/internal/pd-http'
+import type { PdStore } from '@stratakv/client/pd-http'
 import { silentLogger } from '@stratakv/core'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { region, type SampleDriver, sampleDriver, storeMeta, wholeRange } from '../../pd-server/test/sample-driver.ts'

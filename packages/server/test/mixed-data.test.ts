@@ -1,6 +1,7 @@
 import { MixedDataError, type RawClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
-import { concatBytes, toHex } from '@stratakv/core'
+import { concatBytes } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { appendTs, encodeKey } from '@stratakv/mvcc'
 import { defineModule, StorageNode } from '@stratakv/server'
 import { prewriteCommand } from '@stratakv/storage'

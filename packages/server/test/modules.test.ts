@@ -22,7 +22,6 @@ import {
   type ModuleContext,
   type ModuleRoute,
   PlacementDriverNode,
-  readToml,
   resolvedTs,
   StorageNode,
   type StorageNodeOptions,
@@ -30,6 +29,7 @@ import {
 import { flushPromises, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { pdRoutes } from '../../pd-server/src/service/http.ts'
+import { readToml } from '../src/config/config-schema.ts'
 import { shadowsPdApi } from '../src/pd/reserved-paths.ts'
 import {
   blames,

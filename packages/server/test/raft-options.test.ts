@@ -1,8 +1,9 @@
 import { GiB, MiB } from '@stratakv/core'
 import { defaultRaftStoreOptions } from '@stratakv/raftstore'
-import { ConfigValueError, configSchema, raftStoreOptions, readToml } from '@stratakv/server'
+import { ConfigValueError, configSchema } from '@stratakv/server'
 import { expect, it } from 'vitest'
-import { pdConfigOverrides, raftEngineOptions } from '../src/config/raft-options.ts'
+import { readToml } from '../src/config/config-schema.ts'
+import { pdConfigOverrides, raftEngineOptions, raftStoreOptions } from '../src/config/raft-options.ts'
 
 it('a standalone RaftStore has the same default options as a node', () => {
   const store = { storeId: 1, snapshotDirectory: '/snapshots' }

@@ -1,12 +1,6 @@
-import {
-  type Config,
-  ConfigValueError,
-  configSchema,
-  PlacementDriverNode,
-  readToml,
-  StorageNode,
-} from '@stratakv/server'
+import { type Config, ConfigValueError, configSchema, PlacementDriverNode, StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
+import { readToml } from '../src/config/config-schema.ts'
 
 const check = (toml: string) => configSchema().check(readToml('node.toml', toml))
 

@@ -8,5 +8,4 @@
  * const { status } = await node.serve()
  */
 export { type Profiler, type ProfilerOptions, profiler } from './profiling/profiler-module.ts'
-export type { ProfilesReport } from './profiling/profiles-http.ts'
 export { statusServer } from './status-server.ts'

@@ -1,4 +1,5 @@
-import { type Clock, type HttpRoute, jsonResponse, physicalMs, toEscapedText, type WaitForEdge } from '@stratakv/core'
+import { type Clock, type HttpRoute, jsonResponse, physicalMs, type WaitForEdge } from '@stratakv/core'
+import { toEscapedText } from '@stratakv/core/internal'
 import { decodeKey, lockFromMemory } from '@stratakv/mvcc'
 import type { Store } from '@stratakv/server'
 import { LockCfScanner, type LockScanResult } from './lock-cf-scanner.ts'

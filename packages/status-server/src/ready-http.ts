@@ -1,4 +1,4 @@
-import { fetchClusterProblems, pdLostRunbook } from '@stratakv/client/pd-http'
+import { fetchClusterProblems, pdLostRunbook } from '@stratakv/client/internal/pd-http'
 import { StrataError, textResponse } from '@stratakv/core'
 import type { ModuleContext, ModuleRoute, Store } from '@stratakv/server'
 

@@ -1,12 +1,5 @@
-import {
-  type HttpResponse,
-  jsonResponse,
-  type Logger,
-  type LogLevel,
-  logLevels,
-  StrataError,
-  textResponse,
-} from '@stratakv/core'
+import { type HttpResponse, jsonResponse, type Logger, type LogLevel, StrataError, textResponse } from '@stratakv/core'
+import { logLevels } from '@stratakv/core/internal'
 import { ConfigError, defineModule, keyTypes, type LiveConfig, type Module, type ModuleRoute } from '@stratakv/server'
 import * as v from 'valibot'
 import { flowReport } from './flow-http.ts'

@@ -1,6 +1,6 @@
 import { tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import type { LocksReport } from '@stratakv/status-server/reports'
+import type { LocksReport } from '@stratakv/status-server/internal/reports'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { bytes, type ServedTestNode } from '../../server/test/support/test-node.ts'
 import { serveStatusNode } from './status-node.ts'

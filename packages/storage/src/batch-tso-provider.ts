@@ -1,5 +1,4 @@
 import {
-  assert,
   type Clock,
   type Instant,
   type PlacementDriver,
@@ -7,6 +6,7 @@ import {
   type Timer,
   type Timestamp,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 export interface BatchTsoProviderDeps {
   readonly clock: Clock

@@ -1,5 +1,4 @@
 import {
-  assert,
   ClosedError,
   type Instant,
   isPromise,
@@ -19,6 +18,7 @@ import {
   WriteOutcomeUnknownError,
   type WriteStage,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { CommandEnv, WriteCommand, WriteResult } from './command.ts'
 import { CommandAdmission, writeSizeBytes } from './command-admission.ts'
 import type {

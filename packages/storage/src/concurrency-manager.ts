@@ -1,4 +1,5 @@
-import { assert, compareBytes, type RegionId, type Timestamp } from '@stratakv/core'
+import { compareBytes, type RegionId, type Timestamp } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { Lock } from '@stratakv/mvcc'
 import { MaxTs, type MaxTsDeps } from './max-ts.ts'
 

@@ -1,4 +1,5 @@
-import { type EngineIterator, isPromise, type MaybePromise, withFinally } from '@stratakv/core'
+import { type EngineIterator, isPromise, type MaybePromise } from '@stratakv/core'
+import { withFinally } from '@stratakv/core/internal'
 import { repeat, type TimeSlice } from './time-slice.ts'
 
 /** Runs `body` with the cursor, and closes the cursor afterwards. */

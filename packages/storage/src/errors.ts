@@ -1,4 +1,4 @@
-import { toHex } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { StorageError } from './storage-error.ts'
 
 export function rawKeyTooLargeError(keyBytes: number, limitBytes: number): StorageError {

@@ -1,10 +1,8 @@
 import {
-  builtInGcCaller,
   type Clock,
   type ClusterRecords,
   type Counter,
   composeTimestamp,
-  externalGcMarkerKey,
   type Histogram,
   type Instant,
   type Logger,
@@ -14,6 +12,7 @@ import {
   type Timer,
   type Timestamp,
 } from '@stratakv/core'
+import { builtInGcCaller, externalGcMarkerKey } from '@stratakv/core/internal'
 
 /** Result of resolving the locks up to a timestamp. */
 export interface ResolvedLocks {

@@ -1,4 +1,4 @@
-import { assert } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { hashKey } from '@stratakv/mvcc'
 
 /** One command's request for the latches of its keys. */

@@ -1,6 +1,5 @@
 import {
   type ApiVersion,
-  assert,
   type ColumnFamily,
   chain,
   type EngineIterator,
@@ -10,6 +9,7 @@ import {
   isPromise,
   type MaybePromise,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { isVersionOf, keyOf, timestampBytes, versionsEnd } from '@stratakv/mvcc'
 import { withCursor } from './cursor-scan.ts'
 import type { VersionDensity } from './version-density.ts'

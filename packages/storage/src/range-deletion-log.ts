@@ -2,20 +2,17 @@ import {
   type Clock,
   type ClusterRecords,
   compareBytes,
-  fromHex,
   type KeyRange,
   maxTimestamp,
   type PlacementDriver,
   RegionError,
-  rangeDeletionsPrefix,
-  removedStoresPrefix,
   ServerIsBusyError,
   type StoreId,
   type Timer,
   type Timestamp,
-  toHex,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
+import { fromHex, rangeDeletionsPrefix, removedStoresPrefix, toHex } from '@stratakv/core/internal'
 import { StorageError } from './storage-error.ts'
 
 /*

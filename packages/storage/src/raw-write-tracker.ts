@@ -1,4 +1,5 @@
-import type { RawWritesInFlight, RegionId, Timestamp } from '@stratakv/core'
+import type { RegionId, Timestamp } from '@stratakv/core'
+import type { RawWritesInFlight } from '@stratakv/core/internal'
 import type { BatchTsoProvider } from './batch-tso-provider.ts'
 
 /** Assigns timestamps to raw writes and tracks the writes until they finish. */

@@ -13,9 +13,8 @@ import {
   type KvSnapshot,
   type MaybePromise,
   StrataError,
-  ttlNotEnabledError,
-  withCatch,
 } from '@stratakv/core'
+import { ttlNotEnabledError, withCatch } from '@stratakv/core/internal'
 import type { CommandCounter } from './command-counter.ts'
 import type { CommandScheduler } from './command-scheduler.ts'
 import { scanCursor, withCursor } from './cursor-scan.ts'

@@ -11,8 +11,8 @@ import {
   type Region,
   type ReplicaRead,
   ServerIsBusyError,
-  withFinally,
 } from '@stratakv/core'
+import { withFinally } from '@stratakv/core/internal'
 import type { RequestContext } from './request.ts'
 
 /**

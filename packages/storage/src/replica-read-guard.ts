@@ -1,4 +1,5 @@
-import { concatBytes, type ReplicaReadGuard } from '@stratakv/core'
+import { concatBytes } from '@stratakv/core'
+import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import { checkMemoryLockConflict, decodeLock, encodeLock, KeyIsLockedError, lockInfo } from '@stratakv/mvcc'
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 

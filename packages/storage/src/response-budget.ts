@@ -1,4 +1,5 @@
-import { type ByteQuota, KiB, type MaybePromise, MiB, ServerIsBusyError, withFinally } from '@stratakv/core'
+import { KiB, type MaybePromise, MiB, ServerIsBusyError } from '@stratakv/core'
+import { type ByteQuota, withFinally } from '@stratakv/core/internal'
 import type { LockInfo } from '@stratakv/mvcc'
 import { responseTooLargeError } from './errors.ts'
 

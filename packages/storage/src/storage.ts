@@ -1,6 +1,5 @@
 import {
   type ApiVersion,
-  ByteQuota,
   type Checksum,
   type Clock,
   type ColumnFamily,
@@ -9,15 +8,14 @@ import {
   type MaybePromise,
   MiB,
   type PlacementDriver,
-  type RawWritesInFlight,
   type RegionObserver,
-  type ReplicaReadGuard,
   type Telemetry,
   type Timestamp,
   type WaiterManager,
   type WriteAdmission,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
+import { ByteQuota, type RawWritesInFlight, type ReplicaReadGuard } from '@stratakv/core/internal'
 import type { KeyHistory, LockInfo } from '@stratakv/mvcc'
 import { BatchTsoProvider, type BatchTsoProviderOptions, defaultBatchTsoProviderOptions } from './batch-tso-provider.ts'
 import type { WriteCommand } from './command.ts'

@@ -11,8 +11,8 @@ import {
   type MaybePromise,
   type ReplicaRead,
   type Timestamp,
-  withFinally,
 } from '@stratakv/core'
+import { withFinally } from '@stratakv/core/internal'
 import {
   batchGet,
   checkMemoryLockConflict,

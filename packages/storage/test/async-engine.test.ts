@@ -6,8 +6,8 @@ import {
   type KvSnapshot,
   type MaybePromise,
   randomBelow,
-  toHex,
 } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { commitCommand } from '../src/commands/commit.ts'

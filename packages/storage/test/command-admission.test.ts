@@ -8,7 +8,8 @@ import {
   type WritePurpose,
 } from '@stratakv/core'
 import { createLock } from '@stratakv/mvcc'
-import { flushPromises, plainMemoryLocks, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
+import { plainMemoryLocks } from '@stratakv/testkit/internal'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { WriteCommand } from '../src/command.ts'
 import { writeSizeBytes } from '../src/command-admission.ts'

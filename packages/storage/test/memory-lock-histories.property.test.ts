@@ -1,6 +1,7 @@
 import { type MemoryLocks, maxTimestamp, noMemoryLocks, randomBelow, type Timestamp } from '@stratakv/core'
 import type { MutationAssertion } from '@stratakv/mvcc'
-import { plainMemoryLocks, type SeededRandom, seededRandom } from '@stratakv/testkit'
+import { type SeededRandom, seededRandom } from '@stratakv/testkit'
+import { plainMemoryLocks } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import type { WriteCommand } from '../src/command.ts'
 import { commitCommand } from '../src/commands/commit.ts'

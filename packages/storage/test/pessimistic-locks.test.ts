@@ -15,7 +15,8 @@ import {
   MvccKeyTooLargeError,
   MvccWriteConflictError,
 } from '@stratakv/mvcc'
-import { flushPromises, plainMemoryLocks, type SimulatedClock, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, type SimulatedClock, simulatedClock } from '@stratakv/testkit'
+import { plainMemoryLocks } from '@stratakv/testkit/internal'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { commitCommand } from '../src/commands/commit.ts'
 import type { PessimisticLockRequest } from '../src/commands/pessimistic-lock.ts'

@@ -1,6 +1,7 @@
 import { type MemoryLocks, noMemoryLocks, randomBelow, type Timestamp } from '@stratakv/core'
 import { KeyIsLockedError, MvccWriteConflictError, PessimisticLockNotFoundError } from '@stratakv/mvcc'
-import { plainMemoryLocks, type SeededRandom, seededRandom, simulatedClock } from '@stratakv/testkit'
+import { type SeededRandom, seededRandom, simulatedClock } from '@stratakv/testkit'
+import { plainMemoryLocks } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import { commitCommand } from '../src/commands/commit.ts'
 import { prewriteCommand } from '../src/commands/prewrite.ts'

@@ -1,4 +1,5 @@
-import { ByteQuota, KiB, ServerIsBusyError } from '@stratakv/core'
+import { KiB, ServerIsBusyError } from '@stratakv/core'
+import { ByteQuota } from '@stratakv/core/internal'
 import { describe, expect, it } from 'vitest'
 import { type ResponseBudget, withResponseBudget } from '../src/response-budget.ts'
 

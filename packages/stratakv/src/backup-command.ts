@@ -1,11 +1,5 @@
-import {
-  type BackupProgress,
-  type BackupSummary,
-  backUpCluster,
-  describeBackup,
-  fileBytesLimits,
-  verifyBackup,
-} from '@stratakv/admin'
+import { type BackupProgress, type BackupSummary, backUpCluster, describeBackup, verifyBackup } from '@stratakv/admin'
+import { fileBytesLimits } from '@stratakv/admin/internal'
 import { physicalMs, systemClock } from '@stratakv/core'
 import { Command } from 'commander'
 import {

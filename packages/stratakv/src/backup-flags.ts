@@ -1,6 +1,6 @@
 import type { BackupProgress } from '@stratakv/admin'
 import { composeTimestamp, physicalMs, StrataError, type Timestamp } from '@stratakv/core'
-import { parseDuration, parseSize } from '@stratakv/server'
+import { parseDuration, parseSize } from '@stratakv/server/internal'
 import { flagValueError } from './flag-value.ts'
 
 /** The PD address of a node with the default configuration. */

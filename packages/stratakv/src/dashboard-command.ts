@@ -1,7 +1,7 @@
 import { systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
-import { readToken, rotateToken } from '@stratakv/server'
+import { readToken, rotateToken } from '@stratakv/server/internal'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
 import { withErrorReporting } from './run-node.ts'

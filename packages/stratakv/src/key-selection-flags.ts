@@ -1,5 +1,5 @@
 import type { KeySelection } from '@stratakv/admin'
-import { fromHex } from '@stratakv/core'
+import { fromHex } from '@stratakv/core/internal'
 import { type Command, Option } from 'commander'
 import { flagValueError } from './flag-value.ts'
 

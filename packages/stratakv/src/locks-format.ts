@@ -1,6 +1,6 @@
 import { physicalMs } from '@stratakv/core'
 import { formatLockedKey } from '@stratakv/dashboard/internal'
-import { expiredLocks, type LockReport, type LocksReport } from '@stratakv/status-server/reports'
+import { expiredLocks, type LockReport, type LocksReport } from '@stratakv/status-server/internal/reports'
 import { formatTable } from './table-format.ts'
 
 /** The locks of one store, or the error from fetching them. */

@@ -1,12 +1,6 @@
 import { readFileSync } from 'node:fs'
-import {
-  type CheckedConfig,
-  type ConfigKeyName,
-  configFileError,
-  configSchema,
-  type Module,
-  readToml,
-} from '@stratakv/server'
+import { type CheckedConfig, configSchema, type Module } from '@stratakv/server'
+import { type ConfigKeyName, configFileError, readToml } from '@stratakv/server/internal'
 
 /** Configuration values, indexed by configuration key. A value of `undefined` is treated as unset. */
 export type ConfigValues = Readonly<Partial<Record<ConfigKeyName, string | object | undefined>>>

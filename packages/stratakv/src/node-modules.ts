@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { dashboard } from '@stratakv/dashboard'
 import { defaultModules, type Module, type StorageNodeOptions } from '@stratakv/server'
 import { type ProfilerOptions, profiler, statusServer } from '@stratakv/status-server'

@@ -1,6 +1,6 @@
 import type { Dashboard } from '@stratakv/dashboard'
-import { type Config, type ConfigKeyName, PlacementDriverNode } from '@stratakv/server'
-import { memberEndpoints } from '@stratakv/server/internal'
+import { type Config, PlacementDriverNode } from '@stratakv/server'
+import { type ConfigKeyName, memberEndpoints } from '@stratakv/server/internal'
 import { Command, Option } from 'commander'
 import { checkDataDirFlag, checkMetricsAddrFlag } from './flag-value.ts'
 import { nodeConfig } from './node-flags.ts'

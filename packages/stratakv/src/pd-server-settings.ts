@@ -1,4 +1,5 @@
-import { type Config, type ConfigKeyName, ConfigValueError, parseAddress } from '@stratakv/server'
+import { type Config, ConfigValueError } from '@stratakv/server'
+import { type ConfigKeyName, parseAddress } from '@stratakv/server/internal'
 import { flagValueError } from './flag-value.ts'
 
 /** The settings of `pd-server` that are both flags and top-level keys of its file (pd v6.1.0, server/config/config.go). */

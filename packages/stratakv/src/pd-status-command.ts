@@ -1,4 +1,5 @@
-import { fetchClusterStatus, PdHttpClient, pdLostRunbook } from '@stratakv/client/pd-http'
+import { fetchClusterStatus, pdLostRunbook } from '@stratakv/client/internal/pd-http'
+import { PdHttpClient } from '@stratakv/client/pd-http'
 import { StrataError, sleep, systemClock } from '@stratakv/core'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'

@@ -1,4 +1,5 @@
-import { type Config, type ConfigKeyName, configSchema, type Module } from '@stratakv/server'
+import { type Config, configSchema, type Module } from '@stratakv/server'
+import type { ConfigKeyName } from '@stratakv/server/internal'
 import { Command, Option } from 'commander'
 import { addFaultFlags, type FaultFlags, parseFaultFlags, toFaultArguments } from './fault-flags.ts'
 import { addFlagAliases, appendToList, checkDataDirFlag, checkMetricsAddrFlag, parseLabelsFlag } from './flag-value.ts'

@@ -1,4 +1,4 @@
-import type { ClusterStatus, SchedulerStatus, StoreStatus } from '@stratakv/client/pd-http'
+import type { ClusterStatus, SchedulerStatus, StoreStatus } from '@stratakv/client/internal/pd-http'
 import { formatTable } from './table-format.ts'
 
 /**

@@ -1,4 +1,4 @@
-import { type ClusterStatus, fetchClusterStatus } from '@stratakv/client/pd-http'
+import { type ClusterStatus, fetchClusterStatus } from '@stratakv/client/internal/pd-http'
 import { describe, expect, it } from 'vitest'
 import { estimateRemainingSeconds } from '../../client/src/pd-http/cluster-status.ts'
 import { region, report, sampleDriver, stats, storeMeta, wholeRange } from '../../pd-server/test/sample-driver.ts'

@@ -1,4 +1,5 @@
-import { type Clock, checkArgument, is, type LogFields, type Logger, type LogLevel } from '@stratakv/core'
+import type { Clock, LogFields, Logger, LogLevel } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { loadPino } from '../commonjs.cjs'
 import { createFdOutput, createRotatingOutput, type LogFileOptions, type LogOutput } from './log-file.ts'
 import { formatLogTime, formatTextLine } from './log-line.ts'

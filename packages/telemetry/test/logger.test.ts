@@ -2,7 +2,7 @@ import { closeSync, openSync, readdirSync, readFileSync, renameSync, rmSync, wri
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { withComponent } from '@stratakv/core'
+import { withComponent } from '@stratakv/core/internal'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { expiredBackups, LogFileError } from '../src/log-file.ts'

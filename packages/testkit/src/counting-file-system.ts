@@ -1,4 +1,5 @@
-import { checkArgument, type FileSystem, is } from '@stratakv/core'
+import type { FileSystem } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { type FileCall, type FileOperation, fileOperations, InterceptedFileSystem } from './intercepted-file-system.ts'
 
 export interface CountingFileSystemOptions {

@@ -1,13 +1,5 @@
-import {
-  checkArgument,
-  concatBytes,
-  FileIoError,
-  type FileSystem,
-  fileError,
-  is,
-  type Random,
-  randomBelow,
-} from '@stratakv/core'
+import { concatBytes, FileIoError, type FileSystem, type Random, randomBelow } from '@stratakv/core'
+import { checkArgument, fileError, is } from '@stratakv/core/internal'
 import {
   type ArmedFileFault,
   type Fault,

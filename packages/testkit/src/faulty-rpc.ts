@@ -1,7 +1,5 @@
 import {
   type Clock,
-  checkArgument,
-  is,
   isPromise,
   type MaybePromise,
   type MethodDefinition,
@@ -12,6 +10,7 @@ import {
   rpcStatus,
   type Timer,
 } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 /** The call for which a fault is being chosen. */
 export interface RpcCallInfo {

@@ -1,13 +1,5 @@
-import {
-  assert,
-  checkArgument,
-  is,
-  randomBelow,
-  type SeededRandom,
-  StrataError,
-  seededRandom,
-  toHex,
-} from '@stratakv/core'
+import { randomBelow, type SeededRandom, StrataError, seededRandom } from '@stratakv/core'
+import { assert, checkArgument, is, toHex } from '@stratakv/core/internal'
 import { mutate } from './mutate.ts'
 
 /** A decoder to fuzz, and the behavior expected of it. */

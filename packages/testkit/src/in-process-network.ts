@@ -1,17 +1,14 @@
 import type { Clock, Instant, RegionId, StoreId } from '@stratakv/core'
 import {
-  assert,
   ClosedError,
-  checkArgument,
-  is,
   type SnapshotChunks,
   SnapshotInterruptedError,
   type SnapshotOutcome,
   type Transport,
   type TransportCounts,
   type TransportReceiver,
-  unreachableIntervalMs,
 } from '@stratakv/core'
+import { assert, checkArgument, is, unreachableIntervalMs } from '@stratakv/core/internal'
 
 export interface InProcessTransportDeps {
   readonly clock: Clock

@@ -1,12 +1,10 @@
 import {
-  checkArgument,
   compareBytes,
   EnginePoisonedError,
   type EngineSnapshot,
   EpochNotMatchError,
   emptyBytes,
   type IterateOptions,
-  is,
   type KeyChange,
   type Kv,
   type KvContext,
@@ -20,7 +18,6 @@ import {
   RaftEntryTooLargeError,
   type Region,
   RegionNotFoundError,
-  regionCheck,
   StaleCommandError,
   type StoreId,
   StoreNotMatchError,
@@ -29,6 +26,7 @@ import {
   WriteOutcomeUnknownError,
   type WriteStage,
 } from '@stratakv/core'
+import { checkArgument, is, regionCheck } from '@stratakv/core/internal'
 
 export interface LocalKvOptions {
   /** The engine that stores the data. The caller must close it. Keys are stored without the `z` data prefix. */

@@ -1,6 +1,4 @@
 import {
-  assert,
-  checkArgument,
   compareBytes,
   type Kv,
   type KvContext,
@@ -20,6 +18,7 @@ import {
   type Term,
   type WriteStage,
 } from '@stratakv/core'
+import { assert, checkArgument } from '@stratakv/core/internal'
 import { LocalKv, type LocalKvOptions, localKvOptionsCheck } from './local-kv.ts'
 
 /** Where a region's leader is: on this store, or on another, simulated store. */

@@ -1,12 +1,5 @@
-import {
-  checkArgument,
-  compareBytes,
-  equalBytes,
-  is,
-  keyInRange,
-  type MemoryLockEntry,
-  type MemoryLocks,
-} from '@stratakv/core'
+import { compareBytes, equalBytes, keyInRange, type MemoryLockEntry, type MemoryLocks } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 export interface PlainMemoryLocksOptions {
   /** Maximum number of locks. An `acquire` that would exceed it is rejected. Default: no limit. */

@@ -1,4 +1,5 @@
-import { checkArgument, is, StrataError } from '@stratakv/core'
+import { StrataError } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 /** An argument of a command: `key`, `key=value` or `key=(value, value)`. */
 export interface ScenarioArgument {

@@ -1,4 +1,5 @@
-import { assert, checkArgument, is, type SeededRandom, StrataError, seededRandom } from '@stratakv/core'
+import { type SeededRandom, StrataError, seededRandom } from '@stratakv/core'
+import { assert, checkArgument, is } from '@stratakv/core/internal'
 
 /** A test failed for this seed. `cause` is the failure. */
 export class SeedFailedError extends StrataError {

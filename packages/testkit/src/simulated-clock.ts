@@ -1,4 +1,5 @@
-import { assert, type Clock, checkArgument, type Instant, is, type Timer } from '@stratakv/core'
+import type { Clock, Instant, Timer } from '@stratakv/core'
+import { assert, checkArgument, is } from '@stratakv/core/internal'
 import { flushPromises } from './event-loop.ts'
 import { SimulationError } from './simulation-error.ts'
 

@@ -1,12 +1,11 @@
 import {
   type CompactionBacklog,
-  checkArgument,
   columnFamilies,
   type FlowControlFactors,
-  is,
   MiB,
   type WriteStallThresholds,
 } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 export interface SimulatedLsmTreeOptions {
   /** Size of a full memtable, and of the level-0 file that it is flushed to. */

@@ -1,4 +1,5 @@
-import { is, type Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 
 /**
  * A transaction as observed by its client in a list-append workload. The value of each key is a list, and each write

@@ -1,4 +1,4 @@
-import { checkArgument } from '@stratakv/core'
+import { checkArgument } from '@stratakv/core/internal'
 import { DependencyGraph } from './dependency-graph.ts'
 import { type Anomaly, type History, type HistoryTxn, historyCheck } from './snapshot-history.ts'
 

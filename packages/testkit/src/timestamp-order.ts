@@ -1,4 +1,5 @@
-import { checkArgument, is, type Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 /** A completed TSO request, as seen by its caller. */
 export interface TimestampAllocation {

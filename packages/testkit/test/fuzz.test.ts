@@ -1,6 +1,6 @@
 import { StrataError } from '@stratakv/core'
-import { type FuzzFindingError, type FuzzTarget, fuzz, tryInput } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { type FuzzFindingError, type FuzzTarget, fuzz, tryInput } from '../src/fuzz.ts'
 
 class RejectedError extends StrataError {
   readonly code = 'TEST_REJECTED'

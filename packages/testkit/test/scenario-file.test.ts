@@ -1,5 +1,5 @@
-import { parseScenarioFile, runScenario, ScenarioSyntaxError } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { parseScenarioFile, runScenario, ScenarioSyntaxError } from '../src/scenario-file.ts'
 
 describe('a scenario file', () => {
   it('is commands with arguments, input and output', () => {

@@ -1,5 +1,6 @@
-import { type AnomalyType, type History, type HistoryTxn, snapshotIsolationAnomalies } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import type { AnomalyType, History, HistoryTxn } from '../src/snapshot-history.ts'
+import { snapshotIsolationAnomalies } from '../src/snapshot-isolation.ts'
 
 interface TxnSketch {
   readonly id: number

@@ -1,5 +1,5 @@
-import { findTimestampViolation, type TimestampAllocation } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { findTimestampViolation, type TimestampAllocation } from '../src/timestamp-order.ts'
 
 const taken = (invokedAt: number, returnedAt: number, last: bigint, count = 1): TimestampAllocation => ({
   invokedAt,

@@ -1,6 +1,6 @@
 import type { LeaderView, ReadState, ResolvedRegion } from '@stratakv/change-feed'
 import type { PlacementDriver, Region, RegionId, Rpc, StoreId, Term } from '@stratakv/core'
-import { formsQuorum } from '@stratakv/core'
+import { formsQuorum } from '@stratakv/core/internal'
 import { tikvMethods } from '@stratakv/proto'
 import { CheckLeaderRequest, LeaderInfo } from '@stratakv/proto/kvrpcpb'
 

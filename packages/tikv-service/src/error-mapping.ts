@@ -11,8 +11,8 @@ import {
   rpcStatus,
   StrataError,
   WriteOutcomeUnknownError,
-  withCatch,
 } from '@stratakv/core'
+import { withCatch } from '@stratakv/core/internal'
 import { DefaultNotFoundError, MvccCorruptionError } from '@stratakv/mvcc'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { regionErrorToMessage } from './region-error-message.ts'

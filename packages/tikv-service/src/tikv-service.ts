@@ -12,8 +12,8 @@ import {
   streaming,
   type Telemetry,
   unary,
-  withCatch,
 } from '@stratakv/core'
+import { withCatch } from '@stratakv/core/internal'
 import { tikvMethods } from '@stratakv/proto'
 import type { Context } from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsEmptyResponse } from '@stratakv/proto/tikvpb'

@@ -8,7 +8,6 @@ import {
   type SubscriptionRequest,
 } from '@stratakv/change-feed'
 import {
-  ByteQuota,
   EpochNotMatchError,
   NotLeaderError,
   type Region,
@@ -20,6 +19,7 @@ import {
   StaleCommandError,
   type StrataError,
 } from '@stratakv/core'
+import { ByteQuota } from '@stratakv/core/internal'
 import { encodeKey } from '@stratakv/mvcc'
 import * as cdcpb from '@stratakv/proto/cdcpb'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'

@@ -1,12 +1,5 @@
-import {
-  type ColumnFamily,
-  compareBytes,
-  emptyBytes,
-  type KvEngine,
-  type Region,
-  type StoreId,
-  toHex,
-} from '@stratakv/core'
+import { type ColumnFamily, compareBytes, emptyBytes, type KvEngine, type Region, type StoreId } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import { dataEndKey, dataKey } from '@stratakv/raftstore'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'

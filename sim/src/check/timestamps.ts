@@ -1,6 +1,6 @@
 import type { Timestamp } from '@stratakv/core'
 import { type PdCallOptions, PdClient, type PdClientDeps, type PdClientOptions } from '@stratakv/grpc/pd-client'
-import { findTimestampViolation, type TimestampAllocation } from '@stratakv/testkit'
+import { findTimestampViolation, type TimestampAllocation } from '@stratakv/testkit/internal'
 
 /** Records every timestamp that a client receives, with the times of its request and response. */
 export class TimestampChecker {

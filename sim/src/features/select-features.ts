@@ -1,4 +1,5 @@
-import { randomFraction, type SeededRandom } from '@stratakv/core'
+import type { SeededRandom } from '@stratakv/core'
+import { randomFraction } from '@stratakv/core/internal'
 import { pick } from '../pick.ts'
 import type { Feature } from './feature.ts'
 

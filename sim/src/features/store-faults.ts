@@ -1,4 +1,5 @@
-import { KiB, randomBelow, randomFraction } from '@stratakv/core'
+import { KiB, randomBelow } from '@stratakv/core'
+import { randomFraction } from '@stratakv/core/internal'
 import { pick } from '../pick.ts'
 import { transferLeadership } from '../world/leadership.ts'
 import type { StoreMachine } from '../world/simulated-store.ts'

@@ -1,6 +1,6 @@
 import type { TikvClient, Transaction } from '@stratakv/client'
 import { randomBelow } from '@stratakv/core'
-import { type HistoryTxn, snapshotIsolationAnomalies } from '@stratakv/testkit'
+import { type HistoryTxn, snapshotIsolationAnomalies } from '@stratakv/testkit/internal'
 import { isOutcomeUnknown } from './failure.ts'
 import { decodeUtf8, type Workload, type WorkloadClient } from './workload.ts'
 

@@ -13,8 +13,8 @@ import {
   type KeyChange,
   type KvEngine,
   type MaybePromise,
-  parentDirectory,
 } from '@stratakv/core'
+import { parentDirectory } from '@stratakv/core/internal'
 import { createMemoryEngine } from '@stratakv/memory'
 import { decodeRecord, type EngineRecord, encodeRecord, recordHeaderBytes } from './engine-record.ts'
 import type { SimulatedCompaction } from './simulated-compaction.ts'

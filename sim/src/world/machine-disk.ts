@@ -6,12 +6,13 @@ import {
   MiB,
   NoSpaceError,
   randomBelow,
-  randomFraction,
   type SeededRandom,
   sleep,
 } from '@stratakv/core'
+import { randomFraction } from '@stratakv/core/internal'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
-import { type FileCall, type FileOperation, InterceptedFileSystem } from '@stratakv/testkit'
+import type { FileOperation } from '@stratakv/testkit'
+import { type FileCall, InterceptedFileSystem } from '@stratakv/testkit/internal'
 import type { ProcessClock } from './process-clock.ts'
 
 /** The current behavior of one machine's disk. */

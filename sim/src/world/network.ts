@@ -1,4 +1,5 @@
-import { type Clock, randomBelow, randomFraction, type SeededRandom } from '@stratakv/core'
+import { type Clock, randomBelow, type SeededRandom } from '@stratakv/core'
+import { randomFraction } from '@stratakv/core/internal'
 
 /** A machine on the network: `store-1`, `client-2`, `pd`. */
 export type Host = string

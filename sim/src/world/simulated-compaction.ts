@@ -1,5 +1,5 @@
 import { type CompactionBacklog, type FlowControlFactors, type KeyChange, KiB, sleep } from '@stratakv/core'
-import { SimulatedLsmTree } from '@stratakv/testkit'
+import { SimulatedLsmTree } from '@stratakv/testkit/internal'
 import type { MachineDisk } from './machine-disk.ts'
 import type { ProcessClock } from './process-clock.ts'
 

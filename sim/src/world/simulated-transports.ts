@@ -1,5 +1,4 @@
 import {
-  assert,
   type SnapshotChunks,
   SnapshotInterruptedError,
   type SnapshotOutcome,
@@ -8,8 +7,8 @@ import {
   type Transport,
   type TransportCounts,
   type TransportReceiver,
-  unreachableIntervalMs,
 } from '@stratakv/core'
+import { assert, unreachableIntervalMs } from '@stratakv/core/internal'
 import type { Host, Network } from './network.ts'
 import type { ProcessClock } from './process-clock.ts'
 

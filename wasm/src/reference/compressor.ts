@@ -1,12 +1,5 @@
-import {
-  assert,
-  CompressedBlockError,
-  type CompressedBlockErrorReason,
-  type Compressor,
-  checkArgument,
-  checkBytes,
-  is,
-} from '@stratakv/core'
+import { CompressedBlockError, type CompressedBlockErrorReason, type Compressor } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import {
   assertAcceleration,
   checkPlausibleLength,

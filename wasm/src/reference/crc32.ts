@@ -1,4 +1,4 @@
-import { checkArgument, checkBytes, is } from '@stratakv/core'
+import { checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import { buildCrc32Tables } from '../crc-tables.ts'
 
 /**

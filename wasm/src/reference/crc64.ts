@@ -1,4 +1,4 @@
-import { checkArgument, checkBytes, is } from '@stratakv/core'
+import { checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import { buildCrc64Tables } from '../crc-tables.ts'
 
 /**

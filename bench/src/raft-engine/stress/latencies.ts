@@ -1,4 +1,4 @@
-import { assert } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 /** Number of linear sub-buckets per power of two. */
 const subBucketCount = 64

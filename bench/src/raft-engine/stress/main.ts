@@ -1,8 +1,9 @@
 // A stress test of a disk with a Raft log workload, like the `stress` tool of the Rust raft-engine: npm run stress -- DIR
 import { type FileSystem, seededRandom, systemClock, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import { openRaftEngine, parseFileName } from '@stratakv/raft-engine'
-import { parseDuration, parseSize } from '@stratakv/server'
+import { openRaftEngine } from '@stratakv/raft-engine'
+import { parseFileName } from '@stratakv/raft-engine/internal'
+import { parseDuration, parseSize } from '@stratakv/server/internal'
 import { Command, Option } from 'commander'
 import {
   checkStressOptions,

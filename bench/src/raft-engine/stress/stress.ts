@@ -8,8 +8,8 @@ import {
   randomBelow,
   StrataError,
   sleep,
-  withDefaults,
 } from '@stratakv/core'
+import { withDefaults } from '@stratakv/core/internal'
 import { LatencyHistogram, type LatencySummary } from './latencies.ts'
 import { createPayloadGenerator, type StressPayloads } from './payloads.ts'
 

@@ -1,15 +1,13 @@
 import { tmpdir } from 'node:os'
 import {
   type ApiVersionName,
-  checkArgument,
   compareBytes,
   emptyBytes,
   InvalidArgumentError,
-  is,
   type KeyRange,
   type Timestamp,
-  withDefaults,
 } from '@stratakv/core'
+import { checkArgument, is, withDefaults } from '@stratakv/core/internal'
 import { productVersion } from '@stratakv/server'
 import { systemDeps } from '../system-deps.ts'
 import { readChain, readLink } from './backup-chain.ts'

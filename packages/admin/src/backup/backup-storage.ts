@@ -1,5 +1,6 @@
 import { dirname } from 'node:path'
-import { type File, type FileSystem, parentDirectory } from '@stratakv/core'
+import type { File, FileSystem } from '@stratakv/core'
+import { parentDirectory } from '@stratakv/core/internal'
 
 /** A file that is either read, or written once from start to end. `sync` completes it: nothing can be appended later. */
 export type BackupFile = Pick<File, 'sizeBytes' | 'readAt' | 'append' | 'sync' | 'close'>

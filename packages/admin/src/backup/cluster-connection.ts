@@ -1,15 +1,7 @@
 import { createClient } from '@stratakv/client'
 import { PdHttpClient } from '@stratakv/client/pd-http'
-import {
-  type Check,
-  type Clock,
-  is,
-  noTelemetry,
-  type Random,
-  type Rpc,
-  rpcStatus,
-  type StoreMeta,
-} from '@stratakv/core'
+import { type Clock, noTelemetry, type Random, type Rpc, rpcStatus, type StoreMeta } from '@stratakv/core'
+import { type Check, is } from '@stratakv/core/internal'
 import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import type { Store } from '@stratakv/server'

@@ -1,15 +1,7 @@
 import { promisify } from 'node:util'
 import { deflateRaw, inflateRaw } from 'node:zlib'
-import {
-  assert,
-  type Checksum,
-  compareBytes,
-  MiB,
-  putVarint,
-  VarintCursor,
-  varintBytes,
-  varintTruncated,
-} from '@stratakv/core'
+import { type Checksum, compareBytes, MiB } from '@stratakv/core'
+import { assert, putVarint, VarintCursor, varintBytes, varintTruncated } from '@stratakv/core/internal'
 import { BackupCorruptedError, backupTooNewError } from './errors.ts'
 import type { Pair } from './pair-checksum.ts'
 

@@ -1,4 +1,5 @@
-import { type KeyRange, physicalMs, type StoreId, StrataError, type Timestamp, toHex } from '@stratakv/core'
+import { type KeyRange, physicalMs, type StoreId, StrataError, type Timestamp } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { BackupError } from './backup-error.ts'
 
 /** A backup file is corrupted or missing. */

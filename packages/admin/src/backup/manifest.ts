@@ -1,13 +1,6 @@
 import { keyModeOf, maxKeyspaceId } from '@stratakv/api-v2'
-import {
-  type ApiVersionName,
-  type ClusterId,
-  fromHex,
-  type Random,
-  type StoreId,
-  type Timestamp,
-  toHex,
-} from '@stratakv/core'
+import type { ApiVersionName, ClusterId, Random, StoreId, Timestamp } from '@stratakv/core'
+import { fromHex, toHex } from '@stratakv/core/internal'
 import type { BackupStorage } from './backup-storage.ts'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
 import type { Keyspace, MarkTime } from './cluster.ts'

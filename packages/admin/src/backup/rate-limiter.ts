@@ -1,4 +1,5 @@
-import { assert, type Instant } from '@stratakv/core'
+import type { Instant } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 /**
  * A byte rate limiter without I/O: it computes the delay, and the caller waits.

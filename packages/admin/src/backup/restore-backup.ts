@@ -1,5 +1,6 @@
 import { keyModeOf, splitKeyspaceKey } from '@stratakv/api-v2'
-import { type Clock, type ClusterId, MiB, type Timestamp, toHex } from '@stratakv/core'
+import { type Clock, type ClusterId, MiB, type Timestamp } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { type BackupChain, negligibleOffsetMs, readChain } from './backup-chain.ts'
 import { type BackupPhase, type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { BackupState, type BackupStateDeps } from './backup-state.ts'

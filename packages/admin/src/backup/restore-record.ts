@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
-import { type ClusterRecords, fromHex, type KeyRange, type Timestamp, toHex } from '@stratakv/core'
+import type { ClusterRecords, KeyRange, Timestamp } from '@stratakv/core'
+import { fromHex, toHex } from '@stratakv/core/internal'
 import { contains } from './key-ranges.ts'
 
 /** A restore that has begun to write, and has neither finished nor been superseded. */

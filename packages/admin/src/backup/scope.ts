@@ -1,12 +1,6 @@
 import { keyspacePrefix } from '@stratakv/api-v2'
-import {
-  type ApiVersionName,
-  compareBytes,
-  emptyBytes,
-  InvalidArgumentError,
-  type KeyRange,
-  toHex,
-} from '@stratakv/core'
+import { type ApiVersionName, compareBytes, emptyBytes, InvalidArgumentError, type KeyRange } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { allKeys, clip, contains, withPrefix } from './key-ranges.ts'
 
 /*

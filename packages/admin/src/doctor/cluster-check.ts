@@ -1,12 +1,7 @@
-import {
-  fetchClusterProblems,
-  PdHttpClient,
-  type PdHttpOptions,
-  PdHttpStatusError,
-  type PdStore,
-  pdLostRunbook,
-} from '@stratakv/client/pd-http'
-import { checkArgument, is, StrataError } from '@stratakv/core'
+import { fetchClusterProblems, pdLostRunbook } from '@stratakv/client/internal/pd-http'
+import { PdHttpClient, type PdHttpOptions, PdHttpStatusError, type PdStore } from '@stratakv/client/pd-http'
+import { StrataError } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { formatTimestamp } from '../backup/errors.ts'

@@ -1,8 +1,9 @@
-import { checkArgument, type FileSystem, is, StrataError } from '@stratakv/core'
-import { foreignDataDirectoryError } from '@stratakv/server'
+import { type FileSystem, StrataError } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import {
   customEngineDirectory,
   engineDirectory,
+  foreignDataDirectoryError,
   lockDirectory,
   markerFileName,
   normalizeDirectoryPath,

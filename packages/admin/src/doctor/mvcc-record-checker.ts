@@ -6,8 +6,8 @@ import {
   type KvEngine,
   keyInRange,
   type Region,
-  toHex,
 } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import {
   appendTs,
   decodeKey,

@@ -7,8 +7,8 @@ import {
   type Rpc,
   StrataError,
   sleep,
-  toHex,
 } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { tikvMethods } from '@stratakv/proto'
 import { Context, ScanLockRequest } from '@stratakv/proto/kvrpcpb'
 import { Peer } from '@stratakv/proto/metapb'

@@ -1,4 +1,5 @@
-import { type ApiVersionName, type ClusterId, checkArgument, is, type KeyRange, type StoreId } from '@stratakv/core'
+import type { ApiVersionName, ClusterId, KeyRange, StoreId } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { dataSnapshot, loadRegions } from '@stratakv/raftstore'
 import { productVersion } from '@stratakv/server'
 import { normalizeDirectoryPath } from '@stratakv/server/internal'

@@ -1,5 +1,6 @@
 import { PdHttpClient, PdHttpStatusError } from '@stratakv/client/pd-http'
-import { checkArgument, is, type StoreId, StrataError, sleep, systemClock } from '@stratakv/core'
+import { type StoreId, StrataError, sleep, systemClock } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 
 /** What {@link removeFailedStores} is about to do. Each item is a sentence. */

@@ -4,14 +4,13 @@ import { maxKeyspaceId } from '@stratakv/api-v2'
 import {
   type ApiVersionName,
   type ClusterId,
-  checkArgument,
   composeTimestamp,
   type FileSystem,
-  is,
   physicalMs,
   type StoreId,
   type Timestamp,
 } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { rebuildMetadata, type SurvivingMetadata } from '@stratakv/pd-server'
 import { markerFileName, normalizeDirectoryPath, placementDriverDirectory } from '@stratakv/server/internal'
 import type { LostLogDeps } from '../doctor/lost-log-check.ts'

@@ -1,7 +1,8 @@
 import { copyFile, mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { type ApiVersionName, is, type KvEngine, type Region, StrataError } from '@stratakv/core'
+import { type ApiVersionName, type KvEngine, type Region, StrataError } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import {
   decodeStoreApiVersion,
   decodeStoreIdent,

@@ -1,4 +1,5 @@
-import { type FileSystem, toHex } from '@stratakv/core'
+import type { FileSystem } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import type { MemoryDisk } from '@stratakv/memory'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'

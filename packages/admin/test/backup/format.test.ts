@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { toHex } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { describe, expect, it } from 'vitest'
 import { decodeChecksummedJson, encodeChecksummedJson } from '../../src/backup/checksummed-json.ts'
 import { DataFileWriter, readDataFile } from '../../src/backup/data-file.ts'

@@ -1,4 +1,4 @@
-import { toHex } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { forSeeds, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { BackupProgress } from '../../src/backup/backup-progress.ts'

@@ -1,4 +1,4 @@
-import { toHex } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import type { MemoryDisk } from '@stratakv/memory'
 import { forSeeds, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'

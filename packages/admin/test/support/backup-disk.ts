@@ -1,4 +1,5 @@
-import { type FileSystem, systemRandom, toHex } from '@stratakv/core'
+import { type FileSystem, systemRandom } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { createChecksum, createKernels } from '@stratakv/wasm'

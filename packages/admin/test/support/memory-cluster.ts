@@ -1,5 +1,6 @@
 import { keyspaceKey } from '@stratakv/api-v2'
-import { type ApiVersionName, compareBytes, keyInRange, type Random, type Timestamp, toHex } from '@stratakv/core'
+import { type ApiVersionName, compareBytes, keyInRange, type Random, type Timestamp } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { createMemoryClusterRecords } from '@stratakv/memory'
 import type { Keyspace, Mutation, RestoreCluster, ScanRequest } from '../../src/backup/cluster.ts'
 import { defaultKeyspace } from '../../src/backup/keyspace-catalog.ts'

@@ -1,7 +1,6 @@
 import { v1 } from '@stratakv/api-v2'
 import {
   type ApiVersion,
-  ByteQuota,
   type Clock,
   type KvContext,
   type KvEngine,
@@ -11,6 +10,7 @@ import {
   type RegionId,
   type Timestamp,
 } from '@stratakv/core'
+import { ByteQuota } from '@stratakv/core/internal'
 import { createMemoryEngine } from '@stratakv/memory'
 import { LocalRegions, simulatedClock } from '@stratakv/testkit'
 import { ChangeCapture, type ChangeEvent, ChangeQueue, type SubscriptionRequest } from '../../src/index.ts'

@@ -1,4 +1,5 @@
-import { is, type Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import { type KeyRangeInput, keyRangeShape } from '../bytes.ts'
 
 /** The API that wrote a key: the raw API or a transaction. */

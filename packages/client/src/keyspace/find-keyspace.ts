@@ -1,4 +1,5 @@
-import { checkArgument, is, type KeyspaceInfo, type PlacementDriver } from '@stratakv/core'
+import type { KeyspaceInfo, PlacementDriver } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { ClientError } from '../errors.ts'
 
 /**

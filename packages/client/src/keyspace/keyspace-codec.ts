@@ -1,5 +1,6 @@
 import { type KeyspaceMode, keyspacePrefix, keyspaceRange, maxKeyspaceId } from '@stratakv/api-v2'
-import { assert, compareBytes, emptyBytes, type Region } from '@stratakv/core'
+import { compareBytes, emptyBytes, type Region } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { decodeBytes, encodeBytes } from '@stratakv/wasm'
 import { ProtocolViolationError } from '../txn/errors.ts'
 import { firstKeyFrom } from '../txn/region-boundary.ts'

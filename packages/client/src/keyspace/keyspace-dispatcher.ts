@@ -1,12 +1,5 @@
-import {
-  assert,
-  chain,
-  type MaybePromise,
-  type Peer,
-  type Region,
-  type RegionEpoch,
-  type RegionId,
-} from '@stratakv/core'
+import { chain, type MaybePromise, type Peer, type Region, type RegionEpoch, type RegionId } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
 import type {

@@ -1,4 +1,4 @@
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { ClusterProblems, ClusterStatus, SchedulerStatus, StoreStatus } from './cluster-status-report.ts'
 import { type PdHttpClient, PdHttpStatusError, validPdHttp } from './pd-http.ts'
 import type { PdRegions, PdStore, PdStores } from './pd-responses.ts'

@@ -1,13 +1,5 @@
-import {
-  type Clock,
-  checkArgument,
-  type Instant,
-  is,
-  type Logger,
-  loggerCheck,
-  type StoreId,
-  type Timer,
-} from '@stratakv/core'
+import type { Clock, Instant, Logger, StoreId, Timer } from '@stratakv/core'
+import { checkArgument, is, loggerCheck } from '@stratakv/core/internal'
 import type { PdHttpClient } from './pd-http.ts'
 import type { PdStore } from './pd-responses.ts'
 import { getStoreDrain, StoreDrainClient } from './store-drain-client.ts'

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { type IncomingMessage, request as requestHttp } from 'node:http'
 import { request as requestHttps } from 'node:https'
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
 
 /** An HTTP request to a node of the cluster. */

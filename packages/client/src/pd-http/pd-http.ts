@@ -1,4 +1,5 @@
-import { checkArgument, InvalidArgumentError, is, StrataError } from '@stratakv/core'
+import { InvalidArgumentError, StrataError } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
 import { type HttpClientResponse, type HttpRequestOptions, sendHttpRequest } from './http-request.ts'
 

@@ -1,4 +1,4 @@
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { type PdHttpClient, PdHttpStatusError, validPdHttp } from './pd-http.ts'
 import type { PdStore } from './pd-responses.ts'
 

@@ -1,4 +1,5 @@
-import { checkArgument, type KeyRange, type Timestamp } from '@stratakv/core'
+import type { KeyRange, Timestamp } from '@stratakv/core'
+import { checkArgument } from '@stratakv/core/internal'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import type { KeyValue } from '../raw-options.ts'

@@ -1,4 +1,5 @@
-import { type Timestamp, toHex } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { ClientError } from '../errors.ts'
 
 /**

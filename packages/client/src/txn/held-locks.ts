@@ -1,4 +1,5 @@
-import { assert, emptyBytes, maxTimestamp, type Timestamp } from '@stratakv/core'
+import { emptyBytes, maxTimestamp, type Timestamp } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'

@@ -1,11 +1,5 @@
-import {
-  assert,
-  type Counter,
-  maxTimestamp,
-  type PlacementDriver,
-  type Telemetry,
-  type Timestamp,
-} from '@stratakv/core'
+import { type Counter, maxTimestamp, type PlacementDriver, type Telemetry, type Timestamp } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'

@@ -1,4 +1,5 @@
-import { assert, type Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { EntryTooLargeError, KeyExistsError, TransactionTooLargeError } from './errors.ts'
 import { keyToString } from './key-to-string.ts'
 

@@ -1,4 +1,5 @@
-import { checkArgument, is, type Timestamp } from '@stratakv/core'
+import type { Timestamp } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { type Bytes, bytesInputCheck } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import { BaseTransaction, defaultLockWaitTimeoutMs, type TransactionOptions } from './base-transaction.ts'

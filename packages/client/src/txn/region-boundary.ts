@@ -1,4 +1,5 @@
-import { checkArgument, compareBytes, emptyBytes, is, type KeyRange, type Region } from '@stratakv/core'
+import { compareBytes, emptyBytes, type KeyRange, type Region } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { encodeBytes } from '@stratakv/wasm'
 
 const groupBytes = 8

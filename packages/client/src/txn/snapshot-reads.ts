@@ -1,4 +1,5 @@
-import { assert, chain, type MaybePromise, type Timestamp } from '@stratakv/core'
+import { chain, type MaybePromise, type Timestamp } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import { splitOversizedRequest } from '../adaptive-page-size.ts'

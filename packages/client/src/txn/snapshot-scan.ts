@@ -1,4 +1,5 @@
-import { compareBytes, emptyBytes, is, type KeyRange, type Region } from '@stratakv/core'
+import { compareBytes, emptyBytes, type KeyRange, type Region } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import { AdaptivePageSize } from '../adaptive-page-size.ts'

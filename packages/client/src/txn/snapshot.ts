@@ -1,4 +1,5 @@
-import { chain, checkArgument, type Timestamp } from '@stratakv/core'
+import { chain, type Timestamp } from '@stratakv/core'
+import { checkArgument } from '@stratakv/core/internal'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import type { KeyValue } from '../raw-options.ts'
 import { keyToString } from './key-to-string.ts'

@@ -1,4 +1,4 @@
-import { is } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import { validReadFrom } from '../follower-reader.ts'
 import type { BackgroundTasksOptions } from './background-tasks.ts'
 import type { LockResolverOptions } from './lock-resolver.ts'

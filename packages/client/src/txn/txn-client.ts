@@ -6,8 +6,8 @@ import {
   physicalMs,
   type Telemetry,
   type Timestamp,
-  withDefaults,
 } from '@stratakv/core'
+import { withDefaults } from '@stratakv/core/internal'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import { CallRunner } from '../call-runner.ts'
 import type { CallScopeFactory } from '../call-scope.ts'

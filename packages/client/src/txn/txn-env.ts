@@ -1,4 +1,5 @@
-import { type Clock, is, type MaybePromise, type PlacementDriver, type StrataError } from '@stratakv/core'
+import type { Clock, MaybePromise, PlacementDriver, StrataError } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import type { CallKind } from '../call-runner.ts'
 import type { CallScope } from '../call-scope.ts'
 import type { RegionRequests } from '../region-requests.ts'

@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '@stratakv/client/cluster-status'
+import type { ClusterStatus } from '@stratakv/client/internal/cluster-status'
 import { usePolled } from './polled.ts'
 
 /** Polls the cluster status from PD. */

@@ -1,4 +1,4 @@
-import type { HistoryReport } from '@stratakv/status-server/reports'
+import type { HistoryReport } from '@stratakv/status-server/internal/reports'
 import { type Polled, readJson, usePolling } from './polled.ts'
 
 /** A store's metrics history, or the error from fetching it. */

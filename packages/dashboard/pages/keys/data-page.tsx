@@ -1,4 +1,4 @@
-import { fromHex } from '@stratakv/core'
+import { fromHex } from '@stratakv/core/internal'
 import { describeIndexKey, formatKey } from '../../src/internal.ts'
 import { type Polled, usePolled } from '../data/polled.ts'
 import { Link } from '../shell/link.tsx'

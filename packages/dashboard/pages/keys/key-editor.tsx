@@ -1,4 +1,4 @@
-import { toHex } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { useState } from 'preact/hooks'
 import { parseValue } from '../../src/internal.ts'
 import { apiFetch } from '../data/api-fetch.ts'

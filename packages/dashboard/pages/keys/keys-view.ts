@@ -1,4 +1,5 @@
-import { compareBytes, InvalidEscapeError, toHex } from '@stratakv/core'
+import { compareBytes } from '@stratakv/core'
+import { InvalidEscapeError, toHex } from '@stratakv/core/internal'
 import { InvalidKeyTextError, parseKey, parsePrefix } from '../../src/internal.ts'
 
 export const modes = {

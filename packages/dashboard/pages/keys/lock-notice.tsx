@@ -1,4 +1,4 @@
-import { fromHex } from '@stratakv/core'
+import { fromHex } from '@stratakv/core/internal'
 import { formatKey } from '../../src/internal.ts'
 import { Link } from '../shell/link.tsx'
 import { formatTime, timestampMs } from '../ui/time-format.ts'

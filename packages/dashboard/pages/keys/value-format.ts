@@ -1,4 +1,4 @@
-import { fromHex } from '@stratakv/core'
+import { fromHex } from '@stratakv/core/internal'
 import { formatValue as formatValueText, isJson } from '../../src/internal.ts'
 import { formatTime } from '../ui/time-format.ts'
 import type { formats } from './keys-view.ts'

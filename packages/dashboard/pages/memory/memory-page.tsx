@@ -1,4 +1,4 @@
-import type { HolderPeriod, MemoryHistoryReport } from '@stratakv/status-server/reports'
+import type { HolderPeriod, MemoryHistoryReport } from '@stratakv/status-server/internal/reports'
 import { useMemo } from 'preact/hooks'
 import { parseTimeRange, spans } from '../charts/time-range.ts'
 import { TimeRangePicker } from '../charts/time-range-picker.tsx'

@@ -1,4 +1,4 @@
-import type { HolderPeriod, MemoryHistoryReport } from '@stratakv/status-server/reports'
+import type { HolderPeriod, MemoryHistoryReport } from '@stratakv/status-server/internal/reports'
 
 /** A store's memory in one interval of its history. */
 export interface MemorySample {

@@ -1,5 +1,5 @@
-import type { ClusterStatus } from '@stratakv/client/cluster-status'
-import type { HistoryReport } from '@stratakv/status-server/reports'
+import type { ClusterStatus } from '@stratakv/client/internal/cluster-status'
+import type { HistoryReport } from '@stratakv/status-server/internal/reports'
 import type { StoreHistory } from '../data/store-histories.ts'
 import type { StoreResponse } from '../data/store-responses.ts'
 import type { StoredProfile } from '../profiles/stored-profile.ts'

@@ -1,4 +1,5 @@
-import type { ProfileDelta, StackNode } from '@stratakv/profiler/stacks'
+import type { ProfileDelta } from '@stratakv/profiler/internal'
+import type { StackNode } from '@stratakv/profiler/stacks'
 
 /** A call tree node. The `ProfileDelta` fields are present only when two profiles are compared. */
 export type FlameNode = StackNode & Partial<ProfileDelta>

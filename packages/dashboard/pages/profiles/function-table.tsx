@@ -1,4 +1,5 @@
-import type { DiffFunction, FunctionTotal } from '@stratakv/profiler/stacks'
+import type { FunctionTotal } from '@stratakv/profiler/stacks'
+import type { DiffFunction } from '@stratakv/profiler/internal'
 import { useMemo, useState } from 'preact/hooks'
 import { updateUrl } from '../shell/url-state.ts'
 import { matchesSearch } from './flame-layout.ts'

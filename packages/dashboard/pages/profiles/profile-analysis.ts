@@ -1,10 +1,7 @@
+import { type DiffFunction, type DiffNode, diffFunctions, diffStacks, timesOf } from '@stratakv/profiler/internal'
 import {
   collapsedStacks,
-  type DiffFunction,
-  type DiffNode,
   decodeProfile,
-  diffFunctions,
-  diffStacks,
   encodeProfile,
   type FunctionTotal,
   functionTotals,
@@ -13,7 +10,6 @@ import {
   type StackNode,
   type StackTree,
   stackTree,
-  timesOf,
 } from '@stratakv/profiler/stacks'
 
 /** The encoded profiles of one store. */

@@ -1,4 +1,4 @@
-import { coveringProfiles, snapshotProfiles } from '@stratakv/profiler/stacks'
+import { coveringProfiles, snapshotProfiles } from '@stratakv/profiler/internal'
 import { useEffect, useState } from 'preact/hooks'
 import { apiFetch } from '../data/api-fetch.ts'
 import { type Polled, readJson } from '../data/polled.ts'

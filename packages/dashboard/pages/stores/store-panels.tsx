@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '@stratakv/client/cluster-status'
+import type { ClusterStatus } from '@stratakv/client/internal/cluster-status'
 import { busiestCommands, findPeakStore, seriesByCommand } from '../charts/series.ts'
 import { StoreCharts } from '../charts/store-charts.tsx'
 import { parseTimeRange, spans } from '../charts/time-range.ts'

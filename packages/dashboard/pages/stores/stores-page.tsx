@@ -1,4 +1,4 @@
-import type { ClusterStatus, StoreStatus } from '@stratakv/client/cluster-status'
+import type { ClusterStatus, StoreStatus } from '@stratakv/client/internal/cluster-status'
 import { useCluster } from '../data/cluster.ts'
 import { usePolled } from '../data/polled.ts'
 import { Link } from '../shell/link.tsx'

@@ -1,4 +1,4 @@
-import type { StoreStatus } from '@stratakv/client/cluster-status'
+import type { StoreStatus } from '@stratakv/client/internal/cluster-status'
 
 /** A failure domain, such as a zone, with its subdomains, such as racks. */
 export interface TopologyNode {

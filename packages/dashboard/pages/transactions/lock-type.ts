@@ -1,4 +1,4 @@
-import type { LockReport } from '@stratakv/status-server/reports'
+import type { LockReport } from '@stratakv/status-server/internal/reports'
 
 const lockTypeLabels = {
   put: 'put',

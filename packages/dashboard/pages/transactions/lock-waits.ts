@@ -1,4 +1,4 @@
-import type { ActiveWaitReport } from '@stratakv/status-server/reports'
+import type { ActiveWaitReport } from '@stratakv/status-server/internal/reports'
 
 /** A root blocker: a transaction that others wait for but that is not waiting itself. */
 export interface Blocker {

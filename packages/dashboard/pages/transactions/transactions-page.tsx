@@ -1,4 +1,4 @@
-import { expiredLocks, type LocksReport } from '@stratakv/status-server/reports'
+import { expiredLocks, type LocksReport } from '@stratakv/status-server/internal/reports'
 import type { Polled } from '../data/polled.ts'
 import { collectEntries, type StoreResponse, useStoreResponses } from '../data/store-responses.ts'
 import type { Page } from '../shell/page.ts'

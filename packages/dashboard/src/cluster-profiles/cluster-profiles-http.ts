@@ -6,7 +6,7 @@ import {
   jsonResponse,
   textResponse,
 } from '@stratakv/core'
-import { parseAddress } from '@stratakv/server'
+import { parseAddress } from '@stratakv/server/internal'
 import { bodyText, type ClusterAccess, listClusterStores } from '../cluster-access.ts'
 import { fetchProfileData, fetchProfileLists, type SecondsRange } from './cluster-profiles.ts'
 import {

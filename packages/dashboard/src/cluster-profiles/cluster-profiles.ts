@@ -1,5 +1,5 @@
 import type { HttpResponse } from '@stratakv/core'
-import type { ProfilesReport } from '@stratakv/status-server'
+import type { ProfilesReport } from '@stratakv/status-server/internal'
 import { bodyText, type ClusterAccess, listClusterStores } from '../cluster-access.ts'
 import { profileKindByType, type StoreProfileList, type TargetProfile } from './profile-groups.ts'
 

@@ -1,4 +1,4 @@
-import { formatDuration, parseDuration } from '@stratakv/server'
+import { formatDuration, parseDuration } from '@stratakv/server/internal'
 import * as v from 'valibot'
 import { bodyText, type ClusterAccess, listClusterStores } from '../cluster-access.ts'
 

@@ -1,7 +1,6 @@
 import {
   AssertionError,
   type Clock,
-  fromHex,
   type HttpRequest,
   type HttpResponse,
   type HttpRoute,
@@ -9,6 +8,7 @@ import {
   StrataError,
   textResponse,
 } from '@stratakv/core'
+import { fromHex } from '@stratakv/core/internal'
 import type { EmbeddedClientApi, Store } from '@stratakv/server'
 import * as v from 'valibot'
 import { DashboardError } from '../dashboard-error.ts'

@@ -1,4 +1,4 @@
-import { fromHex, InvalidHexError } from '@stratakv/core'
+import { fromHex, InvalidHexError } from '@stratakv/core/internal'
 import { DashboardError } from '../dashboard-error.ts'
 
 /** The parameters that all Data page requests share. */

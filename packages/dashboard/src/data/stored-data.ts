@@ -1,5 +1,6 @@
-import { type KeyVersion, type KeyVersions, maxScanPageSize } from '@stratakv/client'
-import { assert, toHex } from '@stratakv/core'
+import type { KeyVersion, KeyVersions } from '@stratakv/client'
+import { maxScanPageSize } from '@stratakv/client/internal'
+import { assert, toHex } from '@stratakv/core/internal'
 import type { EmbeddedClientApi } from '@stratakv/server'
 import { DashboardError } from '../dashboard-error.ts'
 import { isTupleKey } from '../notation/key-text.ts'

@@ -1,5 +1,6 @@
-import { concatBytes, fromEscapedText, fromHex, type KeyRange, StrataError, toEscapedText, toHex } from '@stratakv/core'
-import { decodeKey, encodeKey, type Key, type KeyPart } from '@stratakv/kv/format'
+import { concatBytes, type KeyRange, StrataError } from '@stratakv/core'
+import { fromEscapedText, fromHex, toEscapedText, toHex } from '@stratakv/core/internal'
+import { decodeKey, encodeKey, type Key, type KeyPart } from '@stratakv/kv/internal/format'
 
 /** Text that starts with `[` is not a valid tuple. */
 export class InvalidKeyTextError extends StrataError {

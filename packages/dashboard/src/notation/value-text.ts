@@ -1,5 +1,5 @@
-import { fromEscapedText, toEscapedText } from '@stratakv/core'
-import { decodeRecord, encodeRecord, expiryIndexEntry } from '@stratakv/kv/format'
+import { fromEscapedText, toEscapedText } from '@stratakv/core/internal'
+import { decodeRecord, encodeRecord, expiryIndexEntry } from '@stratakv/kv/internal/format'
 import { formatKey, isTupleKey } from './key-text.ts'
 
 /** A value as the application sees it. */

@@ -1,4 +1,5 @@
-import { decodeProfile, timesOf } from '@stratakv/profiler/stacks'
+import { timesOf } from '@stratakv/profiler/internal'
+import { decodeProfile } from '@stratakv/profiler/stacks'
 import { profiler } from '@stratakv/status-server'
 import { strFromU8, unzipSync } from 'fflate'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'

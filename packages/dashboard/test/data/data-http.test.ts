@@ -1,5 +1,5 @@
-import { toHex } from '@stratakv/core'
-import { encodeKey, encodeRecord } from '@stratakv/kv/format'
+import { toHex } from '@stratakv/core/internal'
+import { encodeKey, encodeRecord } from '@stratakv/kv/internal/format'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ServedTestNode } from '../../../server/test/support/test-node.ts'
 import { serveDashboardNode } from '../dashboard-node.ts'

@@ -1,4 +1,5 @@
-import { type CompactionBacklog, checkArgument, type Instant, is } from '@stratakv/core'
+import type { CompactionBacklog, Instant } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { FlowAction, FlowDecision, FlowObservation, FlowPolicy } from '../flow-policy.ts'
 import { ClientDemand } from './client-demand.ts'
 import { CompactionEstimator } from './compaction-estimator.ts'

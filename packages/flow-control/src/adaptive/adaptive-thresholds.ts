@@ -1,4 +1,5 @@
-import { checkArgument, is, type WriteStallThresholds, writeStallThresholdsCheck } from '@stratakv/core'
+import type { WriteStallThresholds } from '@stratakv/core'
+import { checkArgument, is, writeStallThresholdsCheck } from '@stratakv/core/internal'
 import type { AdaptiveThresholds } from './adaptive-policy.ts'
 
 /**

@@ -3,19 +3,17 @@ import {
   type AdmissionRequest,
   type Clock,
   type CompactionBacklog,
-  checkArgument,
   type FlowControlFactors,
   type Instant,
-  is,
   type MaybePromise,
   noTelemetry,
   type Random,
-  randomFraction,
   type Telemetry,
   type Timer,
   type WriteAdmission,
   type WritePurpose,
 } from '@stratakv/core'
+import { checkArgument, is, randomFraction } from '@stratakv/core/internal'
 import {
   type FlowAction,
   type FlowLimits,

@@ -1,4 +1,5 @@
-import { type Clock, checkArgument, type Instant, is, type Logger, loggerCheck, type Timer } from '@stratakv/core'
+import type { Clock, Instant, Logger, Timer } from '@stratakv/core'
+import { checkArgument, is, loggerCheck } from '@stratakv/core/internal'
 import type { RecordedFlowAction } from './flow-controller.ts'
 
 /**

@@ -1,6 +1,7 @@
 import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { type CompactionBacklog, checkArgument, columnFamilies, type FlowControlFactors, is } from '@stratakv/core'
+import { type CompactionBacklog, columnFamilies, type FlowControlFactors } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { estimatePendingBytes } from './level-sizes.ts'
 import { LevelTables } from './level-tables.ts'
 

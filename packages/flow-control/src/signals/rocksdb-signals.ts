@@ -1,4 +1,5 @@
-import { type CompactionBacklog, checkArgument, type FlowControlFactors, GiB, is } from '@stratakv/core'
+import { type CompactionBacklog, type FlowControlFactors, GiB } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 /**
  * What {@link rocksdbSignals} needs of a `RocksDatabase` from `@harperfast/rocksdb-js`, which is a handle of one column

@@ -1,4 +1,5 @@
-import { type CompactionBacklog, checkArgument, type Instant, is } from '@stratakv/core'
+import type { CompactionBacklog, Instant } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { FlowAction, FlowDecision, FlowObservation, FlowPolicy } from '../flow-policy.ts'
 import { type FlowThresholds, flowThresholds } from '../thresholds.ts'
 import { type BacklogEvent, backlogEvents, treeName } from './backlog-events.ts'

@@ -1,5 +1,6 @@
-import type { SimulatedLsmTree } from '@stratakv/testkit'
-import { type FlowAction, type FlowPolicy, observationIntervalMs } from '../../src/index.ts'
+import type { SimulatedLsmTree } from '@stratakv/testkit/internal'
+import { observationIntervalMs } from '../../src/flow-policy.ts'
+import type { FlowAction, FlowPolicy } from '../../src/index.ts'
 
 export interface LoadRunOptions {
   readonly seconds: number

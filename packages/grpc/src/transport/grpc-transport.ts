@@ -23,8 +23,8 @@ import {
   type TransportCounts,
   type TransportReceiver,
   unary,
-  unreachableIntervalMs,
 } from '@stratakv/core'
+import { unreachableIntervalMs } from '@stratakv/core/internal'
 import { shutdownMessage } from '../shutdown.ts'
 import { ByteRateLimiter } from './byte-rate-limiter.ts'
 import { checkHandshake, type Handshake, handshakeMethod, readHandshake } from './handshake.ts'

@@ -1,16 +1,12 @@
+import { type FieldBudget, type MessageCodec, type MethodDefinition, RpcStatusError, rpcStatus } from '@stratakv/core'
 import {
-  type FieldBudget,
-  type MessageCodec,
-  type MethodDefinition,
   putVarint,
-  RpcStatusError,
-  rpcStatus,
   VarintCursor,
   varintBytes,
   varintOverflow,
   varintTruncated,
   varintUnsafe,
-} from '@stratakv/core'
+} from '@stratakv/core/internal'
 
 /*
  * Messages between stores are opaque here, so the three methods of TiKV's service that carry them are defined over bytes. On the wire they

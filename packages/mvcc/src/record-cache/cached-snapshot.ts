@@ -1,5 +1,4 @@
 import {
-  assert,
   ClosedError,
   type ColumnFamily,
   type Counter,
@@ -13,6 +12,7 @@ import {
   keyInRange,
   type MaybePromise,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { isVersionOf, keyOf, timestampBytes } from '../key.ts'
 import { IndexCursor } from './index-cursor.ts'
 import type { NewestRecord } from './record-ring.ts'

@@ -1,5 +1,4 @@
 import {
-  assert,
   ClosedError,
   chain,
   type EngineIterator,
@@ -7,6 +6,7 @@ import {
   type IterateOptions,
   type MaybePromise,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { isVersionOf, keyOf, versionsEnd } from '../key.ts'
 import type { SortedKeyIndex } from './sorted-key-index.ts'
 

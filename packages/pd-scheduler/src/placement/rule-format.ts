@@ -1,4 +1,5 @@
-import { compareBytes, fromHex, type RegionRange, toHex } from '@stratakv/core'
+import { compareBytes, type RegionRange } from '@stratakv/core'
+import { fromHex, toHex } from '@stratakv/core/internal'
 import * as v from 'valibot'
 import { goField, jsonObject, parseOrThrow } from '../json-validation.ts'
 import { SchedulingError } from '../scheduling-error.ts'

@@ -1,4 +1,5 @@
-import { type RegionRange, toHex } from '@stratakv/core'
+import type { RegionRange } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { SchedulingError } from '../scheduling-error.ts'
 import type { PlacementRule, RuleGroup } from './placement-rule.ts'
 import { RangeIndex } from './range-index.ts'

@@ -1,4 +1,5 @@
-import { assert, compareBytes, type Region } from '@stratakv/core'
+import { compareBytes, type Region } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 /** An entry of the tree. */
 export interface HasRegion {

@@ -1,4 +1,5 @@
-import { assert, compareBytes } from '@stratakv/core'
+import { compareBytes } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 /** The start key of a heatmap row, and the range of layout versions in which a row starts at that key. */
 export interface HeatmapBoundary {

@@ -1,4 +1,4 @@
-import { type Check, is } from '@stratakv/core'
+import { type Check, is } from '@stratakv/core/internal'
 
 /** The id of a PD member: its Raft node id and PD's `member_id`. Generated randomly, once per data directory. */
 export type MemberId = number

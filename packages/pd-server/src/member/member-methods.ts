@@ -1,4 +1,5 @@
-import { type FieldBudget, is, type MessageCodec, type MethodDefinition, type Rpc } from '@stratakv/core'
+import type { FieldBudget, MessageCodec, MethodDefinition, Rpc } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import { isMemberInfo, type MemberId, type MemberInfo } from './member-info.ts'
 
 /** Identifies a request's sender and receiver. Sent between members as JSON. */

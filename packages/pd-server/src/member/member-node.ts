@@ -1,4 +1,5 @@
-import { assert, type Clock, type LogIndex, type Random, type Term } from '@stratakv/core'
+import type { Clock, LogIndex, Random, Term } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import {
   AsyncReadyNode,
   type ConfChangeSingle,

@@ -1,4 +1,4 @@
-import { checkArgument } from '@stratakv/core'
+import { checkArgument } from '@stratakv/core/internal'
 import type { ConfChangeSingle } from '@stratakv/raft'
 import type { MetadataChange } from '../metadata.ts'
 import { encodeMember, groupKeys } from './group-records.ts'

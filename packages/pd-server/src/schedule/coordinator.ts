@@ -1,16 +1,5 @@
-import {
-  type Clock,
-  type Counter,
-  checkArgument,
-  type Instant,
-  is,
-  type PeerId,
-  type Random,
-  type RegionId,
-  type StoreId,
-  type Telemetry,
-  type Timer,
-} from '@stratakv/core'
+import type { Clock, Counter, Instant, PeerId, Random, RegionId, StoreId, Telemetry, Timer } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type {
   OperatorKind,
   OperatorPlan,
@@ -19,8 +8,8 @@ import type {
   RegionLookup,
   RegionState,
   Scheduler,
-  StoreLimitType,
 } from '@stratakv/pd-scheduler'
+import type { StoreLimitType } from '@stratakv/pd-scheduler/internal'
 import {
   buildSteps,
   CheckerController,

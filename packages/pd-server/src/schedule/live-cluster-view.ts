@@ -9,11 +9,16 @@ import {
   type RegionLookup,
   type RegionState,
   type StoreInfluence,
-  type StoreLimitType,
   type StoreStateName,
   type StoreView,
 } from '@stratakv/pd-scheduler'
-import type { OperatorController, RuleIndex, StoreLimits, StoreStability } from '@stratakv/pd-scheduler/internal'
+import type {
+  OperatorController,
+  RuleIndex,
+  StoreLimits,
+  StoreLimitType,
+  StoreStability,
+} from '@stratakv/pd-scheduler/internal'
 import type { StoreRecord } from '../stores.ts'
 import type { HeartbeatStreams } from './heartbeat-streams.ts'
 import type { PersistOptions } from './persist-options.ts'

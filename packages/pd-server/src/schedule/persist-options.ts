@@ -1,9 +1,11 @@
-import { type Clock, checkArgument } from '@stratakv/core'
-import { type PdConfig, type PdOption, type PdOptionName, pdOptions } from '@stratakv/pd-scheduler'
+import type { Clock } from '@stratakv/core'
+import { checkArgument } from '@stratakv/core/internal'
+import type { PdConfig, PdOption, PdOptionName } from '@stratakv/pd-scheduler'
 import {
   checkRelatedOptions,
   hasOnlyKnownOptions,
   pdOptionNames,
+  pdOptions,
   resolvePdConfig,
 } from '@stratakv/pd-scheduler/internal'
 import { isNonNegative } from '../argument-checks.ts'

@@ -1,8 +1,9 @@
 import { type Clock, compareBytes } from '@stratakv/core'
-import { invalidPlacementRuleError, type PdConfig, type PlacementRule, type RuleSet } from '@stratakv/pd-scheduler'
+import type { PdConfig, PlacementRule, RuleSet } from '@stratakv/pd-scheduler'
 import {
   defaultRule,
   groupJson,
+  invalidPlacementRuleError,
   matchesLabelConstraints,
   RuleIndex,
   readGroup,

@@ -1,13 +1,6 @@
 import type { Clock, Counter, Gauge, Instant, Random, Telemetry } from '@stratakv/core'
-import type {
-  ClusterView,
-  OperatorKind,
-  OperatorPlan,
-  ScheduleResult,
-  SchedulerInstance,
-  SchedulerSettings,
-} from '@stratakv/pd-scheduler'
-import type { Operator } from '@stratakv/pd-scheduler/internal'
+import type { ClusterView, OperatorKind, OperatorPlan } from '@stratakv/pd-scheduler'
+import type { Operator, ScheduleResult, SchedulerInstance, SchedulerSettings } from '@stratakv/pd-scheduler/internal'
 
 /** The schedule limit of one operator kind, and its current usage. */
 export interface OperatorQuota {

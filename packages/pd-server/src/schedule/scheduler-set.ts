@@ -1,17 +1,16 @@
-import { checkArgument, is, type StoreId } from '@stratakv/core'
+import type { StoreId } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
+import type { Scheduler } from '@stratakv/pd-scheduler'
 import {
+  customSchedulerType,
+  findBuiltInType,
   InvalidSchedulerError,
-  type Scheduler,
+  type Operator,
   type SchedulerInstance,
   type SchedulerSettings,
   type SchedulerType,
   schedulerStoreNotFoundError,
   schedulerTypes,
-} from '@stratakv/pd-scheduler'
-import {
-  customSchedulerType,
-  findBuiltInType,
-  type Operator,
   unsupportedSchedulerTypes,
 } from '@stratakv/pd-scheduler/internal'
 import type { Metadata } from '../metadata.ts'

@@ -1,5 +1,5 @@
 import { compareBytes, type MethodBinding, RpcStatusError, rpcStatus, type SplitIds } from '@stratakv/core'
-import { StaleRegionError, storeNotFoundError } from '@stratakv/pd-scheduler'
+import { StaleRegionError, storeNotFoundError } from '@stratakv/pd-scheduler/internal'
 import {
   pdMethods,
   recoveryPlanToMessage,

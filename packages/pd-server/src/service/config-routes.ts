@@ -5,9 +5,8 @@ import {
   type PdConfig,
   type PdOption,
   type PdOptionName,
-  pdOptions,
 } from '@stratakv/pd-scheduler'
-import { pdOptionNames, ruleKey } from '@stratakv/pd-scheduler/internal'
+import { pdOptionNames, pdOptions, ruleKey } from '@stratakv/pd-scheduler/internal'
 import * as v from 'valibot'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { integerQueryParameter, withHttpErrors } from './http-parameters.ts'

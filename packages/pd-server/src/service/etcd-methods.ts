@@ -1,4 +1,5 @@
-import { assert, type MethodBinding } from '@stratakv/core'
+import type { MethodBinding } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { etcdClusterMethods, etcdKvMethods } from '@stratakv/proto'
 import {
   type Compare,

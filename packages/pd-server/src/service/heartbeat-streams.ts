@@ -1,5 +1,6 @@
 import { type MethodBinding, RpcStatusError, rpcStatus, type StoreId, streaming } from '@stratakv/core'
-import { SchedulingError, StaleRegionError } from '@stratakv/pd-scheduler'
+import { SchedulingError } from '@stratakv/pd-scheduler'
+import { StaleRegionError } from '@stratakv/pd-scheduler/internal'
 import { operatorToMessage, pdMethods } from '@stratakv/proto'
 import {
   ErrorType,

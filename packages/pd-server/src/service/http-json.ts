@@ -1,4 +1,5 @@
-import { type Peer, toHex } from '@stratakv/core'
+import type { Peer } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import type { RegionState } from '@stratakv/pd-scheduler'
 import { formatGoDuration, regionScore } from '@stratakv/pd-scheduler/internal'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'

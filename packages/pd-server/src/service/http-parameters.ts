@@ -1,4 +1,5 @@
-import { fromHex, StrataError } from '@stratakv/core'
+import { StrataError } from '@stratakv/core'
+import { fromHex } from '@stratakv/core/internal'
 import { InvalidPdConfigError, SchedulingError } from '@stratakv/pd-scheduler'
 import { PdRequestError } from '../pd-request-error.ts'
 import { HttpError, isInvalidRequest, type RouteRequest } from './http-routes.ts'

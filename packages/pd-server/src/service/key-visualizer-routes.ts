@@ -1,4 +1,5 @@
-import { type Clock, compareBytes, type MaybePromise, sleep, toHex } from '@stratakv/core'
+import { type Clock, compareBytes, type MaybePromise, sleep } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import type { Heatmap } from '../key-visualizer/heatmap.ts'
 import type { Traffic } from '../key-visualizer/traffic.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'

@@ -1,4 +1,5 @@
-import { equalBytes, fromHex, type RegionId, type StoreId } from '@stratakv/core'
+import { equalBytes, type RegionId, type StoreId } from '@stratakv/core'
+import { fromHex } from '@stratakv/core/internal'
 import type { RegionState } from '@stratakv/pd-scheduler'
 import { formatGoDuration, isVoter, jsonInteger, type OperatorRecord, storeIds } from '@stratakv/pd-scheduler/internal'
 import * as v from 'valibot'

@@ -1,4 +1,4 @@
-import { toHex } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import type { RegionState } from '@stratakv/pd-scheduler'
 import { isVoter } from '@stratakv/pd-scheduler/internal'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'

@@ -1,5 +1,5 @@
 import { StrataError } from '@stratakv/core'
-import { InvalidSchedulerError } from '@stratakv/pd-scheduler'
+import { InvalidSchedulerError } from '@stratakv/pd-scheduler/internal'
 import * as v from 'valibot'
 import { PdRequestError } from '../pd-request-error.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'

@@ -1,6 +1,5 @@
 import type { StoreId } from '@stratakv/core'
-import { type StoreLimitType, storeNotFoundError } from '@stratakv/pd-scheduler'
-import { anyJsonObject } from '@stratakv/pd-scheduler/internal'
+import { anyJsonObject, type StoreLimitType, storeNotFoundError } from '@stratakv/pd-scheduler/internal'
 import * as v from 'valibot'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { StoreRecord } from '../stores.ts'

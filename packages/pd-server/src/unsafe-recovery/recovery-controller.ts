@@ -1,15 +1,5 @@
-import {
-  type Clock,
-  checkArgument,
-  type Instant,
-  is,
-  type PeerReport,
-  type RecoveryPlan,
-  type Region,
-  type StoreId,
-  type StoreReport,
-  toHex,
-} from '@stratakv/core'
+import type { Clock, Instant, PeerReport, RecoveryPlan, Region, StoreId, StoreReport } from '@stratakv/core'
+import { checkArgument, is, toHex } from '@stratakv/core/internal'
 import type { RegionLookup } from '@stratakv/pd-scheduler'
 import { PdRequestError } from '../pd-request-error.ts'
 import { analyzeReports, type Hole, nextStage, overlaps, type Survivors } from './recovery-planner.ts'

@@ -1,13 +1,13 @@
 import {
   compareBytes,
   emptyBytes,
-  formsQuorum,
   type PeerReport,
   type RecoveryPlan,
   type Region,
   type RegionId,
   type StoreId,
 } from '@stratakv/core'
+import { formsQuorum } from '@stratakv/core/internal'
 import { RegionsInfo } from '@stratakv/pd-scheduler/internal'
 
 export interface ReportedReplica extends PeerReport {

@@ -1,5 +1,6 @@
 import type { MessagePort } from 'node:worker_threads'
-import { checkArgument, concatBytes, is, systemRandom } from '@stratakv/core'
+import { concatBytes, systemRandom } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { type CpuSampler, openCpuSampler } from './cpu-sampler.ts'
 import { WindowRecorder } from './window-recorder.ts'
 

@@ -1,4 +1,4 @@
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { FrameKind } from './frame-kind.ts'
 import { type StackNode, type StackTree, stackTreeCheck } from './stack-tree.ts'
 

@@ -1,4 +1,4 @@
-import { is } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import type { Profile } from 'pprof-format'
 import { type FunctionInfo, toFunctionInfo } from './frame-kind.ts'
 import { framesOf } from './profile-merge.ts'

@@ -3,7 +3,8 @@ import { createRequire } from 'node:module'
 import { expect, test } from 'vitest'
 import { addCpuProfile, cpuSampleTypes } from '../../src/cpu/cpu-profile.ts'
 import { beginRecording } from '../../src/cpu/cpu-sampler.ts'
-import { decodeProfile, functionTotals, ProfileBuilder, stackTree } from '../../src/stacks/index.ts'
+import { decodeProfile, functionTotals, stackTree } from '../../src/stacks/index.ts'
+import { ProfileBuilder } from '../../src/stacks/profile-builder.ts'
 import { encodeChunks } from '../../src/stacks/profile-codec.ts'
 
 const frame = (functionName: string) => ({ functionName, scriptId: '1', url: '', lineNumber: 0, columnNumber: 0 })

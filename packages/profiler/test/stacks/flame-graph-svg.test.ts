@@ -1,5 +1,6 @@
-import { ProfileBuilder, renderFlameGraphSvg, stackTree } from '@stratakv/profiler/stacks'
+import { renderFlameGraphSvg, stackTree } from '@stratakv/profiler/stacks'
 import { expect, it } from 'vitest'
+import { ProfileBuilder } from '../../src/stacks/profile-builder.ts'
 
 const cpu = { type: 'cpu', unit: 'nanoseconds' }
 

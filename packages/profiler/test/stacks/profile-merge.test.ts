@@ -1,14 +1,7 @@
-import {
-  decodeProfile,
-  encodeProfile,
-  framesOf,
-  type Labels,
-  mergeProfiles,
-  type Profile,
-  ProfileBuilder,
-  timesOf,
-} from '@stratakv/profiler/stacks'
+import { decodeProfile, encodeProfile, mergeProfiles, type Profile } from '@stratakv/profiler/stacks'
 import { describe, expect, it } from 'vitest'
+import { type Labels, ProfileBuilder } from '../../src/stacks/profile-builder.ts'
+import { framesOf, timesOf } from '../../src/stacks/profile-merge.ts'
 
 const cpu = { type: 'cpu', unit: 'nanoseconds' }
 const wall = { type: 'wall', unit: 'nanoseconds' }

@@ -1,5 +1,10 @@
-import { coveringProfiles, maxIntervals, type SelectableProfile, snapshotProfiles } from '@stratakv/profiler/stacks'
 import { describe, expect, it } from 'vitest'
+import {
+  coveringProfiles,
+  maxIntervals,
+  type SelectableProfile,
+  snapshotProfiles,
+} from '../../src/stacks/profile-selection.ts'
 
 const minute = 60_000
 const hour = 60 * minute

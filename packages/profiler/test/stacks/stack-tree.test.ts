@@ -1,18 +1,17 @@
-import { randomBelow, randomFraction, seededRandom } from '@stratakv/core'
+import { randomBelow, seededRandom } from '@stratakv/core'
+import { randomFraction } from '@stratakv/core/internal'
 import {
   collapsedStacks,
-  diffFunctions,
-  diffStacks,
   functionTotals,
-  isNoise,
   mergeProfiles,
   type Profile,
-  ProfileBuilder,
   type StackNode,
   stackTree,
-  toFunctionInfo,
 } from '@stratakv/profiler/stacks'
 import { describe, expect, it } from 'vitest'
+import { toFunctionInfo } from '../../src/stacks/frame-kind.ts'
+import { ProfileBuilder } from '../../src/stacks/profile-builder.ts'
+import { diffFunctions, diffStacks, isNoise } from '../../src/stacks/profile-diff.ts'
 
 const cpu = { type: 'cpu', unit: 'nanoseconds' }
 

@@ -1,9 +1,11 @@
 import { MiB } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
-import { decodeProfile, encodeProfile, ProfileBuilder, timesOf } from '@stratakv/profiler/stacks'
+import { decodeProfile, encodeProfile } from '@stratakv/profiler/stacks'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import type { ProfileEntry } from '../../src/profile.ts'
+import { ProfileBuilder } from '../../src/stacks/profile-builder.ts'
+import { timesOf } from '../../src/stacks/profile-merge.ts'
 import { hourMs, mergeOldestHour, oldestMergeableHour } from '../../src/store/hourly-merge.ts'
 import { ProfileStore } from '../../src/store/profile-store.ts'
 

@@ -1,6 +1,8 @@
-import { decodeProfile, encodeProfile, ProfileBuilder, timesOf } from '@stratakv/profiler/stacks'
+import { decodeProfile, encodeProfile } from '@stratakv/profiler/stacks'
 import { expect, it } from 'vitest'
 import type { ProfileEntry } from '../../src/profile.ts'
+import { ProfileBuilder } from '../../src/stacks/profile-builder.ts'
+import { timesOf } from '../../src/stacks/profile-merge.ts'
 import { mergeTimeRange } from '../../src/store/stored-merge.ts'
 
 const minute = 60_000

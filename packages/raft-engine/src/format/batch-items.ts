@@ -1,4 +1,5 @@
-import { type LogIndex, maxVarintBytes, putVarint, type RegionId } from '@stratakv/core'
+import type { LogIndex, RegionId } from '@stratakv/core'
+import { maxVarintBytes, putVarint } from '@stratakv/core/internal'
 import { commandTypes, itemTypes, keyOperations } from './log-items.ts'
 
 const initialCapacityBytes = 4096

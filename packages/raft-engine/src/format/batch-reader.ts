@@ -1,12 +1,5 @@
-import {
-  type Checksum,
-  CompressedBlockError,
-  type Compressor,
-  emptyBytes,
-  VarintCursor,
-  varintOverflow,
-  varintUnsafe,
-} from '@stratakv/core'
+import { type Checksum, CompressedBlockError, type Compressor, emptyBytes } from '@stratakv/core'
+import { VarintCursor, varintOverflow, varintUnsafe } from '@stratakv/core/internal'
 import type { BatchDecodeError, BatchDecodeErrorKind } from './batch-decode-error.ts'
 import { type BatchCompression, batchChecksumBytes, maxBatchEntriesBytes } from './batch-header.ts'
 import { commandTypes, itemTypes, keyOperations, type LogItemVisitor } from './log-items.ts'

@@ -1,14 +1,5 @@
-import {
-  assert,
-  type Checksum,
-  type Compressor,
-  type LogIndex,
-  maxCompressorRawBytes,
-  maxVarintBytes,
-  putVarint,
-  RaftLogBatchTooLargeError,
-  type RegionId,
-} from '@stratakv/core'
+import { type Checksum, type Compressor, type LogIndex, RaftLogBatchTooLargeError, type RegionId } from '@stratakv/core'
+import { assert, maxCompressorRawBytes, maxVarintBytes, putVarint } from '@stratakv/core/internal'
 import { KernelMemoryError, type Kernels, lz4CompressBound } from '@stratakv/wasm'
 import {
   type BatchCompression,

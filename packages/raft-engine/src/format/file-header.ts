@@ -1,4 +1,4 @@
-import { is } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 
 /**
  * Version 1 is what TiKV 6.1 writes. In version 2 the file's sequence number is XORed into the footer checksum of each

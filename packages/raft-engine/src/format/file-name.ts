@@ -1,4 +1,4 @@
-import { assert, is } from '@stratakv/core'
+import { assert, is } from '@stratakv/core/internal'
 
 /**
  * The `append` queue holds foreground writes. The `rewrite` queue holds live data that was copied out of older files.

@@ -1,12 +1,10 @@
 import {
   ClosedError,
   chain,
-  checkArgument,
   compareBytes,
   EngineCorruptionError,
   EnginePoisonedError,
   type EngineReader,
-  is,
   type KvEngine,
   type LogIndex,
   type MaybePromise,
@@ -23,10 +21,8 @@ import {
   type RaftLogValueRange,
   type RaftLogWriteOptions,
   type RegionId,
-  raftLogChangeCheck,
-  raftLogWriteOptionsCheck,
-  toHex,
 } from '@stratakv/core'
+import { checkArgument, is, raftLogChangeCheck, raftLogWriteOptionsCheck, toHex } from '@stratakv/core/internal'
 import { entryKey, entryKeyBytes, raftKeysEnd, raftKeysStart } from './raft-keys.ts'
 import { finishCompaction, recoverRegions } from './recovery.ts'
 import { countEntries, type RegionLog } from './region-log.ts'

@@ -1,4 +1,5 @@
-import { assert, equalBytes, type LogIndex, type RegionId } from '@stratakv/core'
+import { equalBytes, type LogIndex, type RegionId } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 // The entry and Raft state keys match TiKV's RaftDB (components/keys/src/lib.rs). The keys for a region's other
 // key-value pairs and for its first index are specific to StrataKV. **Do not renumber**: see FORMAT.md.

@@ -5,8 +5,8 @@ import {
   RaftLogCorruptionError,
   type RaftLogValue,
   type RegionId,
-  toHex,
 } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import {
   decodeFirstIndex,
   decodeKey,

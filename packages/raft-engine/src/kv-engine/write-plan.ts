@@ -1,5 +1,4 @@
 import {
-  assert,
   type KeyChange,
   type LogIndex,
   MiB,
@@ -8,8 +7,8 @@ import {
   RaftLogCompactedError,
   RaftLogGapError,
   type RegionId,
-  toHex,
 } from '@stratakv/core'
+import { assert, toHex } from '@stratakv/core/internal'
 import { encodeFirstIndex, entryKey, firstIndexKey, valueKey } from './raft-keys.ts'
 import { countEntries, emptyRegionLog, type RegionLog } from './region-log.ts'
 

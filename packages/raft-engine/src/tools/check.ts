@@ -1,4 +1,5 @@
-import { checkArgument, is, type LogIndex, type RegionId } from '@stratakv/core'
+import type { LogIndex, RegionId } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { LogQueue } from '../format/file-name.ts'
 import { examineTail } from './file-tail.ts'
 import { ItemList } from './item-list.ts'

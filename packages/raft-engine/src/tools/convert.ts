@@ -1,4 +1,5 @@
-import { checkArgument, FileExistsError, FileIoError, type FileLock, is, RaftLogCorruptionError } from '@stratakv/core'
+import { FileExistsError, FileIoError, type FileLock, RaftLogCorruptionError } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { batchSignature } from '../format/batch-writer.ts'
 import { encodeFileHeader, type FormatVersion, formatVersionCheck } from '../format/file-header.ts'
 import { logFileName } from '../format/file-name.ts'

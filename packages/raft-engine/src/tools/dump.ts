@@ -1,4 +1,5 @@
-import { checkArgument, is, type LogIndex, type RegionId } from '@stratakv/core'
+import type { LogIndex, RegionId } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { AtomicGroupPosition } from '../atomic-group.ts'
 import type { BatchCompression } from '../format/batch-header.ts'
 import type { FormatVersion } from '../format/file-header.ts'

@@ -1,4 +1,5 @@
-import { type FileSystem, is } from '@stratakv/core'
+import type { FileSystem } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import { type LogQueue, logQueueCheck, parseFileName } from '../format/file-name.ts'
 import { RaftEngineError } from '../raft-engine-error.ts'
 

@@ -1,4 +1,5 @@
-import { checkArgument, is, RaftLogCorruptionError, type RegionId } from '@stratakv/core'
+import { RaftLogCorruptionError, type RegionId } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { type FormatVersion, formatVersionCheck } from '../format/file-header.ts'
 import type { LogQueue } from '../format/file-name.ts'
 import { type LogHole, logHoleCheck } from './check.ts'

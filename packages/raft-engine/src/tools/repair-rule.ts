@@ -1,4 +1,5 @@
-import { is, type RegionId } from '@stratakv/core'
+import type { RegionId } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import { type LogQueue, logQueueCheck } from '../format/file-name.ts'
 import type { LogItem } from './item-list.ts'
 import type { AppendPosition } from './region-spans.ts'

@@ -1,4 +1,5 @@
-import { assert, checkArgument, type FileLock, type FileSystem, is, type LogIndex } from '@stratakv/core'
+import type { FileLock, FileSystem, LogIndex } from '@stratakv/core'
+import { assert, checkArgument, is } from '@stratakv/core/internal'
 import { encodeFileHeader } from '../format/file-header.ts'
 import { RaftEngineError } from '../raft-engine-error.ts'
 import { BatchRewriter } from './batch-rewriter.ts'

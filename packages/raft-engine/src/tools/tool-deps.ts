@@ -1,4 +1,5 @@
-import { type Checksum, type Compressor, type FileSystem, is } from '@stratakv/core'
+import type { Checksum, Compressor, FileSystem } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import { createChecksum, createCompressor, createKernels, findNativeChecksum, type Kernels } from '@stratakv/wasm'
 
 /** Dependencies of the log tools. */

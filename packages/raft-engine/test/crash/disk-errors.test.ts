@@ -1,5 +1,5 @@
 import { FileIoError, NoSpaceError, RaftLogPoisonedError, randomBelow } from '@stratakv/core'
-import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/compliance'
+import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/internal/compliance'
 import { type FileOperation, faultyFileSystem, forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { openRaftEngine } from '../../src/index.ts'

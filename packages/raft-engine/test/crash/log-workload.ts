@@ -1,5 +1,5 @@
 import { KiB, type Random, randomBelow, seededRandom, systemClock } from '@stratakv/core'
-import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/compliance'
+import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/internal/compliance'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { openRaftEngine, type RaftEngine, type RaftEngineOptions } from '../../src/index.ts'
 

@@ -9,9 +9,10 @@ import {
   randomBelow,
   systemClock,
 } from '@stratakv/core'
-import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/compliance'
+import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/internal/compliance'
 import type { MemoryDisk } from '@stratakv/memory'
-import { faultyFileSystem, forSeeds, InterceptedFileSystem } from '@stratakv/testkit'
+import { faultyFileSystem, forSeeds } from '@stratakv/testkit'
+import { InterceptedFileSystem } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import { openRaftEngine } from '../../src/index.ts'
 import { anyOptions, LogWorkload, newDisk } from './log-workload.ts'

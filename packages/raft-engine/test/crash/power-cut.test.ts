@@ -1,6 +1,7 @@
 import { randomBelow } from '@stratakv/core'
 import type { MemoryDisk } from '@stratakv/memory'
-import { forSeeds, InterceptedFileSystem } from '@stratakv/testkit'
+import { forSeeds } from '@stratakv/testkit'
+import { InterceptedFileSystem } from '@stratakv/testkit/internal'
 import { describe, it } from 'vitest'
 import { openRaftEngine } from '../../src/index.ts'
 import { anyOptions, clock, LogWorkload, newDisk } from './log-workload.ts'

@@ -1,6 +1,7 @@
 import { type FileSystem, KiB, type RaftLogChange, seededRandom } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
-import { faultyFileSystem, InterceptedFileSystem } from '@stratakv/testkit'
+import { faultyFileSystem } from '@stratakv/testkit'
+import { InterceptedFileSystem } from '@stratakv/testkit/internal'
 import { expect, it } from 'vitest'
 import { openRaftEngine, type RaftEngine } from '../../src/index.ts'
 import { clock } from './log-workload.ts'

@@ -7,9 +7,9 @@ import {
   type RaftLogChange,
   RaftLogCorruptionError,
   RaftLogPoisonedError,
-  toHex,
 } from '@stratakv/core'
-import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/compliance'
+import { toHex } from '@stratakv/core/internal'
+import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/internal/compliance'
 import { createMemoryEngine } from '@stratakv/memory'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { describe, expect, it } from 'vitest'

@@ -1,5 +1,6 @@
 import { equalBytes, type FileSystem, RaftLogCorruptionError, seededRandom, systemClock } from '@stratakv/core'
-import { countingFileSystem, faultyFileSystem, fileOperations, forSeeds } from '@stratakv/testkit'
+import { countingFileSystem, faultyFileSystem, forSeeds } from '@stratakv/testkit'
+import { fileOperations } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import { openRaftEngine } from '../../src/index.ts'
 import { applyRepair, checkLog, parseRepairRule, planRepair, type RepairPlanOptions } from '../../src/tools/index.ts'

@@ -1,4 +1,5 @@
-import { assert, checkArgument, type LogIndex, type Term } from '@stratakv/core'
+import type { LogIndex, Term } from '@stratakv/core'
+import { assert, checkArgument } from '@stratakv/core/internal'
 import type { ConfState } from '../conf-state.ts'
 import type { Entry } from '../entry.ts'
 import { limitEntries } from '../entry-bytes.ts'

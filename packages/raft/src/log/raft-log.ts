@@ -1,4 +1,5 @@
-import { assert, type LogIndex, type Term } from '@stratakv/core'
+import type { LogIndex, Term } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { Entry } from '../entry.ts'
 import { entriesBytes, limitEntries } from '../entry-bytes.ts'
 import type { RaftLogger } from '../logger.ts'

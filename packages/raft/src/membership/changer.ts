@@ -1,4 +1,5 @@
-import { assert, type LogIndex } from '@stratakv/core'
+import type { LogIndex } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { ConfChangeSingle } from '../conf-change.ts'
 import type { ConfState, NodeId } from '../conf-state.ts'
 import { Inflights } from '../progress/inflights.ts'

@@ -1,4 +1,5 @@
-import { assert, type LogIndex } from '@stratakv/core'
+import type { LogIndex } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { entriesBytes, payloadBytes } from '../entry-bytes.ts'
 import { appendThread, type Message, newMessage, type Snapshot } from '../message.ts'
 import type { RaftDeps, RaftOptions } from '../raft-options.ts'

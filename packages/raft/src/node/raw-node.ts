@@ -1,4 +1,5 @@
-import { assert, checkArgument, checkBytes, is, type LogIndex, type Term } from '@stratakv/core'
+import type { LogIndex, Term } from '@stratakv/core'
+import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import type { ConfChange } from '../conf-change.ts'
 import type { ConfState, NodeId } from '../conf-state.ts'
 import { requestVotes } from '../election.ts'

@@ -1,4 +1,4 @@
-import { assert } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { entriesBytes } from '../entry-bytes.ts'
 import type { Message } from '../message.ts'
 import { newLocalMessage } from '../message.ts'

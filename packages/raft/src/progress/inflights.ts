@@ -1,4 +1,5 @@
-import { assert, type LogIndex } from '@stratakv/core'
+import type { LogIndex } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 /**
  * The sliding window of unacknowledged appends to a follower, oldest first. It is full at `maxCount` appends or

@@ -1,4 +1,5 @@
-import { assert, type LogIndex } from '@stratakv/core'
+import type { LogIndex } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { Inflights } from './inflights.ts'
 
 /**

@@ -7,12 +7,5 @@
 
 export { RaftError } from '../raft-error.ts'
 export { eraftConfChangeCodec } from './conf-change-codec.ts'
-export {
-  decodeEntry,
-  encodeEntry,
-  entryFromProto,
-  entryToProto,
-  maxEntryHeaderBytes,
-  putEntryHeader,
-} from './entry-codec.ts'
-export { decodeMessage, encodeMessage, messageFromProto, messageToProto } from './message-codec.ts'
+export { decodeEntry, encodeEntry } from './entry-codec.ts'
+export { decodeMessage, encodeMessage } from './message-codec.ts'

@@ -1,15 +1,8 @@
-import { assert, type LogIndex, type Random, randomBelow, type Term } from '@stratakv/core'
-import {
-  type ConfState,
-  type Entry,
-  entryBytes,
-  type HardState,
-  type RaftStorage,
-  raftCompactedError,
-  raftSnapshotUnavailableError,
-  raftUnavailableError,
-  type Snapshot,
-} from '@stratakv/raft'
+import { type LogIndex, type Random, randomBelow, type Term } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
+import type { ConfState, Entry, HardState, RaftStorage, Snapshot } from '@stratakv/raft'
+import { entryBytes } from '../../src/entry-bytes.ts'
+import { raftCompactedError, raftSnapshotUnavailableError, raftUnavailableError } from '../../src/storage.ts'
 
 /** The state machine after the entry at `index`. `digest` is computed from everything that was applied. */
 export interface MachineState {

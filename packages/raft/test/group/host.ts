@@ -1,4 +1,5 @@
-import { assert, type LogIndex, type Random, randomBelow, type Term } from '@stratakv/core'
+import { type LogIndex, type Random, randomBelow, type Term } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import {
   AsyncReadyNode,
   AsyncStorageNode,

@@ -1,5 +1,7 @@
-import { assert, type LogIndex, type Term } from '@stratakv/core'
-import { type Entry, type Message, majorityOf, type NodeId, type RaftStatus, type Voters } from '@stratakv/raft'
+import type { LogIndex, Term } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
+import type { Entry, Message, NodeId, RaftStatus, Voters } from '@stratakv/raft'
+import { majorityOf } from '../../src/quorum/majority.ts'
 import { type Image, lastIndexOf, termAt } from './disk.ts'
 
 /** What the checker sees of a node. `log` includes writes that are not on the disk yet. */

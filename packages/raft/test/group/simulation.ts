@@ -1,15 +1,15 @@
-import { assert, type LogIndex, type Random, randomBelow } from '@stratakv/core'
+import { type LogIndex, type Random, randomBelow } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import {
   type ConfChangeSingle,
   type ConfChangeTransition,
   type ConfState,
-  isJoint,
-  isVoter,
   type NodeId,
   RaftError,
   type RaftOptions,
   type RawNode,
 } from '@stratakv/raft'
+import { isJoint, isVoter } from '../../src/quorum/joint.ts'
 import { changeData } from '../json-conf-changes.ts'
 import type { Image, MachineState } from './disk.ts'
 import { Host, type NodeKind } from './host.ts'

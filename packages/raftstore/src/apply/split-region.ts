@@ -1,4 +1,5 @@
-import { compareBytes, emptyBytes, keyInRange, type Peer, type Region, toHex } from '@stratakv/core'
+import { compareBytes, emptyBytes, keyInRange, type Peer, type Region } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import type { SplitRequest } from '../command/region-command.ts'
 import { RaftstoreError } from '../raftstore-error.ts'
 import { areDistinctIds } from './ids.ts'

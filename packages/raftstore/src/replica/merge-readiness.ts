@@ -1,5 +1,6 @@
 import { equalBytes, type LogIndex, MergingModeError, NotLeaderError, type Region } from '@stratakv/core'
-import { type Entry, entryBytes, type Progress, RaftError } from '@stratakv/raft'
+import { type Entry, type Progress, RaftError } from '@stratakv/raft'
+import { entryBytes } from '@stratakv/raft/internal'
 import { isJointRegion } from '../apply/change-peers.ts'
 import { areAdjacent, haveSameStores, mergeError } from '../apply/merge-region.ts'
 import type { CommandBody, RegionCommand } from '../command/region-command.ts'

@@ -1,5 +1,6 @@
 import type { LogIndex, Peer, Region, RegionId, Term } from '@stratakv/core'
-import { type Message, newMessage } from '@stratakv/raft'
+import type { Message } from '@stratakv/raft'
+import { newMessage } from '@stratakv/raft/internal'
 import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
 
 /** The live state of the replica that sends a message. */

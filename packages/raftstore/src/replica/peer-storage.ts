@@ -1,15 +1,12 @@
-import { assert, isPromise, type LogIndex, type MaybePromise, type Term } from '@stratakv/core'
+import { isPromise, type LogIndex, type MaybePromise, type Term } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
+import type { ConfState, Entry, HardState, RaftStorage, Snapshot } from '@stratakv/raft'
 import {
-  type ConfState,
-  type Entry,
-  type HardState,
   limitEntries,
-  type RaftStorage,
   raftCompactedError,
   raftSnapshotUnavailableError,
   raftUnavailableError,
-  type Snapshot,
-} from '@stratakv/raft'
+} from '@stratakv/raft/internal'
 import type { LogPosition } from '../region-state.ts'
 
 /** The heap size of an entry without its payload: an object and a typed array. */

@@ -9,7 +9,7 @@ import {
   type WriteStage,
 } from '@stratakv/core'
 import { type AsyncReadyNode, type ConfChangeCodec, RaftError } from '@stratakv/raft'
-import { putEntryHeader } from '@stratakv/raft/wire'
+import { putEntryHeader } from '@stratakv/raft/internal'
 import { type AppliedEntry, isDataOnlyWrite } from '../apply/apply-entry.ts'
 import { confChangeOf } from '../apply/change-peers.ts'
 import type { CommandBody, RegionCommand } from '../command/region-command.ts'

@@ -1,4 +1,5 @@
-import type { Clock, LogIndex, RaftLogChange, Random, ReplicaReadGuard } from '@stratakv/core'
+import type { Clock, LogIndex, RaftLogChange, Random } from '@stratakv/core'
+import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import type { ConfChangeCodec, Entry, Snapshot } from '@stratakv/raft'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import type { PeerMessage } from '../peer-message.ts'

@@ -9,7 +9,8 @@ import {
   type ReplicaRead,
   type Term,
 } from '@stratakv/core'
-import { type AsyncReadyNode, Lease, type Message, newMessage } from '@stratakv/raft'
+import { type AsyncReadyNode, Lease, type Message } from '@stratakv/raft'
+import { newMessage } from '@stratakv/raft/internal'
 import type { ApplyState, LogPosition } from '../region-state.ts'
 import { decodeReadIndexContext, encodeReadIndexResult, type RejectedRead } from '../wire/read-index-context.ts'
 import { type SenderContext, toPeerMessage } from './outgoing-message.ts'

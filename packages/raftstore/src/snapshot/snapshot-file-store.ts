@@ -7,11 +7,11 @@ import {
   type FileSystem,
   keyInRange,
   type LogIndex,
-  parentDirectory,
   type Region,
   type RegionId,
   type Term,
 } from '@stratakv/core'
+import { parentDirectory } from '@stratakv/core/internal'
 import { decodeChunk, SnapshotChecker, type SnapshotChunk, snapshotCorruptionError } from './snapshot-format.ts'
 
 /** Identifies a Raft snapshot: its region, and the position of the last log entry that it covers. */

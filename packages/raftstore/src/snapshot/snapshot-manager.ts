@@ -1,4 +1,5 @@
-import { type Checksum, type Clock, type LogIndex, type Region, type RegionId, toHex } from '@stratakv/core'
+import type { Checksum, Clock, LogIndex, Region, RegionId } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import type { Snapshot } from '@stratakv/raft'
 import { snapshotRejectedError } from '../errors.ts'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'

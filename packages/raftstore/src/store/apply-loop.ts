@@ -1,4 +1,5 @@
-import { assert, type KeyChange, type KvEngine, type RegionId } from '@stratakv/core'
+import type { KeyChange, KvEngine, RegionId } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { ConfChangeCodec, Entry } from '@stratakv/raft'
 import {
   type AppliedEntry,

@@ -6,8 +6,8 @@ import {
   RaftEntryTooLargeError,
   type RaftLogEngine,
   type Random,
-  type ReplicaReadGuard,
 } from '@stratakv/core'
+import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import { decodeEntry, eraftConfChangeCodec } from '@stratakv/raft/wire'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import { estimateWriteBytes } from '../command/region-command.ts'

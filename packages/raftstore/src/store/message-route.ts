@@ -1,5 +1,5 @@
 import type { Region } from '@stratakv/core'
-import { newMessage } from '@stratakv/raft'
+import { newMessage } from '@stratakv/raft/internal'
 import type { PeerMessage } from '../peer-message.ts'
 import type { Replica } from '../replica/replica.ts'
 

@@ -10,11 +10,11 @@ import {
   type RegionId,
   type RegionObserver,
   type RegionReadStats,
-  type ReplicaReadGuard,
   type StoreId,
   type StoreReport,
   StoreStoppedError,
 } from '@stratakv/core'
+import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { regionObserverError, StoreRemovedError, snapshotRejectedError } from '../errors.ts'
 import { dataEndKey, dataKey, outdatedStoreKey } from '../keys.ts'

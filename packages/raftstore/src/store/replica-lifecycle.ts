@@ -1,5 +1,4 @@
 import {
-  assert,
   isPromise,
   type KvEngine,
   type Peer,
@@ -9,6 +8,7 @@ import {
   RegionNotFoundError,
   type StoreId,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { HardState, Snapshot } from '@stratakv/raft'
 import type { ApplyEffect } from '../apply/apply-entry.ts'
 import type { PeerMessage } from '../peer-message.ts'

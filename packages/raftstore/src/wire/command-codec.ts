@@ -3,7 +3,7 @@ import { peerFromMessage, peerToMessage, regionFromMessage, regionToMessage } fr
 import * as eraftpb from '@stratakv/proto/eraftpb'
 import type * as metapb from '@stratakv/proto/metapb'
 import * as raftCmd from '@stratakv/proto/raft-cmdpb'
-import { entryFromProto, entryToProto } from '@stratakv/raft/wire'
+import { entryFromProto, entryToProto } from '@stratakv/raft/internal'
 import type { CommandBody, PeerConfChange, RegionCommand, SplitRequest } from '../command/region-command.ts'
 import { commandDecodeError } from './command-decode-error.ts'
 

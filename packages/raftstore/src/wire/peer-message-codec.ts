@@ -2,7 +2,7 @@ import { FieldBudget, type Peer } from '@stratakv/core'
 import { peerFromMessage, peerToMessage, regionFromMessage, regionToMessage } from '@stratakv/proto'
 import { RegionEpoch } from '@stratakv/proto/metapb'
 import { ExtraMessage, ExtraMessageType, RaftMessage } from '@stratakv/proto/raft-serverpb'
-import { messageFromProto, messageToProto } from '@stratakv/raft/wire'
+import { messageFromProto, messageToProto } from '@stratakv/raft/internal'
 import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
 import { RaftstoreError } from '../raftstore-error.ts'
 

@@ -1,6 +1,6 @@
 import type { KeyChange, Modify, RegionEpoch } from '@stratakv/core'
 import { encodeWith } from '@stratakv/proto'
-import { maxEntryHeaderBytes } from '@stratakv/raft/wire'
+import { maxEntryHeaderBytes } from '@stratakv/raft/internal'
 import type { RegionCommand } from '../command/region-command.ts'
 
 /** Protobuf tags of raft_cmdpb and metapb: `(field number << 3) | wire type`. Each is a single byte. */

@@ -1,4 +1,5 @@
-import { compareBytes, type Random, randomFraction } from '@stratakv/core'
+import { compareBytes, type Random } from '@stratakv/core'
+import { randomFraction } from '@stratakv/core/internal'
 
 /** The lowest and the highest key that one request accessed. */
 export class KeySample {

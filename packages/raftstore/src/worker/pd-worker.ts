@@ -2,7 +2,6 @@ import {
   type Clock,
   compareBytes,
   equalBytes,
-  formsQuorum,
   type Histogram,
   KeyNotInRegionError,
   keyInRange,
@@ -24,6 +23,7 @@ import {
   type Telemetry,
   type Timer,
 } from '@stratakv/core'
+import { formsQuorum } from '@stratakv/core/internal'
 import { changePeers, peerChangeError } from '../apply/change-peers.ts'
 import { splitRegion } from '../apply/split-region.ts'
 import type { PeerConfChange } from '../command/region-command.ts'

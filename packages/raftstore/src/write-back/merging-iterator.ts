@@ -1,5 +1,4 @@
 import {
-  assert,
   ClosedError,
   chain,
   compareBytes,
@@ -10,6 +9,7 @@ import {
   keyInRange,
   type MaybePromise,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { type BufferedWrite, hasKeyAt, lowerBound, type SortedWrites, visibleVersion } from './buffered-writes.ts'
 
 /** 1 is ascending, -1 is descending. */

@@ -1,5 +1,4 @@
 import {
-  assert,
   type Clock,
   ClosedError,
   type ColumnFamily,
@@ -18,6 +17,7 @@ import {
   MiB,
   type Timer,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { type BufferedWrite, BufferedWrites, lowerBound, visibleVersion } from './buffered-writes.ts'
 import { MergingIterator } from './merging-iterator.ts'
 

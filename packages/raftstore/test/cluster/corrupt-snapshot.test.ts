@@ -1,5 +1,5 @@
 import { ReadIndexNotReadyError } from '@stratakv/core'
-import { newMessage } from '@stratakv/raft'
+import { newMessage } from '@stratakv/raft/internal'
 import { describe, expect, it } from 'vitest'
 import { toPeerMessage } from '../../src/replica/outgoing-message.ts'
 import { electionMs, learner, Scenario, text } from './scenario.ts'

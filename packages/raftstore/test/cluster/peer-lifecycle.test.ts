@@ -1,5 +1,5 @@
 import { type Peer, RegionNotFoundError, type RegionWithLeader } from '@stratakv/core'
-import { newMessage } from '@stratakv/raft'
+import { newMessage } from '@stratakv/raft/internal'
 import { describe, expect, it } from 'vitest'
 import { applyStateKey, regionStateKey } from '../../src/keys.ts'
 import { toPeerMessage } from '../../src/replica/outgoing-message.ts'

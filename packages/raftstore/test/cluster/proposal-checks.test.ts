@@ -1,5 +1,5 @@
 import type { PeerChange, PlacementDriver, RegionHeartbeat, RegionOperator } from '@stratakv/core'
-import { newMessage } from '@stratakv/raft'
+import { newMessage } from '@stratakv/raft/internal'
 import { describe, expect, it } from 'vitest'
 import { type CommandBody, PdWorker, type PeerMessage } from '../../src/index.ts'
 import { toPeerMessage } from '../../src/replica/outgoing-message.ts'

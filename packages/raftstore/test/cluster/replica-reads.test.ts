@@ -5,9 +5,9 @@ import {
   NotLeaderError,
   ReadIndexNotReadyError,
   type ReplicaRead,
-  type ReplicaReadGuard,
   seededRandom,
 } from '@stratakv/core'
+import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import { afterEach, describe, expect, it } from 'vitest'
 import { baseTickMs, type ClusterStore, electionTicks, SimulatedCluster } from './simulated-cluster.ts'
 

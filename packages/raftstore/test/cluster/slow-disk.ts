@@ -1,4 +1,5 @@
-import { type Clock, randomBelow, randomFraction, type SeededRandom, sleep } from '@stratakv/core'
+import { type Clock, randomBelow, type SeededRandom, sleep } from '@stratakv/core'
+import { randomFraction } from '@stratakv/core/internal'
 
 interface DiskWork {
   readonly run: () => Promise<unknown>

@@ -1,4 +1,5 @@
-import { assert, type LogIndex, type RegionId, type RegionObserver, type Term } from '@stratakv/core'
+import type { LogIndex, RegionId, RegionObserver, Term } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 /** Stops its store on an impossible event sequence, such as a duplicate write or an end without a beginning. */
 export function strictObserver(): RegionObserver {

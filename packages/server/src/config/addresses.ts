@@ -1,4 +1,4 @@
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 export interface HostPort {
   readonly host: string

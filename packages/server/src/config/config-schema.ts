@@ -1,4 +1,4 @@
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { loadLevenshtein, loadToml } from '../../commonjs.cjs'
 import { CompositionError } from '../node/errors.ts'
 import { ConfigValueError, ConfigValuesError, configFileError } from './errors.ts'

@@ -1,4 +1,5 @@
-import { formatValueForError, StrataError } from '@stratakv/core'
+import { StrataError } from '@stratakv/core'
+import { formatValueForError } from '@stratakv/core/internal'
 import { ConfigError } from './config-error.ts'
 
 /** A config value is invalid. The node does not start. */

@@ -1,5 +1,5 @@
 /** Constructors of config keys. Each takes the key's user-facing description as `doc`. */
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import * as v from 'valibot'
 import { parseAddress } from './addresses.ts'
 import { ConfigValueError } from './errors.ts'

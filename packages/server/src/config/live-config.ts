@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import { checkArgument, is, type Logger, StrataError, silentLogger } from '@stratakv/core'
+import { type Logger, StrataError, silentLogger } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { ConfigError } from './config-error.ts'
 import { type ConfigChanges, loadConfigFile, saveConfigFile } from './config-file.ts'
 import type { ConfigSchema } from './config-schema.ts'

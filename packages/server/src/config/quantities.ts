@@ -1,4 +1,4 @@
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 /**
  * TiKV's size units, all powers of 1024, with or without the `i`. `B` is matched last, because it is a suffix of all

@@ -1,11 +1,5 @@
-import {
-  assert,
-  type ClusterId,
-  type FileLock,
-  FileLockedError,
-  type FileSystem,
-  parentDirectory,
-} from '@stratakv/core'
+import { type ClusterId, type FileLock, FileLockedError, type FileSystem } from '@stratakv/core'
+import { assert, parentDirectory } from '@stratakv/core/internal'
 import { readPlacementDriverRecords } from '@stratakv/pd-server'
 import type { Config } from '../config/keys.ts'
 import { DataDirectoryError } from './data-directory-error.ts'
@@ -232,9 +226,10 @@ async function checkRequiredDirectories(
     if (isEmpty && name === placementDriverDirectory && options.isMultiMemberPd) continue
     // An engine would treat a missing or empty directory as new and start without data.
     if (isEmpty) throw dataDirectoryIncompleteError(path, directory, clusterId)
-    if (name === raftEngineDirectory) await (await import('@stratakv/raft-engine')).checkLogFormat(fs, directory)
+    if (name === raftEngineDirectory)
+      await (await import('@stratakv/raft-engine/internal')).checkLogFormat(fs, directory)
     if (name === engineDirectory && engine === 'rocksdb')
-      await (await import('@stratakv/rocksdb-engine')).checkEngineFormat(directory)
+      await (await import('@stratakv/rocksdb-engine/internal')).checkEngineFormat(directory)
   }
   // Even if the store has used an external PD so far: an empty pd/ would start another cluster.
   if (!isPdEmbedded || (options.hasCustomPd && !parts.includes(placementDriverDirectory))) return

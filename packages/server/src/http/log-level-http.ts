@@ -1,4 +1,5 @@
-import { type HttpHandler, jsonResponse, type Logger, logLevels } from '@stratakv/core'
+import { type HttpHandler, jsonResponse, type Logger } from '@stratakv/core'
+import { logLevels } from '@stratakv/core/internal'
 import * as v from 'valibot'
 
 const adminLogBody = v.pipe(v.string(), v.parseJson())

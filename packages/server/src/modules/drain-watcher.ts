@@ -1,4 +1,4 @@
-import { DrainWatcher } from '@stratakv/client/pd-http'
+import { DrainWatcher } from '@stratakv/client/internal/pd-http'
 import { defineModule, type Module } from './module.ts'
 
 /** The module `drain-watcher` ends the leader eviction of `stratakv drain` once the store has restarted. */

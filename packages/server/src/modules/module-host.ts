@@ -1,4 +1,5 @@
-import { checkArgument, type HttpRoute, is, type MethodBinding, type Timer, withComponent } from '@stratakv/core'
+import type { HttpRoute, MethodBinding, Timer } from '@stratakv/core'
+import { checkArgument, is, withComponent } from '@stratakv/core/internal'
 import { HttpRouter } from '@stratakv/grpc/http-router'
 import type { ConfigKey } from '../config/key-types.ts'
 import type { HttpPort } from '../http/port-access.ts'

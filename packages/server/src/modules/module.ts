@@ -17,7 +17,7 @@ import type {
   StoreStats,
   Timestamp,
 } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import type { PrometheusTelemetry } from '@stratakv/telemetry'

@@ -1,5 +1,5 @@
 import type { TikvClient } from '@stratakv/client'
-import { firstKeyFrom } from '@stratakv/client'
+import { firstKeyFrom } from '@stratakv/client/internal'
 import { ResolvedTsManager } from '@stratakv/tikv-service'
 import { duration, flag } from '../config/key-types.ts'
 import { defineModule, type Module } from './module.ts'

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from '@stratakv/core'
-import { verifyFileSystem, watchDisks } from '@stratakv/file-io'
+import { verifyFileSystem, watchDisks } from '@stratakv/file-io/internal'
 import { MemberError } from '@stratakv/pd-server'
 import { configKeys } from '../config/keys.ts'
 import {

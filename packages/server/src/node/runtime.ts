@@ -1,25 +1,23 @@
 import { setMaxListeners } from 'node:events'
 import { type HttpTransport, PdHttpClient } from '@stratakv/client/pd-http'
 import {
-  ByteQuota,
   type Clock,
   type ClusterRecords,
   type HttpHandler,
-  is,
   type Logger,
-  loggerCheck,
   MemoryTracker,
   type Rpc,
   silentLogger,
   systemClock,
   systemRandom,
 } from '@stratakv/core'
+import { ByteQuota, is, loggerCheck } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { ClusterToken, constantTimeEqual, sessionCookie } from '@stratakv/grpc/internal'
 import { createMemoryClusterRecords, createMemoryDisk } from '@stratakv/memory'
 import { type EmbeddedPlacementDriver, type Scheduler, schedulersCheck } from '@stratakv/pd-server'
 import { prometheusTelemetry } from '@stratakv/telemetry'
-import { linearMemoryBytes } from '@stratakv/wasm'
+import { linearMemoryBytes } from '@stratakv/wasm/internal'
 import { applyJoinList } from '../config/join-list.ts'
 import type { ConfigInput } from '../config/keys.ts'
 import { LiveConfig } from '../config/live-config.ts'

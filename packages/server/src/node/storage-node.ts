@@ -8,7 +8,8 @@ import type {
   TransactionByMode,
   TransactionMode,
 } from '@stratakv/client'
-import { ClosedError, checkArgument, InvalidArgumentError, is, type PlacementDriver } from '@stratakv/core'
+import { ClosedError, InvalidArgumentError, type PlacementDriver } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { Storage } from '@stratakv/storage'
 import type { Config } from '../config/keys.ts'
 import type { Module } from '../modules/module.ts'
@@ -155,7 +156,7 @@ export class StorageNode implements AsyncDisposable {
     return this.#runtime.modules.api(module)
   }
 
-  /** The low-level storage API beneath `txn` and `raw`. It does not retry, and the caller specifies the region. */
+  /** The low-level storage API beneath `txn` and `raw`. It does not retry, and the caller specifies the region. @internal */
   get storage(): Storage {
     return this.store.storage
   }

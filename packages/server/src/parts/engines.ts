@@ -1,6 +1,7 @@
-import { type Checksum, EngineCorruptionError, type KvEngine, type RaftLogEngine, withComponent } from '@stratakv/core'
+import { type Checksum, EngineCorruptionError, type KvEngine, type RaftLogEngine } from '@stratakv/core'
+import { withComponent } from '@stratakv/core/internal'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
-import { type Codecs, verifyCodecs } from '@stratakv/raft-engine/verify-codecs'
+import { type Codecs, verifyCodecs } from '@stratakv/raft-engine/internal/verify-codecs'
 import { storeIdentKey } from '@stratakv/raftstore'
 import { createChecksum, createCompressor, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import {

@@ -1,4 +1,4 @@
-import { sendHttpRequest } from '@stratakv/client/pd-http'
+import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
 import type { HttpRequest, HttpResponse } from '@stratakv/core'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import type { GroupMember } from '@stratakv/pd-server'

@@ -10,8 +10,8 @@ import {
   RpcStatusError,
   rpcStatus,
   StrataError,
-  withComponent,
 } from '@stratakv/core'
+import { withComponent } from '@stratakv/core/internal'
 import { awaitPlacementDriver, healthService, PdConnection } from '@stratakv/grpc'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { createMemoryRaftLog } from '@stratakv/memory'

@@ -1,4 +1,5 @@
-import { ClosedError, type ClusterId, checkArgument, InvalidArgumentError, is } from '@stratakv/core'
+import { ClosedError, type ClusterId, InvalidArgumentError } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import type { Config } from '../config/keys.ts'
 import type { Module } from '../modules/module.ts'

@@ -1,17 +1,17 @@
-import { type ClientKeyspace, type ClientOptions, createClient, findKeyspace, type TikvClient } from '@stratakv/client'
+import { type ClientKeyspace, type ClientOptions, createClient, type TikvClient } from '@stratakv/client'
+import { findKeyspace } from '@stratakv/client/internal'
 import {
   type ApiVersionName,
   type Clock,
-  checkArgument,
   InProcessServers,
   inProcessRpc,
-  is,
   type MethodBinding,
   type PlacementDriver,
   type Random,
   type Rpc,
   type Telemetry,
 } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { ConfigError } from '../config/config-error.ts'
 import { CompositionError } from '../node/errors.ts'
 

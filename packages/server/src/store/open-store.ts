@@ -11,8 +11,8 @@ import {
   type PlacementDriver,
   sleep,
   unlimitedAdmission,
-  withComponent,
 } from '@stratakv/core'
+import { withComponent } from '@stratakv/core/internal'
 import { healthService, PdErrorLog } from '@stratakv/grpc'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { checkStoreIsStopped } from '@stratakv/grpc/transport'

@@ -57,30 +57,35 @@ export interface Store {
   /** Reads the GC safe point from PD. The store rejects reads below it from then on. */
   gcSafePoint(): Promise<bigint>
 
-  /** The low-level storage API beneath `client`. It does not retry, and the caller specifies the region. */
-  readonly storage: Storage
   /** Snapshots and replicated writes of regions, after the `kv` interceptors. */
   readonly kv: Kv
-  /** Like `kv`, without interceptors and with access to the Raft state. */
-  readonly raftKv: RaftKv
-  readonly raftStore: RaftStore
   /** The local data. Writing to it directly bypasses Raft and corrupts the store. */
   readonly engine: KvEngine
   readonly checksum: Checksum
   readonly lockTable: MemoryLockTable
-  readonly lockManager: LockManager
   /** `undefined` if the engine reports no compaction backlog, or a part has replaced flow control. */
   readonly flowController: FlowController | undefined
-  readonly slowCommands: SlowCommandLog
   readonly placementDriver: PlacementDriver
   /** Small key-value records that the stores share through PD. `undefined` if a custom PD does not support them. */
   readonly records: ClusterRecords | undefined
-  /** Shows backups that the data directory was replaced with an earlier copy. `undefined` if `records` is. */
-  readonly generation: Pick<StoreGeneration, 'advance'> | undefined
   /** PD's HTTP API. Its calls fail if a custom part has replaced PD. */
   readonly pdHttp: PdHttpClient
-  /** Logs failed PD requests, once per outage. */
-  readonly pdLog: PdErrorLog
   /** Calls other stores. */
   readonly rpc: Rpc
+
+  // Our own modules also use the following components, whose types belong to internal packages.
+  /** The low-level storage API beneath `client`. It does not retry, and the caller specifies the region. @internal */
+  readonly storage: Storage
+  /** Like `kv`, without interceptors and with access to the Raft state. @internal */
+  readonly raftKv: RaftKv
+  /** @internal */
+  readonly raftStore: RaftStore
+  /** @internal */
+  readonly lockManager: LockManager
+  /** @internal */
+  readonly slowCommands: SlowCommandLog
+  /** Shows backups that the data directory was replaced with an earlier copy. `undefined` if `records` is. @internal */
+  readonly generation: Pick<StoreGeneration, 'advance'> | undefined
+  /** Logs failed PD requests, once per outage. @internal */
+  readonly pdLog: PdErrorLog
 }

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SnapshotTooOldError, UndeterminedCommitError } from '@stratakv/client'
 import {
-  builtInGcCaller,
   emptyBytes,
   ServerIsBusyError,
   sleep,
@@ -11,6 +10,7 @@ import {
   systemRandom,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
+import { builtInGcCaller } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { encodeKey } from '@stratakv/mvcc'

@@ -1,7 +1,8 @@
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { GetAllStoresRequest, GetMembersRequest, GetRegionRequest, RequestHeader } from '@stratakv/proto/pdpb'
-import type { ConfigKeyName, Endpoints } from '@stratakv/server'
+import type { Endpoints } from '@stratakv/server'
 import { type ConfigInput, StorageNode, type StorageNodeOptions } from '@stratakv/server'
+import type { ConfigKeyName } from '../../src/config/keys.ts'
 import { pdMethods, RpcClient, tikvMethods } from './rpc-client.ts'
 
 /** Configuration that lets the store and PD take any free port. */

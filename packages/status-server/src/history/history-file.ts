@@ -1,6 +1,7 @@
 import { deserialize, serialize } from 'node:v8'
 import { crc32 } from 'node:zlib'
-import { type FileSystem, parentDirectory } from '@stratakv/core'
+import type { FileSystem } from '@stratakv/core'
+import { parentDirectory } from '@stratakv/core/internal'
 import type { SavedHistory } from './store-history.ts'
 
 /** The file format version. Files with another version are ignored. */

@@ -1,4 +1,5 @@
-import { type Profile, ProfileBuilder, type SampleType } from '@stratakv/profiler/stacks'
+import { ProfileBuilder, type SampleType } from '@stratakv/profiler/internal'
+import type { Profile } from '@stratakv/profiler/stacks'
 import type { PrometheusTelemetry } from '@stratakv/telemetry'
 
 /** Histograms of wait times, each with the resource that is waited for. Some are labeled by command. */

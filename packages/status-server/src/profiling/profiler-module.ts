@@ -1,4 +1,5 @@
-import { ClosedError, checkArgument, is, type MemoryUsage, MiB, type StoreId } from '@stratakv/core'
+import { ClosedError, type MemoryUsage, MiB, type StoreId } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { createMemoryDisk } from '@stratakv/memory'
 import type { AdjustableOptions, AdjustableProfiler, ContinuousProfiler } from '@stratakv/profiler'
 import { defineModule, type Module, type ModuleContext, StorageNode, type Store } from '@stratakv/server'

@@ -1,6 +1,5 @@
 import {
   type ApiVersion,
-  assert,
   compareBytes,
   emptyBytes,
   type Gauge,
@@ -8,6 +7,7 @@ import {
   type Timer,
   type Timestamp,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import {
   defaultGarbageCollectorOptions,
   GarbageCollector,

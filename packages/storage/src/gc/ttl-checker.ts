@@ -1,4 +1,5 @@
-import { type ApiVersion, assert, type Counter, emptyBytes, type Instant, type Timer } from '@stratakv/core'
+import { type ApiVersion, type Counter, emptyBytes, type Instant, type Timer } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { defaultGarbageCollectorOptions, GarbageCollector, type GarbageCollectorDeps } from './garbage-collector.ts'
 import { ScannedRanges } from './scanned-ranges.ts'
 import { ttlGcStrategy } from './ttl-gc-strategy.ts'

@@ -1,5 +1,5 @@
 import type { KeyRangeInput } from '@stratakv/client'
-import { fromHex, toHex } from '@stratakv/core'
+import { fromHex, toHex } from '@stratakv/core/internal'
 import { formatKey, formatValue, parseKey, parsePrefix, parseValue } from '@stratakv/dashboard/internal'
 import { flagValueError } from '../flag-value.ts'
 

@@ -1,12 +1,5 @@
-import {
-  getStoreDrain,
-  type PdHttpClient,
-  type PdRegion,
-  type PdRegions,
-  type PdStore,
-  type PdStores,
-  StoreDrainClient,
-} from '@stratakv/client/pd-http'
+import { getStoreDrain, StoreDrainClient } from '@stratakv/client/internal/pd-http'
+import type { PdHttpClient, PdRegion, PdRegions, PdStore, PdStores } from '@stratakv/client/pd-http'
 import { type Clock, sleep } from '@stratakv/core'
 import { CommandError } from '../command-error.ts'
 import { regionsAtRisk, regionsWithLaggingPeer } from './quorum-check.ts'

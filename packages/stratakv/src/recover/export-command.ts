@@ -1,5 +1,6 @@
 import { type ExportPlan, exportStore } from '@stratakv/admin'
-import { type KeyRange, toHex } from '@stratakv/core'
+import type { KeyRange } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { Command } from 'commander'
 import { createProgressPrinter, formatBackupSummary } from '../backup-command.ts'
 import { runInterruptibly } from '../backup-flags.ts'

@@ -3,8 +3,10 @@ import { hostname } from 'node:os'
 import { resolve, sep } from 'node:path'
 import { type FileLock, type Logger, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import { type Config, dataDirectoryIncompleteError, foreignDataDirectoryError, productVersion } from '@stratakv/server'
+import { type Config, productVersion } from '@stratakv/server'
 import {
+  dataDirectoryIncompleteError,
+  foreignDataDirectoryError,
   lockDirectory,
   markerFileName,
   readMarker,

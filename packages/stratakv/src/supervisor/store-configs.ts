@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os'
 import { format, parse } from 'node:path'
 import { GiB, MiB } from '@stratakv/core'
-import { type Config, ConfigValueError, formatSize, parseAddress } from '@stratakv/server'
-import { memoryBudgets } from '@stratakv/server/internal'
+import { type Config, ConfigValueError } from '@stratakv/server'
+import { formatSize, memoryBudgets, parseAddress } from '@stratakv/server/internal'
 import { parseIntegerFlag } from '../flag-value.ts'
 
 const maxStoreCount = 100

@@ -1,4 +1,5 @@
-import { type PdHttpClient, type PdStores, sendHttpRequest } from '@stratakv/client/pd-http'
+import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
+import type { PdHttpClient, PdStores } from '@stratakv/client/pd-http'
 import type { Clock, Instant } from '@stratakv/core'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import { parseMetrics, type Sample } from './metrics-text.ts'

@@ -1,4 +1,4 @@
-import { fromHex, toEscapedText } from '@stratakv/core'
+import { fromHex, toEscapedText } from '@stratakv/core/internal'
 import { formatTable } from '../table-format.ts'
 import type { RegionSample } from './cluster-sample.ts'
 import type { CommandRow, StoreRow, TopView } from './top-view.ts'

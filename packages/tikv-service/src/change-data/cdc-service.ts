@@ -1,7 +1,6 @@
 import { ChangeCapture, type ResolvedTimestamps, ResolvedTsAdvancer } from '@stratakv/change-feed'
 import {
   type ApiVersion,
-  ByteQuota,
   type Clock,
   type ClusterId,
   type Gauge,
@@ -16,6 +15,7 @@ import {
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
+import { ByteQuota } from '@stratakv/core/internal'
 import type { PdErrorLog } from '@stratakv/grpc'
 import type { RaftKv, RaftStore } from '@stratakv/raftstore'
 import { changeDataService } from './change-data-service.ts'

@@ -8,7 +8,6 @@ import {
 } from '@stratakv/change-feed'
 import {
   type ApiVersion,
-  type ByteQuota,
   type Clock,
   type ClusterId,
   compareBytes,
@@ -25,6 +24,7 @@ import {
   type StrataError,
   type Timer,
 } from '@stratakv/core'
+import type { ByteQuota } from '@stratakv/core/internal'
 import { decodeKey, MvccCorruptionError } from '@stratakv/mvcc'
 import type * as cdcpb from '@stratakv/proto/cdcpb'
 import { ChangeDataRequest_KvAPI as KvApi } from '@stratakv/proto/cdcpb'

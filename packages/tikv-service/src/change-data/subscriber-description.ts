@@ -1,5 +1,6 @@
 import { splitKeyspaceKey } from '@stratakv/api-v2'
-import { compareBytes, type KeyRange, toEscapedText } from '@stratakv/core'
+import { compareBytes, type KeyRange } from '@stratakv/core'
+import { toEscapedText } from '@stratakv/core/internal'
 
 const maxKeyBytes = 32
 

@@ -1,4 +1,4 @@
-import { snapshotIsolationAnomalies } from '@stratakv/testkit'
+import { snapshotIsolationAnomalies } from '@stratakv/testkit/internal'
 import { bankTotal, type SimulationResult } from './simulation.ts'
 
 /** Describes all violations in a run. Empty if there are none. */

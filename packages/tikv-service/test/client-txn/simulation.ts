@@ -6,8 +6,10 @@ import {
   type Transaction,
   UndeterminedCommitError,
 } from '@stratakv/client'
-import { type Clock, type Rpc, randomBelow, randomFraction, systemClock, type Timestamp } from '@stratakv/core'
-import { type History, type HistoryTxn, type SeededRandom, seededRandom, simulatedClock } from '@stratakv/testkit'
+import { type Clock, type Rpc, randomBelow, systemClock, type Timestamp } from '@stratakv/core'
+import { randomFraction } from '@stratakv/core/internal'
+import { type SeededRandom, seededRandom, simulatedClock } from '@stratakv/testkit'
+import type { History, HistoryTxn } from '@stratakv/testkit/internal'
 import { encodeBytes } from '@stratakv/wasm'
 import { connectClient, type TestClient } from './connect-client.ts'
 import { UnreliableLink } from './injected-faults.ts'

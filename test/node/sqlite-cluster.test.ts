@@ -30,7 +30,7 @@ class NodeProcess {
 
   constructor(member: SqliteNodeOptions, { crashInSnapshot = false } = {}) {
     this.member = member
-    this.#child = fork(join(import.meta.dirname, 'node-process.mjs'), [JSON.stringify({ member, crashInSnapshot })])
+    this.#child = fork(join(import.meta.dirname, 'sqlite-node.mjs'), [JSON.stringify({ member, crashInSnapshot })])
     this.exited = once(this.#child, 'exit').then(([, signal]) => signal)
     onTestFinished(() => this.kill())
   }

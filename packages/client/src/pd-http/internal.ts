@@ -1,0 +1,6 @@
+// For StrataKV's other packages. This is not a public API.
+export { fetchClusterProblems, fetchClusterStatus, pdLostRunbook } from './cluster-status.ts'
+export type { ClusterStatus, SchedulerStatus, StoreStatus } from './cluster-status-report.ts'
+export { DrainWatcher } from './drain-watcher.ts'
+export { sendHttpRequest } from './http-request.ts'
+export { getStoreDrain, StoreDrainClient } from './store-drain-client.ts'

@@ -1,0 +1,33 @@
+// For StrataKV's other packages. This is not a public API.
+
+export { apiVersionNotMatchedError, malformedRawDataError, ttlNotEnabledError } from './api-version.ts'
+export { type Check, checkArgument, checkBytes, is, type Shape, withDefaults } from './arguments.ts'
+export { assert, unreachable } from './assert.ts'
+export { ByteQuota } from './byte-quota.ts'
+export { maxCompressorRawBytes } from './compressor.ts'
+export { fromEscapedText, InvalidEscapeError, toEscapedText } from './escaped-text.ts'
+export { maxMessageFields, TooManyFieldsError } from './field-budget.ts'
+export { fileError, openModeCheck, parentDirectory } from './file-system.ts'
+export { writeStallThresholdsCheck } from './flow-control-factors.ts'
+export { formatValueForError } from './format-value.ts'
+export { fromHex, InvalidHexError, toHex } from './hex.ts'
+export { engineWriteOptionsCheck, keyChangeCheck } from './kv-engine.ts'
+export { loggerCheck, logLevels, withComponent } from './logger.ts'
+export { withCatch, withFinally } from './maybe-promise.ts'
+export { builtInGcCaller, externalGcMarkerKey, rangeDeletionsPrefix, removedStoresPrefix } from './placement-driver.ts'
+export { raftLogChangeCheck, raftLogWriteOptionsCheck } from './raft-log-engine.ts'
+export { randomFraction } from './random.ts'
+export type { RawWritesInFlight } from './raw-writes-in-flight.ts'
+export { formatEpoch, formsQuorum, regionCheck } from './region.ts'
+export type { ReplicaReadGuard } from './replica-read.ts'
+export { logicalBits, logicalCount } from './timestamp.ts'
+export { unreachableIntervalMs } from './transport.ts'
+export {
+  maxVarintBytes,
+  putVarint,
+  VarintCursor,
+  varintBytes,
+  varintOverflow,
+  varintTruncated,
+  varintUnsafe,
+} from './varint.ts'

@@ -1,0 +1,4 @@
+// For StrataKV's other packages. This is not a public API.
+
+export { watchDisks } from './disk-watchdog.ts'
+export { verifyFileSystem } from './verify-file-system.ts'

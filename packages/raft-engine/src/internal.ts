@@ -1,0 +1,3 @@
+// For StrataKV's other packages. This is not a public API.
+export { parseFileName } from './format/file-name.ts'
+export { checkLogFormat } from './format-check.ts'

@@ -1,0 +1,41 @@
+import { execFileSync } from 'node:child_process'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+
+const root = join(import.meta.dirname, '..')
+const read = (path: string) => readFileSync(join(root, path), 'utf8')
+const filesMatching = (...patterns: string[]) =>
+  execFileSync('git', ['ls-files', '-co', '--exclude-standard', ...patterns], { cwd: root, encoding: 'utf8' })
+    .split('\n')
+    .filter((path) => path !== '' && existsSync(join(root, path)))
+
+const { dependencyFields, publicEntryPoints, readPublished } = await import(join(root, 'tools/release/workspace.mjs'))
+const manifests: { name: string; internal?: boolean }[] = (await readPublished()).map(
+  ({ manifest }: { manifest: object }) => manifest,
+)
+
+// `npm run lint:packages` compiles the examples against the installed packages.
+it('guides, READMEs and examples import only public entry points', () => {
+  const entryPoints = new Set(manifests.flatMap(publicEntryPoints))
+  const imports = filesMatching('*README.md', 'docs/*.md', 'examples/*.ts', 'examples/*.mjs').flatMap((path) =>
+    [...read(path).matchAll(/(?:from |import ?\(?)['"](@stratakv\/[^'"]+)/g)].map(([, name]) => ({ path, name })),
+  )
+  expect(imports.length).toBeGreaterThan(100)
+  expect(imports.filter(({ name }) => !entryPoints.has(name))).toEqual([])
+})
+
+it('internal packages say so, and are pinned exactly', () => {
+  const internal = manifests.filter((manifest) => manifest.internal).map(({ name }) => name)
+  for (const name of internal) expect(read(`packages/${name.split('/')[1]}/README.md`)).toContain('> **Internal.**')
+  for (const path of filesMatching('*package.json')) {
+    const manifest = JSON.parse(read(path))
+    for (const field of dependencyFields)
+      for (const name of internal) expect(manifest[field]?.[name] ?? '0.0.0', `${name} in ${path}`).toMatch(/^[\d.]+$/)
+  }
+})
+
+it('the API reports list at most 900 exports', () => {
+  const exports = readdirSync(join(root, 'api')).flatMap((name) => read(`api/${name}`).match(/^export /gm) ?? [])
+  expect(exports.length).toBeLessThanOrEqual(900)
+})
