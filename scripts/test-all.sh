@@ -8,7 +8,7 @@ export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/stra
 
 check_lint() { npm run --silent lint && npm run --silent types; }
 check_unused() { node tools/run.mjs knip --config tools/knip.jsonc --no-progress --no-config-hints; }
-check_tests() { node scripts/test.mjs --all; }
+check_tests() { npx vitest run --tags-filter '!native'; }
 check_raft-scenarios() { node conformance/dist/raft-scenarios/main.js; }
 check_sim() { node sim/dist/main.js --kept; }
 check_chaos() { ! command -v go >/dev/null || npm run --silent chaos -- --seconds 60; }

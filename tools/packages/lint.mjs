@@ -127,8 +127,8 @@ const withoutNative = {
       await node.raw.put('city', 'Ulm')
     }
     const config = { 'storage.io-backend': 'native' } as const
-    const rejection = await StorageNode.open({ dataDir: './data', config }).catch((error: unknown) => error)
-    const isRight = rejection?.code === 'SERVER_IO_BACKEND_UNAVAILABLE' && rejection.message.includes('not installed')
+    const rejection = await StorageNode.open({ dataDir: './data', config }).catch((error) => error)
+    const isRight = rejection.code === 'SERVER_IO_BACKEND_UNAVAILABLE' && rejection.message.includes('not installed')
     if (!isRight) throw new Error(String(rejection))
   `,
 }

@@ -162,7 +162,7 @@ describe('encodeBytesInto', () => {
     const target = new Uint8Array(17)
     expect(() => encodeBytesInto(new Uint8Array(8).fill(1), target, 0)).toThrow('must fit its target')
     expect(() => encodeBytesInto(new Uint8Array(1).fill(1), target, 9)).toThrow('must fit its target')
-    expect(() => encodeBytesInto(new Uint8Array(1).fill(1), target, -1)).toThrow('offset must be')
+    expect(() => encodeBytesInto(new Uint8Array(1).fill(1), target, -1)).toThrow('must fit its target')
     expect(target.every((byte) => byte === 0)).toBe(true)
   })
 })

@@ -340,10 +340,13 @@ describe('a corrupted RocksDB', () => {
 it('reports a corrupted Raft log in RocksDB, with raft-engine.enable = false', async () => {
   for (let start = 0; start < 2; start++)
     await (await StorageNode.open({ dataDir, config: { 'raft-engine.enable': false } })).close()
-  expect(await codes()).toEqual([])
-  const table = (await readdir(join(dataDir, 'raft'))).find((name) => name.endsWith('.sst'))!
-  await flip(join(dataDir, 'raft', table), () => 10)
+  const tables = (await readdir(join(dataDir, 'raft'))).filter((name) => name.endsWith('.sst'))
+  const flipAll = () => Promise.all(tables.map((table) => flip(join(dataDir, 'raft', table), () => 10)))
+  // The corrupted state comes first, because RocksDB's block cache would keep the intact blocks.
+  await flipAll()
   expect(await codes()).toContain('RAFT_LOG')
+  await flipAll()
+  expect(await codes()).toEqual([])
 })
 
 describe('corrupted records', () => {

@@ -95,14 +95,9 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
       const version = options.create()
       for (let requestVersion = 0; requestVersion <= 5; requestVersion++) {
         if (supports.accepts.raw.includes(requestVersion)) continue
-        try {
-          version.checkKeys(requestVersion, 'raw', 'raw_put', [rawKey(Uint8Array.of(1))])
-        } catch (error) {
-          const rejection = error as { command: string; storageVersion: string; message: string }
-          expect(rejection.command).toBe('raw_put')
-          expect(rejection.storageVersion).toBe(supports.name)
-          expect(rejection.message.startsWith('Api version in request does not match with TiKV storage')).toBe(true)
-        }
+        expect(() => version.checkKeys(requestVersion, 'raw', 'raw_put', [rawKey(Uint8Array.of(1))])).toThrow(
+          `Api version in request does not match with TiKV storage, cmd: raw_put, storage: ${supports.name},`,
+        )
       }
     })
 

@@ -1,7 +1,7 @@
 // For StrataKV's other packages. This is not a public API.
 
 export { apiVersionNotMatchedError, malformedRawDataError, ttlNotEnabledError } from './api-version.ts'
-export { type Check, checkArgument, checkBytes, is, type Shape, withDefaults } from './arguments.ts'
+export { type Check, checkArgument, checkBytes, is, type Shape, type Violation, withDefaults } from './arguments.ts'
 export { assert, unreachable } from './assert.ts'
 export { ByteQuota } from './byte-quota.ts'
 export { maxCompressorRawBytes } from './compressor.ts'

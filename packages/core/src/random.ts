@@ -1,3 +1,5 @@
+import { assert } from './assert.ts'
+
 /** The only source of random numbers in StrataKV, so that tests can replace it. */
 export interface Random {
   /** Uniform over [0, 2^32). */
@@ -14,6 +16,7 @@ export function randomFraction(random: Random): number {
  * modulo bias.
  */
 export function randomBelow(random: Random, bound: number): number {
+  assert(Number.isInteger(bound) && bound >= 1 && bound <= 2 ** 32, 'the bound must be from 1 to 2^32')
   const unbiasedLimit = 2 ** 32 - (2 ** 32 % bound)
   for (;;) {
     const value = random.uint32()

@@ -1,4 +1,4 @@
-import { InvalidArgumentError, type Random, randomBelow } from '@stratakv/core'
+import { type Random, randomBelow } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { randomFraction } from '../src/random.ts'
 
@@ -46,7 +46,7 @@ describe('below', () => {
 
   it('rejects invalid bounds', () => {
     for (const bound of [0, -1, 1.5, Number.NaN, 2 ** 32 + 1]) {
-      expect(() => randomBelow(scripted(1), bound)).toThrow(InvalidArgumentError)
+      expect(() => randomBelow(scripted(1), bound)).toThrow('the bound must be')
     }
   })
 })

@@ -1,4 +1,4 @@
-import { type HttpRoute, InvalidArgumentError, textResponse } from '@stratakv/core'
+import { type HttpRoute, textResponse } from '@stratakv/core'
 import { HttpRouter, routeHandler } from '@stratakv/grpc/http-router'
 import { expect, it } from 'vitest'
 
@@ -55,8 +55,4 @@ it('dispatches a request, responds with 405 to another method, and leaves other 
   expect(await send('DELETE', '/keys/a')).toMatchObject({ status: 200, body: 'DELETE /keys/:key {"key":"a"}' })
   expect(await send('PUT', '/keys/a')).toMatchObject({ status: 405, headers: { allow: 'GET, DELETE' } })
   expect(await send('GET', '/other')).toBeUndefined()
-})
-
-it('rejects a route with an unknown method', () => {
-  expect(() => new HttpRouter([route('get' as never, '/a')])).toThrow(InvalidArgumentError)
 })

@@ -280,7 +280,7 @@ describe('startRpcServer', () => {
     const options = { host: '127.0.0.1', port: server.port, maxReceiveBytes: 1024, maxConcurrentStreams: 100 }
     const taken = startRpcServer({ clock: systemClock(), methods, onUnexpectedError: () => {} }, options)
     await expect(taken).rejects.toHaveProperty('code', 'GRPC_ADDRESS_IN_USE')
-    await expect(taken).rejects.toMatchObject({ address: `127.0.0.1:${server.port}` })
+    await expect(taken).rejects.toThrow(`127.0.0.1:${server.port}`)
     await expect(
       startRpcServer(
         { clock: systemClock(), methods, onUnexpectedError: () => {} },

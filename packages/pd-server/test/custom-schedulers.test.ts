@@ -1,3 +1,4 @@
+import { checkArgument } from '@stratakv/core/internal'
 import {
   createMovePeerPlan,
   createTransferPlan,
@@ -8,6 +9,7 @@ import {
   type StoreView,
   sampleRegions,
 } from '@stratakv/pd-scheduler'
+import { schedulersCheck } from '@stratakv/pd-server'
 import { pdHttp } from '@stratakv/pd-server/service'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -149,11 +151,8 @@ describe('a custom scheduler', () => {
     [[{ ...valid, name: 'a/b' }], '(scheduler "a/b")'],
     [[{ ...valid, plan: undefined }], '.plan must be a function, got undefined (scheduler "prefer-zone")'],
     [[null], 'options.schedulers[0] must be an object'],
-  ])('is rejected at open: %#', async (schedulers, message) => {
-    await expect(sampleDriver({ schedulers: schedulers as Scheduler[] })).rejects.toMatchObject({
-      code: 'CORE_INVALID_ARGUMENT',
-      message: expect.stringContaining(message),
-    })
+  ])('is rejected as an option of a node: %#', (schedulers, message) => {
+    expect(() => checkArgument('options.schedulers', schedulers, schedulersCheck)).toThrow(message)
   })
 
   const changed =

@@ -64,7 +64,9 @@ describe('a copy of a running member', () => {
     machines.push(copy)
     group.cut.add(`${copy.address}>${original.address}`)
     await group.clock.settle(copy.start({ join: [...group.join, copy.address] }), 1000)
-    expect(await group.clock.settle(copy.member!.failed, 10_000)).toMatchObject({ address: original.address })
+    expect(await group.clock.settle(copy.member!.failed, 10_000)).toMatchObject({
+      message: expect.stringContaining(original.address),
+    })
     expect(addressesOf(leader)).toEqual(before)
     await group.stop()
   })

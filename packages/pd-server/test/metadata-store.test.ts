@@ -155,8 +155,7 @@ describe('metadata store', () => {
     bytes[ends[0]! + 20]! ^= 1
     const error = await open(await diskWith(bytes)).catch((thrown) => thrown)
     expect(error).toHaveProperty('code', 'PD_METADATA_CORRUPTION')
-    expect(error.path).toBe(path)
-    expect(error.offset).toBe(ends[0])
+    expect(error.message).toMatch(new RegExp(`${path}.* ${ends[0]}\\b`))
     expect(error.message).toContain('Restore the file from a copy')
   })
 
@@ -189,7 +188,7 @@ describe('metadata store', () => {
     later.set(sealOf(later), 24)
     const error = await open(await diskWith(later)).catch((thrown) => thrown)
     expect(error).toHaveProperty('code', 'PD_METADATA_VERSION')
-    expect(error.found).toBe(2)
+    expect(error.message).toMatch(/version 2\b/)
   })
 
   it('rewrites its file when the log has outgrown the snapshot', async () => {

@@ -77,7 +77,7 @@ describe('embedded PD', () => {
         const metadata = await MetadataStore.open(disk, { directory, rewriteAfterBytes: 1 << 20 })
         await metadata.commit([{ key: name, value }])
         await metadata.close()
-        await expect(sampleDriver({ disk }), name).rejects.toMatchObject({ code: 'PD_METADATA_VALUE', key: name })
+        await expect(sampleDriver({ disk }), name).rejects.toThrow(name)
         await expect(sampleDriver({ disk }), name).rejects.toHaveProperty('code', 'PD_METADATA_VALUE')
       }
     }

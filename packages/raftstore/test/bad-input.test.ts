@@ -28,7 +28,7 @@ describe('a store does not open', () => {
     await other.write([{ type: 'put', regionId: 0, key: Uint8Array.of(1), value: owner }], { sync: true })
     await expect(openSingleStore(engine, other)).rejects.toMatchObject({
       code: 'RAFTSTORE_LOG_MISMATCH',
-      ownerStoreId: 2,
+      message: expect.stringContaining('store 2'),
     })
     // With its own log it opens as before.
     await (await openSingleStore(engine, log)).close()
@@ -48,7 +48,10 @@ describe('a store does not open', () => {
     await store.waitForSoleVoterLeaders()
     await store.close()
     await log.write([{ type: 'compact', regionId: 1, index: log.lastIndex(1)! + 1 }], { sync: true })
-    await expect(openSingleStore(engine, log)).rejects.toMatchObject({ code: 'RAFTSTORE_LOG_LOST', regionId: 1 })
+    await expect(openSingleStore(engine, log)).rejects.toMatchObject({
+      code: 'RAFTSTORE_LOG_LOST',
+      message: expect.stringContaining('region 1:'),
+    })
   })
 })
 

@@ -51,7 +51,7 @@ describe("the leader's hash", () => {
       await clock.advance(100)
       expect(failures).toHaveLength(1)
       expect(failures[0]).toHaveProperty('code', 'RAFTSTORE_INCONSISTENT_REPLICA')
-      expect(failures[0]).toMatchObject({ regionId: 1, index: 7 })
+      expect(failures[0]).toMatchObject({ message: expect.stringMatching(/^region 1:.* index 7\b/) })
       await check.close()
     }
   })

@@ -180,7 +180,7 @@ describe('a store that does not belong to the cluster', () => {
     const rejection = await openStore(engine, other).catch((error: unknown) => error)
     expect(rejection).toHaveProperty('code', 'RAFTSTORE_CLUSTER_ID_MISMATCH')
     const { clusterId } = (outcome as { identity: { clusterId: bigint } }).identity
-    expect(rejection).toMatchObject({ localClusterId: clusterId, remoteClusterId: other.id })
+    expect(rejection).toMatchObject({ message: expect.stringMatching(`local ${clusterId}.*remote ${other.id}`) })
     // Nothing was written on either side.
     expect(await other.isBootstrapped()).toBe(false)
     expect(await loadRegions(engine)).toHaveLength(1)

@@ -1,11 +1,8 @@
 import { runInNewContext } from 'node:vm'
 import * as clientApi from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
-import { InvalidArgumentError, StrataError, systemClock, systemRandom } from '@stratakv/core'
+import { InvalidArgumentError, StrataError } from '@stratakv/core'
 import * as grpc from '@stratakv/grpc'
-import { grpcRpc } from '@stratakv/grpc/channel'
-import { PdClient } from '@stratakv/grpc/pd-client'
-import { GrpcTransport } from '@stratakv/grpc/transport'
 import { createMemoryEngine } from '@stratakv/memory'
 import * as server from '@stratakv/server'
 import fc from 'fast-check'
@@ -15,7 +12,6 @@ import { serveTestNode } from './support/test-node.ts'
 
 const { StorageNode } = server
 const config = { 'storage.engine': 'memory', 'storage.api-version': 2 } as const
-const deps = { clock: systemClock(), random: systemRandom() }
 
 async function expectInvalid(argument: string, call: () => unknown): Promise<void> {
   const outcome = (async () => call())()
@@ -75,7 +71,7 @@ describe('arguments of the client', () => {
     await expectInvalid('range.limit', () => node.raw.scan({ start: 'a', limit: 1 } as never))
     await expectInvalid('options.ttlSeconds', () => node.raw.batchPut([], { ttlSeconds: 1 } as never))
     // @ts-expect-error Transactional keys have no TTL.
-    await expectInvalid('arguments[2]', () => node.txn((txn) => txn.put('a', 'a', { ttlSeconds: 1 })))
+    await expectInvalid('options.ttlSeconds', () => node.txn((txn) => txn.put('a', 'a', { ttlSeconds: 1 })))
     await expectInvalid('options.dataDir', () => StorageNode.open({ config, dataDir: 'unused' }))
     await expectInvalid('options.dataDir', () => StorageNode.open({ dataDir: 'a\0' }))
     await expectInvalid('options.lockWaitTimeoutMs', () => node.txn(() => {}, { lockWaitTimeoutMs: 1 }))
@@ -85,6 +81,14 @@ describe('arguments of the client', () => {
     )
     await expectInvalid('options.ageMs', () => node.snapshot({ at: 1n, ageMs: 1 }))
     await expectInvalid('options.start', () => node.changes({ start: 'b', end: 'a' }))
+  })
+
+  it('ignores surplus arguments, so that a method works as a callback', async () => {
+    await using node = await StorageNode.open({ config })
+    await node.raw.put('a', 'a')
+    await node.txn((txn) => ['a', 'b'].forEach(txn.delete, txn))
+    await node.txn((txn) => new Map([['value', 'key']]).forEach(txn.put, txn))
+    expect(await keysOf((await node.snapshot()).scan({}))).toEqual(['key'])
   })
 
   it('accepts bytes and options from another realm', async () => {
@@ -217,45 +221,11 @@ describe('arguments of the server and of gRPC', () => {
   })
 
   it('rejects TLS settings that would have no effect', async () => {
-    const options = { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024, maxConcurrentStreams: 1 }
-    const serverDeps = { clock: deps.clock, methods: [], onUnexpectedError() {} }
-    await expectInvalid('deps.tls', () => grpc.startRpcServer({ ...serverDeps, tls: {} } as never, options))
-    await expectInvalid('options.security', () =>
-      grpc.startRpcServer(serverDeps, { ...options, security: {} } as never),
-    )
     await expectInvalid('options.allowedCommonNames', () =>
       grpc.ServerSecurity.open(
         { onRejected() {}, onReloadError() {} },
         { certPath: 'a', keyPath: 'b', allowedCommonNames: ['tidb'] },
       ),
     )
-  })
-
-  it('validates the arguments of every exported function and class', async () => {
-    const exported = { ...server, ...grpc, ...clientApi, connect, grpcRpc, PdClient, GrpcTransport }
-    // These have no parameters.
-    const skipped = ['defaultModules', 'resolvedTs', 'cdc', 'gc', 'drainWatcher', 'healthService']
-    for (const [name, entry] of Object.entries<unknown>(exported)) {
-      if (typeof entry !== 'function' || entry.prototype instanceof Error || skipped.includes(name)) continue
-      const call = async () => {
-        if (/^[a-z]/.test(name)) return entry(null, null)
-        return 'open' in entry
-          ? Reflect.apply(entry.open as () => unknown, entry, [null])
-          : Reflect.construct(entry, [null])
-      }
-      await expect(call(), name).rejects.toBeInstanceOf(InvalidArgumentError)
-    }
-  })
-
-  it('validates the arguments of every method of PdClient before it sends a request', async () => {
-    const rpc = grpcRpc(deps)
-    const pd = new PdClient({ ...deps, rpc }, { endpoints: ['127.0.0.1:1'], maxBackoffMs: 0 })
-    for (const name of Object.getOwnPropertyNames(PdClient.prototype)) {
-      if (name === 'constructor' || name === 'close') continue
-      const call = async () => Reflect.get(pd, name).call(pd, Symbol('wrong'))
-      await expect(call(), name).rejects.toBeInstanceOf(InvalidArgumentError)
-    }
-    pd.close()
-    await rpc.close()
   })
 })

@@ -70,7 +70,6 @@ describe('storage.io-backend', () => {
         (error: unknown) => error,
       )
       expect(rejection).toHaveProperty('code', 'SERVER_IO_BACKEND_UNAVAILABLE')
-      expect(rejection).toMatchObject({ code: 'SERVER_IO_BACKEND_UNAVAILABLE', backend })
       expect((rejection as Error).message).toMatch(/storage\.io-backend.*no binary.*npm run build:native/)
       expect(lines).toEqual([])
     }

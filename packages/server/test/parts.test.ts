@@ -406,7 +406,7 @@ describe('parts that do not fit together', () => {
     }
     const error = await failedRestart({ parts: { engine } })
     expect(error).toHaveProperty('code', 'SERVER_ENGINE_MISMATCH')
-    expect(error.message).toContain('but a custom engine part is configured')
+    expect(error.message).toContain('but the node uses a custom engine part')
     expect(files).toEqual([])
   })
 

@@ -128,7 +128,7 @@ describe('settle', () => {
     await expect(clock.settle(new Promise(() => {}), 100)).rejects.toHaveProperty('code', 'TESTKIT_STILL_PENDING')
     const slow = sleep(clock, 200)
     const error = await clock.settle(slow, 100).catch((caught: unknown) => caught)
-    expect(error).toMatchObject({ code: 'TESTKIT_STILL_PENDING', timerCount: 1 })
+    expect(error).toMatchObject({ code: 'TESTKIT_STILL_PENDING', message: expect.stringMatching(/\b1 timer/) })
     await clock.advance(200)
     await slow
   })

@@ -11,16 +11,16 @@ const bytes = (text: string) => new TextEncoder().encode(text)
 
 /** FORMAT.md shows these bytes. */
 const goldenFile = `
-53 54 52 41 54 41 42 4B 01 00 00 00 01 00 00 00 00 00 00 00 2B 9B 8E 4B
+53 54 52 41 54 41 42 4B 01 00 00 00 01 00 00 00 00 00 00 00 B5 FF 77 09
 01 00 02 00 00 00 0E 00 00 00 0E 00 00 00 FB 83 12 36
 04 03 63 69 74 79 55 6C 6D 03 00 6F 6C 64
 FF 00 01 00 00 00 00 00 00 00 00 00 00 00 20 C7 A9 64`
 const goldenManifest =
-  '{"product":"stratakv-backup","format":1,"id":"00112233445566778899aabbccddeeff","apiVersion":"V2","clusterId":"7301584293846253569","ts":"462345678901234567","consistent":true,"markTs":"462345678901234999","clockOffsetMs":0,"maxClockOffsetMs":0,"scope":{"owner":1,"start":"61","end":""},"keyspaces":[{"id":1,"name":"shop","state":"enabled","createdAt":1790000000,"config":{"team":"a"},"seenTs":"462345678901234567"}],"createdBy":"0.1.0","sum":{"count":2,"bytes":10,"crc64Xor":"10837468621912722342"},"files":[{"name":"data-000001.skb","sizeBytes":74,"sha256":"084f1e2e52649ba071684890a7809836b09481456418cddf5af816b7e4fff1d2","firstKey":"63697479","lastKey":"6F6C64","sum":{"count":2,"bytes":10,"crc64Xor":"10837468621912722342"}}],"sha256":"f490f06c28b4b9ef74ef2b8feec317cde9c33cb57358c14367ed430ae87ec8bc"}\n'
+  '{"product":"stratakv-backup","format":1,"id":"00112233445566778899aabbccddeeff","apiVersion":"V2","clusterId":"7301584293846253569","ts":"462345678901234567","consistent":true,"markTs":"462345678901234999","clockOffsetMs":0,"maxClockOffsetMs":0,"scope":{"owner":1,"start":"61","end":""},"keyspaces":[{"id":1,"name":"shop","state":"enabled","createdAt":1790000000,"config":{"team":"a"},"seenTs":"462345678901234567"}],"createdBy":"0.1.0","sum":{"count":2,"bytes":10,"crc64Xor":"10837468621912722342"},"files":[{"name":"data-000001.skb","sizeBytes":74,"sha256":"acb511be20782b64f129eb8fe22083117ab68cec8b67d972c1630e449d651ab0","firstKey":"63697479","lastKey":"6F6C64","sum":{"count":2,"bytes":10,"crc64Xor":"10837468621912722342"}}],"sha256":"b5d6f221e0409fd44d2717fe37b5c0257e54ac4b4e979ca35d58ebbf171557bf"}\n'
 
 /** FORMAT.md shows these bytes too. "city" expires 600 seconds after 1,790,000,000. */
 const goldenExpiringFile = `
-53 54 52 41 54 41 42 4B 01 00 00 00 01 00 00 00 00 00 00 00 2B 9B 8E 4B
+53 54 52 41 54 41 42 4B 01 00 00 00 01 00 00 00 00 00 00 00 B5 FF 77 09
 02 00 02 00 00 00 1E 00 00 00 1E 00 00 00 1F EF 51 87
 04 03 D8 3D B1 6A 00 00 00 00 63 69 74 79 55 6C 6D 03 00 00 00 00 00 00 00 00 00 6F 6C 64
 FF 00 01 00 00 00 00 00 00 00 00 00 00 00 20 C7 A9 64`

@@ -241,7 +241,7 @@ describe('an operation that the change feed cannot see', () => {
     const { placementDriver, storeId } = source.store
     const store = (await placementDriver.store(storeId))!
     await placementDriver.putStore({ ...store, startTimestamp: store.startTimestamp + 1 })
-    await expect(backUp('changes', { since: at('full') })).rejects.toMatchObject({ reason: 'unrecorded-store' })
+    await expect(backUp('changes', { since: at('full') })).rejects.toThrow('cannot account for all data')
   })
 
   const embeddedPd = () => source.placementDriver as EmbeddedPlacementDriver
@@ -263,10 +263,10 @@ describe('an operation that the change feed cannot see', () => {
     await (await addStore(900))()
     await backUp('first', { since: at('full') })
     await (await addStore(901))()
-    await expect(backUp('second', { since: at('first') })).rejects.toMatchObject({ reason: 'unrecorded-store' })
+    await expect(backUp('second', { since: at('first') })).rejects.toThrow('cannot account for all data')
     await backUp('new')
     await embeddedPd().removeTombstones()
-    await expect(backUp('third', { since: at('first') })).rejects.toMatchObject({ reason: 'unrecorded-store' })
+    await expect(backUp('third', { since: at('first') })).rejects.toThrow('cannot account for all data')
     await backUp('new-changes', { since: at('new') })
   })
 
@@ -278,11 +278,14 @@ describe('an operation that the change feed cannot see', () => {
       crash,
     )
     const ts = await now(source)
-    await expect(backUp('blocked')).rejects.toMatchObject({ code: 'BACKUP_RANGE_DELETED', isOpen: true })
+    await expect(backUp('blocked')).rejects.toMatchObject({
+      code: 'BACKUP_RANGE_DELETED',
+      message: expect.stringContaining('once the deletion has ended'),
+    })
     await remove()
     await expect(backUp('early', { at: ts, mode: 'txn' })).rejects.toMatchObject({
       code: 'BACKUP_RANGE_DELETED',
-      isOpen: false,
+      message: expect.stringMatching(/in an empty directory$/),
     })
     await backUp('full')
     await backUp('changes', { since: at('full') })
@@ -326,7 +329,7 @@ describe('an operation that the change feed cannot see', () => {
     await v1.raw.put('key', 'value')
     expect(await backUpCluster(v1, at('both'))).toMatchObject({ isSnapshot: false, omissions: [] })
     for (const options of [{ since: at('both') }, { follow: true }, { since: at('empty'), mode: 'raw' } as const])
-      await expect(backUpCluster(v1, at('changes'), options)).rejects.toMatchObject({ reason: 'raw-v1' })
+      await expect(backUpCluster(v1, at('changes'), options)).rejects.toThrow('raw keys have timestamps only in API V2')
     expect(await backUpCluster(v1, at('changes'), { since: at('both'), mode: 'txn' })).toMatchObject({
       isSnapshot: true,
     })
@@ -338,7 +341,7 @@ describe('an operation that the change feed cannot see', () => {
       config: { 'storage.engine': 'memory', 'storage.api-version': 2 },
     })
     const options = { keyspace: 'DEFAULT', mode: 'raw' } as const
-    await expect(backUpCluster(bare, at('snapshot'), options)).rejects.toMatchObject({ reason: 'no-change-feed' })
+    await expect(backUpCluster(bare, at('snapshot'), options)).rejects.toThrow(/^cannot back up changes: .*cdc/i)
     expect((await backUpCluster(bare, at('scan'), { ...options, consistent: false })).isSnapshot).toBe(false)
     await expect(backUpCluster(bare, at('changes'), { since: at('scan') })).rejects.toThrow(/is not a snapshot/)
   })

@@ -162,7 +162,9 @@ describe('a restore', () => {
       }
       const rejection = restore(target)
       await expect(rejection).rejects.toHaveProperty('code', 'RESTORE_MISMATCH')
-      await expect(rejection).rejects.toMatchObject({ kind, message: expect.stringContaining(toHex(key.subarray(4))) })
+      await expect(rejection).rejects.toThrow(
+        new RegExp(`${toHex(key.subarray(4))}.* ${kind === 'extra' ? 'not in the backup' : kind}`),
+      )
       // Follow the advice in the error message.
       target.write = write
       await restore(target, { policy: 'overwrite' })

@@ -1,4 +1,5 @@
 import type { KeyRange, Timestamp } from '@stratakv/core'
+import { InvalidArgumentError } from '@stratakv/core'
 import { checkArgument } from '@stratakv/core/internal'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
@@ -111,7 +112,11 @@ export abstract class BaseTransaction implements AsyncDisposable {
    *
    * @throws EntryTooLargeError, TransactionTooLargeError. Both leave the transaction unchanged.
    */
-  put(key: Bytes, value: Bytes): void {
+  put(key: Bytes, value: Bytes): void
+  put(key: Bytes, value: Bytes, options?: { readonly ttlSeconds?: unknown }): void {
+    // The raw client's `put` has this option. To ignore it here would keep the key forever.
+    if (options?.ttlSeconds !== undefined)
+      throw new InvalidArgumentError('options.ttlSeconds', 'is not supported: transactional keys have no TTL')
     this.checkActive()
     const { writeSlab } = this.env.bytes
     this.buffer.put(writeSlab.copyArgument('key', key), writeSlab.copyArgument('value', value))

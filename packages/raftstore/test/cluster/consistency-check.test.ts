@@ -45,7 +45,7 @@ describe('the replicas of a region', () => {
     await cluster.clock.settle(other.engines.engine.write([changed], { sync: true }), 1_000)
     await cluster.clock.advance(3 * intervalMs)
     expect(other.store.failure).toHaveProperty('code', 'RAFTSTORE_INCONSISTENT_REPLICA')
-    expect(other.store.failure).toMatchObject({ code: 'RAFTSTORE_INCONSISTENT_REPLICA', regionId: 1 })
+    expect(other.store.failure).toMatchObject({ message: expect.stringContaining('region 1:') })
     for (const { id, store } of cluster.stores) if (id !== other.id) expect(store.failure).toBeUndefined()
     // The two matching stores keep running.
     await write(cluster, 'key', 'next')

@@ -12,7 +12,7 @@ import {
   sleep,
   unlimitedAdmission,
 } from '@stratakv/core'
-import { withComponent } from '@stratakv/core/internal'
+import { checkArgument, withComponent } from '@stratakv/core/internal'
 import { healthService, PdErrorLog } from '@stratakv/grpc'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { checkStoreIsStopped } from '@stratakv/grpc/transport'
@@ -64,6 +64,7 @@ import {
   publishClusterApiVersion,
 } from './cluster-api-version.ts'
 import { EmbeddedClient } from './embedded-client.ts'
+import { regionObserverCheck } from './observer-check.ts'
 import type { Store } from './store.ts'
 
 /** Maximum size of one write that persists in-memory locks before a leader transfer or merge. */
@@ -169,7 +170,10 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
     },
     keyspace: (name) => client.keyspace(name),
     createClient: (options) => client.create(options),
-    observe: (observer) => raftStore.observe(observer),
+    observe(observer) {
+      checkArgument('observer', observer, regionObserverCheck)
+      return raftStore.observe(observer)
+    },
     split: (region, keys) => ensurePdWorker().split(region, keys),
     gcSafePoint: () => safePointGuard.gcSafePoint(),
   }

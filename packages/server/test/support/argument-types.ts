@@ -110,7 +110,7 @@ export function record(fields: Record<string, ArgumentType>, ...required: string
   }
 }
 
-/** An argument list. */
+/** An argument list. Surplus arguments are allowed. */
 export function parameters(...types: ArgumentType[]): ArgumentType {
   const valid = types.map((type) => type.valid)
   return {
@@ -120,9 +120,6 @@ export function parameters(...types: ArgumentType[]): ArgumentType {
       fc.tuple(...valid, anything),
       ...types.map((type, index) => ({ arbitrary: fc.tuple(...valid.with(index, type.mutated)), weight: 3 })),
     ),
-    allows: (args) =>
-      Array.isArray(args) &&
-      types.every((type, index) => type.allows(args[index])) &&
-      args.slice(types.length).every((extraArgs) => extraArgs === undefined),
+    allows: (args) => Array.isArray(args) && types.every((type, index) => type.allows(args[index])),
   }
 }
