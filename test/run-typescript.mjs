@@ -1,20 +1,35 @@
 // node --conditions=stratakv-source --import THIS PROGRAM.ts: runs this repository's sources without a build. Node 20 does not read
 // TypeScript, so the types are stripped when a file is loaded. For tests, and the child processes and worker threads that they start.
-import { readFile } from 'node:fs/promises'
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { register } from 'node:module'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { isMainThread } from 'node:worker_threads'
-import { transform } from 'esbuild'
+import { isMainThread, threadId } from 'node:worker_threads'
+import { transform, version } from 'esbuild'
 
 if (isMainThread) register(import.meta.url)
 
 /** The source map, which is part of the code, gives the errors of failed tests the lines of the source. */
 const options = { loader: 'ts', target: 'node20.19', sourcemap: 'inline', sourcesContent: false }
+/** Hundreds of processes load the same files in one test run. */
+const cacheDirectory = join(import.meta.dirname, '../node_modules/.cache/run-typescript')
 
 export async function load(url, context, nextLoad) {
   const file = url.split('?')[0]
   if (!file.endsWith('.ts')) return nextLoad(url, context)
-  const sourcefile = fileURLToPath(file)
-  const { code } = await transform(await readFile(sourcefile, 'utf8'), { ...options, sourcefile })
-  return { format: 'module', source: code, shortCircuit: true }
+  return { format: 'module', source: await stripTypes(fileURLToPath(file)), shortCircuit: true }
+}
+
+async function stripTypes(sourcefile) {
+  const source = readFileSync(sourcefile, 'utf8')
+  const hash = createHash('sha1').update(JSON.stringify([version, options, sourcefile])).update(source)
+  const cached = join(cacheDirectory, hash.digest('hex'))
+  if (existsSync(cached)) return readFileSync(cached, 'utf8')
+  const { code } = await transform(source, { ...options, sourcefile })
+  const temporary = `${cached}.${process.pid}.${threadId}`
+  mkdirSync(cacheDirectory, { recursive: true })
+  writeFileSync(temporary, code)
+  renameSync(temporary, cached)
+  return code
 }
