@@ -36,6 +36,8 @@ it('internal packages say so, and are pinned exactly', () => {
 })
 
 it('the API reports list at most 900 exports', () => {
-  const exports = readdirSync(join(root, 'api')).flatMap((name) => read(`api/${name}`).match(/^export /gm) ?? [])
+  const reports = readdirSync(join(root, 'api')).map((name) => read(`api/${name}`))
+  const members = reports.flatMap((text) => text.match(/^declare namespace .*?^\}/gms) ?? [])
+  const exports = [...reports.join('').matchAll(/^export /gm), ...members.join('').matchAll(/^ {8}\w/gm)]
   expect(exports.length).toBeLessThanOrEqual(900)
 })

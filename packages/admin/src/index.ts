@@ -5,6 +5,8 @@
  * @example
  * const { count } = await backUpCluster({ endpoints: ['127.0.0.1:2379'] }, '/backups/monday')
  */
+
+export { AdminError } from './admin-error.ts'
 export {
   type BackupOptions,
   backUpCluster,
@@ -26,14 +28,12 @@ export type { KeyCounts, RestorePlan, RestoreSummary } from './backup/restore-ba
 export type { BackupMode, KeySelection } from './backup/scope.ts'
 export { inspectCluster } from './doctor/cluster-check.ts'
 export type { DirectoryInfo, DoctorProgress, DoctorReport } from './doctor/directory-inspection.ts'
-export { DataDirectoryNotFoundError, type DoctorOptions, inspectDataDirectory } from './doctor/doctor.ts'
+export { type DoctorOptions, inspectDataDirectory } from './doctor/doctor.ts'
 export type { Finding, FindingCode, RepairKind, Severity } from './doctor/finding.ts'
 export type { RecordCounts } from './doctor/mvcc-record-checker.ts'
-export { RecoveryError } from './recovery/errors.ts'
 export { type ExportOptions, type ExportPlan, exportStore } from './recovery/export-store.ts'
 export {
   type FailedStoresPlan,
-  RecoveryFailedError,
   type RemoveFailedStoresOptions,
   removeFailedStores,
 } from './recovery/failed-stores.ts'

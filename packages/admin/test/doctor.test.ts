@@ -9,7 +9,7 @@ import { DataDirectoryInUseError, type Parts, StorageNode } from '@stratakv/serv
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { anyPorts, bytes } from '../../server/test/support/test-node.ts'
 import type { DoctorProgress } from '../src/doctor/directory-inspection.ts'
-import { DataDirectoryNotFoundError, type DoctorOptions, inspectDataDirectory } from '../src/doctor/doctor.ts'
+import { type DoctorOptions, inspectDataDirectory } from '../src/doctor/doctor.ts'
 
 /** A data directory with flushed raw keys and transactions in all states, copied for each test. */
 let parent: string
@@ -139,7 +139,10 @@ describe('a healthy directory', () => {
 
 describe('the doctor rejects', () => {
   it('a missing or unrelated directory, without creating files in it', async () => {
-    await expect(examine({ directory: join(parent, 'nowhere') })).rejects.toThrow(DataDirectoryNotFoundError)
+    await expect(examine({ directory: join(parent, 'nowhere') })).rejects.toHaveProperty(
+      'code',
+      'DOCTOR_DIRECTORY_NOT_FOUND',
+    )
     await expect(examine({ directory: parent })).rejects.toHaveProperty('code', 'SERVER_FOREIGN_DATA_DIRECTORY')
     expect((await readdir(parent)).sort()).toEqual(['data', 'healthy'])
     await writeFile(join(dataDir, 'STRATAKV'), '{"product":"other"}')

@@ -12,9 +12,10 @@ import {
 } from '@stratakv/core'
 import { encodeKey, MvccCorruptionError } from '@stratakv/mvcc'
 import type { CaptureMetrics } from './capture-metrics.ts'
+import { ChangeFeedError } from './change-feed-error.ts'
 import { rowBytes } from './change-row.ts'
 import { type ChangeScan, intersectRanges } from './change-scan.ts'
-import { CheckpointBelowSafePointError, ScanCorruptionError } from './errors.ts'
+import { CheckpointBelowSafePointError } from './errors.ts'
 import { RawScan } from './raw-scan.ts'
 import { ScanLimiter } from './scan-limiter.ts'
 import type { Subscription, SubscriptionRequest } from './subscription.ts'
@@ -73,7 +74,7 @@ export class IncrementalScanRunner {
    * subscription has ended.
    *
    * @param onBegin called right before the snapshot is taken: the subscription must observe all writes from then on
-   * @throws RegionError, ScanCorruptionError, CheckpointBelowSafePointError
+   * @throws RegionError, CHANGE_FEED_SCAN_CORRUPTION, CheckpointBelowSafePointError
    */
   async run(subscription: Subscription, onBegin: () => void): Promise<void> {
     if (this.#totalScanCount >= this.#options.maxScanCount)
@@ -141,7 +142,15 @@ export class IncrementalScanRunner {
         error instanceof MvccCorruptionError ||
         (error instanceof ApiVersionError && error.code === 'STORAGE_MALFORMED_RAW_DATA') ||
         error instanceof EngineCorruptionError
-      throw isCorrupt ? new ScanCorruptionError(subscription.request.regionId, error) : error
+      throw isCorrupt
+        ? new ChangeFeedError(
+            'CHANGE_FEED_SCAN_CORRUPTION',
+            `cannot read the changes of region ${subscription.request.regionId}: ${error.message}. Repair or exclude the corrupt keys`,
+            {
+              cause: error,
+            },
+          )
+        : error
     } finally {
       scan.close()
     }

@@ -11,7 +11,7 @@ import { assert } from '@stratakv/core/internal'
 import type { SubscriptionId } from './change-event.ts'
 import type { ChangeQueue } from './change-queue.ts'
 import { type ChangeRow, rowBytes } from './change-row.ts'
-import { CongestedError } from './errors.ts'
+import { congestedError } from './errors.ts'
 
 export interface SubscriptionRequest extends SubscriptionId {
   /** The region's epoch as the subscriber knows it. Only the version is checked. */
@@ -92,7 +92,7 @@ export class Subscription {
     const sizeBytes = sizeOf(rows)
     if (!this.#queue.tryReserve(sizeBytes)) {
       this.#queue.drop(this.request)
-      this.end(new CongestedError(this.request.regionId))
+      this.end(congestedError(this.request.regionId))
       return false
     }
     this.#buffered.push({ type: 'rows', index, rows, sizeBytes })

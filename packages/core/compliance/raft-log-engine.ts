@@ -1,12 +1,6 @@
 import { emptyBytes, equalBytes } from '../src/byte-order.ts'
 import { ClosedError } from '../src/errors.ts'
-import {
-  type RaftLogChange,
-  RaftLogCompactedError,
-  type RaftLogEngine,
-  RaftLogGapError,
-  RaftLogUnavailableError,
-} from '../src/raft-log-engine.ts'
+import type { RaftLogChange, RaftLogEngine } from '../src/raft-log-engine.ts'
 import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from './raft-log-model.ts'
 import type { TestApi } from './test-api.ts'
 
@@ -156,15 +150,13 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect(await upTo(9)).toEqual(['aaaa', 'bb', 'cc', 'd'])
     })
 
-    test('outside the log cause an error that reports the log bounds', async (engine) => {
-      expect(await captureError(() => engine.entries(1, 1, 2))).toBeInstanceOf(RaftLogUnavailableError)
+    test('outside the log cause an error that tells compacted from future entries', async (engine) => {
+      expect(await captureError(() => engine.entries(1, 1, 2))).toHaveProperty('code', 'RAFT_LOG_UNAVAILABLE')
       await engine.write([append(1, 10, 'a', 'b', 'c'), compact(1, 11)], unsynced)
       const below = await captureError(() => engine.entries(1, 10, 12))
-      expect(below).toBeInstanceOf(RaftLogCompactedError)
-      expect((below as RaftLogCompactedError).firstIndex).toBe(11)
+      expect(below).toHaveProperty('code', 'RAFT_LOG_COMPACTED')
       const beyond = await captureError(() => engine.entries(1, 11, 14))
-      expect(beyond).toBeInstanceOf(RaftLogUnavailableError)
-      expect((beyond as RaftLogUnavailableError).lastIndex).toBe(12)
+      expect(beyond).toHaveProperty('code', 'RAFT_LOG_UNAVAILABLE')
     })
 
     test('appended inside the log replace its entire tail', async (engine) => {
@@ -182,13 +174,13 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       const gap = await captureError(() =>
         engine.write([put(1, 'k', 'w'), append(2, 1, 'x'), append(1, 8, 'c')], unsynced),
       )
-      expect(gap).toBeInstanceOf(RaftLogGapError)
-      expect((gap as RaftLogGapError).expectedIndex).toBe(7)
-      expect(await captureError(() => engine.write([append(1, 4, 'c')], unsynced))).toBeInstanceOf(
-        RaftLogCompactedError,
+      expect(gap).toHaveProperty('code', 'RAFT_LOG_GAP')
+      expect(await captureError(() => engine.write([append(1, 4, 'c')], unsynced))).toHaveProperty(
+        'code',
+        'RAFT_LOG_COMPACTED',
       )
       const inBatch = await captureError(() => engine.write([append(3, 1, 'x'), append(3, 3, 'y')], unsynced))
-      expect(inBatch).toBeInstanceOf(RaftLogGapError)
+      expect(inBatch).toHaveProperty('code', 'RAFT_LOG_GAP')
       expect(await describeRaftLog(engine)).toEqual(['1 from 5: [61] [62]; 6B=[76]'])
       await engine.write([append(1, 7, 'c')], unsynced)
       expect(await readLog(engine, 1)).toEqual(['a', 'b', 'c'])

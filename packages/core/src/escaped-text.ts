@@ -1,16 +1,4 @@
-import { StrataError } from './errors.ts'
-
-/** A string contains an unknown backslash escape. */
-export class InvalidEscapeError extends StrataError {
-  readonly code = 'CORE_INVALID_ESCAPE'
-  /** The backslash and what follows it. */
-  readonly found: string
-
-  constructor(found: string) {
-    super(`invalid escape sequence ${found}: use \\x and two hex digits for a byte, or \\\\ for a backslash`)
-    this.found = found
-  }
-}
+import { ParseError } from './parse-error.ts'
 
 /** Matches the backslash, and characters that are invisible or affect how other characters are rendered. */
 const needsEscape = /[\\\p{C}\p{Zl}\p{Zp}]/gu
@@ -43,7 +31,7 @@ export function toEscapedText(bytes: Uint8Array): string {
   return text
 }
 
-/** Parses the output of {@link toEscapedText}, or user input in the same format. @throws InvalidEscapeError */
+/** Parses the output of {@link toEscapedText}, or user input in the same format. @throws CORE_INVALID_ESCAPE */
 export function fromEscapedText(text: string): Uint8Array {
   const parts = text.split(/(\\(?:x[0-9a-fA-F]{2}|.?))/su)
   const bytes: number[] = []
@@ -51,7 +39,11 @@ export function fromEscapedText(text: string): Uint8Array {
     if (!part.startsWith('\\')) for (const byte of encoder.encode(part)) bytes.push(byte)
     else if (part === '\\\\') bytes.push(0x5c)
     else if (part.length === 4) bytes.push(Number.parseInt(part.slice(2), 16))
-    else throw new InvalidEscapeError(part)
+    else
+      throw new ParseError(
+        'CORE_INVALID_ESCAPE',
+        `invalid escape sequence ${part}: use \\x and two hex digits for a byte, or \\\\ for a backslash`,
+      )
   }
   return Uint8Array.from(bytes)
 }

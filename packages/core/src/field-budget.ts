@@ -1,4 +1,4 @@
-import { StrataError } from './errors.ts'
+import { ParseError } from './parse-error.ts'
 
 /**
  * Maximum number of fields in one network message, including nested fields and list elements. This is enough for
@@ -6,15 +6,6 @@ import { StrataError } from './errors.ts'
  * Raft splits messages at 1 MiB.
  */
 export const maxMessageFields = 2_500_000
-
-/** A message has more fields than its {@link FieldBudget} allows. Not retryable. */
-export class TooManyFieldsError extends StrataError {
-  readonly code = 'TOO_MANY_FIELDS'
-
-  constructor(maxCount: number) {
-    super(`the message has more than ${maxCount} fields and list elements; split it into smaller batches`)
-  }
-}
 
 /**
  * Counts and limits the fields that a decoder reads from one untrusted message. A size limit alone does not bound
@@ -34,10 +25,14 @@ export class FieldBudget {
 
   /**
    * Counts `count` fields or list elements against the limit. Call it before allocating them.
-   * @throws TooManyFieldsError
+   * @throws TOO_MANY_FIELDS
    */
   take(count: number): void {
     this.#usedCount += count
-    if (this.#usedCount > this.#maxCount) throw new TooManyFieldsError(this.#maxCount)
+    if (this.#usedCount > this.#maxCount)
+      throw new ParseError(
+        'TOO_MANY_FIELDS',
+        `the message has more than ${this.#maxCount} fields and list elements; split it into smaller batches`,
+      )
   }
 }

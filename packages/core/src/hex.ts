@@ -1,15 +1,7 @@
-import { StrataError } from './errors.ts'
+import { ParseError } from './parse-error.ts'
 
-/** The input is not a valid hex string. */
-export class InvalidHexError extends StrataError {
-  readonly code = 'CORE_INVALID_HEX'
-  /** The invalid input. May not be a string if it was parsed from JSON. */
-  readonly text: unknown
-
-  constructor(text: unknown) {
-    super(`"${text}" is not a valid hex string`)
-    this.text = text
-  }
+export function invalidHexError(text: unknown): ParseError {
+  return new ParseError('CORE_INVALID_HEX', `"${text}" is not a valid hex string`)
 }
 
 const digitCodes = new TextEncoder().encode('0123456789ABCDEF')
@@ -25,9 +17,9 @@ export function toHex(bytes: Uint8Array): string {
   return decoder.decode(codes)
 }
 
-/** Decodes an uppercase or lowercase hex string. @throws InvalidHexError */
+/** Decodes an uppercase or lowercase hex string. @throws CORE_INVALID_HEX */
 export function fromHex(text: string): Uint8Array {
-  if (typeof text !== 'string' || text.length % 2 !== 0 || /[^0-9a-fA-F]/.test(text)) throw new InvalidHexError(text)
+  if (typeof text !== 'string' || text.length % 2 !== 0 || /[^0-9a-fA-F]/.test(text)) throw invalidHexError(text)
   const bytes = new Uint8Array(text.length / 2)
   for (let at = 0; at < bytes.length; at++) bytes[at] = (digitAt(text, at * 2) << 4) | digitAt(text, at * 2 + 1)
   return bytes

@@ -109,20 +109,16 @@ export type {
   StoreStats,
 } from './placement-driver.ts'
 export {
-  RaftLogBatchTooLargeError,
   type RaftLogChange,
-  RaftLogCompactedError,
   RaftLogCorruptionError,
   type RaftLogEngine,
   type RaftLogEngineSupports,
-  RaftLogGapError,
-  RaftLogPoisonedError,
   type RaftLogReadOptions,
-  RaftLogUnavailableError,
   type RaftLogValue,
   type RaftLogValueRange,
   type RaftLogWriteOptions,
 } from './raft-log-engine.ts'
+export { RaftLogError } from './raft-log-error.ts'
 export { type Random, randomBelow } from './random.ts'
 export type {
   ClusterId,

@@ -5,17 +5,26 @@ export { type Check, checkArgument, checkBytes, is, type Shape, type Violation, 
 export { assert, unreachable } from './assert.ts'
 export { ByteQuota } from './byte-quota.ts'
 export { maxCompressorRawBytes } from './compressor.ts'
-export { fromEscapedText, InvalidEscapeError, toEscapedText } from './escaped-text.ts'
-export { maxMessageFields, TooManyFieldsError } from './field-budget.ts'
+export { fromEscapedText, toEscapedText } from './escaped-text.ts'
+export { maxMessageFields } from './field-budget.ts'
 export { fileError, openModeCheck, parentDirectory } from './file-system.ts'
 export { writeStallThresholdsCheck } from './flow-control-factors.ts'
 export { formatValueForError } from './format-value.ts'
-export { fromHex, InvalidHexError, toHex } from './hex.ts'
+export { fromHex, toHex } from './hex.ts'
 export { engineWriteOptionsCheck, keyChangeCheck } from './kv-engine.ts'
 export { loggerCheck, logLevels, withComponent } from './logger.ts'
 export { withCatch, withFinally } from './maybe-promise.ts'
+export { ParseError } from './parse-error.ts'
 export { builtInGcCaller, externalGcMarkerKey, rangeDeletionsPrefix, removedStoresPrefix } from './placement-driver.ts'
-export { raftLogChangeCheck, raftLogWriteOptionsCheck } from './raft-log-engine.ts'
+export {
+  raftLogBatchTooLargeError,
+  raftLogChangeCheck,
+  raftLogCompactedError,
+  raftLogGapError,
+  raftLogPoisonedError,
+  raftLogUnavailableError,
+  raftLogWriteOptionsCheck,
+} from './raft-log-engine.ts'
 export { randomFraction } from './random.ts'
 export type { RawWritesInFlight } from './raw-writes-in-flight.ts'
 export { formatEpoch, formsQuorum, regionCheck } from './region.ts'

@@ -2,6 +2,7 @@ import { is } from './arguments.ts'
 import { StrataError } from './errors.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 import type { MemoryReporter } from './memory-tracker.ts'
+import { RaftLogError } from './raft-log-error.ts'
 import type { LogIndex, RegionId } from './region.ts'
 
 export interface RaftLogEngineSupports {
@@ -73,9 +74,9 @@ export interface RaftLogEngine extends MemoryReporter {
    *
    * The engine owns the buffers until the promise settles. If any change is invalid for the log, nothing is written.
    * After a failed sync, or a failed write that could not be undone, the engine rejects all further writes with
-   * RaftLogPoisonedError but still serves reads.
-   * @throws RaftLogGapError, RaftLogCompactedError, RaftLogBatchTooLargeError, NoSpaceError, FileIoError,
-   * RaftLogPoisonedError
+   * RAFT_LOG_POISONED but still serves reads.
+   * @throws RAFT_LOG_GAP, RAFT_LOG_COMPACTED, RAFT_LOG_BATCH_TOO_LARGE, NoSpaceError, FileIoError,
+   * RAFT_LOG_POISONED
    */
   write(changes: readonly RaftLogChange[], options: RaftLogWriteOptions): Promise<number>
   /** Resolves when every write that resolved before this call is durable. */
@@ -87,8 +88,8 @@ export interface RaftLogEngine extends MemoryReporter {
   entry(regionId: RegionId, index: LogIndex): MaybePromise<Uint8Array | undefined>
   /**
    * The entries with indexes in `[from, to)`. An empty range always returns an empty list.
-   * @throws RaftLogCompactedError when `from` is below the first index
-   * @throws RaftLogUnavailableError when the range extends beyond the last index, or the region has no entries
+   * @throws RAFT_LOG_COMPACTED when `from` is below the first index
+   * @throws RAFT_LOG_UNAVAILABLE when the range extends beyond the last index, or the region has no entries
    * @throws RaftLogCorruptionError
    */
   entries(
@@ -114,65 +115,36 @@ export interface RaftLogEngine extends MemoryReporter {
   close(): Promise<void>
 }
 
-/** An append would leave a gap between the log's last entry and the new ones. The whole write was rejected. */
-export class RaftLogGapError extends StrataError {
-  readonly code = 'RAFT_LOG_GAP'
-  readonly regionId: RegionId
-  /** First index of the append. */
-  readonly firstIndex: LogIndex
-  /** The index that the log expects next. */
-  readonly expectedIndex: LogIndex
-  constructor(regionId: RegionId, firstIndex: LogIndex, expectedIndex: LogIndex) {
-    super(
-      `region ${regionId}: an append at index ${firstIndex} would leave a gap, the next index of the log is ${expectedIndex}`,
-    )
-    this.regionId = regionId
-    this.firstIndex = firstIndex
-    this.expectedIndex = expectedIndex
-  }
+export function raftLogGapError(regionId: RegionId, firstIndex: LogIndex, expectedIndex: LogIndex): RaftLogError {
+  return new RaftLogError(
+    'RAFT_LOG_GAP',
+    `region ${regionId}: an append at index ${firstIndex} would leave a gap, the next index of the log is ${expectedIndex}`,
+  )
 }
 
-/** The entry has been compacted, so it can be neither read nor overwritten. */
-export class RaftLogCompactedError extends StrataError {
-  readonly code = 'RAFT_LOG_COMPACTED'
-  readonly regionId: RegionId
-  readonly index: LogIndex
-  readonly firstIndex: LogIndex
-  constructor(regionId: RegionId, index: LogIndex, firstIndex: LogIndex) {
-    super(`region ${regionId}: entry ${index} is compacted, the first index is ${firstIndex}`)
-    this.regionId = regionId
-    this.index = index
-    this.firstIndex = firstIndex
-  }
+export function raftLogCompactedError(regionId: RegionId, index: LogIndex, firstIndex: LogIndex): RaftLogError {
+  return new RaftLogError(
+    'RAFT_LOG_COMPACTED',
+    `region ${regionId}: entry ${index} is compacted, the first index is ${firstIndex}`,
+  )
 }
 
-/** The requested entries are beyond the end of the log. */
-export class RaftLogUnavailableError extends StrataError {
-  readonly code = 'RAFT_LOG_UNAVAILABLE'
-  readonly regionId: RegionId
-  /** The first missing index. */
-  readonly index: LogIndex
-  readonly lastIndex: LogIndex | undefined
-  constructor(regionId: RegionId, index: LogIndex, lastIndex: LogIndex | undefined) {
-    super(
-      `region ${regionId}: entry ${index} is unavailable, ${lastIndex === undefined ? 'the log is empty' : `the log ends at ${lastIndex}`}`,
-    )
-    this.regionId = regionId
-    this.index = index
-    this.lastIndex = lastIndex
-  }
+export function raftLogUnavailableError(
+  regionId: RegionId,
+  index: LogIndex,
+  lastIndex: LogIndex | undefined,
+): RaftLogError {
+  return new RaftLogError(
+    'RAFT_LOG_UNAVAILABLE',
+    `region ${regionId}: entry ${index} is unavailable, ${lastIndex === undefined ? 'the log is empty' : `the log ends at ${lastIndex}`}`,
+  )
 }
 
-/** A write exceeds the maximum batch size of the log. The whole write was rejected. */
-export class RaftLogBatchTooLargeError extends StrataError {
-  readonly code = 'RAFT_LOG_BATCH_TOO_LARGE'
-  readonly sizeBytes: number
-  readonly limitBytes: number
-  constructor(sizeBytes: number, limitBytes: number) {
-    super(`Raft log batch is too large: ${sizeBytes} bytes of entries exceed the limit of ${limitBytes}`)
-    this.sizeBytes = sizeBytes
-    this.limitBytes = limitBytes
-  }
+export function raftLogBatchTooLargeError(sizeBytes: number, limitBytes: number): RaftLogError {
+  return new RaftLogError(
+    'RAFT_LOG_BATCH_TOO_LARGE',
+    `Raft log batch is too large: ${sizeBytes} bytes of entries exceed the limit of ${limitBytes}`,
+  )
 }
 
 /** A Raft log file is corrupt. */
@@ -188,16 +160,12 @@ export class RaftLogCorruptionError extends StrataError {
   }
 }
 
-/**
- * An earlier failure left the tail of the log on disk in an unknown state, so the engine rejects all writes until it is
- * reopened. A failed sync is never retried, because the kernel may have dropped the dirty pages (Rebello et al., "Can
- * Applications Recover from fsync Failures?", USENIX ATC 2020).
- */
-export class RaftLogPoisonedError extends StrataError {
-  readonly code = 'RAFT_LOG_POISONED'
-  constructor(options?: ErrorOptions) {
-    super('an earlier Raft log write failed partway: reopen the log to accept writes again', options)
-  }
+export function raftLogPoisonedError(options?: ErrorOptions): RaftLogError {
+  return new RaftLogError(
+    'RAFT_LOG_POISONED',
+    'an earlier Raft log write failed partway: reopen the log to accept writes again',
+    options,
+  )
 }
 
 /** Run-time check for arguments of type {@link RaftLogChange}. */

@@ -12,7 +12,7 @@ export interface MessageCodec<T> {
    *
    * @param budget limits the number of decoded fields, and is set for untrusted input. A codec whose messages can
    * contain an unbounded number of objects must count those objects against the budget.
-   * @throws a codec-specific error if the bytes are malformed; TooManyFieldsError if `budget` is exceeded
+   * @throws a codec-specific error if the bytes are malformed; TOO_MANY_FIELDS if `budget` is exceeded
    */
   decode(bytes: Uint8Array, budget?: FieldBudget): T
 }

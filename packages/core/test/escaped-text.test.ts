@@ -1,6 +1,6 @@
 import { randomBelow, seededRandom } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { fromEscapedText, InvalidEscapeError, toEscapedText } from '../src/escaped-text.ts'
+import { fromEscapedText, toEscapedText } from '../src/escaped-text.ts'
 import { fromHex } from '../src/hex.ts'
 
 const utf8 = (text: string) => new TextEncoder().encode(text)
@@ -42,6 +42,6 @@ describe('fromEscapedText', () => {
   })
 
   it.each(['a\\', '\\n', '\\x4', '\\xzz'])('rejects %s', (text) => {
-    expect(() => fromEscapedText(text)).toThrow(InvalidEscapeError)
+    expect(() => fromEscapedText(text)).toThrow(expect.objectContaining({ code: 'CORE_INVALID_ESCAPE' }))
   })
 })

@@ -1,6 +1,6 @@
 import { emptyBytes } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { fromHex, InvalidHexError, toHex } from '../src/hex.ts'
+import { fromHex, invalidHexError, toHex } from '../src/hex.ts'
 
 describe('toHex', () => {
   it('produces two uppercase digits per byte', () => {
@@ -16,10 +16,10 @@ describe('fromHex', () => {
   })
 
   it.each(['0', 'xy', '0x0F', '00 0F', '00\n'])('rejects %j', (text) => {
-    expect(() => fromHex(text)).toThrow(InvalidHexError)
+    expect(() => fromHex(text)).toThrow(expect.objectContaining({ code: 'CORE_INVALID_HEX' }))
   })
 
   it('rejects non-string JSON values', () => {
-    expect(() => fromHex(12 as never)).toThrow(new InvalidHexError(12))
+    expect(() => fromHex(12 as never)).toThrow(invalidHexError(12))
   })
 })

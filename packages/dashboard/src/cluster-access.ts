@@ -1,18 +1,8 @@
 import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
 import type { HttpRequestOptions, PdStore, PdStores } from '@stratakv/client/pd-http'
-import { type HttpResponse, StrataError } from '@stratakv/core'
+import type { HttpResponse } from '@stratakv/core'
 import type { ModuleContext } from '@stratakv/server'
 import { DashboardError } from './dashboard-error.ts'
-
-/** PD did not return the store's address. */
-class StoreNotFoundError extends StrataError {
-  readonly code = 'SERVER_STORE_NOT_FOUND'
-  readonly storeId: number
-  constructor(storeId: number, response: string) {
-    super(`failed to get the address of store ${storeId} from PD: ${response.trim()}`)
-    this.storeId = storeId
-  }
-}
 
 /** The dashboard's HTTP client for PD and the stores. Each method rejects if its target is unreachable. */
 export interface ClusterAccess {
@@ -41,7 +31,11 @@ export function createClusterAccess({ pdHttp, auth }: Pick<ModuleContext, 'pdHtt
   const callStore: ClusterAccess['callStore'] = async (storeId, request) => {
     const pdResponse = await requestPlacementDriver(`/pd/api/v1/store/${storeId}`, request.signal)
     const text = bodyText(pdResponse)
-    if (pdResponse.status !== 200) throw new StoreNotFoundError(storeId, text)
+    if (pdResponse.status !== 200)
+      throw new DashboardError(
+        'SERVER_STORE_NOT_FOUND',
+        `failed to get the address of store ${storeId} from PD: ${text.trim()}`,
+      )
     const { store } = JSON.parse(text) as { readonly store: { readonly status_address?: string } }
     if (!store.status_address)
       throw new DashboardError(

@@ -6,4 +6,6 @@ export class DashboardError extends CodedError<
   | 'SERVER_NO_STATUS_PORT'
   /** A Data page request is invalid. */
   | 'SERVER_DATA_REQUEST'
+  /** PD did not return the store's address. */
+  | 'SERVER_STORE_NOT_FOUND'
 > {}

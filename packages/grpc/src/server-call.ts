@@ -9,7 +9,7 @@ import {
   StrataError,
   type Timer,
 } from '@stratakv/core'
-import { TooManyFieldsError } from '@stratakv/core/internal'
+import { ParseError } from '@stratakv/core/internal'
 import type { ActiveCalls } from './active-calls.ts'
 import type { CallScheduler } from './call-scheduler.ts'
 import { type CallOutcome, toTrailers } from './call-status.ts'
@@ -225,7 +225,7 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
       return request
     } catch (cause) {
       if (cause instanceof RpcStatusError) throw cause
-      if (cause instanceof TooManyFieldsError)
+      if (cause instanceof ParseError && cause.code === 'TOO_MANY_FIELDS')
         throw new RpcStatusError(rpcStatus.resourceExhausted, cause.message, { cause })
       const detail = cause instanceof Error ? cause.message : String(cause)
       throw new RpcStatusError(rpcStatus.internal, `malformed request: ${detail}`, { cause })

@@ -4,17 +4,24 @@ import {
   type LogIndex,
   type MemoryUsage,
   type RaftLogChange,
-  RaftLogCompactedError,
   type RaftLogEngine,
-  RaftLogGapError,
   type RaftLogReadOptions,
-  RaftLogUnavailableError,
   type RaftLogValue,
   type RaftLogValueRange,
   type RaftLogWriteOptions,
   type RegionId,
 } from '@stratakv/core'
-import { assert, checkArgument, is, raftLogChangeCheck, raftLogWriteOptionsCheck, toHex } from '@stratakv/core/internal'
+import {
+  assert,
+  checkArgument,
+  is,
+  raftLogChangeCheck,
+  raftLogCompactedError,
+  raftLogGapError,
+  raftLogUnavailableError,
+  raftLogWriteOptionsCheck,
+  toHex,
+} from '@stratakv/core/internal'
 
 /** One region's log entries and key-value pairs. Immutable: a write replaces it. */
 interface RegionLog {
@@ -97,10 +104,10 @@ class MemoryRaftLog implements RaftLogEngine {
     this.#checkOpen()
     if (from >= to) return []
     const { firstIndex, entries } = this.#regions.get(regionId) ?? emptyLog
-    if (entries.length === 0) throw new RaftLogUnavailableError(regionId, from, undefined)
-    if (from < firstIndex) throw new RaftLogCompactedError(regionId, from, firstIndex)
+    if (entries.length === 0) throw raftLogUnavailableError(regionId, from, undefined)
+    if (from < firstIndex) throw raftLogCompactedError(regionId, from, firstIndex)
     const endIndex = firstIndex + entries.length
-    if (to > endIndex) throw new RaftLogUnavailableError(regionId, endIndex, endIndex - 1)
+    if (to > endIndex) throw raftLogUnavailableError(regionId, endIndex, endIndex - 1)
     const requested = entries.slice(from - firstIndex, to - firstIndex)
     let totalBytes = 0
     const cutoff = requested.findIndex((entry, at) => {
@@ -189,9 +196,9 @@ function applyChange(log: RegionLog | undefined, change: RaftLogChange): RegionL
 function applyAppend(log: RegionLog, { regionId, firstIndex, entries }: RaftLogChange & { type: 'append' }): RegionLog {
   const copies = entries.map((entry) => new Uint8Array(entry))
   if (log.entries.length === 0) return { ...log, firstIndex, entries: copies }
-  if (firstIndex < log.firstIndex) throw new RaftLogCompactedError(regionId, firstIndex, log.firstIndex)
+  if (firstIndex < log.firstIndex) throw raftLogCompactedError(regionId, firstIndex, log.firstIndex)
   const endIndex = log.firstIndex + log.entries.length
-  if (firstIndex > endIndex) throw new RaftLogGapError(regionId, firstIndex, endIndex)
+  if (firstIndex > endIndex) throw raftLogGapError(regionId, firstIndex, endIndex)
   return { ...log, entries: [...log.entries.slice(0, firstIndex - log.firstIndex), ...copies] }
 }
 

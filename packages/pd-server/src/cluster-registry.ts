@@ -89,7 +89,7 @@ export class ClusterRegistry {
     if (this.#bootstrapTimeMs === undefined) throw notBootstrappedError()
   }
 
-  /** Returns a store that exists and is not a tombstone. @throws StoreNotFoundError, PD_STORE_TOMBSTONE */
+  /** Returns a store that exists and is not a tombstone. @throws PD_STORE_NOT_FOUND, PD_STORE_TOMBSTONE */
   liveStore(id: StoreId): StoreRecord {
     const record = this.stores.get(id)
     if (record === undefined) throw storeNotFoundError(id)

@@ -54,7 +54,7 @@ export function entryJson(entry: EtcdKeyValue): EntryJson {
   }
 }
 
-/** @throws TypeError, InvalidHexError */
+/** @throws TypeError, CORE_INVALID_HEX */
 export function decodeEntry(json: EntryJson, hexKey: string): EtcdKeyValue {
   if (![json.create, json.mod, json.version].every(isNonNegativeInteger))
     throw new TypeError('its revisions and version must be non-negative integers')

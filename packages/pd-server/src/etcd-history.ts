@@ -165,7 +165,7 @@ function recordBytes(json: RecordJson): number {
   return json.reduce((sum, [hexKey, previous]) => sum + hexKey.length + (previous?.value.length ?? 0) + 140, 0)
 }
 
-/** @throws TypeError, InvalidHexError */
+/** @throws TypeError, CORE_INVALID_HEX */
 export function decodeHistoryRecord(json: RecordJson, keySuffix: string) {
   const revision = Number(parseDecimal(keySuffix))
   if (!isNonNegativeInteger(revision) || !Array.isArray(json)) throw new TypeError('not a valid history record')

@@ -63,10 +63,7 @@ export type { Traffic } from './key-visualizer/traffic.ts'
 export type { Keyspace, KeyspaceConfig, KeyspaceState } from './keyspace-record.ts'
 export { type CreateKeyspaceRequest, type KeyspaceConfigChange, type Keyspaces, nullKeyspaceId } from './keyspaces.ts'
 export { MemberError } from './member/member-error.ts'
-export {
-  GroupDirectoryError,
-  PdNotLeaderError,
-} from './member/member-errors.ts'
+export { PdNotLeaderError } from './member/member-errors.ts'
 export type { GroupMember, MemberId, MemberInfo } from './member/member-info.ts'
 export type { MemberTimingOptions } from './member/member-timing.ts'
 export { PdMemberLogger, type PdMemberLoggerDeps } from './member/pd-member-logger.ts'

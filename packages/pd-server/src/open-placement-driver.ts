@@ -2,7 +2,7 @@ import { resolvePdConfig } from '@stratakv/pd-scheduler/internal'
 import { createClusterId, createMemberId } from './cluster.ts'
 import { createDurableDirectory } from './durable-directory.ts'
 import { groupKeys } from './member/group-records.ts'
-import { GroupDirectoryError } from './member/member-errors.ts'
+import { MemberError } from './member/member-error.ts'
 import { MetadataStore } from './metadata-store.ts'
 import { withValidation } from './metadata-validation.ts'
 import { encodeDecimal, metadataKeys } from './persisted-values.ts'
@@ -17,7 +17,7 @@ import {
  * Opens a standalone PD in `directory`, creating a new cluster if the directory is empty. Resolves when PD is ready to
  * serve and the first TSO window is persisted.
  * @throws FileLockedError when another process has locked the directory
- * @throws GroupDirectoryError when the directory belongs to a member of a multi-member PD
+ * @throws PD_GROUP_DIRECTORY when the directory belongs to a member of a multi-member PD
  * @throws InvalidPdConfigError before anything is written
  * @throws PD_METADATA_CORRUPTION, PD_METADATA_VALUE, PD_METADATA_VERSION when the metadata file is corrupted,
  * invalid or from a newer version
@@ -34,7 +34,11 @@ export async function openPlacementDriver(
   let metadata: MetadataStore | undefined
   try {
     metadata = await MetadataStore.open(fs, { directory, rewriteAfterBytes })
-    if (metadata.get(groupKeys.applyState) !== undefined) throw new GroupDirectoryError(directory)
+    if (metadata.get(groupKeys.applyState) !== undefined)
+      throw new MemberError(
+        'PD_GROUP_DIRECTORY',
+        `${directory} belongs to a member of a multi-member PD: open it as a PlacementDriverMember`,
+      )
     if (metadata.get(metadataKeys.clusterId) === undefined && metadata.entries('').length === 0) {
       // Write these in one commit, so that a file that has only some of them is known to be corrupted.
       await metadata.commit([

@@ -215,7 +215,7 @@ export function encodeRegion(region: Region): Uint8Array {
 
 const peerRoles: readonly string[] = ['voter', 'learner', 'incoming-voter', 'demoting-voter'] satisfies PeerRole[]
 
-/** @throws TypeError, InvalidHexError */
+/** @throws TypeError, CORE_INVALID_HEX */
 export function decodeRegion(json: RegionJson): Region {
   const isValid =
     [json.id, json.version, json.confVer].every(isNonNegativeInteger) &&

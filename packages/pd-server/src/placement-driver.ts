@@ -367,7 +367,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * store, if it is reachable, reports none either. Resolves when the change is durable. Idempotent for an offline store.
    * @param options.force marks the store as physically destroyed: it is removed even if fewer than `max-replicas`
    * stores remain, it cannot return to the `up` state, and a new store may reuse its address.
-   * @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE, PD_STORE_DESTROYED, PD_INVALID_STORE
+   * @throws PD_NOT_BOOTSTRAPPED, PD_STORE_NOT_FOUND, PD_STORE_TOMBSTONE, PD_STORE_DESTROYED, PD_INVALID_STORE
    */
   async removeStore(id: StoreId, options: { readonly force: boolean }): Promise<void> {
     return this.#runSerialized(() => this.#cluster.removeStore(id, options))
@@ -376,7 +376,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /**
    * Changes the state of an offline store back to `up`. It keeps the replicas that have not been moved yet. Resolves
    * when the change is durable. No-op for a store that is up.
-   * @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE, PD_STORE_DESTROYED
+   * @throws PD_NOT_BOOTSTRAPPED, PD_STORE_NOT_FOUND, PD_STORE_TOMBSTONE, PD_STORE_DESTROYED
    */
   async cancelStoreRemoval(id: StoreId): Promise<void> {
     return this.#runSerialized(() => this.#cluster.cancelStoreRemoval(id))
@@ -385,7 +385,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /**
    * Changes the labels of a store. A label with an empty value is removed. Resolves when the change is durable.
    * @param options.replace also removes all labels that are not in `labels`
-   * @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE, PD_INVALID_STORE
+   * @throws PD_NOT_BOOTSTRAPPED, PD_STORE_NOT_FOUND, PD_STORE_TOMBSTONE, PD_INVALID_STORE
    */
   async setStoreLabels(
     id: StoreId,
@@ -395,7 +395,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return this.#runSerialized(() => this.#cluster.setStoreLabels(id, labels, options))
   }
 
-  /** Sets a store's leader and region weights. @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE */
+  /** Sets a store's leader and region weights. @throws PD_NOT_BOOTSTRAPPED, PD_STORE_NOT_FOUND, PD_STORE_TOMBSTONE */
   async setStoreWeights(id: StoreId, weights: StoreWeights): Promise<void> {
     checkArgument('id', id, isId)
     checkArgument('weights', weights, isExactObject({ leader: isNonNegative, region: isNonNegative }))
@@ -406,7 +406,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * Sets the store limit: how many replicas may be added to or removed from a store per minute. Small regions count as
    * a fraction of a replica.
    * @param stores the store ids, or `all`, which also sets the limit for stores that join later
-   * @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE, InvalidPdConfigError
+   * @throws PD_NOT_BOOTSTRAPPED, PD_STORE_NOT_FOUND, PD_STORE_TOMBSTONE, InvalidPdConfigError
    */
   async setStoreLimit(stores: readonly StoreId[] | 'all', limitType: StoreLimitType, perMinute: number): Promise<void> {
     if (stores !== 'all') checkArgument('stores', stores, isIds)
@@ -425,7 +425,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     })
   }
 
-  /** Returns the store limit, in replicas per minute. @throws StoreNotFoundError */
+  /** Returns the store limit, in replicas per minute. @throws PD_STORE_NOT_FOUND */
   storeLimit(id: StoreId, limitType: StoreLimitType): number {
     const record = this.storeRecord(id)
     if (record === undefined) throw storeNotFoundError(id)
@@ -482,7 +482,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     await this.#regionSaver.flush()
   }
 
-  /** Handles a store heartbeat. @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE */
+  /** Handles a store heartbeat. @throws PD_NOT_BOOTSTRAPPED, PD_STORE_NOT_FOUND, PD_STORE_TOMBSTONE */
   async reportStore(report: StoreHeartbeatStats): Promise<void> {
     checkArgument('report', report, isStoreStats)
     this.#checkOpen()
@@ -504,7 +504,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return this.coordinator.operators.addsPeerTo(id) || !this.#regions.isFullyReported
   }
 
-  /** @throws PD_NOT_BOOTSTRAPPED, StoreNotFoundError, PD_STORE_TOMBSTONE */
+  /** @throws PD_NOT_BOOTSTRAPPED, PD_STORE_NOT_FOUND, PD_STORE_TOMBSTONE */
   async reportResolvedTs(storeId: StoreId, timestamp: Timestamp): Promise<void> {
     this.#checkOpen()
     this.checkBootstrapped()
@@ -535,7 +535,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /**
    * Handles a region heartbeat. The region is persisted asynchronously, within a few seconds.
-   * @throws PD_NOT_BOOTSTRAPPED, PD_INVALID_REGION, StoreNotFoundError, PD_STORE_TOMBSTONE, StaleRegionError
+   * @throws PD_NOT_BOOTSTRAPPED, PD_INVALID_REGION, PD_STORE_NOT_FOUND, PD_STORE_TOMBSTONE, StaleRegionError
    */
   reportRegion(report: RegionHeartbeat): RegionHeartbeatResult {
     this.#checkOpen()

@@ -1,5 +1,5 @@
 import { inProcessRpc, type MethodDefinition, noTelemetry, rpcStatus } from '@stratakv/core'
-import { GroupDirectoryError, openPlacementDriver, PdNotLeaderError } from '@stratakv/pd-server'
+import { openPlacementDriver, PdNotLeaderError } from '@stratakv/pd-server'
 import { memberServices } from '@stratakv/pd-server/service'
 import { etcdKvMethods, pdMethods } from '@stratakv/proto'
 import { PutRequest, RangeRequest } from '@stratakv/proto/etcdserverpb'
@@ -301,8 +301,9 @@ describe('group members', () => {
     expect(next.member!.current!.bootstrapped).toBe(true)
     const deps = { fs: next.disk, clock: group.clock, random: seededRandom(1), telemetry: noTelemetry() }
     await group.clock.settle(next.stop(), 5000)
-    await expect(openPlacementDriver(deps, { directory: 'pd', clientUrls: ['http://x'] })).rejects.toThrow(
-      GroupDirectoryError,
+    await expect(openPlacementDriver(deps, { directory: 'pd', clientUrls: ['http://x'] })).rejects.toHaveProperty(
+      'code',
+      'PD_GROUP_DIRECTORY',
     )
     await group.stop()
   })

@@ -1,4 +1,5 @@
 import { StrataError } from '@stratakv/core'
+import { ProtoError } from './proto-error.ts'
 
 /**
  * The reason why decoding failed.
@@ -43,18 +44,8 @@ export class ProtoDecodeError extends StrataError {
   }
 }
 
-/**
- * A field's value cannot be encoded as its type: it is not an integer, exceeds 64 bits, or is negative in an unsigned
- * field. This is a bug in the caller.
- */
-export class ProtoEncodeError extends StrataError {
-  readonly code = 'PROTO_ENCODE'
-  readonly value: unknown
-
-  constructor(expectedType: string, value: unknown) {
-    super(`${String(value)} cannot be encoded as a protobuf ${expectedType}`)
-    this.value = value
-  }
+export function protoEncodeError(expectedType: string, value: unknown): ProtoError {
+  return new ProtoError('PROTO_ENCODE', `${String(value)} cannot be encoded as a protobuf ${expectedType}`)
 }
 
 /**
@@ -63,25 +54,9 @@ export class ProtoEncodeError extends StrataError {
  */
 export const maxEncodedBytes = 512 * 1024 ** 2
 
-/** The encoded message would exceed 512 MiB. */
-export class ProtoTooLargeError extends StrataError {
-  readonly code = 'PROTO_TOO_LARGE'
-
-  constructor() {
-    super(`cannot encode a message of more than ${maxEncodedBytes} bytes; use smaller batches`)
-  }
-}
-
-/** A peer has a role that this version does not know. Treating it as another role could miscount its vote. */
-export class UnknownPeerRoleError extends StrataError {
-  readonly code = 'PROTO_UNKNOWN_PEER_ROLE'
-  readonly peerId: number
-  /** The role's enum value on the wire. */
-  readonly role: number
-
-  constructor(peerId: number, role: number) {
-    super(`peer ${peerId} has the unknown role ${role}`)
-    this.peerId = peerId
-    this.role = role
-  }
+export function protoTooLargeError(): ProtoError {
+  return new ProtoError(
+    'PROTO_TOO_LARGE',
+    `cannot encode a message of more than ${maxEncodedBytes} bytes; use smaller batches`,
+  )
 }

@@ -11,9 +11,6 @@ export {
   type DecodeErrorReason,
   maxNestingDepth,
   ProtoDecodeError,
-  ProtoEncodeError,
-  ProtoTooLargeError,
-  UnknownPeerRoleError,
 } from './errors.ts'
 export {
   changeDataMethods,
@@ -34,6 +31,7 @@ export {
 export { encodeWith } from './message-codec.ts'
 export type { MessageDefinition } from './message-definition.ts'
 export { operatorFromMessage, operatorToMessage } from './operator-message.ts'
+export { ProtoError } from './proto-error.ts'
 export {
   recoveryPlanFromMessage,
   recoveryPlanToMessage,

@@ -29,7 +29,7 @@ export function operatorToMessage(operator: RegionOperator): pdpb.RegionHeartbea
 /**
  * Converts a message to an operator. Returns `undefined` if the message has an unknown step, or no step at all, as in a
  * keepalive response. Keys are shared, not copied.
- * @throws UnknownPeerRoleError
+ * @throws PROTO_UNKNOWN_PEER_ROLE
  */
 export function operatorFromMessage(message: pdpb.RegionHeartbeatResponse): RegionOperator | undefined {
   const { regionId, regionEpoch, targetPeer } = message

@@ -18,7 +18,7 @@ export function recoveryPlanToMessage(plan: RecoveryPlan): pdpb.RecoveryPlan {
   })
 }
 
-/** @throws UnknownPeerRoleError */
+/** @throws PROTO_UNKNOWN_PEER_ROLE */
 export function recoveryPlanFromMessage(message: pdpb.RecoveryPlan): RecoveryPlan {
   const { step, forceLeader, demotes, tombstones, creates } = message
   return {
@@ -51,7 +51,7 @@ export function storeReportToMessage(report: StoreReport): pdpb.StoreReport {
   }
 }
 
-/** @throws UnknownPeerRoleError */
+/** @throws PROTO_UNKNOWN_PEER_ROLE */
 export function storeReportFromMessage(message: pdpb.StoreReport): StoreReport {
   return {
     step: message.step,

@@ -1,6 +1,6 @@
 import type { Peer, PeerRole, Region } from '@stratakv/core'
-import { UnknownPeerRoleError } from './errors.ts'
 import * as metapb from './gen/metapb.ts'
+import { ProtoError } from './proto-error.ts'
 
 const roleByNumber: readonly PeerRole[] = ['voter', 'learner', 'incoming-voter', 'demoting-voter']
 
@@ -12,10 +12,11 @@ export function peerToMessage(peer: Peer): metapb.Peer {
   })
 }
 
-/** @throws UnknownPeerRoleError */
+/** @throws PROTO_UNKNOWN_PEER_ROLE */
 export function peerFromMessage(message: metapb.Peer): Peer {
   const role = roleByNumber[message.role]
-  if (role === undefined) throw new UnknownPeerRoleError(message.id, message.role)
+  if (role === undefined)
+    throw new ProtoError('PROTO_UNKNOWN_PEER_ROLE', `peer ${message.id} has the unknown role ${message.role}`)
   return { id: message.id, storeId: message.storeId, role }
 }
 
@@ -32,7 +33,7 @@ export function regionToMessage(region: Region): metapb.Region {
 
 /**
  * The result shares the start and end keys with `message`. A missing epoch reads as version 0, which no region has.
- * @throws UnknownPeerRoleError
+ * @throws PROTO_UNKNOWN_PEER_ROLE
  */
 export function regionFromMessage(message: metapb.Region): Region {
   return {

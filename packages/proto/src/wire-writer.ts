@@ -1,4 +1,4 @@
-import { maxEncodedBytes, ProtoEncodeError, ProtoTooLargeError } from './errors.ts'
+import { maxEncodedBytes, protoEncodeError, protoTooLargeError } from './errors.ts'
 
 const scratchUint64 = new BigUint64Array(1)
 const scratchInt64 = new BigInt64Array(scratchUint64.buffer)
@@ -115,19 +115,19 @@ export class WireWriter {
   uint32(value: number): void {
     if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     if (value >= 0 && value < 0x80 && value === (value | 0)) this.#bytes[--this.#pos] = value
-    else if (value !== value >>> 0) throw new ProtoEncodeError('uint32', value)
+    else if (value !== value >>> 0) throw protoEncodeError('uint32', value)
     else this.#varint(value, 0)
   }
 
   int32(value: number): void {
     if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
-    if (value !== (value | 0)) throw new ProtoEncodeError('int32', value)
+    if (value !== (value | 0)) throw protoEncodeError('int32', value)
     if (value >= 0 && value < 0x80) this.#bytes[--this.#pos] = value
     else this.#varint(value >>> 0, value < 0 ? 0xffffffff : 0)
   }
 
   sint32(value: number): void {
-    if (value !== (value | 0)) throw new ProtoEncodeError('sint32', value)
+    if (value !== (value | 0)) throw protoEncodeError('sint32', value)
     this.uint32(((value << 1) ^ (value >> 31)) >>> 0)
   }
 
@@ -140,32 +140,32 @@ export class WireWriter {
     if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     if (value >= 0 && value < 0x80 && value === (value | 0)) this.#bytes[--this.#pos] = value
     else if (value >= 0 && Number.isSafeInteger(value)) this.#varint(value >>> 0, Math.floor(value / twoPow32))
-    else throw new ProtoEncodeError('uint64 below 2^53', value)
+    else throw protoEncodeError('uint64 below 2^53', value)
   }
 
   int64Number(value: number): void {
     if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     if (value >= 0 && value < 0x80 && value === (value | 0)) this.#bytes[--this.#pos] = value
     else if (Number.isSafeInteger(value)) this.#varint(value >>> 0, Math.floor(value / twoPow32) >>> 0)
-    else throw new ProtoEncodeError('int64 between -2^53 and 2^53', value)
+    else throw protoEncodeError('int64 between -2^53 and 2^53', value)
   }
 
   uint64(value: bigint): void {
     if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     scratchUint64[0] = value
-    if (scratchUint64[0] !== value) throw new ProtoEncodeError('uint64', value)
+    if (scratchUint64[0] !== value) throw protoEncodeError('uint64', value)
     this.#varint(scratchUint32[lowWordIndex]!, scratchUint32[highWordIndex]!)
   }
 
   int64(value: bigint): void {
     if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     scratchInt64[0] = value
-    if (scratchInt64[0] !== value) throw new ProtoEncodeError('int64', value)
+    if (scratchInt64[0] !== value) throw protoEncodeError('int64', value)
     this.#varint(scratchUint32[lowWordIndex]!, scratchUint32[highWordIndex]!)
   }
 
   fixed32(value: number): void {
-    if (value !== value >>> 0) throw new ProtoEncodeError('fixed32', value)
+    if (value !== value >>> 0) throw protoEncodeError('fixed32', value)
     if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     const bytes = this.#bytes
     const pos = this.#pos - 4
@@ -178,7 +178,7 @@ export class WireWriter {
 
   fixed64(value: bigint): void {
     scratchUint64[0] = value
-    if (scratchUint64[0] !== value) throw new ProtoEncodeError('fixed64', value)
+    if (scratchUint64[0] !== value) throw protoEncodeError('fixed64', value)
     const low = scratchUint32[lowWordIndex]!
     this.fixed32(scratchUint32[highWordIndex]!)
     this.fixed32(low)
@@ -283,7 +283,7 @@ export class WireWriter {
   #sealChunk(): void {
     if (this.size > maxEncodedBytes) {
       this.reset()
-      throw new ProtoTooLargeError()
+      throw protoTooLargeError()
     }
     const length = this.#end - this.#pos
     if (length === 0) return

@@ -1,10 +1,4 @@
-import {
-  type DecodeErrorReason,
-  maxNestingDepth,
-  ProtoDecodeError,
-  ProtoEncodeError,
-  tikvMethods,
-} from '@stratakv/proto'
+import { type DecodeErrorReason, maxNestingDepth, ProtoDecodeError, tikvMethods } from '@stratakv/proto'
 import { Entry } from '@stratakv/proto/eraftpb'
 import { type RequestOp, TxnRequest } from '@stratakv/proto/etcdserverpb'
 import {
@@ -225,7 +219,7 @@ describe('encoding', () => {
       () => TimeDetailV2.encode(TimeDetailV2.create({ waitWallTimeNs: Number.POSITIVE_INFINITY })),
     ]
     for (const encode of wrong) {
-      expect(encode).toThrow(ProtoEncodeError)
+      expect(encode).toThrow(expect.objectContaining({ code: 'PROTO_ENCODE' }))
       expect([...Peer.encode(Peer.create({ id: 1 }))]).toEqual([8, 1])
     }
   })

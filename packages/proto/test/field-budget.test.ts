@@ -1,5 +1,4 @@
 import { FieldBudget } from '@stratakv/core'
-import { TooManyFieldsError } from '@stratakv/core/internal'
 import { RawBatchGetRequest, RawBatchPutRequest } from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsRequest } from '@stratakv/proto/tikvpb'
 import { expect, it } from 'vitest'
@@ -20,5 +19,5 @@ it.each([
 ] as const)('a field budget counts %s', (_, codec, numbers) => {
   const bytes = Uint8Array.from(numbers)
   expect(codec.decode(bytes, new FieldBudget(100))).toEqual(codec.decode(bytes))
-  expect(() => codec.decode(bytes, new FieldBudget(99))).toThrow(TooManyFieldsError)
+  expect(() => codec.decode(bytes, new FieldBudget(99))).toThrow(expect.objectContaining({ code: 'TOO_MANY_FIELDS' }))
 })

@@ -1,4 +1,4 @@
-import { peerFromMessage, regionFromMessage, regionToMessage, UnknownPeerRoleError } from '@stratakv/proto'
+import { peerFromMessage, regionFromMessage, regionToMessage } from '@stratakv/proto'
 import * as metapb from '@stratakv/proto/metapb'
 import { describe, expect, it } from 'vitest'
 
@@ -20,6 +20,6 @@ describe('regions and peers as messages', () => {
 
   it('do not treat an unknown role as a voter', () => {
     const peer = metapb.Peer.create({ id: 3, storeId: 1, role: 9 as metapb.PeerRole })
-    expect(() => peerFromMessage(peer)).toThrow(UnknownPeerRoleError)
+    expect(() => peerFromMessage(peer)).toThrow(expect.objectContaining({ code: 'PROTO_UNKNOWN_PEER_ROLE' }))
   })
 })

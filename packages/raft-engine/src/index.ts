@@ -14,6 +14,6 @@ export {
 export type { FormatVersion } from './format/file-header.ts'
 export type { LogQueue } from './format/file-name.ts'
 export type { RaftEngineListener } from './listener.ts'
-export { RaftEngineOptionError, type RaftEngineOptions, type RecoveryMode } from './options.ts'
+export type { RaftEngineOptions, RecoveryMode } from './options.ts'
 export { openRaftEngine, type RaftEngine, type RaftEngineDeps, type RaftEngineStats } from './raft-engine.ts'
 export { RaftEngineError } from './raft-engine-error.ts'

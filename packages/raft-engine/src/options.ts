@@ -1,6 +1,7 @@
-import { GiB, KiB, MiB, StrataError } from '@stratakv/core'
+import { GiB, KiB, MiB } from '@stratakv/core'
 import { is } from '@stratakv/core/internal'
 import { type FormatVersion, formatVersionCheck } from './format/file-header.ts'
+import { RaftEngineError } from './raft-engine-error.ts'
 
 /**
  * How recovery handles corrupt files.
@@ -78,26 +79,14 @@ export interface RaftEngineOptions {
 export type SanitizedOptions = Required<Omit<RaftEngineOptions, 'spillDirectory' | 'memoryLimit'>> &
   Pick<RaftEngineOptions, 'spillDirectory' | 'memoryLimit'>
 
-/** An option has an invalid value. The process should not start. */
-export class RaftEngineOptionError extends StrataError {
-  readonly code = 'RAFT_ENGINE_OPTION'
-  /** Name of the option as in TiKV's configuration file, such as `raft-engine.purge-threshold`. */
-  readonly key: string
-  readonly value: unknown
-  constructor(key: string, value: unknown, expected: string) {
-    super(`raft-engine.${key} is ${String(value)}; expected ${expected}`)
-    this.key = `raft-engine.${key}`
-    this.value = value
-  }
-}
-
 /** File offsets are 32-bit, and a file can exceed its target size by one write group. */
 const maxTargetFileSize = GiB(2)
 
-/** Fills in the defaults. @throws RaftEngineOptionError */
+/** Fills in the defaults. @throws RAFT_ENGINE_OPTION */
 export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
   const check = (ok: boolean, key: string, value: unknown, expected: string): void => {
-    if (!ok) throw new RaftEngineOptionError(key, value, expected)
+    if (!ok)
+      throw new RaftEngineError('RAFT_ENGINE_OPTION', `raft-engine.${key} is ${String(value)}; expected ${expected}`)
   }
   const checkSize = (
     key: string,

@@ -1,11 +1,5 @@
-import {
-  type LogIndex,
-  type RaftLogChange,
-  RaftLogCompactedError,
-  RaftLogGapError,
-  type RegionId,
-} from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import type { LogIndex, RaftLogChange, RegionId } from '@stratakv/core'
+import { assert, raftLogCompactedError, raftLogGapError } from '@stratakv/core/internal'
 
 /** The index range `[firstIndex, nextIndex)` of a region's Raft log. A region without entries has no range. */
 export interface LogRange {
@@ -26,7 +20,7 @@ export class PendingLogRanges {
     this.#current = current
   }
 
-  /** Adds the changes of a write. If any is invalid, none is added. @throws RaftLogGapError, RaftLogCompactedError */
+  /** Adds the changes of a write. If any is invalid, none is added. @throws RAFT_LOG_GAP, RAFT_LOG_COMPACTED */
   apply(changes: readonly RaftLogChange[]): void {
     // The old ranges, restored after an error. Most writes have few changes, so this is cheap.
     const undo: (readonly [RegionId, boolean, LogRange | undefined])[] = []
@@ -85,7 +79,7 @@ function rangeAfterAppend(
     'index must be a non-negative safe integer',
   )
   if (range === undefined) return { firstIndex, nextIndex }
-  if (firstIndex < range.firstIndex) throw new RaftLogCompactedError(regionId, firstIndex, range.firstIndex)
-  if (firstIndex > range.nextIndex) throw new RaftLogGapError(regionId, firstIndex, range.nextIndex)
+  if (firstIndex < range.firstIndex) throw raftLogCompactedError(regionId, firstIndex, range.firstIndex)
+  if (firstIndex > range.nextIndex) throw raftLogGapError(regionId, firstIndex, range.nextIndex)
   return { firstIndex: range.firstIndex, nextIndex }
 }

@@ -123,7 +123,7 @@ export class PipeLog {
     if (wantsSync && !isSyncedWrite) await this.sync()
   }
 
-  /** Makes everything that was written durable. If the sync fails, the engine is poisoned; see RaftLogPoisonedError. */
+  /** Makes everything that was written durable. If the sync fails, the engine is poisoned; see RAFT_LOG_POISONED. */
   async sync(): Promise<void> {
     if (this.#unsyncedBytes === 0) return
     const started = this.#deps.clock.now()

@@ -27,4 +27,6 @@ export class RaftEngineError extends CodedError<
    * The converted log does not have the same contents as its source. The converted log is left on disk for inspection.
    */
   | 'RAFT_ENGINE_CONVERSION'
+  /** An option has an invalid value. The process should not start. */
+  | 'RAFT_ENGINE_OPTION'
 > {}

@@ -10,17 +10,22 @@ import {
   type MemoryUsage,
   noTelemetry,
   type RaftLogChange,
-  RaftLogCompactedError,
   type RaftLogEngine,
   type RaftLogReadOptions,
-  RaftLogUnavailableError,
   type RaftLogValue,
   type RaftLogValueRange,
   type RaftLogWriteOptions,
   type RegionId,
   type Telemetry,
 } from '@stratakv/core'
-import { checkArgument, is, raftLogChangeCheck, raftLogWriteOptionsCheck } from '@stratakv/core/internal'
+import {
+  checkArgument,
+  is,
+  raftLogChangeCheck,
+  raftLogCompactedError,
+  raftLogUnavailableError,
+  raftLogWriteOptionsCheck,
+} from '@stratakv/core/internal'
 import { createChecksum, createCompressor, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import { BlockCache } from './block-cache.ts'
 import { BlockReader } from './block-reader.ts'
@@ -92,7 +97,7 @@ const changesCheck = is.arrayOf(raftLogChangeCheck)
 /**
  * Opens the log in `options.directory` and recovers it. The directory must not be in use by another engine.
  * @throws InvalidArgumentError if a custom checksum or compressor fails {@link verifyCodecs}
- * @throws RaftEngineOptionError, RaftLogCorruptionError, FileLockedError, NoSpaceError, FileIoError
+ * @throws RAFT_ENGINE_OPTION, RaftLogCorruptionError, FileLockedError, NoSpaceError, FileIoError
  */
 export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOptions): Promise<RaftEngine> {
   checkArgument('deps', deps, raftEngineDepsCheck)
@@ -287,10 +292,10 @@ class RaftEngineImpl implements RaftEngine {
     if (from >= to) return []
     const region = this.#components.regions.get(regionId)
     const firstIndex = region?.firstIndex
-    if (region === undefined || firstIndex === undefined) throw new RaftLogUnavailableError(regionId, from, undefined)
-    if (from < firstIndex) throw new RaftLogCompactedError(regionId, from, firstIndex)
+    if (region === undefined || firstIndex === undefined) throw raftLogUnavailableError(regionId, from, undefined)
+    if (from < firstIndex) throw raftLogCompactedError(regionId, from, firstIndex)
     const lastIndex = region.lastIndex!
-    if (to > lastIndex + 1) throw new RaftLogUnavailableError(regionId, Math.max(from, lastIndex + 1), lastIndex)
+    if (to > lastIndex + 1) throw raftLogUnavailableError(regionId, Math.max(from, lastIndex + 1), lastIndex)
     const { clock, metrics } = this.#components
     const started = clock.now()
     const result = this.#components.entryReader.read(region, region.positionOf(from), to - from, maxBytes)

@@ -80,7 +80,7 @@ export class WriteGroup {
 
   /**
    * Validates a write against those already added, and reserves its log index range.
-   * @throws RaftLogGapError, RaftLogCompactedError
+   * @throws RAFT_LOG_GAP, RAFT_LOG_COMPACTED
    */
   reserve({ changes }: Write): void {
     this.#ranges.apply(changes)
@@ -88,7 +88,7 @@ export class WriteGroup {
 
   /**
    * Encodes a write into the current batch. Call `reserve` first. After an error the group is unusable.
-   * @throws RaftLogBatchTooLargeError
+   * @throws RAFT_LOG_BATCH_TOO_LARGE
    */
   add(write: Write): void {
     const { writer } = this.#deps

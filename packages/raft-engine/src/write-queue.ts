@@ -1,12 +1,5 @@
-import {
-  type Clock,
-  GiB,
-  MiB,
-  NoSpaceError,
-  RaftLogBatchTooLargeError,
-  type RaftLogChange,
-  type RegionId,
-} from '@stratakv/core'
+import { type Clock, GiB, MiB, NoSpaceError, type RaftLogChange, type RegionId } from '@stratakv/core'
+import { raftLogBatchTooLargeError } from '@stratakv/core/internal'
 import { checkNotReserved } from './atomic-group.ts'
 import type { LogBatchWriter } from './format/batch-writer.ts'
 import type { RaftEngineListener } from './listener.ts'
@@ -82,7 +75,7 @@ export class WriteQueue {
     const payloadBytes = countPayloadBytes(changes)
     return new Promise((resolve, reject) => {
       this.#deps.poison.check()
-      if (payloadBytes > maxWriteBytes) throw new RaftLogBatchTooLargeError(payloadBytes, maxWriteBytes)
+      if (payloadBytes > maxWriteBytes) throw raftLogBatchTooLargeError(payloadBytes, maxWriteBytes)
       for (const change of changes) if (change.type === 'put') checkNotReserved(change.key)
       const calledAt = this.#deps.clock.now()
       const effectiveChanges = changes.some(hasEffect) ? changes : []

@@ -1,10 +1,10 @@
-import { KiB, NoSpaceError, RaftLogGapError, seededRandom } from '@stratakv/core'
+import { KiB, NoSpaceError, seededRandom } from '@stratakv/core'
 import { describeRaftLog } from '@stratakv/core/internal/compliance'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { countingFileSystem } from '@stratakv/testkit'
 import { InterceptedFileSystem } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
-import { openRaftEngine, type RaftEngine, RaftEngineOptionError, type RaftEngineOptions } from '../src/index.ts'
+import { openRaftEngine, type RaftEngine, type RaftEngineOptions } from '../src/index.ts'
 import { clock } from './crash/log-workload.ts'
 
 /** Ways in which other engines of this format have lost data. Each has a test here. */
@@ -64,7 +64,7 @@ describe('known data-loss scenarios', () => {
     await engine.write([{ type: 'append', regionId: 1, firstIndex: 5, entries: [entry(1)] }], unsynced)
     const used = engine.usedBytes()
     const hole = engine.write([{ type: 'append', regionId: 1, firstIndex: 9, entries: [entry(1)] }], { sync: true })
-    await expect(hole).rejects.toBeInstanceOf(RaftLogGapError)
+    await expect(hole).rejects.toHaveProperty('code', 'RAFT_LOG_GAP')
     expect(engine.usedBytes()).toBe(used)
     await (await reopened(engine, disk)).close()
   })
@@ -225,7 +225,7 @@ describe('known data-loss scenarios', () => {
 
   it('recycling is rejected for version 1, whose stale batches would pass as new', async () => {
     const rejected = open(newDisk(), { formatVersion: 1, enableLogRecycle: true })
-    await expect(rejected).rejects.toBeInstanceOf(RaftEngineOptionError)
+    await expect(rejected).rejects.toHaveProperty('code', 'RAFT_ENGINE_OPTION')
     await expect(rejected).rejects.toThrow(/raft-engine\.enable-log-recycle is true; expected false when/)
     const engine = await open(newDisk(), { formatVersion: 1 })
     await purgeAll(engine)

@@ -21,7 +21,7 @@ export { InProcessNetwork, type InProcessTransportDeps, type InProcessTransportO
 export type { FileOperation } from './intercepted-file-system.ts'
 export { LocalKv, type LocalKvOptions } from './local-kv.ts'
 export { LocalRegions } from './local-regions.ts'
-export { forSeeds, SeedFailedError } from './seeds.ts'
+export { forSeeds } from './seeds.ts'
 export {
   type PendingTimer,
   type SimulatedClock,

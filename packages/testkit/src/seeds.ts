@@ -1,19 +1,15 @@
-import { type SeededRandom, StrataError, seededRandom } from '@stratakv/core'
+import { type SeededRandom, seededRandom } from '@stratakv/core'
 import { assert, checkArgument, is } from '@stratakv/core/internal'
+import { SimulationError } from './simulation-error.ts'
 
-/** A test failed for this seed. `cause` is the failure. */
-export class SeedFailedError extends StrataError {
-  readonly code = 'TESTKIT_SEED_FAILED'
-  readonly seed: number
-  /** Command that runs only this seed, from the directory in which the tests were started. */
-  readonly replayCommand: string
-  constructor(seed: number, replayCommand: string, cause: unknown) {
-    super(`seed ${seed} failed: ${cause instanceof Error ? cause.message : String(cause)}\nreplay: ${replayCommand}`, {
+export function seedFailedError(seed: number, replayCommand: string, cause: unknown): SimulationError {
+  return new SimulationError(
+    'TESTKIT_SEED_FAILED',
+    `seed ${seed} failed: ${cause instanceof Error ? cause.message : String(cause)}\nreplay: ${replayCommand}`,
+    {
       cause,
-    })
-    this.seed = seed
-    this.replayCommand = replayCommand
-  }
+    },
+  )
 }
 
 /**
@@ -21,7 +17,7 @@ export class SeedFailedError extends StrataError {
  * variable `STRATA_SEED` overrides the seeds: `17` runs only seed 17, and `1000..1999` runs that inclusive range.
  * `STRATA_QUICK` divides `count`: with `10`, only the first tenth of the seeds runs.
  *
- * @throws SeedFailedError, which names the seed and the command that replays it
+ * @throws TESTKIT_SEED_FAILED, which names the seed and the command that replays it
  */
 export async function forSeeds(
   count: number,
@@ -35,7 +31,7 @@ export async function forSeeds(
     try {
       await body(seed, seededRandom(seed))
     } catch (error) {
-      throw new SeedFailedError(seed, `STRATA_SEED=${seed} npx vitest run ${caller ?? ''}`.trimEnd(), error)
+      throw seedFailedError(seed, `STRATA_SEED=${seed} npx vitest run ${caller ?? ''}`.trimEnd(), error)
     }
   }
 }

@@ -1,5 +1,5 @@
 import { AssertionError } from '@stratakv/core'
-import { forSeeds, SeedFailedError, seededRandom } from '@stratakv/testkit'
+import { forSeeds, type SimulationError, seededRandom } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 
 beforeEach(() => {
@@ -56,21 +56,20 @@ describe('forSeeds', () => {
       run.push(seed)
       if (seed === 8) throw cause
     }).catch((caught: unknown) => caught)
-    expect(error).toBeInstanceOf(SeedFailedError)
+    expect(error).toHaveProperty('code', 'TESTKIT_SEED_FAILED')
     expect(run).toEqual([1, 2, 3, 4, 5, 6, 7, 8])
-    expect(error).toMatchObject({ seed: 8, cause })
-    const { message, replayCommand } = error as SeedFailedError
-    expect(replayCommand).toMatch(/^STRATA_SEED=8 npx vitest run (packages\/testkit\/)?test\/seeds\.test\.ts$/)
+    expect(error).toMatchObject({ cause })
+    const { message } = error as SimulationError
+    expect(message).toMatch(/STRATA_SEED=8 npx vitest run (packages\/testkit\/)?test\/seeds\.test\.ts$/)
     expect(message).toContain('seed 8 failed: the eighth is wrong')
-    expect(message).toContain(replayCommand)
   })
 
   it('produces a working replay command', async () => {
     const failing = (seed: number) => {
       if (seed === 8) throw new Error('wrong')
     }
-    const error = (await forSeeds(20, failing).catch((caught: unknown) => caught)) as SeedFailedError
-    vi.stubEnv('STRATA_SEED', /STRATA_SEED=(\S+)/.exec(error.replayCommand)![1])
-    await expect(forSeeds(20, failing)).rejects.toMatchObject({ seed: 8 })
+    const error = (await forSeeds(20, failing).catch((caught: unknown) => caught)) as SimulationError
+    vi.stubEnv('STRATA_SEED', /STRATA_SEED=(\S+)/.exec(error.message)![1])
+    await expect(forSeeds(20, failing)).rejects.toThrow('seed 8 failed')
   })
 })

@@ -19,6 +19,7 @@ export {
   type RecentDeadlock,
 } from './lock-manager.ts'
 export type { ReadIndex } from './read-index.ts'
+export { RequestError } from './request-error.ts'
 export { RequestForwarder, type RequestForwarderDeps } from './request-forwarder.ts'
 export { ResolvedTsManager, type ResolvedTsManagerDeps } from './resolved-ts-manager.ts'
 export { type SlowCommand, SlowCommandLog } from './slow-command-log.ts'
@@ -30,4 +31,3 @@ export {
   type TikvServiceOptions,
   tikvService,
 } from './tikv-service.ts'
-export { UnsupportedFieldError } from './unsupported-field.ts'

@@ -10,7 +10,7 @@ import {
 } from './error-mapping.ts'
 import { keyErrorToMessage } from './key-error-message.ts'
 import { rawReadContext, requestContext } from './request-context.ts'
-import { UnsupportedFieldError } from './unsupported-field.ts'
+import { unsupportedFieldError } from './unsupported-field.ts'
 
 /** Error responses for a raw response with a list of pairs. TiKV puts the error in a single pair without a key. */
 function pairErrorResponses<Res extends { regionError: errorpb.Error | undefined }>(
@@ -190,7 +190,7 @@ export function createRawCommands(raw: RawStore, onInternalError: InternalErrorH
     rawChecksum: (request: kvrpcpb.RawChecksumRequest): MaybePromise<kvrpcpb.RawChecksumResponse> =>
       runCommand(checksumErrors, () => {
         if (request.algorithm !== kvrpcpb.ChecksumAlgorithm.Crc64_Xor) {
-          throw new UnsupportedFieldError(`algorithm = ${request.algorithm}`, 'use Crc64_Xor')
+          throw unsupportedFieldError(`algorithm = ${request.algorithm}`, 'use Crc64_Xor')
         }
         return chain(
           raw.checksum({

@@ -2,7 +2,7 @@ import { type ClusterId, type KvContext, RpcStatusError, rpcStatus, type Timesta
 import type { IsolationLevel } from '@stratakv/mvcc'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { ReadContext, RequestContext } from '@stratakv/storage'
-import { enumValue, UnsupportedFieldError } from './unsupported-field.ts'
+import { enumValue, unsupportedFieldError } from './unsupported-field.ts'
 
 const isolationLevels: Record<number, IsolationLevel> = {
   [kvrpcpb.IsolationLevel.SI]: 'si',
@@ -29,15 +29,14 @@ function kvContext(context: kvrpcpb.Context, replicaRead = false, staleReadTs?: 
   }
 }
 
-/** @throws UnsupportedFieldError */
+/** @throws UNSUPPORTED_FIELD */
 export function checkContext({ apiVersion, keyspace, txnSource }: kvrpcpb.Context = emptyContext): void {
   // API V3 keys have no keyspace prefix, so they would be attributed to the wrong keyspace.
-  if (apiVersion > kvrpcpb.APIVersion.V2)
-    throw new UnsupportedFieldError(`api_version = ${apiVersion}`, 'use API V1 or V2')
+  if (apiVersion > kvrpcpb.APIVersion.V2) throw unsupportedFieldError(`api_version = ${apiVersion}`, 'use API V1 or V2')
   if (keyspace?.case === 'keyspaceIdentity')
-    throw new UnsupportedFieldError('keyspace_identity', 'use a keyspace of API V2')
+    throw unsupportedFieldError('keyspace_identity', 'use a keyspace of API V2')
   if (txnSource !== 0n)
-    throw new UnsupportedFieldError('txn_source', 'leave it 0; CDC cannot filter writes by their source')
+    throw unsupportedFieldError('txn_source', 'leave it 0; CDC cannot filter writes by their source')
 }
 
 /** Converts the protobuf context of a write to a storage context. Writes ignore `replica_read`, as in TiKV. */

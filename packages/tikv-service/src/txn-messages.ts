@@ -3,7 +3,7 @@ import { type AssertionLevel, InvalidTxnRequestError, type MutationAssertion, ty
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { LockedKeyResult, Mutation, PessimisticLockRequest, PrewriteRequest, ReadContext } from '@stratakv/storage'
 import { readContext, requestContext } from './request-context.ts'
-import { enumValue, UnsupportedFieldError } from './unsupported-field.ts'
+import { enumValue, unsupportedFieldError } from './unsupported-field.ts'
 
 const mutationKinds: Partial<Record<kvrpcpb.Op, MutationKind>> = {
   [kvrpcpb.Op.Put]: 'put',
@@ -24,8 +24,7 @@ const assertionLevels: Partial<Record<kvrpcpb.AssertionLevel, AssertionLevel>> =
 }
 
 export function toPrewriteRequest(request: kvrpcpb.PrewriteRequest): PrewriteRequest {
-  if (request.txnFileChunks.length > 0)
-    throw new UnsupportedFieldError('txn_file_chunks', 'send the writes as mutations')
+  if (request.txnFileChunks.length > 0) throw unsupportedFieldError('txn_file_chunks', 'send the writes as mutations')
   return {
     context: requestContext(request.context),
     mutations: toMutations(request),
@@ -96,7 +95,7 @@ export function toPessimisticLockRequest(
   request: kvrpcpb.PessimisticLockRequest,
   signal: AbortSignal,
 ): PessimisticLockRequest {
-  if (request.force) throw new UnsupportedFieldError('force', 'retry with a newer for_update_ts after a write conflict')
+  if (request.force) throw unsupportedFieldError('force', 'retry with a newer for_update_ts after a write conflict')
   return {
     context: Object.assign(requestContext(request.context), { signal }),
     keys: request.mutations.map(({ op, key, assertion }) => {
@@ -150,14 +149,13 @@ export function parseTxnStatuses(request: kvrpcpb.ResolveLockRequest): ReadonlyM
   return new Map(request.txnInfos.map(({ txn, status }) => [txn, status]))
 }
 
-/** The context of KvGet or KvBatchGet. @throws UnsupportedFieldError */
+/** The context of KvGet or KvBatchGet. @throws UNSUPPORTED_FIELD */
 export function pointReadContext(request: kvrpcpb.GetRequest | kvrpcpb.BatchGetRequest): ReadContext {
-  if (request.needCommitTs)
-    throw new UnsupportedFieldError('need_commit_ts', 'read commit timestamps with MvccGetByKey')
+  if (request.needCommitTs) throw unsupportedFieldError('need_commit_ts', 'read commit timestamps with MvccGetByKey')
   return readContext(request.context, request.version)
 }
 
-/** @throws UnsupportedFieldError for a message of a file-based transaction */
+/** @throws UNSUPPORTED_FIELD for a message of a file-based transaction */
 export function rejectTxnFile({ isTxnFile }: { readonly isTxnFile: boolean }): void {
-  if (isTxnFile) throw new UnsupportedFieldError('is_txn_file', 'use an ordinary transaction')
+  if (isTxnFile) throw unsupportedFieldError('is_txn_file', 'use an ordinary transaction')
 }

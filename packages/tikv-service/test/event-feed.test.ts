@@ -3,7 +3,7 @@ import {
   type ChangeCapture,
   type ChangeRow,
   CheckpointBelowSafePointError,
-  CongestedError,
+  congestedError,
   Subscription,
   type SubscriptionRequest,
 } from '@stratakv/change-feed'
@@ -343,7 +343,7 @@ describe('a CDC stream', () => {
     subscriptions[0]!.onScanEnd()
     await flushPromises()
     subscriptions[0]!.onWrite(1, [row('a')])
-    subscriptions[0]!.end(new CongestedError(1))
+    subscriptions[0]!.end(congestedError(1))
     await flushPromises()
     expect(stream.received()).toHaveLength(1)
     stream.isReading = true
@@ -378,7 +378,7 @@ describe('the last event of a subscription', () => {
     [new EpochNotMatchError(1, region.epoch, [region]), { epochNotMatch: { currentRegions: [{ id: 1 }] } }],
     [new RegionNotFoundError(1), { regionNotFound: { regionId: 1 } }],
     [new ServerIsBusyError('why', 7), { serverIsBusy: { reason: 'why', backoffMs: 7 } }],
-    [new CongestedError(1), { congested: { regionId: 1 } }],
+    [congestedError(1), { congested: { regionId: 1 } }],
     [
       new CheckpointBelowSafePointError(1, 5n, 6n),
       { changesCollected: { regionId: 1, checkpointTs: 5n, safePoint: 6n } },

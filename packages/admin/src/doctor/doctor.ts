@@ -1,4 +1,4 @@
-import { type FileSystem, StrataError } from '@stratakv/core'
+import type { FileSystem } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import {
   customEngineDirectory,
@@ -11,6 +11,7 @@ import {
   readMarker,
   validateMarker,
 } from '@stratakv/server/internal'
+import { AdminError } from '../admin-error.ts'
 import { systemDeps } from '../system-deps.ts'
 import { DirectoryInspection, type DoctorProgress, type DoctorReport } from './directory-inspection.ts'
 import { repairDirectory } from './repair.ts'
@@ -43,7 +44,7 @@ const optionsCheck = is.options<DoctorOptions>({
  * custom engine or Raft log are neither read nor changed, and each gets a `NOT_CHECKED` finding.
  *
  * @throws InvalidArgumentError, DataDirectoryInUseError, SERVER_DATA_DIRECTORY_TOO_NEW, SERVER_FOREIGN_DATA_DIRECTORY,
- * DataDirectoryNotFoundError, FileIoError
+ * DOCTOR_DIRECTORY_NOT_FOUND, FileIoError
  */
 export async function inspectDataDirectory(directory: string, options: DoctorOptions = {}): Promise<DoctorReport> {
   checkArgument('directory', directory, is.nonEmptyString)
@@ -62,16 +63,6 @@ export async function inspectDataDirectory(directory: string, options: DoctorOpt
   }
 }
 
-/** The data directory does not exist. */
-export class DataDirectoryNotFoundError extends StrataError {
-  readonly code = 'DOCTOR_DIRECTORY_NOT_FOUND'
-  readonly directory: string
-  constructor(directory: string) {
-    super(`${directory} does not exist: specify the data directory with --data-dir`)
-    this.directory = directory
-  }
-}
-
 /**
  * Throws if `path` is not a data directory. This check runs before the lock is taken, because locking would leave a
  * `LOCK` file in an unrelated directory. A directory with a corrupted or missing marker file may still be a data
@@ -81,7 +72,11 @@ async function checkIsDataDirectory(fs: FileSystem, path: string): Promise<void>
   const foreign = (detail: string) =>
     foreignDataDirectoryError(path, detail, { advice: 'Specify the data directory of a stopped node' })
   const status = await fs.stat(path)
-  if (status === undefined) throw new DataDirectoryNotFoundError(path)
+  if (status === undefined)
+    throw new AdminError(
+      'DOCTOR_DIRECTORY_NOT_FOUND',
+      `${path} does not exist: specify the data directory with --data-dir`,
+    )
   if (status.kind !== 'directory') throw foreign('it is a file')
   const readResult = await readMarker(fs, path)
   if (readResult?.kind === 'foreign') throw foreign(`its ${markerFileName} file was not written by StrataKV`)

@@ -3,6 +3,7 @@ import { checkArgument, is } from '@stratakv/core/internal'
 import { dataSnapshot, loadRegions } from '@stratakv/raftstore'
 import { productVersion } from '@stratakv/server'
 import { normalizeDirectoryPath } from '@stratakv/server/internal'
+import { AdminError } from '../admin-error.ts'
 import type { VerifyOptions } from '../backup/backup-api.ts'
 import { openStorage } from '../backup/backup-location.ts'
 import { type BackupSummary, summarizeLink } from '../backup/backup-summary.ts'
@@ -10,7 +11,6 @@ import { gapsOf } from '../backup/key-ranges.ts'
 import { wholeCluster } from '../backup/scope.ts'
 import { defaultBackupOptions, fileBytesLimits, takeBackup } from '../backup/take-backup.ts'
 import { systemDeps } from '../system-deps.ts'
-import { RecoveryError } from './errors.ts'
 import { type StoppedStoreOptions, stoppedStoreOptionChecks, withStoppedStore } from './stopped-store.ts'
 import { decideLocks, keyspacesWithData, rangesOf, storeSource } from './store-source.ts'
 import { lockMachine, storeSuffixes } from './survey.ts'
@@ -57,7 +57,7 @@ const optionsCheck = is.options<ExportOptions>({
  * @param directory the store's data directory
  * @param target the backup's location, as for `backUpCluster`
  * @returns `undefined` if `options.confirm` has declined
- * @throws InvalidArgumentError, RecoveryError, DataDirectoryInUseError, SERVER_DATA_DIRECTORY_TOO_NEW,
+ * @throws InvalidArgumentError, ADMIN_RECOVERY, DataDirectoryInUseError, SERVER_DATA_DIRECTORY_TOO_NEW,
  * EngineCorruptionError, MvccCorruptionError, BACKUP_DIRECTORY, BACKUP_RESUME, FileIoError
  */
 export async function exportStore(
@@ -113,6 +113,6 @@ export async function exportStore(
       reader.release()
     }
   })
-  if (result === undefined) throw new RecoveryError(`${path} is not the data directory of a store`)
+  if (result === undefined) throw new AdminError('ADMIN_RECOVERY', `${path} is not the data directory of a store`)
   return result.summary
 }

@@ -1,7 +1,8 @@
 import { PdHttpClient, PdHttpStatusError } from '@stratakv/client/pd-http'
-import { type StoreId, StrataError, sleep, systemClock } from '@stratakv/core'
+import { type StoreId, sleep, systemClock } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
+import { AdminError } from '../admin-error.ts'
 
 /** What {@link removeFailedStores} is about to do. Each item is a sentence. */
 export interface FailedStoresPlan {
@@ -20,11 +21,6 @@ export interface RemoveFailedStoresOptions {
   readonly confirm: (plan: FailedStoresPlan) => boolean | Promise<boolean>
   /** Called with a line for each stage, and when the set of stores that PD is waiting for has not changed for a while. */
   readonly onProgress?: ((line: string) => void) | undefined
-}
-
-/** Unsafe recovery was rejected, has failed or was interrupted. It can be started again. */
-export class RecoveryFailedError extends StrataError {
-  readonly code = 'ADMIN_RECOVERY_FAILED'
 }
 
 /** An entry of `GET /admin/unsafe/remove-failed-stores/show`. */
@@ -50,7 +46,7 @@ const optionsCheck = is.object<RemoveFailedStoresOptions>({
  * Runs PD's online unsafe recovery: removes stores for good, and lets every region that has lost its quorum continue
  * from a surviving replica. **Acknowledged writes can be lost.** PD keeps going if the caller exits; a second call with
  * the same stores then waits for that recovery. Resolves to false if `confirm` declined.
- * @throws InvalidArgumentError, RecoveryFailedError, PdHttpUnreachableError, PdHttpStatusError
+ * @throws InvalidArgumentError, ADMIN_RECOVERY_FAILED, PdHttpUnreachableError, PdHttpStatusError
  */
 export async function removeFailedStores(
   storeIds: readonly StoreId[],
@@ -70,7 +66,8 @@ export async function removeFailedStores(
       const output = await show()
       const last = output.at(-1)!
       if (!isOwn(output))
-        throw new RecoveryFailedError(
+        throw new AdminError(
+          'ADMIN_RECOVERY_FAILED',
           'the recovery was interrupted, by a PD leader change or by another request: run it again',
         )
       if (++idlePolls % slowPollCount === 0 && isPending(last)) for (const line of last.details ?? []) onProgress(line)
@@ -79,8 +76,11 @@ export async function removeFailedStores(
       if (last.info.startsWith(successText)) return last
       // A real run replaces a dry run.
       if (last.info.startsWith('Unsafe recovery finished'))
-        throw new RecoveryFailedError('another request has recovered from the loss of these stores meanwhile')
-      throw new RecoveryFailedError([last.info, ...(last.details ?? [])].join('. '))
+        throw new AdminError(
+          'ADMIN_RECOVERY_FAILED',
+          'another request has recovered from the loss of these stores meanwhile',
+        )
+      throw new AdminError('ADMIN_RECOVERY_FAILED', [last.info, ...(last.details ?? [])].join('. '))
     }
   }
 
@@ -103,5 +103,7 @@ export async function removeFailedStores(
 
 function explainRejection(cause: unknown): never {
   if (!(cause instanceof PdHttpStatusError) || cause.status !== 404) throw cause
-  throw new RecoveryFailedError('this PD has no dry run: use `pd-ctl unsafe remove-failed-stores`', { cause })
+  throw new AdminError('ADMIN_RECOVERY_FAILED', 'this PD has no dry run: use `pd-ctl unsafe remove-failed-stores`', {
+    cause,
+  })
 }

@@ -13,9 +13,9 @@ import {
 import { checkArgument, is } from '@stratakv/core/internal'
 import { rebuildMetadata, type SurvivingMetadata } from '@stratakv/pd-server'
 import { markerFileName, normalizeDirectoryPath, placementDriverDirectory } from '@stratakv/server/internal'
+import { AdminError } from '../admin-error.ts'
 import type { LostLogDeps } from '../doctor/lost-log-check.ts'
 import { systemDeps } from '../system-deps.ts'
-import { RecoveryError } from './errors.ts'
 import { type StoppedStoreOptions, stoppedStoreOptionChecks } from './stopped-store.ts'
 import { lockMachine, readSurveyFile, type Survey, surveyMachine, writeSurveyFile } from './survey.ts'
 
@@ -88,7 +88,7 @@ const optionsCheck = is.options<PdRebuildOptions>({
  * Reads the data directory of a stopped node, and writes what {@link rebuildPd} needs of it to `file`, to be copied to
  * the machine on which PD is rebuilt. The directory is not changed.
  *
- * @throws InvalidArgumentError, RecoveryError, DataDirectoryInUseError, SERVER_DATA_DIRECTORY_TOO_NEW, EngineCorruptionError
+ * @throws InvalidArgumentError, ADMIN_RECOVERY, DataDirectoryInUseError, SERVER_DATA_DIRECTORY_TOO_NEW, EngineCorruptionError
  */
 export async function writeSurvey(
   directory: string,
@@ -113,7 +113,7 @@ export async function writeSurvey(
  * `directory` only.
  *
  * @returns false if `options.confirm` has declined
- * @throws InvalidArgumentError, RecoveryError, PD_INVALID_KEYSPACE, DataDirectoryInUseError,
+ * @throws InvalidArgumentError, ADMIN_RECOVERY, PD_INVALID_KEYSPACE, DataDirectoryInUseError,
  * SERVER_DATA_DIRECTORY_TOO_NEW, PD_METADATA_VERSION, EngineCorruptionError, FileIoError
  */
 export async function rebuildPd(directory: string, options: PdRebuildOptions): Promise<boolean> {
@@ -127,7 +127,10 @@ export async function rebuildPd(directory: string, options: PdRebuildOptions): P
   for (let parent = resolve(path); parent !== dirname(parent); ) {
     parent = dirname(parent)
     if ((await fs.stat(`${parent}/${markerFileName}`)) ?? (await fs.stat(`${parent}/STORES`)))
-      throw new RecoveryError(`${path} is inside the data directory ${parent}: pass that directory instead`)
+      throw new AdminError(
+        'ADMIN_RECOVERY',
+        `${path} is inside the data directory ${parent}: pass that directory instead`,
+      )
   }
   const hasPdDirectory = (await fs.stat(pdPath)) !== undefined
   const locks = [await lockMachine(fs, path)]
@@ -170,7 +173,10 @@ async function checkPdIsDown(surveys: readonly Survey[], clusterId: ClusterId): 
     // JSON.parse would round the 64-bit id.
     const text = await response.then((it) => it.text()).catch(() => '')
     if (/"id":\s*(\d+)/.exec(text)?.[1] !== `${clusterId}`) return
-    throw new RecoveryError(`PD of cluster ${clusterId} is still serving at ${url}, so it needs no rebuild`)
+    throw new AdminError(
+      'ADMIN_RECOVERY',
+      `PD of cluster ${clusterId} is still serving at ${url}, so it needs no rebuild`,
+    )
   }
   await Promise.all([...new Set(surveys.flatMap(({ pd }) => pd?.memberUrls ?? []))].map(check))
 }
@@ -183,7 +189,10 @@ async function moveAside(fs: FileSystem, path: string, suffix: string): Promise<
 async function surveySurvivor(deps: LostLogDeps, directory: string, options: StoppedStoreOptions): Promise<Survey> {
   const survey = await surveyMachine(deps, directory, options)
   if (survey.stores.length > 0 || survey.pd !== undefined) return survey
-  throw new RecoveryError([`${directory} contains neither a store nor PD's metadata.`, ...survey.warnings].join(' '))
+  throw new AdminError(
+    'ADMIN_RECOVERY',
+    [`${directory} contains neither a store nor PD's metadata.`, ...survey.warnings].join(' '),
+  )
 }
 
 function planRebuild(deps: ReturnType<typeof systemDeps>, surveys: readonly Survey[], options: PdRebuildOptions) {
@@ -245,9 +254,12 @@ function commonClusterId(surveys: readonly Survey[]): ClusterId {
     for (const { clusterId } of [...stores, ...(pd?.isBootstrapped ? [pd] : [])]) origins.set(clusterId, origin)
   if (origins.size === 1) return [...origins.keys()][0]!
   if (origins.size === 0)
-    throw new RecoveryError('found no store and no PD metadata to rebuild from: name the survivors with --from')
+    throw new AdminError(
+      'ADMIN_RECOVERY',
+      'found no store and no PD metadata to rebuild from: name the survivors with --from',
+    )
   const found = [...origins].map(([id, origin]) => `${origin} has data of cluster ${id}`)
-  throw new RecoveryError(`the survivors belong to different clusters: ${found.join(', ')}`)
+  throw new AdminError('ADMIN_RECOVERY', `the survivors belong to different clusters: ${found.join(', ')}`)
 }
 
 function byPosition({ position: left }: SurvivingMetadata, { position: right }: SurvivingMetadata): number {

@@ -21,8 +21,8 @@ import {
   readMarker,
   validateMarker,
 } from '@stratakv/server/internal'
+import { AdminError } from '../admin-error.ts'
 import { copyDirectory, type LostLogDeps, openLog } from '../doctor/lost-log-check.ts'
-import { RecoveryError } from './errors.ts'
 
 /** Where the recovery functions find a store's files, and where they put temporary copies. */
 export interface StoppedStoreOptions {
@@ -60,7 +60,7 @@ export async function withTempDirectory<T>(options: StoppedStoreOptions, use: (p
  * Calls `use` with a copy of the store in `directory`, which is not changed. The caller must hold its lock.
  *
  * @returns `undefined` if the directory has no store that has joined a cluster
- * @throws RecoveryError, SERVER_DATA_DIRECTORY_TOO_NEW, SERVER_MARKER_CORRUPTION, EngineCorruptionError, FileIoError
+ * @throws ADMIN_RECOVERY, SERVER_DATA_DIRECTORY_TOO_NEW, SERVER_MARKER_CORRUPTION, EngineCorruptionError, FileIoError
  */
 export async function withStoppedStore<T>(
   deps: LostLogDeps,
@@ -71,7 +71,8 @@ export async function withStoppedStore<T>(
   const readResult = await readMarker(deps.fs, directory)
   if (readResult === undefined) return undefined
   const marker = validateMarker(directory, readResult, '')
-  if (marker.engine === 'custom') throw new RecoveryError(`cannot read ${directory}: it has a custom engine`)
+  if (marker.engine === 'custom')
+    throw new AdminError('ADMIN_RECOVERY', `cannot read ${directory}: it has a custom engine`)
   const enginePath = `${directory}/${engineDirectory}`
   if (await isEmptyOrMissing(deps.fs, enginePath)) return undefined
   return withTempDirectory(options, async (tempPath) => {

@@ -19,8 +19,8 @@ import { readSurvivingMetadata, type SurvivingMetadata } from '@stratakv/pd-serv
 import { dataMaxKey, dataMinKey, originKey, type StoreIdentity } from '@stratakv/raftstore'
 import { DataDirectoryInUseError } from '@stratakv/server'
 import { isEmptyOrMissing, markerFileName, placementDriverDirectory } from '@stratakv/server/internal'
+import { AdminError } from '../admin-error.ts'
 import { copyDirectory, type LostLogDeps, openLog } from '../doctor/lost-log-check.ts'
-import { RecoveryError } from './errors.ts'
 import {
   describeDamage,
   type StoppedStore,
@@ -181,27 +181,34 @@ const headerBytes = 16
 export async function writeSurveyFile(path: string, survey: Survey): Promise<void> {
   const existing = await readFile(path).catch(() => undefined)
   if (existing?.length && existing.toString('latin1', 0, 8) !== magic)
-    throw new RecoveryError(`${path} exists and is not a survey: choose another file`)
+    throw new AdminError('ADMIN_RECOVERY', `${path} exists and is not a survey: choose another file`)
   const content = serialize(survey)
   const header = Buffer.alloc(headerBytes, magic)
   header.writeUInt32LE(formatVersion, 8)
   header.writeUInt32LE(crc32(content), 12)
   return writeFile(path, Buffer.concat([header, content]), { mode: 0o600, flush: true }).catch((cause) => {
-    throw new RecoveryError(`cannot write the survey: ${cause.message}`, { cause })
+    throw new AdminError('ADMIN_RECOVERY', `cannot write the survey: ${cause.message}`, { cause })
   })
 }
 
-/** @throws RecoveryError */
+/** @throws ADMIN_RECOVERY */
 export async function readSurveyFile(path: string): Promise<Survey> {
   const bytes = await readFile(path).catch((cause) => {
-    throw new RecoveryError(`cannot read the survey: ${cause.message}`, { cause })
+    throw new AdminError('ADMIN_RECOVERY', `cannot read the survey: ${cause.message}`, { cause })
   })
   if (bytes.length < headerBytes || bytes.toString('latin1', 0, 8) !== magic)
-    throw new RecoveryError(`${path} is not a survey: write one with \`stratakv recover pd --write-survey\``)
+    throw new AdminError(
+      'ADMIN_RECOVERY',
+      `${path} is not a survey: write one with \`stratakv recover pd --write-survey\``,
+    )
   const version = bytes.readUInt32LE(8)
   if (version !== formatVersion)
-    throw new RecoveryError(`${path} has format ${version}, but this version reads format ${formatVersion}`)
+    throw new AdminError(
+      'ADMIN_RECOVERY',
+      `${path} has format ${version}, but this version reads format ${formatVersion}`,
+    )
   const content = bytes.subarray(headerBytes)
-  if (crc32(content) !== bytes.readUInt32LE(12)) throw new RecoveryError(`${path} is corrupted: write it again`)
+  if (crc32(content) !== bytes.readUInt32LE(12))
+    throw new AdminError('ADMIN_RECOVERY', `${path} is corrupted: write it again`)
   return deserialize(content)
 }

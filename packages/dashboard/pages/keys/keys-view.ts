@@ -1,5 +1,5 @@
 import { compareBytes } from '@stratakv/core'
-import { InvalidEscapeError, toHex } from '@stratakv/core/internal'
+import { ParseError, toHex } from '@stratakv/core/internal'
 import { InvalidKeyTextError, parseKey, parsePrefix } from '../../src/internal.ts'
 
 export const modes = {
@@ -79,7 +79,8 @@ function tryBuildPath(buildPath: () => string): DataPath {
   try {
     return { path: buildPath() }
   } catch (error) {
-    if (error instanceof InvalidEscapeError || error instanceof InvalidKeyTextError) return { error: error.message }
+    if ((error instanceof ParseError && error.code === 'CORE_INVALID_ESCAPE') || error instanceof InvalidKeyTextError)
+      return { error: error.message }
     throw error
   }
 }

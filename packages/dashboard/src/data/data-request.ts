@@ -1,4 +1,4 @@
-import { fromHex, InvalidHexError } from '@stratakv/core/internal'
+import { fromHex, ParseError } from '@stratakv/core/internal'
 import { DashboardError } from '../dashboard-error.ts'
 
 /** The parameters that all Data page requests share. */
@@ -50,7 +50,7 @@ function parseHexParam(query: URLSearchParams, name: string): Uint8Array {
   try {
     return fromHex(query.get(name) ?? '')
   } catch (error) {
-    if (error instanceof InvalidHexError)
+    if (error instanceof ParseError && error.code === 'CORE_INVALID_HEX')
       throw new DashboardError('SERVER_DATA_REQUEST', `${name} must be a hex string`)
     throw error
   }

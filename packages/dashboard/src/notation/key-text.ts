@@ -33,7 +33,7 @@ export function isTupleKey(key: Uint8Array): boolean {
 /**
  * Parses a tuple if `text` starts with `[`, and otherwise escaped text. A tuple is a JSON array that may also contain
  * bytes (`0x00ff`) and `Infinity`. A number with a fraction or an exponent is a double, and any other an integer.
- * @throws InvalidKeyTextError, InvalidEscapeError
+ * @throws InvalidKeyTextError, CORE_INVALID_ESCAPE
  */
 export function parseKey(text: string): Uint8Array {
   if (!text.startsWith('[')) return fromEscapedText(text)

@@ -56,7 +56,7 @@ export function formatValue(value: Uint8Array, keepsLineBreaks = false): string 
   return isJson(escaped) ? `\\x${value[0]!.toString(16).padStart(2, '0')}${escaped.slice(1)}` : escaped
 }
 
-/** Takes JSON as it is, and anything else as escaped text. @throws InvalidEscapeError */
+/** Takes JSON as it is, and anything else as escaped text. @throws CORE_INVALID_ESCAPE */
 export function parseValue(text: string): Uint8Array {
   return isJson(text) ? new TextEncoder().encode(text) : fromEscapedText(text)
 }

@@ -19,4 +19,9 @@ export class MemberError extends CodedError<
   | 'PD_MEMBER_REMOVED'
   /** The data directory is a copy: the member to which it belongs is running at another address. */
   | 'PD_DUPLICATE_MEMBER'
+  /**
+   * The data directory belongs to a multi-member PD. A standalone PD that opened it could issue the same timestamps as
+   * the group.
+   */
+  | 'PD_GROUP_DIRECTORY'
 > {}

@@ -20,19 +20,6 @@ export class PdNotLeaderError extends StrataError {
   }
 }
 
-/**
- * The data directory belongs to a multi-member PD. A standalone PD that opened it could issue the same timestamps as
- * the group.
- */
-export class GroupDirectoryError extends StrataError {
-  readonly code = 'PD_GROUP_DIRECTORY'
-  readonly directory: string
-  constructor(directory: string) {
-    super(`${directory} belongs to a member of a multi-member PD: open it as a PlacementDriverMember`)
-    this.directory = directory
-  }
-}
-
 export function memberLogError(detail: string, kind: 'inconsistent' | 'outdated' = 'inconsistent'): MemberError {
   const problem =
     kind === 'outdated'

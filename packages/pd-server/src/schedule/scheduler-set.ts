@@ -102,7 +102,7 @@ export class SchedulerSet {
    * Adds a scheduler from an API request. For evict-leader and grant-leader, which have one scheduler for several
    * stores, the request adds a store to the existing scheduler. Resolves to the scheduler's name when the change is
    * durable.
-   * @throws PD_UNKNOWN_SCHEDULER_TYPE, InvalidSchedulerError, PD_SCHEDULER_EXISTS, StoreNotFoundError
+   * @throws PD_UNKNOWN_SCHEDULER_TYPE, InvalidSchedulerError, PD_SCHEDULER_EXISTS, PD_STORE_NOT_FOUND
    */
   async add(typeName: string, request: SchedulerSettings): Promise<string> {
     return this.#deps.queue.run(async () => {
@@ -122,7 +122,7 @@ export class SchedulerSet {
   /**
    * Changes the settings of an existing scheduler. Resolves to true when the change is durable, or to false if nothing
    * changed.
-   * @throws PD_SCHEDULER_NOT_FOUND, InvalidSchedulerError, StoreNotFoundError
+   * @throws PD_SCHEDULER_NOT_FOUND, InvalidSchedulerError, PD_STORE_NOT_FOUND
    */
   async configure(name: string, request: SchedulerSettings): Promise<boolean> {
     return this.#deps.queue.run(async () => {
@@ -220,7 +220,7 @@ export class SchedulerSet {
     }
   }
 
-  /** @throws InvalidSchedulerError, StoreNotFoundError */
+  /** @throws InvalidSchedulerError, PD_STORE_NOT_FOUND */
   #createWithChanges(type: SchedulerType, current: SchedulerSettings, request: SchedulerSettings): SchedulerInstance {
     const { name: _, ...change } = request
     const settings = type.change?.(current, request, this.#deps.view) ?? { ...current, ...change }

@@ -1,5 +1,11 @@
-import { type Checksum, type Compressor, type LogIndex, RaftLogBatchTooLargeError, type RegionId } from '@stratakv/core'
-import { assert, maxCompressorRawBytes, maxVarintBytes, putVarint } from '@stratakv/core/internal'
+import type { Checksum, Compressor, LogIndex, RegionId } from '@stratakv/core'
+import {
+  assert,
+  maxCompressorRawBytes,
+  maxVarintBytes,
+  putVarint,
+  raftLogBatchTooLargeError,
+} from '@stratakv/core/internal'
 import { KernelMemoryError, type Kernels, lz4CompressBound } from '@stratakv/wasm'
 import {
   type BatchCompression,
@@ -119,7 +125,7 @@ export class LogBatchWriter {
   /**
    * Adds entries with consecutive indexes and copies their payloads. Does nothing if there are none.
    *
-   * @throws RaftLogBatchTooLargeError if the batch has more than 2^31 - 1 bytes of entries, or does not fit in memory
+   * @throws RAFT_LOG_BATCH_TOO_LARGE if the batch has more than 2^31 - 1 bytes of entries, or does not fit in memory
    */
   addEntries(regionId: RegionId, firstIndex: LogIndex, payloads: readonly Uint8Array[]): void {
     this.#assertOpen(regionId)
@@ -132,7 +138,7 @@ export class LogBatchWriter {
     for (const payload of payloads) bytes += payload.length
     const entriesBytes = this.#entriesBytes + bytes
     if (entriesBytes > maxBatchEntriesBytes) {
-      throw new RaftLogBatchTooLargeError(entriesBytes, maxBatchEntriesBytes)
+      throw raftLogBatchTooLargeError(entriesBytes, maxBatchEntriesBytes)
     }
     const memory = this.#reserve(entriesBytes, BatchItems.maxEntriesItemBytes(payloads.length))
     this.#items.addEntries(regionId, firstIndex, payloads, this.#entriesBytes)
@@ -144,17 +150,17 @@ export class LogBatchWriter {
     this.#entriesBytes = entriesBytes
   }
 
-  /** Copies key and value. @throws RaftLogBatchTooLargeError */
+  /** Copies key and value. @throws RAFT_LOG_BATCH_TOO_LARGE */
   addPut(regionId: RegionId, key: Uint8Array, value: Uint8Array): void {
     this.#addKeyValue(regionId, key, value)
   }
 
-  /** Copies the key. @throws RaftLogBatchTooLargeError */
+  /** Copies the key. @throws RAFT_LOG_BATCH_TOO_LARGE */
   addDelete(regionId: RegionId, key: Uint8Array): void {
     this.#addKeyValue(regionId, key, undefined)
   }
 
-  /** Adds a command that drops the entries below `index`. @throws RaftLogBatchTooLargeError */
+  /** Adds a command that drops the entries below `index`. @throws RAFT_LOG_BATCH_TOO_LARGE */
   addCompact(regionId: RegionId, index: LogIndex): void {
     this.#assertOpen(regionId)
     assert(isIndex(index), 'log index must be a non-negative safe integer')
@@ -162,7 +168,7 @@ export class LogBatchWriter {
     this.#items.addCompact(regionId, index)
   }
 
-  /** Adds a command that drops a region with its entries and key-value pairs. @throws RaftLogBatchTooLargeError */
+  /** Adds a command that drops a region with its entries and key-value pairs. @throws RAFT_LOG_BATCH_TOO_LARGE */
   addClean(regionId: RegionId): void {
     this.#assertOpen(regionId)
     this.#reserve(this.#entriesBytes, BatchItems.maxEntriesItemBytes(0))
@@ -271,7 +277,7 @@ export class LogBatchWriter {
       this.#grow(end)
     } catch (error) {
       if (!(error instanceof KernelMemoryError)) throw error
-      throw new RaftLogBatchTooLargeError(error.memoryBytes, error.maxMemoryBytes)
+      throw raftLogBatchTooLargeError(error.memoryBytes, error.maxMemoryBytes)
     }
     return this.#kernels.view()
   }

@@ -10,19 +10,25 @@ import {
   type MaybePromise,
   MiB,
   type RaftLogChange,
-  RaftLogCompactedError,
   RaftLogCorruptionError,
   type RaftLogEngine,
   type RaftLogEngineSupports,
-  RaftLogPoisonedError,
   type RaftLogReadOptions,
-  RaftLogUnavailableError,
   type RaftLogValue,
   type RaftLogValueRange,
   type RaftLogWriteOptions,
   type RegionId,
 } from '@stratakv/core'
-import { checkArgument, is, raftLogChangeCheck, raftLogWriteOptionsCheck, toHex } from '@stratakv/core/internal'
+import {
+  checkArgument,
+  is,
+  raftLogChangeCheck,
+  raftLogCompactedError,
+  raftLogPoisonedError,
+  raftLogUnavailableError,
+  raftLogWriteOptionsCheck,
+  toHex,
+} from '@stratakv/core/internal'
 import { entryKey, entryKeyBytes, raftKeysEnd, raftKeysStart } from './raft-keys.ts'
 import { finishCompaction, recoverRegions } from './recovery.ts'
 import { countEntries, type RegionLog } from './region-log.ts'
@@ -170,9 +176,9 @@ class KvRaftLog implements RaftLogEngine {
     this.#checkOpen()
     if (from >= to) return []
     const log = this.#regions.get(regionId)
-    if (log === undefined || countEntries(log) === 0) throw new RaftLogUnavailableError(regionId, from, undefined)
-    if (from < log.firstIndex) throw new RaftLogCompactedError(regionId, from, log.firstIndex)
-    if (to > log.endIndex) throw new RaftLogUnavailableError(regionId, log.endIndex, log.endIndex - 1)
+    if (log === undefined || countEntries(log) === 0) throw raftLogUnavailableError(regionId, from, undefined)
+    if (from < log.firstIndex) throw raftLogCompactedError(regionId, from, log.firstIndex)
+    if (to > log.endIndex) throw raftLogUnavailableError(regionId, log.endIndex, log.endIndex - 1)
     const readCount = maxBytes === undefined ? maxReadCount : initialReadCount
     if (to - from > readCount) return this.#readInChunks(regionId, from, to, readCount, maxBytes)
     const payloads = this.#read(this.#readSnapshot?.reader ?? this.#engine, regionId, from, to - from)
@@ -262,7 +268,7 @@ class KvRaftLog implements RaftLogEngine {
     while (this.#pendingWrites.length > 0 && plan.byteCount < maxGroupBytes) {
       const write = this.#pendingWrites.shift()!
       try {
-        if (this.#fatalError !== undefined) throw new RaftLogPoisonedError({ cause: this.#fatalError })
+        if (this.#fatalError !== undefined) throw raftLogPoisonedError({ cause: this.#fatalError })
         group.push({ ...write, writtenBytes: plan.add(write.changes) })
       } catch (error) {
         write.reject(error)
@@ -352,7 +358,7 @@ class KvRaftLog implements RaftLogEngine {
     if (error instanceof EngineCorruptionError) {
       return new RaftLogCorruptionError(error.path, undefined, error.message, { cause: error })
     }
-    return error instanceof EnginePoisonedError ? new RaftLogPoisonedError({ cause: error }) : error
+    return error instanceof EnginePoisonedError ? raftLogPoisonedError({ cause: error }) : error
   }
 
   #checkOpen(): void {

@@ -1,14 +1,11 @@
+import { type KeyChange, type LogIndex, MiB, type RaftLogChange, type RegionId } from '@stratakv/core'
 import {
-  type KeyChange,
-  type LogIndex,
-  MiB,
-  RaftLogBatchTooLargeError,
-  type RaftLogChange,
-  RaftLogCompactedError,
-  RaftLogGapError,
-  type RegionId,
-} from '@stratakv/core'
-import { assert, toHex } from '@stratakv/core/internal'
+  assert,
+  raftLogBatchTooLargeError,
+  raftLogCompactedError,
+  raftLogGapError,
+  toHex,
+} from '@stratakv/core/internal'
 import { encodeFirstIndex, entryKey, firstIndexKey, valueKey } from './raft-keys.ts'
 import { countEntries, emptyRegionLog, type RegionLog } from './region-log.ts'
 
@@ -60,12 +57,12 @@ export class WritePlan {
   /**
    * Adds a write atomically: if it throws, nothing is added. Returns the size of its keys and values.
    *
-   * @throws RaftLogGapError, RaftLogCompactedError, RaftLogBatchTooLargeError
+   * @throws RAFT_LOG_GAP, RAFT_LOG_COMPACTED, RAFT_LOG_BATCH_TOO_LARGE
    */
   add(changes: readonly RaftLogChange[]): number {
     const write = new PlannedWrite((regionId) => this.#lookup(regionId), this.#maxPointDeletes)
     for (const change of changes) write.add(change)
-    if (write.byteCount > maxWriteBytes) throw new RaftLogBatchTooLargeError(write.byteCount, maxWriteBytes)
+    if (write.byteCount > maxWriteBytes) throw raftLogBatchTooLargeError(write.byteCount, maxWriteBytes)
     for (const [regionId, region] of write.planned) this.#planned.set(regionId, region)
     for (const change of write.changes) this.changes.push(change)
     this.needsReadSnapshot ||= write.needsReadSnapshot
@@ -92,7 +89,7 @@ class PlannedWrite {
     this.#maxPointDeletes = maxPointDeletes
   }
 
-  /** @throws RaftLogGapError, RaftLogCompactedError */
+  /** @throws RAFT_LOG_GAP, RAFT_LOG_COMPACTED */
   add(change: RaftLogChange): void {
     const { regionId } = change
     const region = this.planned.get(regionId) ?? this.#lookupRegion(regionId)
@@ -130,8 +127,8 @@ class PlannedWrite {
   #append(region: PlannedRegion, { regionId, firstIndex, entries }: RaftLogChange & { type: 'append' }): void {
     const log = region.log ?? emptyRegionLog
     const isEmpty = countEntries(log) === 0
-    if (!isEmpty && firstIndex < log.firstIndex) throw new RaftLogCompactedError(regionId, firstIndex, log.firstIndex)
-    if (!isEmpty && firstIndex > log.endIndex) throw new RaftLogGapError(regionId, firstIndex, log.endIndex)
+    if (!isEmpty && firstIndex < log.firstIndex) throw raftLogCompactedError(regionId, firstIndex, log.firstIndex)
+    if (!isEmpty && firstIndex > log.endIndex) throw raftLogGapError(regionId, firstIndex, log.endIndex)
     let { rangeDelete } = region
     if (rangeDelete !== undefined && firstIndex < rangeDelete.to) {
       // The new entries overlap compacted entries that are still in the engine. The first-index record

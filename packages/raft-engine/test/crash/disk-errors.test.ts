@@ -1,4 +1,4 @@
-import { FileIoError, NoSpaceError, RaftLogPoisonedError, randomBelow } from '@stratakv/core'
+import { FileIoError, NoSpaceError, RaftLogError, randomBelow } from '@stratakv/core'
 import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/internal/compliance'
 import { type FileOperation, faultyFileSystem, forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -22,7 +22,9 @@ const failing: readonly FileOperation[] = [
 ]
 
 const isTyped = (error: unknown): boolean =>
-  error instanceof NoSpaceError || error instanceof FileIoError || error instanceof RaftLogPoisonedError
+  error instanceof NoSpaceError ||
+  error instanceof FileIoError ||
+  (error instanceof RaftLogError && error.code === 'RAFT_LOG_POISONED')
 
 describe('an I/O error at any call', () => {
   it('after an I/O error in any file operation, Raft Engine throws a typed error, stays readable and keeps acknowledged writes', {
@@ -54,7 +56,8 @@ describe('an I/O error at any call', () => {
           model.write(changes)
         } catch (error) {
           if (fits && !isTyped(error)) throw error
-          if (fits && inDoubt === undefined && error instanceof RaftLogPoisonedError) inDoubt = after
+          if (fits && inDoubt === undefined && error instanceof RaftLogError && error.code === 'RAFT_LOG_POISONED')
+            inDoubt = after
         }
         if (generator.below(6) === 0) {
           await engine.purge().catch((error: unknown) => {

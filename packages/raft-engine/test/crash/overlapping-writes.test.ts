@@ -4,7 +4,7 @@ import {
   KiB,
   NoSpaceError,
   type RaftLogChange,
-  RaftLogPoisonedError,
+  RaftLogError,
   type Random,
   randomBelow,
   systemClock,
@@ -77,9 +77,9 @@ describe('concurrent writes', () => {
           continue
         }
         const { reason } = outcome
-        const isOfDisk = [NoSpaceError, FileIoError, RaftLogPoisonedError].some((kind) => reason instanceof kind)
+        const isOfDisk = [NoSpaceError, FileIoError, RaftLogError].some((kind) => reason instanceof kind)
         if (fits && !isOfDisk) throw reason
-        if (reason instanceof RaftLogPoisonedError && fits) {
+        if (reason instanceof RaftLogError && reason.code === 'RAFT_LOG_POISONED' && fits) {
           inDoubt ??= model.copy()
           inDoubt.write(changes)
         }

@@ -1,4 +1,4 @@
-import { equalBytes, RaftLogBatchTooLargeError } from '@stratakv/core'
+import { equalBytes } from '@stratakv/core'
 import { createKernels, type Kernels } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { LogBatchWriter } from '../../src/format/batch-writer.ts'
@@ -43,7 +43,7 @@ describe('a batch writer', () => {
     writer.begin()
     addItems(writer, items)
     for (const tooLarge of [entry(1 * MiB), { ...items[1]!, value: noise(1 * MiB) } as Item]) {
-      expect(() => addItems(writer, [tooLarge])).toThrow(RaftLogBatchTooLargeError)
+      expect(() => addItems(writer, [tooLarge])).toThrow(expect.objectContaining({ code: 'RAFT_LOG_BATCH_TOO_LARGE' }))
     }
     try {
       addItems(writer, [entry(1 * MiB)])
@@ -64,7 +64,7 @@ describe('a batch writer', () => {
     try {
       for (; ; count++) writer.addEntries(1, 1 + count, [one])
     } catch (error) {
-      expect(error).toBeInstanceOf(RaftLogBatchTooLargeError)
+      expect(error).toHaveProperty('code', 'RAFT_LOG_BATCH_TOO_LARGE')
     }
     expect(count).toBeGreaterThan(50_000)
     const { offset, totalBytes, itemCount } = writer.seal()

@@ -3,10 +3,8 @@ import {
   EnginePoisonedError,
   type KvEngine,
   NoSpaceError,
-  RaftLogBatchTooLargeError,
   type RaftLogChange,
   RaftLogCorruptionError,
-  RaftLogPoisonedError,
 } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import { describeRaftLog, RaftLogGenerator, ReferenceRaftLog } from '@stratakv/core/internal/compliance'
@@ -239,7 +237,7 @@ describe('errors', () => {
     expect(outcomes.map((outcome) => outcome.status === 'rejected' && outcome.reason)).toEqual([failure, failure])
     failure = undefined
     const rejected = await caught(() => log.write([append(1, 3, 'c')], unsynced))
-    expect(rejected).toBeInstanceOf(RaftLogPoisonedError)
+    expect(rejected).toHaveProperty('code', 'RAFT_LOG_POISONED')
     expect((rejected as Error).cause).toBeInstanceOf(NoSpaceError)
     expect(await describeRaftLog(log)).toEqual(['1 from 1: [61] [62];'])
     await log.close()
@@ -254,7 +252,7 @@ describe('errors', () => {
     await log.write([many(1, 1, 10)], unsynced)
     await log.write([{ type: 'compact', regionId: 1, index: 9 }], unsynced)
     expect([log.firstIndex(1), await log.entry(1, 9)]).toEqual([9, bytes('9')])
-    expect(await caught(() => log.write([many(1, 11, 1)], unsynced))).toBeInstanceOf(RaftLogPoisonedError)
+    expect(await caught(() => log.write([many(1, 11, 1)], unsynced))).toHaveProperty('code', 'RAFT_LOG_POISONED')
     await log.close()
   })
 
@@ -287,7 +285,7 @@ describe('errors', () => {
       throw new EnginePoisonedError('an earlier write failed')
     }
     const rejected = await caught(() => unreadable.write([append(1, 2, 'b')], unsynced))
-    expect(rejected).toBeInstanceOf(RaftLogPoisonedError)
+    expect(rejected).toHaveProperty('code', 'RAFT_LOG_POISONED')
     await unreadable.close()
   })
 
@@ -295,8 +293,9 @@ describe('errors', () => {
     const log = await openKvRaftLog({ engine: createMemoryEngine() })
     const entry = new Uint8Array(1024 * 1024)
     const tooLarge: RaftLogChange = { type: 'append', regionId: 1, firstIndex: 1, entries: Array(512).fill(entry) }
-    expect(await caught(() => log.write([put(1, 'k', 'v'), tooLarge], unsynced))).toBeInstanceOf(
-      RaftLogBatchTooLargeError,
+    expect(await caught(() => log.write([put(1, 'k', 'v'), tooLarge], unsynced))).toHaveProperty(
+      'code',
+      'RAFT_LOG_BATCH_TOO_LARGE',
     )
     expect(log.regions()).toEqual([])
     expect(await log.write([append(1, 1, 'a')], unsynced)).toBe(20)

@@ -17,7 +17,6 @@ import { grpcRpc } from '@stratakv/grpc/channel'
 import { createMemoryRaftLog } from '@stratakv/memory'
 import {
   type EmbeddedPlacementDriver,
-  GroupDirectoryError,
   logPdConfig,
   MemberError,
   openPlacementDriver,
@@ -83,7 +82,7 @@ const loadServices = () => import('@stratakv/pd-server/service')
 async function openSingleMember(runtime: NodeRuntime, ports: Ports, directory: string): Promise<NodePd> {
   const { deps, options, logger } = pdArguments(runtime, directory)
   const embedded = await openPlacementDriver(deps, options).catch((error) => {
-    throw error instanceof GroupDirectoryError
+    throw error instanceof MemberError && error.code === 'PD_GROUP_DIRECTORY'
       ? new ConfigError(
           'SERVER_JOIN_MISSING',
           `${directory} belongs to a member of a multi-member PD: start this node with the same --join (embedded-pd.join) as before`,

@@ -1,14 +1,4 @@
-import { type ClusterId, type RegionId, StrataError } from '@stratakv/core'
-
-/** The stream already has a subscription to this region with the same request id. */
-export class DuplicateSubscriptionError extends StrataError {
-  readonly code = 'CHANGE_DATA_DUPLICATE_SUBSCRIPTION'
-  readonly regionId: RegionId
-  constructor(regionId: RegionId) {
-    super(`region ${regionId} is already subscribed with this request id`)
-    this.regionId = regionId
-  }
-}
+import { type ClusterId, StrataError } from '@stratakv/core'
 
 /** The store's API version does not support CDC for the requested KV API. */
 export class UnsupportedKvApiError extends StrataError {

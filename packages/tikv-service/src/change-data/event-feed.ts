@@ -1,8 +1,8 @@
 import type { KeyMode } from '@stratakv/api-v2'
 import {
   type ChangeCapture,
+  ChangeFeedError,
   ChangeQueue,
-  ScanCorruptionError,
   type Subscription,
   type SubscriptionId,
 } from '@stratakv/change-feed'
@@ -29,7 +29,8 @@ import { decodeKey, MvccCorruptionError } from '@stratakv/mvcc'
 import type * as cdcpb from '@stratakv/proto/cdcpb'
 import { ChangeDataRequest_KvAPI as KvApi } from '@stratakv/proto/cdcpb'
 import { ExtraOp } from '@stratakv/proto/kvrpcpb'
-import { DuplicateSubscriptionError, UnsupportedKvApiError, WrongClusterError } from './errors.ts'
+import { RequestError } from '../request-error.ts'
+import { UnsupportedKvApiError, WrongClusterError } from './errors.ts'
 import { maxMessageBytes, toEventMessages } from './event-message.ts'
 import { type StreamFeatures, streamFeatures } from './stream-features.ts'
 import { describeSubscriber, mergeRanges } from './subscriber-description.ts'
@@ -199,7 +200,11 @@ export class EventFeed {
       return new UnsupportedKvApiError("API V1 keys outside TiDB's key ranges")
     }
     const existing = this.#subscriptions.get(subscriptionKey(request))
-    if (existing !== undefined && !existing.isEnded) return new DuplicateSubscriptionError(regionId)
+    if (existing !== undefined && !existing.isEnded)
+      return new RequestError(
+        'CHANGE_DATA_DUPLICATE_SUBSCRIPTION',
+        `region ${regionId} is already subscribed with this request id`,
+      )
     if (this.#subscriptions.size >= maxSubscriptions) {
       return new ServerIsBusyError(`the stream has reached the limit of ${maxSubscriptions} subscriptions`)
     }
@@ -261,7 +266,8 @@ export class EventFeed {
   #onSubscriptionEnded(subscriptionId: SubscriptionId, error: StrataError): void {
     this.#deps.onSubscriptionError(subscriptionId.regionId, error, this.#stream.peer)
     // Fail the stream: the protocol has no event for unreadable data, and clients would retry a region error forever.
-    if (error instanceof ScanCorruptionError) this.#fail(new RpcStatusError(rpcStatus.dataLoss, error.message))
+    if (error instanceof ChangeFeedError && error.code === 'CHANGE_FEED_SCAN_CORRUPTION')
+      this.#fail(new RpcStatusError(rpcStatus.dataLoss, error.message))
     if (this.#subscriptions.get(subscriptionKey(subscriptionId))?.isEnded)
       this.#subscriptions.delete(subscriptionKey(subscriptionId))
   }

@@ -1,5 +1,5 @@
 import type { ChangedRows, ChangeEvent, ChangeRow, SubscriptionId } from '@stratakv/change-feed'
-import { CheckpointBelowSafePointError, CongestedError } from '@stratakv/change-feed'
+import { ChangeFeedError, CheckpointBelowSafePointError } from '@stratakv/change-feed'
 import {
   EpochNotMatchError,
   NotLeaderError,
@@ -11,7 +11,8 @@ import {
 import { peerToMessage, regionToMessage } from '@stratakv/proto'
 import * as cdcpb from '@stratakv/proto/cdcpb'
 import { ServerIsBusy } from '@stratakv/proto/errorpb'
-import { DuplicateSubscriptionError, UnsupportedKvApiError, WrongClusterError } from './errors.ts'
+import { RequestError } from '../request-error.ts'
+import { UnsupportedKvApiError, WrongClusterError } from './errors.ts'
 import type { StreamFeatures } from './stream-features.ts'
 
 /** Approximate size limit for the rows in one message. A single larger row is sent whole. */
@@ -136,12 +137,14 @@ export function toCdcError(error: StrataError, regionId: RegionId): cdcpb.Error 
     const { reason, retryAfterMs } = error
     return cdcpb.Error.create({ serverIsBusy: ServerIsBusy.create({ reason, backoffMs: Math.ceil(retryAfterMs) }) })
   }
-  if (error instanceof CongestedError) return cdcpb.Error.create({ congested: { regionId } })
+  if (error instanceof ChangeFeedError && error.code === 'CHANGE_FEED_CONGESTED')
+    return cdcpb.Error.create({ congested: { regionId } })
   if (error instanceof CheckpointBelowSafePointError) {
     const { checkpoint: checkpointTs, safePoint } = error
     return cdcpb.Error.create({ changesCollected: { regionId, checkpointTs, safePoint } })
   }
-  if (error instanceof DuplicateSubscriptionError) return cdcpb.Error.create({ duplicateRequest: { regionId } })
+  if (error instanceof RequestError && error.code === 'CHANGE_DATA_DUPLICATE_SUBSCRIPTION')
+    return cdcpb.Error.create({ duplicateRequest: { regionId } })
   if (error instanceof UnsupportedKvApiError) {
     return cdcpb.Error.create({ compatibility: { requiredVersion: error.requiredVersion } })
   }
