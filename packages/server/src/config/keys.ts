@@ -151,7 +151,7 @@ export const configKeys = {
   'storage.io-backend': oneOf<IoBackend>(
     'auto',
     ['auto', 'node', 'native', 'native-direct', 'native-uring'],
-    'The file I/O backend. node: the fs module of Node.js. native: a Rust library with its own threads. native-direct: native with direct I/O (Linux). native-uring: native with io_uring (Linux). auto: native if the library is installed, otherwise node. The storage engine does its own I/O and ignores this key. TiKV does not have this key.',
+    'The file I/O backend. node: the fs module of Node.js. native: a Rust library with its own threads. native-direct: native with direct I/O (Linux). native-uring: native with io_uring, through the page cache (Linux). auto: native if the library is installed, otherwise node. The storage engine does its own I/O and ignores this key. TiKV does not have this key.',
   ),
   ...apiVersionKeys,
   'storage.max-key-size': size('8KiB', { min: '1B', max: '64KiB' }, 'Maximum size of a key in a write.'),
