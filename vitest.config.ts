@@ -24,6 +24,7 @@ class UntaggedFiles extends BaseSequencer {
 const quick = {
   tagsFilter: tags.map(({ name }) => `!${name}`),
   sequence: { sequencer: UntaggedFiles },
+  passWithNoTests: true,
   // Makes `forSeeds` of packages/testkit try a tenth of the seeds.
   env: { STRATA_QUICK: '10' },
   reporters: [['default', { summary: false }] as ['default', object], new SlowTestReporter()],

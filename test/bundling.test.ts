@@ -34,7 +34,9 @@ describe.each([
     return (await promisify(execFile)(process.execPath, [outfile], { cwd })).stdout
   }
 
-  it('runs an in-memory node without any package, and names an addon that a node on disk needs', async () => {
+  it('runs an in-memory node without any package, and names an addon that a node on disk needs', {
+    tags: 'long',
+  }, async () => {
     const contents = `
       import { StorageNode } from '@stratakv/server'
       StorageNode.open({ config: { 'storage.engine': 'memory' } })

@@ -141,22 +141,26 @@ function spellings(path: string): string[] {
   ]
 }
 
-it.each(ports)('on the %s port, no method or spelling of a path is more open than the policy', async (port) => {
-  const tooOpen: string[] = []
-  for (const path of new Set(routes.map(examplePath))) {
-    const requests = [
-      ...methods.flatMap((method) => [path, `${path}/`].map((target) => [method, target] as const)),
-      ...['GET', 'POST'].flatMap((method) => spellings(path).map((target) => [method, target] as const)),
-    ]
-    for (const [method, target] of requests) {
-      const level = await observedLevel(port, method, target)
-      const { pathname } = new URL(target, 'http://node')
-      const allowed = policyOf(method, pathname)
-      if (levels.indexOf(level) < levels.indexOf(levelNames[allowed])) tooOpen.push(`${method} ${target}: ${level}`)
+it.each(ports)(
+  'on the %s port, no method or spelling of a path is more open than the policy',
+  { tags: 'long' },
+  async (port) => {
+    const tooOpen: string[] = []
+    for (const path of new Set(routes.map(examplePath))) {
+      const requests = [
+        ...methods.flatMap((method) => [path, `${path}/`].map((target) => [method, target] as const)),
+        ...['GET', 'POST'].flatMap((method) => spellings(path).map((target) => [method, target] as const)),
+      ]
+      for (const [method, target] of requests) {
+        const level = await observedLevel(port, method, target)
+        const { pathname } = new URL(target, 'http://node')
+        const allowed = policyOf(method, pathname)
+        if (levels.indexOf(level) < levels.indexOf(levelNames[allowed])) tooOpen.push(`${method} ${target}: ${level}`)
+      }
     }
-  }
-  expect(tooOpen).toEqual([])
-})
+    expect(tooOpen).toEqual([])
+  },
+)
 
 it('every documented path has a route, and an unknown path is for administrators', async () => {
   const rows = tableRows(page('compat.md'), '## HTTP paths') as [string, HttpPort][]

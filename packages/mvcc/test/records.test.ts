@@ -73,7 +73,7 @@ const goldenWrites: readonly [name: string, write: Write, hex: string][] = [
 ]
 
 describe('lock records', () => {
-  it.each(goldenLocks)('%s', (_name, lock, golden) => {
+  it.each(goldenLocks)('%s', { tags: 'long' }, (_name, lock, golden) => {
     expect(toHex(encodeLock(lock))).toBe(golden.replaceAll(' ', ''))
     expect(decodeLock(hex(golden))).toEqual(lock)
   })
@@ -86,7 +86,7 @@ describe('lock records', () => {
     expect(decodeLock(hex('50 04706B 05 0A 7A 76 03 FF'))).toEqual(plain)
   })
 
-  it('round-trip', () => {
+  it('round-trip', { tags: 'long' }, () => {
     const random = seededRandom(11)
     for (let round = 0; round < 2000; round++) {
       const lock = randomLock(random)
@@ -122,7 +122,7 @@ describe('lock records', () => {
 })
 
 describe('write records', () => {
-  it.each(goldenWrites)('%s', (_name, write, golden) => {
+  it.each(goldenWrites)('%s', { tags: 'long' }, (_name, write, golden) => {
     expect(toHex(encodeWrite(write))).toBe(golden.replaceAll(' ', ''))
     expect(decodeWrite(hex(golden))).toEqual(write)
   })
@@ -131,7 +131,7 @@ describe('write records', () => {
     expect(decodeWrite(hex('50 05 76 01 78 6C 52'))).toEqual(createWrite('put', 5n, bytes('x')))
   })
 
-  it('round-trip', () => {
+  it('round-trip', { tags: 'long' }, () => {
     const random = seededRandom(12)
     for (let round = 0; round < 2000; round++) {
       const write = randomWrite(random)

@@ -63,7 +63,7 @@ const command = fc.oneof(
 )
 
 describe('region tree', () => {
-  it('agrees with the reference implementation', () => {
+  it('agrees with the reference implementation', { tags: 'long' }, () => {
     fc.assert(
       fc.property(fc.array(command, { maxLength: 120 }), (commands) => {
         const tree = new RegionTree<Entry>()

@@ -122,7 +122,9 @@ const rpcRequests = [
 ]
 
 describe('validation before a record is replicated or persisted', () => {
-  it('keeps a group serving, also after a restart, whatever arrives by gRPC, HTTP or the etcd API', async () => {
+  it('keeps a group serving, also after a restart, whatever arrives by gRPC, HTTP or the etcd API', {
+    tags: 'long',
+  }, async () => {
     const any = fc.oneof({ arbitrary: fc.oneof(...httpRequests), weight: 4 }, fc.oneof(...rpcRequests))
     await forSeeds(50, (seed) =>
       fc.assert(

@@ -127,7 +127,7 @@ describe('placement in simulated clusters', () => {
     })
   })
 
-  it('restores full replication after any history in which enough stores survive', async () => {
+  it('restores full replication after any history in which enough stores survive', { tags: 'long' }, async () => {
     await forSeeds(120, async (_seed, random) => {
       const maxReplicas = [1, 3, 3, 3, 5][randomBelow(random, 5)]!
       const enableJointConsensus = randomFraction(random) < 0.7

@@ -65,7 +65,7 @@ async function caught(call: () => unknown): Promise<unknown> {
 
 describe('copyRaftLogs', () => {
   for (const [name, open] of [['RocksDB', (path: string) => openRocksdbEngine({ path })]] as const) {
-    it(`copies from ${name} into Raft Engine and back, entry for entry`, () =>
+    it(`copies from ${name} into Raft Engine and back, entry for entry`, { tags: 'long' }, () =>
       withDirectory(async (directory) => {
         for (const seed of [1, 2, 3]) {
           const source = await openKvRaftLog({ engine: await open(join(directory, `source-${seed}`)) })
@@ -88,7 +88,8 @@ describe('copyRaftLogs', () => {
           expect([seed, ...(await describeRaftLog(again))]).toEqual([seed, ...state])
           await again.close()
         }
-      }))
+      }),
+    )
   }
 
   it('limits batches to the requested size for any log shape, and reports progress', async () => {
@@ -191,7 +192,9 @@ describe('copyRaftLogs', () => {
 })
 
 describe('an interrupted copy', () => {
-  it('is unfinished or complete after a power failure at any sync, and a retry completes it', async () => {
+  it('is unfinished or complete after a power failure at any sync, and a retry completes it', {
+    tags: 'long',
+  }, async () => {
     for (const seed of [5, 6, 7]) {
       const source = await openKvRaftLog({ engine: createMemoryEngine() })
       const state = await fill(source, seed, 60)

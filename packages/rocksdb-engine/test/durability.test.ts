@@ -102,7 +102,7 @@ it('recovers a batch atomically if the WAL ends in the middle of it', () =>
     await engine.close()
   }))
 
-it('recovers all acknowledged writes after SIGKILL, in order and without gaps', () =>
+it('recovers all acknowledged writes after SIGKILL, in order and without gaps', { tags: 'long' }, () =>
   withDirectory(async (directory) => {
     const path = join(directory, 'db')
     // The process writes to several logs and tables. It is killed soon after it has printed this many lines, at an
@@ -130,11 +130,13 @@ it('recovers all acknowledged writes after SIGKILL, in order and without gaps', 
       await engine.close()
       await rm(path, { recursive: true })
     }
-  }))
+  }),
+)
 
 describe('durability, checked with strace', () => {
   it.skipIf(skipReason)(
     `syncs every log before it acknowledges${skipReason ? ` (skipped: ${skipReason})` : ''}`,
+    { tags: 'long' },
     async () => {
       const { checkpoints, logs } = await traceWithTwoUnsyncedLogs()
       const acknowledged = checkpoints.filter(({ text }) => text.startsWith('ACK'))

@@ -348,40 +348,44 @@ describe('a full disk', () => {
   const mounted = spawnSync('mount', ['--version']).status === 0 && process.getuid?.() === 0 && mayMount()
   const skipReason = mounted ? '' : ' (skipped: mounting a small disk needs Linux and root)'
 
-  it.skipIf(!mounted)(`fails the write, poisons the engine and keeps serving reads${skipReason}`, async () => {
-    mount(path, ['-t', 'tmpfs', '-o', 'size=8m', 'none'])
-    let engine: KvEngine | undefined
-    try {
-      engine = await openRocksdbEngine({ path, memtableBytes: KiB(256) })
-      let acknowledged = 0
-      const error = await caught(async () => {
-        for (;;) {
-          await engine!.write([put(acknowledged, noise(acknowledged, KiB(4)))], { sync: acknowledged % 4 === 0 })
-          acknowledged++
-        }
-      })
-      expect(error).toBeInstanceOf(NoSpaceError)
-      expect(acknowledged).toBeGreaterThan(100)
-      const rejected = await caught(() => engine!.write([put(0, noise(0, 1))], { sync: false }))
-      expect(rejected).toBeInstanceOf(EnginePoisonedError)
-      expect(String(rejected)).toContain('restart after freeing space')
-      expect(await caught(() => engine!.deleteRange('default', key(0), key(9), { sync: false }))).toBeInstanceOf(
-        EnginePoisonedError,
-      )
-      expect(await countIntact(engine, acknowledged)).toBe(acknowledged)
-      await engine.close()
+  it.skipIf(!mounted)(
+    `fails the write, poisons the engine and keeps serving reads${skipReason}`,
+    { tags: 'long' },
+    async () => {
+      mount(path, ['-t', 'tmpfs', '-o', 'size=8m', 'none'])
+      let engine: KvEngine | undefined
+      try {
+        engine = await openRocksdbEngine({ path, memtableBytes: KiB(256) })
+        let acknowledged = 0
+        const error = await caught(async () => {
+          for (;;) {
+            await engine!.write([put(acknowledged, noise(acknowledged, KiB(4)))], { sync: acknowledged % 4 === 0 })
+            acknowledged++
+          }
+        })
+        expect(error).toBeInstanceOf(NoSpaceError)
+        expect(acknowledged).toBeGreaterThan(100)
+        const rejected = await caught(() => engine!.write([put(0, noise(0, 1))], { sync: false }))
+        expect(rejected).toBeInstanceOf(EnginePoisonedError)
+        expect(String(rejected)).toContain('restart after freeing space')
+        expect(await caught(() => engine!.deleteRange('default', key(0), key(9), { sync: false }))).toBeInstanceOf(
+          EnginePoisonedError,
+        )
+        expect(await countIntact(engine, acknowledged)).toBe(acknowledged)
+        await engine.close()
 
-      mount(path, ['-o', `remount,size=${MiB(256)}`])
-      engine = await openRocksdbEngine({ path, memtableBytes: KiB(256) })
-      // The machine did not crash, so even unsynced writes are present.
-      expect(await countIntact(engine, acknowledged)).toBe(acknowledged)
-      await engine.write([put(acknowledged, noise(acknowledged, KiB(4)))], { sync: true })
-      expect(await countIntact(engine, acknowledged + 1)).toBe(acknowledged + 1)
-    } finally {
-      await engine?.close()
-      spawnSync('umount', [path])
-    }
-  })
+        mount(path, ['-o', `remount,size=${MiB(256)}`])
+        engine = await openRocksdbEngine({ path, memtableBytes: KiB(256) })
+        // The machine did not crash, so even unsynced writes are present.
+        expect(await countIntact(engine, acknowledged)).toBe(acknowledged)
+        await engine.write([put(acknowledged, noise(acknowledged, KiB(4)))], { sync: true })
+        expect(await countIntact(engine, acknowledged + 1)).toBe(acknowledged + 1)
+      } finally {
+        await engine?.close()
+        spawnSync('umount', [path])
+      }
+    },
+  )
 
   async function countIntact(engine: KvEngine, count: number): Promise<number> {
     let intact = 0

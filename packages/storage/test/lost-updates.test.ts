@@ -73,7 +73,7 @@ describe('no update is lost', () => {
       for (const key of keys) expect(numberIn(await storage.raw.get({ context, key }))).toBe(expected.get(text(key)!))
     })
 
-    it(`among two-phase transactions, seed ${seed}`, async () => {
+    it(`among two-phase transactions, seed ${seed}`, { tags: 'long' }, async () => {
       const { storage, random } = delayedStorage(seed)
       let tso = 10n
       const expected = await clients(random, async (key) => {

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
-it('`stratakv dashboard token` prints and rotates the access token', async () => {
+it('`stratakv dashboard token` prints and rotates the access token', { tags: 'long' }, async () => {
   const command = await bundleCli()
   await using node = await NodeProcess.start({
     command,

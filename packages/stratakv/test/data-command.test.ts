@@ -29,7 +29,9 @@ async function run(args: readonly string[], input: string | Uint8Array = '', pd 
   return { code, stdout, stderr }
 }
 
-it('`put`, `get`, `scan` and `delete` work with transactional and with raw keys, as text, hex and JSON', async () => {
+it('`put`, `get`, `scan` and `delete` work with transactional and with raw keys, as text, hex and JSON', {
+  tags: 'long',
+}, async () => {
   await run(['put', 'city/ulm', '126000'])
   await run(['put', 'city/bonn', '\\x00\\xff'])
   await run(['put', '--raw', '--hex', '00ff41', '6162'])

@@ -70,7 +70,7 @@ describe('a running cluster', () => {
     await rm(data, { recursive: true, force: true })
   })
 
-  it('has every metric, label and value that the dashboard and the alerts query', async () => {
+  it('has every metric, label and value that the dashboard and the alerts query', { tags: 'long' }, async () => {
     const queries = [...panelQueries, ...rules.map(({ expr }) => expr)]
     const unmatched = async () => {
       await work(nodes[0]!.pd, nodes[0]!.store)

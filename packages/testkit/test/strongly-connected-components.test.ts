@@ -30,7 +30,7 @@ describe('strong components', () => {
     }
   })
 
-  it('handle long chains', () => {
+  it('handle long chains', { tags: 'long' }, () => {
     const count = 200_000
     const successors = new Map(Array.from({ length: count }, (_, node) => [node, [(node + 1) % count]]))
     expect(new Set(stronglyConnectedComponents(successors).values()).size).toBe(1)

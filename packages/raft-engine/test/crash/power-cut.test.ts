@@ -12,6 +12,7 @@ const roundCount = 40
 
 describe('a power failure', () => {
   it('between any two calls recovers a prefix of the writes that includes the last synced one', {
+    tags: 'long',
     timeout: 600_000,
   }, async () => {
     await forSeeds(seedCount, async (seed, random) => {

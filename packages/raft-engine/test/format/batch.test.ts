@@ -80,7 +80,7 @@ const anyItems = fc
   .filter((items) => items.some(isItem))
 
 describe('any batch', () => {
-  it('is written as by the reference encoder, and read back', () => {
+  it('is written as by the reference encoder, and read back', { tags: 'long' }, () => {
     const writer = writerOf(0)
     fc.assert(
       fc.property(anyItems, fc.integer({ min: 1 }), (items, seq) => {

@@ -171,7 +171,9 @@ describe('opening', () => {
   })
 
   for (const maxPointDeletes of [2, 4096]) {
-    it(`recovers whole writes after a crash at any engine operation (point delete limit ${maxPointDeletes})`, async () => {
+    it(`recovers whole writes after a crash at any engine operation (point delete limit ${maxPointDeletes})`, {
+      tags: 'long',
+    }, async () => {
       for (const seed of [3, 7, 31, 127]) {
         const generator = new RaftLogGenerator(seed)
         const model = new ReferenceRaftLog()

@@ -46,7 +46,7 @@ describe('a region on three stores', () => {
     await cluster.close()
   })
 
-  it('loses no acknowledged write, and serves no stale read', { timeout: 3_600_000 }, async () => {
+  it('loses no acknowledged write, and serves no stale read', { tags: 'long', timeout: 3_600_000 }, async () => {
     await forSeeds(seedCount, async (_seed, random) => {
       const faults = random.fork('faults')
       const cluster = await SimulatedCluster.start(random.fork('cluster'), {

@@ -74,7 +74,9 @@ describe('three stores', () => {
     expect(new TextDecoder().decode(await third.raw.get('since'))).toBe('then')
   })
 
-  it('keep in-memory locks through a leader transfer if they exceed raftstore.raft-entry-max-size', async () => {
+  it('keep in-memory locks through a leader transfer if they exceed raftstore.raft-entry-max-size', {
+    tags: 'long',
+  }, async () => {
     const config = { 'raftstore.raft-entry-max-size': 2048, 'schedule.leader-schedule-limit': 0 }
     const { node: first, pd } = await startNode('one', config)
     const { node: second } = await startNode('two', { ...config, 'pd.endpoints': [pd] })
@@ -149,7 +151,7 @@ describe('three stores', () => {
     for (const { rpc } of connections) rpc[Symbol.dispose]()
   })
 
-  it('detect a deadlock across regions with three different leaders', async () => {
+  it('detect a deadlock across regions with three different leaders', { tags: 'long' }, async () => {
     const { node: first, pd } = await startNode('one', {})
     const all = [first]
     for (const name of ['two', 'three']) all.push((await startNode(name, { 'pd.endpoints': [pd] })).node)
