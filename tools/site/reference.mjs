@@ -52,12 +52,20 @@ for (const { name, manifest } of entries) {
     text: `\n\nSee [the package's page](${readme}) for examples and limits.`,
   })
 }
+/** Tables from which public types are derived. */
+const tables = {
+  '@stratakv/pd-scheduler': ['pdOptions'],
+  '@stratakv/server': ['configKeys'],
+  '@stratakv/testkit': ['fileOperations'],
+}
 app.validate(project)
 // TypeDoc reports types that a signature needs but that are not exported only for the project's own package.
 app.options.setValue('validation', false)
 app.options.setValue('validation', { notExported: true })
-for (const { name } of packages.filter(({ internal }) => !internal))
+for (const { name } of packages.filter(({ internal }) => !internal)) {
+  app.options.setValue('intentionallyNotExported', tables[name] ?? [])
   app.validate(Object.assign(project, { packageName: name }))
+}
 let router
 app.renderer.on(RendererEvent.END, () => {
   router = app.renderer.router

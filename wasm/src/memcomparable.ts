@@ -24,7 +24,7 @@ export function encodedLength(keyLength: number): number {
  * and no encoded key is a prefix of another.
  *
  * Allocation dominates the cost. V8 allocates arrays over 64 bytes (keys over 55 bytes) off-heap, which is ten times
- * slower. Where that matters, use {@link encodeBytesInto} with a buffer that you reuse.
+ * slower.
  */
 export function encodeBytes(key: Uint8Array): Uint8Array {
   checkBytes('key', key)

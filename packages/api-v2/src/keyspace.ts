@@ -4,7 +4,7 @@ import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 /** Keyspace IDs occupy three bytes of each key, so they are below 2^24. */
 export const maxKeyspaceId = 0xff_ffff
 /** Length of the key prefix: the mode byte and the keyspace ID. */
-export const keyspacePrefixBytes = 4
+const keyspacePrefixBytes = 4
 
 /** The key modes that have keyspaces. TiDB keys have none. */
 export type KeyspaceMode = 'raw' | 'txn'

@@ -36,7 +36,7 @@ export interface RawScanOptions extends RawReadOptions {
   /** Maximum number of pairs to return. Default: no limit. */
   readonly limit?: number | undefined
   /**
-   * Number of pairs fetched per request, from 1 to {@link maxScanPageSize}. Default: the client's `raw.scanPageSize`.
+   * Number of pairs fetched per request, from 1 to 10,240. Default: the client's `raw.scanPageSize`.
    */
   readonly pageSize?: number | undefined
   /** If true, values are not fetched and are returned as empty. */

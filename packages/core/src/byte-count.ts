@@ -1,12 +1,8 @@
 import { checkArgument, is } from './arguments.ts'
 
-/** A size in bytes, created with {@link bytes}, {@link KiB}, {@link MiB} or {@link GiB}. */
+/** A size in bytes, such as the result of {@link KiB}, {@link MiB} or {@link GiB}. */
 export type ByteCount = number & { readonly brand?: 'ByteCount' }
 
-export const bytes = (count: number): ByteCount => {
-  checkArgument('count', count, is.anyNumber)
-  return count
-}
 export const KiB = (count: number): ByteCount => {
   checkArgument('count', count, is.anyNumber)
   return count * 1024

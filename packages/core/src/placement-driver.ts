@@ -267,8 +267,8 @@ export interface PlacementDriver {
    * Advances the GC safe point. It never decreases. Resolves to the current safe point, which may be greater than
    * `safePoint`.
    *
-   * Any `caller` other than {@link builtInGcCaller} counts as an application that manages GC itself. When such a caller
-   * passes a non-zero `safePoint`, StrataKV's PD creates {@link externalGcMarkerKey} and ignores further updates from the
+   * Any `caller` other than `stratakv-gc` counts as an application that manages GC itself. When such a caller
+   * passes a non-zero `safePoint`, StrataKV's PD creates `/stratakv/gc/external` and ignores further updates from the
    * built-in GC.
    */
   updateGcSafePoint(safePoint: Timestamp, caller?: string): Promise<Timestamp>

@@ -13,7 +13,7 @@ export const maxTimestamp: Timestamp = 2n ** 64n - 1n
 
 /**
  * Builds a timestamp. `physicalMs` is integer milliseconds since the Unix epoch, and `logical` must be below
- * {@link logicalCount}.
+ * 2^18.
  */
 export function composeTimestamp(physicalMs: number, logical: number): Timestamp {
   return (BigInt(physicalMs) << logicalBits) + BigInt(logical)

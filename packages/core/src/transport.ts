@@ -50,7 +50,7 @@ export interface TransportReceiver {
    * partial data.
    */
   onSnapshot(from: StoreId, header: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<void>
-  /** Called when messages to a store are being lost, at most once per {@link unreachableIntervalMs} for each store. */
+  /** Called when messages to a store are being lost, at most once per 10 seconds for each store. */
   onUnreachable(storeId: StoreId): void
 }
 

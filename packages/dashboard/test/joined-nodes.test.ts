@@ -1,3 +1,4 @@
+// @module-tag long
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
@@ -68,4 +69,4 @@ it('three nodes with the same join list form a cluster over TLS, which survives 
     await Promise.all(nodes.map(({ node }) => node.close()))
     await directory.remove()
   }
-}, 60_000)
+})

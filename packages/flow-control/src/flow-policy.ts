@@ -41,7 +41,7 @@ export interface FlowDecision {
 
 /**
  * Derives write limits from the engine's compaction backlog. A policy has no clock or RNG and does no I/O. It is called
- * about every {@link observationIntervalMs}, but must tolerate longer gaps.
+ * about every 100 ms, but must tolerate longer gaps.
  */
 export interface FlowPolicy {
   readonly name: string

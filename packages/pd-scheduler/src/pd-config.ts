@@ -262,7 +262,7 @@ export const pdOptions = {
 
 export type PdOptionName = keyof typeof pdOptions
 
-/** The value of each option of {@link pdOptions}. Durations are in milliseconds. */
+/** The value of each scheduling and replication option. Durations are in milliseconds. */
 export type PdConfig = {
   readonly [Name in PdOptionName]: (typeof pdOptions)[Name] extends PdOption<infer T> ? T : never
 }

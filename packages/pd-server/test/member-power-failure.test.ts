@@ -59,7 +59,6 @@ async function checkSurvivors({ disks, where, acknowledged }: Cut, seed: number)
 describe('after a power cut on all machines', () => {
   for (const seed of [1, 2]) {
     it(`keeps acknowledged state, whatever was being written (seed ${seed})`, {
-      tags: 'long',
       tags: seed > 1 ? 'long' : [],
     }, async () => {
       const group = new MemberGroup(seed)

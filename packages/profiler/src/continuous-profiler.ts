@@ -54,7 +54,7 @@ export interface ProfilerOptions extends RetentionLimits, IntervalRecorderOption
 
 const dayMs = 24 * 3_600_000
 
-export const profilerDefaults: Omit<ProfilerOptions, 'directory'> = {
+const profilerDefaults: Omit<ProfilerOptions, 'directory'> = {
   isEnabled: true,
   intervalMs: 60_000,
   // The rate is low because each sample wakes the thread. Recording continuously at 23 Hz still yields more samples

@@ -39,7 +39,7 @@ export interface RaftLogCopyOptions {
   readonly signal?: AbortSignal
 }
 
-export function raftLogSourceChangedError(regionId: RegionId): RaftEngineError {
+function raftLogSourceChangedError(regionId: RegionId): RaftEngineError {
   return new RaftEngineError(
     'RAFT_LOG_SOURCE_CHANGED',
     `region ${regionId} changed during the copy: stop all writes to the source and retry`,

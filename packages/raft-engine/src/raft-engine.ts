@@ -96,7 +96,7 @@ const changesCheck = is.arrayOf(raftLogChangeCheck)
 
 /**
  * Opens the log in `options.directory` and recovers it. The directory must not be in use by another engine.
- * @throws InvalidArgumentError if a custom checksum or compressor fails {@link verifyCodecs}
+ * @throws InvalidArgumentError if a custom checksum or compressor fails the known-answer test
  * @throws RAFT_ENGINE_OPTION, RaftLogCorruptionError, FileLockedError, NoSpaceError, FileIoError
  */
 export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOptions): Promise<RaftEngine> {

@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module'
-import { basename } from 'node:path'
+import { isMainThread } from 'node:worker_threads'
 import type { Store } from '@harperfast/rocksdb-js'
 import { RocksdbUnavailableError } from './rocksdb-errors.ts'
 
@@ -44,6 +44,8 @@ export interface Binding {
   readonly constants: Package['constants']
   readonly config: Package['RocksDatabase']['config']
   readonly registryStatus: Package['getRegistryStatus']
+  /** Closes all databases of the process. */
+  shutdownOnExit(): boolean
 }
 
 /** The native addon, and the file from which a worker thread can load it. */
@@ -52,21 +54,31 @@ export interface LoadedBinding {
   readonly path: string
 }
 
+let closesOnExit = false
+
 /**
  * Loads the addon on first use, so that this package can be imported on platforms without a binary.
+ *
+ * The package's JavaScript layer is not loaded. Its CommonJS and ES modules both patch the native classes, so the second
+ * one throws, and the application may import either.
  *
  * @throws RocksdbUnavailableError
  */
 export function loadBinding(): LoadedBinding {
-  // A bundle in CommonJS format has `__filename` instead of `import.meta`.
-  const require = createRequire(import.meta.url ?? __filename)
-  try {
-    // The package selects the binary for this platform, and closes all databases when the process exits.
-    require('@harperfast/rocksdb-js')
-    const path = Object.keys(require.cache).findLast((file) => basename(file) === 'rocksdb-js.node')
-    if (path === undefined) throw new Error('the package did not load rocksdb-js.node')
-    return { native: require(path), path }
-  } catch (cause) {
-    throw new RocksdbUnavailableError(cause)
+  let cause: unknown
+  for (const libc of process.platform === 'linux' ? ['-glibc', '-musl'] : ['']) {
+    try {
+      // A bundle in CommonJS format has `__filename` instead of `import.meta`.
+      const require = createRequire(createRequire(import.meta.url ?? __filename).resolve('@harperfast/rocksdb-js'))
+      const path = require.resolve(`@harperfast/rocksdb-js-${process.platform}-${process.arch}${libc}`)
+      const native: Binding = require(path)
+      // RocksDB's threads must end before the process destroys its static objects.
+      if (isMainThread && !closesOnExit) process.on('exit', () => native.shutdownOnExit())
+      closesOnExit = true
+      return { native, path }
+    } catch (error) {
+      cause ??= error
+    }
   }
+  throw new RocksdbUnavailableError(cause)
 }

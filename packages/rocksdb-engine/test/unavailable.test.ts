@@ -1,9 +1,10 @@
+import { execFileSync } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import Module from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { openRocksdbEngine, RocksdbUnavailableError } from '@stratakv/rocksdb-engine'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 
 /** The function that loads every module, also for `require`. Node's types do not have it. */
 interface Loader {
@@ -16,7 +17,7 @@ it('reports the platform and the install command if RocksDB has no binary for it
   const load = loader._load
   const cause = new Error('Cannot find addon')
   loader._load = (request, ...rest) => {
-    if (request === '@harperfast/rocksdb-js') throw cause
+    if (request.endsWith('rocksdb-js.node')) throw cause
     return load.call(loader, request, ...rest)
   }
   try {
@@ -28,4 +29,19 @@ it('reports the platform and the install command if RocksDB has no binary for it
     loader._load = load
     await rm(path, { recursive: true })
   }
+})
+
+it.each(['before', 'after'])('works in a program that imports the binding %s it opens an engine', async (when) => {
+  const path = await mkdtemp(join(tmpdir(), 'rocksdb-shared-'))
+  onTestFinished(() => rm(path, { recursive: true }))
+  const steps = [
+    `await import('@harperfast/rocksdb-js')`,
+    `await (await import('@stratakv/rocksdb-engine')).openRocksdbEngine({ path: process.argv[1] })`,
+  ]
+  const program = [...(when === 'before' ? steps : steps.toReversed()), 'process.exit()'].join('\n')
+  const loader = new URL('../../../test/run-typescript.mjs', import.meta.url).href
+  const flags = ['--conditions=stratakv-source', '--import', loader, '--input-type=module']
+  expect(() =>
+    execFileSync(process.execPath, [...flags, '-e', program, path], { cwd: import.meta.dirname }),
+  ).not.toThrow()
 })

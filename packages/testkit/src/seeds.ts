@@ -2,7 +2,7 @@ import { type SeededRandom, seededRandom } from '@stratakv/core'
 import { assert, checkArgument, is } from '@stratakv/core/internal'
 import { SimulationError } from './simulation-error.ts'
 
-export function seedFailedError(seed: number, replayCommand: string, cause: unknown): SimulationError {
+function seedFailedError(seed: number, replayCommand: string, cause: unknown): SimulationError {
   return new SimulationError(
     'TESTKIT_SEED_FAILED',
     `seed ${seed} failed: ${cause instanceof Error ? cause.message : String(cause)}\nreplay: ${replayCommand}`,

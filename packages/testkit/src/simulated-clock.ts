@@ -44,7 +44,7 @@ export interface SimulatedClock extends Clock {
   assertIdle(): void
 }
 
-export function timersPendingError(now: Instant, timers: readonly PendingTimer[]): SimulationError {
+function timersPendingError(now: Instant, timers: readonly PendingTimer[]): SimulationError {
   const due = timers.map((timer) => `due at ${timer.firesAt} (armed at ${timer.armedAt})`).join(', ')
   return new SimulationError(
     'TESTKIT_TIMERS_PENDING',

@@ -64,7 +64,7 @@ export interface ChangeOptions {
   /**
    * Memory limit for changes that are waiting for other regions or for the consumer. At the limit, the newest changes
    * go to a temporary file; see `maxSpillBytes`. A single transaction may exceed the limit.
-   * Default: {@link defaultChangeBufferBytes}.
+   * Default: 64 MiB.
    */
   readonly maxBufferBytes?: number | undefined
   /**

@@ -52,7 +52,7 @@ export class PdHttpClient {
   readonly #security: ChannelSecurityOptions | undefined
   readonly #send: HttpTransport
 
-  /** @param send the transport; default: {@link sendHttpRequest} */
+  /** @param send the transport; default: `node:http` or `node:https` */
   constructor(options: PdHttpOptions, send: HttpTransport = sendHttpRequest) {
     checkArgument('options', options, validOptions)
     checkArgument('send', send, is.function)

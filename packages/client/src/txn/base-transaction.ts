@@ -20,7 +20,7 @@ export const defaultLockWaitTimeoutMs = 50_000
 export interface TransactionOptions extends CommitOptions, Partial<MemBufferLimits> {
   /**
    * Pessimistic transactions only: how long one call may wait for other transactions' locks, in milliseconds. Default:
-   * {@link defaultLockWaitTimeoutMs}.
+   * 50,000.
    */
   readonly lockWaitTimeoutMs?: number | undefined
 }

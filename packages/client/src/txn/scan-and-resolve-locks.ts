@@ -9,12 +9,12 @@ import { encodeTxnRange, intersectWithRegion } from './region-boundary.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
 export interface ResolveLocksOptions extends TxnCallOptions {
-  /** Number of locks fetched per request. Default: {@link defaultLockPageSize}. */
+  /** Number of locks fetched per request. Default: 1,024. */
   readonly pageSize?: number | undefined
 }
 
 /** Matches the scan-lock limit of client-go's GC. */
-export const defaultLockPageSize = 1024
+const defaultLockPageSize = 1024
 
 export interface ResolveLocksResult {
   readonly resolvedCount: number

@@ -18,7 +18,7 @@ export interface TxnScanOptions extends TxnCallOptions {
   readonly limit?: number | undefined
   /** If true, values are not fetched and are returned as empty. */
   readonly keyOnly?: boolean | undefined
-  /** Number of pairs fetched per request, from 1 to {@link maxScanPageSize}. Default: {@link defaultScanPageSize}. */
+  /** Number of pairs fetched per request, from 1 to 10,240. Default: 256. */
   readonly pageSize?: number | undefined
 }
 

@@ -52,7 +52,7 @@ export interface TxnClientOptions {
   readonly lockResolver: LockResolverOptions
 }
 
-export const defaultTxnClientOptions: TxnClientOptions = {
+const defaultTxnClientOptions: TxnClientOptions = {
   maxBackoffMs: 40_000,
   background: defaultBackgroundTasksOptions,
   lockResolver: defaultLockResolverOptions,

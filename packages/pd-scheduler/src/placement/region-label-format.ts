@@ -5,7 +5,7 @@ import { SchedulingError } from '../scheduling-error.ts'
 import type { RegionLabel, RegionLabelRule } from './region-label.ts'
 import { parseHexRange, rangeJson } from './rule-format.ts'
 
-export function invalidRegionLabelError(reason: string): SchedulingError {
+function invalidRegionLabelError(reason: string): SchedulingError {
   return new SchedulingError('PD_INVALID_REGION_LABEL', `invalid region rule content, ${reason}`)
 }
 

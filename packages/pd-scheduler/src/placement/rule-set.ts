@@ -4,7 +4,7 @@ import { SchedulingError } from '../scheduling-error.ts'
 import type { PlacementRule, RuleGroup } from './placement-rule.ts'
 import { RangeIndex } from './range-index.ts'
 
-export function ruleCoverageError(reason: string): SchedulingError {
+function ruleCoverageError(reason: string): SchedulingError {
   return new SchedulingError('PD_RULE_COVERAGE', `build rule list failed, ${reason}`)
 }
 

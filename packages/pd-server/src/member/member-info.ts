@@ -20,7 +20,7 @@ export interface GroupMember extends MemberInfo {
 const maxTextLength = 1024
 const maxUrlCount = 16
 
-export const isMemberName = is.satisfying(
+const isMemberName = is.satisfying(
   `a string of 1 to ${maxTextLength} characters`,
   (name) => typeof name === 'string' && name !== '' && name.length <= maxTextLength,
 )
@@ -34,7 +34,7 @@ function isUrl(url: unknown): boolean {
   )
 }
 
-export const isClientUrls = is.satisfying(
+const isClientUrls = is.satisfying(
   `an array of 1 to ${maxUrlCount} URLs such as "http://127.0.0.1:2379"`,
   (urls) => Array.isArray(urls) && urls.length > 0 && urls.length <= maxUrlCount && [...urls].every(isUrl),
 )

@@ -9,7 +9,7 @@ export interface StackNode extends FunctionInfo {
   readonly self: number
   /** Value including all callees. */
   readonly total: number
-  /** The functions that this function called, by {@link functionKey}. */
+  /** The functions that this function called, by a key that identifies each function. */
   readonly callees: ReadonlyMap<string, StackNode>
 }
 

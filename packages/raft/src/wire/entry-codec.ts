@@ -27,7 +27,7 @@ export const maxEntryHeaderBytes = 24
 
 /**
  * Encodes an entry for the log engine as eraftpb.Entry. The data of most entries is already preceded by its header in
- * memory, because the entry was proposed locally (see {@link putEntryHeader}) or arrived in a message. The result is
+ * memory, because the entry was proposed locally or arrived in a message. The result is
  * then a view of those bytes, and nothing is copied.
  */
 export function encodeEntry(entry: Entry): Uint8Array {

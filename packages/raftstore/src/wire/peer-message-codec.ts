@@ -13,7 +13,7 @@ const extraTypes: Readonly<Record<ExtraMessageKind, ExtraMessageType>> = {
 }
 const extraKindsByType = new Map(Object.entries(extraTypes).map(([extra, type]) => [type, extra as ExtraMessageKind]))
 
-export function peerMessageError(detail: string, options?: ErrorOptions): RaftstoreError {
+function peerMessageError(detail: string, options?: ErrorOptions): RaftstoreError {
   return new RaftstoreError(
     'RAFTSTORE_PEER_MESSAGE',
     `cannot decode a Raft message from another store: ${detail}`,

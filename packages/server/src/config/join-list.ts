@@ -14,7 +14,7 @@ export interface MachineAddresses {
   resolve(host: string): Promise<readonly string[]>
 }
 
-export function joinAddressError(join: readonly string[], reason: string): ConfigError {
+function joinAddressError(join: readonly string[], reason: string): ConfigError {
   return new ConfigError(
     'SERVER_JOIN_ADDRESS',
     `cannot determine which of ${join.join(', ')} is this node (${reason}): set embedded-pd.advertise-addr to its address in the list`,

@@ -25,7 +25,7 @@ import { rocksdbKeys } from './rocksdb-keys.ts'
 import { splitKeys } from './split-keys.ts'
 
 /** The TiKV release that StrataKV implements, and the default of `server.advertise-version`. */
-export const tikvVersion = '6.1.0'
+const tikvVersion = '6.1.0'
 
 /** A semantic version without build metadata, from 6.1 on. */
 const versionPattern = /^(6\.[1-9]\d?|([7-9]|[1-9]\d)\.[1-9]?\d)\.[1-9]?\d(-[a-z]{1,16}(\.[1-9]?\d)?)?$/

@@ -6,7 +6,7 @@ import { ConfigValueError } from '../config/errors.ts'
 /** PD record that holds the cluster's API version, written by the most recently started store. */
 const recordName = 'stratakv/api-version'
 
-export function clusterApiVersionError(localVersion: ApiVersionName, clusterVersion: string): ConfigError {
+function clusterApiVersionError(localVersion: ApiVersionName, clusterVersion: string): ConfigError {
   return new ConfigError(
     'SERVER_CLUSTER_API_VERSION',
     `the cluster uses API version ${clusterVersion}, but this store is configured for ${localVersion}: remove storage.api-version and storage.enable-ttl from its config. To change the version of a cluster, see docs/guides/api-v2-migration.md`,
