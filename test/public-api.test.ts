@@ -41,3 +41,17 @@ it('the API reports list at most 900 exports', () => {
   const exports = [...reports.join('').matchAll(/^export /gm), ...members.join('').matchAll(/^ {8}\w/gm)]
   expect(exports.length).toBeLessThanOrEqual(900)
 })
+
+it('guides and READMEs of public packages name no function or class that users cannot import', () => {
+  const reported = new Set(filesMatching('api').flatMap((path) => read(path).match(/\w+/g) ?? []))
+  const declared = filesMatching('packages/*/src/*.ts', 'packages/*/compliance/*.ts', 'wasm/src/*.ts').flatMap((path) =>
+    [...read(path).matchAll(/^export (?:async )?(?:function\*?|class) (\w+[A-Z]\w*)/gm)].map(([, name]) => name!),
+  )
+  // The first is an RPC, and the second appears in a sample profile.
+  const hidden = new Set(declared.filter((name) => !reported.has(name) && !['RawScan', 'burnCpu'].includes(name)))
+  const pages = filesMatching('README.md', 'docs/guides', 'docs/implement', 'packages/*/README.md', 'wasm/README.md')
+  const mentions = pages
+    .filter((path) => !read(path).includes('> **Internal.**'))
+    .flatMap((path) => [...read(path).matchAll(/`(\w+)`/g)].map(([, name]) => ({ path, name: name! })))
+  expect(mentions.filter(({ name }) => hidden.has(name))).toEqual([])
+})

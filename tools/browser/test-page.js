@@ -37,6 +37,11 @@ function expect(actual) {
   return {
     toBe: (expected) => check(Object.is(actual, expected), `to be ${show(expected)}`),
     toEqual: (expected) => check(isEqual(actual, expected), `to equal ${show(expected)}`),
+    toMatchObject: (expected) =>
+      check(
+        Object.keys(expected).every((key) => isEqual(actual?.[key], expected[key])),
+        `to match ${show(expected)}`,
+      ),
     toBeInstanceOf: (expected) => check(actual instanceof expected, `to be a ${expected.name}`),
     toBeUndefined: () => check(actual === undefined, 'to be undefined'),
     toBeGreaterThan: (expected) => check(actual > expected, `to be greater than ${show(expected)}`),

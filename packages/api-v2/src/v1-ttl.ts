@@ -1,5 +1,5 @@
 import type { ApiVersion } from '@stratakv/core'
-import { apiVersionNotMatchedError, malformedRawDataError } from '@stratakv/core/internal'
+import { apiVersionNotMatchedError, checkBytes, malformedRawDataError } from '@stratakv/core/internal'
 import { expiryBytes, readExpiry, writeExpiry } from './expiry.ts'
 import { requestVersionName } from './request-version.ts'
 import { v1ColumnFamily } from './v1-column-family.ts'
@@ -28,6 +28,7 @@ export function v1Ttl(): ApiVersion {
     },
 
     encodeRawValue(value, expiresAtUnixSeconds) {
+      checkBytes('value', value)
       const stored = new Uint8Array(value.length + expiryBytes)
       stored.set(value)
       writeExpiry(stored, value.length, expiresAtUnixSeconds)

@@ -1,5 +1,5 @@
 import type { RawValue } from '@stratakv/core'
-import { malformedRawDataError } from '@stratakv/core/internal'
+import { checkBytes, malformedRawDataError } from '@stratakv/core/internal'
 import { expiryBytes, readExpiry, writeExpiry } from './expiry.ts'
 
 /** The last byte of a stored value holds these flags. The other bits are reserved. */
@@ -11,6 +11,7 @@ export const tombstone: Uint8Array = Uint8Array.of(deleteFlag)
 
 /** Encodes a value, followed by its optional expiry time and the flags. Returns a new array. */
 export function encodeV2Value(value: Uint8Array, expiresAtUnixSeconds: number): Uint8Array {
+  checkBytes('value', value)
   const hasExpiry = expiresAtUnixSeconds !== 0
   const stored = new Uint8Array(value.length + (hasExpiry ? expiryBytes : 0) + 1)
   stored.set(value)

@@ -159,7 +159,7 @@ describe('a subscription', () => {
       expect(store.memory.usedBytes).toBeLessThanOrEqual(100_000)
       if (at % 2n === 0n) fast.stream.read()
     }
-    expect(slow.stream.read().flatMap(formatEvent)).toEqual(['ended: CongestedError'])
+    expect(slow.stream.read().flatMap(formatEvent)).toEqual(['ended: ChangeFeedError'])
     expect(fast.subscription.isEnded).toBe(false)
   })
 })

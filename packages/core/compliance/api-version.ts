@@ -95,9 +95,14 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
       const version = options.create()
       for (let requestVersion = 0; requestVersion <= 5; requestVersion++) {
         if (supports.accepts.raw.includes(requestVersion)) continue
-        expect(() => version.checkKeys(requestVersion, 'raw', 'raw_put', [rawKey(Uint8Array.of(1))])).toThrow(
-          `Api version in request does not match with TiKV storage, cmd: raw_put, storage: ${supports.name},`,
-        )
+        let error: unknown
+        try {
+          version.checkKeys(requestVersion, 'raw', 'raw_put', [rawKey(Uint8Array.of(1))])
+        } catch (thrown) {
+          error = thrown
+        }
+        const start = `Api version in request does not match with TiKV storage, cmd: raw_put, storage: ${supports.name},`
+        expect((error as Error).message.slice(0, start.length)).toBe(start)
       }
     })
 

@@ -151,12 +151,12 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
     })
 
     test('outside the log cause an error that tells compacted from future entries', async (engine) => {
-      expect(await captureError(() => engine.entries(1, 1, 2))).toHaveProperty('code', 'RAFT_LOG_UNAVAILABLE')
+      expect(await captureError(() => engine.entries(1, 1, 2))).toMatchObject({ code: 'RAFT_LOG_UNAVAILABLE' })
       await engine.write([append(1, 10, 'a', 'b', 'c'), compact(1, 11)], unsynced)
       const below = await captureError(() => engine.entries(1, 10, 12))
-      expect(below).toHaveProperty('code', 'RAFT_LOG_COMPACTED')
+      expect(below).toMatchObject({ code: 'RAFT_LOG_COMPACTED' })
       const beyond = await captureError(() => engine.entries(1, 11, 14))
-      expect(beyond).toHaveProperty('code', 'RAFT_LOG_UNAVAILABLE')
+      expect(beyond).toMatchObject({ code: 'RAFT_LOG_UNAVAILABLE' })
     })
 
     test('appended inside the log replace its entire tail', async (engine) => {
@@ -174,13 +174,12 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       const gap = await captureError(() =>
         engine.write([put(1, 'k', 'w'), append(2, 1, 'x'), append(1, 8, 'c')], unsynced),
       )
-      expect(gap).toHaveProperty('code', 'RAFT_LOG_GAP')
-      expect(await captureError(() => engine.write([append(1, 4, 'c')], unsynced))).toHaveProperty(
-        'code',
-        'RAFT_LOG_COMPACTED',
-      )
+      expect(gap).toMatchObject({ code: 'RAFT_LOG_GAP' })
+      expect(await captureError(() => engine.write([append(1, 4, 'c')], unsynced))).toMatchObject({
+        code: 'RAFT_LOG_COMPACTED',
+      })
       const inBatch = await captureError(() => engine.write([append(3, 1, 'x'), append(3, 3, 'y')], unsynced))
-      expect(inBatch).toHaveProperty('code', 'RAFT_LOG_GAP')
+      expect(inBatch).toMatchObject({ code: 'RAFT_LOG_GAP' })
       expect(await describeRaftLog(engine)).toEqual(['1 from 5: [61] [62]; 6B=[76]'])
       await engine.write([append(1, 7, 'c')], unsynced)
       expect(await readLog(engine, 1)).toEqual(['a', 'b', 'c'])

@@ -226,7 +226,9 @@ export class Transaction<Value = unknown, K extends Key = Key> extends Reader<Va
   }
 
   /** Deletes `key`. A missing key is not an error. */
-  delete(key: K): void {
+  delete(key: K): void
+  delete(key: K, second?: unknown): void {
+    if (Array.isArray(second)) throw new InvalidArgumentError('key', 'must be the only key: call delete for each')
     this.#attempt.delete(this.layout.encodeKey('key', key))
   }
 

@@ -1,4 +1,5 @@
 import type { ClusterRecord, ClusterRecords } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 
 /** Creates in-memory {@link ClusterRecords}: a stand-in for the small key-value store in PD. */
 export function createMemoryClusterRecords(): ClusterRecords {
@@ -10,6 +11,8 @@ export function createMemoryClusterRecords(): ClusterRecords {
       return found.sort((left, right) => (left.name < right.name ? -1 : 1))
     },
     async replace(name, expectedRevision, text) {
+      checkArgument('name', name, is.string)
+      checkArgument('text', text, is.optional(is.string))
       if ((records.get(name)?.revision ?? 0) !== expectedRevision) return false
       revision++
       if (text === undefined) records.delete(name)

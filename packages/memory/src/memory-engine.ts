@@ -70,6 +70,8 @@ class MemoryEngine implements KvEngine {
   readonly #lifetime: Lifetime = { isClosed: false, parent: undefined, name: 'engine' }
 
   get(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('key', key)
     checkOpen(this.#lifetime)
     return findValue(this.#trees[cf].root, key)
   }

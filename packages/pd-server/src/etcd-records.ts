@@ -1,4 +1,5 @@
 import type { ClusterRecords } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type { EtcdKv } from './etcd-kv.ts'
 import type { EtcdOperation } from './etcd-transaction.ts'
 
@@ -24,6 +25,8 @@ export function etcdRecords(etcd: EtcdKv): ClusterRecords {
     },
 
     async replace(name, revision, text) {
+      checkArgument('name', name, is.string)
+      checkArgument('text', text, is.optional(is.string))
       const key = encoder.encode(name)
       const change: EtcdOperation =
         text === undefined

@@ -27,7 +27,7 @@ import {
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
-import { checkArgument } from '@stratakv/core/internal'
+import { checkArgument, is } from '@stratakv/core/internal'
 import type {
   PdConfig,
   RegionBuckets,
@@ -506,6 +506,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
 
   /** @throws PD_NOT_BOOTSTRAPPED, PD_STORE_NOT_FOUND, PD_STORE_TOMBSTONE */
   async reportResolvedTs(storeId: StoreId, timestamp: Timestamp): Promise<void> {
+    checkArgument('timestamp', timestamp, is.uint64)
     this.#checkOpen()
     this.checkBootstrapped()
     this.#cluster.liveStore(storeId)
@@ -670,6 +671,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   async advanceTxnSafePoint(target: Timestamp): Promise<Timestamp> {
+    checkArgument('target', target, is.uint64)
     this.#checkOpen()
     if (target > this.gc.txnSafePoint) await this.gc.advanceTxnSafePoint(target)
     return this.gc.txnSafePoint
@@ -681,12 +683,16 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   async updateGcSafePoint(safePoint: Timestamp, caller?: string): Promise<Timestamp> {
+    checkArgument('safePoint', safePoint, is.uint64)
     this.#checkOpen()
     return this.gc.updateGcSafePoint(safePoint, caller)
   }
 
   /** @throws PD_INVALID_SERVICE, PD_LIMIT */
   async updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint> {
+    checkArgument('serviceId', serviceId, is.string)
+    checkArgument('safePoint', safePoint, is.uint64)
+    checkArgument('ttlSeconds', ttlSeconds, is.anyNumber)
     this.#checkOpen()
     const { lowest, ttlSeconds: remainingTtl } = await this.gc.updateServiceSafePoint(
       serviceId,

@@ -26,6 +26,7 @@ import {
   type Timestamp,
   type WriteStage,
 } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
 import { estimateWriteBytes } from './command/region-command.ts'
 import type { DiskSpaceGuard } from './disk-space-guard.ts'
 import { RegionSnapshot } from './region-snapshot.ts'
@@ -169,6 +170,8 @@ export class RaftKv implements Kv {
   }
 
   async write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void> {
+    // A module can call this, and an error in the callback would stop the store.
+    if (onStage !== undefined) checkArgument('onStage', onStage, is.function)
     const replica = this.#validateLeaderRequest(context)
     const { region } = replica
     const writeBytes = estimateWriteBytes(changes)

@@ -148,6 +148,8 @@ class RocksdbEngine implements KvEngine {
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
+    checkArgument('cf', cf, is.columnFamily)
+    checkBytes('key', key)
     return this.#withSnapshot((snapshot) => snapshot.get(cf, key))
   }
 

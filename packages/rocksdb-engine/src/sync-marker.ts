@@ -1,6 +1,7 @@
 import { constants, type FileHandle, mkdir, open, readdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { crc32 } from 'node:zlib'
+import { EngineCorruptionError } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { createCorruptionError, SyncedWritesLostError } from './rocksdb-errors.ts'
 
@@ -130,9 +131,9 @@ function isIntact(bytes: Buffer): boolean {
 function checkVersion(path: string, bytes: Buffer): void {
   const version = bytes.readUInt32BE(8)
   if (version !== formatVersion)
-    throw createCorruptionError(
+    throw new EngineCorruptionError(
       path,
-      `it has format version ${version}, but this engine supports only ${formatVersion}`,
+      `it has format version ${version}, but this engine supports only ${formatVersion}: run the version that wrote it`,
     )
 }
 

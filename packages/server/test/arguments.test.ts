@@ -72,6 +72,8 @@ describe('arguments of the client', () => {
     await expectInvalid('options.ttlSeconds', () => node.raw.batchPut([], { ttlSeconds: 1 } as never))
     // @ts-expect-error Transactional keys have no TTL.
     await expectInvalid('options.ttlSeconds', () => node.txn((txn) => txn.put('a', 'a', { ttlSeconds: 1 })))
+    // @ts-expect-error It takes one key.
+    await expectInvalid('key', () => node.txn((txn) => txn.delete('a', 'b')))
     await expectInvalid('options.dataDir', () => StorageNode.open({ config, dataDir: 'unused' }))
     await expectInvalid('options.dataDir', () => StorageNode.open({ dataDir: 'a\0' }))
     await expectInvalid('options.lockWaitTimeoutMs', () => node.txn(() => {}, { lockWaitTimeoutMs: 1 }))
@@ -218,6 +220,19 @@ describe('arguments of the server and of gRPC', () => {
     await expect(open({ config: { ...config, 'storage.api-version': '2' } })).rejects.toThrow(server.ConfigValueError)
     await engine.write([], { sync: false })
     await engine.close()
+  })
+
+  it('rejects what a module would otherwise persist or replicate in the wrong form', async () => {
+    await using node = await StorageNode.open({ config })
+    const { store, placementDriver } = node
+    const [region] = store.regions
+    const context = { regionId: region!.id, epoch: region!.epoch, peer: region!.peers[0]! }
+    await expectInvalid('onStage', () => store.kv.write(context, [], { sync: true } as never))
+    await expectInvalid('keys[0]', () => store.split(region!, ['m' as never]))
+    await expectInvalid('text', () => store.records!.replace('name', 0, {} as never))
+    await expectInvalid('safePoint', () => placementDriver.updateServiceSafePoint('mine', undefined as never, 600))
+    await expectInvalid('safePoint', () => placementDriver.updateGcSafePoint(1 as never))
+    await node.raw.put('still', 'running')
   })
 
   it('rejects TLS settings that would have no effect', async () => {

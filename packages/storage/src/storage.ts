@@ -165,7 +165,6 @@ export class Storage {
   readonly #reads: TxnReads
   readonly #rangeDeletes: RangeDeletes
   readonly #maxTsSync: MaxTsSync
-  readonly #createRawStore: (apiVersion: ApiVersion, maxKeyBytes?: number) => RawStore
 
   constructor(baseDeps: StorageDeps, options: StorageOptions = defaultStorageOptions) {
     const deps: StorageDeps = { ...baseDeps, kv: withSnapshotMetrics(baseDeps.kv, baseDeps) }
@@ -192,22 +191,10 @@ export class Storage {
     })
     this.#maxTsSync = maxTsSync
     this.rawWritesInFlight = inFlight
-    this.#createRawStore = (version, maxKeyBytes = options.maxKeyBytes) => {
-      const { rawVersions: format } = version
-      const writer = format === undefined ? kv : new RawVersionWriter({ kv, format, inFlight, maxTsSync })
-      const rawDeps = { ...deps, apiVersion: version, scheduler, writer, readPool, commandCounter }
-      return new RawStore(rawDeps, { ...limits, maxKeyBytes })
-    }
-    this.raw = this.#createRawStore(apiVersion)
-  }
-
-  /**
-   * Creates a `RawStore` that accesses the same data with another API version. It must not write the same keys
-   * as {@link raw}.
-   * @param maxKeyBytes default: `storage.max-key-size`
-   */
-  rawStoreFor(apiVersion: ApiVersion, maxKeyBytes?: number): RawStore {
-    return this.#createRawStore(apiVersion, maxKeyBytes)
+    const { rawVersions: format } = apiVersion
+    const writer = format === undefined ? kv : new RawVersionWriter({ kv, format, inFlight, maxTsSync })
+    const rawDeps = { ...deps, apiVersion, scheduler, writer, readPool, commandCounter }
+    this.raw = new RawStore(rawDeps, { ...limits, maxKeyBytes: options.maxKeyBytes })
   }
 
   /**

@@ -52,11 +52,11 @@ describe('stratakv backup and restore', { tags: 'long' }, () => {
     expect(JSON.parse(taken.stdout)).toMatchObject({
       count: 2000,
       isSnapshot: false,
-      omissions: ['transactional keys'],
+      omissions: ['transactional keys', 'raw keys outside the default column family'],
     })
     const verified = run('backup', 'verify', backup)
     expect(verified.stdout).toMatch(
-      /^verified: .*: 2000 pairs, \d+ bytes\nleft out: transactional keys\nnot a snapshot/,
+      /^verified: .*: 2000 pairs, \d+ bytes\nleft out: transactional keys, and raw keys outside the default column family\nnot a snapshot/,
     )
     await using target = await startNode()
     const restored = run('restore', backup, '--pd', target.pd, '--rate-limit', '100MiB')

@@ -106,7 +106,7 @@ function opened({ apiVersion = v1(), isMultiplexed = false, memoryBytes = 1 << 2
       capture,
       memoryQuota,
       feeds,
-      onSubscriptionError: (_region, error) => problems.push(error.name),
+      onSubscriptionError: (_region, error) => problems.push((error as StrataError).code),
       onResolvedTsRequested() {},
     },
     stream,
@@ -349,7 +349,7 @@ describe('a CDC stream', () => {
     stream.isReading = true
     stream.drain()
     expect(stream.received()).toMatchObject([{ case: 'entries' }, { case: 'error', value: { congested: {} } }])
-    expect(problems).toEqual(['CongestedError'])
+    expect(problems).toEqual(['CHANGE_FEED_CONGESTED'])
     await clock.advance(10 * 60 * 1000)
     expect(stream.ended).toBe('no')
   })

@@ -251,7 +251,9 @@ it.each([
   ['V1', v1()],
   ['V2', v2()],
 ] as const)('compares and deletes a raw key in API %s', async (name, version) => {
-  const raw = createRawCommands(cluster.storage.rawStoreFor(version), rethrow)
+  await cluster.close()
+  cluster = await openTestCluster({ clock, random: seededRandom(1) }, { allowsAsyncCommit: true, apiVersion: version })
+  const raw = createRawCommands(cluster.storage.raw, rethrow)
   const fields = { context: { ...context, apiVersion: pb.APIVersion[name] }, key: bytes('r\0\0\0k'), cf: '' }
   await raw.rawPut(pb.RawPutRequest.create({ ...fields, value: bytes('v'), forCas: true }))
   for (const previous of ['other', 'v']) {

@@ -113,6 +113,8 @@ export function omissionsOf({ apiVersion, scope, keyspaces }: Omit<ScopeSource, 
   }
   if (mode === 'txn' && owner !== 'tidb') omissions.push('raw keys')
   if (mode === 'raw' && apiVersion !== 'V1ttl') omissions.push('transactional keys')
+  if (mode !== 'txn' && owner === undefined && apiVersion !== 'V2')
+    omissions.push('raw keys outside the default column family')
   if (!contains(range, allKeys)) omissions.push(`keys outside ${formatRange(range)}`)
   return omissions
 }

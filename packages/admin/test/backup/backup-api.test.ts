@@ -23,7 +23,7 @@ it('backs up and restores nodes that have no ports, and takes the TTL setting fr
     apiVersion: 'V1ttl',
     count: 1,
     isSnapshot: false,
-    omissions: ['keys outside [, 6D)'],
+    omissions: ['raw keys outside the default column family', 'keys outside [, 6D)'],
   })
   expect(await verifyBackup(directory)).toEqual(summary)
 

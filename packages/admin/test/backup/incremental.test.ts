@@ -327,7 +327,10 @@ describe('an operation that the change feed cannot see', () => {
     await backUpCluster(v1, at('empty'))
     expect((await backUpCluster(v1, at('first'), { since: at('empty') })).omissions).toEqual(['raw keys'])
     await v1.raw.put('key', 'value')
-    expect(await backUpCluster(v1, at('both'))).toMatchObject({ isSnapshot: false, omissions: [] })
+    expect(await backUpCluster(v1, at('both'))).toMatchObject({
+      isSnapshot: false,
+      omissions: ['raw keys outside the default column family'],
+    })
     for (const options of [{ since: at('both') }, { follow: true }, { since: at('empty'), mode: 'raw' } as const])
       await expect(backUpCluster(v1, at('changes'), options)).rejects.toThrow('raw keys have timestamps only in API V2')
     expect(await backUpCluster(v1, at('changes'), { since: at('both'), mode: 'txn' })).toMatchObject({

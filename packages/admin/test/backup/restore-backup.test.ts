@@ -122,6 +122,7 @@ describe('a restore', () => {
     const [before, , after] = target.pairsAt(target.now())
     const range = { start: Uint8Array.of(10), end: Uint8Array.of(20) }
     expect((await restore(target, { policy: 'replace', selection: { range } }))!.omissions).toEqual([
+      'raw keys outside the default column family',
       'keys outside [0A, 14)',
     ])
     const selected = source.pairsAt(source.now()).filter(({ key }) => key[4]! >= 10 && key[4]! < 20)

@@ -90,11 +90,9 @@ describe('a rebuild of PD', () => {
       expect(record!.text).toBe('kept')
       expect(await pdOf(node).records.replace('setting', record!.revision, 'changed')).toBe(true)
       expect(pdOf(node).etcd.revision).toBeGreaterThan(oldRevision + 1_000_000)
-      await expect(
-        backUpCluster(node, `${stopped.root}/changes`, { since: `${stopped.root}/full` }),
-      ).rejects.toMatchObject({
-        reason: 'unrecorded-store',
-      })
+      await expect(backUpCluster(node, `${stopped.root}/changes`, { since: `${stopped.root}/full` })).rejects.toThrow(
+        'cannot account for all data',
+      )
     })
   })
 

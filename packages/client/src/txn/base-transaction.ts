@@ -134,7 +134,10 @@ export abstract class BaseTransaction implements AsyncDisposable {
   }
 
   /** Deletes `key`. A missing key is not an error. @throws the errors of `put` */
-  delete(key: Bytes): void {
+  delete(key: Bytes): void
+  delete(key: Bytes, second?: unknown): void {
+    if (typeof second === 'string' || second instanceof Uint8Array)
+      throw new InvalidArgumentError('key', 'must be the only key: call delete for each')
     this.checkActive()
     this.buffer.delete(this.env.bytes.writeSlab.copyArgument('key', key))
   }

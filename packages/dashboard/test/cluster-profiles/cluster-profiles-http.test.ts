@@ -36,9 +36,15 @@ describe('the NgMonitoring-compatible profiling API', () => {
     const groups = async () => (await (await getProfiles(`/group_profiles?${lastMinutes()}`)).json()) as GroupReport[]
     group = await vi.waitFor(
       async () => {
-        const [first] = await groups()
-        if (first === undefined) throw new Error('nothing is stored yet')
-        return first
+        // The heap profile may be stored first.
+        for (const each of await groups()) {
+          const detail = (await (await getProfiles(`/group_profile/detail?ts=${each.ts}`)).json()) as GroupDetailReport
+          if (
+            detail.target_profiles.some(({ state, profile_type }) => state === 'finished' && profile_type === 'profile')
+          )
+            return each
+        }
+        throw new Error('no CPU profile is stored yet')
       },
       { timeout: 600_000 },
     )

@@ -48,7 +48,10 @@ describe('a batch writer', () => {
     try {
       addItems(writer, [entry(1 * MiB)])
     } catch (error) {
-      expect(error).toMatchObject({ code: 'RAFT_LOG_BATCH_TOO_LARGE', limitBytes: 1 * MiB })
+      expect(error).toMatchObject({
+        code: 'RAFT_LOG_BATCH_TOO_LARGE',
+        message: expect.stringMatching(`limit of ${1 * MiB}$`),
+      })
     }
     expect(writer.entriesBytes).toBe(100)
     expect(writer.itemCount).toBe(2)
@@ -84,7 +87,7 @@ describe('a batch writer', () => {
       writer.addEntries(1, 1, payloads)
       expect.unreachable()
     } catch (error) {
-      expect(error).toMatchObject({ sizeBytes: 2 ** 31, limitBytes: 2 ** 31 - 1 })
+      expect(error).toMatchObject({ message: expect.stringMatching(`${2 ** 31} bytes.*limit of ${2 ** 31 - 1}$`) })
     }
     expect(writer.itemCount).toBe(1)
     expect(writer.memoryBytes).toBeLessThan(1 * MiB)

@@ -1,4 +1,5 @@
 import type { LogIndex, Term } from '@stratakv/core'
+import { InvalidArgumentError } from '@stratakv/core'
 import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import type { ConfChange } from '../conf-change.ts'
 import type { ConfState, NodeId } from '../conf-state.ts'
@@ -102,6 +103,8 @@ export abstract class RawNode {
   /** Handles a message from another node. @throws RAFT_LOCAL_MESSAGE, RAFT_PEER_NOT_FOUND, RAFT_PROPOSAL_DROPPED */
   step(message: Message): void {
     const { type, from } = message
+    if (typeof from !== 'number' || typeof message.term !== 'number')
+      throw new InvalidArgumentError('message', 'must be a decoded Raft message')
     const isFromStorage = from === appendThread || from === applyThread
     if (localTypes.has(type) && !isFromStorage)
       throw new RaftError('RAFT_LOCAL_MESSAGE', 'raft: cannot step raft local message')

@@ -1,4 +1,5 @@
 import type { LogIndex, Term } from '@stratakv/core'
+import { checkBytes } from '@stratakv/core/internal'
 import * as eraftpb from '@stratakv/proto/eraftpb'
 import type { Entry, EntryType } from '../entry.ts'
 import { raftCodecError } from './codec-error.ts'
@@ -31,6 +32,7 @@ export const maxEntryHeaderBytes = 24
  * then a view of those bytes, and nothing is copied.
  */
 export function encodeEntry(entry: Entry): Uint8Array {
+  checkBytes('entry.data', entry.data)
   return encodedEntryView(entry) ?? eraftpb.Entry.encode(entryToProto(entry))
 }
 

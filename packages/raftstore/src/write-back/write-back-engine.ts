@@ -17,7 +17,7 @@ import {
   MiB,
   type Timer,
 } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, checkBytes } from '@stratakv/core/internal'
 import { type BufferedWrite, BufferedWrites, lowerBound, visibleVersion } from './buffered-writes.ts'
 import { MergingIterator } from './merging-iterator.ts'
 
@@ -128,6 +128,8 @@ class WriteBackEngine implements KvEngine {
   async write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
     let batchBytes = 0
     for (const change of batch) {
+      checkBytes('key', change.key)
+      if (change.type === 'put') checkBytes('value', change.value)
       assert(change.key.length > 0, 'key must not be empty')
       batchBytes += changeOverheadBytes + change.key.length + (change.type === 'put' ? change.value.length : 0)
     }

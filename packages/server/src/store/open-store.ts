@@ -12,7 +12,7 @@ import {
   sleep,
   unlimitedAdmission,
 } from '@stratakv/core'
-import { checkArgument, withComponent } from '@stratakv/core/internal'
+import { checkArgument, is, withComponent } from '@stratakv/core/internal'
 import { healthService, PdErrorLog } from '@stratakv/grpc'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { checkStoreIsStopped } from '@stratakv/grpc/transport'
@@ -174,7 +174,10 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
       checkArgument('observer', observer, regionObserverCheck)
       return raftStore.observe(observer)
     },
-    split: (region, keys) => ensurePdWorker().split(region, keys),
+    async split(region, keys) {
+      checkArgument('keys', keys, is.byteArrays)
+      return ensurePdWorker().split(region, keys)
+    },
     gcSafePoint: () => safePointGuard.gcSafePoint(),
   }
   await modules.run('beforeStart', store)
