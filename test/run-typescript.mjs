@@ -23,7 +23,9 @@ export async function load(url, context, nextLoad) {
 
 async function stripTypes(sourcefile) {
   const source = readFileSync(sourcefile, 'utf8')
-  const hash = createHash('sha1').update(JSON.stringify([version, options, sourcefile])).update(source)
+  const hash = createHash('sha1')
+    .update(JSON.stringify([version, options, sourcefile]))
+    .update(source)
   const cached = join(cacheDirectory, hash.digest('hex'))
   if (existsSync(cached)) return readFileSync(cached, 'utf8')
   const { code } = await transform(source, { ...options, sourcefile })

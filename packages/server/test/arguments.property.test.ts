@@ -348,15 +348,7 @@ const partNames = [
   'random',
   'telemetry',
 ]
-const interceptorNames = [
-  'command',
-  'storeMethod',
-  'pdMethod',
-  'pdHttp',
-  'kv',
-  'safeTs',
-  'destroyRange',
-]
+const interceptorNames = ['command', 'storeMethod', 'pdMethod', 'pdHttp', 'kv', 'safeTs', 'destroyRange']
 
 const moduleType = record(
   {

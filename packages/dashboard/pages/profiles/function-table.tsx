@@ -1,5 +1,5 @@
-import type { FunctionTotal } from '@stratakv/profiler/stacks'
 import type { DiffFunction } from '@stratakv/profiler/internal'
+import type { FunctionTotal } from '@stratakv/profiler/stacks'
 import { useMemo, useState } from 'preact/hooks'
 import { updateUrl } from '../shell/url-state.ts'
 import { matchesSearch } from './flame-layout.ts'
