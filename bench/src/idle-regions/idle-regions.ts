@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import type { Peer } from '@stratakv/core'
+import type { Peer, PlacementDriver } from '@stratakv/core'
 import { seededRandom } from '@stratakv/core'
 import type { RaftStore } from '@stratakv/raftstore'
 import type { Bench, BenchContext } from '../bench.ts'
@@ -70,7 +70,7 @@ async function measure({ directory, replicaCount, regionCount, idleSeconds, tick
     return stores
   }
   const setupStores = await openAll()
-  await createRegions(setupStores, regionCount)
+  await createRegions(placementDriver, setupStores, regionCount)
   await waitForIdle(setupStores, regionCount)
   for (const store of setupStores.splice(0)) await store.close()
   const bytesBefore = memoryBytes()
@@ -89,11 +89,15 @@ async function measure({ directory, replicaCount, regionCount, idleSeconds, tick
 }
 
 /** Adds replicas to the first region, then splits it. */
-async function createRegions([first, ...others]: readonly IdleStore[], regionCount: number): Promise<void> {
+async function createRegions(
+  pd: PlacementDriver,
+  [first, ...others]: readonly IdleStore[],
+  regionCount: number,
+): Promise<void> {
   const store = first!.store
   const replica = [...store.replicas.values()][0]!
   await replica.waitForLeadership()
-  let nextId = 1_000_000
+  let nextId = await pd.allocateIds(regionCount * (others.length + 2))
   for (const { store: other } of others) {
     const newPeer: Peer = { id: nextId++, storeId: other.storeId, role: 'voter' }
     const body = { type: 'change-peers', changes: [{ type: 'add-node', peer: newPeer }] } as const
