@@ -38,7 +38,19 @@ export const workloadFeatures: readonly Feature[] = [
   }),
   createWorkloadFeature('counter', 0.1, () => new CounterWorkload(), { txn: ['t/counter/1'] }),
   createWorkloadFeature('list-append', 0.15, () => new ListAppendWorkload(), { txn: ['t/list/2', 't/list/5x'] }),
-  createWorkloadFeature('future-reads', 0.12, () => new FutureReadsWorkload(), { txn: ['t/future/m'] }),
+  {
+    name: 'future-reads',
+    kind: 'workload',
+    probability: 0.12,
+    create() {
+      const reads = new FutureReadsWorkload()
+      return {
+        workloads: [reads],
+        splitKeys: { txn: ['t/future/m'] },
+        prepare: ({ cluster }) => reads.connect(cluster),
+      }
+    },
+  },
   // `duty` is the write skew test, and `changes` is the CDC test.
   createWorkloadFeature('duty', 0.1, () => new WriteSkewWorkload(), { txn: ['t/duty/1'] }),
   createWorkloadFeature('ticket', 0.1, () => new TicketWorkload(), { txn: ['t/next/1', 't/tick/'] }),
