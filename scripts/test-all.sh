@@ -10,7 +10,8 @@ check_lint() { npm run --silent lint && npm run --silent types; }
 check_unused() { node tools/run.mjs knip --config tools/knip.jsonc --no-progress --no-config-hints; }
 check_tests() { npx vitest run --tags-filter '!native'; }
 check_raft-scenarios() { node conformance/dist/raft-scenarios/main.js; }
-check_sim() { node sim/dist/main.js --kept; }
+check_sim() { node sim/dist/main.js --kept && node sim/dist/main.js --seed 1 --seeds 30; }
+check_fuzz() { npm run --silent fuzz -- --runs 2000 --seed 1; }
 check_chaos() { ! command -v go >/dev/null || npm run --silent chaos -- --seconds 60; }
 # Exit code 77 means that the privileges or tools are missing. The program says which.
 check_power() { node conformance/dist/power-failure/main.js --rounds "${POWER_FAILURES:-6}"; }
@@ -51,7 +52,7 @@ check_benchmarks() {
 tree_state() { git status --porcelain && git diff HEAD; }
 check_generated() { npm run --silent generate && diff <(echo "$tree_before") <(echo "$(tree_state)"); }
 
-steps=(lint unused tests packages api workflows native release raft-scenarios sim chaos power clients docs browser benchmarks generated)
+steps=(lint unused tests packages api workflows native release raft-scenarios sim fuzz chaos power clients docs browser benchmarks generated)
 [ $# -gt 0 ] || set -- "${steps[@]}"
 for name in "$@"; do
   declare -F "check_$name" >/dev/null || { echo "unknown step $name; the steps are: ${steps[*]}" >&2; exit 2; }

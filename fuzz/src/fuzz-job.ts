@@ -27,6 +27,10 @@ const hangTimeoutMs = 20_000
 /** Heap limit of a worker, about a hundred times what decoding small inputs needs. */
 const maxHeapMegabytes = 512
 
+/** Workers do not inherit the loader that runs TypeScript. */
+const workerScript = `require('node:module').register(${JSON.stringify(import.meta.resolve('../../test/run-typescript.mjs'))})
+import(${JSON.stringify(import.meta.resolve('./fuzz-worker.ts'))})`
+
 /** Runs one target in a thread of its own, which is terminated when it hangs or runs out of memory. Never rejects. */
 export function runTarget(
   clock: Clock,
@@ -37,7 +41,8 @@ export function runTarget(
   const header = new Int32Array(shared, 0, 2)
   const current = () => new Uint8Array(shared, 8).slice(0, Math.min(header[1]!, maxInputBytes))
   return new Promise((resolve) => {
-    const worker = new Worker(new URL('./fuzz-worker.js', import.meta.url), {
+    const worker = new Worker(workerScript, {
+      eval: true,
       workerData: { ...task, shared },
       resourceLimits: { maxOldGenerationSizeMb: maxHeapMegabytes },
     })
