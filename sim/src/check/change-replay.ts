@@ -6,6 +6,7 @@ export interface WatchedKeys {
   readonly prefix: string
   readonly kind: ChangeKind
   readonly maxBufferBytes?: number | undefined
+  readonly maxSpillBytes?: number | undefined
 }
 
 /** Replays a change stream into a map. If no change was lost, the map equals the stored data as of the checkpoint. */

@@ -30,6 +30,8 @@ export class ChangeStreamWorkload implements Workload {
   readonly #violations: string[] = []
   readonly #written = new Set<string>()
   readonly #bufferSizes: readonly (number | undefined)[]
+  /** Changes are dropped and read again only if the spill file is full too. */
+  readonly #maxSpillBytes: number | undefined
   /**
    * Maximum pause between writes. Long pauses leave some regions idle, so that a missed change is not masked by a later
    * change in the same region.
@@ -46,12 +48,14 @@ export class ChangeStreamWorkload implements Workload {
       pick(random, [20_000, undefined]),
     ]
     this.#maxPauseMs = pick(random, [1, 400, 1000])
+    this.#maxSpillBytes = pick(random, [0, 0, 2000, undefined])
   }
 
   async prepare(client: TikvClient): Promise<void> {
     const from = await client.timestamp()
     this.#replays = this.#bufferSizes.map(
-      (maxBufferBytes) => new ChangeReplay({ prefix: feedPrefix, kind: 'txn', maxBufferBytes }, from),
+      (maxBufferBytes) =>
+        new ChangeReplay({ prefix: feedPrefix, kind: 'txn', maxBufferBytes, maxSpillBytes: this.#maxSpillBytes }, from),
     )
   }
 
