@@ -112,6 +112,7 @@ export class PdWorker {
   readonly #inFlightSplits = new Map<RegionId, () => void>()
   readonly #stalePeers: StalePeerChecker
   #heartbeatTimer: Timer | undefined
+  #countingBudgetBytes = 0
   #splitTimer: Timer | undefined
   #loadTimer: Timer | undefined
   #isFlushScheduled = false
@@ -401,10 +402,11 @@ export class PdWorker {
   }
 
   async #checkSizes(): Promise<void> {
+    const { splitCheckDiffBytes: diffBytes, split } = this.#options
+    this.#countingBudgetBytes = Math.min(this.#countingBudgetBytes + diffBytes, split.maxBytes)
     for (const replica of [...this.#deps.store.replicas.values()]) {
       if (this.#isClosed || !replica.isLeader) continue
-      const { splitCheckDiffBytes: diffBytes, split } = this.#options
-      const needsScan = this.#stats.needsScan(replica, { ...split, diffBytes })
+      const needsScan = this.#takeCountingBudget(replica) || this.#stats.needsScan(replica, { ...split, diffBytes })
       if (needsScan === false) continue
       // If the region has no valid size measurement, count the writes since the replica was opened. Earlier writes
       // can be ignored, because a previous leader would have split the region if they had made it too large.
@@ -415,6 +417,17 @@ export class PdWorker {
         this.#reportError(error as Error, replica.regionId)
       }
     }
+  }
+
+  /**
+   * True if the region has only an estimate, and may be scanned now to count its keys. On average, a split check reads
+   * at most `splitCheckDiffBytes` for this purpose.
+   */
+  #takeCountingBudget(replica: Replica): boolean {
+    const sizeBytes = this.#stats.uncountedBytes(replica)
+    if (sizeBytes === undefined || sizeBytes > this.#countingBudgetBytes) return false
+    this.#countingBudgetBytes -= sizeBytes
+    return true
   }
 
   /**

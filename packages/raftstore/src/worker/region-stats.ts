@@ -100,6 +100,12 @@ export class RegionStats {
     return bytes >= limits.diffBytes && (mayExceed || (isSmall && bytes >= sizeBytes))
   }
 
+  /** The estimated size of a region whose keys have not been counted. `undefined` for any other region. */
+  uncountedBytes(replica: RegionStatsSource): number | undefined {
+    const measurement = this.#validMeasurement(replica)
+    return measurement && isEstimate(measurement) ? measurement.sizeBytes : undefined
+  }
+
   /**
    * Restarts the reporting interval, because the previous leader has already reported the writes that this replica
    * applied as a follower.
@@ -131,7 +137,11 @@ export class RegionStats {
       approximateSizeBytes: measurement
         ? Math.max(1, measurement.sizeBytes + replica.bytesAdded - measurement.atStart.bytesAdded)
         : 0,
-      approximateKeyCount: measurement?.keyCount ?? 0,
+      // PD recognizes an estimate by its key count of zero.
+      approximateKeyCount:
+        measurement && !isEstimate(measurement)
+          ? measurement.keyCount + replica.keysAdded - measurement.atStart.keysAdded
+          : 0,
     }
   }
 
@@ -145,4 +155,9 @@ export class RegionStats {
       measurement?.regionVersion === replica.region.epoch.version && measurement.snapshotEpoch === replica.snapshotEpoch
     return isCurrent ? measurement : undefined
   }
+}
+
+/** The estimate of an empty region is as good as a scan. */
+function isEstimate({ sizeBytes, keyCount }: MeasuredSize): boolean {
+  return keyCount === 0 && sizeBytes > 0
 }

@@ -46,11 +46,33 @@ async function start(split: Partial<SplitCheckOptions> = {}) {
   return { clock, store, write, reports, reads, close }
 }
 
-it('scans a region only after enough writes, even under a new leader', async () => {
+it('counts the keys of an idle region once, when the split checks have saved up for its size', async () => {
+  const { clock, write, reports, reads, close } = await start()
+  // Locks do not count as growth, so they trigger no scan.
+  await write('b', KiB(58), 'lock')
+  await clock.advance(3 * checkMs)
+  expect(reports.at(-1)!.approximateSizeBytes).toBeGreaterThan(KiB(50))
+  expect(reads).not.toHaveBeenCalled()
+  await clock.advance(30 * checkMs)
+  expect(reads).toHaveBeenCalledOnce()
+  expect(reports.at(-1)!.approximateKeyCount).toBe(2)
+  await close()
+})
+
+it('adds new keys to the count without a scan', async () => {
   const { clock, write, reports, reads, close } = await start()
   await clock.advance(3 * checkMs)
-  expect(reports.at(-1)!.approximateSizeBytes).toBeGreaterThan(KiB(1))
-  expect(reads).not.toHaveBeenCalled()
+  for (const name of 'bcd') await write(name, 10)
+  await clock.advance(3 * checkMs)
+  expect(reads).toHaveBeenCalledOnce()
+  expect(reports.at(-1)!.approximateKeyCount).toBe(4)
+  await close()
+})
+
+it('scans a region again only after enough writes', async () => {
+  const { clock, write, reports, reads, close } = await start()
+  await clock.advance(3 * checkMs)
+  reads.mockClear()
   await write('b', KiB(20))
   await clock.advance(3 * checkMs)
   expect(reads).toHaveBeenCalledOnce()
