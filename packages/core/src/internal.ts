@@ -15,7 +15,15 @@ export { engineWriteOptionsCheck, keyChangeCheck } from './kv-engine.ts'
 export { loggerCheck, logLevels, withComponent } from './logger.ts'
 export { withCatch, withFinally } from './maybe-promise.ts'
 export { ParseError } from './parse-error.ts'
-export { builtInGcCaller, externalGcMarkerKey, rangeDeletionsPrefix, removedStoresPrefix } from './placement-driver.ts'
+export {
+  builtInGcCaller,
+  builtInGcServiceId,
+  externalGcMarkerKey,
+  rangeDeletionsPrefix,
+  removedStoresPrefix,
+  tidbGcMarker,
+  tidbServersPrefix,
+} from './placement-driver.ts'
 export {
   raftLogBatchTooLargeError,
   raftLogChangeCheck,

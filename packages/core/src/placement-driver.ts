@@ -157,6 +157,12 @@ export const builtInGcCaller = 'stratakv-gc'
  * safe point.
  */
 export const externalGcMarkerKey = '/stratakv/gc/external'
+/** The text of the record {@link externalGcMarkerKey} if that application is TiDB. */
+export const tidbGcMarker = 'tidb'
+/** Prefix of the cluster records in which TiDB servers register. The server's ID follows it. */
+export const tidbServersPrefix = '/tidb/server/info/'
+/** The service whose safe point keeps TiDB's GC from deleting what built-in GC would keep. */
+export const builtInGcServiceId = 'stratakv-gc'
 /** Prefix of the cluster records in which the stores log their range deletions. The store's ID follows it. */
 export const rangeDeletionsPrefix = '/stratakv/range-deletions/'
 /** Prefix of the cluster records in which PD notes when it removed a store. The store's ID follows it. */
@@ -276,9 +282,15 @@ export interface PlacementDriver {
    * Sets a service safe point, which retains for `ttlSeconds` all versions needed by reads at `safePoint` or later. A
    * TTL of 0 or less removes the service's safe point. A `safePoint` below the minimum service safe point is ignored.
    * Resolves to that minimum after the call, which is how far GC may advance. The service `gc_worker` always
-   * exists, never expires (its TTL is `Infinity`), and starts at 0.
+   * exists, never expires (its TTL is `Infinity`), and starts at 0. For that service, `caller` has the same meaning as
+   * in {@link PlacementDriver.updateGcSafePoint}.
    */
-  updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint>
+  updateServiceSafePoint(
+    serviceId: string,
+    safePoint: Timestamp,
+    ttlSeconds: number,
+    caller?: string,
+  ): Promise<ServiceSafePoint>
   /**
    * Looks up a keyspace by name, and resolves to `undefined` if there is none. Every cluster has the keyspace
    * `DEFAULT`, with ID 0.

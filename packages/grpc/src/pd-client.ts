@@ -379,12 +379,22 @@ export class PdClient implements PlacementDriver {
     return (await this.#call(pdMethods.updateGCSafePoint, { safePoint }, undefined, caller)).newSafePoint
   }
 
-  async updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint> {
-    const response = await this.#call(pdMethods.updateServiceGCSafePoint, {
-      serviceId: new TextEncoder().encode(serviceId),
-      safePoint,
-      ttl: ttlSeconds === Number.POSITIVE_INFINITY ? infiniteTtl : BigInt(Math.ceil(ttlSeconds)),
-    })
+  async updateServiceSafePoint(
+    serviceId: string,
+    safePoint: Timestamp,
+    ttlSeconds: number,
+    caller = '',
+  ): Promise<ServiceSafePoint> {
+    const response = await this.#call(
+      pdMethods.updateServiceGCSafePoint,
+      {
+        serviceId: new TextEncoder().encode(serviceId),
+        safePoint,
+        ttl: ttlSeconds === Number.POSITIVE_INFINITY ? infiniteTtl : BigInt(Math.ceil(ttlSeconds)),
+      },
+      undefined,
+      caller,
+    )
     return {
       serviceId: new TextDecoder().decode(response.serviceId),
       safePoint: response.minSafePoint,

@@ -1,10 +1,17 @@
-import { emptyBytes, type StoreId } from '@stratakv/core'
-import { formsQuorum } from '@stratakv/core/internal'
+import { emptyBytes, physicalMs, type StoreId } from '@stratakv/core'
+import { builtInGcServiceId, formsQuorum } from '@stratakv/core/internal'
 import { formatGoDuration } from '@stratakv/pd-scheduler/internal'
 import type { EmbeddedPlacementDriver } from './placement-driver.ts'
+import { tidbServers } from './tidb-servers.ts'
 import { maxQuietOffsetMs } from './tso-clock.ts'
 
-export const problemTypes = ['quorum-lost', 'resolved-ts-stalled', 'gc-blocked', 'clock-offset'] as const
+export const problemTypes = [
+  'quorum-lost',
+  'resolved-ts-stalled',
+  'gc-blocked',
+  'gc-abandoned',
+  'clock-offset',
+] as const
 
 /** A condition that the cluster cannot resolve by itself. */
 interface ClusterProblem {
@@ -25,7 +32,7 @@ const runbook = (anchor: string) => `docs/guides/recovery.md#${anchor}`
 
 /** Finds the problems of the cluster, most severe first. Scans all regions if a store with replicas is unreachable. */
 export function findClusterProblems(pd: EmbeddedPlacementDriver): ClusterProblem[] {
-  return [...lostQuorum(pd), ...stalledResolvedTs(pd), ...blockedGc(pd), ...clockOffset(pd)]
+  return [...lostQuorum(pd), ...stalledResolvedTs(pd), ...blockedGc(pd), ...abandonedGc(pd), ...clockOffset(pd)]
 }
 
 function lostQuorum(pd: EmbeddedPlacementDriver): ClusterProblem[] {
@@ -72,11 +79,20 @@ function blockedGc(pd: EmbeddedPlacementDriver): ClusterProblem[] {
   if (storeIds.length === 0) return []
   const [lowest] = pd.gc.serviceSafePoints().toSorted((left, right) => Number(left.safePoint - right.safePoint))
   const cause =
-    lowest === undefined || lowest.serviceId === 'gc_worker'
+    lowest === undefined || ['gc_worker', builtInGcServiceId].includes(lowest.serviceId)
       ? `a long transaction or a failure, which the log of store ${storeIds[0]} names`
       : `the service safe point of "${lowest.serviceId}"`
   const message = `GC is ${duration} behind gc.life-time, so old versions accumulate. It is blocked by ${cause}.`
   return [{ type: 'gc-blocked', severity: 'warning', message, runbook: runbook('gc-is-blocked'), storeIds }]
+}
+
+function abandonedGc({ gc, etcd }: EmbeddedPlacementDriver): ClusterProblem[] {
+  if (!gc.isManagedByTidb || tidbServers(etcd).length > 0) return []
+  const safePoint = gc.gcSafePoint === 0n ? '0' : new Date(physicalMs(gc.gcSafePoint)).toISOString()
+  const message = `TiDB manages GC, but no TiDB server is running, so the safe point stays at ${safePoint} and old versions accumulate. Start TiDB, or resume built-in GC with \`stratakv pd resume-gc\`.`
+  return [
+    { type: 'gc-abandoned', severity: 'warning', message, runbook: runbook('tidb-has-left-gc-behind'), storeIds: [] },
+  ]
 }
 
 function clockOffset({ clockOffsetMs, name }: EmbeddedPlacementDriver): ClusterProblem[] {

@@ -89,3 +89,11 @@ export class InvalidEtcdRequestError extends StrataError {
 export function invalidServiceError(serviceId: string, reason: string): PdRequestError {
   return new PdRequestError('PD_INVALID_SERVICE', `service "${serviceId}": ${reason}`)
 }
+
+export function tidbRegisteredError(addresses: readonly string[]): PdRequestError {
+  return new PdRequestError(
+    'PD_TIDB_REGISTERED',
+    `TiDB still manages GC: stop the TiDB servers at ${addresses.join(', ')} first. A server that was killed stays ` +
+      'registered for ten minutes',
+  )
+}

@@ -1,6 +1,6 @@
 import { composeTimestamp, emptyBytes, type Timestamp } from '@stratakv/core'
-import { builtInGcCaller, externalGcMarkerKey } from '@stratakv/core/internal'
-import { invalidSafePointError, invalidServiceError, pdLimitError } from './errors.ts'
+import { builtInGcCaller, builtInGcServiceId, externalGcMarkerKey, tidbGcMarker } from '@stratakv/core/internal'
+import { invalidSafePointError, invalidServiceError, pdLimitError, tidbRegisteredError } from './errors.ts'
 import type { EtcdKv } from './etcd-kv.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
 import {
@@ -12,6 +12,7 @@ import {
   parseDecimal,
 } from './persisted-values.ts'
 import type { SerialQueue } from './serial-queue.ts'
+import { tidbServers } from './tidb-servers.ts'
 
 /**
  * A service safe point: GC must keep the MVCC versions that the service needs to read at or after `safePoint`, until
@@ -62,6 +63,8 @@ const maxClockSkewMs = 3000
 const maxServiceSafePoints = 4096
 /** Maximum length of a service or barrier id, in UTF-16 code units. */
 const maxServiceIdLength = 1024
+/** How long after TiDB's arrival PD waits for built-in GC to set its own service safe point. */
+const handoverSeconds = 3600n
 
 export interface GcSafePointsDeps {
   readonly metadata: Metadata
@@ -111,11 +114,38 @@ export class GcSafePoints {
     return this.#deps.etcd.get(externalGcKey) !== undefined
   }
 
+  /** True from the first registration of a TiDB server until built-in GC is resumed. It implies `isExternal`. */
+  get isManagedByTidb(): boolean {
+    return new TextDecoder().decode(this.#deps.etcd.get(externalGcKey)) === tidbGcMarker
+  }
+
   /**
    * Passes control of the GC safe point to the application, or back to built-in GC. Resolves once this is durable.
+   * @throws PD_TIDB_REGISTERED
    */
   async setExternal(isExternal: boolean): Promise<void> {
-    return this.#deps.queue.run(() => this.#saveExternal(isExternal))
+    return this.#deps.queue.run(async () => {
+      const addresses = isExternal ? [] : tidbServers(this.#deps.etcd).map(({ address }) => address)
+      if (addresses.length > 0) throw tidbRegisteredError(addresses)
+      await this.#saveExternal(isExternal)
+    })
+  }
+
+  /**
+   * Passes control of the GC safe point to TiDB. This cannot wait for TiDB's first GC call, which never comes if its GC
+   * is disabled. The history that built-in GC has kept so far gets a service safe point, because TiDB may keep less.
+   */
+  async handOverToTidb(): Promise<void> {
+    return this.#deps.queue.run(async () => {
+      if (this.isManagedByTidb) return
+      const now = this.#unixSeconds()
+      const staged = this.#copyUnexpired(now)
+      const safePoint = staged.get(gcWorkerServiceId)?.safePoint ?? 0n
+      staged.set(builtInGcServiceId, { serviceId: builtInGcServiceId, safePoint, expiresAt: now + handoverSeconds })
+      await this.#saveServiceSafePoints(staged)
+      const put = { kind: 'put', key: externalGcKey, value: encodeText(tidbGcMarker) } as const
+      await this.#deps.etcd.transactInQueue({ comparisons: [], success: [put], failure: [] })
+    })
   }
 
   /**
@@ -146,6 +176,7 @@ export class GcSafePoints {
   /**
    * Sets a service's safe point with a TTL of `ttlSeconds`. A TTL of 0 or less removes the safe point. A safe point
    * below the current minimum is ignored, because the versions that it needs may already be garbage-collected.
+   * See `PlacementDriver.updateServiceSafePoint` for `caller`.
    * @returns the minimum service safe point after the call, and its remaining TTL
    * @throws PD_INVALID_SERVICE, PD_LIMIT
    */
@@ -153,6 +184,7 @@ export class GcSafePoints {
     serviceId: string,
     safePoint: Timestamp,
     ttlSeconds: bigint,
+    caller?: string,
   ): Promise<{ lowest: ServiceSafePointRecord; ttlSeconds: bigint }> {
     if (serviceId === gcWorkerServiceId) this.#checkNotInFuture(safePoint)
     return this.#deps.queue.run(async () => {
@@ -174,6 +206,8 @@ export class GcSafePoints {
         }
         staged.set(serviceId, { serviceId, safePoint, expiresAt })
       }
+      if (serviceId === gcWorkerServiceId && caller !== builtInGcCaller && safePoint > 0n)
+        await this.#saveExternal(true)
       await this.#saveServiceSafePoints(staged)
       const lowest = minServiceSafePoint(staged)!
       return { lowest, ttlSeconds: remainingTtlSeconds(lowest.expiresAt, now) }
@@ -310,7 +344,8 @@ export class GcSafePoints {
 
   /** Replaces all service safe points with those in `staged`. */
   async #saveServiceSafePoints(staged: ReadonlyMap<string, ServiceSafePointRecord>): Promise<void> {
-    if (staged.size > maxServiceSafePoints && staged.size > this.#serviceSafePoints.size) {
+    const limit = maxServiceSafePoints + Number(staged.has(builtInGcServiceId))
+    if (staged.size > limit && staged.size > this.#serviceSafePoints.size) {
       throw pdLimitError('service safe points', maxServiceSafePoints, staged.size)
     }
     const changes: MetadataChange[] = []

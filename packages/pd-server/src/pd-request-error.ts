@@ -32,6 +32,8 @@ export class PdRequestError extends CodedError<
   | 'PD_LIMIT'
   /** A service safe point or a GC barrier is invalid. */
   | 'PD_INVALID_SERVICE'
+  /** Built-in GC cannot resume, because a TiDB server is registered. */
+  | 'PD_TIDB_REGISTERED'
   /** No scheduler with this name has been added. */
   | 'PD_SCHEDULER_NOT_FOUND'
   /** No region label rule has this id. */

@@ -73,6 +73,7 @@ import { type ReplicationProgress, replicationProgress } from './schedule/replic
 import { RuleManager } from './schedule/rule-manager.ts'
 import { SerialQueue } from './serial-queue.ts'
 import { isStoreReachable, type StoreHeartbeatStats, type StoreRecord, storeLimit, storeStateName } from './stores.ts'
+import { testedTidbVersion, watchTidbServers } from './tidb-servers.ts'
 import { openTso, type TsoService } from './tso-service.ts'
 import { UnsafeRecoveryController } from './unsafe-recovery/recovery-controller.ts'
 
@@ -88,6 +89,8 @@ export interface PlacementDriverDeps {
    * 0. Must not throw.
    */
   readonly onClockOffset?: (offsetMs: number) => void
+  /** Called when a TiDB server of a version other than `testedVersion` registers. Must not throw. */
+  readonly onUntestedTidb?: (server: { address: string; version: string; testedVersion: string }) => void
 }
 
 export interface PlacementDriverOptions {
@@ -280,6 +283,11 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       labels: ['store', 'type', 'status'],
     })
     this.etcd.leases.start()
+    watchTidbServers(this.etcd, ({ address, version }) => {
+      // If this fails, the registration itself keeps built-in GC away, and the next leader tries again.
+      this.gc.handOverToTidb().catch(() => {})
+      if (version !== testedTidbVersion) deps.onUntestedTidb?.({ address, version, testedVersion: testedTidbVersion })
+    })
   }
 
   /** Counts the fully replicated regions. Scans every region. */
@@ -689,7 +697,12 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /** @throws PD_INVALID_SERVICE, PD_LIMIT */
-  async updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint> {
+  async updateServiceSafePoint(
+    serviceId: string,
+    safePoint: Timestamp,
+    ttlSeconds: number,
+    caller?: string,
+  ): Promise<ServiceSafePoint> {
     checkArgument('serviceId', serviceId, is.string)
     checkArgument('safePoint', safePoint, is.uint64)
     checkArgument('ttlSeconds', ttlSeconds, is.anyNumber)
@@ -698,6 +711,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       serviceId,
       safePoint,
       ttlSeconds === Number.POSITIVE_INFINITY ? neverExpires : BigInt(Math.ceil(ttlSeconds)),
+      caller,
     )
     const remainingSeconds = remainingTtl === neverExpires ? Number.POSITIVE_INFINITY : Number(remainingTtl)
     return { serviceId: lowest.serviceId, safePoint: lowest.safePoint, ttlSeconds: remainingSeconds }

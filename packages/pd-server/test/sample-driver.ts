@@ -28,13 +28,20 @@ export async function sampleDriver(
     placement?: Partial<PdConfig>
     telemetry?: Telemetry
     schedulers?: readonly Scheduler[]
+    onUntestedTidb?: (server: object) => void
   } = {},
 ): Promise<SampleDriver> {
   const { seed = 1, clock = simulatedClock(), rewriteAfterBytes, placement = {}, telemetry = noTelemetry() } = options
   const disk = options.disk ?? createMemoryDisk({ random: seededRandom(seed) })
   const open = () =>
     openPlacementDriver(
-      { fs: disk, clock, random: seededRandom(seed), telemetry },
+      {
+        fs: disk,
+        clock,
+        random: seededRandom(seed),
+        telemetry,
+        onUntestedTidb: (server) => options.onUntestedTidb?.(server),
+      },
       {
         directory,
         clientUrls: ['http://127.0.0.1:2379'],

@@ -8,11 +8,18 @@ import {
   type Logger,
   type PlacementDriver,
   physicalMs,
+  type ServiceSafePoint,
   type Telemetry,
   type Timer,
   type Timestamp,
 } from '@stratakv/core'
-import { builtInGcCaller, externalGcMarkerKey } from '@stratakv/core/internal'
+import {
+  builtInGcCaller,
+  builtInGcServiceId,
+  externalGcMarkerKey,
+  tidbGcMarker,
+  tidbServersPrefix,
+} from '@stratakv/core/internal'
 
 /** Result of resolving the locks up to a timestamp. */
 export interface ResolvedLocks {
@@ -57,7 +64,14 @@ export type GcRunResult =
   | { readonly type: 'advanced'; readonly safePoint: Timestamp; readonly resolvedLockCount: number }
   /** The safe point cannot advance yet. `blockedBy` names the setting, transaction or service that blocks it. */
   | { readonly type: 'blocked'; readonly safePoint: Timestamp; readonly blockedBy: string }
-  /** Another process, such as TiDB, manages the safe point. This run did not change it. */
+  /** TiDB manages the safe point. This run has allowed it to advance up to `limit`. */
+  | {
+      readonly type: 'limited'
+      readonly safePoint: Timestamp
+      readonly limit: Timestamp
+      readonly resolvedLockCount: number
+    }
+  /** Another process manages the safe point. This run did not change it. */
   | { readonly type: 'external'; readonly safePoint: Timestamp }
 
 /**
@@ -67,11 +81,13 @@ export type GcRunResult =
 export const safePointCacheIntervalMs = 100_000
 /** Maximum delay before the first run, before a retry, and between checks of whether this store is the GC leader. */
 const recheckIntervalMs = 60_000
+/** Minimum TTL of the service safe point that limits TiDB's GC. */
+const minLimitTtlMs = 3_600_000
 
 /**
  * Advances the GC safe point, so that stores can delete old versions. One store does this for the whole cluster, like
  * TiDB's GC worker. Two concurrent coordinators are harmless, but this built-in coordinator stops advancing the safe
- * point once an application such as TiDB has set it.
+ * point once an application has set it, or a TiDB server has registered.
  *
  * Safety depends on the order of the steps. Old locks are resolved first, because a transaction's status may be
  * recorded in a version that is about to be deleted. Then the safe point is published to clients, which reject older
@@ -108,7 +124,7 @@ export class GcCoordinator {
 
   /**
    * How far a transaction, a service safe point or failed runs hold the safe point behind `gc.life-time`, in ms. 0 unless
-   * this store is the GC leader, and while an application manages the safe point.
+   * this store is the GC leader, and while an application other than TiDB manages the safe point.
    */
   get lagMs(): number {
     const { clock, isGcLeader } = this.#deps
@@ -139,25 +155,20 @@ export class GcCoordinator {
     // that the safe point has advanced since this coordinator last saw it.
     const isAdvancedExternally = this.#lastSafePoint !== undefined && current > this.#lastSafePoint
     this.#lastSafePoint = current
-    if (isAdvancedExternally || (await this.#isExternallyManaged())) return { type: 'external', safePoint: current }
+    const manager = await this.#manager()
+    if (manager === 'tidb') return this.#limitTidb(current)
+    if (isAdvancedExternally || manager === 'application') return { type: 'external', safePoint: current }
     const target = safePointAt(await placementDriver.timestamps(1), this.#options.lifeTimeMs)
     if (target <= current) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
     const { resolvedCount, oldestAliveStartTs } = await this.#resolveLocks(target)
-    const isBlockedByTxn = oldestAliveStartTs !== undefined && oldestAliveStartTs <= target
-    const candidate = isBlockedByTxn ? oldestAliveStartTs - 1n : target
+    const candidate: bigint = belowTransaction(target, oldestAliveStartTs)
     if (candidate <= current) this.#heldBackMs = physicalMs(target) - physicalMs(current)
     if (candidate <= current)
       return { type: 'blocked', safePoint: current, blockedBy: `transaction ${oldestAliveStartTs}` }
     // Check again: an application may have taken over GC while the locks were being resolved, and the next steps
-    // cannot be undone.
-    if (await this.#isExternallyManaged()) return { type: 'external', safePoint: current }
-    // `gc_worker` is the service id that TiDB uses. After this call, PD ignores attempts to set a service safe point
-    // below that of `gc_worker`.
-    const minServiceSafePoint = await placementDriver.updateServiceSafePoint(
-      'gc_worker',
-      candidate,
-      Number.POSITIVE_INFINITY,
-    )
+    // cannot be undone. A TiDB that registers after this check has written nothing at or before `target`.
+    if ((await this.#manager()) !== 'built-in') return { type: 'external', safePoint: current }
+    const minServiceSafePoint = await this.#advanceGcWorker(candidate)
     const safePoint = minServiceSafePoint.safePoint < candidate ? minServiceSafePoint.safePoint : candidate
     this.#heldBackMs = physicalMs(target) - physicalMs(safePoint)
     if (safePoint <= current)
@@ -169,8 +180,53 @@ export class GcCoordinator {
     return { type: 'advanced', safePoint, resolvedLockCount: resolvedCount }
   }
 
-  async #isExternallyManaged(): Promise<boolean> {
-    return ((await this.#deps.records?.read(externalGcMarkerKey)) ?? []).length > 0
+  /** Who advances the safe point. */
+  async #manager(): Promise<'built-in' | 'tidb' | 'application'> {
+    const { records } = this.#deps
+    if (records === undefined) return 'built-in'
+    // The registrations come first, because PD writes the marker after a registration. Upstream PD writes none.
+    if ((await records.read(tidbServersPrefix)).length > 0) return 'tidb'
+    const [marker] = await records.read(externalGcMarkerKey)
+    return marker === undefined ? 'built-in' : marker.text === tidbGcMarker ? 'tidb' : 'application'
+  }
+
+  /**
+   * Sets the safe point of `gc_worker`, the service id that TiDB also uses. From then on, PD ignores attempts to set a
+   * service safe point below the minimum, which this resolves to.
+   */
+  async #advanceGcWorker(safePoint: Timestamp): Promise<ServiceSafePoint> {
+    const { placementDriver } = this.#deps
+    const lowest = await placementDriver.updateServiceSafePoint(
+      'gc_worker',
+      safePoint,
+      Number.POSITIVE_INFINITY,
+      builtInGcCaller,
+    )
+    // This safe point is left over from the time when TiDB managed GC.
+    if (lowest.serviceId === builtInGcServiceId)
+      return placementDriver.updateServiceSafePoint(builtInGcServiceId, 0n, 0)
+    return lowest
+  }
+
+  /**
+   * A run while TiDB advances the safe point, which all keyspaces share. TiDB knows neither `gc.life-time` nor the
+   * transactions of other applications, and rolls back every lock below its safe point, even a live one. So this resolves
+   * locks as usual, and publishes the result as a service safe point, which TiDB does not pass.
+   */
+  async #limitTidb(current: Timestamp): Promise<GcRunResult> {
+    const { placementDriver } = this.#deps
+    const { lifeTimeMs, runIntervalMs } = this.#options
+    const target = safePointAt(await placementDriver.timestamps(1), lifeTimeMs)
+    const { resolvedCount, oldestAliveStartTs } = await this.#resolveLocks(target)
+    const limit = belowTransaction(target, oldestAliveStartTs)
+    this.#heldBackMs = physicalMs(target) - physicalMs(limit)
+    // It expires so that it does not block TiDB forever after `gc.enable` has been turned off.
+    const ttlSeconds = Math.max(lifeTimeMs, 3 * runIntervalMs, minLimitTtlMs) / 1000
+    const lowest = await placementDriver.updateServiceSafePoint(builtInGcServiceId, limit, ttlSeconds)
+    // PD has ignored a limit below the minimum. Keep the history that is left.
+    if (lowest.safePoint > limit)
+      await placementDriver.updateServiceSafePoint(builtInGcServiceId, lowest.safePoint, ttlSeconds)
+    return { type: 'limited', safePoint: current, limit, resolvedLockCount: resolvedCount }
   }
 
   #scheduleRun(delayMs: number): void {
@@ -220,9 +276,15 @@ export class GcCoordinator {
         ...safePointFields,
         resolvedLocks: outcome.resolvedLockCount,
       })
+    } else if (outcome.type === 'limited') {
+      logger.info('TiDB manages the GC safe point', {
+        ...safePointFields,
+        limitTime: new Date(physicalMs(outcome.limit)).toISOString(),
+        resolvedLocks: outcome.resolvedLockCount,
+      })
     } else if (outcome.type === 'external') {
       logger.info(
-        'an application manages the GC safe point: DELETE /pd/api/v1/gc/external resumes built-in GC',
+        'an application manages the GC safe point: `stratakv pd resume-gc` resumes built-in GC',
         safePointFields,
       )
     } else if (outcome.blockedBy !== 'gc.life-time') {
@@ -258,4 +320,9 @@ export class GcCoordinator {
 /** Returns the timestamp `lifeTimeMs` before `now`, with a logical part of 0. The physical part is clamped to 0. */
 function safePointAt(now: Timestamp, lifeTimeMs: number): Timestamp {
   return composeTimestamp(Math.max(0, physicalMs(now) - lifeTimeMs), 0)
+}
+
+/** Returns the highest safe point up to `target` that preserves the snapshot of a live transaction. */
+function belowTransaction(target: Timestamp, startTs: Timestamp | undefined): Timestamp {
+  return startTs !== undefined && startTs <= target ? startTs - 1n : target
 }

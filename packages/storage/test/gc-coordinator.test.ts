@@ -133,6 +133,74 @@ describe('a run', () => {
   })
 })
 
+describe('with TiDB', () => {
+  const registration = '/tidb/server/info/1'
+  const register = async () => {
+    await pd.records.replace(registration, 0, '{}')
+    await flushPromises()
+  }
+  const depart = async () =>
+    pd.records.replace(registration, (await pd.records.read(registration))[0]!.revision, undefined)
+  /** The safe point that TiDB's GC gets when it asks for `safePoint`. */
+  const allowedToTidb = async (safePoint: Timestamp) =>
+    (await pd.updateServiceSafePoint('gc_worker', safePoint, Number.POSITIVE_INFINITY)).safePoint
+
+  it('deletes nothing from its registration on, even if it makes no GC call and then stops', async () => {
+    await register()
+    expect(await run()).toMatchObject({ type: 'limited' })
+    await depart()
+    await clock.advance(120 * minute)
+    expect(await run()).toMatchObject({ type: 'limited' })
+    expect([pd.gc.txnSafePoint, pd.gc.gcSafePoint]).toEqual([0n, 0n])
+  })
+
+  it('publishes no safe point if it registers while locks are resolved', async () => {
+    resolve = () => register().then(() => nothingLeft)
+    expect(await coordinator.run()).toMatchObject({ type: 'external' })
+    expect([pd.gc.txnSafePoint, pd.gc.gcSafePoint]).toEqual([0n, 0n])
+  })
+
+  it('does not let stores delete if it registers while the caches of clients expire', async () => {
+    const running = coordinator.run()
+    await clock.advance(1000)
+    await register()
+    expect(await clock.settle(running, safePointCacheIntervalMs)).toEqual({ type: 'external', safePoint: 0n })
+  })
+
+  it('resolves locks, and keeps its GC behind gc.life-time and live transactions', async () => {
+    await run()
+    await register()
+    await clock.advance(5 * minute)
+    expect(await allowedToTidb(await pd.timestamps(1))).toBe(aimAt(0))
+    const alive = aimAt(minute)
+    resolve = async () => ({ resolvedCount: 3, oldestAliveStartTs: alive })
+    expect(await run()).toMatchObject({ type: 'limited', resolvedLockCount: 3 })
+    expect(await allowedToTidb(await pd.timestamps(1))).toBe(alive - 1n)
+    await pd.updateGcSafePoint(alive - 1n)
+    resolve = async () => nothingLeft
+    await run()
+    expect(await allowedToTidb(await pd.timestamps(1))).toBe(aimAt(5 * minute + safePointCacheIntervalMs))
+  })
+
+  it('keeps the remaining history if its GC has already passed gc.life-time', async () => {
+    await register()
+    await clock.advance(120 * minute)
+    const passed = await allowedToTidb(await pd.timestamps(1))
+    await run()
+    await clock.advance(minute)
+    expect(await allowedToTidb(await pd.timestamps(1))).toBe(passed)
+  })
+
+  it('advances the safe point in the first run after it was resumed', async () => {
+    await register()
+    await run()
+    await depart()
+    await pd.gc.setExternal(false)
+    await clock.advance(minute)
+    expect(await run()).toMatchObject({ type: 'advanced', safePoint: aimAt(minute) })
+  })
+})
+
 describe('the schedule', () => {
   it('runs a minute after the start, then at each interval, and logs the outcome', async () => {
     coordinator.start()

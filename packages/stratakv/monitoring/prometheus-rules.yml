@@ -167,6 +167,15 @@ groups:
           action: >-
             `stratakv pd status` shows what blocks it. Follow docs/guides/recovery.md#gc-is-blocked.
 
+      - alert: StrataKVGcAbandoned
+        expr: stratakv_cluster_problem{type="gc-abandoned"} > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "TiDB manages GC but is not running, so old versions accumulate"
+          action: >-
+            Start TiDB, or resume built-in GC. Follow docs/guides/recovery.md#tidb-has-left-gc-behind.
+
       - alert: StrataKVClockOffset
         expr: stratakv_pd_clock_offset_seconds > 5
         for: 5m

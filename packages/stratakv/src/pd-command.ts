@@ -6,6 +6,7 @@ import { checkDataDirFlag, checkMetricsAddrFlag } from './flag-value.ts'
 import { nodeConfig } from './node-flags.ts'
 import { loadPlugins, pluginError, pluginOption } from './node-modules.ts'
 import { pdMembersCommand } from './pd-members-command.ts'
+import { pdResumeGcCommand } from './pd-resume-gc-command.ts'
 import { pdServerSettings, translatePdServerSettings } from './pd-server-settings.ts'
 import { pdStatusCommand } from './pd-status-command.ts'
 import { isStopRequested, openLog, printBanner, runAndExit, startupSignal, waitForStopSignal } from './run-node.ts'
@@ -83,6 +84,7 @@ export function pdCommand(): Command {
     .action(runPd)
     .addCommand(pdMembersCommand())
     .addCommand(pdStatusCommand())
+    .addCommand(pdResumeGcCommand())
 }
 
 function runPd(flags: PdFlags, command: Command): Promise<void> {

@@ -59,7 +59,7 @@ export function pdMembersCommand(): Command {
     )
 }
 
-function withConnectionFlags(command: Command): Command {
+export function withConnectionFlags(command: Command): Command {
   return command
     .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
     .option('--ca-path <file>', 'CA certificate file for TLS')

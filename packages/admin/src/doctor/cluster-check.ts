@@ -15,6 +15,7 @@ const codes: Readonly<Record<string, FindingCode>> = {
   'quorum-lost': 'QUORUM_LOST',
   'resolved-ts-stalled': 'RESOLVED_TS_STALLED',
   'gc-blocked': 'GC_BLOCKED',
+  'gc-abandoned': 'GC_ABANDONED',
   'clock-offset': 'CLOCK_OFFSET',
 }
 

@@ -49,6 +49,7 @@ export type FindingCode =
   | 'QUORUM_LOST'
   | 'RESOLVED_TS_STALLED'
   | 'GC_BLOCKED'
+  | 'GC_ABANDONED'
   | 'CLOCK_OFFSET'
   | 'RESTORE_UNFINISHED'
 

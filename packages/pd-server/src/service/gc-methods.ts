@@ -36,11 +36,12 @@ export function gcBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
       pdMethods.updateServiceGCSafePoint,
       UpdateServiceGCSafePointResponse,
       'bootstrapped',
-      async ({ serviceId, safePoint, ttl }) => {
+      async ({ header, serviceId, safePoint, ttl }) => {
         const { lowest, ttlSeconds } = await gc.updateServiceSafePoint(
           new TextDecoder().decode(serviceId),
           safePoint,
           ttl,
+          header?.callerComponent,
         )
         return {
           serviceId: new TextEncoder().encode(lowest.serviceId),

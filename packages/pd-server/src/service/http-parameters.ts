@@ -61,6 +61,7 @@ export async function withHttpErrors<T>(operation: Promise<T>): Promise<T> {
   } catch (error) {
     if (error instanceof SchedulingError && error.code === 'PD_STORE_NOT_FOUND') throw new HttpError(404, error.message)
     if (error instanceof PdRequestError && error.code === 'PD_STORE_TOMBSTONE') throw new HttpError(410, error.message)
+    if (error instanceof PdRequestError && error.code === 'PD_TIDB_REGISTERED') throw new HttpError(409, error.message)
     const isBadRequest =
       (error instanceof PdRequestError && error.code === 'PD_INVALID_STORE') ||
       (error instanceof PdRequestError && error.code === 'PD_STORE_DESTROYED') ||

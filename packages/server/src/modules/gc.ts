@@ -9,7 +9,7 @@ import { defineModule, type Module, type ModuleContext } from './module.ts'
 const gcKeys = {
   'gc.enable': flag(
     true,
-    'Lets this node advance the GC safe point, so that stores delete old versions. The node leaves the safe point alone while another process, such as TiDB, is advancing it. Corresponds to tidb_gc_enable in TiDB.',
+    'Lets this node advance the GC safe point, so that stores delete old versions. The node leaves the safe point alone once TiDB or another application manages it. Corresponds to tidb_gc_enable in TiDB.',
   ),
   'gc.run-interval': duration(
     '10m',

@@ -170,7 +170,13 @@ function pdArguments(runtime: NodeRuntime, directory: string) {
     offsetMs > 0
       ? pdLogger.warn('timestamps are ahead of the wall clock, which is behind or was ahead earlier', { offsetMs })
       : pdLogger.info('the wall clock has caught up with the timestamps')
-  return { deps: { fs, clock, random, telemetry, onSchedulerFailed, onClockOffset }, options, logger: pdLogger }
+  const onUntestedTidb = (server: Readonly<Record<string, string>>) =>
+    pdLogger.warn('an untested TiDB version has registered, so queries may fail', server)
+  return {
+    deps: { fs, clock, random, telemetry, onSchedulerFailed, onClockOffset, onUntestedTidb },
+    options,
+    logger: pdLogger,
+  }
 }
 
 function clientUrl({ context: { config } }: NodeRuntime, address: string): string {
