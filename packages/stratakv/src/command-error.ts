@@ -32,4 +32,6 @@ export class CommandError extends CodedError<
   | 'STRATAKV_MACHINE_STATE'
   /** A store process exited before it was ready, or did not shut down cleanly. */
   | 'STRATAKV_STORE_PROCESS'
+  /** The playground's TiDB cannot be started, or has exited. */
+  | 'STRATAKV_TIDB'
 > {}

@@ -1,12 +1,14 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { FaultOptions } from '@stratakv/fault-injection'
+import { systemClock } from '@stratakv/core'
 import { Command } from 'commander'
+import { CommandError } from './command-error.ts'
 import { addFaultFlags, type FaultFlags, parseFaultFlags } from './fault-flags.ts'
 import { flagValueError, parseIntegerFlag } from './flag-value.ts'
 import { type ConfigValues, nodeConfig } from './node-flags.ts'
 import { standardModules } from './node-modules.ts'
+import { PlaygroundTidb } from './playground-tidb.ts'
 import { runCluster } from './run-cluster.ts'
 import { runNode, withErrorReporting } from './run-node.ts'
 
@@ -15,6 +17,7 @@ interface PlaygroundFlags extends FaultFlags {
   readonly dir?: string
   readonly memory?: boolean
   readonly processes?: boolean
+  readonly tidb?: string
   readonly basePort?: string
   readonly config?: string
   readonly logLevel?: string
@@ -48,11 +51,12 @@ export function playgroundCommand(): Command {
       'run each store in a separate process, so that you can kill one; it is restarted unless --memory is given',
     )
     .option('--dir <dir>', 'data directory, kept after exit (default: a temporary directory, removed on exit)')
+    .option('--tidb <path>', 'also run this tidb-server binary, and print the mysql command')
     .option('--memory', 'keep all data in memory')
     .option(
       '--base-port <port>',
-      'PD port; each store uses the next two ports for gRPC and status; 0 picks free ports ' +
-        '(default: PD 2379, gRPC from 20160, status from 20180)',
+      'PD port; each store, and then TiDB, uses the next two ports; 0 picks free ports ' +
+        '(default: PD 2379, gRPC from 20160, status from 20180, TiDB 4000 and 10080)',
     )
     .option('-C, --config <file>', "TiKV's TOML configuration file; flags take precedence")
     .option('-L, --log-level <level>', 'debug, info, warn or error (default: warn)')
@@ -61,6 +65,7 @@ export function playgroundCommand(): Command {
       '\nExamples:\n  stratakv playground --memory                          one in-memory node\n' +
         '  stratakv playground --stores 3                        a cluster of three stores in this process\n' +
         '  stratakv playground --stores 3 --processes            three stores in separate processes\n' +
+        '  stratakv playground --tidb ./tidb-server              SQL through TiDB\n' +
         '  stratakv playground --memory --base-port 0 --faults   fault injection: curl -d \'"Raw*: NotLeader 20%"\' http://STATUS/faults\n',
     )
     .action(runPlayground)
@@ -73,26 +78,12 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
     if (flags.memory && flags.dir !== undefined) {
       throw flagValueError('--dir', flags.dir, 'either --dir or --memory, not both')
     }
-    const faults = parseFaultFlags(flags)
-    const isCluster = storeCount > 1 || flags.processes === true
-    const runSingleNode = (storageConfig: ConfigValues, dataLocation: string) =>
-      runNode({
-        checkedConfig: nodeConfig({
-          modules: standardModules(),
-          defaults: { 'log.level': 'warn' },
-          file: flags.config,
-          flags: { 'log.level': flags.logLevel, ...addressConfig(flags.basePort, 1), ...storageConfig },
-        }),
-        composition: { parts: {}, schedulers: [], modules: standardModules() },
-        dataLocation,
-        faults,
-      })
-    const run = isCluster ? createClusterRunner(flags, storeCount, faults) : runSingleNode
-    if (flags.memory) return run({ 'storage.engine': 'memory' }, 'in memory')
-    if (flags.dir !== undefined) return run({ 'storage.data-dir': flags.dir }, flags.dir)
+    if (flags.tidb === '') throw flagValueError('--tidb', flags.tidb, 'the path of a tidb-server binary')
+    if (flags.dir !== undefined) return runIn(flags.dir, flags.dir, flags, storeCount)
+    if (flags.memory && flags.tidb === undefined) return runIn('', 'in memory', flags, storeCount)
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-playground-'))
     try {
-      await run({ 'storage.data-dir': directory }, `${directory}, removed on exit`)
+      await runIn(directory, flags.memory ? 'in memory' : `${directory}, removed on exit`, flags, storeCount)
     } finally {
       await rm(directory, { recursive: true, force: true })
     }
@@ -100,43 +91,72 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
 }
 
 /**
- * Returns a function that runs a cluster. The data directories of its stores are subdirectories of the configured
- * `storage.data-dir`.
+ * @param directory holds the data of a single node, or a subdirectory for PD and each store, and one for TiDB. With
+ * `--memory`, only TiDB uses it
  */
-function createClusterRunner(flags: PlaygroundFlags, storeCount: number, faults: FaultOptions | undefined) {
-  return (storageConfig: ConfigValues, dataLocation: string): Promise<void> => {
-    const checkedConfig = nodeConfig({
-      modules: standardModules(),
-      defaults: { 'log.level': 'warn', ...fastTickDefaults },
-      file: flags.config,
-      flags: { 'log.level': flags.logLevel, ...addressConfig(flags.basePort, storeCount), ...storageConfig },
-    })
-    const directory = checkedConfig.config['storage.data-dir']
-    const stores = Array.from({ length: storeCount }, (_, index) => ({
-      address: storeAddress(flags.basePort, index, 1, 20160),
-      statusAddress: storeAddress(flags.basePort, index, 2, 20180),
-      dataDir: `${directory}/store-${index + 1}`,
-    }))
-    const useProcesses = flags.processes === true
-    return runCluster({ checkedConfig, stores, pdDirectory: `${directory}/pd`, dataLocation, useProcesses, faults })
+async function runIn(
+  directory: string,
+  dataLocation: string,
+  flags: PlaygroundFlags,
+  storeCount: number,
+): Promise<void> {
+  const faults = parseFaultFlags(flags)
+  const useProcesses = flags.processes === true
+  const isCluster = storeCount > 1 || useProcesses
+  const storageConfig = flags.memory ? { 'storage.engine': 'memory' } : { 'storage.data-dir': directory }
+  const checkedConfig = nodeConfig({
+    modules: standardModules(),
+    defaults: { 'log.level': 'warn', ...(isCluster && fastTickDefaults) },
+    file: flags.config,
+    flags: { 'log.level': flags.logLevel, ...addressConfig(flags, storeCount), ...storageConfig },
+  })
+  const { config } = checkedConfig
+  if (flags.tidb !== undefined && config['security.cert-path'] !== '')
+    throw new CommandError('STRATAKV_FLAG_CONFLICT', '--tidb does not support TLS: start tidb-server yourself')
+  const tidb =
+    flags.tidb === undefined
+      ? undefined
+      : await PlaygroundTidb.prepare(
+          { clock: systemClock(), output: process.stderr },
+          {
+            program: flags.tidb,
+            directory: join(directory, 'tidb'),
+            sqlPort: portOf(flags.basePort, storeCount, 1) ?? 4000,
+            statusPort: portOf(flags.basePort, storeCount, 2) ?? 10080,
+          },
+        )
+  if (!isCluster) {
+    const composition = { parts: {}, schedulers: [], modules: standardModules() }
+    return runNode({ checkedConfig, composition, dataLocation, faults, tidb })
   }
+  const dataDir = config['storage.data-dir']
+  const stores = Array.from({ length: storeCount }, (_, index) => ({
+    ...storeAddresses(flags.basePort, index),
+    dataDir: `${dataDir}/store-${index + 1}`,
+  }))
+  return runCluster({ checkedConfig, stores, pdDirectory: `${dataDir}/pd`, dataLocation, useProcesses, faults, tidb })
 }
 
 /**
- * Returns the gRPC address (`offset` 1) or status address (`offset` 2) of the store with the zero-based `index`.
- * `--base-port` is PD's port, and each store uses the next two ports.
+ * Returns the main port (`offset` 1) or the status port (`offset` 2) of the server with the zero-based `index`.
+ * `--base-port` is PD's port. Each store, and then TiDB, uses the next two ports.
  */
-function storeAddress(basePort: string | undefined, index: number, offset: 1 | 2, defaultPort: number): string {
-  const base = basePort === undefined ? undefined : Number(basePort)
-  return `127.0.0.1:${base === undefined ? defaultPort + index : base === 0 ? 0 : base + 2 * index + offset}`
+function portOf(basePort: string | undefined, index: number, offset: 1 | 2): number | undefined {
+  if (basePort === undefined) return undefined
+  return Number(basePort) === 0 ? 0 : Number(basePort) + 2 * index + offset
 }
 
-function addressConfig(basePort: string | undefined, storeCount: number): ConfigValues {
-  if (basePort === undefined) return {}
-  const base = parseIntegerFlag('--base-port', basePort, 0, maxPort - 2 * storeCount)
+function storeAddresses(basePort: string | undefined, index: number) {
   return {
-    'embedded-pd.addr': `127.0.0.1:${base}`,
-    'server.addr': storeAddress(basePort, 0, 1, 20160),
-    'server.status-addr': storeAddress(basePort, 0, 2, 20180),
+    address: `127.0.0.1:${portOf(basePort, index, 1) ?? 20160 + index}`,
+    statusAddress: `127.0.0.1:${portOf(basePort, index, 2) ?? 20180 + index}`,
   }
+}
+
+function addressConfig({ basePort, tidb }: PlaygroundFlags, storeCount: number): ConfigValues {
+  if (basePort === undefined) return {}
+  const serverCount = storeCount + (tidb === undefined ? 0 : 1)
+  const base = parseIntegerFlag('--base-port', basePort, 0, maxPort - 2 * serverCount)
+  const { address, statusAddress } = storeAddresses(basePort, 0)
+  return { 'embedded-pd.addr': `127.0.0.1:${base}`, 'server.addr': address, 'server.status-addr': statusAddress }
 }

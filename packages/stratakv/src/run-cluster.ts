@@ -12,6 +12,7 @@ import {
 } from '@stratakv/server'
 import { toFaultArguments } from './fault-flags.ts'
 import { standardModules } from './node-modules.ts'
+import type { PlaygroundTidb } from './playground-tidb.ts'
 import { ProgressLine } from './progress-line.ts'
 import { openLog, printBanner, waitForStopSignal } from './run-node.ts'
 import { closeTimeoutMs } from './supervisor/run-machine.ts'
@@ -33,6 +34,8 @@ export interface RunClusterOptions {
   readonly useProcesses: boolean
   /** Fault injection settings for all stores (not PD). If undefined, fault injection is disabled. */
   readonly faults: FaultOptions | undefined
+  /** Started after the stores, and stopped before them. */
+  readonly tidb: PlaygroundTidb | undefined
 }
 
 export interface ClusterStoreOptions {
@@ -63,7 +66,8 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
   const { config, unknownKeys } = options.checkedConfig
   const logger = openLog(config)
   warnAboutUnknownKeys(unknownKeys, logger)
-  const stopReason = waitForStopSignal()
+  const { tidb } = options
+  const stopReason = waitForStopSignal({ onHangUp: tidb !== undefined })
   const progress = new ProgressLine(process.stderr, systemClock())
   // PD needs its own profiler only if the stores run in child processes. An in-process store already profiles this
   // whole process, including PD.
@@ -100,11 +104,14 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
       dashboard: pd.module<Dashboard>('dashboard').url!,
       dataLocation: options.dataLocation,
       hasFaults: options.faults !== undefined,
+      tidb,
     }
-    printBanner(formatBanner(pd, bannerInfo, runningStores), logger)
-    logger.info(`${await stopReason}: shutting down`)
+    if (tidb === undefined || (!isStopRequested && (await tidb.start(pdAddress, stopReason))))
+      printBanner(formatBanner(pd, bannerInfo, runningStores), logger)
+    logger.info(`${await Promise.race([stopReason, ...(tidb ? [tidb.failure()] : [])])}: shutting down`)
   } finally {
     progress.end()
+    await tidb?.stop()
     // Close the stores in reverse order, because the last one usually has the fewest leaders.
     for (const store of runningStores.reverse()) await store.close()
   }
@@ -185,11 +192,13 @@ function formatBanner(
     dashboard,
     dataLocation,
     hasFaults,
+    tidb,
   }: {
     readonly pdAddress: string
     readonly dashboard: string
     readonly dataLocation: string
     readonly hasFaults: boolean
+    readonly tidb: PlaygroundTidb | undefined
   },
   stores: readonly RunningStore[],
 ): string {
@@ -209,7 +218,7 @@ StrataKV is ready (cluster ${pd.placementDriver!.id}, ${stores.length} stores)
   placement driver   ${pdAddress}      connect TiKV clients here
 ${lines.join('\n')}
   dashboard          ${dashboard}${hasFaults ? '\n  faults             /faults on the status port of each store' : ''}
-  data               ${dataLocation}
+  data               ${dataLocation}${tidb ? `\n\n${tidb.banner}` : ''}
 
 Press Ctrl-C to stop.
 `

@@ -14,6 +14,7 @@ import { memberEndpoints } from '@stratakv/server/internal'
 import type { Profiler } from '@stratakv/status-server'
 import { pinoLogger } from '@stratakv/telemetry'
 import type { Plugin } from './node-modules.ts'
+import type { PlaygroundTidb } from './playground-tidb.ts'
 import type { StoreReady, StoreRemoved } from './supervisor/supervised-store.ts'
 import { warnAboutUnknownKeys } from './unused-keys.ts'
 
@@ -28,6 +29,8 @@ export interface RunNodeOptions {
   readonly faults?: FaultOptions | undefined
   /** True in a child process of a supervisor, which gets a message instead of the banner. */
   readonly isSupervised?: boolean | undefined
+  /** Started after the node, and stopped before it. */
+  readonly tidb?: PlaygroundTidb | undefined
 }
 
 /** The log goes to standard error by default. Standard output is reserved for machine-readable output. */
@@ -45,11 +48,12 @@ export async function runNode({
   dataLocation,
   faults,
   isSupervised,
+  tidb,
 }: RunNodeOptions): Promise<void> {
   const { config, unknownKeys } = checkedConfig
   const logger = openLog(config)
   warnAboutUnknownKeys(unknownKeys, logger)
-  const stopReason = waitForStopSignal()
+  const stopReason = waitForStopSignal({ onHangUp: tidb !== undefined })
   const signal = startupSignal(stopReason)
   let node: StorageNode
   try {
@@ -90,22 +94,25 @@ export async function runNode({
       statusAddress: endpoints.status,
     }
     if (isSupervised) process.send?.({ storeReady })
-    else
+    else if (tidb === undefined || (await tidb.start(endpoints.pd, stopReason)))
       printBanner(
         formatBanner(
           node,
           endpoints,
           dataLocation,
           faults === undefined ? undefined : node.module<Faults>('faults').seed,
+          tidb,
         ),
         logger,
       )
-    reason = await Promise.race([stopReason, waitForFatalError(node)])
+    reason = await Promise.race([stopReason, waitForFatalError(node), ...(tidb ? [tidb.failure()] : [])])
   } catch (error) {
+    await tidb?.stop()
     await node.close()
     throw error
   }
   logger.info(`${reason}: shutting down`)
+  await tidb?.stop()
   await node.close()
   logger.info('shut down cleanly')
 }
@@ -212,9 +219,12 @@ export function exitOnUnhandledStopSignal(): void {
 /**
  * Resolves with the reason to stop: SIGINT or SIGTERM. A second signal terminates the
  * process immediately, which does not risk data loss.
+ * @param options.onHangUp also stops on SIGHUP, which would otherwise end this process and leave its children running
  */
-export function waitForStopSignal(): Promise<string> {
+export function waitForStopSignal({ onHangUp = false } = {}): Promise<string> {
   return new Promise((resolve) => {
+    // A closing terminal can send SIGHUP twice, so it never counts as a second signal.
+    if (onHangUp) process.on('SIGHUP', () => resolve('SIGHUP'))
     let isStopping = false
     for (const signal of ['SIGINT', 'SIGTERM'] as const) {
       process.on(signal, () => {
@@ -237,6 +247,7 @@ function formatBanner(
   endpoints: Endpoints,
   dataLocation: string,
   faultSeed: number | undefined,
+  tidb: PlaygroundTidb | undefined,
 ): string {
   const { pd, store, status } = endpoints
   const dashboard = node.module<Dashboard | undefined>('dashboard')?.url
@@ -249,6 +260,8 @@ function formatBanner(
     faultSeed === undefined
       ? ''
       : `\n  faults             ${status === undefined ? '' : `${scheme}://${status}/faults, `}seed ${faultSeed}`
+  const rawClients = `  Go:      rawkv.NewClientWithOpts(ctx, []string{${pdAddresses.map((address) => `"${address}"`).join(', ')}})
+  go-ycsb: go-ycsb load tikv -P workloads/workloada -p tikv.pd=${pdAddresses.join(',')} -p tikv.type=raw`
   return `
 StrataKV is ready (cluster ${node.clusterId}${isTlsEnabled ? ', TLS' : ''})
 
@@ -258,8 +271,7 @@ StrataKV is ready (cluster ${node.clusterId}${isTlsEnabled ? ', TLS' : ''})
   dashboard          ${dashboard ?? 'off'}
   data               ${dataLocation}${faults}
 
-  Go:      rawkv.NewClientWithOpts(ctx, []string{${pdAddresses.map((address) => `"${address}"`).join(', ')}})
-  go-ycsb: go-ycsb load tikv -P workloads/workloada -p tikv.pd=${pdAddresses.join(',')} -p tikv.type=raw
+${tidb?.banner ?? rawClients}
 
 Press Ctrl-C to stop.
 `
