@@ -35,6 +35,7 @@ import { MaxTsSync } from './max-ts-sync.ts'
 import { withSnapshotMetrics } from './raft-metrics.ts'
 import { RangeDeletes } from './range-deletes.ts'
 import type { RangeDeletionLog } from './range-deletion-log.ts'
+import type { RangeScan, RangeScanRequest } from './range-scan.ts'
 import { RawStore } from './raw.ts'
 import { RawVersionWriter } from './raw-version-writer.ts'
 import { RawWriteTracker } from './raw-write-tracker.ts'
@@ -237,6 +238,14 @@ export class Storage {
    */
   scan(request: ScanRequest): MaybePromise<readonly KvPair[]> {
     return this.#reads.scan(request)
+  }
+
+  /**
+   * Runs `consume` with the pairs of several ranges. The scan is valid until `consume` settles.
+   * @throws the same errors as `scan`, and KeyIsLockedError for any lock
+   */
+  scanRanges<T>(request: RangeScanRequest, consume: (scan: RangeScan) => Promise<T>): Promise<T> {
+    return this.#reads.scanRanges(request, consume)
   }
 
   /**

@@ -35,6 +35,7 @@ import {
 import type { CommandCounter } from './command-counter.ts'
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 import { invalidRequestRangeError } from './errors.ts'
+import { type RangeScan, type RangeScanRequest, SnapshotRangeScan } from './range-scan.ts'
 import type { ReadPool } from './read-pool.ts'
 import { checkKeyInRegion, readSnapshot } from './region-snapshot.ts'
 import type {
@@ -67,6 +68,9 @@ export interface TxnReadsOptions extends ResponseLimits {
 
 /** Number of entries read between clock checks. Reading one such page takes well under a millisecond. */
 const pageEntryCount = 128
+
+/** A range scan can run for seconds, and every other request waits for one of its slices at each step. */
+const rangeScanSliceMs = 0.5
 
 /**
  * Transactional reads. Each raises `max_ts`, checks the memory locks, takes its snapshot and reads. The order matters:
@@ -149,6 +153,39 @@ export class TxnReads {
       return this.#scanPages(snapshot, range, view, request, budget)
     }
     return this.#readWithBudget(context, read, replicaRead)
+  }
+
+  async scanRanges<T>(request: RangeScanRequest, consume: (scan: RangeScan) => Promise<T>): Promise<T> {
+    const { context, version } = request
+    const { apiVersion, concurrency } = this.#deps
+    const ranges = request.ranges.map((raw) => Object.assign(encodeScanBounds(raw.start, raw.end, false), { raw }))
+    apiVersion.checkRanges(context.apiVersion ?? 0, 'txn', 'scan', ranges)
+    const view = readView(version, context)
+    concurrency.updateMaxTs(version)
+    const checkLock = memoryLockCheck(view)
+    for (const { start, end } of ranges) concurrency.checkRange(start, end, checkLock)
+    const slice = startTimeSlice('scan', context, this.#deps, rangeScanSliceMs)
+    const read = async (snapshot: KvSnapshot) => {
+      for (const range of ranges) checkRangeInRegion(range, snapshot)
+      this.#deps.checkSafePoint?.(version)
+      const deps = { snapshot, view, slice, quota: this.#options.quota }
+      const scan = new SnapshotRangeScan(
+        deps,
+        ranges.filter((range) => !isEmptyRange(range)),
+        request.reverse,
+      )
+      try {
+        return await consume(scan)
+      } finally {
+        scan.close()
+      }
+    }
+    return readSnapshot(
+      this.#deps,
+      context,
+      read,
+      needsReplicaReadCheck(context) ? { readTs: version, ranges } : undefined,
+    )
   }
 
   scanLock({ context, startKey, endKey, maxVersion, limit }: ScanLockRequest): MaybePromise<readonly LockInfo[]> {

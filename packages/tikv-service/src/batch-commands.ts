@@ -303,12 +303,14 @@ class BatchSession {
 
 /** Approximates the size of a response by its keys and values. */
 function estimateResponseBytes(result: unknown): number {
-  const { value, pairs, kvs } = (result ?? {}) as {
+  const { value, data, pairs, kvs } = (result ?? {}) as {
     readonly value?: unknown
+    readonly data?: unknown
     readonly pairs?: readonly KvPair[]
     readonly kvs?: readonly KvPair[]
   }
   if (value instanceof Uint8Array) return value.length
+  if (data instanceof Uint8Array) return data.length
   let total = 0
   for (const pair of pairs ?? kvs ?? []) total += pair.key.length + pair.value.length
   return total

@@ -18,7 +18,9 @@ export {
   openLockManager,
   type RecentDeadlock,
 } from './lock-manager.ts'
+export { type OptionalCommands, optionalCommandNames } from './optional-commands.ts'
 export type { ReadIndex } from './read-index.ts'
+export { readContext } from './request-context.ts'
 export { RequestError } from './request-error.ts'
 export { RequestForwarder, type RequestForwarderDeps } from './request-forwarder.ts'
 export { ResolvedTsManager, type ResolvedTsManagerDeps } from './resolved-ts-manager.ts'

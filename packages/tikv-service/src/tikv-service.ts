@@ -21,6 +21,12 @@ import type { Storage } from '@stratakv/storage'
 import { createBatchCommandsHandler } from './batch-commands.ts'
 import type { BatchedCommand, Command } from './commands.ts'
 import { GrpcMetrics } from './grpc-metrics.ts'
+import {
+  type OptionalCommands,
+  optionalCommandNames,
+  unsupportedResponse,
+  withErrorResponses,
+} from './optional-commands.ts'
 import { createRawCommands } from './raw-commands.ts'
 import { type ReadIndex, readIndexCommand } from './read-index.ts'
 import { regionErrorToMessage } from './region-error-message.ts'
@@ -28,7 +34,6 @@ import { checkClusterId } from './request-context.ts'
 import type { SlowCommandLog } from './slow-command-log.ts'
 import { type SplitRegion, splitRegionCommand } from './split-region.ts'
 import { createTxnCommands } from './txn-commands.ts'
-import { unsupportedCommands } from './unsupported-commands.ts'
 
 /** The request of any TiKV command. */
 export interface CommandRequest {
@@ -51,6 +56,8 @@ export interface TikvServiceDeps {
   /** Splits a region that this store leads. */
   readonly splitRegion: SplitRegion
   readonly readIndex: ReadIndex
+  /** The commands that modules implement. */
+  readonly optionalCommands?: OptionalCommands
   /**
    * Wraps the handlers of unary calls and of the commands of BatchCommands. If the resulting handler throws a
    * `RegionError`, the client receives it as the response's region error.
@@ -122,18 +129,22 @@ export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions):
     readIndex: readIndexCommand(readIndex, onInternalError),
   } satisfies { readonly [Name in keyof typeof tikvMethods]?: unknown }
   const batched: Record<string, BatchedCommand> = {
-    ...unsupportedCommands,
     empty: { run: ({ testId }: { testId: number }) => BatchCommandsEmptyResponse.create({ testId }) },
   }
-  const unaryMethods = Object.entries(commands).map(([methodName, command]) => {
+  const implemented: [string, unknown][] = Object.entries(commands)
+  for (const name of optionalCommandNames) {
+    const handle = deps.optionalCommands?.[name]
+    if (handle === undefined) batched[batchedName(name)] = { run: () => unsupportedResponse(name) }
+    else implemented.push([name, withErrorResponses(name, handle, onInternalError)])
+  }
+  const unaryMethods = implemented.map(([methodName, command]) => {
     const method = tikvMethods[methodName as keyof typeof commands] as MethodDefinition<CommandRequest, unknown>
     const run = withChecks(
       method,
-      command as unknown as Command<CommandRequest, unknown>,
+      command as Command<CommandRequest, unknown>,
       queryKinds[methodName as keyof typeof commands],
     )
-    // BatchCommands names the transactional commands without their prefix: `get` for `kvGet`.
-    const name = methodName.replace(/^kv(.)/, (_, initial: string) => initial.toLowerCase())
+    const name = batchedName(methodName)
     batched[name] = { run }
     return unary(method, options.isInProcess ? run : withMetrics(name, run))
   })
@@ -163,6 +174,11 @@ export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions):
   ]
 }
 
+/** BatchCommands names the transactional commands without their prefix: `get` for `kvGet`, and `gc` for `kvGC`. */
+function batchedName(methodName: string): string {
+  return methodName.replace(/^kv([A-Z]+)/, (_, capitals: string) => capitals.toLowerCase())
+}
+
 const queryKinds: { readonly [Name in keyof typeof tikvMethods]?: QueryKind } = {
   kvGet: 'get',
   kvBatchGet: 'get',
@@ -170,6 +186,7 @@ const queryKinds: { readonly [Name in keyof typeof tikvMethods]?: QueryKind } = 
   rawBatchGet: 'get',
   rawGetKeyTTL: 'get',
   kvScan: 'scan',
+  coprocessor: 'scan',
   rawScan: 'scan',
   rawBatchScan: 'scan',
   rawPut: 'put',

@@ -1,6 +1,7 @@
 import type { HttpRoute, MethodBinding, Timer } from '@stratakv/core'
 import { checkArgument, is, withComponent } from '@stratakv/core/internal'
 import { HttpRouter } from '@stratakv/grpc/http-router'
+import { type OptionalCommands, optionalCommandNames } from '@stratakv/tikv-service'
 import type { ConfigKey } from '../config/key-types.ts'
 import type { HttpPort } from '../http/port-access.ts'
 import { CompositionError, runComponent } from '../node/errors.ts'
@@ -33,6 +34,9 @@ const methodsCheck = is.arrayOf(
     method: is.having({ path: is.nonEmptyString }),
     handle: is.function,
   }),
+)
+const commandsCheck = is.options<Record<string, unknown>>(
+  Object.fromEntries(optionalCommandNames.map((name) => [name, is.function])),
 )
 const interceptorsCheck = is.options<Interceptors>({
   command: is.function,
@@ -74,7 +78,7 @@ interface HookArguments {
   readonly onServe: PortUrls
 }
 type HookName = keyof HookArguments
-type Contributions = 'module' | 'route' | 'service' | 'intercept' | HookName
+type Contributions = 'module' | 'route' | 'service' | 'commands' | 'intercept' | HookName
 type Intercepted<Name extends keyof Interceptors> = Parameters<NonNullable<Interceptors[Name]>>
 type HostDeps = Pick<NodeContext, 'clock' | 'config' | 'logger'> & { readonly startupSignal: AbortSignal }
 
@@ -98,6 +102,8 @@ export class ModuleHost {
   readonly #routes: Record<HttpPort, HttpRoute[]> = { status: [], pd: [] }
   readonly #routers = new Map<HttpPort, HttpRouter>()
   readonly #methods: MethodBinding[] = []
+  /** The TiKV commands of the modules. */
+  readonly commands: OptionalCommands = {}
   #isSetUp = false
 
   constructor(modules: readonly Module[], deps: HostDeps) {
@@ -280,6 +286,16 @@ export class ModuleHost {
           throw new CompositionError(owner, 'it must call service() in setup() or in a beforeStart hook')
         this.claimMethods(owner, methods)
         this.#methods.push(...methods)
+      },
+      commands: (handlers) => {
+        checkArgument(`${owner}: commands`, handlers, is.plainObject)
+        checkArgument(`${owner}: commands`, handlers, commandsCheck)
+        if (this.#isSetUp) throw new CompositionError(owner, 'it must call commands() in setup()')
+        for (const [name, handle] of Object.entries(handlers)) {
+          if (handle === undefined) continue
+          this.#claim(owner, `command ${name}`)
+          Object.assign(this.commands, { [name]: handle })
+        }
       },
       intercept: (interceptors) => {
         checkArgument(`${owner}: interceptors`, interceptors, is.record)

@@ -21,7 +21,7 @@ import { checkArgument, is } from '@stratakv/core/internal'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import type { PrometheusTelemetry } from '@stratakv/telemetry'
-import type { CommandInterceptor } from '@stratakv/tikv-service'
+import type { CommandInterceptor, OptionalCommands } from '@stratakv/tikv-service'
 import type { ConfigKeys, ConfigValues } from '../config/key-types.ts'
 import type { Config } from '../config/keys.ts'
 import type { LiveConfig } from '../config/live-config.ts'
@@ -153,6 +153,12 @@ export interface ModuleContext<Keys extends ConfigKeys = ConfigKeys> extends Nod
   route(...routes: readonly ModuleRoute[]): void
   /** Adds gRPC methods to the store's port, in `setup` or `beforeStart`. @throws CompositionError */
   service(methods: readonly MethodBinding[]): void
+  /**
+   * Implements TiKV commands that the store lacks, such as `coprocessor` or `rawCoprocessor`, in `setup`. They are served as
+   * unary calls and in BatchCommands, with the `command` interceptors, the gRPC metrics and the slow log. An error that a
+   * handler throws is returned in the response. @throws CompositionError if a command already has a handler
+   */
+  commands(handlers: OptionalCommands): void
   /** Adds interceptors, in `setup`. @throws CompositionError */
   intercept(interceptors: Interceptors): void
   /** Runs when the store is open, before it serves any request. Register region observers and services here. */

@@ -39,6 +39,7 @@ import { createLoopDelayMonitor } from '@stratakv/telemetry'
 import {
   openLockManager,
   RequestForwarder,
+  readContext,
   SlowCommandLog,
   type TikvServiceDeps,
   tikvService,
@@ -143,6 +144,11 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   const store: Store = {
     ...joined.identity,
     ...commands,
+    async scanRanges({ context, version, ranges, reverse = false, timeoutMs = 0, signal }, consume) {
+      const limits = { maxExecutionDurationMs: context?.maxExecutionDurationMs || timeoutMs, signal }
+      const request = { context: Object.assign(readContext(context, version), limits), version, ranges, reverse }
+      return storage.scanRanges(request, consume)
+    },
     raftStore,
     raftKv,
     checksum,
@@ -497,6 +503,7 @@ function clientMethods(runtime: NodeRuntime, store: Store, { isInProcess }: { is
     clusterId: store.clusterId,
     storage: store.storage,
     slowCommands: store.slowCommands,
+    optionalCommands: modules.commands,
     intercept: (next, method) => modules.intercept('command', next as never, method as never),
     onUnexpectedError: createUnexpectedErrorLogger(context.logger),
     recordQuery: (regionId, kind) => store.raftKv.recordQuery(regionId, kind),

@@ -7,6 +7,7 @@ import type {
   ClusterId,
   ClusterRecords,
   DiskSpace,
+  KeyRange,
   Kv,
   KvEngine,
   MemoryLockTable,
@@ -19,11 +20,25 @@ import type {
 import type { FlowController } from '@stratakv/flow-control'
 import type { PdErrorLog } from '@stratakv/grpc'
 import type { RaftKv, RaftStore } from '@stratakv/raftstore'
-import type { Storage, StoreGeneration } from '@stratakv/storage'
-import type { LockManager, SlowCommandLog } from '@stratakv/tikv-service'
+import type { RangeScan, Storage, StoreGeneration } from '@stratakv/storage'
+import type { CommandRequest, LockManager, SlowCommandLog } from '@stratakv/tikv-service'
 
 /** The in-process RawKV and transaction API. After the node has closed, calls fail with ClosedError. */
 export type EmbeddedClientApi = Pick<TikvClient, 'raw' | 'txn' | 'begin' | 'snapshot' | 'changes' | 'versions'>
+
+/** What `Store.scanRanges` reads. */
+export interface RangeScanOptions extends CommandRequest {
+  /** The read timestamp. */
+  readonly version: bigint
+  /** Keys as clients send them, within one region. The end is exclusive, and `[key, key + 0x00)` is a point read. */
+  readonly ranges: readonly KeyRange[]
+  /** Reads the last range first, and each range in descending order. Default: false. */
+  readonly reverse?: boolean
+  /** The time limit, unless `context` has one. Default: none. */
+  readonly timeoutMs?: number
+  /** Ends the read at its next pause. */
+  readonly signal?: AbortSignal
+}
 
 /** The store of a node, as modules and advanced applications see it. The node owns and closes all its components. */
 export interface Store {
@@ -54,6 +69,12 @@ export interface Store {
   observe(observer: RegionObserver): () => void
   /** Splits a region that this store leads at encoded keys, and resolves to the new regions. @throws RegionError */
   split(region: Region, keys: readonly Uint8Array[]): Promise<readonly Region[]>
+  /**
+   * Reads transactional data for a command of a module, as KvScan would with the same request context. The scan is valid
+   * until `consume` settles. Let its errors propagate from the handler: the node turns them into the region errors and
+   * locks that clients expect.
+   */
+  scanRanges<T>(options: RangeScanOptions, consume: (scan: RangeScan) => Promise<T>): Promise<T>
   /** Reads the GC safe point from PD. The store rejects reads below it from then on. */
   gcSafePoint(): Promise<bigint>
 
