@@ -18,6 +18,7 @@ const layerOf = new Map(mapRows.map(([layer, name]) => [name!, Number(layer)]))
 const mayImportProto = [
   'admin/src/doctor/region-probe.ts',
   'client/src',
+  'coprocessor/src',
   'fault-injection/src',
   'grpc/src',
   'pd-server/src/service',

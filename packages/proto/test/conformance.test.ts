@@ -82,7 +82,8 @@ function ourFacts(): Facts {
     for (const each of message.nestedType ?? []) addMessage(name, each)
     for (const each of message.enumType ?? []) addEnum(name, each)
   }
-  for (const file of set.file) {
+  // Ours is a subset of tipb. The coprocessor's tests check it with requests that TiDB has sent.
+  for (const file of set.file.filter((each) => each.package !== 'tipb')) {
     for (const each of file.messageType ?? []) addMessage(file.package, each)
     for (const each of file.enumType ?? []) addEnum(file.package, each)
     for (const service of file.service ?? []) {

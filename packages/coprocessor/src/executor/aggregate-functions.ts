@@ -1,0 +1,191 @@
+import type { Expr, FieldType } from '@stratakv/proto/tipb'
+import { DatumWriter } from '../codec/datum-writer.ts'
+import { addDecimals, type Decimal } from '../codec/decimal.ts'
+import { valueTypeOf } from '../codec/field-type.ts'
+import { required, unsupported } from '../errors.ts'
+import type { Compiler } from '../expression/compiler.ts'
+import type { Evaluation } from '../expression/evaluation.ts'
+import { checkArity } from '../expression/functions.ts'
+import { comparatorOf, getterAs, type Operand, realGetter, retain, type Value } from '../expression/operand.ts'
+
+/** The partial result of one aggregate function for one group. TiDB merges the partial results. */
+export interface Accumulator {
+  /** Adds the current row. Returns by how many bytes the accumulator has grown. */
+  add(): number
+  /** @param column 0, or 1 for the sum of AVG, which follows its count */
+  write(writer: DatumWriter, column: number): void
+}
+
+interface Call {
+  readonly args: readonly Operand[]
+  /** The type of the result. */
+  readonly field: FieldType
+  readonly evaluation: Evaluation
+}
+
+/** Compiles a call, and returns a function that creates the accumulator of a new group. */
+type AggregateFunction = (call: Call) => () => Accumulator
+
+const count: AggregateFunction = ({ args }) => {
+  const getters = args.filter(({ isConstant, type }) => !isConstant || type === 'null').map(({ get }) => get)
+  return () => {
+    let rows = 0
+    return {
+      add() {
+        for (const get of getters) if (get() === null) return 0
+        rows++
+        return 0
+      },
+      write: (writer) => writer.int(rows),
+    }
+  }
+}
+
+function realSum({ args, evaluation }: Call): () => Accumulator {
+  const get = realGetter(args[0]!, evaluation)
+  return () => {
+    let total: number | undefined
+    return {
+      add() {
+        const value = get()
+        if (value !== null) total = (total ?? 0) + value
+        return 0
+      },
+      write: (writer) => (total === undefined ? writer.null() : writer.real(total)),
+    }
+  }
+}
+
+function exactSum({ args, field }: Call): () => Accumulator {
+  const arg = args[0]!
+  const get = arg.type === 'decimal' ? getterAs(arg, 'decimal') : getterAs(arg, 'int')
+  return () => {
+    let isEmpty = true
+    /** Integers are added here as long as the sum is exact. */
+    let small = 0
+    let total: Decimal = { unscaled: 0n, scale: 0 }
+    return {
+      add() {
+        const value = get()
+        if (value === null) return 0
+        isEmpty = false
+        if (typeof value === 'number' && Number.isSafeInteger(small + value)) small += value
+        else total = addDecimals(total, typeof value === 'object' ? value : { unscaled: BigInt(value), scale: 0 })
+        return 0
+      },
+      write(writer) {
+        if (isEmpty) writer.null()
+        // The sum for an AVG has the scale of the average, so that TiDB's division has enough digits to round.
+        else writer.decimal(addDecimals(total, { unscaled: BigInt(small), scale: 0 }), Math.min(field.decimal, 30))
+      },
+    }
+  }
+}
+
+const sum: AggregateFunction = (call) => (valueTypeOf(call.field) === 'decimal' ? exactSum(call) : realSum(call))
+
+const avg: AggregateFunction = (call) => {
+  const parts = [count(call), sum(call)]
+  return () => {
+    const accumulators = parts.map((create) => create())
+    return {
+      add: () => accumulators[0]!.add() + accumulators[1]!.add(),
+      write: (writer, column) => accumulators[column]!.write(writer, 0),
+    }
+  }
+}
+
+const scratch = new DatumWriter()
+
+function datumOf(operand: Operand): Uint8Array {
+  scratch.length = 0
+  operand.write(scratch)
+  return scratch.take()
+}
+
+/** MIN or MAX. Unlike ORDER BY, they compare the values of an ENUM by name. */
+function extreme(sign: number): AggregateFunction {
+  return ({ args }) => {
+    const arg = args[0]!
+    const type = arg.type === 'enum' ? 'string' : arg.type
+    const get = getterAs(arg, type)
+    const compare = comparatorOf(type, arg.field.collate)
+    return () => {
+      let best: Value | null = null
+      let datum: Uint8Array = Uint8Array.of(0)
+      return {
+        add() {
+          const value = get()
+          if (value === null || (best !== null && sign * compare(value, best) <= 0)) return 0
+          const { length } = datum
+          best = retain(value)
+          datum = datumOf(arg)
+          return 2 * (datum.length - length)
+        },
+        write: (writer) => writer.raw(datum),
+      }
+    }
+  }
+}
+
+const firstRow: AggregateFunction =
+  ({ args }) =>
+  () => {
+    let datum: Uint8Array | undefined
+    return {
+      add() {
+        if (datum !== undefined) return 0
+        datum = datumOf(args[0]!)
+        return datum.length
+      },
+      write: (writer) => writer.raw(datum!),
+    }
+  }
+
+function bitwise(initial: bigint, combine: (left: bigint, right: bigint) => bigint): AggregateFunction {
+  return ({ args }) => {
+    const get = getterAs(args[0]!, 'int')
+    return () => {
+      let bits = initial
+      return {
+        add() {
+          const value = get()
+          if (value !== null) bits = combine(bits, BigInt(value))
+          return 0
+        },
+        write: (writer) => writer.int(BigInt.asUintN(64, bits), true),
+      }
+    }
+  }
+}
+
+/**
+ * The aggregate functions that TiDB pushes down, by their `ExprType`. Those with `integersOnly` cannot take every
+ * argument, and so stay on the pushdown blacklist.
+ */
+export const aggregateFunctions: ReadonlyMap<
+  number,
+  { name: string; compile: AggregateFunction; integersOnly?: true }
+> = new Map([
+  [3001, { name: 'count', compile: count }],
+  [3002, { name: 'sum', compile: sum }],
+  [3003, { name: 'avg', compile: avg }],
+  [3004, { name: 'min', compile: extreme(-1) }],
+  [3005, { name: 'max', compile: extreme(1) }],
+  [3006, { name: 'firstrow', compile: firstRow }],
+  [3008, { name: 'bit_and', compile: bitwise(-1n, (left, right) => left & right), integersOnly: true }],
+  [3009, { name: 'bit_or', compile: bitwise(0n, (left, right) => left | right), integersOnly: true }],
+  [3010, { name: 'bit_xor', compile: bitwise(0n, (left, right) => left ^ right), integersOnly: true }],
+])
+
+export function compileAggregate(expr: Expr, compiler: Compiler): { columnCount: number; create: () => Accumulator } {
+  const definition = aggregateFunctions.get(expr.tp)
+  if (definition === undefined) throw unsupported(`the aggregate function ${expr.tp}`)
+  const { name } = definition
+  if (expr.hasDistinct && ['count', 'sum', 'avg', 'bit_xor'].includes(name)) throw unsupported(`${name}(DISTINCT ...)`)
+  const args = compiler.children(expr).map((child) => compiler.compile(child))
+  checkArity(name === 'count' ? undefined : 1, args.length)
+  const field = required(expr.fieldType, 'the type of an aggregate')
+  const create = definition.compile({ args, field, evaluation: compiler.evaluation })
+  return { columnCount: name === 'avg' ? 2 : 1, create }
+}

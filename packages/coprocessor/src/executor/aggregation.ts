@@ -1,0 +1,92 @@
+import { MiB } from '@stratakv/core'
+import type { Aggregation } from '@stratakv/proto/tipb'
+import { Cell } from '../codec/datum.ts'
+import { DatumWriter } from '../codec/datum-writer.ts'
+import { datumOffsets } from '../codec/row.ts'
+import { malformed } from '../errors.ts'
+import type { Compiler } from '../expression/compiler.ts'
+import type { Operand } from '../expression/operand.ts'
+import { type Accumulator, compileAggregate } from './aggregate-functions.ts'
+import type { Output, Sink } from './sink.ts'
+
+/** Beyond this size, the groups are written to the response, where they take far less memory. */
+const maxGroupBytes = MiB(4)
+/** The approximate heap size of a group or an accumulator. */
+const objectBytes = 250
+
+/**
+ * Computes partial aggregates. TiDB groups them again, so a group may appear more than once, and grouping by the bytes
+ * of the values is correct in every collation and time zone.
+ */
+export class AggregationSink implements Sink {
+  readonly #output: Output
+  readonly #isStreaming: boolean
+  readonly #groupBy: readonly Operand[]
+  readonly #functions: readonly (() => Accumulator)[]
+  /** For each result column: an accumulator and its column, or the position of a grouping value. */
+  readonly #columns: readonly (readonly [accumulator: number, column: number] | number)[]
+  readonly #keyWriter = new DatumWriter()
+  readonly #groups = new Map<string, Accumulator[]>()
+  #groupBytes = 0
+  #chargedBytes = 0
+
+  /** @param isStreaming true if the rows are sorted by their groups, and the result has to be as well */
+  constructor(
+    spec: Aggregation,
+    isStreaming: boolean,
+    outputOffsets: readonly number[],
+    compiler: Compiler,
+    output: Output,
+  ) {
+    this.#output = output
+    this.#isStreaming = isStreaming
+    this.#groupBy = spec.groupBy.map((expr) => compiler.compile(expr))
+    const functions = spec.aggFunc.map((expr) => compileAggregate(expr, compiler))
+    this.#functions = functions.map(({ create }) => create)
+    const columns = [
+      ...functions.flatMap(({ columnCount }, index) => [0, 1].slice(0, columnCount).map((at) => [index, at] as const)),
+      ...this.#groupBy.keys(),
+    ]
+    if (outputOffsets.some((offset) => offset >= columns.length)) throw malformed('an output offset is out of range')
+    this.#columns = outputOffsets.map((offset) => columns[offset]!)
+  }
+
+  add(): void {
+    for (const operand of this.#groupBy) {
+      operand.write(this.#keyWriter)
+      if (this.#keyWriter.length > MiB(256)) throw malformed('a group key is too large')
+    }
+    const key = this.#groupBy.length === 0 ? '' : this.#keyWriter.takeString()
+    let accumulators = this.#groups.get(key)
+    if (accumulators === undefined) {
+      if (this.#isStreaming || this.#groupBytes > maxGroupBytes) for (const _ of this.finish());
+      accumulators = this.#functions.map((create) => create())
+      this.#groups.set(key, accumulators)
+      this.#groupBytes += key.length + objectBytes * (1 + accumulators.length)
+    }
+    for (const accumulator of accumulators) {
+      this.#groupBytes += accumulator.add()
+      if (this.#groupBytes <= this.#chargedBytes) continue
+      this.#output.charge(this.#groupBytes - this.#chargedBytes)
+      this.#chargedBytes = this.#groupBytes
+    }
+  }
+
+  *finish(): Iterable<void> {
+    const { writer } = this.#output
+    const cell = new Cell()
+    for (const [key, accumulators] of this.#groups) {
+      const values = Buffer.from(key, 'latin1')
+      const offsets = datumOffsets(cell, values, 0)
+      for (const column of this.#columns) {
+        if (typeof column === 'number') writer.raw(values, offsets[column], offsets[column + 1])
+        else accumulators[column[0]]!.write(writer, column[1])
+        this.#output.checkRowSize()
+      }
+      this.#output.endRow()
+      yield
+    }
+    this.#groups.clear()
+    this.#groupBytes = 0
+  }
+}

@@ -1,0 +1,32 @@
+import { type Checksum, concatBytes, emptyBytes, equalBytes } from '@stratakv/core'
+import type { Request } from '@stratakv/proto/coprocessor'
+import { ChecksumRequest, ChecksumResponse } from '@stratakv/proto/tipb'
+import { malformed, unsupported } from '../errors.ts'
+import type { Task } from './scan-loop.ts'
+
+/** A request of type 105: the XOR of the CRC-64 of each key and its value, as in TiKV's `coprocessor/checksum.rs`. */
+export function checksumTask({ data, ranges }: Request, crc: Checksum): Task {
+  const { startTsFallback, algorithm, rule } = ChecksumRequest.decode(data)
+  if (algorithm !== 0) throw unsupported(`the checksum algorithm ${algorithm}`)
+  // After a restore into a table with another ID, the checksum is that of the keys with their old prefix.
+  const { oldPrefix = emptyBytes, newPrefix = emptyBytes } = rule ?? {}
+  return {
+    kind: 'checksum_table',
+    startTs: startTsFallback,
+    ranges,
+    reverse: false,
+    async run(loop) {
+      let checksum = 0n
+      let totalBytes = 0
+      const visit = (key: Uint8Array, value: Uint8Array) => {
+        if (!equalBytes(key.subarray(0, newPrefix.length), newPrefix)) throw malformed('a key lacks the new prefix')
+        const pair = concatBytes(oldPrefix, key.subarray(newPrefix.length), value)
+        checksum ^= crc.crc64(pair)
+        totalBytes += pair.length
+        return true
+      }
+      await loop.run({ visit, workPerPair: 50 + oldPrefix.length })
+      return { data: ChecksumResponse.encode({ checksum, totalKvs: loop.pairCount, totalBytes }) }
+    },
+  }
+}

@@ -1,0 +1,77 @@
+import { type Clock, type KeyRange, KiB } from '@stratakv/core'
+import type { RangeScan } from '@stratakv/server'
+
+/** How a request reads its region, and what it does with the pairs. */
+export interface Task {
+  /** The label `req` of TiKV's coprocessor metrics. */
+  readonly kind: 'select' | 'index' | 'analyze_full_sampling' | 'analyze_index' | 'checksum_table'
+  /** The label `type` of tikv_coprocessor_executor_count, for each executor. */
+  readonly executors?: readonly string[]
+  /** The read timestamp of old clients, which do not set it in the request itself. */
+  readonly startTs: bigint
+  readonly ranges: readonly KeyRange[]
+  readonly reverse: boolean
+  run(loop: ScanLoop): Promise<TaskResult>
+}
+
+export interface TaskResult {
+  readonly data: Uint8Array
+  /** For a paging request, the range that has been read. */
+  readonly range?: KeyRange | undefined
+}
+
+export interface PairVisitor {
+  /** Returns false to stop. */
+  visit(key: Uint8Array, value: Uint8Array): boolean
+  /** The number of further pairs that are likely to be needed. Default: all. */
+  wantedCount?(): number
+  /** Counts computation in steps of roughly 10 ns, in addition to `workPerPair`. */
+  readonly meter?: { work: number }
+  readonly workPerPair: number
+}
+
+const firstBatchCount = 32
+const maxBatchCount = 256
+const maxBatchBytes = KiB(512)
+/** The clock is read after this much work. */
+const workPerPauseCheck = 20_000
+
+/** Feeds the pairs of a scan to a visitor, in batches, and yields to the event loop between them. */
+export class ScanLoop {
+  readonly scan: RangeScan
+  readonly clock: Clock
+  pairCount = 0
+  pairBytes = 0
+  batchCount = 0
+  /** The time spent waiting for batches. */
+  readMs = 0
+
+  constructor(scan: RangeScan, clock: Clock) {
+    this.scan = scan
+    this.clock = clock
+  }
+
+  /** Resolves to false if the visitor has stopped the scan. */
+  async run(visitor: PairVisitor): Promise<boolean> {
+    const { meter = { work: 0 }, workPerPair } = visitor
+    for (let count = firstBatchCount; ; ) {
+      const startedAt = this.clock.now()
+      const batch = await this.scan.next(Math.min(count, visitor.wantedCount?.() ?? count))
+      this.readMs += this.clock.now() - startedAt
+      this.batchCount++
+      if (batch.length === 0) return true
+      const bytesBefore = this.pairBytes
+      for (const { key, value } of batch) {
+        this.pairCount++
+        this.pairBytes += key.length + value.length
+        if (!visitor.visit(key, value)) return false
+        meter.work += workPerPair * (1 + (value.length >> 8))
+        if (meter.work < workPerPauseCheck) continue
+        meter.work = 0
+        await this.scan.pause()
+      }
+      const fittingCount = Math.ceil((maxBatchBytes * batch.length) / (this.pairBytes - bytesBefore + 1))
+      count = Math.min(2 * count, maxBatchCount, fittingCount)
+    }
+  }
+}

@@ -1,0 +1,50 @@
+import { KiB } from '@stratakv/core'
+import type { Chunk } from '@stratakv/proto/tipb'
+import type { RangeScan } from '@stratakv/server'
+import { DatumWriter } from '../codec/datum-writer.ts'
+
+/** The last executor of a request. It receives the rows that pass the filters, and writes the result. */
+export interface Sink {
+  /** Consumes the current row. */
+  add(): void
+  /** Writes the rows that it has held back. It yields between rows, so that the caller can pause. */
+  finish(): Iterable<void>
+}
+
+const chunkBytes = KiB(128)
+
+/** The rows of a response, as concatenated datums. */
+export class Output {
+  readonly writer = new DatumWriter(1024)
+  rowCount = 0
+  readonly #memory: Pick<RangeScan, 'charge'>
+  readonly #chunks: Chunk[] = []
+
+  constructor(memory: Pick<RangeScan, 'charge'>) {
+    this.#memory = memory
+  }
+
+  /** Counts memory that an executor holds against the store's quota. */
+  charge(bytes: number): void {
+    this.#memory.charge(bytes)
+  }
+
+  /** Call after each column of a row, because a row can repeat a large column many times. */
+  checkRowSize(): void {
+    const { length } = this.writer
+    if (length < 2 * chunkBytes) return
+    this.charge(length)
+    this.charge(-length)
+  }
+
+  endRow(): void {
+    this.rowCount++
+    if (this.writer.length < chunkBytes) return
+    this.charge(this.writer.length)
+    this.#chunks.push({ rowsData: this.writer.take() })
+  }
+
+  chunks(): Chunk[] {
+    return this.writer.length === 0 ? this.#chunks : [...this.#chunks, { rowsData: this.writer.view() }]
+  }
+}

@@ -1,0 +1,25 @@
+import type { Checksum, Random } from '@stratakv/core'
+import type { Request } from '@stratakv/proto/coprocessor'
+import { unsupported } from '../errors.ts'
+import { analyzeTask } from './analyze.ts'
+import { checksumTask } from './checksum.ts'
+import { DagTask } from './dag.ts'
+import type { Task } from './scan-loop.ts'
+
+/** Decodes a request. @throws CoprocessorError, ProtoDecodeError */
+export function parseTask(request: Request, deps: { readonly random: Random; readonly checksum: Checksum }): Task {
+  const newerFields = {
+    tasks: request.tasks.length,
+    table_shard_infos: request.tableShardInfos.length,
+    versioned_ranges: request.versionedRanges.length,
+    max_keys_read: request.maxKeysRead,
+    paging_size_bytes: request.pagingSizeBytes,
+  }
+  for (const [name, value] of Object.entries(newerFields))
+    if (value !== 0) throw unsupported(`the field ${name}, which is newer than TiDB 6.1`)
+  if (request.tp === 103) return new DagTask(request)
+  if (request.pagingSize !== 0) throw unsupported(`paging in requests of type ${request.tp}`)
+  if (request.tp === 104) return analyzeTask(request, deps.random)
+  if (request.tp === 105) return checksumTask(request, deps.checksum)
+  throw unsupported(`requests of type ${request.tp}`)
+}

@@ -1,0 +1,88 @@
+import { unsupported } from '../errors.ts'
+import type { Collation } from './collation.ts'
+
+const anyCharacter = -1
+/** A match cannot be interrupted. This limit keeps a hostile pattern from blocking the store for more than about 0.1 s. */
+const maxRetriedSteps = 30_000_000
+
+/** Decodes UTF-8 as Go does: every byte that is not part of a valid character becomes U+FFFD. */
+function codePoints(text: Uint8Array): Int32Array {
+  const result = new Int32Array(text.length)
+  let count = 0
+  for (let at = 0; at < text.length; at++) {
+    const first = text[at]!
+    result[count++] = first < 0x80 ? first : 0xfffd
+    if (first < 0xc2 || first > 0xf4) continue
+    const rest = first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3
+    let codePoint = first & (0x3f >> rest)
+    let size = 0
+    while (size < rest && (text[at + size + 1]! & 0xc0) === 0x80)
+      codePoint = (codePoint << 6) | (text[at + ++size]! & 0x3f)
+    const isSurrogate = codePoint >= 0xd800 && codePoint <= 0xdfff
+    if (size < rest || codePoint < [0, 0x80, 0x800, 0x10000][rest]! || codePoint > 0x10ffff || isSurrogate) continue
+    result[count - 1] = codePoint
+    at += rest
+  }
+  return count === text.length ? result : result.subarray(0, count)
+}
+
+/** A pattern of LIKE, as the segments between its `%` signs. */
+export class LikePattern {
+  /** The number of characters that the last match has compared. */
+  steps = 0
+  readonly #collation: Collation
+  readonly #segments: number[][] = [[]]
+
+  constructor(pattern: Uint8Array, escapeCharacter: number, collation: Collation) {
+    this.#collation = collation
+    const characters = codePoints(pattern)
+    for (let at = 0; at < characters.length; at++) {
+      const character = characters[at]!
+      const segment = this.#segments.at(-1)!
+      // At the end of the pattern, the escape character stands for itself.
+      if (character === escapeCharacter) segment.push(collation.likeClass(characters[++at] ?? character))
+      else if (character === 0x25) this.#segments.push([])
+      else if (character !== 0x5f) segment.push(collation.likeClass(character))
+      // `%_` is the same as `_%`, which is not retried at every position.
+      else if (segment.length === 0 && this.#segments.length > 1) this.#hoistWildcard()
+      else segment.push(anyCharacter)
+    }
+  }
+
+  matches(text: Uint8Array): boolean {
+    const classes = codePoints(text)
+    for (let at = 0; at < classes.length; at++) classes[at] = this.#collation.likeClass(classes[at]!)
+    this.steps = classes.length
+    const segments = this.#segments
+    const [prefix, suffix] = [segments[0]!, segments.at(-1)!]
+    if (segments.length === 1) return classes.length === prefix.length && this.#matchesAt(classes, 0, prefix)
+    const end = classes.length - suffix.length
+    if (end < prefix.length || !this.#matchesAt(classes, 0, prefix) || !this.#matchesAt(classes, end, suffix))
+      return false
+    // The earliest match of each segment leaves the most room for the others.
+    let at = prefix.length
+    for (let index = 1; index < segments.length - 1; index++) {
+      const segment = segments[index]!
+      while (at + segment.length <= end && !this.#matchesAt(classes, at, segment)) {
+        at++
+        if (this.steps > maxRetriedSteps + 4 * classes.length)
+          throw unsupported('a LIKE pattern that almost matches at so many positions of a long string')
+      }
+      at += segment.length
+      if (at > end) return false
+    }
+    return true
+  }
+
+  #hoistWildcard(): void {
+    while (this.#segments.length > 2 && this.#segments.at(-2)!.length === 0) this.#segments.pop()
+    this.#segments.at(-2)!.push(anyCharacter)
+  }
+
+  #matchesAt(classes: Int32Array, start: number, segment: readonly number[]): boolean {
+    let at = 0
+    while (at < segment.length && (segment[at] === classes[start + at] || segment[at] === anyCharacter)) at++
+    this.steps += at + 1
+    return at === segment.length
+  }
+}

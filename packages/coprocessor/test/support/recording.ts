@@ -1,0 +1,59 @@
+import { readFileSync } from 'node:fs'
+import { gunzipSync } from 'node:zlib'
+import { compareBytes, seededRandom, systemClock } from '@stratakv/core'
+import { Request } from '@stratakv/proto/coprocessor'
+import type { RangeScan } from '@stratakv/server'
+import { createReferenceChecksum } from '@stratakv/wasm'
+import { ScanLoop, type TaskResult } from '../../src/executor/scan-loop.ts'
+import { parseTask } from '../../src/executor/task.ts'
+
+export interface Pair {
+  readonly key: Uint8Array
+  readonly value: Uint8Array
+}
+
+/** A request that TiDB has sent, the pairs that were visible to it, and the correct rows as concatenated datums. */
+export interface Recording {
+  readonly sql: string
+  readonly request: Request
+  readonly pairs: readonly Pair[]
+  readonly rows: Uint8Array
+}
+
+const bytes = (hex: string) => new Uint8Array(Buffer.from(hex, 'hex'))
+
+/** Reads JSON lines, as `npm run test:tidb -- record` writes them. */
+export function readRecordings(
+  path: string | URL = new URL('../testdata/recorded-requests.jsonl.gz', import.meta.url),
+): Recording[] {
+  const file = readFileSync(path)
+  const lines = String(String(path).endsWith('.gz') ? gunzipSync(file) : file)
+    .trim()
+    .split('\n')
+  return lines.map((line) => {
+    const { sql, tp, data, ranges, pairs, rows = '' } = JSON.parse(line)
+    const toRange = ([start, end]: [string, string]) => ({ start: bytes(start), end: bytes(end) })
+    return {
+      sql,
+      request: Request.create({ tp, data: bytes(data), ranges: ranges.map(toRange) }),
+      pairs: pairs.map(([key, value]: [string, string]) => ({ key: bytes(key), value: bytes(value) })),
+      rows: bytes(rows),
+    }
+  })
+}
+
+/** Runs a request on pairs in memory, without a store. */
+export function runOnPairs(
+  request: Request,
+  pairs: readonly Pair[],
+  overrides?: Partial<RangeScan>,
+): Promise<TaskResult> {
+  const task = parseTask(request, { random: seededRandom(1), checksum: createReferenceChecksum() })
+  const sorted = pairs.toSorted((left, right) => compareBytes(left.key, right.key))
+  const selected = task.ranges.flatMap(({ start, end }) =>
+    sorted.filter(({ key }) => compareBytes(key, start) >= 0 && compareBytes(key, end) < 0),
+  )
+  if (task.reverse) selected.reverse()
+  const scan: RangeScan = { next: (limit) => selected.splice(0, limit), pause() {}, charge() {}, ...overrides }
+  return task.run(new ScanLoop(scan, systemClock()))
+}
