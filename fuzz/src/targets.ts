@@ -6,6 +6,7 @@ import {
   backupManifestTarget,
   backupPairsTarget,
 } from '../../packages/admin/test/backup.fuzz.ts'
+import { coprocessorRequestTarget, coprocessorRowTarget } from '../../packages/coprocessor/test/requests.fuzz.ts'
 import { keyTarget, lockTarget, writeTarget } from '../../packages/mvcc/test/records.fuzz.ts'
 import {
   decimalTarget,
@@ -38,6 +39,8 @@ import { memcomparableTarget } from '../../wasm/test/memcomparable.fuzz.ts'
 
 /** Every decoder of network or file input. Each target is defined with the tests of its decoder's package. */
 export const targets: readonly FuzzTarget[] = [
+  coprocessorRequestTarget,
+  coprocessorRowTarget,
   ...wireTargets,
   lockTarget,
   writeTarget,

@@ -1,4 +1,5 @@
 import { type RpcCall, ServerIsBusyError } from '@stratakv/core'
+import { runSteps } from '@stratakv/mvcc'
 import { type Request, Response } from '@stratakv/proto/coprocessor'
 import { ExecDetailsV2, ScanDetailV2, TimeDetail } from '@stratakv/proto/kvrpcpb'
 import { defineModule, keyTypes, type Module, type Store } from '@stratakv/server'
@@ -58,7 +59,7 @@ export function coprocessor(): Module<void> {
           const { data, range } = await store.scanRanges(options, (scan) => {
             waitMs = clock.now() - startedAt
             loop = new ScanLoop(scan, clock)
-            return task.run(loop)
+            return runSteps(task.run(loop))
           })
           const totalMs = clock.now() - startedAt
           const { pairCount, pairBytes } = loop!

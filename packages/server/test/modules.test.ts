@@ -4,6 +4,7 @@ import {
   type HttpAccess,
   type MethodBinding,
   type PlacementDriver,
+  ServerIsBusyError,
   silentLogger,
   textResponse,
   unary,
@@ -655,5 +656,50 @@ describe('mistakes in an extension', () => {
     await using node = await open()
     const feed = node.store.client.changes()
     await expect(feed[Symbol.asyncIterator]().next()).rejects.toThrow('does not serve CDC: it needs the `cdc` module')
+  })
+})
+
+describe('a command of a module', () => {
+  const request = kvrpcpb.RawCoprocessorRequest.create({ data: bytes('in') })
+  const implementing = (name: string, handlers: Parameters<ModuleContext['commands']>[0]) =>
+    named(name, (node) => node.commands(handlers))
+
+  it('is served as a unary call and in BatchCommands, behind the interceptors, with errors in its response', async () => {
+    const paths: string[] = []
+    const modules = [
+      intercepting('watch', {
+        command:
+          (next, { path }) =>
+          (each, call) => {
+            paths.push(path)
+            return next(each, call)
+          },
+      }),
+      implementing('echo', {
+        rawCoprocessor({ data }) {
+          if (data.length === 0) throw new ServerIsBusyError('later')
+          return kvrpcpb.RawCoprocessorResponse.create({ data })
+        },
+      }),
+    ]
+    await using served = await serveTestNode({}, { modules })
+    expect((await served.store.call(tikvMethods.rawCoprocessor, request)).data).toEqual(bytes('in'))
+    const requests = [request, kvrpcpb.RawCoprocessorRequest.create()]
+    const responses = await served.store.batch(requests.map((value) => ({ cmd: { case: 'rawCoprocessor', value } })))
+    expect(responses.map(({ cmd }) => cmd?.value)).toMatchObject([
+      { data: bytes('in') },
+      { error: '', regionError: { serverIsBusy: { reason: 'later' } } },
+    ])
+    expect(paths).toEqual(new Array(3).fill(tikvMethods.rawCoprocessor.path))
+  })
+
+  it('cannot replace a command of the store or of another module, or be added late', async () => {
+    const handlers = { rawCoprocessor: () => kvrpcpb.RawCoprocessorResponse.create() }
+    await expect(open(implementing('a', { kvGet: fail } as never))).rejects.toThrow(/kvGet/)
+    await expect(open(implementing('a', handlers), implementing('b', handlers))).rejects.toThrow(
+      /also defined by module a/,
+    )
+    const late = named('late', (node) => node.onStart(() => node.commands(handlers)))
+    await expect(open(late)).rejects.toThrow(/in setup/)
   })
 })

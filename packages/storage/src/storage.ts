@@ -244,7 +244,7 @@ export class Storage {
    * Runs `consume` with the pairs of several ranges. The scan is valid until `consume` settles.
    * @throws the same errors as `scan`, and KeyIsLockedError for any lock
    */
-  scanRanges<T>(request: RangeScanRequest, consume: (scan: RangeScan) => Promise<T>): Promise<T> {
+  scanRanges<T>(request: RangeScanRequest, consume: (scan: RangeScan) => MaybePromise<T>): Promise<T> {
     return this.#reads.scanRanges(request, consume)
   }
 

@@ -155,7 +155,7 @@ export class TxnReads {
     return this.#readWithBudget(context, read, replicaRead)
   }
 
-  async scanRanges<T>(request: RangeScanRequest, consume: (scan: RangeScan) => Promise<T>): Promise<T> {
+  async scanRanges<T>(request: RangeScanRequest, consume: (scan: RangeScan) => MaybePromise<T>): Promise<T> {
     const { context, version } = request
     const { apiVersion, concurrency } = this.#deps
     const ranges = request.ranges.map((raw) => Object.assign(encodeScanBounds(raw.start, raw.end, false), { raw }))

@@ -1,5 +1,6 @@
 import { FieldBudget, type Random } from '@stratakv/core'
 import { randomFraction } from '@stratakv/core/internal'
+import type { Steps } from '@stratakv/mvcc'
 import type { Request } from '@stratakv/proto/coprocessor'
 import {
   type AnalyzeColumnsReq,
@@ -16,7 +17,7 @@ import { indexValuesOffset, TableRow } from '../codec/row.ts'
 import { malformed, required, unsupported } from '../errors.ts'
 import { collationOf } from '../expression/collation.ts'
 import { FmSketch } from './fm-sketch.ts'
-import type { ScanLoop, Task } from './scan-loop.ts'
+import type { ScanLoop, Task, TaskResult } from './scan-loop.ts'
 
 /** Values of `AnalyzeType`. */
 const indexType = 0
@@ -38,15 +39,15 @@ export function analyzeTask({ data, ranges }: Request, random: Random): Task {
     return {
       ...task,
       kind: 'analyze_full_sampling',
-      run: async (loop) => ({ data: await sampleRows(spec, loop, random) }),
+      run: (loop) => sampleRows(spec, loop, random),
     }
   }
   if (tp === indexType && idxReq?.bucketSize === 1 && idxReq.cmsketchDepth === 0)
-    return { ...task, kind: 'analyze_index', run: async (loop) => ({ data: await countIndex(idxReq, loop) }) }
+    return { ...task, kind: 'analyze_index', run: (loop) => countIndex(idxReq, loop) }
   throw unsupported('statistics of version 1: set tidb_analyze_version = 2')
 }
 
-async function sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Random): Promise<Uint8Array> {
+function* sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Random): Steps<TaskResult> {
   const { columnsInfo, columnGroups, sampleSize, sampleRate } = spec
   const row = new TableRow(columnsInfo, spec.primaryColumnIds)
   const columns = columnsInfo.map((info, offset) => ({
@@ -93,8 +94,8 @@ async function sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Rando
     else sampler.add({ ...sample, weight: random.uint32() * 2 ** 21 + (random.uint32() >>> 11) })
     return true
   }
-  await loop.run({ visit, workPerPair: 50 * groups.flat().length })
-  return AnalyzeColumnsResp.encode({
+  yield* loop.run({ visit, workPerPair: 50 * groups.flat().length })
+  const data = AnalyzeColumnsResp.encode({
     rowCollector: {
       samples: sampler?.samples() ?? samples,
       count: loop.pairCount,
@@ -103,6 +104,7 @@ async function sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Rando
       totalSize: statistics.map(({ size }) => size),
     },
   })
+  return { data }
 }
 
 function sizeOf({ row }: RowSample): number {
@@ -132,7 +134,7 @@ class Reservoir {
 }
 
 /** For an index on a prefix or a virtual column, whose values the samples lack, TiDB asks only for counts. */
-async function countIndex({ numColumns, sketchSize }: AnalyzeIndexReq, loop: ScanLoop): Promise<Uint8Array> {
+function* countIndex({ numColumns, sketchSize }: AnalyzeIndexReq, loop: ScanLoop): Steps<TaskResult> {
   const sketch = new FmSketch(sketchSize)
   const cell = new Cell()
   let lowerBound: Uint8Array | undefined
@@ -145,8 +147,8 @@ async function countIndex({ numColumns, sketchSize }: AnalyzeIndexReq, loop: Sca
     sketch.add(upperBound)
     return true
   }
-  await loop.run({ visit, workPerPair: 30 })
+  yield* loop.run({ visit, workPerPair: 30 })
   const ndv = sketch.estimate
   const buckets = lowerBound && upperBound ? [{ count: loop.pairCount, lowerBound, upperBound, repeats: 1, ndv }] : []
-  return AnalyzeIndexResp.encode({ hist: { ndv, buckets }, collector: { fmSketch: sketch.toMessage() } })
+  return { data: AnalyzeIndexResp.encode({ hist: { ndv, buckets }, collector: { fmSketch: sketch.toMessage() } }) }
 }

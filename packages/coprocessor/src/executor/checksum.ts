@@ -15,7 +15,7 @@ export function checksumTask({ data, ranges }: Request, crc: Checksum): Task {
     startTs: startTsFallback,
     ranges,
     reverse: false,
-    async run(loop) {
+    *run(loop) {
       let checksum = 0n
       let totalBytes = 0
       const visit = (key: Uint8Array, value: Uint8Array) => {
@@ -25,7 +25,7 @@ export function checksumTask({ data, ranges }: Request, crc: Checksum): Task {
         totalBytes += pair.length
         return true
       }
-      await loop.run({ visit, workPerPair: 50 + oldPrefix.length })
+      yield* loop.run({ visit, workPerPair: 50 + oldPrefix.length })
       return { data: ChecksumResponse.encode({ checksum, totalKvs: loop.pairCount, totalBytes }) }
     },
   }

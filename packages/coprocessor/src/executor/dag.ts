@@ -1,4 +1,5 @@
 import { concatBytes, FieldBudget, type KeyRange } from '@stratakv/core'
+import { type Steps, wait } from '@stratakv/mvcc'
 import type { Request } from '@stratakv/proto/coprocessor'
 import { DAGRequest, type Executor, SelectResponse, type TableScan } from '@stratakv/proto/tipb'
 import { handleOffset, IndexRow, TableRow } from '../codec/row.ts'
@@ -69,9 +70,9 @@ export class DagTask implements Task {
     this.blacklistCandidate = isCandidate && dag.outputOffsets.join() === '0,1' ? table.tableId : undefined
   }
 
-  async run(loop: ScanLoop): Promise<TaskResult> {
+  *run(loop: ScanLoop): Steps<TaskResult> {
     try {
-      return await this.#execute(loop)
+      return yield* this.#execute(loop)
     } catch (error) {
       if (!(error instanceof StatementError)) throw error
       const response = SelectResponse.create({ error: { code: error.mysqlCode, msg: error.message } })
@@ -79,7 +80,7 @@ export class DagTask implements Task {
     }
   }
 
-  async #execute(loop: ScanLoop): Promise<TaskResult> {
+  *#execute(loop: ScanLoop): Steps<TaskResult> {
     const startedAt = loop.clock.now()
     const { columns, primaryColumnIds } = this.#source
     const row = new (this.kind === 'index' ? IndexRow : TableRow)(columns, primaryColumnIds)
@@ -113,9 +114,9 @@ export class DagTask implements Task {
     const wantedCount = () => (filters.length === 0 ? maxRows - output.rowCount : Infinity)
     // The size of the request stands for the number of columns and functions.
     const workPerPair = 10 + (this.#request.data.length >> 3)
-    if (maxRows > 0) await loop.run({ visit, wantedCount, meter: evaluation, workPerPair })
+    if (maxRows > 0) yield* loop.run({ visit, wantedCount, meter: evaluation, workPerPair })
     let stepCount = 0
-    for (const _ of sink.finish()) if (++stepCount % 64 === 0) await loop.scan.pause()
+    for (const _ of sink.finish()) if (++stepCount % 64 === 0) yield* wait(loop.scan.pause())
     if (this.isBlacklistLoad) writeBlacklist(output)
 
     const elapsedMs = loop.clock.now() - startedAt

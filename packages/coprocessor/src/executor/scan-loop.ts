@@ -1,4 +1,5 @@
 import { type Clock, type KeyRange, KiB } from '@stratakv/core'
+import { type Steps, wait } from '@stratakv/mvcc'
 import type { RangeScan } from '@stratakv/server'
 
 /** How a request reads its region, and what it does with the pairs. */
@@ -11,7 +12,7 @@ export interface Task {
   readonly startTs: bigint
   readonly ranges: readonly KeyRange[]
   readonly reverse: boolean
-  run(loop: ScanLoop): Promise<TaskResult>
+  run(loop: ScanLoop): Steps<TaskResult>
 }
 
 export interface TaskResult {
@@ -51,24 +52,23 @@ export class ScanLoop {
     this.clock = clock
   }
 
-  /** Resolves to false if the visitor has stopped the scan. */
-  async run(visitor: PairVisitor): Promise<boolean> {
+  *run(visitor: PairVisitor): Steps<void> {
     const { meter = { work: 0 }, workPerPair } = visitor
     for (let count = firstBatchCount; ; ) {
       const startedAt = this.clock.now()
-      const batch = await this.scan.next(Math.min(count, visitor.wantedCount?.() ?? count))
+      const batch = yield* wait(this.scan.next(Math.min(count, visitor.wantedCount?.() ?? count)))
       this.readMs += this.clock.now() - startedAt
       this.batchCount++
-      if (batch.length === 0) return true
+      if (batch.length === 0) return
       const bytesBefore = this.pairBytes
       for (const { key, value } of batch) {
         this.pairCount++
         this.pairBytes += key.length + value.length
-        if (!visitor.visit(key, value)) return false
+        if (!visitor.visit(key, value)) return
         meter.work += workPerPair * (1 + (value.length >> 8))
         if (meter.work < workPerPauseCheck) continue
         meter.work = 0
-        await this.scan.pause()
+        yield* wait(this.scan.pause())
       }
       const fittingCount = Math.ceil((maxBatchBytes * batch.length) / (this.pairBytes - bytesBefore + 1))
       count = Math.min(2 * count, maxBatchCount, fittingCount)

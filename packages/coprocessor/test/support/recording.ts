@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
-import { compareBytes, seededRandom, systemClock } from '@stratakv/core'
+import { compareBytes, type MaybePromise, seededRandom, systemClock } from '@stratakv/core'
+import { runSteps } from '@stratakv/mvcc'
 import { Request } from '@stratakv/proto/coprocessor'
 import type { RangeScan } from '@stratakv/server'
 import { createReferenceChecksum } from '@stratakv/wasm'
@@ -20,6 +21,7 @@ export interface Recording {
   readonly rows: Uint8Array
 }
 
+const checksum = createReferenceChecksum()
 const bytes = (hex: string) => new Uint8Array(Buffer.from(hex, 'hex'))
 
 /** Reads JSON lines, as `npm run test:tidb -- record` writes them. */
@@ -47,13 +49,13 @@ export function runOnPairs(
   request: Request,
   pairs: readonly Pair[],
   overrides?: Partial<RangeScan>,
-): Promise<TaskResult> {
-  const task = parseTask(request, { random: seededRandom(1), checksum: createReferenceChecksum() })
+): MaybePromise<TaskResult> {
+  const task = parseTask(request, { random: seededRandom(1), checksum })
   const sorted = pairs.toSorted((left, right) => compareBytes(left.key, right.key))
   const selected = task.ranges.flatMap(({ start, end }) =>
     sorted.filter(({ key }) => compareBytes(key, start) >= 0 && compareBytes(key, end) < 0),
   )
   if (task.reverse) selected.reverse()
   const scan: RangeScan = { next: (limit) => selected.splice(0, limit), pause() {}, charge() {}, ...overrides }
-  return task.run(new ScanLoop(scan, systemClock()))
+  return runSteps(task.run(new ScanLoop(scan, systemClock())))
 }

@@ -10,6 +10,7 @@ import type {
   KeyRange,
   Kv,
   KvEngine,
+  MaybePromise,
   MemoryLockTable,
   PlacementDriver,
   Region,
@@ -74,7 +75,7 @@ export interface Store {
    * until `consume` settles. Let its errors propagate from the handler: the node turns them into the region errors and
    * locks that clients expect.
    */
-  scanRanges<T>(options: RangeScanOptions, consume: (scan: RangeScan) => Promise<T>): Promise<T>
+  scanRanges<T>(options: RangeScanOptions, consume: (scan: RangeScan) => MaybePromise<T>): Promise<T>
   /** Reads the GC safe point from PD. The store rejects reads below it from then on. */
   gcSafePoint(): Promise<bigint>
 

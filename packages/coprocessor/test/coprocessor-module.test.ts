@@ -1,0 +1,249 @@
+import { concatBytes, type Logger, MiB, silentLogger } from '@stratakv/core'
+import { tikvMethods } from '@stratakv/proto'
+import type { Request, Response } from '@stratakv/proto/coprocessor'
+import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
+import { ChecksumResponse } from '@stratakv/proto/tipb'
+import { type ConfigInput, defaultModules, defineModule, type ModuleContext, type Store } from '@stratakv/server'
+import { encodeBytes } from '@stratakv/wasm'
+import { describe, expect, it } from 'vitest'
+import { serveTestNode } from '../../server/test/support/test-node.ts'
+import { coprocessor } from '../src/index.ts'
+import { blacklistedNames } from '../src/pushdown-blacklist.ts'
+import { resultValues } from './support/datums.ts'
+import type { Pair } from './support/recording.ts'
+import { call, column, int, limit, row, rowKey, select, sortable, text, varchar, where } from './support/requests.ts'
+
+async function start(config: Record<string, unknown> = {}, logger: Logger = silentLogger()) {
+  let store!: Store
+  let context!: ModuleContext
+  const probe = defineModule({
+    name: 'probe',
+    setup(node) {
+      context = node
+      node.onStart((started) => {
+        store = started
+      })
+    },
+  })
+  const served = await serveTestNode(config as ConfigInput, {
+    logger,
+    modules: [...defaultModules(), coprocessor(), probe],
+  })
+  const now = async () => (await served.node.snapshot()).timestamp
+  const write = (pairs: readonly Pair[]) =>
+    served.node
+      .txn(async (txn) => {
+        for (const { key, value } of pairs) txn.put(key, value)
+      })
+      .then(() => Promise.all(pairs.map(async ({ key }) => (await served.node.snapshot()).get(key))))
+  /** Sends the request as TiDB does, in BatchCommands. */
+  const send = async (request: Request, fields: Partial<kvrpcpb.Context> = {}) => {
+    const value = {
+      ...request,
+      startTs: request.startTs || (await now()),
+      context: { ...served.route.context, ...fields },
+    }
+    const [response] = await served.store.batch([{ cmd: { case: 'coprocessor', value } }])
+    return response!.cmd!.value as Response
+  }
+  const values = async (request: Request, fields?: Partial<kvrpcpb.Context>) => {
+    const { data, otherError, regionError, locked } = await send(request, fields)
+    expect({ otherError, regionError, locked }).toEqual({ otherError: '' })
+    return resultValues(data)
+  }
+  const lock = async ({ key, value }: Pair) => {
+    const startVersion = await now()
+    const mutations = [kvrpcpb.Mutation.create({ key, value })]
+    const request = { context: served.route.context, mutations, primaryLock: key, startVersion, lockTtl: 60_000 }
+    await served.store.call(tikvMethods.kvPrewrite, kvrpcpb.PrewriteRequest.create(request))
+    return startVersion
+  }
+  return { ...served, local: store, telemetry: context.telemetry, now, write, send, values, lock }
+}
+
+const rows = (count: number, padding = '') =>
+  Array.from({ length: count }, (_, at) => row(100, at + 1, at + 1, padding))
+const handles = (from: number, to: number) => ({ start: rowKey(100, from), end: rowKey(100, to) })
+
+describe('a coprocessor request', () => {
+  it('reads ranges and single rows at its timestamp, in both directions, also as a unary call', async () => {
+    await using node = await start()
+    await node.write(rows(9))
+    const startTs = await node.now()
+    await node.write([row(100, 2, 20, '')])
+    const ranges = [handles(1, 3), handles(4, 5), handles(6, 7), handles(8, 20), handles(30, 31)]
+    expect(await node.values({ ...select(), ranges, startTs })).toEqual(['1', '2', '4', '6', '8', '9'])
+    expect(await node.values({ ...select({ desc: true }), ranges })).toEqual(['9', '8', '6', '4', '20', '1'])
+    const request = { ...select({ executors: [limit(2)] }), startTs, context: node.route.context }
+    expect(resultValues((await node.store.call(tikvMethods.coprocessor, request)).data)).toEqual(['1', '2'])
+    expect(await node.telemetry.exposition()).toMatch(/tikv_coprocessor_scan_keys_sum\{req="select"\} 14/)
+  })
+
+  it('returns the lock that it reaches, and honors resolved and committed locks', async () => {
+    await using node = await start()
+    await node.write(rows(3))
+    const lockTs = await node.lock(row(100, 3, 30, ''))
+    for (const ranges of [[handles(1, 9)], [handles(3, 4)]])
+      expect((await node.send({ ...select(), ranges })).locked).toMatchObject({
+        lockVersion: lockTs,
+        key: rowKey(100, 3),
+      })
+    const firstMatch = select({ executors: [where(call(140, [column(0), int(2)])), limit(1)] })
+    expect(await node.values(firstMatch)).toEqual(['2'])
+    expect(await node.values(select(), { resolvedLocks: [lockTs] })).toEqual(['1', '2', '3'])
+    expect(await node.values(select(), { committedLocks: [lockTs] })).toEqual(['1', '2', '30'])
+    expect(await node.values(select(), { isolationLevel: kvrpcpb.IsolationLevel.RC })).toEqual(['1', '2', '3'])
+  })
+
+  it('reports a newer version in the words on which TiDB retries', async () => {
+    await using node = await start()
+    const startTs = await node.now()
+    await node.write(rows(1))
+    const { otherError } = await node.send(
+      { ...select(), startTs },
+      { isolationLevel: kvrpcpb.IsolationLevel.RCCheckTS },
+    )
+    expect(otherError).toContain('write conflict')
+  })
+
+  it('gets a region error after a split, and for a stale read that the replica cannot serve yet', async () => {
+    await using node = await start()
+    const future = { ...select(), startTs: (await node.now()) + (1000n << 18n) }
+    expect((await node.send(future, { staleRead: true })).regionError?.dataIsNotReady).toBeDefined()
+    await node.local.split(node.local.regions[0]!, [encodeBytes(rowKey(100, 5))])
+    expect((await node.send(select())).regionError?.epochNotMatch).toBeDefined()
+  })
+
+  it.each([false, true])('returns every row once in pages (descending: %s)', async (desc) => {
+    await using node = await start()
+    await node.write(rows(7))
+    let [remaining] = select().ranges
+    const pages: string[] = []
+    while (Buffer.compare(remaining!.start, remaining!.end) < 0) {
+      const { data, range } = await node.send({ ...select({ desc }), ranges: [remaining!], pagingSize: 3 })
+      pages.push(resultValues(data).join(''))
+      remaining = desc ? { ...remaining!, end: range!.start } : { ...remaining!, start: range!.end }
+    }
+    expect(pages).toEqual(desc ? ['765', '432', '1'] : ['123', '456', '7'])
+  })
+
+  it('has a checksum even for an empty region, because TiDB stops at an empty payload', async () => {
+    await using node = await start()
+    const request = { ...select(), tp: 105, data: new Uint8Array(0) }
+    expect((await node.send(request)).data).not.toHaveLength(0)
+    const [pair] = rows(1)
+    await node.write([pair!])
+    const bytes = concatBytes(pair!.key, pair!.value)
+    const expected = { checksum: node.local.checksum.crc64(bytes), totalKvs: 1, totalBytes: bytes.length }
+    expect(ChecksumResponse.decode((await node.send(request)).data)).toEqual(expected)
+  })
+
+  it('gets an error if it is malformed or needs a newer feature, and the node logs nothing', async () => {
+    const errors: string[] = []
+    await using node = await start({}, { ...silentLogger(), error: (message) => errors.push(message) })
+    await node.write([{ key: rowKey(100, 1), value: Uint8Array.of(0x80, 0, 9, 9) }])
+    expect((await node.send(select())).otherError).toMatch(/a row is truncated/)
+    expect((await node.send({ ...select(), data: Uint8Array.of(0x12, 0x7f) })).otherError).toMatch(/truncated/)
+    expect((await node.send({ ...select(), maxKeysRead: 5 })).otherError).toMatch(/max_keys_read/)
+    expect(errors).toEqual([])
+  })
+})
+
+describe('a long request', () => {
+  /** Each row takes about a million steps. */
+  const slowFilter = where(call(4310, [column(1, varchar()), text(`%${'a'.repeat(500)}b%`), int(92)], -46))
+  const slowRows = rows(40, 'a'.repeat(2500))
+
+  it('ends at its deadline, and is logged', async () => {
+    const warnings: string[] = []
+    const logger = { ...silentLogger(), warn: (message: string) => warnings.push(message) }
+    await using node = await start({ 'server.end-point-slow-log-threshold': 1 }, logger)
+    await node.write(slowRows)
+    const { regionError } = await node.send(select({ executors: [slowFilter] }), { maxExecutionDurationMs: 5 })
+    expect(regionError?.serverIsBusy?.reason).toBe('deadline is exceeded')
+    expect(warnings).toContain('slow coprocessor request')
+  })
+
+  it('lets a later request finish first', async () => {
+    await using node = await start()
+    await node.write(slowRows)
+    const base = { startTs: await node.now(), context: node.route.context }
+    const order: string[] = []
+    const send = (name: string, request: Request) =>
+      node.store.call(tikvMethods.coprocessor, { ...request, ...base }).then(() => order.push(name))
+    await Promise.all([
+      send('long', select({ executors: [slowFilter] })),
+      send('short', select({ executors: [limit(1)] })),
+    ])
+    expect(order).toEqual(['short', 'long'])
+  })
+
+  it('ends when it is cancelled', async () => {
+    await using node = await start()
+    const controller = new AbortController()
+    const options = { context: node.route.context, version: await node.now(), ranges: [], signal: controller.signal }
+    const scanning = node.local.scanRanges(options, async (scan) => {
+      controller.abort()
+      for (;;) await scan.pause()
+    })
+    await expect(scanning).rejects.toMatchObject({ code: 'STORAGE_COMMAND_CANCELLED' })
+  })
+
+  it('is rejected while another one has used up the memory for results, but a small one is not', async () => {
+    await using node = await start({ 'memory-usage-limit': MiB(1024) })
+    await node.write(rows(3, 'x'.repeat(MiB(0.5))))
+    const large = select({ outputOffsets: [1] })
+    await node.local.scanRanges(
+      { context: node.route.context, version: await node.now(), ranges: [] },
+      async (scan) => {
+        scan.charge(MiB(400))
+        expect((await node.send(large)).regionError?.serverIsBusy?.reason).toMatch(/memory quota/)
+        expect(await node.values(select())).toHaveLength(3)
+      },
+    )
+    expect(await node.values(large)).toHaveLength(3)
+  })
+})
+
+describe('the pushdown blacklist', () => {
+  const char100 = { tp: 254, columnLen: 100 }
+  const load = (tableId: number) => select({ tableId, columns: [char100, char100], outputOffsets: [0, 1] })
+  const meta = (hash: string, field: string, info: object): Pair => ({
+    key: concatBytes(
+      Buffer.from('m'),
+      encodeBytes(Buffer.from(hash)),
+      sortable(2n ** 63n + 104n),
+      encodeBytes(Buffer.from(field)),
+    ),
+    value: Buffer.from(JSON.stringify(info)),
+  })
+
+  it('has every function that is not implemented completely', () => {
+    expect(blacklistedNames).toEqual(
+      expect.arrayContaining(['cast', 'plus', '/', 'period_add', 'json_extract', 'bit_or']),
+    )
+    for (const name of ['eq', 'nulleq', 'in', 'like', 'isnull', 'and', 'or', 'not', 'sum'])
+      expect(blacklistedNames).not.toContain(name)
+  })
+
+  it('is added only to the start of the system table, and never to a scan for DELETE', async () => {
+    await using node = await start()
+    await node.write([
+      meta('DBs', 'DB:1', { id: 1, db_name: { L: 'test' } }),
+      meta('DBs', 'DB:3', { id: 3, db_name: { L: 'mysql' } }),
+      meta('DB:3', 'Table:41', { name: { L: 'expr_pushdown_blacklist' } }),
+      meta('DB:3', 'Table:43', { name: { L: 'other' } }),
+      meta('DB:1', 'Table:70', { name: { L: 'expr_pushdown_blacklist' } }),
+      row(41, 1, 'eq', 'tidb'),
+    ])
+    const stored = ["'eq'", "'tidb'"]
+    expect(await node.values(load(41))).toEqual([
+      ...stored,
+      ...blacklistedNames.flatMap((name) => [`'${name}'`, "'tikv'"]),
+    ])
+    expect(await node.values({ ...load(41), ranges: [{ start: rowKey(41, 1), end: rowKey(41, 9) }] })).toEqual(stored)
+    const columns = [char100, char100, { tp: 8, columnId: -1, pkHandle: true }]
+    expect(await node.values(select({ tableId: 41, columns, outputOffsets: [0, 1] }))).toEqual(stored)
+    for (const tableId of [43, 70]) expect(await node.values(load(tableId))).toEqual([])
+  })
+})
