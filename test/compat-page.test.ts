@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { coprocessor } from '@stratakv/coprocessor'
 import { dashboard } from '@stratakv/dashboard'
 import * as proto from '@stratakv/proto'
 import * as tikvpb from '@stratakv/proto/tikvpb'
@@ -32,7 +33,7 @@ let statusUrl: string
 beforeAll(async () => {
   node = await StorageNode.open({
     defaultApiVersion: 1,
-    modules: [...defaultModules(), statusServer(), dashboard()],
+    modules: [...defaultModules(), coprocessor(), statusServer(), dashboard()],
     config: {
       'storage.engine': 'memory',
       'server.addr': '127.0.0.1:0',

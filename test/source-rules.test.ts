@@ -50,6 +50,7 @@ const rules: readonly Rule[] = [
     except: [
       'admin',
       'client/src/pd-http',
+      'coprocessor',
       'dashboard',
       'file-io',
       'file-io-native',

@@ -88,7 +88,13 @@ async function checkInstalledAlone(archive, example, everything, into) {
   return failures
 }
 
-const optionalFeatures = ['@stratakv/dashboard', '@stratakv/status-server', '@stratakv/profiler', '@datadog/pprof']
+const optionalFeatures = [
+  '@stratakv/coprocessor',
+  '@stratakv/dashboard',
+  '@stratakv/status-server',
+  '@stratakv/profiler',
+  '@datadog/pprof',
+]
 
 /** Checks that the installed command serves the dashboard and profiles. */
 function checkCommandIsComplete(consumer) {
