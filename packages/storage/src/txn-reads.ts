@@ -140,14 +140,16 @@ export class TxnReads {
     const { context, startKey, endKey, version, reverse = false } = request
     const { apiVersion, concurrency, commandCounter } = this.#deps
     commandCounter('scan')
-    const range = encodeScanBounds(startKey, endKey, reverse)
+    const requested = encodeScanBounds(startKey, endKey, reverse)
+    const isTidbOnV2 = apiVersion.name === 'V2' && (context.apiVersion ?? 0) === 0
+    const range = isTidbOnV2 && endKey.length === 0 ? limitToTidbPrefix(requested, startKey, reverse) : requested
     apiVersion.checkRanges(context.apiVersion ?? 0, 'txn', 'scan', [range])
     const view = readView(version, context)
     concurrency.updateMaxTs(version)
     concurrency.checkRange(range.start, range.end, memoryLockCheck(view))
     const replicaRead = needsReplicaReadCheck(context) ? { readTs: version, ranges: [range] } : undefined
     const read = (snapshot: KvSnapshot, budget: ResponseBudget) => {
-      checkRangeInRegion(range, snapshot)
+      checkRangeInRegion(requested, snapshot)
       this.#deps.checkSafePoint?.(version)
       if (request.limit <= 0 || isEmptyRange(range)) return []
       return this.#scanPages(snapshot, range, view, request, budget)
@@ -340,6 +342,18 @@ function encodeScanBounds(startKey: Uint8Array, endKey: Uint8Array, reverse: boo
     start: lower.length === 0 ? emptyBytes : encodeKey(lower),
     end: upper.length === 0 ? emptyBytes : encodeKey(upper),
   }
+}
+
+/**
+ * Ends an open scan that starts in TiDB's prefix `m` or `t` at the edge of that prefix. API V2 rejects open ranges, but
+ * TiDB reads its DDL history with one.
+ */
+function limitToTidbPrefix(range: Bounds, startKey: Uint8Array, reverse: boolean): Bounds {
+  const prefix = startKey[0]
+  if (prefix !== 0x6d && prefix !== 0x74) return range
+  return reverse
+    ? { start: encodeKey(Uint8Array.of(prefix)), end: range.end }
+    : { start: range.start, end: encodeKey(Uint8Array.of(prefix + 1)) }
 }
 
 function isEmptyRange({ start, end }: Bounds): boolean {
