@@ -2,10 +2,13 @@ import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { randomBelow, systemClock, systemRandom } from '@stratakv/core'
 import { TestReporter } from '../test-reporter.ts'
+import { coexistenceSuite } from './coexistence.ts'
+import { gcSuite } from './gc.ts'
+import { largeScanSuite } from './large-scan.ts'
 import { statementsSuite } from './statements.ts'
 import type { TidbSuite } from './suite.ts'
 
-const suites: readonly TidbSuite[] = [statementsSuite]
+const suites: readonly TidbSuite[] = [statementsSuite, gcSuite, coexistenceSuite, largeScanSuite]
 
 /** The exit code that `scripts/steps.sh` shows as skipped. */
 const skippedExitCode = 77

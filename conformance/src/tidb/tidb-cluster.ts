@@ -10,6 +10,8 @@ export interface TidbClusterOptions {
   readonly nodeCount: 1 | 3
   /** Additional TOML for every node. Keys before the first header belong to `[storage]`. */
   readonly config?: string
+  /** TOML keys that belong to no section. Only for three nodes. */
+  readonly topLevelConfig?: string
   /** Additional arguments for the `stratakv` command of every node. */
   readonly serverArgs?: readonly string[]
   /** Called with each line of TiDB's log. */
@@ -50,7 +52,7 @@ async function startStorage(options: TidbClusterOptions): Promise<StrataNode | M
   const { apiVersion, nodeCount, serverArgs = [] } = options
   const config = `[storage]\napi-version = ${apiVersion}\nenable-ttl = ${apiVersion === 2}\n${options.config ?? ''}`
   if (nodeCount === 1) return StrataNode.start({ config, serverArgs })
-  const cluster = await MachineCluster.create(config, systemClock())
+  const cluster = await MachineCluster.create(`${options.topLevelConfig ?? ''}${config}`, systemClock())
   for (const machine of cluster.machines) machine.process.options = { flags: serverArgs }
   try {
     await cluster.start()
