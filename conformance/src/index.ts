@@ -11,3 +11,5 @@ export { type Data, dataBytes, encodeEntry, maxEntryHeaderBytes, splitmix32, wri
 export { raftEngineToolchain } from './raft-engine-toolchain.ts'
 export { StrataCluster, type StrataClusterOptions } from './strata-cluster.ts'
 export { StrataNode, type StrataNodeOptions } from './strata-node.ts'
+export type { SqlSession } from './tidb/sql-session.ts'
+export { findTidbServer, TidbServer, type TidbServerOptions } from './tidb/tidb-server.ts'

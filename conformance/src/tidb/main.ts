@@ -1,14 +1,27 @@
-import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { randomBelow, systemClock, systemRandom } from '@stratakv/core'
 import { TestReporter } from '../test-reporter.ts'
 import { coexistenceSuite } from './coexistence.ts'
+import { collationsSuite } from './collations.ts'
 import { gcSuite } from './gc.ts'
 import { largeScanSuite } from './large-scan.ts'
+import { randomSuite } from './random.ts'
+import { recordSuite } from './recording.ts'
 import { statementsSuite } from './statements.ts'
 import type { TidbSuite } from './suite.ts'
+import { findTidbServer } from './tidb-server.ts'
+import { weightTablesSuite } from './weight-tables.ts'
 
-const suites: readonly TidbSuite[] = [statementsSuite, gcSuite, coexistenceSuite, largeScanSuite]
+const suites: readonly TidbSuite[] = [
+  statementsSuite,
+  randomSuite,
+  collationsSuite,
+  gcSuite,
+  coexistenceSuite,
+  largeScanSuite,
+  recordSuite,
+  weightTablesSuite,
+]
 
 /** The exit code that `scripts/steps.sh` shows as skipped. */
 const skippedExitCode = 77
@@ -61,11 +74,11 @@ async function main(): Promise<number> {
     console.log(usage)
     return 0
   }
-  if (!process.env.TIDB_SERVER) {
+  const binary = findTidbServer()
+  if (binary === undefined) {
     console.log('skipped: no test ran, because TIDB_SERVER is not set. Set it to the path of a tidb-server v6.1.0.')
     return skippedExitCode
   }
-  const binary = resolve(process.env.TIDB_SERVER)
   const clock = systemClock()
   const reporter = new TestReporter((line) => console.log(line))
   for (const suite of parsed.selected) {

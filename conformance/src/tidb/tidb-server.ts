@@ -1,6 +1,7 @@
+import { existsSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { delimiter, join, resolve } from 'node:path'
 import { type Clock, sleep, systemClock } from '@stratakv/core'
 import { ChildProgram, ProgramFailedError } from '../child-program.ts'
 import { freePorts } from '../free-ports.ts'
@@ -8,6 +9,15 @@ import { LogTail, maxStartMs, maxStopMs } from '../process-startup.ts'
 import { SqlSession } from './sql-session.ts'
 
 const pollIntervalMs = 20
+
+/** Returns the path in `TIDB_SERVER`, or else that of a `tidb-server` on `PATH`. */
+export function findTidbServer(): string | undefined {
+  const { TIDB_SERVER, PATH = '' } = process.env
+  if (TIDB_SERVER) return resolve(TIDB_SERVER)
+  return PATH.split(delimiter)
+    .map((directory) => resolve(directory, 'tidb-server'))
+    .find(existsSync)
+}
 
 export interface TidbServerOptions {
   /** The path of `tidb-server`. */

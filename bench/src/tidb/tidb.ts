@@ -1,0 +1,197 @@
+import assert from 'node:assert/strict'
+import { findTidbServer, type SqlSession, StrataNode, TidbServer } from '@stratakv/conformance'
+import { systemClock } from '@stratakv/core'
+import type { Bench, BenchContext } from '../bench.ts'
+import { hasCommand } from '../kv/process.ts'
+import { cpuMicroseconds } from '../process-stats.ts'
+import { quantile } from '../profiling-overhead/paired-changes.ts'
+import type { Measurement, Report } from '../report.ts'
+import { median, rotateForRound } from '../rounds.ts'
+import { getsPerSecond, RawGets } from './raw-gets.ts'
+import { prepareSysbench, runSysbench, threadCount } from './sysbench.ts'
+
+const impls = ['stratakv', 'unistore'] as const
+const scripts = ['oltp_point_select', 'oltp_update_non_index', 'oltp_read_write']
+const queries = {
+  aggregate: 'SELECT COUNT(*), SUM(k) FROM sbtest1 USE INDEX ()',
+  // One row in a thousand.
+  filter: "SELECT id FROM sbtest1 WHERE c LIKE '123%'",
+}
+
+/** TiDB on one of the two stores. */
+interface System {
+  readonly impl: (typeof impls)[number]
+  readonly tidb: TidbServer
+  /** Missing for unistore, which runs inside TiDB. */
+  readonly node: StrataNode | undefined
+  readonly session: SqlSession
+  readonly bootMs: number
+}
+
+interface Settings {
+  readonly rowCount: number
+  readonly roundCount: number
+  /** The length of one trial. */
+  readonly seconds: number
+}
+
+interface Trial {
+  readonly eventCount: number
+  readonly seconds: number
+}
+
+const clock = systemClock()
+
+export const tidbBench: Bench = {
+  name: 'tidb',
+  summary: 'boot, sysbench and table scans of an unmodified TiDB on one node, against TiDB on unistore',
+  hasSelectableCases: true,
+  run,
+}
+
+async function run(context: BenchContext): Promise<void> {
+  const { report, quick, seed, isSelected } = context
+  const settings = { rowCount: quick ? 2000 : 100_000, roundCount: quick ? 1 : 3, seconds: quick ? 1 : 3 }
+  const durability = 'StrataKV syncs every write; unistore has no network and no durable writes'
+  report.begin({ ...settings, threadCount, getsPerSecond, apiVersion: 2, durability })
+  const binary = findTidbServer()
+  if (binary === undefined)
+    return report.note('Skipped: TIDB_SERVER is not set, and there is no `tidb-server` on PATH.')
+  if (!(await hasCommand('sysbench', '--version')))
+    return report.note('Skipped: there is no `sysbench` on this machine.')
+
+  const systems: System[] = []
+  try {
+    for (const impl of impls) systems.push(await start(binary, impl))
+    if (isSelected('first-boot')) await measureBoot(report, binary, systems, settings)
+    for (const { tidb, session } of systems) {
+      // On unistore the default is optimistic, and sysbench stops at the first write conflict.
+      await session.execute("SET GLOBAL tidb_txn_mode = 'pessimistic'", 'SET GLOBAL tidb_enable_auto_analyze = OFF')
+      await prepareSysbench(tidb.port, settings.rowCount, seed)
+      await session.execute('ANALYZE TABLE sbtest1 WITH 16 BUCKETS, 4 TOPN')
+    }
+    // The scans come first, while both tables have the same rows.
+    for (const [name, sql] of Object.entries(queries)) {
+      if (!isSelected(name)) continue
+      const [ours, theirs] = await Promise.all(systems.map(({ session }) => session.query(sql)))
+      assert.deepEqual(ours!.flat().sort(), theirs!.flat().sort(), `the stores disagree on ${sql}`)
+      await compare(report, name, systems, settings, ({ session }) => repeatQuery(session, sql, settings.seconds / 2))
+    }
+    if (isSelected('raw-get-p99')) await measureRawGets(report, systems[0]!, settings)
+    for (const script of scripts.filter(isSelected)) {
+      await compare(report, script, systems, settings, ({ tidb }, round) =>
+        runSysbench(tidb.port, { ...settings, script, seed: seed + round }),
+      )
+    }
+    report.note(
+      'A /cpu case is the CPU time of TiDB and the store together. All processes share the cores of this machine.',
+    )
+  } finally {
+    for (const system of systems) await remove(system)
+  }
+}
+
+/** The boot time is that of TiDB, from its start on an empty store until it accepts a connection. */
+async function start(binary: string, impl: System['impl']): Promise<System> {
+  const config = '[storage]\napi-version = 2\nenable-ttl = true\n'
+  const node = impl === 'stratakv' ? await StrataNode.start({ config }) : undefined
+  try {
+    const startedAt = clock.now()
+    const tidb = await TidbServer.start({ binary, ...(node && { pdAddress: node.pdAddress }) })
+    const bootMs = clock.now() - startedAt
+    return { impl, tidb, node, bootMs, session: await tidb.connect() }
+  } catch (error) {
+    await node?.remove()
+    throw error
+  }
+}
+
+async function remove({ tidb, node }: System): Promise<void> {
+  await tidb.remove()
+  await node?.remove()
+}
+
+/** Reports both sides of a case, ours first, and their ratio. */
+function reportPair(
+  report: Report,
+  common: Omit<Measurement, 'impl' | 'value'>,
+  sides: readonly Pick<Measurement, 'impl' | 'value' | 'extraColumns'>[],
+): void {
+  for (const side of sides) report.measure({ ...common, ...side })
+  const [ours, theirs] = sides
+  report.ratio({ case: common.case, ratio: ours!.value / theirs!.value, against: theirs!.impl, better: common.better })
+}
+
+async function measureBoot(report: Report, binary: string, systems: readonly System[], { roundCount }: Settings) {
+  const boots = [...systems]
+  for (let round = 1; round < roundCount; round++) {
+    for (const impl of rotateForRound(impls, round)) {
+      boots.push(await start(binary, impl))
+      await remove(boots.at(-1)!)
+    }
+  }
+  const sides = impls.map((impl) => ({
+    impl,
+    value: median(boots.filter((boot) => boot.impl === impl).map(({ bootMs }) => bootMs)),
+  }))
+  reportPair(report, { case: 'first-boot', unit: 'ms', better: 'lower' }, sides)
+}
+
+async function repeatQuery(session: SqlSession, sql: string, seconds: number): Promise<Trial> {
+  const startedAt = clock.now()
+  let eventCount = 0
+  for (; clock.now() - startedAt < seconds * 1000; eventCount++) await session.query(sql)
+  return { eventCount, seconds: (clock.now() - startedAt) / 1000 }
+}
+
+/** Runs a trial on each system in turn. The first round warms up caches and the JIT compiler, and is not counted. */
+async function compare(
+  report: Report,
+  name: string,
+  systems: readonly System[],
+  { roundCount }: Settings,
+  runTrial: (system: System, round: number) => Promise<Trial>,
+): Promise<void> {
+  const totals = systems.map((system) => ({ system, rates: [] as number[], eventCount: 0, tidbUs: 0, storeUs: 0 }))
+  const cpuOf = ({ tidb, node }: System) => [cpuMicroseconds(tidb.pid), node ? cpuMicroseconds(node.pid) : 0] as const
+  for (let round = 0; round <= roundCount; round++) {
+    for (const total of rotateForRound(totals, round)) {
+      const before = cpuOf(total.system)
+      const { eventCount, seconds } = await runTrial(total.system, round)
+      const after = cpuOf(total.system)
+      if (round === 0) continue
+      total.rates.push(eventCount / seconds)
+      total.eventCount += eventCount
+      total.tidbUs += after[0] - before[0]
+      total.storeUs += after[1] - before[1]
+    }
+  }
+  const rates = totals.map(({ system, rates }) => ({ impl: system.impl, value: median(rates) }))
+  reportPair(report, { case: name, unit: 'ops/s', better: 'higher' }, rates)
+  const cpu = totals.map(({ system, eventCount, tidbUs, storeUs }) => ({
+    impl: system.impl,
+    value: (tidbUs + storeUs) / eventCount,
+    extraColumns: { 'store µs': system.node ? (storeUs / eventCount).toFixed(0) : '' },
+  }))
+  reportPair(report, { case: `${name}/cpu`, unit: 'µs', better: 'lower' }, cpu)
+}
+
+/** The p99 of raw gets while one connection repeats the aggregate, against the same gets on the idle node. */
+async function measureRawGets(report: Report, { node, session }: System, { roundCount, seconds }: Settings) {
+  const gets = await RawGets.load(node!.pdAddress)
+  try {
+    await gets.measure(seconds)
+    const phases = ['during-aggregate', 'idle'].map((impl) => ({ impl, p99s: [] as number[] }))
+    for (let round = 0; round < roundCount; round++) {
+      for (const { impl, p99s } of rotateForRound(phases, round)) {
+        const scans = impl === 'idle' ? undefined : repeatQuery(session, queries.aggregate, seconds)
+        const [latencies] = await Promise.all([gets.measure(seconds), scans])
+        p99s.push(quantile(latencies, 0.99))
+      }
+    }
+    const sides = phases.map(({ impl, p99s }) => ({ impl, value: median(p99s) }))
+    reportPair(report, { case: 'raw-get-p99', unit: 'ms', better: 'lower' }, sides)
+  } finally {
+    await gets.close()
+  }
+}

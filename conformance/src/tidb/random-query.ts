@@ -1,0 +1,208 @@
+import { type Random, randomBelow } from '@stratakv/core'
+import { pick } from '../pick.ts'
+import { chance, type Family, quote, randomText, several } from './column-types.ts'
+import { type Column, type RandomTable, randomValue } from './random-table.ts'
+
+/** A query with exactly one correct result, apart from the order of its rows and from rounding. */
+export interface RandomQuery {
+  readonly sql: string
+  readonly table: RandomTable
+  readonly isOrdered: boolean
+  /** The positions of averages and floating-point sums in the result. */
+  readonly roundedColumns: readonly number[]
+}
+
+/** A table with an access path, and the columns that a query may use. */
+interface Source {
+  readonly sql: string
+  readonly columns: readonly Column[]
+  /** The columns of the chosen index, if any. */
+  readonly keyColumns: readonly Column[]
+}
+
+type Shape = Omit<RandomQuery, 'table'>
+
+const comparisons = ['=', '=', '<>', '<', '<=', '>', '>=', '<=>']
+
+/** Constants of another type than the column's, which TiDB converts or compares in a common type. */
+const foreignConstants: Readonly<Record<Family, readonly string[]>> = {
+  integer: ['-1', '18446744073709551615', '9223372036854775808', '-9223372036854775808', '1.5', '2e0', "'3'"],
+  decimal: ['0', '1', '-1', '0.50000', '1.5e0', '18446744073709551615', `0.${'0'.repeat(29)}1`],
+  real: ['0', '1', '0.1', '-0e0', "'1.5'", '16777216'],
+  string: ["''", "' '", "'a '", "'A'", '0', '1'],
+  time: ["'2021-11-07'", "'2021-11-07 01:30:00.000001'", '20210314023000', "TIMESTAMP '2021-10-31 02:30:00'"],
+  duration: ["TIME '12:30:00'", "TIME '-00:00:01.5'", "CAST('24:00:00' AS TIME)", '0'],
+  json: ['1', '2', '2.5', "'a'", 'TRUE', "CAST('1.0' AS JSON)", "CAST('[2]' AS JSON)", '9007199254740992'],
+  enum: ['0', '1', '3', "'b'", "'A'", "''", "'a '"],
+  bit: ['0', '1', "b'1'", "x'61'", '255'],
+}
+
+/** Functions that StrataKV leaves to TiDB. `$` stands for a column. */
+const otherFunctions: Readonly<Record<Family, readonly string[]>> = {
+  integer: ['$ % 3 = 1', '$ & 1', '$ DIV 2 > 1', 'IFNULL($, 0) < 3', '$ IS TRUE', 'SIGN($) = 1', '$ / 2 > 1'],
+  decimal: ['ABS($) > 1', '$ IS FALSE', '-$ < 0', 'COALESCE($, 1) > 0.5', 'SIGN($) < 0'],
+  real: ['FLOOR($) = 1', 'ABS($) < 2', '$ IS NOT TRUE', 'CASE WHEN $ > 0 THEN 1 ELSE 0 END = 1'],
+  string: ['LENGTH($) > 2', "CONCAT($, 'a') > 'b'", "HEX($) LIKE '6%'", 'CHAR_LENGTH($) = 1', "STRCMP($, 'a') = 0"],
+  time: ['YEAR($) = 2021', 'MONTH($) > 6', "DATE_FORMAT($, '%d') = '07'", 'HOUR($) = 1'],
+  duration: ['HOUR($) > 12', 'TIME_TO_SEC($) < 0', 'MICROSECOND($) > 0'],
+  json: ["JSON_TYPE($) = 'ARRAY'", "JSON_EXTRACT($, '\\$.a') = 1", 'JSON_LENGTH($) > 1'],
+  enum: ['$ + 0 > 2', 'LENGTH($) = 1'],
+  bit: ['$ + 0 > 1', '$ & 1'],
+}
+
+export function randomQuery(random: Random, tables: readonly RandomTable[]): RandomQuery {
+  const table = pick(random, tables)
+  const source = randomSource(random, table)
+  const kind = randomBelow(random, 100)
+  if (kind < 36) return { table, ...selection(random, source) }
+  if (kind < 58) return { table, ...topN(random, source) }
+  if (kind < 93) return { table, ...aggregation(random, source) }
+  if (kind < 96) return { table, ...limit(random, source) }
+  return { table, ...join(random, source, pick(random, tables)) }
+}
+
+function randomSource(random: Random, { name, columns, indexes }: RandomTable): Source {
+  if (chance(random, 15)) return { sql: name, columns, keyColumns: [] }
+  if (chance(random, 50)) return { sql: `${name} USE INDEX ()`, columns, keyColumns: [] }
+  const index = pick(random, indexes)
+  const covered = [...new Set([columns[0]!, ...index.columns])]
+  const sql = `${name} USE INDEX (${index.name})`
+  return { sql, columns: chance(random, 50) ? covered : columns, keyColumns: index.columns }
+}
+
+function someColumns(random: Random, { columns }: Source, min: number, max: number): Column[] {
+  return [...new Set(several(random, min, max, () => pick(random, columns)))]
+}
+
+function namesOf(columns: readonly Column[]): string {
+  return columns.map(({ name }) => name).join(', ')
+}
+
+function selection(random: Random, source: Source): Shape {
+  const columns = chance(random, 10) ? source.columns : someColumns(random, source, 1, 3)
+  const sql = `SELECT id, ${namesOf(columns)} FROM ${source.sql}${where(random, source, 96)}`
+  return { sql, isOrdered: false, roundedColumns: [] }
+}
+
+function topN(random: Random, source: Source): Shape {
+  const followsIndex = chance(random, 40)
+  const keys = followsIndex ? source.keyColumns : someColumns(random, source, 1, 2)
+  const direction = () => pick(random, ['', ' DESC'])
+  const common = direction()
+  const order = [...new Set([...keys, source.columns[0]!])].map(
+    ({ name }) => `${name}${followsIndex ? common : direction()}`,
+  )
+  const columns = namesOf([...new Set([source.columns[0]!, ...keys, ...someColumns(random, source, 0, 2)])])
+  const count = `${pick(random, [1, 2, 5, 10, 40])}${chance(random, 20) ? ' OFFSET 3' : ''}`
+  const sql = `SELECT ${columns} FROM ${source.sql}${where(random, source, 55)} ORDER BY ${order.join(', ')} LIMIT ${count}`
+  return { sql, isOrdered: true, roundedColumns: [] }
+}
+
+/** Which rows a bare LIMIT returns is unspecified, but their number is not. */
+function limit(random: Random, source: Source): Shape {
+  const rows = `SELECT id FROM ${source.sql}${where(random, source, 80)} LIMIT ${pick(random, [1, 7, 50])}`
+  return { sql: `SELECT COUNT(*) FROM (${rows}) AS limited`, isOrdered: false, roundedColumns: [] }
+}
+
+function join(random: Random, source: Source, other: RandomTable): Shape {
+  const inner = { sql: other.name, columns: other.columns, keyColumns: [] }
+  const left = `(SELECT id FROM ${source.sql}${where(random, source, 100)}) AS a`
+  const right = `(SELECT id, ${pick(random, other.columns).name} AS v FROM ${other.name}${where(random, inner, 80)}) AS b`
+  const hint = pick(random, ['INL_JOIN(b)', 'HASH_JOIN(a, b)'])
+  const sql = `SELECT /*+ ${hint} */ a.id, b.v FROM ${left} ${pick(random, ['', 'LEFT '])}JOIN ${right} ON a.id = b.id`
+  return { sql, isOrdered: false, roundedColumns: [] }
+}
+
+function aggregation(random: Random, source: Source): Shape {
+  // TiDB gives different JSON values the same group key.
+  const keys = (chance(random, 30) ? source.keyColumns.slice(0, 2) : someColumns(random, source, 0, 2)).filter(
+    ({ type }) => type.family !== 'json',
+  )
+  const aggregates = several(random, keys.length === 0 ? 1 : 0, 3, () =>
+    aggregate(random, pick(random, source.columns)),
+  )
+  const outputs = [...keys.map((column) => representative(column.name, column)), ...aggregates.map(({ sql }) => sql)]
+  const hint = pick(random, ['', 'AGG_TO_COP()', 'AGG_TO_COP(), HASH_AGG()', 'AGG_TO_COP(), STREAM_AGG()'])
+  const grouping = keys.length === 0 ? '' : ` GROUP BY ${namesOf(keys)}`
+  return {
+    sql: `SELECT ${hint && `/*+ ${hint} */ `}${outputs.join(', ')} FROM ${source.sql}${where(random, source, 50)}${grouping}`,
+    isOrdered: false,
+    roundedColumns: aggregates.flatMap(({ isRounded }, index) => (isRounded ? [keys.length + index] : [])),
+  }
+}
+
+/** Any of the strings that are equal in a collation may stand for a group or be its minimum, so compare weights. */
+function representative(sql: string, { type }: Column): string {
+  return type.family === 'string' && type.collation !== 'binary' ? `HEX(WEIGHT_STRING(${sql}))` : sql
+}
+
+function aggregate(random: Random, column: Column): { sql: string; isRounded: boolean } {
+  const { name, type } = column
+  const kind = pick(random, ['COUNT', 'COUNT', 'MIN', 'MIN', 'MAX', 'MAX', 'SUM', 'SUM', 'AVG', 'other'])
+  const exact = (sql: string) => ({ sql, isRounded: false })
+  if (kind === 'MIN' || kind === 'MAX') return exact(representative(`${kind}(${name})`, column))
+  if (kind === 'other' && type.family === 'integer') return exact(`BIT_XOR(${name})`)
+  if (kind === 'other' && type.family !== 'json') return exact(`COUNT(DISTINCT ${name})`)
+  if ((kind === 'SUM' || kind === 'AVG') && !type.hasWideRange) {
+    const isExact = kind === 'SUM' && ['integer', 'decimal', 'real'].includes(type.family)
+    return { sql: `${kind}(${name})`, isRounded: !isExact }
+  }
+  return exact(chance(random, 50) ? 'COUNT(*)' : `COUNT(${name})`)
+}
+
+function where(random: Random, source: Source, percent: number): string {
+  return chance(random, percent) ? ` WHERE ${condition(random, source, pick(random, [0, 0, 1, 1, 2]))}` : ''
+}
+
+function condition(random: Random, source: Source, depth: number): string {
+  if (depth === 0) return predicate(random, source)
+  const operand = () => `(${condition(random, source, randomBelow(random, depth))})`
+  const kind = randomBelow(random, 20)
+  if (kind < 7) return `${operand()} AND ${operand()}`
+  if (kind < 15) return `${operand()} OR ${operand()}`
+  if (kind < 17) return `NOT ${operand()}`
+  if (kind < 18) return `${operand()} IS ${pick(random, ['', 'NOT '])}NULL`
+  return `${operand()} ${pick(random, ['=', '<=>', '<', 'XOR'])} ${operand()}`
+}
+
+function predicate(random: Random, source: Source): string {
+  const column =
+    source.keyColumns.length > 0 && chance(random, 25) ? source.keyColumns[0]! : pick(random, source.columns)
+  const { name, type } = column
+  const not = chance(random, 25) ? 'NOT ' : ''
+  const value = () => operandFor(random, source, column)
+  if (type.collation !== undefined && chance(random, type.family === 'string' ? 30 : 10))
+    return `${name} ${not}LIKE ${likePattern(random, source, column)}`
+  const kind = randomBelow(random, 100)
+  if (kind < 45) return `${name} ${pick(random, comparisons)} ${value()}`
+  if (kind < 52) return `${value()} ${pick(random, comparisons)} ${name}`
+  if (kind < 69) return `${name} ${not}IN (${several(random, 2, 5, value).join(', ')})`
+  if (kind < 76) return `${name} ${not}BETWEEN ${value()} AND ${value()}`
+  if (kind < 84) return `${name} IS ${not}NULL`
+  if (kind < 90) return `${not}${name}`
+  return pick(random, otherFunctions[type.family]).replace(/\\?\$/g, (match) => (match === '$' ? name : '$'))
+}
+
+/** Returns something to compare the column with: mostly one of its values, else another type or another column. */
+function operandFor(random: Random, source: Source, column: Column): string {
+  const { family, collation } = column.type
+  const kind = randomBelow(random, 100)
+  if (kind < 12) return pick(random, foreignConstants[family])
+  if (kind < 22) return similarColumn(random, source, column).name
+  const value = randomValue(random, column)
+  if (family === 'json') return `CAST(${value} AS JSON)`
+  const canCollate = family === 'string' && collation!.startsWith('utf8') && value.startsWith("'")
+  if (canCollate && kind < 30) return `${value} COLLATE utf8mb4_${pick(random, ['bin', 'general_ci', 'unicode_ci'])}`
+  return value
+}
+
+function similarColumn(random: Random, { columns }: Source, column: Column): Column {
+  const similar = columns.filter((other) => other !== column && other.type.family === column.type.family)
+  return similar.length === 0 ? column : pick(random, similar)
+}
+
+function likePattern(random: Random, source: Source, column: Column): string {
+  if (chance(random, 8)) return similarColumn(random, source, column).name
+  const piece = () => (chance(random, 55) ? pick(random, ['%', '%', '_']) : randomText(random, column.type.collation!))
+  return `${quote(several(random, 1, 4, piece).join(''))}${chance(random, 12) ? ` ESCAPE '${pick(random, ['|', 'a', '%'])}'` : ''}`
+}
