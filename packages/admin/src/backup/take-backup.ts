@@ -1,5 +1,5 @@
 import { keyModeOf } from '@stratakv/api-v2'
-import { type Checksum, type Clock, emptyBytes, GiB, MiB, type Random, type Timestamp } from '@stratakv/core'
+import { type Checksum, type Clock, emptyBytes, GiB, KiB, MiB, type Random, type Timestamp } from '@stratakv/core'
 import { BackupError } from './backup-error.ts'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { BackupSafePoint } from './backup-safe-point.ts'
@@ -177,20 +177,33 @@ export async function createManifest({ cluster, random }: BackupDeps, options: B
   return { ...empty, id: randomId(random), clusterId, storeId, apiVersion, ts, consistent, scope, createdBy }
 }
 
+const minRawFileBytes = KiB(64)
+
 class BackupTask {
   readonly #deps: BackupDeps
   readonly #options: BackupTaskOptions
-  readonly #meter: ProgressMeter
+  #meter: ProgressMeter
   readonly #safePoint: BackupSafePoint
   #manifest: Manifest
+  /**
+   * The size limit of a file with raw keys. Such a file is written again after a store has disconnected, so the limit
+   * shrinks until a file fits between two disconnects, and grows again afterwards.
+   */
+  #maxRawFileBytes = Number.POSITIVE_INFINITY
 
   constructor(deps: BackupDeps, options: BackupTaskOptions, manifest: Manifest) {
     this.#deps = deps
     this.#options = options
     this.#manifest = manifest
     this.#safePoint = new BackupSafePoint(deps, manifest.id, options.gcTtlSeconds)
-    this.#meter = new ProgressMeter(deps, 'backing up')
-    for (const { sum } of manifest.files) this.#meter.add(sum.count, sum.bytes)
+    this.#meter = this.#createMeter()
+  }
+
+  /** Counts what the finished files hold. */
+  #createMeter(): ProgressMeter {
+    const meter = new ProgressMeter(this.#deps, 'backing up')
+    for (const { sum } of this.#manifest.files) meter.add(sum.count, sum.bytes)
+    return meter
   }
 
   /**
@@ -216,7 +229,10 @@ class BackupTask {
     await using writer = log && (await ChangeLogWriter.open(this.#deps, this.#options, log))
     // Stores prefetch the timestamps of raw writes. Only when the feed has passed `since` have all earlier writes landed.
     if (writer !== undefined) await this.#captureChanges(writer, writer.log.since + 1n)
-    while (!(await this.#writeDataFiles())) await this.#removeUnlistedFiles()
+    while (!(await this.#writeDataFiles())) {
+      await this.#removeUnlistedFiles()
+      this.#meter = this.#createMeter()
+    }
     if (writer !== undefined) await this.#captureChanges(writer, await cluster.timestamp())
     const { ts } = this.#manifest
     // Check that neither GC, a rollback nor a range deletion has altered the snapshot during the scan.
@@ -267,10 +283,16 @@ class BackupTask {
     const disconnectCount = this.#history?.disconnectCount
     let writer: DataFileWriter | undefined
     let hasRawKeys = false
+    // Unlike a snapshot read, a raw read may have returned a write that a rollback has undone before the next mark.
+    const mustRestart = () => {
+      if (!hasRawKeys || this.#history?.disconnectCount === disconnectCount) return false
+      this.#maxRawFileBytes = Math.max((writer?.sizeBytes ?? 0) / 2, minRawFileBytes)
+      return true
+    }
     const finishFile = async () => {
       await this.#mark()
-      // Unlike a snapshot read, a raw read may have returned a write that a rollback has undone before the mark.
-      if (hasRawKeys && this.#history?.disconnectCount !== disconnectCount) return false
+      if (mustRestart()) return false
+      this.#maxRawFileBytes *= 2
       if (writer !== undefined) await this.#recordFile(await writer.finish())
       writer = undefined
       return true
@@ -282,6 +304,7 @@ class BackupTask {
         for await (const pairs of cluster.scan({ range, ts })) {
           signal?.throwIfAborted()
           await this.#safePoint.renewIfDue(ts)
+          if (mustRestart()) return false
           for (const pair of pairs) {
             writer ??= await DataFileWriter.create(
               this.#deps,
@@ -290,7 +313,7 @@ class BackupTask {
               this.#options,
             )
             await writer.add(pair)
-            if (writer.sizeBytes < maxFileBytes) continue
+            if (writer.sizeBytes < Math.min(maxFileBytes, hasRawKeys ? this.#maxRawFileBytes : maxFileBytes)) continue
             if (!(await finishFile())) return false
             hasRawKeys = isRaw
           }

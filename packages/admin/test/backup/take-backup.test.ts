@@ -1,8 +1,11 @@
+import { keyspaceKey } from '@stratakv/api-v2'
+import { keyInRange, MiB } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import type { MemoryDisk } from '@stratakv/memory'
 import { forSeeds, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { readLink } from '../../src/backup/backup-chain.ts'
+import type { Cluster, ClusterHistory } from '../../src/backup/cluster.ts'
 import { totalChecksum } from '../../src/backup/manifest.ts'
 import { PairChecksummer } from '../../src/backup/pair-checksum.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
@@ -64,6 +67,37 @@ describe('a backup', () => {
     const manifest = await takeBackup(backupDeps(disk, new MemoryCluster()), smallBackup)
     expect(manifest.files).toEqual([])
     expect(await pairsInBackup(disk)).toEqual([])
+  })
+
+  it('of raw keys finishes although stores disconnect more often than a file fills', async () => {
+    const cluster = new MemoryCluster()
+    const pairs = Array.from({ length: 200 }, (_, at) => ({
+      key: keyspaceKey('raw', 0, Uint8Array.of(at)),
+      value: new Uint8Array(10_000).fill(at),
+    }))
+    let readCount = 0
+    const scan: Cluster['scan'] = async function* ({ range }) {
+      for (const pair of pairs.filter(({ key }) => keyInRange(key, range.start, range.end))) {
+        if (++readCount > 10 * pairs.length) throw new Error('the backup makes no progress')
+        yield [pair]
+      }
+    }
+    const history: ClusterHistory = {
+      get disconnectCount() {
+        return Math.floor(readCount / 50)
+      },
+      async *changes() {
+        for (;;) yield { changes: [], checkpoint: await cluster.timestamp() }
+      },
+      mark: async () => ({ markTs: await cluster.timestamp(), clockOffsetMs: 0, maxClockOffsetMs: 0 }),
+      checkMark: async () => {},
+      checkSnapshot: async () => {},
+      checkChanges: async () => {},
+    }
+    const disk = newDisk()
+    const deps = { ...backupDeps(disk, Object.assign(cluster, { scan })), history }
+    await takeBackup(deps, { ...smallBackup, maxFileBytes: MiB(128) })
+    expect((await pairsInBackup(disk)).map(({ key }) => key)).toEqual(pairs.map(({ key }) => key))
   })
 
   it('keeps a single pair that is larger than a file', async () => {
