@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { charsetOf, collations } from './column-types.ts'
+import { charsetOf, collations, quote } from './column-types.ts'
 import { makeRepeatable } from './oracles.ts'
 import { pushedOperators } from './outcome.ts'
 import type { SqlSession } from './sql-session.ts'
@@ -10,6 +10,8 @@ import { TidbServer } from './tidb-server.ts'
 /** Follows each character, so that a space is not removed as padding. */
 const suffix = '.'
 const runLength = 256
+/** TiDB accepts the whole Basic Multilingual Plane in all other character sets, even in latin1. */
+const characterCounts: Readonly<Record<string, number>> = { ascii: 128, gbk: 21_919 }
 const supplementaryCollations = collations.filter((collation) => collation.startsWith('utf8mb4'))
 
 type Pair = readonly [string, string]
@@ -54,7 +56,7 @@ export const collationsSuite: TidbSuite = {
 }
 
 function literal(text: string | undefined): string {
-  return text === undefined ? 'NULL' : `_utf8mb4 x'${Buffer.from(text).toString('hex')}'`
+  return text === undefined ? 'NULL' : quote(text)
 }
 
 async function insert(session: SqlSession, table: string, rows: readonly string[], batchSize: number): Promise<void> {
@@ -70,17 +72,22 @@ async function readPairs(binary: string): Promise<Map<string, Pair[]>> {
     const codePoints = Array.from({ length: 0x10000 }, (_, code) => code).filter(
       (code) => code < 0xd800 || code > 0xdfff,
     )
-    await session.execute('CREATE TABLE characters (code INT PRIMARY KEY, c VARCHAR(2))')
-    const rows = codePoints.map((code) => `${code}, ${literal(String.fromCodePoint(code) + suffix)}`)
-    await insert(session, 'characters', rows, 4000)
+    const columns = collations.map((collation) => columnOf(`c_${collation}`, 4, collation))
+    // Without strict mode, a character that a character set lacks is stored as a question mark.
+    await session.execute(`CREATE TABLE characters (code INT PRIMARY KEY, ${columns.join(', ')})`, "SET sql_mode = ''")
+    const textOf = (code: number) => String.fromCodePoint(code) + suffix
+    const rows = codePoints.map((code) => [code, ...collations.map(() => literal(textOf(code)))].join(', '))
+    await insert(session, 'characters', rows, 2000)
     const pairs = new Map<string, Pair[]>()
     for (const collation of collations) {
-      const converted = `CONVERT(c USING ${charsetOf(collation)})`
-      const weight = `HEX(WEIGHT_STRING(${converted} COLLATE \`${collation}\`))`
-      // A character that the character set lacks is converted to a question mark.
-      const exists = `code = 63 OR HEX(${converted}) NOT LIKE '3F%'`
-      const found = await session.query(`SELECT c, ${weight} FROM characters WHERE ${exists} ORDER BY code`)
-      pairs.set(collation, pairsOf(collation, found as unknown as Pair[]))
+      const column = `c_${collation}`
+      const stored = await session.query(`SELECT code, ${column}, HEX(WEIGHT_STRING(${column})) FROM characters`)
+      const weights = stored
+        .filter(([code, text]) => text === textOf(Number(code)))
+        .map(([, text, weight]): Pair => [text!, weight!])
+      const count = characterCounts[charsetOf(collation)] ?? codePoints.length
+      assert.equal(weights.length, count, `the number of characters in ${collation}`)
+      pairs.set(collation, pairsOf(collation, weights))
     }
     return pairs
   } finally {

@@ -171,8 +171,9 @@ const blacklist: FeatureCheck = async (session) => {
   const reload = 'ADMIN RELOAD expr_pushdown_blacklist'
   assert.equal(await session.execute(`INSERT INTO ${table} VALUES ('nulleq', 'tikv', 'test')`, reload), 1)
   assert.deepEqual([await isPushed('k <=> 1'), await isPushed('k = 1'), await isPushed('k + 1')], [false, true, false])
-  assert.equal(await session.execute(`UPDATE ${table} SET reason = 'changed'`), 1)
-  assert.equal(await session.execute(`DELETE FROM ${table}`, reload), 1)
+  // TiDB's bootstrap has stored one row, for TiFlash.
+  assert.equal(await session.execute(`UPDATE ${table} SET reason = 'changed'`), 2)
+  assert.equal(await session.execute(`DELETE FROM ${table}`, reload), 2)
   assert.deepEqual([await isPushed('k <=> 1'), await isPushed('k + 1')], [true, false])
   await session.execute(
     `ADMIN CHECK TABLE ${table}`,

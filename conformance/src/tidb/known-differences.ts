@@ -1,17 +1,41 @@
+import type { ColumnType } from './column-types.ts'
 import { isSameOutcome, type Outcome } from './outcome.ts'
 import type { RandomQuery } from './random-query.ts'
 
 /** A query whose outcome on StrataKV is not the one on unistore. */
 export interface Difference {
   readonly query: RandomQuery
+  /** The SET statement of the session. */
   readonly settings: string
   readonly ours: Outcome
   readonly unistore: Outcome
   readonly withoutPushdown: Outcome
 }
 
-export function explainDifference({ query, ours, unistore, withoutPushdown }: Difference): string | undefined {
-  if (isSameOutcome(ours, unistore, query.roundedColumns)) return 'rounding'
-  if (isSameOutcome(ours, withoutPushdown, query.roundedColumns)) return 'unistore is wrong'
+const cannotConvertString = 3854
+
+/** Returns why a difference is not a fault of StrataKV, or `undefined` if it may be one. */
+export function explainDifference(difference: Difference): string | undefined {
+  const { query, ours, unistore, withoutPushdown } = difference
+  if (isSameOutcome(ours, unistore, query.roundedColumns))
+    return 'differ by rounding: an average or a floating-point sum depends on how the rows are divided'
+  if (isSameOutcome(ours, withoutPushdown, query.roundedColumns))
+    return `as without pushdown: ${likelyFaultOfUnistore(difference)}`
+  const failsToConvert = (outcome: Outcome) => 'error' in outcome && outcome.error.errno === cannotConvertString
+  if ((failsToConvert(ours) && 'rows' in withoutPushdown) || (failsToConvert(withoutPushdown) && 'rows' in ours))
+    return 'not comparable: TiDB fails to convert a string (error 3854) in a row that the other plan filters out first'
   return undefined
+}
+
+/** Only labels the difference. That unistore is wrong follows from the result without pushdown. */
+function likelyFaultOfUnistore({ query, settings, unistore }: Difference): string {
+  if ('error' in unistore) return 'unistore returns an error'
+  const uses = (text: string, matches: (type: ColumnType) => boolean): boolean =>
+    query.table.columns.some(({ name, type }) => matches(type) && new RegExp(`\\b${name}\\b`).test(text))
+  const ordered = query.sql.match(/(MIN|MAX)\(\w+\)|ORDER BY .*/g)?.join(' ') ?? ''
+  if (uses(ordered, ({ family }) => family === 'bit')) return 'unistore misorders BIT values'
+  if (uses(ordered, ({ family }) => family === 'json')) return 'unistore misorders JSON values'
+  if (/time_zone = '\w+\//.test(settings) && uses(query.sql, ({ sql }) => sql.startsWith('TIMESTAMP')))
+    return "unistore uses a named time zone's current offset for all times"
+  return 'unistore is wrong for another reason (see --verbose)'
 }
