@@ -118,7 +118,7 @@ describe('docs/compat.md', () => {
       expect(tikvpb.BatchCommandsRequest.decode(request).requests[0]!.cmd?.case, `command ${number}`).toBe(name)
       const { messages } = await store.call(tikvStreamPath, request)
       const { responses } = tikvpb.BatchCommandsResponse.decode(messages[0]!)
-      const isRejected = messages[0]!.includes('is not supported by this version')
+      const isRejected = messages[0]!.includes('is not supported by this node')
       statuses[name!] = responses[0]!.cmd === undefined ? 'unknown' : isRejected ? 'rejected' : 'served'
     }
     expect(statuses).toEqual(Object.fromEntries(rows.map(([, name, status]) => [name, status])))

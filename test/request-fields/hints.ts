@@ -23,7 +23,19 @@ export const hints: readonly (readonly [type: string, names: string, reason: str
   ],
   ['kvrpcpb.Context', 'request_origin', 'TiKV relaxes its max_ts check for TiDB. Here all clients get the same check.'],
   ['kvrpcpb.Context', 'keyspace_name keyspace_id', 'In API V2 the prefix of each key selects the keyspace.'],
-  ['kvrpcpb.Context', 'buckets_version', 'Only coprocessor requests use buckets.'],
+  ['kvrpcpb.Context', 'buckets_version', 'Regions have no buckets here.'],
+  ['coprocessor.Request', 'is_trace_enabled connection_id connection_alias', diagnostics],
+  [
+    'coprocessor.Request',
+    'is_cache_enabled cache_if_match_version',
+    'No response is marked as cacheable, so each has the full result.',
+  ],
+  ['coprocessor.Request', 'schema_ver', 'Only TiFlash needs it. The request describes its columns.'],
+  [
+    'coprocessor.Request',
+    'allow_batch_task_data_merge execute_batch_tasks_serially',
+    'They apply to `tasks`, which is rejected.',
+  ],
   ['kvrpcpb.CommandPri', 'Low', scheduling],
   [
     'kvrpcpb.CommitRequest',

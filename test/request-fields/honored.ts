@@ -9,6 +9,8 @@ export const honored: Readonly<Record<string, string>> = {
   'kvrpcpb.CommandPri': 'Normal High',
   'kvrpcpb.IsolationLevel': 'SI RC RCCheckTS',
   'kvrpcpb.APIVersion': 'V1 V1TTL V2',
+  'coprocessor.Request': 'context tp data ranges start_ts paging_size',
+  'coprocessor.KeyRange': 'start end',
   'kvrpcpb.GetRequest': 'context key version',
   'kvrpcpb.BatchGetRequest': 'context keys version',
   'kvrpcpb.ScanRequest': 'context start_key limit version key_only reverse end_key sample_step',
@@ -65,7 +67,7 @@ export const honored: Readonly<Record<string, string>> = {
   'tikvpb.BatchCommandsRequest': 'requests request_ids',
   'tikvpb.BatchCommandsRequest.Request': `Get Scan Prewrite Commit Cleanup BatchGet BatchRollback ScanLock ResolveLock DeleteRange RawGet
     RawBatchGet RawPut RawBatchPut RawDelete RawBatchDelete RawScan RawDeleteRange RawBatchScan
-    PessimisticLock PessimisticRollback CheckTxnStatus TxnHeartBeat CheckSecondaryLocks Empty`,
+    PessimisticLock PessimisticRollback CheckTxnStatus TxnHeartBeat CheckSecondaryLocks Coprocessor Empty`,
   'tikvpb.BatchCommandsEmptyRequest': 'test_id',
 
   'cdcpb.ChangeDataRequest':

@@ -56,14 +56,20 @@ export const rejected: readonly Rejection[] = [
     'mutations of op 8',
   ],
   ['kvrpcpb.PessimisticLockRequest.force', tikv('KvPessimisticLock'), { ...txn, force: true }, 'force is'],
-  ...each(
-    'Import GC Coprocessor RawCoprocessor FlashbackToVersion PrepareFlashbackToVersion Flush BufferBatchGet',
-    (name) => [
-      `tikvpb.BatchCommandsRequest.Request.${name}`,
-      tikv('BatchCommands'),
-      { requests: [{ [name]: {} }], request_ids: [1] },
-      `${name} is not supported`,
-    ],
+  ...each('Import GC RawCoprocessor FlashbackToVersion PrepareFlashbackToVersion Flush BufferBatchGet', (name) => [
+    `tikvpb.BatchCommandsRequest.Request.${name}`,
+    tikv('BatchCommands'),
+    { requests: [{ [name]: {} }], request_ids: [1] },
+    `${name} is not supported`,
+  ]),
+  ...Object.entries({
+    tasks: [{}],
+    table_shard_infos: [{}],
+    versioned_ranges: [{}],
+    max_keys_read: 1,
+    paging_size_bytes: 1,
+  }).map(
+    ([field, value]): Rejection => [`coprocessor.Request.${field}`, tikv('Coprocessor'), { [field]: value }, field],
   ),
   [
     'deadlock.DeadlockRequest.replace_locks_by_keys',

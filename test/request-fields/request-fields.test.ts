@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { coprocessor } from '@stratakv/coprocessor'
 import { GetMembersRequest, GetMembersResponse, RequestHeader } from '@stratakv/proto/pdpb'
-import { StorageNode } from '@stratakv/server'
+import { defaultModules, StorageNode } from '@stratakv/server'
 import protobuf from 'protobufjs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { GrpcProbe } from '../grpc-probe.ts'
@@ -88,6 +89,7 @@ describe('a node', () => {
     const anyPort = '127.0.0.1:0'
     node = await StorageNode.open({
       defaultApiVersion: 1,
+      modules: [...defaultModules(), coprocessor()],
       config: {
         'storage.engine': 'memory',
         'server.addr': anyPort,
