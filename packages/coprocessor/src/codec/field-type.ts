@@ -32,7 +32,3 @@ export function valueTypeOf({ tp }: FieldType | ColumnInfo): ValueType {
 export function isUnsigned({ flag }: FieldType | ColumnInfo): boolean {
   return (flag & 32) !== 0
 }
-
-export function fieldTypeOf({ tp, flag, decimal, collation, elems }: ColumnInfo): FieldType {
-  return { tp, flag, decimal, collate: collation, elems }
-}

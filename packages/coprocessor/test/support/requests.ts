@@ -4,7 +4,7 @@ import { Aggregation, ColumnInfo, DAGRequest, Executor, Expr, FieldType, TableSc
 import { DatumWriter } from '../../src/codec/datum-writer.ts'
 import type { Pair } from './recording.ts'
 
-export const bigint = FieldType.create({ tp: 8 })
+const bigint = FieldType.create({ tp: 8 })
 export const varchar = (collation = 46) => FieldType.create({ tp: 15, collate: -collation })
 
 /** The sortable form of an integer in keys and constants. */
@@ -17,7 +17,7 @@ export function sortable(value: number | bigint): Uint8Array {
 export const rowKey = (tableId: number, handle: number | bigint) =>
   concatBytes(Buffer.from('t'), sortable(tableId), Buffer.from('_r'), sortable(handle))
 
-export const tableRange = (tableId: number): KeyRange => ({
+const tableRange = (tableId: number): KeyRange => ({
   start: rowKey(tableId, -(2n ** 63n)),
   end: concatBytes(rowKey(tableId, 2n ** 63n - 1n), Uint8Array.of(0)),
 })
