@@ -53,14 +53,16 @@ export async function sendHttpRequest(call: HttpRequestOptions): Promise<HttpCli
   const read = (file: string | undefined) => (file === undefined ? undefined : readFile(file))
   const [ca, cert, key] = await Promise.all([security?.caPath, security?.certPath, security?.keyPath].map(read))
   const { method, timeoutMs: timeout, signal } = call
-  const headers = { 'content-type': 'application/json', ...call.headers }
+  const payload = json ?? (body === undefined ? '' : JSON.stringify(body))
+  // Node would send the body of a GET or DELETE request without a length.
+  const headers = { 'content-type': 'application/json', 'content-length': Buffer.byteLength(payload), ...call.headers }
   const options = { method, timeout, signal, headers, ca, cert, key }
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const request = security === undefined ? requestHttp : requestHttps
     const clientRequest = request(`${security === undefined ? 'http' : 'https'}://${address}${path}`, options, resolve)
     clientRequest.on('timeout', () => clientRequest.destroy(new Error('request timed out')))
     clientRequest.on('error', reject)
-    clientRequest.end(json ?? (body === undefined ? undefined : JSON.stringify(body)))
+    clientRequest.end(payload)
   })
   const chunks: Buffer[] = []
   for await (const chunk of response) chunks.push(chunk as Buffer)
