@@ -11,7 +11,7 @@ import { TidbServer } from './tidb-server.ts'
 const suffix = '.'
 const runLength = 256
 /** TiDB accepts the whole Basic Multilingual Plane in all other character sets, even in latin1. */
-const characterCounts: Readonly<Record<string, number>> = { ascii: 128, gbk: 21_919 }
+const characterCounts: Readonly<Record<string, number>> = { ascii: 128, gbk: 21_999 }
 const supplementaryCollations = collations.filter((collation) => collation.startsWith('utf8mb4'))
 
 type Pair = readonly [string, string]

@@ -168,7 +168,7 @@ class Comparison {
     const pushed = `${either} with a filter or an aggregate (${filter} filters, ${aggregate} aggregates), ${topN} with TopN or Limit`
     reporter[wrong === 0 ? 'pass' : 'fail']('random/results', `${wrong} unexplained differences`)
     reporter[refused === 0 ? 'pass' : 'fail']('random/refusals', `${refused} refused`)
-    // About two thirds are expected. With far fewer, the comparison would say little about the coprocessor.
+    // More than half are expected. With far fewer, the comparison would say little about the coprocessor.
     reporter[either >= queries / 4 ? 'pass' : 'fail']('random/pushdown', pushed)
   }
 
