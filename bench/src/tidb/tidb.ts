@@ -12,10 +12,17 @@ import { prepareSysbench, runSysbench, threadCount } from './sysbench.ts'
 
 const impls = ['stratakv', 'unistore'] as const
 const scripts = ['oltp_point_select', 'oltp_update_non_index', 'oltp_read_write']
+/** Each `check` gives the same rows as its `sql`, but with a function that StrataKV leaves to TiDB. */
 const queries = {
-  aggregate: 'SELECT COUNT(*), SUM(k) FROM sbtest1 USE INDEX ()',
+  aggregate: {
+    sql: 'SELECT COUNT(*), SUM(k) FROM sbtest1 USE INDEX ()',
+    check: 'SELECT COUNT(*), SUM(ABS(k)) FROM sbtest1 USE INDEX ()',
+  },
   // One row in a thousand.
-  filter: "SELECT id FROM sbtest1 WHERE c LIKE '123%'",
+  filter: {
+    sql: "SELECT id FROM sbtest1 WHERE c LIKE '123%'",
+    check: "SELECT id FROM sbtest1 WHERE SUBSTRING(c, 1, 3) = '123'",
+  },
 }
 
 /** TiDB on one of the two stores. */
@@ -70,11 +77,12 @@ async function run(context: BenchContext): Promise<void> {
       await prepareSysbench(tidb.port, settings.rowCount, seed)
       await session.execute('ANALYZE TABLE sbtest1 WITH 16 BUCKETS, 4 TOPN')
     }
-    // The scans come first, while both tables have the same rows.
-    for (const [name, sql] of Object.entries(queries)) {
+    // The scans come first, before updates leave old versions behind.
+    for (const [name, { sql, check }] of Object.entries(queries)) {
       if (!isSelected(name)) continue
-      const [ours, theirs] = await Promise.all(systems.map(({ session }) => session.query(sql)))
-      assert.deepEqual(ours!.flat().sort(), theirs!.flat().sort(), `the stores disagree on ${sql}`)
+      // Despite the seed, sysbench fills the two tables with different values, so their results cannot be compared.
+      const rowsOf = async (query: string) => (await systems[0]!.session.query(query)).map(String).sort()
+      assert.deepEqual(await rowsOf(sql), await rowsOf(check), `wrong result of ${sql}`)
       await compare(report, name, systems, settings, ({ session }) => repeatQuery(session, sql, settings.seconds / 2))
     }
     if (isSelected('raw-get-p99')) await measureRawGets(report, systems[0]!, settings)
@@ -184,7 +192,7 @@ async function measureRawGets(report: Report, { node, session }: System, { round
     const phases = ['during-aggregate', 'idle'].map((impl) => ({ impl, p99s: [] as number[] }))
     for (let round = 0; round < roundCount; round++) {
       for (const { impl, p99s } of rotateForRound(phases, round)) {
-        const scans = impl === 'idle' ? undefined : repeatQuery(session, queries.aggregate, seconds)
+        const scans = impl === 'idle' ? undefined : repeatQuery(session, queries.aggregate.sql, seconds)
         const [latencies] = await Promise.all([gets.measure(seconds), scans])
         p99s.push(quantile(latencies, 0.99))
       }
