@@ -13,6 +13,7 @@ import { connect } from '@stratakv/client/grpc'
 import { InvalidArgumentError, StrataError, textResponse, unary } from '@stratakv/core'
 import { healthMethods } from '@stratakv/proto'
 import { keyTypes, type Module, type ModuleContext, StorageNode } from '@stratakv/server'
+import { optionalCommandNames } from '@stratakv/tikv-service'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
@@ -382,6 +383,7 @@ const compositionOptions: Record<string, ArgumentType> = {
 
 const hook = parameters(callback(() => {}))
 const binding = unary({ ...healthMethods.check, path: '/custom.Service/Check' }, () => ({ status: 1 }))
+const commandNames = [...optionalCommandNames]
 const contextMethods: Record<string, ArgumentType> = {
   defer: hook,
   beforeStart: hook,
@@ -389,6 +391,12 @@ const contextMethods: Record<string, ArgumentType> = {
   onServe: hook,
   module: parameters(name),
   service: parameters(listOf(oneOf(binding))),
+  commands: parameters(
+    allOf(
+      commandNames,
+      callback(() => ({})),
+    ),
+  ),
   intercept: parameters(
     allOf(
       interceptorNames,
