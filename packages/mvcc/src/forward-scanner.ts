@@ -11,7 +11,7 @@ import {
   skipRemainingVersions,
   timestampSuffix,
 } from './version-cursor.ts'
-import { isDeleteRecord } from './write-record.ts'
+import { isDeleteRecord, isPlainLockRecord } from './write-record.ts'
 
 /** Scans keys in ascending order. The write cursor reaches the newest version of a key first. */
 export class ForwardScanner extends Scanner {
@@ -46,6 +46,12 @@ export class ForwardScanner extends Scanner {
     const cursor = this.writeCursor
     if (this.options.isolation === 'rc-check-ts') checkNoNewerVersion(cursor, key, this.options)
     if (!isAtOrBelow(cursor.key, this.readTsSuffix)) return runSteps(this.findOlderVersion(key))
+    // TiDB's ADD INDEX leaves such a record above every row of a table.
+    if (isPlainLockRecord(cursor.value)) {
+      const moved = cursor.next()
+      if (isPromise(moved)) return moved.then(() => runSteps(findVisiblePut(cursor, key, this.options.readTs)))
+      if (!moved || !isVersionOf(cursor.key, key)) return undefined
+    }
     // The head of a queue can lie behind thousands of deleted keys, so their records are not even decoded.
     if (isDeleteRecord(cursor.value)) return undefined
     return peekUnfencedPut(cursor, key) ?? runSteps(findVisiblePut(cursor, key, this.options.readTs))

@@ -119,11 +119,20 @@ export abstract class Scanner {
   private *scanSteps({ limit }: ScanLimits): Steps<ScanEntry[]> {
     const entries: ScanEntry[] = []
     while (entries.length < limit) {
-      const entry = yield* this.step(limit - entries.length)
+      const entry = this.takePlainVersion() ?? (yield* this.step(limit - entries.length))
       if (entry === undefined) break
       entries.push(entry)
     }
     return entries
+  }
+
+  /** Most entries have no lock in front of them and need no further read, and so need no generator. */
+  private takePlainVersion(): ScanEntry | undefined {
+    const found = this.versions.at(-1)?.found
+    if (found === undefined || found instanceof MvccWriteConflictError) return undefined
+    const value = this.options.keysOnly ? emptyBytes : found.shortValue
+    if (value === undefined || this.state === 'closed' || this.lockCursor?.valid) return undefined
+    return { key: decodeKey(this.versions.pop()!.key), value }
   }
 
   /** @param wantedCount how many entries the caller is going to read */

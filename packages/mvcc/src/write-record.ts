@@ -145,6 +145,14 @@ export function decodeWrite(record: Uint8Array): Write {
   return { kind, startTs, shortValue, hasOverlappedRollback, gcFence }
 }
 
+/** True if an encoded write record is of the kind `lock`, and has nothing after its start timestamp. */
+export function isPlainLockRecord(record: Uint8Array): boolean {
+  if (record[0] !== kindBytes.lock) return false
+  let at = 1
+  while (record[at]! >= 0x80) at++
+  return at === record.length - 1
+}
+
 /** True if an encoded write record is a delete. Does not validate the rest of the record. */
 export function isDeleteRecord(record: Uint8Array): boolean {
   return record[0] === kindBytes.delete

@@ -20,6 +20,9 @@ export const commitNumberKey = new TextEncoder().encode('commit')
 const slabBytes = KiB(32)
 const maxSlabEntryBytes = KiB(4)
 
+/** Reading the clock costs a tenth of a step of an iterator. A block has 4 KiB. */
+const bytesPerStopCheck = KiB(1)
+
 /** A range to read in one batch. */
 export interface ScanRequest {
   readonly cf: ColumnFamily
@@ -78,6 +81,8 @@ export class Database {
   /** The binding copies keys, values and their lengths through these buffers. */
   #keyBuffer = new Uint8Array(KiB(32))
   readonly #valueBuffer = new Uint8Array(KiB(64))
+  /** Views of the first bytes of `#valueBuffer`, by length. Creating a view costs more than copying a short value. */
+  readonly #valuePrefixes = new Array<Uint8Array | undefined>(maxSlabEntryBytes + 1).fill(undefined)
   readonly #lengths = new Uint32Array(new ArrayBuffer(8))
   #slab = new ArrayBuffer(slabBytes)
   #slabOffset = 0
@@ -156,7 +161,7 @@ export class Database {
    * Reads a batch of at least one entry, unless the range is empty. It does not fill the block cache: the binding
    * could not reuse such an iterator, which costs more than reading the blocks from the OS page cache again.
    *
-   * @param shouldStop called after each entry
+   * @param shouldStop called after the first entry, and then at least once for each block
    */
   scan(request: ScanRequest, snapshotId: number | undefined, shouldStop: () => boolean): ScanResult {
     const { lower, upper, keysOnly, maxCount, maxBytes } = request
@@ -174,7 +179,12 @@ export class Database {
     const values: Uint8Array[] = []
     try {
       let bytes = 0
-      do {
+      let checkedBytes = Number.NEGATIVE_INFINITY
+      while (keys.length < maxCount && bytes < maxBytes) {
+        if (keys.length > 0 && bytes >= checkedBytes + bytesPerStopCheck) {
+          if (shouldStop()) break
+          checkedBytes = bytes
+        }
         const result = iterator.next()
         const isShared = typeof result === 'number'
         if (isShared && result !== constants.ITERATOR_RESULT_FAST) return { keys, values, bytes, isComplete: true }
@@ -187,7 +197,7 @@ export class Database {
         keys.push(key)
         values.push(value)
         bytes += key.length + value.length
-      } while (keys.length < maxCount && bytes < maxBytes && !shouldStop())
+      }
       return { keys, values, bytes, isComplete: false }
     } finally {
       iterator.return()
@@ -230,7 +240,11 @@ export class Database {
     this.#slabOffset += length
     // For short keys a loop is faster than creating the view that `set` needs.
     if (length <= 64) for (let at = 0; at < length; at++) copy[at] = source[at]!
-    else copy.set(source.subarray(0, length))
+    else if (source !== this.#valueBuffer) copy.set(source.subarray(0, length))
+    else {
+      this.#valuePrefixes[length] ??= source.subarray(0, length)
+      copy.set(this.#valuePrefixes[length])
+    }
     return copy
   }
 }

@@ -5,9 +5,15 @@ const anyCharacter = -1
 /** A match cannot be interrupted. This limit keeps a hostile pattern from blocking the store for more than about 0.1 s. */
 const maxRetriedSteps = 30_000_000
 
-/** Decodes UTF-8 as Go does: every byte that is not part of a valid character becomes U+FFFD. */
+/** Allocating an array for each row would cost more than the match. */
+const scratch = new Int32Array(1024)
+
+/**
+ * Decodes UTF-8 as Go does: every byte that is not part of a valid character becomes U+FFFD. The result is valid until
+ * the next call.
+ */
 function codePoints(text: Uint8Array): Int32Array {
-  const result = new Int32Array(text.length)
+  const result = text.length <= scratch.length ? scratch : new Int32Array(text.length)
   let count = 0
   for (let at = 0; at < text.length; at++) {
     const first = text[at]!
@@ -23,7 +29,7 @@ function codePoints(text: Uint8Array): Int32Array {
     result[count - 1] = codePoint
     at += rest
   }
-  return count === text.length ? result : result.subarray(0, count)
+  return result.subarray(0, count)
 }
 
 /** A pattern of LIKE, as the segments between its `%` signs. */
@@ -50,11 +56,17 @@ export class LikePattern {
   }
 
   matches(text: Uint8Array): boolean {
+    const segments = this.#segments
+    const prefix = segments[0]!
+    // Most rows fail within their first bytes, so the prefix is compared before the whole text is decoded.
+    for (let at = 0; at < prefix.length && text[at]! < 0x80; at++) {
+      this.steps = at + 1
+      if (prefix[at] !== anyCharacter && prefix[at] !== this.#collation.likeClass(text[at]!)) return false
+    }
     const classes = codePoints(text)
     for (let at = 0; at < classes.length; at++) classes[at] = this.#collation.likeClass(classes[at]!)
     this.steps = classes.length
-    const segments = this.#segments
-    const [prefix, suffix] = [segments[0]!, segments.at(-1)!]
+    const suffix = segments.at(-1)!
     if (segments.length === 1) return classes.length === prefix.length && this.#matchesAt(classes, 0, prefix)
     const end = classes.length - suffix.length
     if (end < prefix.length || !this.#matchesAt(classes, 0, prefix) || !this.#matchesAt(classes, end, suffix))

@@ -13,7 +13,7 @@ import {
   type MaybePromise,
 } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
-import { isVersionOf, keyOf, timestampBytes } from '../key.ts'
+import { appendTs, isVersionOf, keyOf, timestampBytes, tsOf } from '../key.ts'
 import { IndexCursor } from './index-cursor.ts'
 import type { NewestRecord } from './record-ring.ts'
 import type { RecordTable } from './record-table.ts'
@@ -233,7 +233,11 @@ class CachedVersionsCursor implements EngineIterator {
     const { key } = this.#current()
     const isFromCache = this.#record !== undefined
     const cursor = this.#switchToEngine()
-    return isFromCache ? chain(cursor.seek(key), () => cursor.next()) : cursor.next()
+    if (!isFromCache) return cursor.next()
+    const timestamp = tsOf(key)
+    return timestamp > 0n
+      ? cursor.seek(appendTs(keyOf(key), timestamp - 1n))
+      : chain(cursor.seek(key), () => cursor.next())
   }
 
   prev(): MaybePromise<boolean> {
