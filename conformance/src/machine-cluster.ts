@@ -53,9 +53,11 @@ export class MachineCluster implements ClusterUnderTest {
    * Creates and starts a cluster. Resolves when the first region has a voter on each machine.
    *
    * @param config TOML configuration for every machine
+   * @param flags additional arguments for the `stratakv` command of every machine
    */
-  static async start(config: string, clock: Clock = systemClock()): Promise<MachineCluster> {
+  static async start(config: string, clock = systemClock(), flags: readonly string[] = []): Promise<MachineCluster> {
     const cluster = await MachineCluster.create(config, clock)
+    for (const { process } of cluster.machines) process.options = { flags }
     try {
       await cluster.start()
       return cluster

@@ -199,6 +199,22 @@ const ddlHistory: FeatureCheck = async (session) => {
   assert.deepEqual(await session.query('SELECT COUNT(*), (SELECT COUNT(*) FROM t) FROM earlier'), [['100', '0']])
 }
 
+/** What the guide lists as unsupported gives an error, and leaves the session usable. */
+const limits: FeatureCheck = async (session) => {
+  await createTable(session, 100)
+  const cases = [
+    ['tidb_analyze_version = 1', 'ANALYZE TABLE t', /set tidb_analyze_version = 2/],
+    ['tidb_opt_projection_push_down = ON', 'SELECT k < 3, k = id FROM t USE INDEX ()', /projection_push_down/],
+    ['tidb_enable_streaming = ON', 'SELECT * FROM t', /./],
+  ] as const
+  for (const [setting, sql, message] of cases) {
+    await session.execute(`SET ${setting}`)
+    await assert.rejects(session.query(sql), message, setting)
+    await session.execute(`SET ${setting.split(' ')[0]} = DEFAULT`)
+  }
+  assert.equal(await session.value(sumQuery), '450')
+}
+
 export const featureChecks: Readonly<Record<string, FeatureCheck>> = {
   pushdown,
   'explain-analyze': explainAnalyze,
@@ -210,5 +226,6 @@ export const featureChecks: Readonly<Record<string, FeatureCheck>> = {
   'uncommitted-writes': uncommittedWrites,
   paging,
   blacklist,
+  limits,
   'ddl-history': ddlHistory,
 }

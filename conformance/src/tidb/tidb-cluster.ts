@@ -48,17 +48,9 @@ export class TidbCluster {
   }
 }
 
-async function startStorage(options: TidbClusterOptions): Promise<StrataNode | MachineCluster> {
+function startStorage(options: TidbClusterOptions): Promise<StrataNode | MachineCluster> {
   const { apiVersion, nodeCount, serverArgs = [] } = options
   const config = `[storage]\napi-version = ${apiVersion}\nenable-ttl = ${apiVersion === 2}\n${options.config ?? ''}`
   if (nodeCount === 1) return StrataNode.start({ config, serverArgs })
-  const cluster = await MachineCluster.create(`${options.topLevelConfig ?? ''}${config}`, systemClock())
-  for (const machine of cluster.machines) machine.process.options = { flags: serverArgs }
-  try {
-    await cluster.start()
-    return cluster
-  } catch (error) {
-    await cluster.remove()
-    throw error
-  }
+  return MachineCluster.start(`${options.topLevelConfig ?? ''}${config}`, systemClock(), serverArgs)
 }
