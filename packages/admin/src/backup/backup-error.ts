@@ -20,7 +20,7 @@ export class BackupError extends CodedError<
   | 'BACKUP_SCAN_ORDER'
   /** The restore would have to change or delete something that the cluster has. */
   | 'RESTORE_TARGET_NOT_EMPTY'
-  /** The cluster's API version or keyspaces cannot take the backup's keys. Nothing was written. */
+  /** The cluster's API version or keyspaces cannot take the backup's keys, or TiDB is using them. Nothing was written. */
   | 'RESTORE_TARGET'
   /**
    * The restored data differs from the backup. Either another client wrote to the range during the restore, or there is a

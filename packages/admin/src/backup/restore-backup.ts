@@ -1,19 +1,19 @@
 import { keyModeOf, splitKeyspaceKey } from '@stratakv/api-v2'
 import { type Clock, type ClusterId, MiB, type Timestamp } from '@stratakv/core'
-import { toHex } from '@stratakv/core/internal'
+import { tidbServersPrefix, toHex } from '@stratakv/core/internal'
 import { type BackupChain, negligibleOffsetMs, readChain } from './backup-chain.ts'
 import { type BackupPhase, type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { BackupState, type BackupStateDeps } from './backup-state.ts'
 import { type BackupSummary, summarizeChain } from './backup-summary.ts'
 import type { Keyspace, RestoreCluster } from './cluster.ts'
-import { restoreMismatchError, targetNotEmptyError } from './errors.ts'
-import { allKeys, contains } from './key-ranges.ts'
+import { restoreMismatchError, restoreTargetError, targetNotEmptyError } from './errors.ts'
+import { allKeys, clip, contains, withPrefix } from './key-ranges.ts'
 import { type Difference, findDifferences } from './restore-differences.ts'
 import { type ConflictPolicy, planKeyspaces } from './restore-keyspaces.ts'
 import { RestoreRecord } from './restore-record.ts'
 import { placeKeys, type Segment } from './restore-target.ts'
 import { RestoreWriter, type RestoreWriterOptions } from './restore-writer.ts'
-import { covers, type KeySelection, rangesOf, selectScope } from './scope.ts'
+import { covers, type KeySelection, rangesOf, selectScope, tidbPrefix, tidbRanges } from './scope.ts'
 import { groupIdOf, verifyChain } from './verify-backup.ts'
 
 export interface RestoreDeps extends BackupStateDeps {
@@ -122,6 +122,7 @@ export async function restoreBackup(
     }
     if (confirm !== undefined && !(await confirm(plan))) return undefined
   }
+  await checkTidbIsStopped(cluster, placement.segments)
   await record.begin({
     ts: chain.ts,
     isLatest: to === undefined,
@@ -165,6 +166,22 @@ async function prepareRestore(deps: RestoreDeps, options: RestoreTaskOptions) {
     if (resumed.firstKey !== undefined) return resumed
   }
   return prepare(requested)
+}
+
+/**
+ * A TiDB server would keep its cached schema, and acknowledge writes to tables that no longer exist. Its registration
+ * ends when it shuts down, and its heartbeat in the topology 45 s after it was killed.
+ */
+async function checkTidbIsStopped({ records, apiVersion }: RestoreCluster, segments: readonly Segment[]) {
+  const ranges = tidbRanges.map((range) => withPrefix(tidbPrefix(apiVersion), range))
+  if (records === undefined || segments.every(({ target }) => clip(ranges, target).length === 0)) return
+  if ((await records.read(tidbServersPrefix)).length === 0) return
+  const heartbeats = await records.read('/topology/tidb/')
+  const addresses = heartbeats.flatMap(({ name }) => /([^/]+)\/ttl$/.exec(name)?.[1] ?? [])
+  if (addresses.length === 0) return
+  throw restoreTargetError(
+    `TiDB is running at ${addresses.join(', ')}. Stop all TiDB servers first. A server that was killed counts for 45 s`,
+  )
 }
 
 function userKeyOf(key: Uint8Array): string {

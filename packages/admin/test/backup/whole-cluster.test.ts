@@ -98,6 +98,26 @@ describe('a backup of a whole cluster', () => {
     }
   })
 
+  it('does not replace the keys of a running TiDB', async () => {
+    await using node = await openNode()
+    await write(node, 'shop', 'kept')
+    await backUpCluster(node, at('full'))
+    const good = await dump(node)
+    await writeTidb(node, '1')
+    const [records, heartbeat] = [node.store.records!, '/topology/tidb/10.0.0.1:4000/ttl']
+    for (const name of ['/tidb/server/info/1', heartbeat]) await records.replace(name, 0, '{}')
+    const before = await dump(node)
+    const restore = (options = {}) => restoreCluster(node, at('full'), { replace: true, ...options })
+
+    await expect(restore()).rejects.toThrow(/TiDB is running at 10.0.0.1:4000/)
+    await restore({ confirm: () => false })
+    await restore({ keyspace: 'shop' })
+    expect(await dump(node)).toEqual(before)
+    await records.replace(heartbeat, (await records.read(heartbeat))[0]!.revision, undefined)
+    await restore()
+    expect(await dump(node)).toEqual(good)
+  })
+
   it('undoes a bad deployment in place, while its follower keeps running', async () => {
     await using node = await openNode()
     for (const key of ['changed', 'deleted', 'kept']) await write(node, 'shop', key)
