@@ -67,6 +67,7 @@ describe('a time zone', () => {
   })
 
   it('is rejected if its name is unknown, and never replaced by its offset', () => {
+    expect(new TimeZone('posix/Asia/Tokyo', 0).fromUtc(pack('2020-01-01 0:0:0'))).toBe(pack('2020-01-01 9:0:0'))
     expect(() => new TimeZone('Moon/Base', 3600).fromUtc(pack('2020-01-01 0:0:0'))).toThrow(/time zone "Moon\/Base"/)
   })
 })

@@ -49,8 +49,9 @@ function formatOf(name: string): Intl.DateTimeFormat {
   if (format !== undefined) return format
   try {
     // TiDB sends `System` if it cannot name the zone of its machine. Like TiKV, the store then uses its own.
+    // Some systems have a copy of each zone under `posix/`.
     format = new Intl.DateTimeFormat('en-US', {
-      timeZone: name === 'System' ? undefined : name,
+      timeZone: name === 'System' ? undefined : name.replace(/^posix\//, ''),
       timeZoneName: 'longOffset',
     })
   } catch {
