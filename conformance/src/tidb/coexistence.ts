@@ -18,7 +18,7 @@ import {
   findRegisterAnomalies,
   findTxnAnomalies,
 } from '../chaos/checkers.ts'
-import { runCommand } from '../chaos/command.ts'
+import { isStackTrace, runCommand } from '../chaos/command.ts'
 import { Epoch, maxRecoveryMs, readState } from '../chaos/epoch.ts'
 import type { State } from '../chaos/history.ts'
 import { runProgram } from '../child-program.ts'
@@ -245,8 +245,11 @@ class Coexistence {
     const newOrderCount = await poll(clock, maxRecoveryMs, 'TiDB did not answer', () => tpcc.newOrderCount())
     await poll(clock, maxTaskMs, 'the backup did not complete', async () => {
       if (this.#loadEnded.signal.aborted) return
-      const { isOk, output } = await runCommand(this.#log, 'backup', this.#backupPath, '--pd', pd.join())
-      assert(isOk, output)
+      const args = [commandPath(), 'backup', this.#backupPath, '--pd', pd.join()]
+      const { code, lines } = await runProgram(process.execPath, args, maxTaskMs)
+      this.#log(`the backup has exited with ${code}: ${lines.slice(-3).join(' | ')}`)
+      if (lines.some(isStackTrace)) this.#failures.push(`the backup has crashed: ${lines.join('\n')}`)
+      assert(code === 0, lines.at(-1))
     })
     this.#loadEnded.signal.throwIfAborted()
     this.#log('the backup is complete')

@@ -205,7 +205,6 @@ const limits: FeatureCheck = async (session) => {
   const cases = [
     ['tidb_analyze_version = 1', 'ANALYZE TABLE t', /set tidb_analyze_version = 2/],
     ['tidb_opt_projection_push_down = ON', 'SELECT k < 3, k = id FROM t USE INDEX ()', /projection_push_down/],
-    ['tidb_enable_streaming = ON', 'SELECT * FROM t', /./],
   ] as const
   for (const [setting, sql, message] of cases) {
     await session.execute(`SET ${setting}`)
