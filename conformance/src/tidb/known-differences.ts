@@ -13,15 +13,28 @@ export interface Difference {
 }
 
 const cannotConvertString = 3854
+const inconsistentIndex = 8133
+
+const failsWith = (errno: number, outcome: Outcome) => 'error' in outcome && outcome.error.errno === errno
+const hasNamedTimeZone = (settings: string) => /time_zone = '\w+\//.test(settings)
+
+/** TiDB's own index lookup misses rows of such a table on every store. It notices that only if nothing is pushed down. */
+function losesRowsInLookup({ query: { table }, settings, withoutPushdown }: Difference): boolean {
+  const key = /PRIMARY KEY \((\w+).*?\) CLUSTERED/.exec(table.statements[0]!)?.[1]
+  const hasTimestampKey = table.columns.some(({ name, type }) => name === key && type.sql.startsWith('TIMESTAMP'))
+  return hasTimestampKey && hasNamedTimeZone(settings) && failsWith(inconsistentIndex, withoutPushdown)
+}
 
 /** Returns why a difference is not a fault of StrataKV, or `undefined` if it may be one. */
 export function explainDifference(difference: Difference): string | undefined {
   const { query, ours, unistore, withoutPushdown } = difference
   if (isSameOutcome(ours, unistore, query.roundedColumns))
     return 'differ by rounding: an average or a floating-point sum depends on how the rows are divided'
+  if (losesRowsInLookup(difference))
+    return 'not comparable: TiDB cannot look up a clustered TIMESTAMP key in a named time zone (error 8133 on unistore)'
   if (isSameOutcome(ours, withoutPushdown, query.roundedColumns))
     return `as without pushdown: ${likelyFaultOfUnistore(difference)}`
-  const failsToConvert = (outcome: Outcome) => 'error' in outcome && outcome.error.errno === cannotConvertString
+  const failsToConvert = (outcome: Outcome) => failsWith(cannotConvertString, outcome)
   if ((failsToConvert(ours) && 'rows' in withoutPushdown) || (failsToConvert(withoutPushdown) && 'rows' in ours))
     return 'not comparable: TiDB fails to convert a string (error 3854) in a row that the other plan filters out first'
   return undefined
@@ -35,7 +48,9 @@ function likelyFaultOfUnistore({ query, settings, unistore }: Difference): strin
   const ordered = query.sql.match(/(MIN|MAX)\(\w+\)|ORDER BY .*/g)?.join(' ') ?? ''
   if (uses(ordered, ({ family }) => family === 'bit')) return 'unistore misorders BIT values'
   if (uses(ordered, ({ family }) => family === 'json')) return 'unistore misorders JSON values'
-  if (/time_zone = '\w+\//.test(settings) && uses(query.sql, ({ sql }) => sql.startsWith('TIMESTAMP')))
+  const summed = query.sql.match(/(SUM|AVG)\([^)]+\)/g)?.join(' ') ?? ''
+  if (uses(summed, ({ sql }) => sql.startsWith('DECIMAL(65'))) return 'unistore drops the leading digits of a large sum'
+  if (hasNamedTimeZone(settings) && uses(query.sql, ({ sql }) => sql.startsWith('TIMESTAMP')))
     return "unistore uses a named time zone's current offset for all times"
   return 'unistore is wrong for another reason (see --verbose)'
 }
