@@ -1,20 +1,26 @@
 # Shared by .ci/run and scripts/test-all.sh.
 export TURBO_TELEMETRY_DISABLED=1
 results=()
+# The end of each failed step's output, which the summary repeats: a CI service may keep only the end of the log.
+excerpts=''
 failed=0
 skipped=0
 
 # step NAME COMMAND...: runs a command and records its result. Later steps run even if it fails. Exit code 77 means skipped.
+# The caller sets `pipefail`.
 step() {
-  local name=$1 started=$SECONDS result=ok
+  local name=$1 started=$SECONDS result=ok log
   shift
+  log=$(mktemp)
   printf '\n== %s\n' "$name"
-  "$@" || if [ $? -eq 77 ]; then result=SKIPPED skipped=$((skipped + 1)); else result=FAILED failed=$((failed + 1)); fi
+  "$@" 2>&1 | tee "$log" || if [ $? -eq 77 ]; then result=SKIPPED skipped=$((skipped + 1)); else result=FAILED failed=$((failed + 1)); fi
+  [ "$result" != FAILED ] || excerpts+=$'\n'"== $name FAILED"$'\n'$(tail -n 90 "$log" | cut -c 1-200)$'\n'
+  rm "$log"
   results+=("$name: $result, $((SECONDS - started)) s")
 }
 
 summary() {
-  printf '%s\n' '' "${results[@]}" "ci: $((${#results[@]} - failed - skipped)) passed, $failed failed, $SECONDS s"
+  printf '%s\n' "$excerpts" "${results[@]}" "ci: $((${#results[@]} - failed - skipped)) passed, $failed failed, $SECONDS s"
   [ "$failed" -eq 0 ]
 }
 
