@@ -20,7 +20,7 @@ export const commitNumberKey = new TextEncoder().encode('commit')
 const slabBytes = KiB(32)
 const maxSlabEntryBytes = KiB(4)
 
-/** Reading the clock costs a tenth of a step of an iterator. A block has 4 KiB. */
+/** The clock is read a few times for each block of 4 KiB, and not for each entry. */
 const bytesPerStopCheck = KiB(1)
 
 /** A range to read in one batch. */

@@ -5,7 +5,7 @@ import type { ReadPool } from './read-pool.ts'
 import type { SharedSnapshot, SharedSnapshots } from './shared-snapshots.ts'
 
 /** A batch of a scan ends early after this time, and a scan yields to the event loop after it. */
-const sliceMs = 2
+const sliceMs = 0.5
 /** Number of keys that one pool thread prefetches at a time. Larger lookups are spread over the threads. */
 const keysPerPrefetch = 8
 /** Maximum number of reads on the libuv thread pool. Its other threads stay free for fsync. */

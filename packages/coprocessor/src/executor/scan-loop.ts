@@ -34,6 +34,9 @@ export interface PairVisitor {
 const firstBatchCount = 32
 const maxBatchCount = 256
 const maxBatchBytes = KiB(512)
+/** Other requests wait for a whole batch, so it shrinks until it takes about this long. */
+const targetBatchMs = 0.5
+const minTimedBatchCount = 16
 /** The clock is read after this much work. */
 const workPerPauseCheck = 20_000
 
@@ -71,7 +74,8 @@ export class ScanLoop {
         yield* wait(this.scan.pause())
       }
       const fittingCount = Math.ceil((maxBatchBytes * batch.length) / (this.pairBytes - bytesBefore + 1))
-      count = Math.min(2 * count, maxBatchCount, fittingCount)
+      const timelyCount = Math.ceil((targetBatchMs * batch.length) / (this.clock.now() - startedAt))
+      count = Math.min(2 * count, maxBatchCount, fittingCount, Math.max(minTimedBatchCount, timelyCount))
     }
   }
 }

@@ -1,0 +1,21 @@
+import type { Instant } from '@stratakv/core'
+import { runSteps } from '@stratakv/mvcc'
+import { expect, it } from 'vitest'
+import { ScanLoop } from '../src/executor/scan-loop.ts'
+
+it.each([
+  [0, 256],
+  [1 / 128, 64],
+  [1, 16],
+])('with %f ms per pair, settles on batches of %i', async (pairMs, expected) => {
+  let now = 0
+  const limits: number[] = []
+  const pair = { key: Uint8Array.of(1), value: Uint8Array.of(2) }
+  const next = (limit: number) => {
+    now += limit * pairMs
+    return limits.push(limit) > 8 ? [] : Array.from({ length: limit }, () => pair)
+  }
+  const clock = { now: () => now as Instant, unixMs: () => 0, after: () => ({ cancel() {} }) }
+  await runSteps(new ScanLoop({ next, pause() {}, charge() {} }, clock).run({ visit: () => true, workPerPair: 1 }))
+  expect(limits.at(-1)).toBe(expected)
+})
