@@ -20,6 +20,8 @@ export class MessageArbitraries {
     const oneofs = new Map<number, FieldDescriptor[]>()
     for (const field of descriptor.field ?? []) {
       if (field.oneofIndex === undefined) shape[memberName(field.name)] = this.#field(field, depth)
+      else if (field.proto3Optional)
+        shape[memberName(field.name)] = fc.option(this.#single(field, depth), { nil: undefined })
       else oneofs.set(field.oneofIndex, [...(oneofs.get(field.oneofIndex) ?? []), field])
     }
     for (const [index, fields] of oneofs) {

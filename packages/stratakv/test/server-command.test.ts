@@ -1,5 +1,7 @@
 import { spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { request } from 'node:http'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -223,15 +225,17 @@ describe('shutdown', () => {
       ['SIGTERM', 143],
     ] as const) {
       await using node = await start()
-      // A call that never finishes delays the graceful shutdown for its grace period, so the second signal arrives
-      // first.
-      using pd = new RpcClient(node.pd)
-      const stream = pd.stream(pdMethods.tso)
-      await findRoute(pd)
+      // A request that never finishes delays the graceful shutdown for its grace period, so the second signal arrives
+      // first. An idle stream would not.
+      const headers = { expect: '100-continue', 'content-length': 1 }
+      const unfinished = request(`http://${node.pd}/pd/api/v1/config`, { method: 'POST', headers })
+      await once(
+        unfinished.on('error', () => {}),
+        'continue',
+      )
       node.signal('SIGTERM')
       await node.logged('SIGTERM: shutting down')
       expect((await node.stop(second)).code).toBe(code)
-      stream.cancel()
     }
   })
 })

@@ -153,8 +153,10 @@ describe('a copy that is newer than the last checkpoint', () => {
       ClientCluster.prototype.scan = scan
       await takeCopy()
       await node.raw.put('lost', 'v')
-      yield* scan.call(this, request)
+      const batches = []
+      for await (const pairs of scan.call(this, request)) batches.push(pairs)
       await putBack()
+      yield* batches
     }
     await backUp('full', { mode: 'raw' })
     expect(await restored(at('full'))).toEqual({ kept: 'v' })
