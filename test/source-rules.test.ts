@@ -28,7 +28,7 @@ const rules: readonly Rule[] = [
   {
     title: 'time comes from Clock',
     banned: /\bDate\.now\b|\bnew Date\(\)|\bperformance\.now\b|\bset(Timeout|Interval)\b/,
-    except: ['packages/core/src/system-clock.ts'],
+    except: ['packages/core/src/system-clock.ts', 'packages/core/src/timers.ts'],
   },
   {
     title: 'randomness comes from Random',

@@ -1,19 +1,17 @@
 import { StrataError } from '@stratakv/core'
 
-/**
- * `truncated`: the input ends before the last group is complete. `marker`: a marker byte is below 0xF7. `padding`: a
- * padding byte is not zero.
- */
-export type MemcomparableErrorKind = 'truncated' | 'marker' | 'padding'
-
 /** The bytes are not a memcomparable encoding. */
 export class MemcomparableError extends StrataError {
   readonly code = 'WASM_MEMCOMPARABLE_MALFORMED'
   /** Offset of the invalid byte, or the input's length if it is truncated. */
   readonly offset: number
-  readonly reason: MemcomparableErrorKind
+  /**
+   * `truncated`: the input ends before the last group is complete. `marker`: a marker byte is below 0xF7. `padding`: a
+   * padding byte is not zero.
+   */
+  readonly reason: 'truncated' | 'marker' | 'padding'
 
-  constructor(offset: number, reason: MemcomparableErrorKind) {
+  constructor(offset: number, reason: MemcomparableError['reason']) {
     super(`malformed memcomparable bytes at offset ${offset} (${reason} error)`)
     this.offset = offset
     this.reason = reason

@@ -6,7 +6,7 @@
  */
 export { type ChecksumDeps, createChecksum } from './checksum.ts'
 export { type CompressorOptions, createCompressor } from './compressor.ts'
-export { KernelMemoryError, MemcomparableError, type MemcomparableErrorKind } from './errors.ts'
+export { KernelMemoryError, MemcomparableError } from './errors.ts'
 export { createKernels, type Kernels, type KernelsOptions, loadKernels } from './kernels.ts'
 export { lz4CompressBound } from './lz4-block.ts'
 export { type DecodedBytes, decodeBytes, encodeBytes } from './memcomparable.ts'

@@ -1,5 +1,5 @@
 import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
-import { KernelMemoryError, MemcomparableError, type MemcomparableErrorKind } from './errors.ts'
+import { KernelMemoryError, MemcomparableError } from './errors.ts'
 import { kernelBytes } from './gen/kernels.ts'
 import { lz4Bytes } from './gen/lz4.ts'
 import { trackLinearMemory } from './linear-memories.ts'
@@ -21,7 +21,7 @@ const minMemoryBytes = 2 * pageBytes
 const memoryBytesLimit = 2 ** 32 - pageBytes
 
 /** The error kinds that assembly/memcomparable.ts reports, indexed by error code. */
-const errorKinds: readonly MemcomparableErrorKind[] = ['truncated', 'marker', 'padding']
+const errorKinds: readonly MemcomparableError['reason'][] = ['truncated', 'marker', 'padding']
 
 /**
  * Exports of the compiled module. WebAssembly returns integers as signed values. Only the tests check that this type

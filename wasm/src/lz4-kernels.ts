@@ -1,9 +1,9 @@
-import { CompressedBlockError, type CompressedBlockErrorReason } from '@stratakv/core'
+import { CompressedBlockError } from '@stratakv/core'
 import type { WasmGlobal, WasmMemory, WasmModule } from './web-assembly.ts'
 import { webAssembly } from './web-assembly.ts'
 
 /** The error kinds that assembly/lz4.ts reports, indexed by error code minus 1. */
-const errorKinds: readonly CompressedBlockErrorReason[] = ['truncated', 'distance', 'overlong', 'short']
+const errorKinds: readonly CompressedBlockError['reason'][] = ['truncated', 'distance', 'overlong', 'short']
 
 /**
  * Exports of the compiled module. WebAssembly returns integers as signed values. Only the tests check that this type

@@ -1,5 +1,5 @@
 import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
-import { MemcomparableError, type MemcomparableErrorKind } from './errors.ts'
+import { MemcomparableError } from './errors.ts'
 
 /** Number of key bytes in a group. */
 const groupBytes = 8
@@ -114,6 +114,6 @@ export function decodeBytes(encoded: Uint8Array, offset = 0): DecodedBytes {
   return { key, next: groupOffset + encodedGroupBytes }
 }
 
-function malformedError(offset: number, reason: MemcomparableErrorKind): MemcomparableError {
+function malformedError(offset: number, reason: MemcomparableError['reason']): MemcomparableError {
   return new MemcomparableError(offset, reason)
 }

@@ -11,6 +11,7 @@ import {
   type Telemetry,
   type Timer,
 } from '@stratakv/core'
+import { queueMicrotask, setImmediate } from '@stratakv/core/internal'
 import { tikvMethods } from '@stratakv/proto'
 import {
   BatchCommandsRequest,
@@ -124,12 +125,6 @@ export function batchTransport(deps: BatchTransportDeps, options: BatchTransport
   }
 }
 
-/**
- * Runs a callback after all currently pending I/O events. Browsers have no `setImmediate`, so this falls back to a
- * microtask. The fallback does not affect batching, because browsers do not use BatchCommands.
- */
-const afterPendingEvents: (run: () => void) => void = typeof setImmediate === 'function' ? setImmediate : queueMicrotask
-
 /** Powers of two up to 1024. */
 const sizeBuckets = Array.from({ length: 11 }, (_, index) => 2 ** index)
 
@@ -232,7 +227,7 @@ class BatchConnection {
   #scheduleFlush(): void {
     if (this.#isFlushScheduled || this.#queue.length === 0) return
     this.#isFlushScheduled = true
-    const schedule = this.#inFlight.size === 0 ? queueMicrotask : afterPendingEvents
+    const schedule = this.#inFlight.size === 0 ? queueMicrotask : setImmediate
     schedule(() => {
       this.#isFlushScheduled = false
       this.#flush()

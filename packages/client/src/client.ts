@@ -66,6 +66,11 @@ export interface ClientOptions {
   readonly batch?: Partial<BatchTransportOptions>
   /** Identifies the origin of requests (`Context.request_source`) in the server's metrics. */
   readonly requestSource?: string
+  /**
+   * If false, a write to a store whose disk is full fails at once with DiskFullError. Default: true, because PD moves
+   * leaders away from such a store.
+   */
+  readonly retriesDiskFull?: boolean
 }
 
 const validDeps = is.having<ClientDeps>({
@@ -95,6 +100,7 @@ export const clientOptionsShape: Shape<ClientOptions> = {
     maxReconnectDelayMs: is.number(0),
   }),
   requestSource: is.string,
+  retriesDiskFull: is.boolean,
 }
 const validOptions = is.options<ClientOptions>(clientOptionsShape)
 
@@ -180,6 +186,7 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
     {
       cache: withDefaults(defaultRegionCacheOptions, options.regionCache),
       context: { ...contextDefaults(options), clusterId: deps.clusterId ?? 0n },
+      retriesDiskFull: options.retriesDiskFull,
     },
   )
   const callRunner = new CallRunner(

@@ -1,5 +1,5 @@
 import { type RegionId, type RpcStatusError, StrataError } from '@stratakv/core'
-import { toHex } from '@stratakv/core/internal'
+import { errorMessage, isError, toHex } from '@stratakv/core/internal'
 import type { BackoffKind } from './backoff-config.ts'
 
 export { InvalidArgumentError } from '@stratakv/core'
@@ -97,6 +97,11 @@ export class WriteTooLargeError extends RegionRejectedError {
   }
 }
 
+/** The store's disk is almost full, so it accepts only deletes. Nothing was written. */
+export class DiskFullError extends RegionRejectedError {
+  readonly code = 'CLIENT_DISK_FULL'
+}
+
 /** A flashback to an earlier timestamp is in progress, and the cluster serves no other requests meanwhile. */
 export class FlashbackError extends RegionRejectedError {
   readonly code = 'CLIENT_FLASHBACK'
@@ -141,7 +146,7 @@ export class RouteUnknownError extends ClientError {
   readonly what: string
 
   constructor(what: string, options?: ErrorOptions) {
-    const detail = options?.cause instanceof Error ? `: ${options.cause.message}` : ''
+    const detail = isError(options?.cause) ? `: ${options.cause.message}` : ''
     super(`failed to get the ${what} from PD${detail}`, options)
     this.what = what
   }
@@ -254,7 +259,7 @@ export class UndeterminedError extends ClientError {
   override readonly isUndetermined = true
 
   constructor(command: string, cause: unknown) {
-    const detail = cause instanceof Error ? cause.message : String(cause)
+    const detail = errorMessage(cause)
     super(`the result of ${command} is undetermined: ${detail}. Read the keys before retrying`, { cause })
     this.command = command
   }

@@ -7,6 +7,7 @@
  * await client.raw.put('key', 'value')
  */
 import {
+  type Clock,
   type ClusterId,
   InvalidArgumentError,
   type KeyspaceInfo,
@@ -16,7 +17,7 @@ import {
   type Telemetry,
 } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
-import { type GrpcRpcOptions, grpcRpc, validGrpcRpcOptions } from '@stratakv/grpc/channel'
+import { type GrpcRpcDeps, type GrpcRpcOptions, grpcRpc, validGrpcRpcOptions } from '@stratakv/grpc/channel'
 import { PdClient, validEndpoints } from '@stratakv/grpc/pd-client'
 import { type ClientOptions, clientOptionsShape, createClient, type TikvClient } from './client.ts'
 import { findKeyspace } from './keyspace/find-keyspace.ts'
@@ -33,6 +34,10 @@ export interface ConnectOptions extends Omit<ClientOptions, 'keyspace'> {
   readonly telemetry?: Telemetry
   /** Options for the connections to PD and the stores. */
   readonly grpc?: GrpcRpcOptions
+  /** Default: the system's. @internal */
+  readonly clock?: Clock
+  /** Opens the connections, whatever their address. Default: TCP. @internal */
+  readonly openSocket?: GrpcRpcDeps['openSocket']
 }
 
 const validOptions = is.options<ConnectOptions>({
@@ -41,6 +46,8 @@ const validOptions = is.options<ConnectOptions>({
   keyspace: is.nonEmptyString,
   telemetry: is.telemetry,
   grpc: validGrpcRpcOptions,
+  clock: is.clock,
+  openSocket: is.function,
 })
 
 /**
@@ -52,11 +59,18 @@ const validOptions = is.options<ConnectOptions>({
 export async function connect(options: ConnectOptions): Promise<TikvClient> {
   checkArgument('options', options, validOptions)
   checkArgument('options.pd', options?.pd, validEndpoints)
-  const { pd, grpc, keyspace: keyspaceName, telemetry = noTelemetry(), ...clientOptions } = options
+  const {
+    pd,
+    grpc,
+    keyspace: keyspaceName,
+    telemetry = noTelemetry(),
+    clock = systemClock(),
+    openSocket,
+    ...clientOptions
+  } = options
   checkEndpoints(pd, grpc?.security !== undefined)
-  const clock = systemClock()
   const random = systemRandom()
-  const rpc = grpcRpc({ clock, random }, grpc)
+  const rpc = grpcRpc({ clock, random, openSocket }, grpc)
   const placementDriver = new PdClient({ rpc, clock, random }, { endpoints: pd, failFast: true })
   const disconnect = async () => {
     placementDriver.close()

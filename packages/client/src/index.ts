@@ -25,6 +25,7 @@ export {
   CallAbortedError,
   CallRejectedError,
   ClientError,
+  DiskFullError,
   FlashbackError,
   InvalidArgumentError,
   InvalidTimestampError,
@@ -72,7 +73,7 @@ export {
   UndeterminedCommitError,
   WriteConflictError,
 } from './txn/errors.ts'
-export type { KeyVersion, KeyVersions, VersionKind } from './txn/key-versions.ts'
+export type { KeyVersion, KeyVersions } from './txn/key-versions.ts'
 export type { LockResolverOptions } from './txn/lock-resolver.ts'
 export type { MemBufferLimits } from './txn/mem-buffer.ts'
 export type { LockOptions, PessimisticTransaction } from './txn/pessimistic-transaction.ts'

@@ -18,7 +18,7 @@ import { regionFromMessage } from '@stratakv/proto'
 import type * as errorpb from '@stratakv/proto/errorpb'
 import type { CallScope } from './call-scope.ts'
 import { type CommandTransport, NotSentError } from './command-transport.ts'
-import { CallRejectedError, markUndetermined, RouteUnknownError } from './errors.ts'
+import { CallRejectedError, DiskFullError, markUndetermined, RouteUnknownError } from './errors.ts'
 import { FollowerReader, isFollowerRead, toLeaderRead } from './follower-reader.ts'
 import { RegionCache, type RegionCacheOptions } from './region-cache.ts'
 import { classifyRegionError, toRegionRejectedError, toRetryableRegionError } from './region-error-policy.ts'
@@ -47,6 +47,8 @@ export interface RegionDispatcherDeps {
 export interface RegionDispatcherOptions {
   readonly cache: RegionCacheOptions
   readonly context: ContextDefaults
+  /** See `ClientOptions.retriesDiskFull`. Default: true. */
+  readonly retriesDiskFull?: boolean | undefined
 }
 
 /** Non-retryable gRPC statuses. All others indicate a connection or server failure that may be transient. */
@@ -92,6 +94,7 @@ interface RetryState {
  * synchronously, no promise is created.
  */
 export class RegionDispatcher implements RegionRequests {
+  readonly #retriesDiskFull: boolean
   readonly #transport: CommandTransport
   readonly #sender: RouteSender
   readonly #stores: StoreCache
@@ -104,6 +107,7 @@ export class RegionDispatcher implements RegionRequests {
 
   constructor(deps: RegionDispatcherDeps, options: RegionDispatcherOptions) {
     this.#transport = deps.transport
+    this.#retriesDiskFull = options.retriesDiskFull ?? true
     this.#stores = new StoreCache(deps.placementDriver)
     this.#sender = new RouteSender({ ...deps, stores: this.#stores })
     this.#createRoute = (region, leader) => new RegionRoute(region, leader, this.#stores, options.context)
@@ -331,6 +335,8 @@ export class RegionDispatcher implements RegionRequests {
     const policy = classifyRegionError(error)
     this.#regionErrors.add(1, policy.label)
     if (policy.isUndetermined) this.#recordUndetermined(scope, retryState)
+    if (error.diskFull !== undefined && !this.#retriesDiskFull)
+      throw new DiskFullError(route.id, `the disk is full: ${error.diskFull.reason}`)
     const cause = toRetryableRegionError(error, policy.label, route.id)
     switch (policy.action) {
       case 'fail':

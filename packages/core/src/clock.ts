@@ -16,6 +16,14 @@ export interface Clock {
   unixMs(): number
   /** Calls `fire` once, after at least `delayMs` and never synchronously. A pending timer keeps the process alive. */
   after(delayMs: number, fire: () => void): Timer
+  /**
+   * Keeps the process alive until the result is called, which must happen exactly once. Only a clock whose timers do not
+   * keep the process alive has this method. Connections that use such a clock do not keep it alive either.
+   * @internal
+   */
+  keepAlive?(): () => void
+  /** True while an application's test controls `unixMs`, which then stands still or jumps. @internal */
+  isWallClockFake?(): boolean
 }
 
 /** Resolves when `delayMs` have passed on `clock`. */

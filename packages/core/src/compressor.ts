@@ -31,20 +31,18 @@ export interface Compressor {
   decompress(block: Uint8Array, rawLength: number): Uint8Array
 }
 
-/**
- * Why a block was rejected:
- * - `truncated`: it ends inside a sequence or directly after a match.
- * - `distance`: a match distance is 0 or points before the first byte.
- * - `overlong`: it decompresses to more than `rawLength` bytes.
- * - `short`: it decompresses to fewer than `rawLength` bytes.
- * - `unknown`: the implementation does not report the reason.
- */
-export type CompressedBlockErrorReason = 'truncated' | 'distance' | 'overlong' | 'short' | 'unknown'
-
 /** The input is not a valid LZ4 block with the expected uncompressed length. */
 export class CompressedBlockError extends StrataError {
   readonly code = 'CORE_COMPRESSED_BLOCK_MALFORMED'
-  readonly reason: CompressedBlockErrorReason
+  /**
+   * Why a block was rejected:
+   * - `truncated`: it ends inside a sequence or directly after a match.
+   * - `distance`: a match distance is 0 or points before the first byte.
+   * - `overlong`: it decompresses to more than `rawLength` bytes.
+   * - `short`: it decompresses to fewer than `rawLength` bytes.
+   * - `unknown`: the implementation does not report the reason.
+   */
+  readonly reason: 'truncated' | 'distance' | 'overlong' | 'short' | 'unknown'
   /**
    * Offset of the error in the block. For `overlong` it is the offset of the sequence, for `distance` the offset of the
    * two-byte match distance, and for `truncated` the block's length. Undefined if the implementation does not report an
@@ -55,7 +53,12 @@ export class CompressedBlockError extends StrataError {
   /** The expected uncompressed length. */
   readonly rawLength: number
 
-  constructor(reason: CompressedBlockErrorReason, offset: number | undefined, blockLength: number, rawLength: number) {
+  constructor(
+    reason: CompressedBlockError['reason'],
+    offset: number | undefined,
+    blockLength: number,
+    rawLength: number,
+  ) {
     super(
       `malformed LZ4 block (${blockLength} bytes, expected to decompress to ${rawLength} bytes): error type "${reason}"${offset === undefined ? '' : ` at offset ${offset}`}`,
     )

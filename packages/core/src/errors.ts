@@ -20,13 +20,23 @@ export abstract class StrataError extends Error {
    * base classes must have the same names in both copies.
    */
   static override [Symbol.hasInstance](value: unknown): boolean {
-    if (!(value instanceof Error)) return false
+    if (!isError(value)) return false
     // biome-ignore lint/complexity/noThisInStatic: `this` is the subclass on the right of `instanceof`
     const { prototype } = this
     if (inherits(value, StrataError.prototype)) return inherits(value, prototype)
     const classes = classPath(value)
     return classes.includes('/StrataError/') && classes.startsWith(classPath(prototype))
   }
+}
+
+/** Like `instanceof Error`, but also true for an error of another realm, as those of Node's modules are under Jest. */
+export function isError(value: unknown): value is Error {
+  return value instanceof Error || Object.prototype.toString.call(value) === '[object Error]'
+}
+
+/** The message of an error, or the text of any other thrown value. */
+export function errorMessage(thrown: unknown): string {
+  return isError(thrown) ? thrown.message : String(thrown)
 }
 
 function inherits(value: object, prototype: object): boolean {

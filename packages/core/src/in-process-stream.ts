@@ -1,6 +1,8 @@
 import type { Clock, Timer } from './clock.ts'
+import { errorMessage } from './errors.ts'
 import type { RpcCallOptions, RpcCallStream } from './rpc.ts'
 import { type MethodBinding, RpcStatusError, type RpcStream, rpcStatus } from './rpc-service.ts'
+import { queueMicrotask } from './timers.ts'
 
 /**
  * `write` returns false once this many messages are queued. This is the high-water mark of Node's object streams, which
@@ -29,7 +31,7 @@ const yieldMs = 1
  */
 export function toStatusError(error: unknown): RpcStatusError {
   if (error instanceof RpcStatusError) return error
-  return new RpcStatusError(rpcStatus.internal, error instanceof Error ? error.message : String(error), {
+  return new RpcStatusError(rpcStatus.internal, errorMessage(error), {
     cause: error,
   })
 }

@@ -22,7 +22,7 @@ export type { Checksum } from './checksum.ts'
 export { type Clock, type Instant, sleep, type Timer } from './clock.ts'
 export type { ClusterRecord, ClusterRecords } from './cluster-records.ts'
 export { type ColumnFamily, columnFamilies } from './column-family.ts'
-export { CompressedBlockError, type CompressedBlockErrorReason, type Compressor } from './compressor.ts'
+export { CompressedBlockError, type Compressor } from './compressor.ts'
 export { AssertionError, ClosedError, CodedError, StrataError } from './errors.ts'
 export { FieldBudget } from './field-budget.ts'
 export {

@@ -33,9 +33,8 @@ export interface KvContext {
    */
   readonly staleReadTs?: Timestamp | undefined
   /**
-   * Marks a write as a one-phase commit (1PC) of short values, so that a store that is low on disk space rejects it.
-   * The flag is needed because such a write adds new data, although its changes look like those of an ordinary commit.
-   * Ignored for reads.
+   * Whether a prewrite has new values, in which case a store that is low on disk space rejects it. Its changes do not
+   * show that: a one-phase commit looks like any commit, and a delete needs a lock too. Ignored for reads.
    */
   readonly addsData?: boolean | undefined
 }

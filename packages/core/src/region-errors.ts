@@ -1,4 +1,4 @@
-import { StrataError } from './errors.ts'
+import { isError, StrataError } from './errors.ts'
 import { toHex } from './hex.ts'
 import {
   formatEpoch,
@@ -229,7 +229,7 @@ export class StoreStoppedError extends RegionError {
   readonly storeId: StoreId
 
   constructor(storeId: StoreId, options?: ErrorOptions) {
-    const cause = options?.cause instanceof Error ? `it failed (${options.cause.message})` : 'it was closed'
+    const cause = isError(options?.cause) ? `it failed (${options.cause.message})` : 'it was closed'
     super(`store ${storeId} has stopped: ${cause}`, options)
     this.storeId = storeId
   }

@@ -1,4 +1,5 @@
 import type { Clock, Instant, Timer } from './clock.ts'
+import { clearTimeout, performance, setTimeout } from './timers.ts'
 
 /** Maximum delay that `setTimeout` supports. With a longer delay, the timer fires immediately. */
 const maxTimeoutMs = 2 ** 31 - 1
@@ -11,16 +12,49 @@ export function systemClock(): Clock {
   return {
     now: () => performance.now() as Instant,
     unixMs: () => Date.now(),
-    after: startTimer,
+    after: (delayMs, fire) => startTimer(delayMs, fire, true),
   }
 }
 
-function startTimer(delayMs: number, callback: () => void): Timer {
+/**
+ * The clock of a database inside an application. Its timers let the process exit, and it recognizes a fake `Date`.
+ *
+ * @param currentDate returns the application's `Date`, which under Jest belongs to another realm
+ */
+export function embeddedClock(currentDate: () => DateConstructor = () => Date): Required<Clock> {
+  return {
+    now: () => performance.now() as Instant,
+    unixMs: () => currentDate().now(),
+    after: (delayMs, fire) => startTimer(delayMs, fire, false),
+    keepAlive,
+    isWallClockFake() {
+      const date = currentDate()
+      // Sinon, which Jest and Vitest use; node:test; Vitest's `setSystemTime` on its own; a spy.
+      return 'clock' in date || 'isMock' in date || date.name === 'MockDate' || 'mock' in date.now
+    },
+  }
+}
+
+let keepAliveCount = 0
+let keepAliveTimer: NodeJS.Timeout | undefined
+
+function keepAlive(): () => void {
+  keepAliveTimer ??= setTimeout(() => keepAliveTimer!.refresh(), maxTimeoutMs)
+  if (keepAliveCount++ === 0) keepAliveTimer.ref()
+  return releaseProcess
+}
+
+function releaseProcess(): void {
+  if (--keepAliveCount === 0) keepAliveTimer!.unref()
+}
+
+function startTimer(delayMs: number, callback: () => void, keepsAlive: boolean): Timer {
   const deadline = performance.now() + delayMs
   let handle = arm(delayMs)
 
   function arm(remainingMs: number): ReturnType<typeof setTimeout> {
-    return setTimeout(check, Math.min(Math.ceil(remainingMs), maxTimeoutMs))
+    const timeout = setTimeout(check, Math.min(Math.ceil(remainingMs), maxTimeoutMs))
+    return keepsAlive ? timeout : timeout.unref()
   }
 
   // The delay may not have elapsed yet: a system timer can fire a fraction of a millisecond early, and a long delay

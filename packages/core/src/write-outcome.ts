@@ -1,4 +1,4 @@
-import { StrataError } from './errors.ts'
+import { isError, StrataError } from './errors.ts'
 import type { RegionId } from './region.ts'
 
 /**
@@ -27,7 +27,7 @@ export class WriteOutcomeUnknownError extends StrataError {
   readonly reason: UnknownOutcomeReason
 
   constructor(regionId: RegionId, reason: UnknownOutcomeReason, options?: ErrorOptions) {
-    const cause = options?.cause instanceof Error ? ` (${options.cause.message})` : ''
+    const cause = isError(options?.cause) ? ` (${options.cause.message})` : ''
     super(`region ${regionId}: the outcome of the write is unknown: ${reasonMessages[reason]}${cause}`, options)
     this.regionId = regionId
     this.reason = reason

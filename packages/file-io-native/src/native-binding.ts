@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { errorMessage, isError } from '@stratakv/core/internal'
 
 /**
  * The Rust class in `native/src/binding.rs`. Its methods submit an operation and return immediately. `slot` is the
@@ -67,11 +68,11 @@ export function loadBinding(packageDirectory = installedDirectory()): BindingLoa
   try {
     binding = require(source) as NativeBinding
   } catch (error) {
-    const isMissing = error instanceof Error && 'code' in error && error.code === 'MODULE_NOT_FOUND'
+    const isMissing = isError(error) && 'code' in error && error.code === 'MODULE_NOT_FOUND'
     return {
       unavailableReason: isMissing
         ? `there is no binary for ${target}; in the repository, npm run build:native builds one`
-        : `the binary for ${target} cannot be loaded: ${error instanceof Error ? error.message : String(error)}`,
+        : `the binary for ${target} cannot be loaded: ${errorMessage(error)}`,
     }
   }
   return checkBindingVersion(binding, target)

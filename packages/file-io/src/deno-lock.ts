@@ -16,6 +16,7 @@ interface DenoFfi {
 }
 
 const setOpenFileDescriptionLock = 37 // F_OFD_SETLK
+const readLock = 0 // F_RDLCK
 const writeLock = 1 // F_WRLCK
 
 /**
@@ -25,7 +26,7 @@ const writeLock = 1 // F_WRLCK
  * @returns false if the file is already locked
  * @throws FileIoError
  */
-export function tryLockOnDeno(path: string, fd: number): boolean {
+export function tryLockOnDeno(path: string, fd: number, isShared = false): boolean {
   // In older versions of Deno, the descriptors of node:fs are not those of the kernel.
   if (process.platform !== 'linux' || !isKernelDescriptor(fd)) {
     const error = new FileIoError(path, 'lock', 'ENOTSUP')
@@ -40,7 +41,7 @@ export function tryLockOnDeno(path: string, fd: number): boolean {
   try {
     const errnoView = new deno.UnsafePointerView(libc.symbols.__errno_location())
     // A `struct flock` of 32 bytes. Its first field is the type, and zeros in the others mean the whole file.
-    const lock = new Int16Array(16).fill(writeLock, 0, 1)
+    const lock = new Int16Array(16).fill(isShared ? readLock : writeLock, 0, 1)
     if (libc.symbols.fcntl(fd, setOpenFileDescriptionLock, lock) === 0) return true
     const errno = errnoView.getInt32()
     if (errno === constants.errno.EAGAIN) return false

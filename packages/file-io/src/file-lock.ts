@@ -3,8 +3,9 @@ import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { promisify } from 'node:util'
 import { FileIoError, type FileLock, FileLockedError } from '@stratakv/core'
+import '../addon-files.cjs'
 import { tryLockOnDeno } from './deno-lock.ts'
-import { getErrno } from './errno.ts'
+import { getErrno, toFileError } from './errno.ts'
 
 // Uses raw file descriptors instead of FileHandles, because Node closes a FileHandle when it is garbage collected,
 // which would release the lock.
@@ -40,15 +41,33 @@ export async function lockFile(path: string): Promise<FileLock> {
   return { release: () => (releasing ??= fdOps.truncate(fd, 0).finally(() => fdOps.close(fd))) }
 }
 
+/** Keeps {@link lockFile} out until it is released, without writing to the file. @throws FileLockedError, FileIoError */
+export async function lockFileShared(path: string): Promise<FileLock> {
+  const { tryLock } = loadAddon(path)
+  const fd = await fdOps
+    .open(path, constants.O_RDONLY)
+    .catch((error) => Promise.reject(toFileError(error, path, 'lock')))
+  let releasing: Promise<void> | undefined
+  const release = () => (releasing ??= fdOps.close(fd))
+  try {
+    if (tryLock(fd, { shared: true })) return { release }
+    throw new FileLockedError(path, await readHolder(path))
+  } catch (error) {
+    await release()
+    throw toFileError(error, path, 'lock')
+  }
+}
+
 /**
  * Loads the addon on first use, so that bundlers leave it out and applications that never lock a file run without it.
  */
-function loadAddon(path: string): { tryLock(fd: number): boolean } {
-  if (process.versions.deno !== undefined) return { tryLock: (fd) => tryLockOnDeno(path, fd) }
+function loadAddon(path: string): { tryLock(fd: number, options?: { shared: boolean }): boolean } {
+  if (process.versions.deno !== undefined) return { tryLock: (fd, options) => tryLockOnDeno(path, fd, options?.shared) }
   try {
     // The version is pinned because 1.6.0 crashes on Node 20.
     // A bundle in CommonJS format has `__filename` instead of `import.meta`.
-    return createRequire(import.meta.url ?? __filename)('fs-native-extensions')
+    const require = createRequire(import.meta.url ?? __filename)
+    return require('fs-native-extensions')
   } catch (cause) {
     const error = new FileIoError(path, 'lock', 'ENOTSUP', { cause })
     error.message +=

@@ -1,4 +1,6 @@
 // For StrataKV's other packages. This is not a public API.
 
 export { watchDisks } from './disk-watchdog.ts'
+export { getErrno, toFileError } from './errno.ts'
+export { lockFileShared } from './file-lock.ts'
 export { verifyFileSystem } from './verify-file-system.ts'

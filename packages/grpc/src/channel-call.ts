@@ -7,6 +7,7 @@ import {
   rpcStatus,
   type Timer,
 } from '@stratakv/core'
+import { errorMessage, queueMicrotask } from '@stratakv/core/internal'
 import { type CallOutcome, errorFromHttpStatus, errorFromResetCode, parseOutcome } from './call-status.ts'
 import type { SessionWaiter } from './channel-connection.ts'
 import { rejectCompressed } from './message-compression.ts'
@@ -93,7 +94,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
     } catch (cause) {
       // The session has just closed, or the metadata contains an invalid header. Nothing was sent in either case.
       const status = session.destroyed || session.closed ? rpcStatus.unavailable : rpcStatus.internal
-      this.finish(new RpcStatusError(status, cause instanceof Error ? cause.message : String(cause), { cause }))
+      this.finish(new RpcStatusError(status, errorMessage(cause), { cause }))
       return
     }
     this.stream = stream
@@ -145,7 +146,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
     try {
       run()
     } catch (cause) {
-      const detail = cause instanceof Error ? cause.message : String(cause)
+      const detail = errorMessage(cause)
       this.abort(cause instanceof RpcStatusError ? cause : new RpcStatusError(rpcStatus.internal, detail, { cause }))
     }
   }

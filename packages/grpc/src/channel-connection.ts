@@ -24,6 +24,7 @@ export interface ConnectionDeps {
   readonly clock: Clock
   readonly random: Random
   readonly security: ChannelSecurity | undefined
+  readonly openSocket?: (() => Promise<Socket>) | undefined
   /** Resolves a host name again while it is connected. Default: the system's resolver. */
   readonly resolve?: (host: string) => Promise<readonly { readonly address: string }[]>
 }
@@ -124,7 +125,7 @@ export class ChannelConnection {
       // Some addresses come from PD rather than from the user, so a malformed address must fail the same way as an
       // unreachable one.
       url = new URL(`${this.#deps.security === undefined ? 'http' : 'https'}://${this.#address}`)
-      attempt.socket = await this.#openSocket()
+      attempt.socket = await (this.#deps.openSocket?.() ?? this.#openSocket())
     } catch (error) {
       fail(error)
       return
@@ -135,6 +136,7 @@ export class ChannelConnection {
       return
     }
     const { socket } = attempt
+    if (this.#deps.clock.keepAlive !== undefined) socket.unref()
     const session = connectHttp2(url, {
       createConnection: () => socket,
       settings: { enablePush: false, initialWindowSize: streamWindowBytes },
@@ -196,7 +198,7 @@ export class ChannelConnection {
    */
   async #closeIfMoved(session: ClientHttp2Session, { remoteAddress }: Socket): Promise<void> {
     const { host } = splitAddress(this.#address)
-    if (isIP(host) !== 0 || this.#isResolving) return
+    if (isIP(host) !== 0 || this.#deps.openSocket !== undefined || this.#isResolving) return
     const { resolve = (name: string) => lookup(name, { all: true }) } = this.#deps
     this.#isResolving = true
     // A DNS outage must not close connections that work.

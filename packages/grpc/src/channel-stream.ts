@@ -6,6 +6,7 @@ import {
   RpcStatusError,
   rpcStatus,
 } from '@stratakv/core'
+import { queueMicrotask } from '@stratakv/core/internal'
 import type { CallOutcome } from './call-status.ts'
 import { ChannelCall, type ChannelContext, canceledByCaller } from './channel-call.ts'
 import { frameMessage } from './message-frames.ts'

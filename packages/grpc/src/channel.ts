@@ -8,6 +8,7 @@
  * const response = await rpc.unary('127.0.0.1:20160', tikvMethods.rawGet, request, { timeoutMs: 1000 })
  * await rpc.close()
  */
+import type { Socket } from 'node:net'
 import {
   type Clock,
   ClosedError,
@@ -33,6 +34,8 @@ export { type ChannelSecurityOptions, validChannelSecurity } from './channel-sec
 export interface GrpcRpcDeps {
   readonly clock: Clock
   readonly random: Random
+  /** Opens the connections, whatever their address. Default: TCP. @internal */
+  readonly openSocket?: (() => Promise<Socket>) | undefined
 }
 
 export interface GrpcRpcOptions {

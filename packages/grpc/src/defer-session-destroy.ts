@@ -1,4 +1,5 @@
 import type { Http2Session } from 'node:http2'
+import { setImmediate } from '@stratakv/core/internal'
 
 /**
  * Defers destroying a session until Node has processed all received bytes.

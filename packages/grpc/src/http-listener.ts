@@ -6,7 +6,7 @@
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import { type HttpResponse, type HttpRoute, textResponse } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, errorMessage, is } from '@stratakv/core/internal'
 import { compressResponse } from './compress-response.ts'
 import type { HttpRouter } from './http-router.ts'
 
@@ -79,7 +79,7 @@ async function handleRequest(
   } catch (error) {
     // A client disconnecting mid-request is not a server error.
     if (!request.socket.destroyed) onUnexpectedError(path, error)
-    return textResponse(500, error instanceof Error ? error.message : String(error))
+    return textResponse(500, errorMessage(error))
   }
 }
 

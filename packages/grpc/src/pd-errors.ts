@@ -1,4 +1,5 @@
 import { type ClusterId, RpcStatusError, rpcStatus, StrataError } from '@stratakv/core'
+import { isError } from '@stratakv/core/internal'
 import type { ErrorType } from '@stratakv/proto/pdpb'
 import { PdClientError } from './pd-client-error.ts'
 
@@ -8,7 +9,7 @@ export class PdUnavailableError extends StrataError {
   readonly endpoints: readonly string[]
   /** @param cause error of the last attempt */
   constructor(endpoints: readonly string[], cause: unknown) {
-    const detail = cause instanceof Error ? `: ${cause.message}` : ''
+    const detail = isError(cause) ? `: ${cause.message}` : ''
     const isRefused = cause instanceof NoPdLeaderError && cause.isConnectionRefused
     super(isRefused ? cause.message : `PD is unavailable at ${endpoints.join(', ')}${detail}`, { cause })
     this.endpoints = endpoints

@@ -1,7 +1,7 @@
 import { createServer as createHttpServer, type RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
 import { type Clock, type MemoryUsage, type MethodBinding, MiB } from '@stratakv/core'
-import { ByteQuota } from '@stratakv/core/internal'
+import { ByteQuota, setImmediate } from '@stratakv/core/internal'
 import { ActiveCalls } from './active-calls.ts'
 import { CallScheduler } from './call-scheduler.ts'
 import { createMethodRouter } from './method-routes.ts'
@@ -32,8 +32,8 @@ export interface RpcServerDeps {
 
 export interface RpcServerOptions {
   readonly host: string
-  /** 0 = any free port. */
-  readonly port: number
+  /** 0 = any free port. `undefined` = none, so that connections come only from `accept`. */
+  readonly port: number | undefined
   /** A larger request is rejected with RESOURCE_EXHAUSTED before it is decoded. */
   readonly maxReceiveBytes: number
   /**
@@ -68,6 +68,8 @@ export interface RpcServer {
   readonly unreadResponseBytes: number
   /** `requestBytes` and `unreadResponseBytes` as memory owners, the latter by connection. */
   memoryUsage(): MemoryUsage[]
+  /** Serves a connection that the caller has accepted. Its `remoteAddress` and `remotePort` must be unique. */
+  accept(socket: Socket): void
   /**
    * Stops accepting connections and sends GOAWAY. Once no request is in flight, streams end with UNAVAILABLE and
    * connections close. Connections that are still open after `graceMs` are destroyed. Idempotent.
@@ -145,6 +147,7 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
   }
   return {
     port: listener.port,
+    accept: (socket) => void (closing === undefined ? listener.accept(socket) : socket.destroy()),
     get connectionCount() {
       return listener.connectionCount
     },

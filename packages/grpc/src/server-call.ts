@@ -9,7 +9,7 @@ import {
   StrataError,
   type Timer,
 } from '@stratakv/core'
-import { ParseError } from '@stratakv/core/internal'
+import { errorMessage, ParseError } from '@stratakv/core/internal'
 import type { ActiveCalls } from './active-calls.ts'
 import type { CallScheduler } from './call-scheduler.ts'
 import { type CallOutcome, toTrailers } from './call-status.ts'
@@ -227,7 +227,7 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
       if (cause instanceof RpcStatusError) throw cause
       if (cause instanceof ParseError && cause.code === 'TOO_MANY_FIELDS')
         throw new RpcStatusError(rpcStatus.resourceExhausted, cause.message, { cause })
-      const detail = cause instanceof Error ? cause.message : String(cause)
+      const detail = errorMessage(cause)
       throw new RpcStatusError(rpcStatus.internal, `malformed request: ${detail}`, { cause })
     }
   }
@@ -247,7 +247,7 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
       return
     }
     this.context.reportUnexpectedError(this.method.path, error)
-    const detail = error instanceof Error ? error.message : String(error)
+    const detail = errorMessage(error)
     this.finish(new RpcStatusError(rpcStatus.internal, detail, { cause: error }))
   }
 

@@ -2,6 +2,7 @@ import { readFile, stat } from 'node:fs/promises'
 import type { PeerCertificate, SecureContextOptions, TLSSocket } from 'node:tls'
 import { createSecureContext } from 'node:tls'
 import { InvalidArgumentError, StrataError } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 
 export interface ServerSecurityOptions {
   /** PEM file with the server certificate, followed by any intermediate certificates. */
@@ -32,7 +33,7 @@ export class SecurityFilesError extends StrataError {
   readonly code = 'GRPC_SECURITY_FILES'
   readonly paths: readonly string[]
   constructor(paths: readonly string[], cause: unknown) {
-    super(`${paths.join(', ')}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
+    super(`${paths.join(', ')}: ${errorMessage(cause)}`, { cause })
     this.paths = paths
   }
 }

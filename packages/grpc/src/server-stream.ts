@@ -1,4 +1,5 @@
 import { type MethodDefinition, RpcStatusError, type RpcStream, rpcStatus, type StreamHandler } from '@stratakv/core'
+import { queueMicrotask } from '@stratakv/core/internal'
 import { type IncomingCall, requestCountError, ServerCall, type ServerContext } from './server-call.ts'
 
 /** `write` returns false once this many messages are unread. In-process streams have the same limit. */

@@ -27,6 +27,8 @@ export interface SharedPort {
   readonly connectionCount: number
   /** Returns the connection whose remote `address:port` is `clientAddress`. */
   connectionOf(clientAddress: string): Socket | undefined
+  /** Serves a connection that the caller has accepted. */
+  accept(socket: Socket): void
   /** Stops accepting connections. Open ones are kept. */
   stopListening(): Promise<void>
   /** Destroys all open connections and resolves when they have closed. */
@@ -35,8 +37,8 @@ export interface SharedPort {
 
 export interface SharedPortOptions {
   readonly host: string
-  /** 0 = any free port. */
-  readonly port: number
+  /** 0 = any free port. `undefined` = none, so that connections come only from `accept`. */
+  readonly port: number | undefined
   /**
    * Maximum open connections. At the limit, accepting a new connection closes the one whose client has sent the fewest
    * bytes; see {@link leastActive}.
@@ -90,9 +92,9 @@ export async function listenShared(
       tlsAcceptor.accept(socket)
     }
   })
-  await listen(server, host, port)
+  if (port !== undefined) await listen(server, host, port)
   const address = server.address()
-  const boundPort = typeof address === 'object' && address !== null ? address.port : port
+  const boundPort = typeof address === 'object' && address !== null ? address.port : 0
   return {
     port: boundPort,
     get connectionCount() {
@@ -100,6 +102,7 @@ export async function listenShared(
     },
     connectionOf: (clientAddress) =>
       [...sockets].find(({ remoteAddress, remotePort }) => `${remoteAddress}:${remotePort}` === clientAddress),
+    accept: (socket) => void server.emit('connection', socket),
     stopListening: () =>
       new Promise((resolve) => {
         // Not awaited: the `close` callback only runs once all open connections have ended.

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, isPromise, type StoreId } from '@stratakv/core'
-import { type Check, checkArgument, is } from '@stratakv/core/internal'
+import { type Check, checkArgument, is, isError } from '@stratakv/core/internal'
 import type { ClusterView } from './cluster-view.ts'
 import { type OperatorPlan, storesNeedingPeers } from './operator-plan.ts'
 import { isSchedulingDenied } from './placement/region-label.ts'
@@ -91,12 +91,11 @@ class CustomSchedulerInstance implements SchedulerInstance {
         : { ...idle, explanation: 'nothing needs to move' }
     } catch (error) {
       this.#avoid([])
-      const reason =
-        error instanceof Error
-          ? error.message
-          : typeof error === 'string'
-            ? error
-            : 'it threw a value that is not an Error'
+      const reason = isError(error)
+        ? error.message
+        : typeof error === 'string'
+          ? error
+          : 'it threw a value that is not an Error'
       return { ...idle, hasFailed: true, explanation: `the last run failed: ${reason}` }
     }
   }

@@ -1,5 +1,5 @@
 import type { Peer, PeerRole, Region, StoreMeta } from '@stratakv/core'
-import { fromHex, toHex } from '@stratakv/core/internal'
+import { errorMessage, fromHex, toHex } from '@stratakv/core/internal'
 import { invalidMetadataError } from './errors.ts'
 import { MetadataError } from './metadata-error.ts'
 import type { StoreSettings } from './stores.ts'
@@ -134,7 +134,7 @@ export class PersistedValues {
       try {
         return decode(JSON.parse(decoder.decode(bytes)) as never, key.slice(prefix.length))
       } catch (cause) {
-        throw this.#invalidEntry(key, cause instanceof Error ? cause.message : String(cause), { cause })
+        throw this.#invalidEntry(key, errorMessage(cause), { cause })
       }
     })
   }

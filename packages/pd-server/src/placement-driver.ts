@@ -648,6 +648,11 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return this.#tso.clockOffsetMs
   }
 
+  /** PD's time in Unix ms. Unlike a timestamp, reading it never writes to the disk. @internal */
+  unixMs(): number {
+    return this.#tso.unixMs()
+  }
+
   timestamps(count: number): Promise<Timestamp> {
     return this.#tso.allocate(count)
   }

@@ -1,4 +1,4 @@
-import type { Instant } from '@stratakv/core'
+import type { Clock, Instant } from '@stratakv/core'
 import { isNonNegativeInteger } from './persisted-values.ts'
 
 /** While PD's time is ahead of the wall clock, it advances at this fraction of the monotonic clock's rate. */
@@ -22,6 +22,7 @@ export interface ClockReading {
 export class TsoClock {
   #baseMs: number
   #baseAt: Instant
+  #last: ClockReading | undefined
 
   constructor(timeMs: number, now: Instant) {
     this.#baseMs = timeMs
@@ -35,6 +36,26 @@ export class TsoClock {
     this.#baseMs = unixMs
     this.#baseAt = now
     return unixMs
+  }
+
+  /** Advances PD's time to at least `timeMs`. */
+  skipTo(timeMs: number, now: Instant): void {
+    this.read(timeMs, now)
+    this.#last = undefined
+  }
+
+  /**
+   * Like `read`, for the clock's current time. Under a test's fake wall clock, PD's time advances by exactly the steps
+   * that the test makes, even if the test has set the clock back.
+   */
+  readFrom(clock: Clock): ClockReading {
+    const [unixMs, now] = [clock.unixMs(), clock.now()]
+    if (this.#last !== undefined && clock.isWallClockFake?.()) {
+      this.#baseMs = this.#last.timeMs + Math.max(0, unixMs - this.#last.unixMs)
+      this.#baseAt = now
+    }
+    this.#last = { timeMs: this.read(unixMs, now), unixMs }
+    return this.#last
   }
 }
 

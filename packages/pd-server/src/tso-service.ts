@@ -148,7 +148,7 @@ export class TsoService {
    * is durable. @throws the same errors as {@link TsoService.allocate}
    */
   async skipTo(physicalMs: number): Promise<void> {
-    this.#time.read(physicalMs, this.#deps.clock.now())
+    this.#time.skipTo(physicalMs, this.#deps.clock.now())
     // The allocation waits until a persisted window covers the new physical time. After a restart, timestamps resume
     // past the end of that window.
     await this.allocate(1)
@@ -177,17 +177,14 @@ export class TsoService {
   #allocateNow(count: number): TsoResult {
     const { clock, checkLeadership } = this.#deps
     checkLeadership()
-    const unixMs = clock.unixMs()
+    const { timeMs, unixMs } = this.#readClock()
     if (unixMs < this.#lastUnixMs) this.#events.add(1, 'system_time_slow')
     this.#lastUnixMs = unixMs
-    const now = clock.now()
-    return this.#allocator.allocate(this.#time.read(unixMs, now), now, count)
+    return this.#allocator.allocate(timeMs, clock.now(), count)
   }
 
   #readClock(): ClockReading {
-    const { clock } = this.#deps
-    const unixMs = clock.unixMs()
-    return { timeMs: this.#time.read(unixMs, clock.now()), unixMs }
+    return this.#time.readFrom(this.#deps.clock)
   }
 
   #reportOffset(offsetMs: number): void {

@@ -5,6 +5,7 @@ import {
   type Compressor,
   type FileLock,
   type FileSystem,
+  isPromise,
   type LogIndex,
   type MaybePromise,
   type MemoryUsage,
@@ -278,7 +279,7 @@ class RaftEngineImpl implements RaftEngine {
     if (region === undefined || firstIndex === undefined) return undefined
     if (index < firstIndex || index > region.lastIndex!) return undefined
     const result = this.#components.entryReader.read(region, region.positionOf(index), 1, 0)
-    return result instanceof Promise ? result.then(([entry]) => entry) : result[0]
+    return isPromise(result) ? result.then(([entry]) => entry) : result[0]
   }
 
   entries(
@@ -299,7 +300,7 @@ class RaftEngineImpl implements RaftEngine {
     const { clock, metrics } = this.#components
     const started = clock.now()
     const result = this.#components.entryReader.read(region, region.positionOf(from), to - from, maxBytes)
-    if (!(result instanceof Promise)) {
+    if (!isPromise(result)) {
       metrics.observeEntriesRead(clock.now() - started, result.length)
       return result
     }

@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 import { type Checksum, type Compressor, equalBytes, InvalidArgumentError, isPromise } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, errorMessage, is } from '@stratakv/core/internal'
 import { createChecksum, createCompressor, createKernels } from '@stratakv/wasm'
 
 /** Replacements for the built-in codecs of Raft Engine. */
@@ -49,7 +49,7 @@ function verify(argument: string, test: (data: Uint8Array) => void): void {
     try {
       test(data)
     } catch (cause) {
-      const detail = cause instanceof Error ? cause.message : String(cause)
+      const detail = errorMessage(cause)
       const reason = `fails a known-answer test with ${length} bytes: ${detail}`
       throw Object.assign(new InvalidArgumentError(argument, reason), { cause })
     }

@@ -26,8 +26,8 @@ const minHeadroomBytes = GiB(1)
  * within a second.
  *
  * Writes that add data (puts to CF default or lock: raw values, prewrites) are rejected, and so are one-phase commits
- * of values. Writes that finish transactions or free space (commit and rollback records, deletes, range deletes) are
- * allowed.
+ * of values. Writes that finish transactions or free space (commit and rollback records, deletes and their
+ * prewrites, range deletes) are allowed.
  */
 export class DiskSpaceGuard {
   readonly #getReserveBytes: () => number
@@ -67,14 +67,14 @@ export class DiskSpaceGuard {
 
   /**
    * Returns the reason to reject these changes, or `undefined` if they are allowed.
-   * @param addsData true for a one-phase commit of short values; see `KvContext.addsData`
+   * @param addsData see `KvContext.addsData`
    */
-  rejectionReason(changes: readonly Modify[], addsData = false): string | undefined {
+  rejectionReason(changes: readonly Modify[], addsData?: boolean): string | undefined {
     if (!this.isLow) return undefined
     const putsData = changes.some(
       (change) => change.type === 'put' && (change.cf === 'default' || change.cf === 'lock'),
     )
-    if (!putsData && !addsData) return undefined
+    if (!(addsData ?? putsData)) return undefined
     return `only ${this.#availableBytes} bytes are free, below storage.reserve-space (${this.#getReserveBytes()}): free disk space or delete data`
   }
 }

@@ -1,4 +1,5 @@
 import type { ApiVersionName, ClusterId, LogIndex, Region, RegionEpoch, StoreId, Term } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 import { regionFromMessage, regionToMessage } from '@stratakv/proto'
 import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import * as metapb from '@stratakv/proto/metapb'
@@ -230,6 +231,6 @@ function decodeRecord<T>(key: Uint8Array, decode: () => T): T {
   try {
     return decode()
   } catch (cause) {
-    throw stateRecordError(key, cause instanceof Error ? cause.message : String(cause), { cause })
+    throw stateRecordError(key, errorMessage(cause), { cause })
   }
 }

@@ -68,10 +68,7 @@ export function loadBinding(): LoadedBinding {
   let cause: unknown
   for (const libc of process.platform === 'linux' ? ['-glibc', '-musl'] : ['']) {
     try {
-      // A bundle in CommonJS format has `__filename` instead of `import.meta`.
-      const require = createRequire(createRequire(import.meta.url ?? __filename).resolve('@harperfast/rocksdb-js'))
-      const path = require.resolve(`@harperfast/rocksdb-js-${process.platform}-${process.arch}${libc}`)
-      const native: Binding = require(path)
+      const { native, path } = loadAddon(`@harperfast/rocksdb-js-${process.platform}-${process.arch}${libc}`)
       // RocksDB's threads must end before the process destroys its static objects.
       if (isMainThread && !closesOnExit) process.on('exit', () => native.shutdownOnExit())
       closesOnExit = true
@@ -81,4 +78,28 @@ export function loadBinding(): LoadedBinding {
     }
   }
   throw new RocksdbUnavailableError(cause)
+}
+
+function loadAddon(name: string): LoadedBinding {
+  // A bundle in CommonJS format has `__filename` instead of `import.meta`.
+  const require = createRequire(import.meta.url ?? __filename)
+  // File tracers, such as those of Next.js and Nitro, copy only the packages that are named literally.
+  const loaders: Record<string, () => Binding> = {
+    '@harperfast/rocksdb-js-darwin-arm64': () => require('@harperfast/rocksdb-js-darwin-arm64'),
+    '@harperfast/rocksdb-js-darwin-x64': () => require('@harperfast/rocksdb-js-darwin-x64'),
+    '@harperfast/rocksdb-js-linux-arm64-glibc': () => require('@harperfast/rocksdb-js-linux-arm64-glibc'),
+    '@harperfast/rocksdb-js-linux-arm64-musl': () => require('@harperfast/rocksdb-js-linux-arm64-musl'),
+    '@harperfast/rocksdb-js-linux-x64-glibc': () => require('@harperfast/rocksdb-js-linux-x64-glibc'),
+    '@harperfast/rocksdb-js-linux-x64-musl': () => require('@harperfast/rocksdb-js-linux-x64-musl'),
+    '@harperfast/rocksdb-js-win32-arm64': () => require('@harperfast/rocksdb-js-win32-arm64'),
+    '@harperfast/rocksdb-js-win32-x64': () => require('@harperfast/rocksdb-js-win32-x64'),
+  }
+  let path: string
+  try {
+    // The binaries are dependencies of this package, which a traced build lacks.
+    path = createRequire(require.resolve('@harperfast/rocksdb-js')).resolve(name)
+  } catch {
+    return { path: require.resolve(name), native: loaders[name]!() }
+  }
+  return { path, native: require(path) }
 }

@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import { Worker } from 'node:worker_threads'
 import type { ColumnFamily, Logger } from '@stratakv/core'
+import { queueMicrotask } from '@stratakv/core/internal'
 import {
   type BlockedTimer,
   openBlockedTimer,

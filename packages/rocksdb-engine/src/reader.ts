@@ -1,5 +1,5 @@
-import { setImmediate as nextIteration } from 'node:timers/promises'
 import { ClosedError, type ColumnFamily, type MaybePromise, type StrataError, systemClock } from '@stratakv/core'
+import { nextIteration, setImmediate } from '@stratakv/core/internal'
 import { type Database, notCached, type ScanRequest, type ScanResult } from './database.ts'
 import type { ReadPool } from './read-pool.ts'
 import type { SharedSnapshot, SharedSnapshots } from './shared-snapshots.ts'

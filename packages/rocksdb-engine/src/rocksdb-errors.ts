@@ -1,4 +1,5 @@
 import { EngineCorruptionError, FileIoError, FileLockedError, NoSpaceError, StrataError } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 
 /** The version of `@harperfast/rocksdb-js` in `package.json`. */
 export const bindingVersion = '2.15.0'
@@ -17,7 +18,7 @@ export class RocksdbUnavailableError extends StrataError {
   readonly platform: string
   constructor(cause: unknown) {
     const platform = `${process.platform}-${process.arch}`
-    const detail = (cause instanceof Error ? cause.message : String(cause)).split('\n')[0]
+    const detail = errorMessage(cause).split('\n')[0]
     super(
       `cannot load RocksDB on ${platform} with Node.js ${process.versions.node} (${detail}). ` +
         `${installAdvice()}. ` +

@@ -1,3 +1,4 @@
+import { setImmediate } from '@stratakv/core/internal'
 import type { NativeTransaction } from './binding.ts'
 import { commitNumberKey, type Database } from './database.ts'
 

@@ -1,4 +1,3 @@
-import { setImmediate } from 'node:timers/promises'
 import {
   type ColumnFamily,
   type EngineIterator,
@@ -10,7 +9,7 @@ import {
   MiB,
   type StrataError,
 } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, nextIteration } from '@stratakv/core/internal'
 import type { NativeColumnFamily } from './binding.ts'
 import { commitNumberKey, type Database } from './database.ts'
 import type { SharedSnapshots } from './shared-snapshots.ts'
@@ -197,7 +196,7 @@ export class WriteQueue {
     const { id } = transaction
     try {
       for (let index = 0; index < changes.length; index++) {
-        if (index > 0 && index % changesPerSlice === 0) await setImmediate()
+        if (index > 0 && index % changesPerSlice === 0) await nextIteration()
         const change = changes[index]!
         if (change.type === 'put') handles[change.cf].putSync(change.key as NativeKey, change.value, id)
         else handles[change.cf].removeSync(change.key as NativeKey, id)

@@ -441,7 +441,7 @@ export class CommandScheduler {
   #onProcessed<R>(task: Task<R>, result: WriteResult<R>): void {
     // Store the guards first, so that any failure from here on releases them.
     task.guards = result.keyGuards ?? noGuards
-    if (result.addsData) task.target = { ...task.target, addsData: true }
+    if (result.addsData !== undefined) task.target = { ...task.target, addsData: result.addsData }
     this.#releaseSnapshot(task)
     this.#handleResult(task, result)
   }

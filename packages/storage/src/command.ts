@@ -57,7 +57,7 @@ export interface WriteResult<R> {
    * applied.
    */
   readonly respondAt?: 'proposed'
-  /** True if a one-phase commit writes new values. Passed to the `Kv` as `KvContext.addsData`. */
+  /** Whether a prewrite has new values. Passed to the `Kv` as `KvContext.addsData`. */
   readonly addsData?: boolean
   /**
    * Replaces `Kv.write` for this write and has the same contract. API V2 uses it to assign timestamps to raw key

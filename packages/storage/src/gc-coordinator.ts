@@ -57,6 +57,8 @@ export interface GcCoordinatorOptions {
   readonly lifeTimeMs: number
   /** `gc.run-interval`: the time between two runs. */
   readonly runIntervalMs: number
+  /** How long clients get to learn of a new safe point before stores do. Default: 100 s, as in TiDB. */
+  readonly noticeMs?: number
 }
 
 /** Result of one GC run. `safePoint` is the safe point after the run. */
@@ -174,7 +176,7 @@ export class GcCoordinator {
     if (safePoint <= current)
       return { type: 'blocked', safePoint: current, blockedBy: `service ${minServiceSafePoint.serviceId}` }
     await placementDriver.advanceTxnSafePoint(safePoint)
-    await this.#sleep(safePointCacheIntervalMs)
+    await this.#sleep(this.#options.noticeMs ?? safePointCacheIntervalMs)
     this.#lastSafePoint = await placementDriver.updateGcSafePoint(safePoint, builtInGcCaller)
     if (this.#lastSafePoint < safePoint) return { type: 'external', safePoint: this.#lastSafePoint }
     return { type: 'advanced', safePoint, resolvedLockCount: resolvedCount }

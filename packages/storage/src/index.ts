@@ -59,8 +59,9 @@ export {
   invalidKeyRangesError,
   rawKeyTooLargeError,
 } from './errors.ts'
-export type { GarbageCollectorDeps, GarbageCollectorOptions } from './gc/garbage-collector.ts'
+export { GarbageCollector, type GarbageCollectorDeps, type GarbageCollectorOptions } from './gc/garbage-collector.ts'
 export {
+  collectBatch,
   defaultGcWorkerOptions,
   type GcEvent,
   GcWorker,

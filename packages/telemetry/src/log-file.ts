@@ -1,6 +1,7 @@
 import { readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { basename, dirname, extname, join } from 'node:path'
 import { type Clock, StrataError } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 import type pino from 'pino'
 import { loadPino } from '../commonjs.cjs'
 
@@ -20,7 +21,7 @@ export class LogFileError extends StrataError {
   readonly code = 'SERVER_LOG_FILE'
   readonly path: string
   constructor(path: string, options: { readonly cause: unknown }) {
-    const reason = options.cause instanceof Error ? options.cause.message : String(options.cause)
+    const reason = errorMessage(options.cause)
     super(`log.file.filename: cannot write ${path}: ${reason}`, options)
     this.path = path
   }

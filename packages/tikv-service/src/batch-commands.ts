@@ -10,6 +10,7 @@ import {
   rpcStatus,
   type StreamHandler,
 } from '@stratakv/core'
+import { errorMessage, queueMicrotask } from '@stratakv/core/internal'
 import type { KvPair } from '@stratakv/proto/kvrpcpb'
 import {
   type BatchCommandsRequest,
@@ -215,7 +216,7 @@ class BatchSession {
       return
     }
     this.#deps.onUnexpectedError(`BatchCommands ${name}`, error)
-    const detail = error instanceof Error ? error.message : String(error)
+    const detail = errorMessage(error)
     this.#fail(new RpcStatusError(rpcStatus.internal, detail))
   }
 

@@ -12,7 +12,7 @@ import {
   StrataError,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
-import { withCatch } from '@stratakv/core/internal'
+import { errorMessage, withCatch } from '@stratakv/core/internal'
 import { DefaultNotFoundError, MvccCorruptionError } from '@stratakv/mvcc'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { regionErrorToMessage } from './region-error-message.ts'
@@ -34,7 +34,7 @@ export function stringErrorResponses<Res extends { regionError: errorpb.Error | 
 ): ErrorResponses<Res> {
   return {
     region: (regionError) => ({ ...empty(), regionError }),
-    command: (error) => ({ ...empty(), error: error instanceof Error ? error.message : String(error) }),
+    command: (error) => ({ ...empty(), error: errorMessage(error) }),
   }
 }
 

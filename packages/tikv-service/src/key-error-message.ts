@@ -1,4 +1,5 @@
 import { KeyModeError, StrataError, type WaitForEdge } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 import {
   AlreadyExistError,
   AssertionFailedError,
@@ -118,5 +119,5 @@ function formatDebugString(error: unknown): string {
     const variant = isRangeError ? 'InvalidKeyRangeMode' : error.code.split(':').at(-1)
     return `Error(${variant} { ${error.message} })`
   }
-  return `Error(Other(${error instanceof Error ? error.message : String(error)}))`
+  return `Error(Other(${errorMessage(error)}))`
 }

@@ -1,4 +1,5 @@
 import { emptyBytes } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 import { KeyIsLockedError, MvccWriteConflictError } from '@stratakv/mvcc'
 import { tikvMethods } from '@stratakv/proto'
 import * as coprocessor from '@stratakv/proto/coprocessor'
@@ -14,7 +15,7 @@ interface OptionalCommand<Res> {
   readonly alternative: string
 }
 
-const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error))
+const messageOf = (error: unknown) => errorMessage(error)
 const keyError = (error: unknown) =>
   typeof error === 'string' ? kvrpcpb.KeyError.create({ abort: error }) : keyErrorToMessage(error)
 

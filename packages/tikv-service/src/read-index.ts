@@ -1,4 +1,5 @@
 import type { KvContext, LogIndex, MaybePromise, ReplicaRead } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 import { encodeKey, KeyIsLockedError } from '@stratakv/mvcc'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { type ReadIndexRequest, ReadIndexResponse } from '@stratakv/proto/kvrpcpb'
@@ -18,7 +19,7 @@ const errorResponses: ErrorResponses<ReadIndexResponse> = {
     error instanceof KeyIsLockedError
       ? ReadIndexResponse.create({ locked: lockInfoToMessage(error.lockInfo) })
       : ReadIndexResponse.create({
-          regionError: errorpb.Error.create({ message: error instanceof Error ? error.message : String(error) }),
+          regionError: errorpb.Error.create({ message: errorMessage(error) }),
         }),
 }
 

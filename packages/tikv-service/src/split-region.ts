@@ -1,4 +1,5 @@
 import type { ApiVersion, KvContext, MaybePromise, Region } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 import { encodeKey } from '@stratakv/mvcc'
 import { regionToMessage } from '@stratakv/proto'
 import * as errorpb from '@stratakv/proto/errorpb'
@@ -17,7 +18,7 @@ const errorResponses: ErrorResponses<SplitRegionResponse> = {
   // Other errors are also reported as region errors, because TiKV 6.1 clients check only `region_error`.
   command: (error) =>
     SplitRegionResponse.create({
-      regionError: errorpb.Error.create({ message: error instanceof Error ? error.message : String(error) }),
+      regionError: errorpb.Error.create({ message: errorMessage(error) }),
     }),
 }
 

@@ -1,4 +1,4 @@
-import { CompressedBlockError, type CompressedBlockErrorReason, type Compressor } from '@stratakv/core'
+import { CompressedBlockError, type Compressor } from '@stratakv/core'
 import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import {
   assertAcceleration,
@@ -125,7 +125,7 @@ function writeLiterals(data: Uint8Array, from: number, count: number, target: Ui
 function decompress(block: Uint8Array, rawLength: number): Uint8Array {
   const end = block.length
   checkPlausibleLength(end, rawLength)
-  const blockError = (reason: CompressedBlockErrorReason, offset = end) =>
+  const blockError = (reason: CompressedBlockError['reason'], offset = end) =>
     new CompressedBlockError(reason, offset, end, rawLength)
   const target = new Uint8Array(rawLength)
   let at = 0

@@ -1,4 +1,5 @@
 import { type RegionWithLeader, type RpcStatusError, rpcStatus, type StoreId } from '@stratakv/core'
+import { isError } from '@stratakv/core/internal'
 import { regionFromMessage } from '@stratakv/proto'
 import type { Error as FeedError } from '@stratakv/proto/cdcpb'
 import * as errorpb from '@stratakv/proto/errorpb'
@@ -25,7 +26,7 @@ export function isFatal({ status }: RpcStatusError): boolean {
 
 /** @throws ChangesUnavailableError if `error` arose because another cluster has taken over PD's addresses */
 export function throwIfOtherCluster(error: Error): void {
-  for (let cause: unknown = error; cause instanceof Error; cause = cause.cause) {
+  for (let cause: unknown = error; isError(cause); cause = cause.cause) {
     if ('code' in cause && cause.code === 'PD_CLIENT_CLUSTER_MISMATCH')
       throw new ChangesUnavailableError(`the cluster of this change feed is gone: ${cause.message}`, { cause })
   }

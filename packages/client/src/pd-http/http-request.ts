@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { type IncomingMessage, request as requestHttp } from 'node:http'
 import { request as requestHttps } from 'node:https'
+import type { Socket } from 'node:net'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
 
@@ -19,6 +20,8 @@ export interface HttpRequestOptions {
   readonly headers?: Readonly<Record<string, string>>
   /** If omitted, TLS is not used. */
   readonly security?: ChannelSecurityOptions | undefined
+  /** A connection to use instead of one to `address`. It is closed afterwards. */
+  readonly socket?: Socket | undefined
   readonly timeoutMs: number
   readonly signal?: AbortSignal | undefined
 }
@@ -31,6 +34,7 @@ const validRequestOptions = is.object<HttpRequestOptions>({
   json: is.optional(is.string),
   headers: is.optional(is.record),
   security: validChannelSecurity,
+  socket: is.optional(is.implementing('Socket', 'write')),
   timeoutMs: is.number(0),
   signal: is.optional(is.abortSignal),
 })
@@ -52,11 +56,11 @@ export async function sendHttpRequest(call: HttpRequestOptions): Promise<HttpCli
   const { address, security, path, body, json } = call
   const read = (file: string | undefined) => (file === undefined ? undefined : readFile(file))
   const [ca, cert, key] = await Promise.all([security?.caPath, security?.certPath, security?.keyPath].map(read))
-  const { method, timeoutMs: timeout, signal } = call
+  const { method, timeoutMs: timeout, signal, socket } = call
   const payload = json ?? (body === undefined ? '' : JSON.stringify(body))
   // Node would send the body of a GET or DELETE request without a length.
   const headers = { 'content-type': 'application/json', 'content-length': Buffer.byteLength(payload), ...call.headers }
-  const options = { method, timeout, signal, headers, ca, cert, key }
+  const options = { method, timeout, signal, headers, ca, cert, key, ...(socket && { createConnection: () => socket }) }
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const request = security === undefined ? requestHttp : requestHttps
     const clientRequest = request(`${security === undefined ? 'http' : 'https'}://${address}${path}`, options, resolve)

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, StrataError } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, errorMessage, is } from '@stratakv/core/internal'
 import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
 import { type HttpClientResponse, type HttpRequestOptions, sendHttpRequest } from './http-request.ts'
 
@@ -8,7 +8,7 @@ export class PdHttpUnreachableError extends StrataError {
   readonly code = 'PD_HTTP_UNREACHABLE'
   readonly endpoints: readonly string[]
   constructor(endpoints: readonly string[], cause: unknown) {
-    const reason = cause instanceof Error ? cause.message : String(cause)
+    const reason = errorMessage(cause)
     super(`cannot connect to PD at ${endpoints.join(', ')}: ${reason}`, { cause })
     this.endpoints = endpoints
   }

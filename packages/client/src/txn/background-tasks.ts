@@ -38,7 +38,12 @@ export class BackgroundTasks {
     const controller = new AbortController()
     const running = task(controller.signal).then(ignore, ignore)
     this.#running.set(running, controller)
-    void running.then(() => this.#running.delete(running))
+    // A process that exits now would leave locks, for which other clients have to wait.
+    const release = this.#clock.keepAlive?.()
+    void running.then(() => {
+      this.#running.delete(running)
+      release?.()
+    })
     return true
   }
 

@@ -23,6 +23,11 @@ export interface TransactionOptions extends CommitOptions, Partial<MemBufferLimi
    * 50,000.
    */
   readonly lockWaitTimeoutMs?: number | undefined
+  /**
+   * Pessimistic transactions only: the initial TTL of their locks, in milliseconds, which is how long a crashed client
+   * blocks others. Heartbeats extend it. Default: 20,000.
+   */
+  readonly lockTtlMs?: number | undefined
 }
 
 /**

@@ -10,4 +10,6 @@ export interface CommittingTxn {
    * of those locks.
    */
   readonly forUpdateTs?: Timestamp
+  /** The initial TTL of pessimistic locks, if it is not the default. */
+  readonly lockTtlMs?: number | undefined
 }

@@ -1,5 +1,5 @@
 import type { Timestamp } from '@stratakv/core'
-import { toHex } from '@stratakv/core/internal'
+import { errorMessage, isError, toHex } from '@stratakv/core/internal'
 import { ClientError } from '../errors.ts'
 
 /**
@@ -90,7 +90,7 @@ export class UndeterminedCommitError extends ClientError {
   override readonly isUndetermined = true
   readonly startTs: Timestamp
   constructor(startTs: Timestamp, cause: unknown) {
-    const detail = cause instanceof Error ? ` (${cause.message})` : ''
+    const detail = isError(cause) ? ` (${cause.message})` : ''
     super(
       `transaction ${startTs} may or may not be committed, now or later: the commit request got no response${detail}. ` +
         'Read the keys that it wrote before retrying',
@@ -193,7 +193,7 @@ export class ProtocolViolationError extends ClientError {
 export class TimestampUnavailableError extends ClientError {
   readonly code = 'CLIENT_TIMESTAMP_UNAVAILABLE'
   constructor(what: 'timestamp' | 'safe point', cause: unknown) {
-    super(`failed to get a ${what} from PD: ${cause instanceof Error ? cause.message : String(cause)}`, {
+    super(`failed to get a ${what} from PD: ${errorMessage(cause)}`, {
       cause,
     })
   }

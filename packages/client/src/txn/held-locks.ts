@@ -159,7 +159,7 @@ export class HeldLocks {
     // holding any of the others.
     const keys = [...missing].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, mutation]) => mutation)
     this.#primary ??= keys[0]!.key
-    this.#heartbeat ??= new LockHeartbeat(this.#env, this.#txn, this.#primary, managedLockTtlMs)
+    this.#heartbeat ??= new LockHeartbeat(this.#env, this.#txn, this.#primary, this.#txn.lockTtlMs ?? managedLockTtlMs)
     const acquisition = new LockAcquisition(this.#env, this.#txn, {
       primary: this.#primary,
       holdsNoLocks: this.#held.size === 0,

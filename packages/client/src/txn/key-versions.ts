@@ -6,12 +6,10 @@ import { throwIfServerError } from '../raw-responses.ts'
 import { txnCommands } from './commands.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
-/** The operation of an MVCC record or lock. `lock` means that the key was locked without changing its value. */
-export type VersionKind = 'put' | 'delete' | 'lock' | 'rollback'
-
 /** One MVCC write record of a key. */
 export interface KeyVersion {
-  readonly kind: VersionKind
+  /** The operation of an MVCC record or lock. `lock` means that the key was locked without changing its value. */
+  readonly kind: 'put' | 'delete' | 'lock' | 'rollback'
   readonly startTs: Timestamp
   readonly commitTs: Timestamp
   /** Set only for `put`. */
@@ -21,7 +19,7 @@ export interface KeyVersion {
 /** The MVCC records of a transactional key, including those that are no longer visible to any read. */
 export interface KeyVersions {
   /** The lock of a transaction that is still running or whose client has crashed. */
-  readonly lock?: { readonly kind: VersionKind; readonly startTs: Timestamp; readonly primary: Uint8Array }
+  readonly lock?: { readonly kind: KeyVersion['kind']; readonly startTs: Timestamp; readonly primary: Uint8Array }
   /** Newest first. GC removes old versions. */
   readonly versions: readonly KeyVersion[]
 }
@@ -52,7 +50,7 @@ export function readVersions(env: TxnEnv, key: Bytes, { signal }: TxnCallOptions
   })
 }
 
-function kindOf(op: kvrpcpb.Op): VersionKind {
+function kindOf(op: kvrpcpb.Op): KeyVersion['kind'] {
   if (op === kvrpcpb.Op.Put) return 'put'
   if (op === kvrpcpb.Op.Del) return 'delete'
   return op === kvrpcpb.Op.Rollback ? 'rollback' : 'lock'

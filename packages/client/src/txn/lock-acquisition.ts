@@ -193,7 +193,7 @@ export class LockAcquisition {
   #buildRequest(keys: readonly Mutation[]): kvrpcpb.PessimisticLockRequest {
     const { clock } = this.#env
     const { primary, deadline } = this.#options
-    const { startTs, beganAt } = this.#txn
+    const { startTs, beganAt, lockTtlMs = managedLockTtlMs } = this.#txn
     const hasWritten = isWritten(keys[0]!)
     const forUpdateTs = hasWritten ? startTs : this.#forUpdateTs
     const now = clock.now()
@@ -209,7 +209,7 @@ export class LockAcquisition {
       primaryLock: primary,
       startVersion: startTs,
       forUpdateTs,
-      lockTtl: managedLockTtlMs + Math.ceil(now - beganAt),
+      lockTtl: lockTtlMs + Math.ceil(now - beganAt),
       isFirstLock: this.#isFirstLock(keys),
       // A negative timeout means no wait, and 0 would select the store's default timeout.
       waitTimeout: remainingMs <= 0 ? -1 : Math.min(remainingMs, maxStoreWaitMs),

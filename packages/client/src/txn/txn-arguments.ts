@@ -1,6 +1,7 @@
 import { is } from '@stratakv/core/internal'
 import { validReadFrom } from '../follower-reader.ts'
 import type { BackgroundTasksOptions } from './background-tasks.ts'
+import { managedLockTtlMs } from './commit-plan.ts'
 import type { LockResolverOptions } from './lock-resolver.ts'
 import type { ResolveLocksOptions } from './scan-and-resolve-locks.ts'
 import type { RunOptions, SnapshotAtOptions, TxnClientOptions } from './txn-client.ts'
@@ -15,6 +16,7 @@ export const validRunOptions = is.options<RunOptions>({
   mode: is.oneOf('optimistic', 'pessimistic'),
   signal: is.abortSignal,
   lockWaitTimeoutMs: is.number(0),
+  lockTtlMs: is.integer(1, managedLockTtlMs),
   asyncCommit: is.boolean,
   onePhaseCommit: is.boolean,
   maxEntries: is.integer(0),

@@ -165,15 +165,16 @@ export class TxnClient {
     mode,
     ...options
   }: RunOptions<Mode> = {}): Promise<TransactionByMode[Mode]> {
-    if (mode !== 'pessimistic' && options.lockWaitTimeoutMs !== undefined) {
-      throw new InvalidArgumentError('options.lockWaitTimeoutMs', "requires mode: 'pessimistic'")
+    if (mode !== 'pessimistic' && (options.lockWaitTimeoutMs ?? options.lockTtlMs) !== undefined) {
+      const name = options.lockTtlMs === undefined ? 'lockWaitTimeoutMs' : 'lockTtlMs'
+      throw new InvalidArgumentError(`options.${name}`, "requires mode: 'pessimistic'")
     }
     const beganAt = this.#env.clock.now()
     const startTs = this.#noteIssued(await this.timestamp({ signal }))
     const txn = { startTs, beganAt }
     const transaction =
       mode === 'pessimistic'
-        ? new PessimisticTransaction(this.#env, txn, options)
+        ? new PessimisticTransaction(this.#env, { ...txn, lockTtlMs: options.lockTtlMs }, options)
         : new Transaction(this.#env, txn, options)
     return transaction as TransactionByMode[Mode]
   }

@@ -9,6 +9,7 @@ import {
   type StoreId,
   type Timer,
 } from '@stratakv/core'
+import { queueMicrotask } from '@stratakv/core/internal'
 import { GrpcSetupError } from '../grpc-setup-error.ts'
 import { checkHandshake, type Handshake, handshakeHeaders, handshakeMethod } from './handshake.ts'
 import { batchRaftMethod } from './raw-messages.ts'

@@ -1,5 +1,5 @@
 import type { Clock, LogIndex, Random, Term } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, queueMicrotask } from '@stratakv/core/internal'
 import {
   AsyncReadyNode,
   type ConfChangeSingle,

@@ -12,7 +12,7 @@ import {
   type Timer,
   unary,
 } from '@stratakv/core'
-import { checkArgument } from '@stratakv/core/internal'
+import { checkArgument, queueMicrotask } from '@stratakv/core/internal'
 import { resolvePdConfig } from '@stratakv/pd-scheduler/internal'
 import { defaultVersion } from '../cluster-version.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'

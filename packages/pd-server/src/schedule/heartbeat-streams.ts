@@ -6,6 +6,7 @@ import {
   type RegionOperator,
   type StoreId,
 } from '@stratakv/core'
+import { queueMicrotask } from '@stratakv/core/internal'
 
 /** Maximum number of queued operator steps per store. Further ones are dropped and resent later. */
 export const maxQueuedSteps = 1024

@@ -6,6 +6,7 @@ import {
   StrataError,
   textResponse,
 } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 import { HttpRouter } from '@stratakv/grpc/http-router'
 import { MemberError } from '../member/member-error.ts'
 import { addressOfMember, type GroupMember } from '../member/member-info.ts'
@@ -72,7 +73,7 @@ async function forwardToLeader(
   try {
     return await deps.forward(request, leader)
   } catch (error) {
-    return textResponse(500, `redirect failed: ${error instanceof Error ? error.message : String(error)}\n`)
+    return textResponse(500, `redirect failed: ${errorMessage(error)}\n`)
   }
 }
 

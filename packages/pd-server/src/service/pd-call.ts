@@ -11,6 +11,7 @@ import {
   StrataError,
   unary,
 } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 import type { MessageDefinition } from '@stratakv/proto'
 import { ErrorType, type RequestHeader, type ResponseHeader } from '@stratakv/proto/pdpb'
 import { PdNotLeaderError } from '../member/member-errors.ts'
@@ -127,7 +128,7 @@ export function toStatusError(error: unknown): RpcStatusError {
   if (error instanceof PdRequestError && error.code === 'PD_BUSY')
     return new RpcStatusError(rpcStatus.resourceExhausted, error.message, errorOptions)
   const status = isUnexpectedError(error) ? rpcStatus.internal : rpcStatus.unknown
-  return new RpcStatusError(status, error instanceof Error ? error.message : String(error), errorOptions)
+  return new RpcStatusError(status, errorMessage(error), errorOptions)
 }
 
 function withoutScheme(url: string): string {

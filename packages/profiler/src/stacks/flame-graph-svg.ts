@@ -1,5 +1,5 @@
 import { checkArgument, is } from '@stratakv/core/internal'
-import type { FrameKind } from './frame-kind.ts'
+import type { FunctionInfo } from './frame-kind.ts'
 import { type StackNode, type StackTree, stackTreeCheck } from './stack-tree.ts'
 
 /** Sizes in pixels. */
@@ -10,7 +10,7 @@ const characterWidth = 7
 /** Minimum box width. Narrower boxes are omitted. */
 const minBoxWidth = 0.5
 
-const colors: Readonly<Record<FrameKind, string>> = {
+const colors: Readonly<Record<FunctionInfo['kind'], string>> = {
   source: '#f0a35e',
   package: '#e3c567',
   node: '#9bc1a0',

@@ -1,22 +1,20 @@
 import type { Frame } from './profile-builder.ts'
 
-/**
- * The origin of a function's code:
- *
- * - `source`: the application itself.
- * - `package`: a package in `node_modules`.
- * - `node`: Node's JavaScript internals.
- * - `wasm`: WebAssembly.
- * - `native`: native code, such as system calls and the garbage collector.
- */
-export type FrameKind = 'source' | 'package' | 'node' | 'wasm' | 'native'
-
 /** A function as displayed. Two frames are the same function if their name and file match. */
 export interface FunctionInfo {
   readonly name: string
   /** Empty for native code. */
   readonly file: string
-  readonly kind: FrameKind
+  /**
+   * The origin of a function's code:
+   *
+   * - `source`: the application itself.
+   * - `package`: a package in `node_modules`.
+   * - `node`: Node's JavaScript internals.
+   * - `wasm`: WebAssembly.
+   * - `native`: native code, such as system calls and the garbage collector.
+   */
+  readonly kind: 'source' | 'package' | 'node' | 'wasm' | 'native'
 }
 
 /** Display names for V8's pseudo-frames. */

@@ -7,7 +7,7 @@
  */
 export type { Profile } from 'pprof-format'
 export { renderFlameGraphSvg } from './flame-graph-svg.ts'
-export type { FrameKind, FunctionInfo } from './frame-kind.ts'
+export type { FunctionInfo } from './frame-kind.ts'
 export { type FunctionTotal, functionTotals } from './function-totals.ts'
 export type { Frame, LocateFrame } from './profile-builder.ts'
 export { decodeProfile, encodeProfile } from './profile-codec.ts'

@@ -5,6 +5,7 @@ import {
   EngineCorruptionError,
   EnginePoisonedError,
   type EngineReader,
+  isPromise,
   type KvEngine,
   type LogIndex,
   type MaybePromise,
@@ -344,7 +345,7 @@ class KvRaftLog implements RaftLogEngine {
       })
     try {
       const payloads = reader.getMany('raft', keys)
-      if (!(payloads instanceof Promise)) return check(payloads)
+      if (!isPromise(payloads)) return check(payloads)
       return payloads.then(check, (error: unknown) => {
         throw this.#translateError(error)
       })

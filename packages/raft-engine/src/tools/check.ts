@@ -17,13 +17,6 @@ import {
 import { ToolProgress } from './tool-progress.ts'
 
 /**
- * - `error`: data is lost, or recovery rejects the log.
- * - `warning`: recovery will ignore or truncate the affected bytes, and data may be lost.
- * - `info`: normal leftovers of a crash, preallocation or recycling.
- */
-export type LogFindingSeverity = 'error' | 'warning' | 'info'
-
-/**
  * - `header`: the file header is corrupt.
  * - `batch`: a batch in the middle of the log is corrupt.
  * - `tail`: there are bytes after the last batch of a queue.
@@ -34,7 +27,12 @@ export type LogFindingSeverity = 'error' | 'warning' | 'info'
 export type LogFindingCode = 'header' | 'batch' | 'tail' | 'entries' | 'skipped' | 'hole'
 
 export interface LogFinding {
-  readonly severity: LogFindingSeverity
+  /**
+   * - `error`: data is lost, or recovery rejects the log.
+   * - `warning`: recovery will ignore or truncate the affected bytes, and data may be lost.
+   * - `info`: normal leftovers of a crash, preallocation or recycling.
+   */
+  readonly severity: 'error' | 'warning' | 'info'
   readonly code: LogFindingCode
   readonly path: string
   /** Offset in the file. For a finding about a batch, this is the start of the batch. */
@@ -248,7 +246,13 @@ class LogChecker {
     return undefined
   }
 
-  #addFinding(severity: LogFindingSeverity, code: LogFindingCode, path: string, offset: number, detail: string): void {
+  #addFinding(
+    severity: LogFinding['severity'],
+    code: LogFindingCode,
+    path: string,
+    offset: number,
+    detail: string,
+  ): void {
     this.#findings.push({ severity, code, path, offset, detail })
   }
 }

@@ -12,7 +12,6 @@ export {
   type LogCheckReport,
   type LogFinding,
   type LogFindingCode,
-  type LogFindingSeverity,
   type LogHole,
 } from './check.ts'
 export { type ConvertOptions, type ConvertReport, convertLog } from './convert.ts'

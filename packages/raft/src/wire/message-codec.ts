@@ -1,4 +1,5 @@
 import { FieldBudget } from '@stratakv/core'
+import { isError } from '@stratakv/core/internal'
 import * as eraftpb from '@stratakv/proto/eraftpb'
 import { type Message, newMessage, type PeerMessageType, type Snapshot } from '../message.ts'
 import { RaftError } from '../raft-error.ts'
@@ -81,7 +82,7 @@ export function decodeMessage(record: Uint8Array): Message {
   try {
     return messageFromProto(eraftpb.Message.decode(record, new FieldBudget()))
   } catch (cause) {
-    if ((cause instanceof RaftError && cause.code === 'RAFT_RECORD') || !(cause instanceof Error)) throw cause
+    if ((cause instanceof RaftError && cause.code === 'RAFT_RECORD') || !isError(cause)) throw cause
     throw raftCodecError(cause.message, { cause })
   }
 }

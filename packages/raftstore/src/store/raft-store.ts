@@ -15,6 +15,7 @@ import {
   StoreStoppedError,
 } from '@stratakv/core'
 import type { ReplicaReadGuard } from '@stratakv/core/internal'
+import { queueMicrotask } from '@stratakv/core/internal'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { regionObserverError, StoreRemovedError, snapshotRejectedError } from '../errors.ts'
 import { dataEndKey, dataKey, outdatedStoreKey } from '../keys.ts'
@@ -68,6 +69,7 @@ export class RaftStore {
    */
   readonly replicas = new ReplicaTable()
   readonly engine: KvEngine
+  readonly #logEngine: RaftStoreDeps['logEngine']
   readonly clock: Clock
   readonly #options: RaftStoreOptions
   readonly #applyLoop: ApplyLoop
@@ -102,6 +104,7 @@ export class RaftStore {
   private constructor(deps: RaftStoreDeps, options: RaftStoreOptions, snapshotFiles: SnapshotFileStore) {
     this.storeId = options.storeId
     this.engine = deps.engine
+    this.#logEngine = deps.logEngine
     this.clock = deps.clock
     this.#options = options
     this.failed = new Promise((resolve) => {
@@ -462,9 +465,18 @@ export class RaftStore {
    * periodically while the disk is nearly full. Calls must not overlap.
    */
   async reclaimDiskSpace(): Promise<void> {
+    await this.reclaimLogSpace()
+    if (!this.#isStopped) await this.#spaceReclaimer.reclaim()
+  }
+
+  /**
+   * Starts to compact all Raft logs, and purges the files that earlier compactions have made obsolete. Does nothing if
+   * the logs use less than `minBytes`.
+   */
+  async reclaimLogSpace(minBytes = 0): Promise<void> {
+    if (this.#logEngine.usedBytes() < minBytes) return
     this.#gcLogs([...this.replicas.values()].map(({ regionId }) => regionId))
     await this.#purger.purge()
-    if (!this.#isStopped) await this.#spaceReclaimer.reclaim()
   }
 
   /**

@@ -1,4 +1,5 @@
 import type { AppliedWrite, Region, RegionObserver, WriteBeforeHandover } from '@stratakv/core'
+import { isPromise } from '@stratakv/core'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import { regionObserverError } from '../errors.ts'
 
@@ -31,7 +32,7 @@ export class RegionObservers {
 
   /** Reports the rejection of a callback that returned a promise, which the store does not wait for. */
   watch(result: unknown): void {
-    if (result instanceof Promise) result.catch(this.#onRejected)
+    if (isPromise(result)) result.catch(this.#onRejected)
   }
 
   /** @throws RAFTSTORE_REGION_OBSERVER */

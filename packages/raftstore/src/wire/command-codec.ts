@@ -1,4 +1,5 @@
 import { type ColumnFamily, columnFamilies, type Modify, type Region } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 import { peerFromMessage, peerToMessage, regionFromMessage, regionToMessage } from '@stratakv/proto'
 import * as eraftpb from '@stratakv/proto/eraftpb'
 import type * as metapb from '@stratakv/proto/metapb'
@@ -26,7 +27,7 @@ export function decodeCommand(data: Uint8Array): RegionCommand {
   try {
     request = raftCmd.RaftCmdRequest.decode(data)
   } catch (cause) {
-    throw commandDecodeError(cause instanceof Error ? cause.message : String(cause), { cause })
+    throw commandDecodeError(errorMessage(cause), { cause })
   }
   const epoch = request.header?.regionEpoch
   return {

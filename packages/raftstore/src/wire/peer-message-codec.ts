@@ -1,4 +1,5 @@
 import { FieldBudget, type Peer } from '@stratakv/core'
+import { isError } from '@stratakv/core/internal'
 import { peerFromMessage, peerToMessage, regionFromMessage, regionToMessage } from '@stratakv/proto'
 import { RegionEpoch } from '@stratakv/proto/metapb'
 import { ExtraMessage, ExtraMessageType, RaftMessage } from '@stratakv/proto/raft-serverpb'
@@ -50,8 +51,7 @@ export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
   try {
     return fromRaftMessage(RaftMessage.decode(bytes, new FieldBudget()))
   } catch (cause) {
-    if ((cause instanceof RaftstoreError && cause.code === 'RAFTSTORE_PEER_MESSAGE') || !(cause instanceof Error))
-      throw cause
+    if ((cause instanceof RaftstoreError && cause.code === 'RAFTSTORE_PEER_MESSAGE') || !isError(cause)) throw cause
     throw peerMessageError(cause.message, { cause })
   }
 }

@@ -23,7 +23,7 @@ import {
   type Telemetry,
   type Timer,
 } from '@stratakv/core'
-import { formsQuorum } from '@stratakv/core/internal'
+import { formsQuorum, queueMicrotask } from '@stratakv/core/internal'
 import { changePeers, peerChangeError } from '../apply/change-peers.ts'
 import { splitRegion } from '../apply/split-region.ts'
 import type { PeerConfChange } from '../command/region-command.ts'

@@ -331,8 +331,8 @@ class Prewriter implements TxnConcurrencyControl {
       // A one-phase commit removes its pessimistic locks.
       ...(this.tryOnePhase && {
         released: [{ startTs: this.txn.startTs, commitTs: this.minCommitTs, changes: this.txn.changes }],
-        addsData: this.mutations.some(({ kind }) => kind === 'put' || kind === 'insert'),
       }),
+      addsData: this.mutations.some(({ kind }) => kind === 'put' || kind === 'insert'),
     }
   }
 

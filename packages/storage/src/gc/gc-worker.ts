@@ -3,6 +3,7 @@ import {
   compareBytes,
   emptyBytes,
   type Gauge,
+  type KeyRange,
   type PlacementDriver,
   type Timer,
   type Timestamp,
@@ -13,6 +14,7 @@ import {
   GarbageCollector,
   type GarbageCollectorDeps,
   type GarbageCollectorOptions,
+  type GcBatchResult,
 } from './garbage-collector.ts'
 import { GcRound } from './gc-round.ts'
 import type { GcStrategy } from './gc-strategy.ts'
@@ -188,32 +190,52 @@ export class GcWorker {
    * removed.
    */
   async #step(round: GcRound): Promise<number> {
-    const { start, end } = round.remaining
-    const { strategy, limit: strategyEnd } = this.#strategyAt(start, round.safePoint)
-    const strategyEndsFirst = strategyEnd.length > 0 && isBefore(strategyEnd, end)
-    const range = { start, end: strategyEndsFirst ? strategyEnd : end }
-    const { next, deletedCount } = await this.#collector.collect(strategy, range, this.#scanned!)
+    const { next, deletedCount } = await collectBatch(
+      this.#collector,
+      this.#deps,
+      round.safePoint,
+      round.remaining,
+      this.#scanned!,
+    )
     if (next !== undefined) round.moveTo(next)
-    else if (strategyEndsFirst) round.moveTo(strategyEnd)
     else round.finishPass()
     return deletedCount
-  }
-
-  /**
-   * Returns the GC strategy that applies from `start` on, and the key at which it stops applying (empty if unbounded).
-   */
-  #strategyAt(start: Uint8Array, safePoint: Timestamp): { readonly strategy: GcStrategy; readonly limit: Uint8Array } {
-    const { apiVersion, clock } = this.#deps
-    const range = apiVersion?.rawVersions?.range
-    if (apiVersion === undefined || range === undefined || !isBefore(start, range.end)) {
-      return { strategy: txnGcStrategy(safePoint), limit: emptyBytes }
-    }
-    return compareBytes(start, range.start) < 0
-      ? { strategy: txnGcStrategy(safePoint), limit: range.start }
-      : { strategy: rawGcStrategy(apiVersion, clock, safePoint), limit: range.end }
   }
 
   #reportState(state: 'idle' | 'working'): void {
     for (const label of ['idle', 'working']) this.#stateGauge.set(label === state ? 1 : 0, label)
   }
+}
+
+/** Collects the first batch of the keys in `range` that are not in `scanned`, be they raw or transactional. */
+export async function collectBatch(
+  collector: GarbageCollector,
+  deps: Pick<GcWorkerDeps, 'apiVersion' | 'clock'>,
+  safePoint: Timestamp,
+  { start, end }: KeyRange,
+  scanned = new ScannedRanges(),
+): Promise<GcBatchResult> {
+  const { strategy, limit } = strategyAt(deps, start, safePoint)
+  const strategyEndsFirst = limit.length > 0 && isBefore(limit, end)
+  const { next, deletedCount } = await collector.collect(
+    strategy,
+    { start, end: strategyEndsFirst ? limit : end },
+    scanned,
+  )
+  return { next: next ?? (strategyEndsFirst ? limit : undefined), deletedCount }
+}
+
+/** Returns the GC strategy that applies from `start` on, and the key at which it stops applying (empty if unbounded). */
+function strategyAt(
+  { apiVersion, clock }: Pick<GcWorkerDeps, 'apiVersion' | 'clock'>,
+  start: Uint8Array,
+  safePoint: Timestamp,
+): { readonly strategy: GcStrategy; readonly limit: Uint8Array } {
+  const range = apiVersion?.rawVersions?.range
+  if (apiVersion === undefined || range === undefined || !isBefore(start, range.end)) {
+    return { strategy: txnGcStrategy(safePoint), limit: emptyBytes }
+  }
+  return compareBytes(start, range.start) < 0
+    ? { strategy: txnGcStrategy(safePoint), limit: range.start }
+    : { strategy: rawGcStrategy(apiVersion, clock, safePoint), limit: range.end }
 }

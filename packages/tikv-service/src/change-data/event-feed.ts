@@ -25,6 +25,7 @@ import {
   type Timer,
 } from '@stratakv/core'
 import type { ByteQuota } from '@stratakv/core/internal'
+import { queueMicrotask } from '@stratakv/core/internal'
 import { decodeKey, MvccCorruptionError } from '@stratakv/mvcc'
 import type * as cdcpb from '@stratakv/proto/cdcpb'
 import { ChangeDataRequest_KvAPI as KvApi } from '@stratakv/proto/cdcpb'
