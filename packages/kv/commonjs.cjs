@@ -13,3 +13,9 @@ exports.loadTuple = () => {
     if (isProvided) delete globalThis.require
   }
 }
+
+/** Loads a package with Node's own loader, even from inside Jest's sandbox. See build-for-jest.mjs. */
+exports.requireOutsideSandbox = (name) => {
+  const realProcess = process.getBuiltinModule('node:vm').runInThisContext('process')
+  return realProcess.getBuiltinModule('node:module').createRequire(__filename)(name)
+}

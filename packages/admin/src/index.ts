@@ -17,7 +17,7 @@ export {
   verifyBackup,
 } from './backup/backup-api.ts'
 export { BackupError } from './backup/backup-error.ts'
-export type { BackupPhase, BackupProgress } from './backup/backup-progress.ts'
+export type { BackupProgress } from './backup/backup-progress.ts'
 export type { BackupSummary } from './backup/backup-summary.ts'
 export type { ClusterAccess, RemoteCluster } from './backup/cluster-connection.ts'
 export {
@@ -29,7 +29,7 @@ export type { BackupMode, KeySelection } from './backup/scope.ts'
 export { inspectCluster } from './doctor/cluster-check.ts'
 export type { DirectoryInfo, DoctorProgress, DoctorReport } from './doctor/directory-inspection.ts'
 export { type DoctorOptions, inspectDataDirectory } from './doctor/doctor.ts'
-export type { Finding, FindingCode, RepairKind, Severity } from './doctor/finding.ts'
+export type { Finding, FindingCode, RepairKind } from './doctor/finding.ts'
 export type { RecordCounts } from './doctor/mvcc-record-checker.ts'
 export { type ExportOptions, type ExportPlan, exportStore } from './recovery/export-store.ts'
 export {

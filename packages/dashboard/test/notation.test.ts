@@ -88,7 +88,7 @@ describe('a value', () => {
   })
 
   it('has a record header only under a tuple key', () => {
-    const stored = encodeRecord({ payload: bytesOf('1'), expiresAtMs: 5 })
+    const stored = encodeRecord({ version: 7n, payload: bytesOf('1'), expiresAtMs: 5 })
     expect(toRecord(encodeKey(['a']), stored)).toEqual({ value: Buffer.from('1'), expiresAtMs: 5 })
     expect(toRecord(bytesOf('a'), stored)).toEqual({ value: stored })
   })

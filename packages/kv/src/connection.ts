@@ -5,11 +5,14 @@ import {
   WriteConflictError,
 } from '@stratakv/client'
 import type { WriteTarget } from '@stratakv/client/internal'
-import { type Clock, ClosedError, physicalMs } from '@stratakv/core'
+import { ClosedError, physicalMs } from '@stratakv/core'
 import { CallOrder } from './call-order.ts'
+import { clock } from './clock.ts'
+import { ReadOnlyError } from './errors.ts'
 import { indexExpiry } from './expiry.ts'
+import { applyIncrements, type Increment } from './increment.ts'
 import type { ReadView } from './reader.ts'
-import { encodeRecord } from './record.ts'
+import { encodeRecord, formatVersion } from './record.ts'
 import { RetryQueues } from './retry-queues.ts'
 
 /** What a database needs of a client. A `TikvClient`, a `StorageNode` and the result of its `keyspace` all have it. */
@@ -30,9 +33,14 @@ export class Attempt implements ReadView {
     this.nowMs = physicalMs(txn.startTs)
   }
 
+  /** Two transactions that write one key cannot overlap, so their start timestamps are in commit order. */
+  get version(): string {
+    return formatVersion(this.source.startTs)
+  }
+
   set(key: Buffer, payload: Uint8Array, ttlMs: number | undefined): void {
     const expiresAtMs = ttlMs === undefined ? undefined : this.nowMs + ttlMs
-    this.source.put(key, encodeRecord({ payload, expiresAtMs }))
+    this.source.put(key, encodeRecord({ payload, version: this.source.startTs, expiresAtMs }))
     this.#onWrite(key, expiresAtMs)
   }
 
@@ -71,14 +79,22 @@ export class Attempt implements ReadView {
 /** Runs `work` in a transaction, again after each conflict, and commits it. */
 export type Transact = <T>(work: (attempt: Attempt) => T | Promise<T>) => Promise<T>
 
+/** Increments of one key that share a transaction. */
+interface IncrementBatch {
+  readonly increments: Increment[]
+  readonly results: ReturnType<typeof applyIncrements>
+}
+
 /** How long `close` waits for the transactions in flight. */
 const closeTimeoutMs = 5000
 
 /** The state that a database shares with its subspaces. */
 export class Connection {
   readonly #backend: Backend
-  readonly #clock: Clock
-  readonly #retryQueues: RetryQueues
+  readonly #isReadOnly: boolean
+  readonly #retryQueues = new RetryQueues(clock)
+  /** By key, the increments that have not started and that no other write of the key has followed. */
+  readonly #openIncrements = new Map<string, IncrementBatch>()
   readonly #order = new CallOrder()
   /** Snapshots that have no timestamp yet. Later transactions wait for them, so that they do not see those writes. */
   readonly #pendingSnapshots = new Set<Promise<unknown>>()
@@ -90,9 +106,8 @@ export class Connection {
   /** False once `close` has stopped waiting. */
   #mayCommit = true
 
-  constructor(backend: Backend, clock: Clock) {
-    this.#clock = clock
-    this.#retryQueues = new RetryQueues(clock)
+  constructor(backend: Backend, isReadOnly: boolean) {
+    this.#isReadOnly = isReadOnly
     this.#backend = backend
   }
 
@@ -113,7 +128,12 @@ export class Connection {
   /** Returns a snapshot without the writes that this database begins after the call. */
   snapshot(signal: AbortSignal | undefined): Promise<ClientSnapshot> {
     const snapshot = this.backend.snapshot(signal && { signal })
-    const remove = () => this.#pendingSnapshots.delete(settled)
+    const release = clock.keepAlive()
+    const remove = () => {
+      this.#pendingSnapshots.delete(settled)
+      release()
+    }
+    this.#openIncrements.clear()
     const settled: Promise<unknown> = snapshot.then(remove, remove)
     this.#pendingSnapshots.add(settled)
     return snapshot
@@ -129,7 +149,10 @@ export class Connection {
     body: (transact: Transact) => Promise<T>,
   ): Promise<T> {
     const { backend } = this
+    if (this.#isReadOnly) throw new ReadOnlyError()
+    if (this.#openIncrements.size > 0) this.#closeIncrements(target)
     const ticket = this.#order.enter(target)
+    const release = clock.keepAlive()
     this.#transactionCount++
     try {
       if (this.#pendingSnapshots.size > 0) await Promise.all(this.#pendingSnapshots)
@@ -145,8 +168,37 @@ export class Connection {
       )
     } finally {
       ticket.leave()
+      release()
       if (--this.#transactionCount === 0) this.#onIdle?.()
     }
+  }
+
+  /** A call with a signal has a transaction of its own, which it may abort. */
+  async increment(key: Buffer, increment: Increment, signal: AbortSignal | undefined): Promise<number> {
+    const { backend } = this
+    const name = key.toString('latin1')
+    let batch = signal === undefined ? this.#openIncrements.get(name) : undefined
+    if (batch === undefined) {
+      const increments: Increment[] = []
+      const results = this.write([key], signal, async () => {
+        // Lets the calls of the current tick join, and `batch` be set.
+        await undefined
+        if (this.#openIncrements.get(name) === batch) this.#openIncrements.delete(name)
+        return applyIncrements(backend, key, increments, { signal, checkMayCommit: () => this.#checkMayCommit() })
+      })
+      batch = { increments, results }
+      if (signal === undefined && !this.#isReadOnly) this.#openIncrements.set(name, batch)
+    }
+    const index = batch.increments.push(increment) - 1
+    const result = (await batch.results)[index]!
+    if (typeof result !== 'number') throw result.error
+    return result
+  }
+
+  /** Later increments must not overtake a write of `target`. */
+  #closeIncrements(target: WriteTarget): void {
+    if ('start' in target) this.#openIncrements.clear()
+    else for (const key of target) this.#openIncrements.delete(Buffer.from(key).toString('latin1'))
   }
 
   /**
@@ -155,6 +207,7 @@ export class Connection {
    */
   async transaction<T>(work: (attempt: Attempt) => T | Promise<T>, signal: AbortSignal | undefined): Promise<T> {
     const { backend } = this
+    if (this.#openIncrements.size > 0) this.#openIncrements.clear()
     const ticket = this.#order.reserve()
     let leaveQueue: (() => void) | undefined
     const runAttempt = async (txn: ClientTransaction) => {
@@ -175,6 +228,7 @@ export class Connection {
       }
       return result
     }
+    const release = clock.keepAlive()
     this.#transactionCount++
     try {
       if (this.#pendingSnapshots.size > 0) await Promise.all(this.#pendingSnapshots)
@@ -182,13 +236,19 @@ export class Connection {
     } finally {
       ticket.leave()
       leaveQueue?.()
+      release()
       if (--this.#transactionCount === 0) this.#onIdle?.()
     }
   }
 
   #commit(attempt: Attempt, signal: AbortSignal | undefined): Promise<void> {
-    if (!this.#mayCommit) throw new ClosedError('database')
+    this.#checkMayCommit()
+    if (this.#isReadOnly && attempt.writtenKeys.length > 0) throw new ReadOnlyError()
     return attempt.commit(this.#backend, signal)
+  }
+
+  #checkMayCommit(): void {
+    if (!this.#mayCommit) throw new ClosedError('database')
   }
 
   async close(): Promise<void> {
@@ -196,7 +256,7 @@ export class Connection {
     await Promise.all([...this.watches].map((end) => end()))
     if (this.#transactionCount > 0) {
       const idle = new Promise<void>((resolve) => (this.#onIdle = resolve))
-      const timer = this.#clock.after(closeTimeoutMs, this.#onIdle!)
+      const timer = clock.after(closeTimeoutMs, this.#onIdle!)
       await idle
       timer.cancel()
     }

@@ -1,23 +1,13 @@
-import { InvalidArgumentError, systemClock } from '@stratakv/core'
+import { fileURLToPath } from 'node:url'
+import { InvalidArgumentError } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
+import { clock } from './clock.ts'
 import { type Codec, codecCheck, jsonCodec } from './codec.ts'
 import { type Backend, Connection } from './connection.ts'
 import { ExpirySweeper } from './expiry.ts'
 import { Layout } from './layout.ts'
-import { type LocationOptions, openLocation } from './location.ts'
+import { type OpenOptions, openLocation } from './location.ts'
 import { Subspace } from './subspace.ts'
-
-export interface OpenOptions<Value = unknown> extends LocationOptions {
-  /** Converts values to bytes. Default: {@link jsonCodec}. */
-  readonly codec?: Codec<Value> | undefined
-  /**
-   * How often this process deletes expired keys, in milliseconds. Reads never return them in any case. With `Infinity`
-   * it leaves that to other processes. Default: 1000.
-   */
-  readonly sweepIntervalMs?: number | undefined
-  /** Called when deleting expired keys starts to fail. It is retried regardless. Default: `process.emitWarning`. */
-  readonly onSweepError?: ((error: Error) => void) | undefined
-}
 
 const locationCheck = is.anyOf(
   is.satisfying(
@@ -29,28 +19,35 @@ const locationCheck = is.anyOf(
 const optionsCheck = is.options<OpenOptions>({
   config: is.record,
   client: is.record,
+  readOnly: is.boolean,
   codec: codecCheck,
   sweepIntervalMs: is.number(1),
   onSweepError: is.function,
 })
 
-/** An open database: the subspace of all keys. Share one per process. It keeps the process alive until it is closed. */
+/**
+ * An open database: the subspace of all keys. It keeps the process alive only while a call is in flight or a watch is
+ * waiting, so a script ends without `close`, after its writes.
+ */
 export class Database<Value = unknown> extends Subspace<Value> implements AsyncDisposable {
+  /** For `@stratakv/admin`. `undefined` unless the database is in memory or in a directory. @internal */
+  readonly embedded: unknown
   readonly #release: () => Promise<void>
   #closing: Promise<void> | undefined
 
   /** @internal */
-  constructor(connection: Connection, codec: Codec<Value>, release: () => Promise<void>) {
+  constructor(connection: Connection, codec: Codec<Value>, release: () => Promise<void>, embedded: unknown) {
     super(connection, new Layout(Buffer.alloc(0), codec, undefined))
+    this.embedded = embedded
     this.#release = release
   }
 
   /**
    * Ends all watches, waits up to 5 seconds for the writes and transactions in flight, and releases the directory or the
-   * connections. Later calls fail with ClosedError, and so may reads that are in flight. Idempotent.
+   * connections. Other handles of the same directory stay open. Later calls fail with ClosedError, and so may reads that are in flight. Idempotent.
    */
   async close(): Promise<void> {
-    this.#closing ??= this.#release()
+    this.#closing ??= this.#release().finally(clock.keepAlive())
     await this.#closing
   }
 
@@ -63,19 +60,21 @@ export class Database<Value = unknown> extends Subspace<Value> implements AsyncD
  * Opens a database.
  *
  * @param location one of:
- * - a directory, which is created if necessary, and which only one process can have open;
+ * - a directory as a path or a `file:` URL, which is created if necessary, and which any number of processes and threads can have open;
  * - `':memory:'`, for data that is lost on close;
  * - `'tikv://pd1:2379,pd2:2379'`, the PD addresses of a cluster with API V1 or V2. With V2, `/name` at the end selects a
  *   keyspace other than `DEFAULT`;
  * - a `StorageNode` or a `TikvClient`, which stays open when the database is closed.
  *
  * @throws InvalidArgumentError, ServerNotInstalledError, and the errors of `StorageNode.open` (such as
- * DataDirectoryInUseError) or of `connect` (such as PdUnavailableError)
+ * ConfigValueError and DataDirectoryError) or of `connect` (such as PdUnavailableError)
  */
 export async function open<Value = unknown>(
-  location: string | Backend,
+  location: string | URL | Backend,
   options: OpenOptions<Value> = {},
 ): Promise<Database<Value>> {
+  if (location instanceof URL)
+    return open(location.protocol === 'file:' ? fileURLToPath(location) : location.href, options)
   checkArgument('location', location, locationCheck)
   checkArgument('options', options, optionsCheck)
   const { codec = jsonCodec as Codec<Value>, sweepIntervalMs = 1000, onSweepError: onError = warn } = options
@@ -85,20 +84,22 @@ export async function open<Value = unknown>(
       'must not have config or client for a node or client that is already open',
     )
   }
-  const owned = typeof location === 'string' ? await openLocation(location, options) : undefined
+  const owned =
+    typeof location === 'string' ? await openLocation(location, options).finally(clock.keepAlive()) : undefined
   const client = owned ?? (location as Backend)
-  const clock = systemClock()
-  const connection = new Connection(client, clock)
-  const sweeper = Number.isFinite(sweepIntervalMs)
-    ? new ExpirySweeper({ client, clock, onError }, sweepIntervalMs)
-    : undefined
-  return new Database(connection, codec, async () => {
+  const { embedded } = owned ?? {}
+  const connection = new Connection(client, options.readOnly ?? false)
+  // The owner of a directory maintains it for the other processes, even if it is read-only itself.
+  const sweeps = Number.isFinite(sweepIntervalMs) && (!options.readOnly || embedded !== undefined)
+  const sweeper = sweeps ? new ExpirySweeper({ client, clock, embedded, onError }, sweepIntervalMs) : undefined
+  const release = async () => {
     try {
       await Promise.all([connection.close(), sweeper?.close()])
     } finally {
       await owned?.close()
     }
-  })
+  }
+  return new Database(connection, codec, release, embedded)
 }
 
 function warn(error: Error): void {

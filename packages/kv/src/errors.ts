@@ -22,6 +22,28 @@ export class DecodeError extends StrataError {
   readonly code = 'KV_DECODE'
 }
 
+/** The key does not have the version that `ifVersion` requires. Nothing was written. */
+export class VersionMismatchError extends StrataError {
+  readonly code = 'KV_VERSION_MISMATCH'
+  /** The key's version, or `null` if it does not exist. */
+  readonly version: string | null
+
+  constructor(expected: string | null, version: string | null) {
+    const describe = (each: string | null) => (each === null ? 'no value' : `version ${each}`)
+    super(`the key has ${describe(version)}, but options.ifVersion requires ${describe(expected)}`)
+    this.version = version
+  }
+}
+
+/** The database was opened with `readOnly`. */
+export class ReadOnlyError extends StrataError {
+  readonly code = 'KV_READ_ONLY'
+
+  constructor() {
+    super('cannot write to a database that was opened with options.readOnly')
+  }
+}
+
 /** An embedded database needs the package `@stratakv/server`, which is an optional peer dependency. */
 export class ServerNotInstalledError extends StrataError {
   readonly code = 'KV_SERVER_NOT_INSTALLED'

@@ -5,6 +5,7 @@ import { expiryOf } from './record.ts'
 
 /** The expiry index lies after all tuples, because no tuple starts with 0xff. See FORMAT.md. */
 const indexPrefix = Uint8Array.of(0xff, 0x01)
+const indexEnd = Uint8Array.of(0xff, 0x02)
 const indexHeaderBytes = indexPrefix.length + 8
 const indexValue = Uint8Array.of(0)
 /** Index entries per transaction. With their keys, they stay within the 256 keys of an async commit. */
@@ -14,6 +15,8 @@ const batchSize = 128
  * passes start at the beginning, for the entries of transactions that committed after their own expiry.
  */
 const passesPerFullScan = 60
+/** A process may live for less than one interval. */
+const firstPassDelayMs = 200
 
 export function indexKey(expiresAtMs: number, key: Uint8Array = new Uint8Array(0)): Buffer {
   const bytes = Buffer.concat([indexPrefix, new Uint8Array(8), key])
@@ -32,7 +35,12 @@ export function expiryIndexEntry(key: Uint8Array, expiresAtMs: number): { key: U
 }
 
 /** Indexes a key that `txn` sets with a TTL, and removes the index entry of `previous`, the value that it replaces. */
-export function indexExpiry(txn: Transaction, key: Uint8Array, expiresAtMs: number, previous?: Uint8Array): void {
+export function indexExpiry(
+  txn: Pick<Transaction, 'put' | 'delete'>,
+  key: Uint8Array,
+  expiresAtMs: number,
+  previous?: Uint8Array,
+): void {
   const previousExpiry = expiryOf(previous)
   if (previousExpiry !== undefined) txn.delete(indexKey(previousExpiry, key))
   txn.put(indexKey(expiresAtMs, key), indexValue)
@@ -41,6 +49,11 @@ export function indexExpiry(txn: Transaction, key: Uint8Array, expiresAtMs: numb
 export interface ExpirySweeperDeps {
   readonly client: Pick<TikvClient, 'txn'>
   readonly clock: Clock
+  /**
+   * Only for an embedded database. Its owner alone deletes keys, and only when some may have expired, because each
+   * timestamp may cause a write to the disk.
+   */
+  readonly embedded?: { readonly local: { readonly writeCount: number; unixMs(): number } | undefined } | undefined
   /** Called for the first of consecutive failed passes. */
   readonly onError: (error: Error) => void
 }
@@ -58,11 +71,14 @@ export class ExpirySweeper {
   #passCount = 0
   #position: Uint8Array = indexKey(0)
   #isFailing = false
+  /** For an embedded database: its write count before the last pass, and the next expiry if nothing was written since. */
+  #writeCount = -1
+  #nextExpiryMs: number | undefined
 
   constructor(deps: ExpirySweeperDeps, intervalMs: number) {
     this.#deps = deps
     this.#intervalMs = intervalMs
-    this.#schedule()
+    this.#schedule(Math.min(intervalMs, firstPassDelayMs))
   }
 
   async close(): Promise<void> {
@@ -71,16 +87,17 @@ export class ExpirySweeper {
     await this.#pass
   }
 
-  #schedule(): void {
-    this.#timer = this.#deps.clock.after(this.#intervalMs, () => {
+  #schedule(delayMs = this.#intervalMs): void {
+    this.#timer = this.#deps.clock.after(delayMs, () => {
       this.#pass = this.#runPass()
     })
   }
 
   async #runPass(): Promise<void> {
     const { signal } = this.#closing
-    if (this.#passCount++ % passesPerFullScan === 0) this.#position = indexKey(0)
     try {
+      if (!(await this.#isDue())) return
+      if (this.#passCount++ % passesPerFullScan === 0) this.#position = indexKey(0)
       for (let hasMore = true; hasMore; ) {
         const batch = await this.#deps.client.txn((txn) => this.#deleteBatch(txn), { signal })
         this.#position = batch.position
@@ -93,6 +110,28 @@ export class ExpirySweeper {
     } finally {
       if (!signal.aborted) this.#schedule()
     }
+  }
+
+  async #isDue(): Promise<boolean> {
+    const { embedded, client } = this.#deps
+    if (embedded === undefined) return true
+    const { local } = embedded
+    if (local === undefined) return false
+    if (local.writeCount !== this.#writeCount) {
+      this.#writeCount = local.writeCount
+      this.#nextExpiryMs = undefined
+      return true
+    }
+    this.#nextExpiryMs ??= await client.txn(async (txn) => {
+      const options = { limit: 1, keyOnly: true, signal: this.#closing.signal }
+      for await (const { key } of txn.scan({ start: indexKey(0), end: indexEnd }, options))
+        return Number(Buffer.from(key).readBigUInt64BE(indexPrefix.length))
+      return Number.POSITIVE_INFINITY
+    })
+    if (local.unixMs() < this.#nextExpiryMs) return false
+    this.#position = indexKey(this.#nextExpiryMs)
+    this.#nextExpiryMs = undefined
+    return true
   }
 
   async #deleteBatch(txn: Transaction): Promise<{ position: Uint8Array; hasMore: boolean }> {

@@ -11,6 +11,7 @@ export {
   BackoffExhaustedError,
   CallAbortedError,
   ChangesExpiredError,
+  DiskFullError,
   EntryTooLargeError,
   SnapshotTooOldError,
   TransactionFinishedError,
@@ -20,11 +21,17 @@ export {
 export { ClosedError, InvalidArgumentError } from '@stratakv/core'
 export { bytesCodec, type Codec, jsonCodec, textCodec, type UniversalCodec } from './codec.ts'
 export type { Backend } from './connection.ts'
-export { type Database, type OpenOptions, open } from './database.ts'
-export { DecodeError, SchemaValidationError, ServerNotInstalledError } from './errors.ts'
+export { type Database, open } from './database.ts'
+export {
+  DecodeError,
+  ReadOnlyError,
+  SchemaValidationError,
+  ServerNotInstalledError,
+  VersionMismatchError,
+} from './errors.ts'
 export type { Key, KeyPart, KeyPrefix } from './key.ts'
 export type { Entry } from './layout.ts'
-export type { LocationOptions } from './location.ts'
+export type { OpenOptions } from './location.ts'
 export type { CallOptions, ListOptions, Page, PageOptions, Reader, ReadOptions } from './reader.ts'
-export type { SetOptions, Snapshot, Subspace, SubspaceOptions, Transaction } from './subspace.ts'
+export type { SetOptions, Snapshot, Subspace, SubspaceOptions, Transaction, WriteOptions } from './subspace.ts'
 export type { Change, ChangeBatch, Watch, WatchOptions } from './watch.ts'

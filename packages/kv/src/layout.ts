@@ -5,13 +5,18 @@ import { checkArgument, is } from '@stratakv/core/internal'
 import type { Codec } from './codec.ts'
 import { DecodeError, SchemaValidationError } from './errors.ts'
 import { decodeKey, encodeKeyArgument, type Key } from './key.ts'
-import { decodeRecord } from './record.ts'
+import { payloadOf } from './record.ts'
 
 /** A key with its value. The caller owns both. */
 export interface Entry<Value = unknown, K extends Key = Key> {
   /** The key, without the prefix of the subspace that it was read through. */
   readonly key: K
   readonly value: Value
+  /**
+   * Changes with every write of the key, also if the value stays the same. It has 16 hexadecimal digits, and a later
+   * version of a key is greater. Use it as an ETag, and pass it as `ifVersion`.
+   */
+  readonly version: string
   /** When the value expires, in Unix milliseconds by PD's clock. Absent if it never does. */
   readonly expiresAtMs?: number
 }
@@ -94,7 +99,7 @@ export class Layout<Value, K extends Key> {
   decodeValue(key: Uint8Array, stored: Uint8Array): Value {
     let value: Value
     try {
-      value = this.codec.decode(decodeRecord(stored).payload)
+      value = this.codec.decode(payloadOf(stored))
     } catch (cause) {
       throw new DecodeError(`cannot decode the value of ${describeKey(key)}; check the subspace's codec`, { cause })
     }

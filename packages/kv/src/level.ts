@@ -130,8 +130,8 @@ export class KvLevel<KDefault = string, VDefault = string> extends AbstractLevel
   }
 
   /** @internal */
-  _put(key: Uint8Array, value: Uint8Array): Promise<void> {
-    return this.#entries.set([key], value)
+  async _put(key: Uint8Array, value: Uint8Array): Promise<void> {
+    await this.#entries.set([key], value)
   }
 
   /** @internal */

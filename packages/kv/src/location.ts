@@ -1,22 +1,46 @@
 import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
 import type { ConnectOptions } from '@stratakv/client/grpc'
 import { InvalidArgumentError } from '@stratakv/core'
+import type { EmbeddedDatabase } from '@stratakv/server/internal/embedded'
+import { clock } from './clock.ts'
+import type { Codec } from './codec.ts'
 import type { Backend } from './connection.ts'
 import { ServerNotInstalledError } from './errors.ts'
 import { indexKey } from './expiry.ts'
 
-export interface LocationOptions {
-  /** Only in memory or on disk: configuration keys of the embedded node, such as `'storage.block-cache.capacity'`. */
+export interface OpenOptions<Value = unknown> {
+  /**
+   * Only in memory or on disk: configuration keys of the embedded node, such as `{ 'gc.life-time': '1h' }`. Keys may be
+   * nested, and sizes and durations may be numbers of bytes and milliseconds. If the directory is open already, each of
+   * these keys must have the value with which it was opened.
+   */
   readonly config?: Readonly<Record<string, unknown>> | undefined
   /** Only for a cluster: options of `connect` in `@stratakv/client/grpc`, such as `grpc.security` for TLS. */
-  readonly client?: Omit<ConnectOptions, 'pd' | 'keyspace'> | undefined
+  readonly client?: Omit<ConnectOptions, 'pd' | 'keyspace' | 'clock' | 'openSocket'> | undefined
+  /**
+   * Makes writes fail with ReadOnlyError. A directory must hold a database, and may be on a read-only file system.
+   * Default: false.
+   */
+  readonly readOnly?: boolean | undefined
+  /** Converts values to bytes. Default: {@link jsonCodec}. */
+  readonly codec?: Codec<Value> | undefined
+  /**
+   * How often this process deletes expired keys, in milliseconds. Reads never return them in any case. With `Infinity`
+   * it leaves that to other processes. Of those that share a directory, only the owner deletes keys. Default: 1000.
+   */
+  readonly sweepIntervalMs?: number | undefined
+  /** Called when deleting expired keys starts to fail. It is retried regardless. Default: `process.emitWarning`. */
+  readonly onSweepError?: ((error: Error) => void) | undefined
 }
 
-type OwnedBackend = Backend & { close(): Promise<void> }
+type OwnedBackend = Backend & { readonly embedded?: EmbeddedDatabase; close(): Promise<void> }
 
 const expectedLocation = "must be a directory, ':memory:', or a URL such as 'tikv://pd1:2379,pd2:2379'"
 
-export async function openLocation(location: string, { config, client }: LocationOptions): Promise<OwnedBackend> {
+export async function openLocation(
+  location: string,
+  { config, client, readOnly }: Omit<OpenOptions, 'codec'>,
+): Promise<OwnedBackend> {
   if (location.startsWith('tikv://')) {
     if (config !== undefined) throw new InvalidArgumentError('options.config', 'does not apply to a cluster')
     return connectToCluster(location, client)
@@ -26,24 +50,26 @@ export async function openLocation(location: string, { config, client }: Locatio
     throw new InvalidArgumentError('location', `${expectedLocation}; start an unusual directory name with ./`)
   }
   if (client !== undefined) throw new InvalidArgumentError('options.client', 'applies only to a tikv:// URL')
-  if (config?.['storage.data-dir'] !== undefined) {
-    throw new InvalidArgumentError(
-      'options.config',
-      'must not set storage.data-dir; pass the directory as the location',
-    )
-  }
-  const { StorageNode } = await import('@stratakv/server').catch((cause) => {
-    const isMissing = /MODULE_NOT_FOUND/.test(cause?.code) && String(cause.message).includes("'@stratakv/server'")
+  if (location.includes('\0')) throw new InvalidArgumentError('location', 'must not contain a NUL character')
+  const { EmbeddedDatabase } = await import('@stratakv/server/internal/embedded').catch((cause) => {
+    const isMissing = /MODULE_NOT_FOUND/.test(cause?.code) && String(cause.message).includes("'@stratakv/server")
     throw isMissing ? new ServerNotInstalledError({ cause }) : cause
   })
-  if (location !== ':memory:') return StorageNode.open({ dataDir: location, config: { ...config } })
-  if ((config?.['storage.engine'] ?? 'memory') !== 'memory') {
-    throw new InvalidArgumentError('options.config', "must not set storage.engine for ':memory:'")
+  const embedded = await EmbeddedDatabase.open(location === ':memory:' ? undefined : location, {
+    clock,
+    config,
+    readOnly,
+  })
+  return {
+    embedded,
+    txn: (work, options) => embedded.client.txn(work, options),
+    snapshot: (options) => embedded.client.snapshot(options),
+    changes: (options) => embedded.client.changes(options),
+    close: () => embedded.close(),
   }
-  return StorageNode.open({ config: { ...config, 'storage.engine': 'memory' } })
 }
 
-async function connectToCluster(url: string, options: LocationOptions['client']): Promise<TikvClient> {
+async function connectToCluster(url: string, options: OpenOptions['client']): Promise<TikvClient> {
   const [, hosts, keyspace] = /^tikv:\/\/([^/?#@\s]+)(?:\/([\w-]+)?)?$/.exec(url) ?? []
   const pd = hosts?.split(',')
   if (pd === undefined || !pd.every((address) => /^.+:\d+$/.test(address) && URL.canParse(`http://${address}`))) {
@@ -55,7 +81,7 @@ async function connectToCluster(url: string, options: LocationOptions['client'])
   const { connect } = await import('@stratakv/client/grpc')
   // The protocol has no request for a cluster's API version, but a read reports a mismatch.
   const connectAndRead = async (keyspace: string | undefined) => {
-    const client = await connect({ ...options, pd, keyspace })
+    const client = await connect({ ...options, pd, keyspace, clock })
     try {
       await (await client.snapshot()).get(indexKey(0))
       return client

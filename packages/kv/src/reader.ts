@@ -2,9 +2,10 @@ import type { Snapshot as ClientSnapshot } from '@stratakv/client'
 import { defaultScanPageSize } from '@stratakv/client/internal'
 import { InvalidArgumentError } from '@stratakv/core'
 import { checkArgument, is, type Shape } from '@stratakv/core/internal'
+import { clock } from './clock.ts'
 import type { Key, KeyPrefix } from './key.ts'
 import type { ByteRange, Entry, Layout } from './layout.ts'
-import { expiryOf, isExpired } from './record.ts'
+import { expiryOf, isExpired, versionOf } from './record.ts'
 
 export interface CallOptions {
   /** Aborts the call with CallAbortedError, but does not interrupt the function of a transaction. A write that is
@@ -96,9 +97,20 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
     checkArgument('options', options, readOptionsCheck)
     this.#conflictKeys(options)?.push(bytes)
     const signal = options?.signal
-    const { source, nowMs } = await this.view(signal)
-    const stored = await source.get(bytes, signal && { signal })
-    return stored === undefined || isExpired(stored, nowMs) ? undefined : this.layout.decodeValue(bytes, stored)
+    const release = clock.keepAlive()
+    try {
+      const { source, nowMs } = await this.view(signal)
+      const stored = await source.get(bytes, signal && { signal })
+      return stored === undefined || isExpired(stored, nowMs) ? undefined : this.layout.decodeValue(bytes, stored)
+    } finally {
+      release()
+    }
+  }
+
+  /** Like `get`, but also returns the value's version and when it expires. */
+  async getEntry(key: K, options?: ReadOptions): Promise<Entry<Value, K> | undefined> {
+    this.layout.encodeKey('key', key)
+    return (await this.getEntries([key], options))[0]
   }
 
   /** Returns the values in the order of `keys`, with `undefined` for missing keys. */
@@ -106,7 +118,7 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
     return (await this.getEntries(keys, options)).map((entry) => entry?.value)
   }
 
-  /** Like `getMany`, but also returns when each value expires. */
+  /** Like `getMany`, but also returns each value's version and when it expires. */
   async getEntries(keys: readonly K[], options?: ReadOptions): Promise<(Entry<Value, K> | undefined)[]> {
     checkArgument('keys', keys, is.array)
     const encoded = Array.from(keys, (key, index) => this.layout.encodeKey(`keys[${index}]`, key))
@@ -114,10 +126,15 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
     const conflictKeys = this.#conflictKeys(options)
     for (const bytes of encoded) conflictKeys?.push(bytes)
     const signal = options?.signal
-    const { source, nowMs } = await this.view(signal)
-    return (await source.batchGet(encoded, { signal })).map((stored, index) =>
-      stored === undefined || isExpired(stored, nowMs) ? undefined : toEntry(this.layout, encoded[index]!, stored),
-    )
+    const release = clock.keepAlive()
+    try {
+      const { source, nowMs } = await this.view(signal)
+      return (await source.batchGet(encoded, { signal })).map((stored, index) =>
+        stored === undefined || isExpired(stored, nowMs) ? undefined : toEntry(this.layout, encoded[index]!, stored),
+      )
+    } finally {
+      release()
+    }
   }
 
   /**
@@ -125,8 +142,25 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
    * elements are compared, so `['us']` does not match `['users']`. Entries are fetched as the iteration proceeds.
    */
   list(prefix?: KeyPrefix<K>, options?: ListOptions): AsyncGenerator<Entry<Value, K>, void, undefined> {
+    return this.#list(prefix, options, toEntry)
+  }
+
+  /** Like `list`, but yields only the keys. It does not decode the values. */
+  keys(prefix?: KeyPrefix<K>, options?: ListOptions): AsyncGenerator<K, void, undefined> {
+    return this.#list(prefix, options, (layout, key) => layout.decodeKey(key))
+  }
+
+  /** Returns the number of entries that `list` would yield. It reads them all, so set `limit` if there may be many. */
+  async count(prefix?: KeyPrefix<K>, options?: ListOptions): Promise<number> {
+    let count = 0
+    for await (const _ of this.#list(prefix, options, () => {})) count++
+    return count
+  }
+
+  #list<T>(prefix: Key | undefined, options: ListOptions | undefined, convert: Convert<Value, K, T>) {
     checkArgument('options', options, listOptionsCheck)
-    return this.#scan(this.#bounded(this.layout.range(prefix), options), { ...options }, this.#conflictKeys(options))
+    const range = this.#bounded(this.layout.range(prefix), options)
+    return this.#scan(range, { ...options }, this.#conflictKeys(options), convert)
   }
 
   /**
@@ -149,7 +183,8 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
     }
     const entries: Entry<Value, K>[] = []
     // One more entry shows whether there is a next page.
-    for await (const entry of this.#scan(range, { reverse, signal, limit: limit + 1 }, this.#conflictKeys(options))) {
+    const scanOptions = { reverse, signal, limit: limit + 1 }
+    for await (const entry of this.#scan(range, scanOptions, this.#conflictKeys(options), toEntry)) {
       if (entries.length === limit) {
         const last = this.layout.prefixed('key', entries.at(-1)!.key)
         return { entries, cursor: direction + last.toString('base64url', whole.start.length) }
@@ -178,23 +213,35 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
     return options.checkConflicts ? this.#readKeys : undefined
   }
 
-  async *#scan(
+  async *#scan<T>(
     range: ByteRange,
     { reverse, signal, limit = Number.POSITIVE_INFINITY }: ListOptions,
     conflictKeys: Uint8Array[] | undefined,
-  ): AsyncGenerator<Entry<Value, K>, void, undefined> {
-    const { source, nowMs } = await this.view(signal)
-    if (limit === 0 || range.start.compare(range.end) >= 0) return
-    const options = { signal, pageSize: Math.min(Math.max(limit, minScanPageSize), defaultScanPageSize) }
-    let count = 0
-    for await (const { key, value } of reverse ? source.reverseScan(range, options) : source.scan(range, options)) {
-      if (isExpired(value, nowMs)) continue
-      conflictKeys?.push(key)
-      yield toEntry(this.layout, key, value)
-      if (++count === limit) return
+    convert: Convert<Value, K, T>,
+  ): AsyncGenerator<T, void, undefined> {
+    let release: (() => void) | undefined = clock.keepAlive()
+    try {
+      const { source, nowMs } = await this.view(signal)
+      if (limit === 0 || range.start.compare(range.end) >= 0) return
+      const options = { signal, pageSize: Math.min(Math.max(limit, minScanPageSize), defaultScanPageSize) }
+      let count = 0
+      for await (const { key, value } of reverse ? source.reverseScan(range, options) : source.scan(range, options)) {
+        if (isExpired(value, nowMs)) continue
+        conflictKeys?.push(key)
+        // An abandoned iterator must not keep the process alive.
+        release()
+        release = undefined
+        yield convert(this.layout, key, value)
+        release = clock.keepAlive()
+        if (++count === limit) return
+      }
+    } finally {
+      release?.()
     }
   }
 }
+
+type Convert<Value, K extends Key, T> = (layout: Layout<Value, K>, key: Uint8Array, stored: Uint8Array) => T
 
 function intersect(
   range: ByteRange,
@@ -214,5 +261,6 @@ export function toEntry<Value, K extends Key>(
   const key = layout.decodeKey(keyBytes)
   const expiresAtMs = expiryOf(stored)
   const value = layout.decodeValue(keyBytes, stored)
-  return expiresAtMs === undefined ? { key, value } : { key, value, expiresAtMs }
+  const version = versionOf(stored)
+  return expiresAtMs === undefined ? { key, value, version } : { key, value, version, expiresAtMs }
 }

@@ -4,9 +4,11 @@ import { InvalidArgumentError, type Timestamp } from '@stratakv/core'
 import { checkArgument, is, type Shape } from '@stratakv/core/internal'
 import { type Codec, codecCheck, type UniversalCodec } from './codec.ts'
 import { type Attempt, type Connection, viewOf } from './connection.ts'
+import { VersionMismatchError } from './errors.ts'
 import type { Key, KeyPrefix } from './key.ts'
 import { Layout } from './layout.ts'
 import { type CallOptions, callOptionsCheck, callShape, Reader, type ReadView } from './reader.ts'
+import { isExpired, versionOf } from './record.ts'
 import { type Watch, type WatchOptions, watch, watchOptionsCheck } from './watch.ts'
 
 export interface SubspaceOptions<Value = unknown> {
@@ -28,6 +30,14 @@ export interface SetOptions {
   readonly ttlMs?: number | undefined
 }
 
+export interface WriteOptions extends CallOptions {
+  /**
+   * Writes only if the key has this version, or with `null`, only if it does not exist. Otherwise the call fails with
+   * VersionMismatchError. Default: no condition.
+   */
+  readonly ifVersion?: string | null | undefined
+}
+
 /** Keeps the expiry a safe integer. */
 const maxTtlMs = 2 ** 52
 /** Keys per transaction of `clear`. */
@@ -35,7 +45,15 @@ const clearBatchSize = 256
 
 const setShape: Shape<SetOptions> = { ttlMs: is.integer(1, maxTtlMs) }
 const setOptionsCheck = is.options<SetOptions>(setShape)
-const setCallOptionsCheck = is.options<SetOptions & CallOptions>({ ...setShape, ...callShape })
+const versionCheck = is.satisfying(
+  'null, or the version of an entry',
+  (value) => value === null || (typeof value === 'string' && /^[\da-f]{16}$/.test(value)),
+)
+const writeShape: Shape<WriteOptions> = { ...callShape, ifVersion: versionCheck }
+const writeOptionsCheck = is.options<WriteOptions>(writeShape)
+const setWriteOptionsCheck = is.options<SetOptions & WriteOptions>({ ...setShape, ...writeShape })
+const incrementOptionsCheck = is.options<SetOptions & CallOptions>({ ...setShape, ...callShape })
+const amountCheck = is.integer(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)
 const subspaceOptionsCheck = is.options<SubspaceOptions>({
   codec: codecCheck,
   schema: is.satisfying(
@@ -58,8 +76,8 @@ let layoutOf: <Value, K extends Key>(subspace: Subspace<Value, K>, connection: C
  * not await them. That includes `clear`, and transactions with a synchronous callback. A transaction with an
  * asynchronous callback commits after earlier writes of those kinds, but later calls may overtake it. Reads do not wait.
  *
- * **Errors.** Besides those of {@link Reader}, a write may fail with EntryTooLargeError or
- * TransactionTooLargeError. After UndeterminedCommitError it may or may not have been committed. After any other error
+ * **Errors.** Besides those of {@link Reader}, a write may fail with EntryTooLargeError,
+ * TransactionTooLargeError, ReadOnlyError or, in memory and on disk, DiskFullError. After UndeterminedCommitError it may or may not have been committed. After any other error
  * it has not.
  */
 export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value, K> {
@@ -83,22 +101,51 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
     return this.#connection.backend.snapshot(signal && { signal }).then(viewOf)
   }
 
-  /** Sets `key` to `value`. Both are copied before the call returns. */
-  async set(key: K, value: Value, options?: SetOptions & CallOptions): Promise<void> {
+  /** Sets `key` to `value`, and resolves to the new version. Both are copied before the call returns. */
+  async set(key: K, value: Value, options?: SetOptions & WriteOptions): Promise<string> {
     const bytes = this.layout.encodeKey('key', key)
     const payload = Buffer.from(this.layout.encodeValue(value))
-    checkArgument('options', options, setCallOptionsCheck)
+    checkArgument('options', options, setWriteOptionsCheck)
     const ttlMs = options?.ttlMs
-    await this.#connection.write([bytes], options?.signal, (transact) =>
-      transact((attempt) => attempt.set(bytes, payload, ttlMs)),
-    )
+    return await this.#write(bytes, options, (attempt) => {
+      attempt.set(bytes, payload, ttlMs)
+      return attempt.version
+    })
   }
 
   /** Deletes `key`, but not the keys that extend it. A missing key is not an error. */
-  async delete(key: K, options?: CallOptions): Promise<void> {
+  async delete(key: K, options?: WriteOptions): Promise<void> {
     const bytes = this.layout.encodeKey('key', key)
-    checkArgument('options', options, callOptionsCheck)
-    await this.#connection.write([bytes], options?.signal, (transact) => transact((attempt) => attempt.delete(bytes)))
+    checkArgument('options', options, writeOptionsCheck)
+    await this.#write(bytes, options, (attempt) => attempt.delete(bytes))
+  }
+
+  #write<T>(key: Buffer, { signal, ifVersion }: WriteOptions = {}, write: (attempt: Attempt) => T): Promise<T> {
+    const writeIfUnchanged = async (attempt: Attempt) => {
+      const stored = await attempt.source.get(key, { signal })
+      const version = stored === undefined || isExpired(stored, attempt.nowMs) ? null : versionOf(stored)
+      if (version !== ifVersion) throw new VersionMismatchError(ifVersion!, version)
+      return write(attempt)
+    }
+    return this.#connection.write([key], signal, (transact) =>
+      transact<T>(ifVersion === undefined ? write : writeIfUnchanged),
+    )
+  }
+
+  /**
+   * Atomically adds `amount` to the integer at `key`, and resolves to the sum. A missing key counts as 0. Concurrent calls
+   * wait for each other instead of conflicting, and those of one database share a commit.
+   *
+   * `options.ttlMs` applies only if the key has no expiry yet, so a counter expires that long after its first increment.
+   *
+   * @throws InvalidArgumentError also if the value or the sum is not a safe integer
+   */
+  async increment(key: K, amount = 1, options?: SetOptions & CallOptions): Promise<number> {
+    const bytes = this.layout.encodeKey('key', key)
+    checkArgument('amount', amount, amountCheck)
+    checkArgument('options', options, incrementOptionsCheck)
+    const layout = this.layout as Layout<unknown, Key>
+    return await this.#connection.increment(bytes, { layout, amount, ttlMs: options?.ttlMs }, options?.signal)
   }
 
   /**
@@ -218,6 +265,11 @@ export class Transaction<Value = unknown, K extends Key = Key> extends Reader<Va
     return this.#attempt.nowMs
   }
 
+  /** The version that the entries of this transaction get. It changes if the transaction runs again. */
+  get version(): string {
+    return this.#attempt.version
+  }
+
   /** Sets `key` to `value`. Both are copied. If it throws, the transaction is unchanged. */
   set(key: K, value: Value, options?: SetOptions): void {
     const bytes = this.layout.encodeKey('key', key)
@@ -229,6 +281,11 @@ export class Transaction<Value = unknown, K extends Key = Key> extends Reader<Va
   delete(key: K): void
   delete(key: K, second?: unknown): void {
     if (Array.isArray(second)) throw new InvalidArgumentError('key', 'must be the only key: call delete for each')
+    if (Object(second).ifVersion !== undefined)
+      throw new InvalidArgumentError(
+        'options.ifVersion',
+        'does not apply in a transaction: compare the result of getEntry',
+      )
     this.#attempt.delete(this.layout.encodeKey('key', key))
   }
 

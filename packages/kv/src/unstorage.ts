@@ -8,7 +8,9 @@
 import { checkArgument, is } from '@stratakv/core/internal'
 import type { Driver, TransactionOptions } from 'unstorage'
 import { textCodec } from './codec.ts'
+import { type Database, open } from './database.ts'
 import type { Key } from './key.ts'
+import type { OpenOptions } from './location.ts'
 import type { SetOptions, Subspace } from './subspace.ts'
 
 export interface KvDriverOptions {
@@ -55,7 +57,7 @@ export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}): Dri
         return entry.expiresAtMs === undefined ? {} : { ttl: (entry.expiresAtMs - tx.startedAtMs) / 1000 }
       })
     },
-    setItem: async (key, value, setOptions) => items.set(toKey(key), value, toSetOptions(setOptions)),
+    setItem: async (key, value, setOptions) => void (await items.set(toKey(key), value, toSetOptions(setOptions))),
     setItems: (writes, common) =>
       items.transaction((tx) => {
         for (const write of writes) tx.set(toKey(write.key), write.value, toSetOptions({ ...common, ...write.options }))
@@ -63,7 +65,7 @@ export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}): Dri
     removeItem: (key) => items.delete(toKey(key)),
     async getKeys(base) {
       const keys: string[] = []
-      for await (const { key } of items.list(toPrefix(base))) keys.push(key.join(':'))
+      for await (const key of items.keys(toPrefix(base))) keys.push(key.join(':'))
       return keys
     },
     clear: (base) => items.clear(toPrefix(base)),
@@ -88,6 +90,58 @@ export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}): Dri
     },
     async dispose() {
       await Promise.all([...watches].map((stop) => stop()))
+    },
+  }
+}
+
+/**
+ * The driver for a configuration that names it, such as Nitro's `storage`. It opens `location` on first use, with the
+ * options of `open`, and stores the items under `prefix`. `dispose` closes the database.
+ *
+ * @example
+ * export default defineNitroConfig({ storage: { data: { driver: '@stratakv/kv/unstorage', location: './data' } } })
+ */
+export default function openingDriver(
+  options: KvDriverOptions & Omit<OpenOptions, 'codec'> & { readonly location: string; readonly prefix?: Key },
+): Driver {
+  checkArgument('options', options, is.having({ location: is.nonEmptyString, prefix: is.optional(is.array) }))
+  // Nitro passes its own key `driver` too.
+  const { location, prefix = ['unstorage'], ttl, onWatchError, driver: _, ...openOptions } = { driver: '', ...options }
+  checkArgument('options', { ttl, onWatchError }, optionsCheck)
+  let opening: Promise<{ db: Database; driver: Driver }> | undefined
+  const opened = () => {
+    opening ??= open(location, openOptions)
+      .then((db) => ({ db, driver: kvDriver(db.subspace(prefix), { ttl, onWatchError }) }))
+      .catch((error) => {
+        opening = undefined
+        throw error
+      })
+    return opening
+  }
+  const methods = [
+    'hasItem',
+    'getItem',
+    'getItems',
+    'getMeta',
+    'setItem',
+    'setItems',
+    'removeItem',
+    'getKeys',
+    'clear',
+    'watch',
+  ] as const
+  const forward =
+    (name: (typeof methods)[number]) =>
+    async (...args: unknown[]) =>
+      Reflect.apply((await opened()).driver[name]!, undefined, args)
+  return {
+    ...(Object.fromEntries(methods.map((name) => [name, forward(name)])) as unknown as Driver),
+    name: 'stratakv',
+    flags: { ttl: true },
+    async dispose() {
+      const closing = opening
+      opening = undefined
+      await (await closing?.catch(() => undefined))?.db.close()
     },
   }
 }

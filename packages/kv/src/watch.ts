@@ -1,6 +1,7 @@
 import type { ChangeRetention, Change as ClientChange } from '@stratakv/client'
 import type { Timestamp } from '@stratakv/core'
 import { is } from '@stratakv/core/internal'
+import { clock } from './clock.ts'
 import type { Connection } from './connection.ts'
 import type { Key } from './key.ts'
 import type { Entry, Layout } from './layout.ts'
@@ -10,7 +11,9 @@ import { type CallOptions, callShape, toEntry } from './reader.ts'
  * A write of one key. `value` is `undefined` if the key was deleted, or has been removed after its expiry. Deleting a
  * missing key may produce a change too.
  */
-export interface Change<Value = unknown, K extends Key = Key> extends Entry<Value | undefined, K> {
+export interface Change<Value = unknown, K extends Key = Key> extends Omit<Entry<Value | undefined, K>, 'version'> {
+  /** The version of the new value. Absent for a delete. */
+  readonly version?: string
   /** The commit timestamp, which all changes of a transaction share. To resume, use a batch's checkpoint instead. */
   readonly timestamp: Timestamp
 }
@@ -32,7 +35,7 @@ export interface WatchOptions extends CallOptions {
 
 /**
  * The changes of a prefix, in commit order and without gaps or duplicates. Each iteration starts at the same point. It
- * ends when the loop is left or the database is closed.
+ * ends when the loop is left or the database is closed, and keeps the process alive until then.
  *
  * It may throw ChangesExpiredError if GC has removed changes that it has not delivered, ChangesUnavailableError if another
  * cluster has taken over the address, CallAbortedError, DecodeError, SchemaValidationError, or InvalidArgumentError if
@@ -89,15 +92,23 @@ function mapIterator<From, To>(
   const generator = run()
 
   async function* run(): AsyncGenerator<To, void, undefined> {
+    let release: (() => void) | undefined = clock.keepAlive()
     try {
       const iterator = (await subscribe())[Symbol.asyncIterator]()
       if (isEnded || connection.isClosed) return
       source = iterator
       connection.watches.add(end)
-      for await (const item of { [Symbol.asyncIterator]: () => iterator }) yield map(item)
+      for await (const item of { [Symbol.asyncIterator]: () => iterator }) {
+        // Only a caller that waits for a change keeps the process alive. An abandoned iterator does not.
+        release()
+        release = undefined
+        yield map(item)
+        release = clock.keepAlive()
+      }
     } catch (error) {
       if (!isEnded && !connection.isClosed) throw error
     } finally {
+      release?.()
       connection.watches.delete(end)
     }
   }

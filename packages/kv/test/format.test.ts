@@ -73,15 +73,15 @@ it('rejects elements that would not be read back, or would sort unexpectedly', (
 })
 
 it.each([
-  ['7b7d', undefined, '7b7d'],
-  ['', undefined, 'ff00'],
-  ['ff0f', undefined, 'ff00ff0f'],
-  ['7b7d', 1_800_000_000_000, 'ff01000001a3185c50007b7d'],
+  ['7b7d', undefined, 'ff0000000000000000077b7d'],
+  ['', undefined, 'ff000000000000000007'],
+  ['7b7d', 1_800_000_000_000, 'ff010000000000000007000001a3185c50007b7d'],
 ])('stores the payload "%s" with the expiry %s as %s', (payload, expiresAtMs, bytes) => {
-  expect(hex(encodeRecord({ payload: fromHex(payload), expiresAtMs }))).toBe(bytes)
-  expect(decodeRecord(fromHex(bytes))).toEqual({ payload: fromHex(payload), expiresAtMs })
+  expect(hex(encodeRecord({ payload: fromHex(payload), version: 7n, expiresAtMs }))).toBe(bytes)
+  expect(decodeRecord(fromHex(bytes))).toEqual({ payload: fromHex(payload), version: 7n, expiresAtMs })
 })
 
 it('rejects unknown and truncated headers', () => {
-  for (const bytes of ['ff', 'ff02', 'ff0100']) expect(() => decodeRecord(fromHex(bytes))).toThrow(DecodeError)
+  for (const bytes of ['ff', 'ff0007', 'ff02', 'ff0100'])
+    expect(() => decodeRecord(fromHex(bytes))).toThrow(DecodeError)
 })

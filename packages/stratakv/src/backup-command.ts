@@ -3,22 +3,19 @@ import { fileBytesLimits } from '@stratakv/admin/internal'
 import { physicalMs, systemClock } from '@stratakv/core'
 import { Command } from 'commander'
 import {
-  defaultPdAddress,
   formatProgress,
   formatTimestamp,
-  parseEndpoints,
   parseSecondsFlag,
   parseSizeFlag,
   parseTimestampFlag,
   runInterruptibly,
 } from './backup-flags.ts'
+import { type ClusterFlags, toClusterAccess, withClusterFlags } from './cluster-flags.ts'
 import { rejectRepeatedFlags } from './flag-value.ts'
 import { type SelectionFlags, toKeySelection, withSelectionFlags } from './key-selection-flags.ts'
 import { ProgressLine } from './progress-line.ts'
-import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 
-interface BackupFlags extends SecurityFlags, SelectionFlags {
-  readonly pd: string
+interface BackupFlags extends ClusterFlags, SelectionFlags {
   readonly at?: string
   readonly fileSize?: string
   readonly compress: boolean
@@ -50,11 +47,7 @@ export function backupCommand(): Command {
       'Back up all keys and keyspaces of a running StrataKV or TiKV cluster at one timestamp, or resume an interrupted backup.',
     )
     .argument('<dir>', 'a directory or s3://BUCKET/PREFIX that is empty, or contains the backup to resume')
-    .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
-    .option('--ca-path <file>', 'CA certificate file for TLS')
-    .option('--cert-path <file>', 'client certificate file for mutual TLS')
-    .option('--key-path <file>', 'private key file of the client certificate')
-  withSelectionFlags(command)
+  withSelectionFlags(withClusterFlags(command))
     .option(
       '--at <timestamp>',
       'snapshot of transactional keys: a TSO timestamp or a time such as 2026-11-25T22:28:14Z (default: now)',
@@ -103,7 +96,7 @@ function rejectBackupFlags(backup: Command, subcommand: Command): void {
 function runBackup(directory: string, flags: BackupFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
     const { at, fileSize, gcTtl, compress, since, follow, flushInterval, retain } = flags
-    const cluster = { endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) }
+    const cluster = toClusterAccess(flags)
     const summary = await backUpCluster(cluster, directory, {
       ...toKeySelection(flags),
       compress,

@@ -2,15 +2,8 @@ import { type RestorePlan, restoreCluster } from '@stratakv/admin'
 import { GiB, KiB, physicalMs, type Timestamp } from '@stratakv/core'
 import { Command, Option } from 'commander'
 import { createProgressPrinter, formatBackupSummary, formatJson } from './backup-command.ts'
-import {
-  defaultPdAddress,
-  formatTimestamp,
-  parseCountFlag,
-  parseEndpoints,
-  parseSizeFlag,
-  parseTimestampFlag,
-  runInterruptibly,
-} from './backup-flags.ts'
+import { formatTimestamp, parseCountFlag, parseSizeFlag, parseTimestampFlag, runInterruptibly } from './backup-flags.ts'
+import { type ClusterFlags, toClusterAccess, withClusterFlags } from './cluster-flags.ts'
 import { rejectRepeatedFlags } from './flag-value.ts'
 import { type SelectionFlags, toKeySelection, withSelectionFlags } from './key-selection-flags.ts'
 import {
@@ -19,10 +12,8 @@ import {
   type RecoveryPlan,
   withConfirmationFlags,
 } from './recover/confirmation.ts'
-import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 
-interface RestoreFlags extends SecurityFlags, SelectionFlags, ConfirmationFlags {
-  readonly pd: string
+interface RestoreFlags extends ClusterFlags, SelectionFlags, ConfirmationFlags {
   readonly to?: string
   readonly into?: string
   readonly overwrite?: boolean
@@ -47,16 +38,12 @@ export function restoreCommand(): Command {
       '--to <timestamp>',
       'point in time: a TSO timestamp or a time such as 2026-11-25T22:28:14Z (default: the latest)',
     )
-    .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
-    .option('--ca-path <file>', 'CA certificate file for TLS')
-    .option('--cert-path <file>', 'client certificate file for mutual TLS')
-    .option('--key-path <file>', 'private key file of the client certificate')
     .option('--into <name>', 'keyspace to restore into, for one keyspace or an API V1 backup (default: the same names)')
     .option('--replace', 'make the target equal to the backup: also DELETE the keys that it lacks. Asks first')
     .addOption(
       new Option('--overwrite', 'overwrite the keys that are in the backup, and keep the others').conflicts('replace'),
     )
-  return rejectRepeatedFlags(withConfirmationFlags(withSelectionFlags(command)))
+  return rejectRepeatedFlags(withConfirmationFlags(withSelectionFlags(withClusterFlags(command))))
     .option('--no-compare', 'do not compare the cluster with the backup at the end')
     .option('--rate-limit <size>', 'maximum bytes per second, such as 20MiB (default: no limit)')
     .option('--concurrency <count>', 'number of concurrent writes (default: 4)')
@@ -67,7 +54,7 @@ export function restoreCommand(): Command {
 function runRestore(directories: string[], flags: RestoreFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
     const { rateLimit, concurrency, into, overwrite, replace, compare, dryRun, json } = flags
-    const cluster = { endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) }
+    const cluster = toClusterAccess(flags)
     const confirm = (plan: RestorePlan) => {
       if (json && dryRun) process.stdout.write(formatJson(plan))
       return confirmPlan(flags, describePlan(plan), json ? process.stderr : process.stdout)

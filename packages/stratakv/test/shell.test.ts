@@ -146,7 +146,9 @@ describe('watch', () => {
 })
 
 it('treats an expired value as missing, but marks it in a scan', async () => {
-  await client.txn((txn) => txn.put(encodeKey(['old']), encodeRecord({ payload: Buffer.from('1'), expiresAtMs: 1000 })))
+  await client.txn((txn) =>
+    txn.put(encodeKey(['old']), encodeRecord({ version: 7n, payload: Buffer.from('1'), expiresAtMs: 1000 })),
+  )
   expect(await script('get ["old"]')).toEqual([1, 'error: key ["old"] expired at 1970-01-01T00:00:01.000Z\n'])
   expect(await scan('["old"]')).toBe('["old"]\t1\texpired 1970-01-01T00:00:01.000Z\n')
 })

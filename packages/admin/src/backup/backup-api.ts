@@ -1,4 +1,5 @@
 import { tmpdir } from 'node:os'
+import { types } from 'node:util'
 import {
   type ApiVersionName,
   compareBytes,
@@ -95,7 +96,7 @@ const followerGcTtlSeconds = 24 * 3600
 
 const dateCheck = is.satisfying(
   'a valid Date',
-  (value) => value instanceof Date && value.getTime() >= 0 && value.getTime() < 2 ** 46,
+  (value) => types.isDate(value) && value.getTime() >= 0 && value.getTime() < 2 ** 46,
 )
 const directoriesCheck = is.satisfying('a non-empty string or a non-empty array of them', (value) => {
   const all: unknown[] = Array.isArray(value) ? value : [value]
@@ -235,7 +236,7 @@ export async function restoreCluster(
   const system = systemDeps()
   using storage = openStorage(system)
   const directories = [directory].flat().map((each) => storage.pathOf('directory', each))
-  await using connection = await connectCluster(system, cluster)
+  await using connection = await connectCluster({ ...system, mayCreate: true }, cluster)
   const temporary = { fs: system.fs, directory: tmpdir() }
   return await restoreBackup(
     { ...system, fs: storage.fs, temporary, cluster: connection.cluster, onProgress },

@@ -1,14 +1,12 @@
 import type { Clock, Instant, Timestamp } from '@stratakv/core'
 
-/**
- * A restore verifies, plans if it needs a confirmation or resumes, restores, and compares. A resumed backup first verifies
- * the files that it has written. An incremental backup captures changes, and so does a full one with raw keys of API V2.
- */
-export type BackupPhase = 'backing up' | 'capturing changes' | 'verifying' | 'planning' | 'restoring' | 'comparing'
-
 /** The progress of one phase of a backup, verification or restore. */
 export interface BackupProgress {
-  readonly phase: BackupPhase
+  /**
+   * A restore verifies, plans if it needs a confirmation or resumes, restores, and compares. A resumed backup first verifies
+   * the files that it has written. An incremental backup captures changes, and so does a full one with raw keys of API V2.
+   */
+  readonly phase: 'backing up' | 'capturing changes' | 'verifying' | 'planning' | 'restoring' | 'comparing'
   /** Number of pairs processed so far, including those from earlier runs of the same backup. */
   readonly count: number
   /** Total size of the keys and values processed so far. */
@@ -28,7 +26,7 @@ const reportIntervalMs = 1000
 export class ProgressMeter {
   readonly #clock: Clock
   readonly #listener: ProgressListener | undefined
-  readonly #phase: BackupPhase
+  readonly #phase: BackupProgress['phase']
   readonly #totalBytes: number | undefined
   #count = 0
   #bytes = 0
@@ -36,7 +34,7 @@ export class ProgressMeter {
 
   constructor(
     deps: { readonly clock: Clock; readonly onProgress?: ProgressListener | undefined },
-    phase: BackupPhase,
+    phase: BackupProgress['phase'],
     totalBytes?: number,
   ) {
     this.#clock = deps.clock

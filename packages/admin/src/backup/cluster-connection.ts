@@ -1,10 +1,12 @@
 import { createClient } from '@stratakv/client'
+import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
 import { PdHttpClient } from '@stratakv/client/pd-http'
 import { type Clock, noTelemetry, type Random, type Rpc, rpcStatus, type StoreMeta } from '@stratakv/core'
-import { type Check, is } from '@stratakv/core/internal'
-import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
+import { type Check, embeddedClock, is } from '@stratakv/core/internal'
+import { type ChannelSecurityOptions, type GrpcRpcDeps, grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import type { Store } from '@stratakv/server'
+import { EmbeddedDatabase, ownerAddress } from '@stratakv/server/internal/embedded'
 import { advanceGenerationMethod } from '@stratakv/storage'
 import { ClientCluster, maxRawBatchBytes } from './client-cluster.ts'
 import { ClientHistory, type ClientHistoryDeps } from './client-history.ts'
@@ -22,17 +24,31 @@ export interface RemoteCluster {
 }
 
 /**
- * A remote cluster, or a `StorageNode` of this process. A node gives access to its whole cluster, and is not closed
- * afterwards.
+ * One of:
+ * - a remote cluster;
+ * - a `StorageNode` of this process, which gives access to its whole cluster;
+ * - a `Database` of `@stratakv/kv` in memory or on disk;
+ * - `{ dataDir }`, the directory of such a database, which an application may have open. A restore creates it.
+ *
+ * A node or database is not closed afterwards.
  */
-export type ClusterAccess = RemoteCluster | { readonly store: Store }
+export type ClusterAccess =
+  | RemoteCluster
+  | { readonly store: Store }
+  | { readonly embedded: unknown }
+  | { readonly dataDir: string }
 
 const nodeCheck = is.having({ store: is.implementing('Store', 'createClient') })
 const remoteCheck = is.object<RemoteCluster>({
   endpoints: is.arrayOf(is.nonEmptyString),
   security: is.optional(is.record),
 })
-export const clusterAccessCheck: Check = is.anyOf(remoteCheck, nodeCheck)
+export const clusterAccessCheck: Check = is.anyOf(
+  remoteCheck,
+  nodeCheck,
+  is.having({ embedded: is.implementing('EmbeddedDatabase', 'openSocket') }),
+  is.object({ dataDir: is.nonEmptyString }),
+)
 
 /** A store that does not respond delays each checkpoint by this long. */
 const generationTimeoutMs = 2000
@@ -47,16 +63,23 @@ interface ConnectionDeps {
   readonly random: Random
   /** While it returns true, calls wait for an unavailable PD instead of failing. It does not apply to connecting. */
   readonly waitsForPd?: () => boolean
+  /** Whether a missing `dataDir` is created. Default: false. */
+  readonly mayCreate?: boolean
 }
 
 /** @throws PdUnavailableError if no endpoint responds, or an error of the client */
 export async function connectCluster(
-  { clock, random, waitsForPd = () => false }: ConnectionDeps,
+  { clock, random, waitsForPd = () => false, mayCreate = false }: ConnectionDeps,
   access: ClusterAccess,
 ): Promise<ClusterConnection> {
   let isConnected = false
   const deps = { clock, random, keepRetrying: () => isConnected && waitsForPd() }
-  const connector = 'store' in access ? localConnector(access.store) : remoteConnector(deps, access)
+  const connector =
+    'store' in access
+      ? localConnector(access.store)
+      : 'endpoints' in access
+        ? remoteConnector(deps, access)
+        : await embeddedConnector(deps, access, mayCreate)
   const options = { requestSource: 'stratakv-backup', raw: { maxBatchBytes: maxRawBatchBytes } }
   const clients = { v1: connector.createClient(options), v2: connector.createClient({ ...options, keyspace: '*' }) }
   const close = async () => {
@@ -99,12 +122,33 @@ function localConnector(store: Store): ClusterConnector {
   }
 }
 
+async function embeddedConnector(
+  deps: Parameters<typeof remoteConnector>[0],
+  access: { readonly embedded: unknown } | { readonly dataDir: string },
+  mayCreate: boolean,
+): Promise<ClusterConnector> {
+  const clock = embeddedClock()
+  // A handle of its own keeps the node open, even if the application closes its database meanwhile.
+  const opening =
+    'dataDir' in access
+      ? EmbeddedDatabase.open(access.dataDir, { clock, isTool: true, mustExist: !mayCreate })
+      : (access.embedded as EmbeddedDatabase).reopen()
+  const database = await opening.finally(clock.keepAlive())
+  const { local, openSocket } = database
+  const connector = local
+    ? localConnector(local.store)
+    : remoteConnector({ ...deps, openSocket }, { endpoints: [ownerAddress] })
+  const release = clock.keepAlive()
+  return { ...connector, close: () => connector.close().finally(() => database.close().finally(release)) }
+}
+
 function remoteConnector(
-  { keepRetrying, ...deps }: { clock: Clock; random: Random; keepRetrying: () => boolean },
+  { keepRetrying, ...deps }: GrpcRpcDeps & { keepRetrying: () => boolean },
   { endpoints, security }: RemoteCluster,
 ): ClusterConnector {
   const rpc = grpcRpc(deps, security === undefined ? {} : { security })
   const placementDriver = new PdClient({ ...deps, rpc, keepRetrying }, { endpoints, failFast: true })
+  const { openSocket } = deps
   let disconnectCount = 0
   const clientDeps = {
     ...deps,
@@ -115,7 +159,9 @@ function remoteConnector(
   return {
     placementDriver,
     records: placementDriver.records,
-    pdHttp: new PdHttpClient({ endpoints, security }),
+    pdHttp: new PdHttpClient({ endpoints, security }, async (call) =>
+      sendHttpRequest({ ...call, socket: await openSocket?.() }),
+    ),
     createClient: (options) => createClient(clientDeps, options),
     advanceGeneration: (meta) => advanceGeneration(rpc, meta),
     disconnectCount: () => disconnectCount,

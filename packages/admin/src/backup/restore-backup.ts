@@ -2,7 +2,7 @@ import { keyModeOf, splitKeyspaceKey } from '@stratakv/api-v2'
 import { type Clock, type ClusterId, MiB, type Timestamp } from '@stratakv/core'
 import { tidbServersPrefix, toHex } from '@stratakv/core/internal'
 import { type BackupChain, negligibleOffsetMs, readChain } from './backup-chain.ts'
-import { type BackupPhase, type ProgressListener, ProgressMeter } from './backup-progress.ts'
+import { type BackupProgress, type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { BackupState, type BackupStateDeps } from './backup-state.ts'
 import { type BackupSummary, summarizeChain } from './backup-summary.ts'
 import type { Keyspace, RestoreCluster } from './cluster.ts'
@@ -98,7 +98,7 @@ export async function restoreBackup(
   const backup = summarizeChain(chain)
   const totalBytes = chain.changeCount === 0 && covers(scope, full.scope) ? backup.bytes : undefined
   const comparison = { segments: placement.segments, expiryShiftSeconds: await expiryShiftOf(cluster, backup), signal }
-  async function* differences(phase: BackupPhase): AsyncGenerator<readonly Difference[]> {
+  async function* differences(phase: BackupProgress['phase']): AsyncGenerator<readonly Difference[]> {
     const meter = new ProgressMeter(deps, phase, totalBytes)
     const isFinalCheck = phase === 'comparing'
     for await (const batch of findDifferences({ cluster, meter }, state.read(), { ...comparison, isFinalCheck })) {

@@ -1,12 +1,10 @@
-/**
- * `error`: the node does not start, or data is lost. `warning`: something is wrong, but the node starts. `info`: no
- * action is needed.
- */
-export type Severity = 'error' | 'warning' | 'info'
-
 /** One problem or observation reported by `stratakv doctor`. */
 export interface Finding {
-  readonly severity: Severity
+  /**
+   * `error`: the node does not start, or data is lost. `warning`: something is wrong, but the node starts. `info`: no
+   * action is needed.
+   */
+  readonly severity: 'error' | 'warning' | 'info'
   /** Machine-readable kind of finding. Codes are stable across versions. */
   readonly code: FindingCode
   /** The file, directory or record that the finding is about. */

@@ -23,11 +23,11 @@ export function toRecord(key: Uint8Array, stored: Uint8Array): StoredRecord {
 
 /** Writes a record as `@stratakv/kv` does. The caller ensures that only a tuple key has an expiry time. */
 export function putRecord(
-  txn: { put(key: Uint8Array, value: Uint8Array): void },
+  txn: { readonly startTs: bigint; put(key: Uint8Array, value: Uint8Array): void },
   key: Uint8Array,
   { value, expiresAtMs }: StoredRecord,
 ): void {
-  txn.put(key, isTupleKey(key) ? encodeRecord({ payload: value, expiresAtMs }) : value)
+  txn.put(key, isTupleKey(key) ? encodeRecord({ payload: value, version: txn.startTs, expiresAtMs }) : value)
   if (expiresAtMs === undefined) return
   const entry = expiryIndexEntry(key, expiresAtMs)
   txn.put(entry.key, entry.value)

@@ -118,7 +118,7 @@ describe('changes', () => {
     const expiring = { method: 'PUT', body: JSON.stringify({ value: hex('{}'), expires_at_ms: 4e12 }) }
     expect((await fetch(url('key'), expiring)).status).toBe(200)
     expect(toHex((await open.node.txn((txn) => txn.get(key)))!)).toBe(
-      toHex(encodeRecord({ payload: Buffer.from('{}'), expiresAtMs: 4e12 })),
+      toHex(encodeRecord({ version: 7n, payload: Buffer.from('{}'), expiresAtMs: 4e12 })),
     )
     const value = { prefix: hex('{}'), byte_count: 2, expires_at_ms: 4e12 }
     expect(await (await fetch(url('keys'))).json()).toMatchObject({

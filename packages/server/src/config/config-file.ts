@@ -1,5 +1,6 @@
 import { open, readFile, rename, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { errorMessage } from '@stratakv/core/internal'
 import { ConfigError } from './config-error.ts'
 import { type ConfigSchema, nestTables, readToml } from './config-schema.ts'
 import { configFileError } from './errors.ts'
@@ -14,7 +15,7 @@ export async function saveConfigFile(path: string, changes: ConfigChanges): Prom
     await replaceFile(path, await applyTomlChanges(path, await readFile(path, 'utf8'), changes))
   } catch (cause) {
     if (cause instanceof ConfigError && cause.code === 'SERVER_CONFIG_FILE') throw cause
-    throw configFileError(path, cause instanceof Error ? cause.message : String(cause), { cause })
+    throw configFileError(path, errorMessage(cause), { cause })
   }
 }
 

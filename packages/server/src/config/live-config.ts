@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Logger, StrataError, silentLogger } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, errorMessage, is } from '@stratakv/core/internal'
 import { ConfigError } from './config-error.ts'
 import { type ConfigChanges, loadConfigFile, saveConfigFile } from './config-file.ts'
 import type { ConfigSchema } from './config-schema.ts'
@@ -113,7 +113,7 @@ export class LiveConfig<Values extends Config = Config> {
     try {
       await saved
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause)
+      const reason = errorMessage(cause)
       throw new ConfigError(
         'SERVER_CONFIG_NOT_SAVED',
         `the change was applied but not saved, and will be lost at restart: ${reason}`,

@@ -4,7 +4,11 @@ import { CodedError } from '@stratakv/core'
 export class DataDirectoryError extends CodedError<
   /** A newer version wrote the directory, in a format that this version cannot read. Nothing in it was changed. */
   | 'SERVER_DATA_DIRECTORY_TOO_NEW'
-  /** The directory is not empty and is not a StrataKV data directory. */
+  /** A database that was not to be created does not exist. */
+  | 'SERVER_DATA_DIRECTORY_MISSING'
+  /** The process that has an embedded database open cannot be reached, or runs an incompatible version. */
+  | 'SERVER_DATA_DIRECTORY_OWNER'
+  /** The directory holds the data of another program. */
   | 'SERVER_FOREIGN_DATA_DIRECTORY'
   /** The marker file of the data directory cannot be read. The other files were not checked. */
   | 'SERVER_MARKER_CORRUPTION'

@@ -1,4 +1,4 @@
-import { type ClusterId, type FileLock, FileLockedError, type FileSystem } from '@stratakv/core'
+import { type ClusterId, FileIoError, type FileLock, FileLockedError, type FileSystem } from '@stratakv/core'
 import { assert, parentDirectory } from '@stratakv/core/internal'
 import { readPlacementDriverRecords } from '@stratakv/pd-server'
 import type { Config } from '../config/keys.ts'
@@ -18,13 +18,13 @@ import {
   type MarkerReadResult,
   markerFileName,
   readMarker,
-  tempMarkerFileName,
   writeMarker,
 } from './marker.ts'
 
 /*
  * <data-dir>/STRATAKV     the marker: identifies the directory and its format
  * <data-dir>/LOCK         locked while a node runs
+ * <data-dir>/SOCKET       where other processes reach an embedded database
  * <data-dir>/kv/          the key-value engine, or
  * <data-dir>/engine/      a custom engine part's data
  * <data-dir>/pd/          the embedded PD
@@ -35,7 +35,8 @@ import {
  *
  * Modules keep their own files next to these.
  */
-const lockFileName = 'LOCK'
+export const lockFileName = 'LOCK'
+export const socketFileName = 'SOCKET'
 export const engineDirectory = 'kv'
 export const placementDriverDirectory = 'pd'
 export const raftEngineDirectory = 'raft-engine'
@@ -44,6 +45,22 @@ export const raftDbDirectory = 'raft'
 export const customEngineDirectory = 'engine'
 export const customLogDirectory = 'raft-log'
 const snapshotDirectory = 'snap'
+
+/** The names that a node may create in its data directory. */
+export const ownEntries: readonly string[] = [
+  markerFileName,
+  lockFileName,
+  socketFileName,
+  engineDirectory,
+  placementDriverDirectory,
+  raftEngineDirectory,
+  raftDbDirectory,
+  customEngineDirectory,
+  customLogDirectory,
+  snapshotDirectory,
+]
+/** Entries of a LevelDB or RocksDB database, of TiKV, of the parent of several stores, and of our modules. */
+const conflictingEntries = /^(CURRENT|MANIFEST-\d+|last_tikv\.toml|store-\d+|profiles|history)$/
 
 export type RaftLogDirectory = typeof raftEngineDirectory | typeof raftDbDirectory
 
@@ -99,8 +116,8 @@ export interface DataDirectory {
 
 /**
  * Opens or creates a data directory, and locks it. The lock is acquired before anything is
- * written. The marker file is written before any data, so a directory without a marker is either empty or not a data
- * directory. The directory and its marker are durable on return. A directory that fails validation is left unchanged.
+ * written. The marker file is written before any data, so a directory without a marker is not a data
+ * directory yet. It may contain unrelated files. The directory and its marker are durable on return. A directory that fails validation is left unchanged.
  *
  * @throws DataDirectoryInUseError, SERVER_DATA_DIRECTORY_TOO_NEW, SERVER_FOREIGN_DATA_DIRECTORY, SERVER_MARKER_CORRUPTION,
  * SERVER_ENGINE_MISMATCH, SERVER_DATA_DIRECTORY_INCOMPLETE, SERVER_DATA_DIRECTORY_CLUSTER, PD_METADATA_CORRUPTION,
@@ -110,6 +127,7 @@ export async function openDataDirectory(fs: FileSystem, options: DataDirectoryOp
   const path = normalizeDirectoryPath(options.path)
   if ((await fs.stat(path))?.kind === 'file') throw foreignDataDirectoryError(path, 'it is a file')
   const missing = await missingDirectories(fs, path)
+  if (missing.length === 0) await checkNotForeign(fs, path)
   await fs.createDirectory(path)
   const lock = await lockDirectory(fs, path)
   let marker: Marker
@@ -178,6 +196,28 @@ export async function lockDirectory(fs: FileSystem, path: string): Promise<FileL
   }
 }
 
+/** Runs before the lock file is created, and so possibly while another process creates the database. */
+async function checkNotForeign(fs: FileSystem, path: string): Promise<void> {
+  const hasMarker = async () => (await fs.stat(`${path}/${markerFileName}`)) !== undefined
+  if (await hasMarker()) return
+  for (const { name } of await fs.list(path)) {
+    // Ours has at most a process id, and is left by a first start that crashed.
+    if (name === lockFileName && ((await fs.stat(`${path}/${name}`))?.sizeBytes ?? 0) <= 'process 4294967295\n'.length)
+      continue
+    // Many file systems ignore the case of names.
+    const isTaken = ownEntries.some((own) => own.toLowerCase() === name.toLowerCase()) && name !== markerFileName
+    if ((isTaken || conflictingEntries.test(name)) && !(await hasMarker()))
+      throw foreignDataDirectoryError(path, `it contains ${name} but no ${markerFileName} file`)
+  }
+}
+
+/** A parent that this user may not read was not modified by this user either, and so needs no sync. */
+async function syncParent(fs: FileSystem, directory: string): Promise<void> {
+  await fs.syncDirectory(parentDirectory(directory)).catch((error) => {
+    if (!(error instanceof FileIoError && error.errno === 'EACCES')) throw error
+  })
+}
+
 /** Reads or creates the marker. `created` lists the directories that were created for `path`. */
 async function loadOrCreateMarker(
   fs: FileSystem,
@@ -187,16 +227,11 @@ async function loadOrCreateMarker(
 ): Promise<Marker> {
   const readResult = await readMarker(fs, path)
   if (readResult === undefined) {
-    const unexpectedEntries = (await fs.list(path)).filter(
-      (entry) => ![lockFileName, tempMarkerFileName].includes(entry.name),
-    )
-    if (unexpectedEntries.length > 0)
-      throw foreignDataDirectoryError(path, `it contains ${unexpectedEntries[0]!.name} but no ${markerFileName} file`)
     const marker = createMarker(options.version)
     await writeMarker(fs, path, marker)
     // A new directory is durable only once its parent is synced. This is done even if `path` already existed, because
     // an earlier start may have created it and crashed before this point.
-    for (const directory of new Set([...created, path])) await fs.syncDirectory(parentDirectory(directory))
+    for (const directory of new Set([...created, path])) await syncParent(fs, directory)
     return marker
   }
   const marker = validateMarker(path, readResult, options.version)

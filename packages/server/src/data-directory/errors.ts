@@ -10,7 +10,7 @@ export class DataDirectoryInUseError extends StrataError {
   readonly holder: string | undefined
   constructor(directory: string, holder: string | undefined, options?: ErrorOptions) {
     super(
-      `data directory ${directory} is in use by ${holder ?? 'another process'}: stop that node, or give this one its own storage.data-dir`,
+      `data directory ${directory} is in use by ${holder ?? 'another process'}: stop that node, or use another directory`,
       options,
     )
     this.directory = directory
@@ -37,7 +37,7 @@ export function foreignDataDirectoryError(
   detail: string,
   options?: ErrorOptions & { readonly advice?: string },
 ): DataDirectoryError {
-  const advice = options?.advice ?? 'Set storage.data-dir to an empty or new directory'
+  const advice = options?.advice ?? 'Use an empty or new directory'
   return new DataDirectoryError(
     'SERVER_FOREIGN_DATA_DIRECTORY',
     `${directory} is not a StrataKV data directory: ${detail}. ${advice}`,

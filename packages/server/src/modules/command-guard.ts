@@ -1,4 +1,5 @@
 import { ClosedError, isPromise, type Logger, RegionError, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { isError } from '@stratakv/core/internal'
 
 export type Handler = (request: unknown, call: unknown) => unknown
 
@@ -15,7 +16,7 @@ export function guardCommand(
   if (handle === trackedNext) return next
   const fail = (cause: unknown): never => {
     if (cause instanceof RegionError || cause instanceof RpcStatusError || cause instanceof ClosedError) throw cause
-    logger.error(`${subject} failed`, { error: (cause instanceof Error && cause.stack) || String(cause) })
+    logger.error(`${subject} failed`, { error: (isError(cause) && cause.stack) || String(cause) })
     // The command may have been executed, so the status must not be one that clients take for a definite rejection.
     throw new RpcStatusError(rpcStatus.internal, `${subject} failed: ${String(cause)}`, { cause })
   }

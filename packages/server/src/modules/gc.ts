@@ -6,7 +6,7 @@ import { duration, flag, online } from '../config/key-types.ts'
 import type { Store } from '../store/store.ts'
 import { defineModule, type Module, type ModuleContext } from './module.ts'
 
-const gcKeys = {
+export const gcKeys = {
   'gc.enable': flag(
     true,
     'Lets this node advance the GC safe point, so that stores delete old versions. The node leaves the safe point alone once TiDB or another application manages it. Corresponds to tidb_gc_enable in TiDB.',

@@ -1,5 +1,6 @@
 import type { HttpRoute, MethodBinding, Timer } from '@stratakv/core'
-import { checkArgument, is, withComponent } from '@stratakv/core/internal'
+import { isPromise } from '@stratakv/core'
+import { checkArgument, errorMessage, is, withComponent } from '@stratakv/core/internal'
 import { HttpRouter } from '@stratakv/grpc/http-router'
 import { type OptionalCommands, optionalCommandNames } from '@stratakv/tikv-service'
 import type { ConfigKey } from '../config/key-types.ts'
@@ -179,7 +180,7 @@ export class ModuleHost {
     try {
       await Promise.race([dispose(), timeout])
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause)
+      const reason = errorMessage(cause)
       throw new CompositionError(owner, `a deferred function failed: ${reason}`, { cause })
     } finally {
       timer?.cancel()
@@ -202,7 +203,7 @@ export class ModuleHost {
         } catch (cause) {
           throw new CompositionError(owner, `its ${name} interceptor failed: ${String(cause)}`, { cause })
         }
-        if (typeof wrapped === typeof inner && wrapped !== null && !(wrapped instanceof Promise)) return wrapped as T
+        if (typeof wrapped === typeof inner && wrapped !== null && !isPromise(wrapped)) return wrapped as T
         throw new CompositionError(owner, `its ${name} interceptor must return \`next\` or a replacement for it`)
       }
       if (name !== 'command') return wrap(next)

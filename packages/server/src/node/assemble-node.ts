@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from '@stratakv/core'
+import { InvalidArgumentError, type MethodBinding, type Timestamp } from '@stratakv/core'
 import { verifyFileSystem, watchDisks } from '@stratakv/file-io/internal'
 import { MemberError } from '@stratakv/pd-server'
 import { configKeys } from '../config/keys.ts'
@@ -32,17 +32,30 @@ export interface Endpoints {
 export interface AssembledNode {
   readonly store: Store
   readonly failed: Promise<Error>
+  /** The gRPC methods of the store. */
+  readonly methods: readonly MethodBinding[]
+  /** Is disposed when the ports have to close. */
+  readonly portStack: DisposalStack
   /** Idempotent. */
   serve(): Promise<Endpoints>
+}
+
+/** What an embedded database adds to a node. */
+export interface Embedding {
+  /** Runs as soon as the data directory is locked. What it defers runs right before the lock is released. */
+  onLocked(): Promise<void>
+  /** Returns PD's time without allocating a timestamp, for which an idle PD would write to the disk. */
+  readPdTime(): Promise<Timestamp>
 }
 
 /**
  * Wires a storage node. Everything is registered on the runtime's disposal stack, so the node closes in the reverse
  * order of these steps.
  */
-export async function assembleNode(runtime: NodeRuntime): Promise<AssembledNode> {
+export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding): Promise<AssembledNode> {
   const { context, modules, stack, drainStack } = runtime
   const directory = await openDirectory(runtime)
+  if (directory !== undefined) await embedding?.onLocked()
   // The watchdog closes last, so that it also detects a disk that hangs during shutdown.
   const watchdogStack = new DisposalStack(context.logger)
   stack.defer(() => watchdogStack.dispose())
@@ -57,7 +70,13 @@ export async function assembleNode(runtime: NodeRuntime): Promise<AssembledNode>
   const portStack = new DisposalStack(context.logger)
   const closePorts = () => portStack.dispose()
   const opened = await withRetries(async () => {
-    const opened = await openStore(runtime, { ...engines, ...cluster, directory, closePorts })
+    const opened = await openStore(runtime, {
+      ...engines,
+      ...cluster,
+      directory,
+      closePorts,
+      readPdTime: embedding?.readPdTime,
+    })
     const pdDirectories = pd?.serve === undefined ? [] : [placementDriverDirectory]
     await directory?.bindToCluster(opened.store.clusterId, await engines.requiredDirectories(pdDirectories))
     await modules.run('onStart', opened.store)
@@ -79,6 +98,8 @@ export async function assembleNode(runtime: NodeRuntime): Promise<AssembledNode>
   })
   return {
     store: opened.store,
+    methods: opened.methods,
+    portStack,
     failed: Promise.race([opened.failed, memberFailed, hung].filter((cause) => cause !== undefined)),
     serve() {
       served ??= withRetries(() => serve(runtime, { ports, portStack, pd, opened })).catch(async (error) => {

@@ -1,4 +1,5 @@
 import { RpcStatusError, StrataError } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 import { PdUnavailableError } from '@stratakv/grpc/pd-client'
 
 /** The parts, modules and config of a node are incompatible, or one of them failed to start or stop. */
@@ -24,7 +25,7 @@ export async function runComponent<T>(component: string, run: () => T | Promise<
     return await run()
   } catch (cause) {
     if (cause instanceof StrataError) throw cause
-    throw new CompositionError(component, `failed to start: ${cause instanceof Error ? cause.message : cause}`, {
+    throw new CompositionError(component, `failed to start: ${errorMessage(cause)}`, {
       cause,
     })
   }

@@ -1,4 +1,5 @@
 import type { Logger, MethodBinding } from '@stratakv/core'
+import { isError } from '@stratakv/core/internal'
 import { GrpcSetupError, type ServerSecurity, startRpcServer, type UnexpectedErrorHandler } from '@stratakv/grpc'
 import { createHttpListener } from '@stratakv/grpc/http-listener'
 import { HttpAuthorizer } from '@stratakv/grpc/internal'
@@ -14,7 +15,7 @@ import type { NodeRuntime } from './runtime.ts'
 export function createUnexpectedErrorLogger(logger: Logger): UnexpectedErrorHandler {
   return (path, error) => {
     logger.error(`${path} failed unexpectedly`, {
-      error: error instanceof Error ? (error.stack ?? error.message) : String(error),
+      error: isError(error) ? (error.stack ?? error.message) : String(error),
     })
   }
 }

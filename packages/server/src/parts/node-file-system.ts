@@ -1,4 +1,5 @@
 import type { FileSystem, Logger } from '@stratakv/core'
+import { isError } from '@stratakv/core/internal'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { ConfigError } from '../config/config-error.ts'
 import type { IoBackend } from '../config/keys.ts'
@@ -77,7 +78,7 @@ const loadInstalledBackend: NativeBackendLoader = async (backend) => {
     native = await import('@stratakv/file-io-native')
   } catch (error) {
     // In a CommonJS bundle, the code has no `ERR_` prefix.
-    if (!(error instanceof Error && 'code' in error && /MODULE_NOT_FOUND$/.test(`${error.code}`))) throw error
+    if (!(isError(error) && 'code' in error && /MODULE_NOT_FOUND$/.test(`${error.code}`))) throw error
     return { unavailableReason: '@stratakv/file-io-native is not installed' }
   }
   try {

@@ -21,7 +21,7 @@ import type {
   WaiterManager,
   WriteAdmission,
 } from '@stratakv/core'
-import { type Check, checkArgument, is } from '@stratakv/core/internal'
+import { type Check, checkArgument, errorMessage, is } from '@stratakv/core/internal'
 import type { PrometheusTelemetry } from '@stratakv/telemetry'
 import type { NodeContext } from '../modules/module.ts'
 import { CompositionError, runComponent } from '../node/errors.ts'
@@ -164,7 +164,7 @@ export async function blamePart<T>(name: string, call: () => MaybePromise<T>): P
   try {
     return await call()
   } catch (cause) {
-    throw new CompositionError(`part ${name}`, cause instanceof Error ? cause.message : String(cause), { cause })
+    throw new CompositionError(`part ${name}`, errorMessage(cause), { cause })
   }
 }
 

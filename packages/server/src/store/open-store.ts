@@ -10,9 +10,10 @@ import {
   type MethodBinding,
   type PlacementDriver,
   sleep,
+  type Timestamp,
   unlimitedAdmission,
 } from '@stratakv/core'
-import { checkArgument, is, withComponent } from '@stratakv/core/internal'
+import { checkArgument, is, setImmediate, withComponent } from '@stratakv/core/internal'
 import { healthService, PdErrorLog } from '@stratakv/grpc'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { checkStoreIsStopped } from '@stratakv/grpc/transport'
@@ -79,6 +80,8 @@ export interface StoreDeps extends Engines {
   readonly records: ClusterRecords | undefined
   /** `undefined` for an in-memory node. */
   readonly directory: DataDirectory | undefined
+  /** Replaces a TSO request where only PD's time is needed. */
+  readonly readPdTime?: (() => Promise<Timestamp>) | undefined
   /** Runs at shutdown, after the last command and before replication stops. */
   closePorts(): Promise<void>
 }
@@ -440,7 +443,8 @@ async function openCommands(
   const { parts, context, modules, stack, responseQuota, rpc } = runtime
   const { telemetry, config } = context
   const { placementDriver, checksum } = deps
-  const clock = stack.use(new ClusterClock({ clock: context.clock, placementDriver }))
+  const timeSource = deps.readPdTime ? { timestamps: deps.readPdTime } : placementDriver
+  const clock = stack.use(new ClusterClock({ clock: context.clock, placementDriver: timeSource }))
   await clock.start()
   // `storage.close` does not cancel the commands that wait for a lock or for flow control, so the lock manager and
   // the flow controller close first.

@@ -1,25 +1,24 @@
 import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
-import { connect } from '@stratakv/client/grpc'
+import { type ConnectOptions, connect } from '@stratakv/client/grpc'
+import { systemClock } from '@stratakv/core'
+import { EmbeddedDatabase, ownerAddress } from '@stratakv/server/internal/embedded'
 import type { Command } from 'commander'
-import { defaultPdAddress, parseEndpoints } from '../backup-flags.ts'
+import { parseEndpoints } from '../backup-flags.ts'
+import { type ClusterFlags, withClusterFlags } from '../cluster-flags.ts'
 import { CommandError } from '../command-error.ts'
-import { type SecurityFlags, toSecurityOptions } from '../security-flags.ts'
+import { flagValueError } from '../flag-value.ts'
+import { toSecurityOptions } from '../security-flags.ts'
 
-export interface DataFlags extends SecurityFlags {
-  readonly pd: string
+export interface DataFlags extends ClusterFlags {
   readonly keyspace?: string
   readonly raw?: boolean
 }
 
 /** Adds the flags that select the cluster, the keyspace and the key mode. */
 export function withDataFlags(command: Command): Command {
-  return command
-    .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
+  return withClusterFlags(command)
     .option('--raw', 'use raw keys instead of transactional ones')
     .option('--keyspace <name>', 'keyspace in a cluster with API V2 (default: DEFAULT); "" selects the keys of TiDB')
-    .option('--ca-path <file>', 'CA certificate file for TLS')
-    .option('--cert-path <file>', 'client certificate file for mutual TLS')
-    .option('--key-path <file>', 'private key file of the client certificate')
 }
 
 /**
@@ -29,8 +28,26 @@ export function withDataFlags(command: Command): Command {
  * @throws PdUnavailableError if no endpoint responds, KeyspaceNotFoundError, KeyspaceNotEnabledError
  */
 export async function connectDataClient(flags: DataFlags): Promise<TikvClient> {
-  if (flags.keyspace !== undefined) return connectTo(flags, flags.keyspace || undefined)
-  const client = await connectTo(flags, undefined)
+  if (flags.dataDir === undefined) {
+    const security = toSecurityOptions(flags)
+    return connectToKeyspace(flags, { pd: parseEndpoints(flags.pd), ...(security && { grpc: { security } }) })
+  }
+  if (flags.dataDir === '') throw flagValueError('--data-dir', '', 'a directory')
+  const database = await EmbeddedDatabase.open(flags.dataDir, { clock: systemClock(), isTool: true, mustExist: true })
+  try {
+    const client = await connectToKeyspace(flags, { pd: [ownerAddress], openSocket: database.openSocket })
+    const close = () => client.close().finally(() => database.close())
+    return { ...client, close, [Symbol.asyncDispose]: close }
+  } catch (error) {
+    await database.close()
+    throw error
+  }
+}
+
+async function connectToKeyspace(flags: DataFlags, options: ConnectOptions): Promise<TikvClient> {
+  const connectTo = (keyspace: string | undefined) => connect({ ...options, keyspace, requestSource: 'stratakv-data' })
+  if (flags.keyspace !== undefined) return connectTo(flags.keyspace || undefined)
+  const client = await connectTo(undefined)
   try {
     // The command's own key cannot serve as the probe: API V2 accepts keys that start with `m` or `t` as TiDB's.
     await (flags.raw ? client.raw : await client.snapshot({ isolation: 'rc' })).get(probeKey)
@@ -38,7 +55,7 @@ export async function connectDataClient(flags: DataFlags): Promise<TikvClient> {
   } catch (error) {
     await client.close()
     if (!(error instanceof ApiVersionMismatchError)) throw error
-    if (error.storageVersion === 'V2') return connectTo(flags, 'DEFAULT')
+    if (error.storageVersion === 'V2') return connectTo('DEFAULT')
     if (error.storageVersion !== 'V1ttl') throw error
     throw new CommandError(
       'STRATAKV_FLAG_CONFLICT',
@@ -48,13 +65,3 @@ export async function connectDataClient(flags: DataFlags): Promise<TikvClient> {
 }
 
 const probeKey = Uint8Array.of(0)
-
-function connectTo(flags: DataFlags, keyspace: string | undefined): Promise<TikvClient> {
-  const security = toSecurityOptions(flags)
-  return connect({
-    pd: parseEndpoints(flags.pd),
-    keyspace,
-    requestSource: 'stratakv-data',
-    ...(security === undefined ? {} : { grpc: { security } }),
-  })
-}

@@ -1,0 +1,145 @@
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { rmSync } from 'node:fs'
+import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { connect, createServer, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Clock } from '@stratakv/core'
+import { socketFileName } from '../data-directory/data-directory.ts'
+import type { Settings } from './settings.ts'
+
+/*
+ * The owner of a directory listens on <data-dir>/SOCKET, so the permissions of the directory decide who can connect. On
+ * Windows that file has the random name of a pipe. The first byte of a connection selects its use: see FORMAT.md.
+ */
+const connectionKinds = { greeting: 'G', calls: 'C' } as const
+/** `sun_path` has 104 bytes on macOS and 108 on Linux. Node would silently truncate a longer path. */
+const maxSocketPathBytes = 100
+
+/** Incremented when processes of different versions can no longer share a directory. */
+export const protocolVersion = 1
+
+/** What the owner tells another opener, as one line of JSON. `protocol`, `version` and `pid` never change. */
+export interface Greeting {
+  readonly protocol: number
+  readonly version: string
+  readonly pid: number
+  /** A decimal number. */
+  readonly clusterId: string
+  readonly hasKeyspaces: boolean
+  /** Missing if the owner is a tool, which does not know the application's settings. */
+  readonly settings?: Settings | undefined
+}
+
+export interface SocketHandlers {
+  readonly greeting: Greeting
+  /** Takes over a connection for gRPC or HTTP. */
+  accept(socket: Socket): void
+}
+
+export interface DirectoryListener {
+  /** Starts to serve connections, including those that have waited for the node to open. */
+  serve(handlers: SocketHandlers): void
+  /** New connections wait until `close`. */
+  suspend(): void
+  /** Ends all connections, which tells the other openers to take over. */
+  close(): Promise<void>
+}
+
+const socketFiles = new Set<string>()
+let removesFilesOnExit = false
+
+/** The caller must hold the lock of the directory until it has closed the listener. @throws a system error */
+export async function listenInDirectory(directory: string): Promise<DirectoryListener> {
+  const file = join(directory, socketFileName)
+  const sockets = new Set<Socket>()
+  const waiting: (() => void)[] = []
+  let handlers: SocketHandlers | undefined
+  let connectionCount = 0
+  const dispatch = (socket: Socket, kind: string | undefined): void => {
+    if (socket.destroyed) return
+    if (handlers === undefined) waiting.push(() => dispatch(socket, kind))
+    else if (kind === connectionKinds.greeting) socket.resume().write(`${JSON.stringify(handlers.greeting)}\n`)
+    else if (kind === connectionKinds.calls) handlers.accept(socket)
+    else socket.destroy()
+  }
+  const server = createServer((socket) => {
+    sockets.add(socket.unref())
+    Object.defineProperties(socket, { remoteAddress: { value: 'local' }, remotePort: { value: ++connectionCount } })
+    socket.on('error', () => socket.destroy()).once('close', () => sockets.delete(socket))
+    socket.once('readable', () => dispatch(socket, socket.read(1)?.toString()))
+  }).unref()
+  await rm(file, { force: true })
+  if (process.platform === 'win32') await writeFile(file, `\\\\.\\pipe\\stratakv-${randomUUID()}`)
+  // Without `exclusive`, a worker of node:cluster would ask the primary process to listen.
+  await withSocketPath(directory, (path) => once(server.listen({ path, exclusive: true }), 'listening'))
+  // Accepting can fail for lack of file descriptors. The other process retries.
+  server.on('error', () => {})
+  socketFiles.add(file)
+  if (!removesFilesOnExit) process.on('exit', removeSocketFiles)
+  removesFilesOnExit = true
+  return {
+    serve(given) {
+      handlers = given
+      for (const resume of waiting.splice(0)) resume()
+    },
+    suspend() {
+      handlers = undefined
+    },
+    async close() {
+      socketFiles.delete(file)
+      server.close()
+      await rm(file, { force: true }).catch(() => {})
+      for (const socket of sockets) socket.destroy()
+    },
+  }
+}
+
+/** A leftover socket is harmless, but tools such as `fs.cp` refuse to copy it. */
+function removeSocketFiles(): void {
+  for (const file of socketFiles) {
+    try {
+      rmSync(file, { force: true })
+    } catch {
+      // The next owner replaces it.
+    }
+  }
+}
+
+/** @throws a system error, such as ECONNREFUSED if there is no owner */
+export function connectToOwner(directory: string, kind: keyof typeof connectionKinds, clock: Clock): Promise<Socket> {
+  return withSocketPath(directory, async (path) => {
+    const socket = connect(path)
+    if (clock.keepAlive !== undefined) socket.unref()
+    await once(socket, 'connect')
+    socket.on('error', () => socket.destroy()).write(connectionKinds[kind])
+    return socket
+  })
+}
+
+/** Resolves to `undefined` if the connection closes first. @throws SyntaxError */
+export async function readGreeting(socket: Socket): Promise<Greeting | undefined> {
+  const line = await new Promise<string | undefined>((resolve) => {
+    let text = ''
+    socket.setEncoding('utf8').once('close', () => resolve(undefined))
+    socket.on('data', (chunk) => {
+      text += chunk
+      if (text.endsWith('\n')) resolve(text)
+    })
+  })
+  return line === undefined ? undefined : JSON.parse(line)
+}
+
+async function withSocketPath<T>(directory: string, use: (path: string) => Promise<T>): Promise<T> {
+  const file = join(directory, socketFileName)
+  if (process.platform === 'win32') return use(await readFile(file, 'utf8'))
+  if (Buffer.byteLength(file) <= maxSocketPathBytes) return use(file)
+  const temporary = await mkdtemp(join(Buffer.byteLength(tmpdir()) < 70 ? tmpdir() : '/tmp', 'stratakv-'))
+  try {
+    await symlink(directory, join(temporary, 'd'))
+    return await use(join(temporary, 'd', socketFileName))
+  } finally {
+    await rm(temporary, { recursive: true })
+  }
+}

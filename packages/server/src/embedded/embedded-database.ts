@@ -1,0 +1,270 @@
+import { constants } from 'node:fs'
+import { access } from 'node:fs/promises'
+import type { Socket } from 'node:net'
+import { join, resolve } from 'node:path'
+import { createClient, type TikvClient } from '@stratakv/client'
+import { ClosedError, FileLockedError, noTelemetry, sleep, systemRandom } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
+import { getErrno } from '@stratakv/file-io/internal'
+import { grpcRpc } from '@stratakv/grpc/channel'
+import { PdClient } from '@stratakv/grpc/pd-client'
+import { DataDirectoryError } from '../data-directory/data-directory-error.ts'
+import { DataDirectoryInUseError } from '../data-directory/errors.ts'
+import { markerFileName } from '../data-directory/marker.ts'
+import { configSchema } from '../modules/default-modules.ts'
+import { productVersion } from '../node/version.ts'
+import type { Store } from '../store/store.ts'
+import { connectToOwner, type Greeting, protocolVersion, readGreeting } from './directory-socket.ts'
+import { clientOptionsOf, type EmbeddedOptions, LocalNode } from './local-node.ts'
+import { createReadOnlyCopy, type ReadOnlyCopy } from './read-only-copy.ts'
+import { findConflict, parseSettings, type Settings } from './settings.ts'
+
+/** With `openSocket` all addresses lead to the owner, but clients need one. */
+export const ownerAddress = '127.0.0.1:2379'
+
+const pollIntervalMs = 10
+/** An owner listens right after it has locked the directory. A holder that takes longer than this is not an owner. */
+const listenTimeoutMs = 3000
+/** How long `open` waits for an owner that is recovering, closing or paused. */
+const greetingTimeoutMs = 60_000
+const takeoverRetryMs = 1000
+/** Shorter than the connection timeout of the gRPC channel. */
+const connectTimeoutMs = 4000
+
+/**
+ * One opener's handle of a database in memory or in a directory.
+ *
+ * The opener that holds the directory's file lock is its owner and runs the node. The others are clients of that node,
+ * through a socket in the directory. When the owner is gone, they compete for the lock. To their clients that looks like
+ * the restart of a cluster with one store, so the usual retries, commit outcomes and change feeds apply.
+ */
+export class EmbeddedDatabase {
+  readonly #options: EmbeddedOptions
+  readonly #schema = configSchema()
+  #directory: string | undefined
+  /** This opener's settings, and those of the owners that it has met, so that a takeover changes none. */
+  #settings: Settings
+  #greeting: Greeting | undefined
+  #node: LocalNode | undefined
+  /** The connection whose end tells that the owner is gone. */
+  #ownerSocket: Socket | undefined
+  #remote: { readonly client: TikvClient; close(): Promise<void> } | undefined
+  #copy: ReadOnlyCopy | undefined
+  #takeover: Promise<void> | undefined
+  /** Why the last attempt to take over failed. */
+  #failure: unknown
+  #isClosed = false
+
+  private constructor(directory: string | undefined, options: EmbeddedOptions) {
+    this.#directory = directory && resolve(directory)
+    this.#options = options
+    this.#settings = parseSettings(this.#schema, options.config ?? {})
+  }
+
+  /**
+   * With an `embeddedClock`, nothing in the database keeps the process alive, so the caller must do that while it waits for any call.
+   *
+   * @param directory `undefined` for a database in memory
+   * @throws the errors of `StorageNode.open`, SERVER_DATA_DIRECTORY_MISSING, SERVER_DATA_DIRECTORY_OWNER
+   */
+  static async open(directory: string | undefined, options: EmbeddedOptions): Promise<EmbeddedDatabase> {
+    const database = new EmbeddedDatabase(directory, options)
+    try {
+      if (directory === undefined) database.#node = await LocalNode.open(undefined, options.clock, database.#settings)
+      else await database.#attach()
+      return database
+    } catch (error) {
+      await database.close()
+      throw error
+    }
+  }
+
+  /** Returns another handle of this database. @throws ClosedError, and the errors of `open` */
+  async reopen(): Promise<EmbeddedDatabase> {
+    if (this.#isClosed) throw new ClosedError('database')
+    if (this.#directory !== undefined) return EmbeddedDatabase.open(this.#directory, { ...this.#options, config: {} })
+    const database = new EmbeddedDatabase(undefined, this.#options)
+    database.#node = this.#node!.retain()
+    return database
+  }
+
+  /** The client for new calls. It changes at a takeover, but earlier calls and change feeds continue on theirs. */
+  get client(): TikvClient {
+    if (this.#node !== undefined && (!this.#node.isClosed || this.#directory === undefined)) return this.#node.client
+    if (this.#failure !== undefined) throw this.#failure
+    this.#remote ??= this.#createRemoteClient()
+    return this.#remote.client
+  }
+
+  /** `undefined` unless this thread runs the node. */
+  get local(): { readonly store: Store; readonly writeCount: number; unixMs(): number } | undefined {
+    return this.#node?.isClosed ? undefined : this.#node
+  }
+
+  /** Connects to the gRPC and HTTP server of the owner. Waits a few seconds if there is none. @throws a system error */
+  readonly openSocket = async (): Promise<Socket> => {
+    const { clock } = this.#options
+    for (const deadline = clock.now() + connectTimeoutMs; ; await sleep(clock, pollIntervalMs)) {
+      try {
+        return await connectToOwner(this.#directory!, 'calls', clock)
+      } catch (error) {
+        if (this.#isClosed || clock.now() > deadline) throw this.#failure ?? error
+      }
+    }
+  }
+
+  /** Call it once. */
+  async close(): Promise<void> {
+    // Commits that finish in the background may still need a takeover.
+    await this.#remote?.close()
+    this.#isClosed = true
+    this.#ownerSocket?.destroy()
+    await this.#takeover
+    this.#node?.failureListeners.delete(this.#onOwnerLost)
+    try {
+      await this.#node?.release()
+    } finally {
+      await this.#copy?.remove()
+    }
+  }
+
+  /** Finds the owner, or becomes it. */
+  async #attach(): Promise<void> {
+    const { clock } = this.#options
+    for (let deadline = clock.now() + listenTimeoutMs; !this.#isClosed; await sleep(clock, pollIntervalMs)) {
+      this.#node = await LocalNode.find(this.#directory!)
+      if (this.#node !== undefined) return this.#useNode(this.#node)
+      let connectError: unknown
+      this.#ownerSocket = await connectToOwner(this.#directory!, 'greeting', clock).catch((error) => {
+        connectError = error
+        return undefined
+      })
+      if (this.#isClosed) return void this.#ownerSocket?.destroy()
+      if (this.#ownerSocket !== undefined) {
+        if (await this.#joinOwner(this.#ownerSocket)) return
+        deadline = clock.now() + listenTimeoutMs
+        continue
+      }
+      try {
+        this.#node = await this.#openNode()
+        return this.#useNode(this.#node)
+      } catch (error) {
+        if (!(error instanceof DataDirectoryInUseError || error instanceof FileLockedError)) throw error
+        if (clock.now() < deadline) continue
+        throw this.#ownerError(
+          `is locked by ${error.holder ?? 'another process'}, which cannot be reached (${getErrno(connectError)}). ` +
+            'If that is a server, open its tikv:// URL instead. Otherwise, all processes must run on one machine as ' +
+            'users that may write to the directory, and its file system must support Unix sockets',
+          error,
+        )
+      }
+    }
+  }
+
+  async #openNode(): Promise<LocalNode> {
+    const { clock, mustExist, readOnly, isTool } = this.#options
+    const directory = this.#directory!
+    const isFirst = this.#greeting === undefined
+    const errnoOf = (path: string, mode: number) => access(path, mode).then(() => undefined, getErrno)
+    if (
+      (mustExist || readOnly || !isFirst) &&
+      (await errnoOf(join(directory, markerFileName), constants.F_OK)) === 'ENOENT'
+    )
+      throw new DataDirectoryError('SERVER_DATA_DIRECTORY_MISSING', `there is no database in ${directory}`)
+    // Later, a copy would lock out the writer that is about to restart.
+    if (readOnly && isFirst && (await errnoOf(directory, constants.W_OK)) !== undefined) {
+      this.#copy = await createReadOnlyCopy(directory)
+      this.#directory = this.#copy.path
+    }
+    const settings = this.#copy === undefined ? this.#settings : { ...this.#settings, 'gc.enable': false }
+    return LocalNode.open(this.#directory, clock, isTool ? undefined : settings)
+  }
+
+  #useNode(node: LocalNode): void {
+    node.failureListeners.add(this.#onOwnerLost)
+    this.#acceptOwner(node.greeting)
+  }
+
+  /** Returns false if the owner has closed without a greeting. */
+  async #joinOwner(socket: Socket): Promise<boolean> {
+    const timer = this.#options.clock.after(greetingTimeoutMs, () => socket.destroy(new Error('timeout')))
+    const greeting = await readGreeting(socket)
+      .catch((cause) => {
+        throw this.#ownerError('has a socket on which another program listens', cause)
+      })
+      .finally(() => timer.cancel())
+    if (socket.errored?.message === 'timeout')
+      throw this.#ownerError(`is open in a process that has not responded for ${greetingTimeoutMs / 1000} s`)
+    if (greeting === undefined || socket.destroyed) return false
+    this.#acceptOwner(greeting)
+    socket.once('close', this.#onOwnerLost)
+    return true
+  }
+
+  #acceptOwner(greeting: Greeting): void {
+    const { protocol, version, pid, settings, clusterId } = greeting
+    if (protocol !== protocolVersion)
+      throw this.#ownerError(`is open in process ${pid} with version ${version}, which ${productVersion} cannot use`)
+    if (clusterId !== (this.#greeting ?? greeting).clusterId)
+      throw this.#ownerError('has been replaced with another database: close this one and open it again')
+    const conflict =
+      settings && this.#copy === undefined && findConflict(this.#schema, this.#settings, { pid, settings })
+    if (conflict && this.#greeting === undefined) throw conflict
+    if (conflict) process.emitWarning(conflict)
+    this.#settings = { ...this.#settings, ...settings }
+    this.#greeting = greeting
+  }
+
+  readonly #onOwnerLost = (): void => {
+    const previous = this.#takeover
+    this.#takeover = (async () => {
+      await previous
+      for (const { clock } = this.#options; !this.#isClosed; await this.#pause(clock.now() + takeoverRetryMs)) {
+        try {
+          await this.#detach()
+          await this.#attach()
+          this.#failure = undefined
+          return
+        } catch (error) {
+          await this.#detach()
+          if (this.#failure === undefined && !this.#isClosed)
+            process.emitWarning(`cannot reopen the database, and will retry: ${errorMessage(error)}`, {
+              code: 'KV_REOPEN_FAILED',
+            })
+          this.#failure = error
+        }
+      }
+    })()
+  }
+
+  async #detach(): Promise<void> {
+    const node = this.#node
+    this.#node = undefined
+    this.#ownerSocket?.destroy()
+    node?.failureListeners.delete(this.#onOwnerLost)
+    await node?.release().catch(() => {})
+  }
+
+  async #pause(until: number): Promise<void> {
+    const { clock } = this.#options
+    while (!this.#isClosed && clock.now() < until) await sleep(clock, 10 * pollIntervalMs)
+  }
+
+  #createRemoteClient() {
+    const deps = { clock: this.#options.clock, random: systemRandom(), telemetry: noTelemetry() }
+    const rpc = grpcRpc({ ...deps, openSocket: this.openSocket }, { minReconnectDelayMs: 0 })
+    const clusterId = BigInt(this.#greeting!.clusterId)
+    const placementDriver = new PdClient({ ...deps, rpc }, { endpoints: [ownerAddress], clusterId })
+    const client = createClient({ ...deps, rpc, placementDriver, clusterId }, clientOptionsOf(this.#greeting!))
+    const close = async () => {
+      await client.close()
+      placementDriver.close()
+      await rpc.close()
+    }
+    return { client, close }
+  }
+
+  #ownerError(problem: string, cause?: unknown): DataDirectoryError {
+    return new DataDirectoryError('SERVER_DATA_DIRECTORY_OWNER', `${this.#directory} ${problem}`, { cause })
+  }
+}

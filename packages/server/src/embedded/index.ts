@@ -1,0 +1,8 @@
+/**
+ * The database behind `open` of `@stratakv/kv`, which any number of processes can share. This is not a public API.
+ *
+ * @packageDocumentation
+ */
+
+export { EmbeddedDatabase, ownerAddress } from './embedded-database.ts'
+export type { EmbeddedOptions } from './local-node.ts'

@@ -1,0 +1,57 @@
+import { rmSync } from 'node:fs'
+import { chmod, copyFile, mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { FileLockedError } from '@stratakv/core'
+import { lockFileShared, toFileError } from '@stratakv/file-io/internal'
+import { lockFileName, ownEntries, socketFileName } from '../data-directory/data-directory.ts'
+import { DataDirectoryInUseError } from '../data-directory/errors.ts'
+
+/** RocksDB never modifies these files, and they hold nearly all data. */
+const immutableFiles = /\.(sst|blob)$/
+
+export interface ReadOnlyCopy {
+  readonly path: string
+  remove(): Promise<void>
+}
+
+/**
+ * Makes a directory that cannot be written to usable by a node, which has to write when it recovers and elects leaders.
+ * The temporary copy links to the data files, and has its own logs and metadata. Writers are locked out meanwhile.
+ *
+ * @throws DataDirectoryInUseError, FileIoError
+ */
+export async function createReadOnlyCopy(directory: string): Promise<ReadOnlyCopy> {
+  const names = await readdir(directory)
+  const lock = !names.includes(lockFileName)
+    ? undefined
+    : await lockFileShared(join(directory, lockFileName)).catch((cause) => {
+        throw cause instanceof FileLockedError ? new DataDirectoryInUseError(directory, cause.holder, { cause }) : cause
+      })
+  let path: string | undefined
+  const removeOnExit = () => rmSync(path!, { recursive: true, force: true })
+  const remove = async () => {
+    process.off('exit', removeOnExit)
+    if (path !== undefined) await rm(path, { recursive: true, force: true })
+    await lock?.release()
+  }
+  try {
+    path = await mkdtemp(join(tmpdir(), 'stratakv-read-only-'))
+    process.on('exit', removeOnExit)
+    await copyTree(directory, path, (name) => ownEntries.includes(name) && name !== socketFileName)
+    return { path, remove }
+  } catch (error) {
+    await remove()
+    throw toFileError(error, (error as NodeJS.ErrnoException).path ?? directory, 'copy')
+  }
+}
+
+async function copyTree(from: string, to: string, isIncluded = (_name: string) => true): Promise<void> {
+  for (const entry of await readdir(from, { withFileTypes: true })) {
+    const [source, target] = [join(from, entry.name), join(to, entry.name)]
+    if (!isIncluded(entry.name)) continue
+    if (entry.isDirectory()) await mkdir(target).then(() => copyTree(source, target))
+    else if (immutableFiles.test(entry.name)) await symlink(source, target)
+    else await copyFile(source, target).then(() => chmod(target, 0o600))
+  }
+}
