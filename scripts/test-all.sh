@@ -18,6 +18,7 @@ check_power() { node conformance/dist/power-failure/main.js --rounds "${POWER_FA
 check_clients() { node conformance/dist/main.js --fast; }
 # Exits with 77 without TIDB_SERVER.
 check_tidb() { node conformance/dist/tidb/main.js; }
+check_applications() { node tools/run.mjs applications/check.mjs; }
 check_docs() { DOCS_BASE=/stratakv/ npm run --silent docs && npm run --silent docs:check; }
 
 check_browser() {
@@ -54,7 +55,7 @@ check_benchmarks() {
 tree_state() { git status --porcelain && git diff HEAD; }
 check_generated() { npm run --silent generate && diff <(echo "$tree_before") <(echo "$(tree_state)"); }
 
-steps=(lint unused tests packages api workflows native release raft-scenarios sim fuzz chaos power clients tidb docs browser benchmarks generated)
+steps=(lint unused tests packages applications api workflows native release raft-scenarios sim fuzz chaos power clients tidb docs browser benchmarks generated)
 [ $# -gt 0 ] || set -- "${steps[@]}"
 for name in "$@"; do
   declare -F "check_$name" >/dev/null || { echo "unknown step $name; the steps are: ${steps[*]}" >&2; exit 2; }

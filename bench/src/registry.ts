@@ -1,4 +1,5 @@
 import { apiV2Bench } from './api-v2/api-v2.ts'
+import { applicationBench } from './application/application.ts'
 import { backupBench } from './backup/backup.ts'
 import type { Bench } from './bench.ts'
 import { changesBench } from './changes/changes.ts'
@@ -43,6 +44,7 @@ export const benches: readonly Bench[] = [
   startBench,
   clientBench,
   embeddedBench,
+  applicationBench,
   changesBench,
   backupBench,
   requestCostBench,

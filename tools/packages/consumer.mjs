@@ -32,7 +32,7 @@ const resolutions = {
 }
 
 /** Below Node 22.18, npm installs RocksDB's binary only if it is named, as `RocksdbUnavailableError` tells users. */
-function rocksdbBinary() {
+export function rocksdbBinary() {
   const [major, minor] = process.versions.node.split('.').map(Number)
   if (major > 22 || (major === 22 && minor >= 18)) return []
   const scope = join(root, 'node_modules', '@harperfast')

@@ -50,7 +50,18 @@ export function entryPointsOf(manifest) {
 const tutorials = ['getting-started', 'kv', 'embed', 'client']
 /** A guide that is not listed here appears under "More guides". */
 const howToGuides = {
-  'Build an application': ['transactions', 'ttl', 'changes', 'adapters', 'testing', 'scaling-out', 'tidb'],
+  'Build an application': [
+    'transactions',
+    'ttl',
+    'queue',
+    'changes',
+    'shared-directory',
+    'frameworks',
+    'adapters',
+    'testing',
+    'scaling-out',
+    'tidb',
+  ],
   'Deploy a cluster': ['three-machines', 'deploy', 'cores', 'pd', 'tls', 'access'],
   'Operate a cluster': ['operations', 'backup', 'recovery', 'upgrades', 'profiling', 'api-v2-migration', 'scale'],
   'Extend a node': ['compose'],
