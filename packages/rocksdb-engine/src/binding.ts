@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module'
 import { isMainThread } from 'node:worker_threads'
 import type { Store } from '@harperfast/rocksdb-js'
+import '../addon-files.cjs'
 import { RocksdbUnavailableError } from './rocksdb-errors.ts'
 
 /*
@@ -83,23 +84,12 @@ export function loadBinding(): LoadedBinding {
 function loadAddon(name: string): LoadedBinding {
   // A bundle in CommonJS format has `__filename` instead of `import.meta`.
   const require = createRequire(import.meta.url ?? __filename)
-  // File tracers, such as those of Next.js and Nitro, copy only the packages that are named literally.
-  const loaders: Record<string, () => Binding> = {
-    '@harperfast/rocksdb-js-darwin-arm64': () => require('@harperfast/rocksdb-js-darwin-arm64'),
-    '@harperfast/rocksdb-js-darwin-x64': () => require('@harperfast/rocksdb-js-darwin-x64'),
-    '@harperfast/rocksdb-js-linux-arm64-glibc': () => require('@harperfast/rocksdb-js-linux-arm64-glibc'),
-    '@harperfast/rocksdb-js-linux-arm64-musl': () => require('@harperfast/rocksdb-js-linux-arm64-musl'),
-    '@harperfast/rocksdb-js-linux-x64-glibc': () => require('@harperfast/rocksdb-js-linux-x64-glibc'),
-    '@harperfast/rocksdb-js-linux-x64-musl': () => require('@harperfast/rocksdb-js-linux-x64-musl'),
-    '@harperfast/rocksdb-js-win32-arm64': () => require('@harperfast/rocksdb-js-win32-arm64'),
-    '@harperfast/rocksdb-js-win32-x64': () => require('@harperfast/rocksdb-js-win32-x64'),
-  }
   let path: string
   try {
     // The binaries are dependencies of this package, which a traced build lacks.
     path = createRequire(require.resolve('@harperfast/rocksdb-js')).resolve(name)
   } catch {
-    return { path: require.resolve(name), native: loaders[name]!() }
+    path = require.resolve(name)
   }
   return { path, native: require(path) }
 }
