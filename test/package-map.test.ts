@@ -72,7 +72,9 @@ function packageOf(specifier: string): string {
 }
 
 /** Each is a separate package, written as a third party would. */
+// `frameworks` is no workspace, so that a clone need not install Next.js. tools/applications runs it.
 const examples = readdirSync(join(root, 'examples'), { withFileTypes: true })
+  .filter(({ name }) => name !== 'frameworks')
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => name)
 

@@ -48,22 +48,30 @@ function releaseProcess(): void {
   if (--keepAliveCount === 0) keepAliveTimer!.unref()
 }
 
-function startTimer(delayMs: number, callback: () => void, keepsAlive: boolean): Timer {
-  const deadline = performance.now() + delayMs
+const platformTimers = { setTimeout, clearTimeout, performance }
+
+/** Implements `Clock.after` on the timers of `platform`, which tests replace. */
+export function startTimer(
+  delayMs: number,
+  callback: () => void,
+  keepsAlive: boolean,
+  platform = platformTimers,
+): Timer {
+  const deadline = platform.performance.now() + delayMs
   let handle = arm(delayMs)
 
   function arm(remainingMs: number): ReturnType<typeof setTimeout> {
-    const timeout = setTimeout(check, Math.min(Math.ceil(remainingMs), maxTimeoutMs))
+    const timeout = platform.setTimeout(check, Math.min(Math.ceil(remainingMs), maxTimeoutMs))
     return keepsAlive ? timeout : timeout.unref()
   }
 
   // The delay may not have elapsed yet: a system timer can fire a fraction of a millisecond early, and a long delay
   // needs several timers.
   function check(): void {
-    const remainingMs = deadline - performance.now()
+    const remainingMs = deadline - platform.performance.now()
     if (remainingMs > 0) handle = arm(remainingMs)
     else callback()
   }
 
-  return { cancel: () => clearTimeout(handle) }
+  return { cancel: () => platform.clearTimeout(handle) }
 }

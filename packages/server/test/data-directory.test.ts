@@ -69,7 +69,7 @@ describe('openDataDirectory', () => {
     const rejection = await failure(openOn(disk, '/node'))
     expect(rejection).toBeInstanceOf(DataDirectoryInUseError)
     expect(String(rejection)).toContain('/node is in use by')
-    expect(String(rejection)).toContain('storage.data-dir')
+    expect(String(rejection)).toContain('use another directory')
     await first.release()
     await (await openOn(disk, '/node')).release()
   })
@@ -129,20 +129,20 @@ describe('openDataDirectory', () => {
     })
   }
 
-  it('rejects an unrelated directory and reports what it contains', async () => {
+  it('rejects the directory of another database and reports what it contains', async () => {
     const disk = newDisk()
     await disk.createDirectory('/home')
-    await write(disk, '/home/letter.txt', 'dear')
+    await write(disk, '/home/CURRENT', 'MANIFEST-000001')
     const rejection = await failure(openOn(disk, '/home'))
     expect(rejection).toHaveProperty('code', 'SERVER_FOREIGN_DATA_DIRECTORY')
-    expect(String(rejection)).toContain('letter.txt')
+    expect(String(rejection)).toContain('CURRENT')
     expect(await disk.stat('/home/STRATAKV')).toBeUndefined()
   })
 
   it('rejects a file', async () => {
     const disk = newDisk()
     await write(disk, '/letter.txt', 'dear')
-    expect(String(await failure(openOn(disk, '/letter.txt')))).toMatch(/it is a file. Set storage.data-dir/)
+    expect(String(await failure(openOn(disk, '/letter.txt')))).toMatch(/it is a file. Use an empty/)
   })
 })
 

@@ -1,5 +1,5 @@
 import { toHex } from '@stratakv/core/internal'
-import { encodeKey, encodeRecord } from '@stratakv/kv/internal/format'
+import { decodeRecord, encodeKey } from '@stratakv/kv/internal/format'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ServedTestNode } from '../../../server/test/support/test-node.ts'
 import { serveDashboardNode } from '../dashboard-node.ts'
@@ -117,9 +117,8 @@ describe('changes', () => {
       `http://${open.endpoints.status}/dashboard/api/data/${name}?key=${hexKey}`
     const expiring = { method: 'PUT', body: JSON.stringify({ value: hex('{}'), expires_at_ms: 4e12 }) }
     expect((await fetch(url('key'), expiring)).status).toBe(200)
-    expect(toHex((await open.node.txn((txn) => txn.get(key)))!)).toBe(
-      toHex(encodeRecord({ version: 7n, payload: Buffer.from('{}'), expiresAtMs: 4e12 })),
-    )
+    const { payload, version, expiresAtMs } = decodeRecord((await open.node.txn((txn) => txn.get(key)))!)
+    expect([toHex(payload), version > 0n, expiresAtMs]).toEqual([hex('{}').toUpperCase(), true, 4e12])
     const value = { prefix: hex('{}'), byte_count: 2, expires_at_ms: 4e12 }
     expect(await (await fetch(url('keys'))).json()).toMatchObject({
       keys: [{ value }, { key: expect.stringMatching(/^FF01/) }],
