@@ -22,9 +22,15 @@ const ignoredResolutions = ['node10', 'node16-cjs']
 async function typeErrors(tarball) {
   const { types, problems = [] } = await checkPackage(createPackageFromTarballData(new Uint8Array(tarball)))
   if (!types) return ['attw: the package has no types']
-  return problems
-    .filter(({ resolutionKind }) => !ignoredResolutions.includes(resolutionKind))
-    .map((problem) => `attw: ${problemKindInfo[problem.kind].shortDescription}: ${JSON.stringify(problem)}`)
+  return (
+    problems
+      .filter(({ resolutionKind }) => !ignoredResolutions.includes(resolutionKind))
+      // Only these resolutions reach the CommonJS build for Jest, but this kind of problem does not name one.
+      .filter(
+        ({ kind, implementationFileName }) => kind !== 'FalseESM' || !implementationFileName.includes('/dist/jest/'),
+      )
+      .map((problem) => `attw: ${problemKindInfo[problem.kind].shortDescription}: ${JSON.stringify(problem)}`)
+  )
 }
 
 /** Checks the content of an archive. Resolves to a message for each problem. */

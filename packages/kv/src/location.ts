@@ -1,12 +1,11 @@
 import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
 import type { ConnectOptions } from '@stratakv/client/grpc'
 import { InvalidArgumentError } from '@stratakv/core'
-import type { EmbeddedDatabase } from '@stratakv/server/internal/embedded'
 import { clock } from './clock.ts'
 import type { Codec } from './codec.ts'
 import type { Backend } from './connection.ts'
 import { ServerNotInstalledError } from './errors.ts'
-import { indexKey } from './expiry.ts'
+import { type ExpirySweeperDeps, indexKey } from './expiry.ts'
 
 export interface OpenOptions<Value = unknown> {
   /**
@@ -33,7 +32,7 @@ export interface OpenOptions<Value = unknown> {
   readonly onSweepError?: ((error: Error) => void) | undefined
 }
 
-type OwnedBackend = Backend & { readonly embedded?: EmbeddedDatabase; close(): Promise<void> }
+type OwnedBackend = Backend & Pick<ExpirySweeperDeps, 'embedded'> & { close(): Promise<void> }
 
 const expectedLocation = "must be a directory, ':memory:', or a URL such as 'tikv://pd1:2379,pd2:2379'"
 
