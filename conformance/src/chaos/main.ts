@@ -26,8 +26,12 @@ import { Standby } from './standby.ts'
 
 /** The approximate time between two rollbacks of the whole cluster. */
 const epochSeconds = 180
-/** A short Raft log makes restarted nodes catch up by snapshot. */
+/**
+ * A short Raft log makes restarted nodes catch up by snapshot. A stale peer can delay the removal of its store until the next
+ * check, which by default comes later than the harness waits.
+ */
 const config = `${fastElectionConfig}raft-log-gc-count-limit = 100
+peer-stale-state-check-interval = "30s"
 [resolved-ts]
 advance-ts-interval = "1s"
 [continuous-profiling]
