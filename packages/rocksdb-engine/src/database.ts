@@ -1,4 +1,6 @@
 import { realpathSync } from 'node:fs'
+import { readdir, stat, truncate } from 'node:fs/promises'
+import { join } from 'node:path'
 import {
   type ColumnFamily,
   columnFamilies,
@@ -71,7 +73,7 @@ const blockCacheRequests = new Map<Database, number>()
 /** Databases that could not be closed, by path. The next open of that path tries again. */
 const unflushedDatabases = new Map<string, Database>()
 
-/** An open RocksDB database. All calls except `getAsync` block the thread, and throw the binding's errors. */
+/** An open RocksDB database. Its synchronous calls block the thread, and throw the binding's errors. */
 export class Database {
   readonly path: string
   readonly isReadOnly: boolean
@@ -86,6 +88,7 @@ export class Database {
   readonly #lengths = new Uint32Array(new ArrayBuffer(8))
   #slab = new ArrayBuffer(slabBytes)
   #slabOffset = 0
+  #trimmedVersion = -1
 
   constructor(settings: Settings) {
     const { native, path: bindingPath } = loadBinding()
@@ -205,8 +208,21 @@ export class Database {
   }
 
   /** Returns an integer property of a column family, e.g. `num-immutable-mem-table`. */
-  property(cf: ColumnFamily, name: string): number {
+  property(cf: ColumnFamily | 'meta', name: string): number {
     return Number(this.handles[cf].getDBProperty(`rocksdb.${name}`) ?? 0)
+  }
+
+  /**
+   * Frees the disk space beyond the end of a new WAL file. At its first write RocksDB preallocates a memtable's size,
+   * which can be all the free space of a small disk, and the binding lacks the option `allow_fallocate`.
+   * No commit may be in flight until this settles, because it would be cut off. Rejects if a flush deletes the file.
+   */
+  trimNewWal(): Promise<void> | undefined {
+    // A new WAL comes with a new memtable, and so with a new version.
+    const version = this.property('meta', 'current-super-version-number')
+    if (version === this.#trimmedVersion) return undefined
+    this.#trimmedVersion = version
+    return trimLastWal(this.path)
   }
 
   /** Flushes the memtables, and cancels compactions. If it throws, the database stays open. */
@@ -247,6 +263,13 @@ export class Database {
     }
     return copy
   }
+}
+
+async function trimLastWal(directory: string): Promise<void> {
+  const names = (await readdir(directory)).filter((name) => /^\d+\.log$/.test(name))
+  const last = names.sort((left, right) => Number.parseInt(left, 10) - Number.parseInt(right, 10)).at(-1)!
+  const path = join(directory, last)
+  await truncate(path, (await stat(path)).size)
 }
 
 /** Callers expect the methods of Uint8Array. `Buffer.slice`, for one, does not copy. */

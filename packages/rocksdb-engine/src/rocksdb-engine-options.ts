@@ -12,7 +12,7 @@ export interface RocksdbEngineOptions {
   readonly blockCacheBytes?: ByteCount
   /**
    * Size at which a memtable is flushed to an SST file, at least 64 KiB. Default 64 MiB. A larger size reduces write
-   * amplification, but slows down crash recovery. RocksDB also reserves this much disk space for each WAL file.
+   * amplification, but slows down crash recovery.
    */
   readonly memtableBytes?: ByteCount
   /**

@@ -135,7 +135,7 @@ export class WriteQueue {
   /** Waits for all writes. Returns false if one of them has failed. */
   async drain(): Promise<boolean> {
     await Promise.all([this.#lastGroup, ...[...this.#deletions].map(({ settled }) => settled)])
-    await this.#lastSync
+    await Promise.all([this.#lastCommit, this.#lastSync])
     return this.#fatalError === undefined
   }
 
@@ -185,7 +185,7 @@ export class WriteQueue {
         }
       }
     })
-    this.#lastCommit = done.catch(ignore)
+    this.#lastCommit = done.then(() => this.#deps.database.trimNewWal()).catch(ignore)
     return done
   }
 

@@ -68,6 +68,15 @@ it.each([200, 5000])('estimates ranges and frees the space of deleted values of 
   expect(await engine.approximateSizeBytes('default', emptyBytes, emptyBytes)).toBeLessThan(MiB(0.5))
 })
 
+it('does not keep the space that RocksDB preallocates for each WAL file', async () => {
+  const blockCount = () => fs.readdirSync(path).reduce((sum, name) => sum + fs.statSync(join(path, name)).blocks, 0)
+  for (let round = 0; round < 3; round++) {
+    await engine.write([put(round)], { sync: true })
+    await expect.poll(() => 512 * blockCount()).toBeLessThan(MiB(6))
+    await engine.compactRange!('default', emptyBytes, emptyBytes)
+  }
+})
+
 it('ends a prefix seek at the versions of its key', async () => {
   await engine.write([put(10), put(11), put(20)], unsynced)
   const iterator = engine.iterate('default', { prefixSeekSuffixBytes: 1 })
