@@ -44,7 +44,8 @@ export class Database<Value = unknown> extends Subspace<Value> implements AsyncD
 
   /**
    * Ends all watches, waits up to 5 seconds for the writes and transactions in flight, and releases the directory or the
-   * connections. Other handles of the same directory stay open. Later calls fail with ClosedError, and so may reads that are in flight. Idempotent.
+   * connections. Other handles of the same directory stay open. Later calls fail with ClosedError, and so may reads that
+   * are in flight. Idempotent.
    */
   async close(): Promise<void> {
     this.#closing ??= this.#release().finally(clock.keepAlive())
@@ -60,7 +61,7 @@ export class Database<Value = unknown> extends Subspace<Value> implements AsyncD
  * Opens a database.
  *
  * @param location one of:
- * - a directory as a path or a `file:` URL, which is created if necessary, and which any number of processes and threads can have open;
+ * - a directory as a path or a `file:` URL, which is created if necessary. Any number of processes and threads can open it;
  * - `':memory:'`, for data that is lost on close;
  * - `'tikv://pd1:2379,pd2:2379'`, the PD addresses of a cluster with API V1 or V2. With V2, `/name` at the end selects a
  *   keyspace other than `DEFAULT`;
@@ -84,13 +85,20 @@ export async function open<Value = unknown>(
       'must not have config or client for a node or client that is already open',
     )
   }
+  // The owner of a directory maintains it for the other processes, even if it is read-only itself.
+  const maySweep = !options.readOnly || (typeof location === 'string' && !location.startsWith('tikv://'))
+  if (!maySweep && (options.onSweepError !== undefined || Number.isFinite(options.sweepIntervalMs))) {
+    throw new InvalidArgumentError(
+      'options',
+      'must not have sweepIntervalMs or onSweepError with readOnly, which deletes no expired keys of a cluster or node',
+    )
+  }
   const owned =
     typeof location === 'string' ? await openLocation(location, options).finally(clock.keepAlive()) : undefined
   const client = owned ?? (location as Backend)
   const { embedded } = owned ?? {}
   const connection = new Connection(client, options.readOnly ?? false)
-  // The owner of a directory maintains it for the other processes, even if it is read-only itself.
-  const sweeps = Number.isFinite(sweepIntervalMs) && (!options.readOnly || embedded !== undefined)
+  const sweeps = maySweep && Number.isFinite(sweepIntervalMs)
   const sweeper = sweeps ? new ExpirySweeper({ client, clock, embedded, onError }, sweepIntervalMs) : undefined
   const release = async () => {
     try {

@@ -64,8 +64,14 @@ describe('open', () => {
     }
     await expect(open('tikv://h:1', { config: {} })).rejects.toMatchObject(invalid('options.config'))
     await expect(open(':memory:', { client: {} })).rejects.toMatchObject(invalid('options.client'))
-    const rocksdb = { config: { 'storage.engine': 'rocksdb' } }
-    await expect(open(':memory:', rocksdb)).rejects.toThrow('does not apply to an embedded database')
+    await expect(open('tikv://h:1', { readOnly: true, sweepIntervalMs: 5 })).rejects.toMatchObject(invalid('options'))
+    const configs = [
+      { 'storage.engine': 'rocksdb' },
+      { 'gc.blocked-threshold': '1h' },
+      { 'storage.ttl-check-poll-interval': '1h' },
+    ]
+    for (const config of configs)
+      await expect(open(':memory:', { config })).rejects.toThrow('does not apply to an embedded database')
   })
 })
 

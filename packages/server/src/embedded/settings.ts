@@ -19,9 +19,13 @@ export const embeddedDefaults: Settings = {
   'raft-engine.enable-log-recycle': false,
 }
 
-/** An embedded database has no ports and no other nodes, and its location is an argument of `open`. */
-const inapplicableKeys =
-  /^(pd\.|embedded-pd\.|security\.|server\.(advertise-)?(status-)?addr$|storage\.(data-dir|engine)$|raft-engine\.dir$)/
+/** An embedded database has no ports, log, other nodes, health checks or raw keys. Its location is an argument of `open`. */
+const inapplicableKeys = [
+  /^(pd|embedded-pd|security|dashboard|log)\./,
+  /^server\.(advertise-)?(status-)?addr$/,
+  /^storage\.(data-dir|engine|ttl-check-poll-interval)$/,
+  /^(raft-engine\.dir|gc\.blocked-threshold)$/,
+]
 
 /**
  * Accepts keys as dotted names or nested tables, and values as in a config file or in bytes and milliseconds.
@@ -34,7 +38,7 @@ export function parseSettings(schema: ConfigSchema, config: Settings): Settings 
     if (value === undefined) return
     if (definition === undefined && is.plainObject(value) === undefined)
       for (const [name, inner] of Object.entries(value as object)) add(`${key}.${name}`, inner)
-    else if (inapplicableKeys.test(key))
+    else if (inapplicableKeys.some((pattern) => pattern.test(key)))
       throw new ConfigValueError(key, '...', 'this key to be unset, because it does not apply to an embedded database')
     else if (values.has(key)) throw new ConfigValueError(key, value, 'this key to be set only once')
     else values.set(key, definition !== undefined && typeof value === 'string' ? definition.parse(key, value) : value)
