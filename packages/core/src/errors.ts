@@ -36,7 +36,12 @@ export function isError(value: unknown): value is Error {
 
 /** The message of an error, or the text of any other thrown value. */
 export function errorMessage(thrown: unknown): string {
-  return isError(thrown) ? thrown.message : String(thrown)
+  try {
+    return String(isError(thrown) ? thrown.message : thrown)
+  } catch {
+    // For example an object without a prototype.
+    return Object.prototype.toString.call(thrown)
+  }
 }
 
 function inherits(value: object, prototype: object): boolean {

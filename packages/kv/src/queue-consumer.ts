@@ -12,7 +12,10 @@ export interface Job<Payload = unknown> {
   readonly payload: Payload
   /** 1 for the first delivery. */
   readonly attempt: number
-  /** Aborted when the visibility timeout has passed, from which time another consumer may get the job. */
+  /**
+   * Aborted when the visibility timeout has passed or the database is closed. The handler should then stop: the job
+   * may be delivered again, and the consumer no longer waits for this delivery.
+   */
   readonly signal: AbortSignal
 }
 
@@ -26,7 +29,7 @@ export interface ListenOptions {
   /** The delay after a job's first failure, in milliseconds. It doubles with each, up to an hour. Default: 1000. */
   readonly backoffMs?: number | undefined
   /**
-   * Called when a handler fails, with the job's ID, and without one when the database does. The consumer continues.
+   * Called when a handler fails or times out, with the job's ID, and without one when the database does. The consumer continues.
    * Default: `process.emitWarning`.
    */
   readonly onError?: ((error: unknown, jobId?: string) => void) | undefined
@@ -78,7 +81,8 @@ export class Consumer<Payload> {
   /** No job before this key is unknown to the watch. */
   #cursor: ScheduleKey = firstKey
   #mayHaveJobs = true
-  #runningCount = 0
+  /** The deliveries that count against `concurrency`. Aborting one removes it. */
+  readonly #running = new Set<AbortController>()
   #pollTimer: Timer | undefined
   #wake = () => {}
   #isClosed = false
@@ -121,8 +125,8 @@ export class Consumer<Payload> {
           this.#cursor = firstKey
         }
         for await (const batch of { [Symbol.asyncIterator]: () => this.#changes }) this.#onChanges(batch)
-        // The consumer or the database has been closed.
-        this.#stop()
+        // Unless this consumer has ended the watch, the database has.
+        if (!this.#isClosed) throw new ClosedError('database')
       } catch (error) {
         await this.#onFailure(error)
       }
@@ -145,8 +149,8 @@ export class Consumer<Payload> {
   }
 
   async #run(): Promise<void> {
-    while (!this.#isClosed || this.#runningCount + this.#outcomes.length > 0) {
-      const freeCount = this.#isClosed || !this.#mayHaveJobs ? 0 : this.#options.concurrency - this.#runningCount
+    while (!this.#isClosed || this.#running.size + this.#outcomes.length > 0) {
+      const freeCount = this.#isClosed || !this.#mayHaveJobs ? 0 : this.#options.concurrency - this.#running.size
       if (freeCount + this.#outcomes.length === 0) await new Promise<void>((resolve) => (this.#wake = resolve))
       else await this.#step(Math.min(freeCount, maxBatchSize))
     }
@@ -216,28 +220,40 @@ export class Consumer<Payload> {
 
   async #handle(claim: Claim): Promise<void> {
     const [, id] = claim.key
-    const timeout = new AbortController()
-    const timer = clock.after(this.#options.visibilityTimeoutMs, () =>
-      timeout.abort(new DOMException(timeoutMessage, 'TimeoutError')),
-    )
+    const delivery = new AbortController()
+    const { signal } = delivery
+    const timer = clock.after(this.#options.visibilityTimeoutMs, () => {
+      if (signal.aborted) return
+      this.#abort(delivery, new DOMException(timeoutMessage, 'TimeoutError'))
+      this.#report(signal.reason, id)
+    })
     let error: string | undefined
-    this.#runningCount++
+    this.#running.add(delivery)
     try {
       const payload = await this.#tables.payloads.get([id])
       // Without a payload, another consumer has completed the job while this one was paused.
-      if (payload !== undefined) await this.#handler({ id, payload, attempt: claim.attempt, signal: timeout.signal })
+      if (payload !== undefined) await this.#handler({ id, payload, attempt: claim.attempt, signal })
     } catch (thrown) {
       error = errorMessage(thrown).slice(0, maxErrorLength)
-      this.#report(thrown, id)
+      if (!signal.aborted) this.#report(thrown, id)
     }
     timer.cancel()
-    this.#runningCount--
+    this.#running.delete(delivery)
     this.#outcomes.push({ ...claim, error })
     this.#wake()
   }
 
+  #abort(delivery: AbortController, reason: unknown): void {
+    this.#running.delete(delivery)
+    delivery.abort(reason)
+    this.#poll()
+  }
+
   async #onFailure(error: unknown): Promise<void> {
-    if (error instanceof ClosedError) return this.#stop()
+    if (error instanceof ClosedError) {
+      for (const delivery of this.#running) this.#abort(delivery, error)
+      return this.#stop()
+    }
     this.#report(error)
     if (!this.#isClosed) await sleep(clock, retryDelayMs)
   }

@@ -61,7 +61,8 @@ export class Queue<Payload = unknown> {
    * Calls `handler` for each job, until the result or the database is closed. The job is completed when the handler
    * returns or resolves, and retried if it throws, rejects or times out. A consumer keeps the process alive.
    *
-   * @returns the consumer. Its `close` takes no more jobs, and waits until the running ones are recorded
+   * @returns the consumer. Its `close` takes no more jobs, and waits until the running ones are recorded or have
+   * timed out. A handler may call it, but must not await it
    */
   listen(
     handler: (job: Job<Payload>) => unknown,

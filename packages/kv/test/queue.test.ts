@@ -81,17 +81,34 @@ it('retries with backoff, and keeps a job that always fails as a dead letter', a
 })
 
 it('gives a job to another consumer after its timeout, and ignores the late outcome', async () => {
-  const { queue, listen, drained, jobs, storedKeyCount } = await openQueue()
+  const { queue, listen, drained, jobs, storedKeyCount, advance } = await openQueue()
   await queue.enqueue('a')
-  const isReleased = new AbortController()
-  const hang = () => new Promise((_, reject) => isReleased.signal.addEventListener('abort', reject))
-  const slow = listen(hang, { visibilityTimeoutMs: 20 })
-  await expect.poll(() => jobs[0]?.signal.aborted).toBe(true)
+  let fail = () => {}
+  const slow = listen(() => new Promise((_, reject) => (fail = reject)), { visibilityTimeoutMs: 3_600_000 })
+  await expect.poll(() => jobs.length).toBe(1)
+  await advance(3_600_000)
   listen(() => {})
   await drained()
-  isReleased.abort()
+  fail()
   await slow.close()
   expect([jobs.map(({ attempt }) => attempt), await storedKeyCount()]).toEqual([[1, 2], 0])
+})
+
+it('goes on when a handler never settles, or throws something that has no message', async () => {
+  const { queue, listen, drained, jobs, errors } = await openQueue()
+  await queue.enqueue('hangs')
+  const consumer = listen(() => new Promise(() => {}), { visibilityTimeoutMs: 20, maxAttempts: 2 })
+  await drained()
+  await consumer.close()
+  expect(errors).toMatchObject([{ name: 'TimeoutError' }, { name: 'TimeoutError' }])
+  expect(jobs.map(({ signal }) => signal.aborted)).toEqual([true, true])
+  await queue.enqueue('throws')
+  listen(() => Promise.reject(Object.create(null)), { maxAttempts: 1 })
+  await drained()
+  expect(await collect(queue.deadLetters())).toMatchObject([
+    { attempts: 2, error: expect.stringContaining('visibility timeout') },
+    { attempts: 1, error: '[object Object]' },
+  ])
 })
 
 it('does not let a payload that cannot be read block the others', async () => {
@@ -131,9 +148,9 @@ it('waits in close for the running job, and ends with the database', async () =>
   finish()
   await closed
   expect([jobs.length, await queue.count()]).toEqual([1, 1])
-  const last = listen(() => {})
-  await expect.poll(() => queue.count()).toBe(0)
+  const last = listen(() => new Promise(() => {}), { visibilityTimeoutMs: 3_600_000 })
+  await expect.poll(() => jobs.length).toBe(2)
   await db.close()
   await last.close()
-  expect(errors).toEqual([])
+  expect([jobs[1]!.signal.reason.name, errors]).toEqual(['ClosedError', []])
 })

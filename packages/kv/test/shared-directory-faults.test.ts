@@ -172,6 +172,8 @@ it.each(['a directory', 'a cluster'])(`handles ${jobCount} jobs on %s while cons
   const queue = new Queue<number>(db.subspace(['jobs']))
   let [isDone, killCount] = [false, 0]
   const random = seededRandom(2)
+  const readHandled = () =>
+    readdirSync(logs).flatMap((name) => readFileSync(join(logs, name), 'utf8').split('\n').slice(0, -1))
   const killing = (async () => {
     for (; !isDone; await sleep(500 + randomBelow(random, 3000))) {
       const slot =
@@ -191,14 +193,13 @@ it.each(['a directory', 'a cluster'])(`handles ${jobCount} jobs on %s while cons
       })
       await expect(abort).rejects.toThrow('abort')
     }
-    await expect
-      .poll(() => db.count(['jobs', 'payloads'], { limit: 1 }), { interval: 2000, timeout: 1_500_000 })
-      .toBe(0)
+    await expect.poll(() => new Set(readHandled()).size, { interval: 2000, timeout: 1_500_000 }).toBe(jobCount)
+    await expect.poll(() => db.count(['jobs', 'payloads'], { limit: 1 }), { interval: 2000 }).toBe(0)
   } finally {
     isDone = true
     await killing
   }
-  const handled = readdirSync(logs).flatMap((name) => readFileSync(join(logs, name), 'utf8').split('\n').slice(0, -1))
+  const handled = readHandled()
   const distinct = [...new Set(handled.map(Number))].sort((left, right) => left - right)
   expect(distinct).toEqual(Array.from({ length: jobCount }, (_, index) => index))
   expect(await db.count()).toBe(0)
