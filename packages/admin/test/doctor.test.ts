@@ -6,6 +6,7 @@ import { appendTs, createLock, createWrite, encodeKey, encodeLock, encodeWrite }
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { dataKey, regionStateKey } from '@stratakv/raftstore'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
+import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { DataDirectoryInUseError, type Parts, StorageNode } from '@stratakv/server'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { anyPorts, bytes } from '../../server/test/support/test-node.ts'
@@ -39,7 +40,7 @@ async function createHealthy(path: string): Promise<void> {
     }))
     await node.storage.raw.batchPut({ context, pairs })
   }
-  const engine = await openRocksdbEngine({ path: join(path, 'kv') })
+  const engine = await openRocksdbEngine({ path: await findDatabaseDirectory(join(path, 'kv')) })
   const put = (cf: 'lock' | 'write' | 'default', key: Uint8Array, value: Uint8Array) =>
     ({ type: 'put', cf, key: dataKey(key), value }) as const
   await engine.write(
@@ -84,14 +85,15 @@ async function flip(path: string, at: (size: number) => number): Promise<void> {
 }
 
 const kvFile = async (pattern: RegExp) => {
-  const name = (await readdir(join(dataDir, 'kv'))).find((candidate) => pattern.test(candidate))
-  return join(dataDir, 'kv', name!)
+  const directory = await findDatabaseDirectory(join(dataDir, 'kv'))
+  const name = (await readdir(directory)).find((candidate) => pattern.test(candidate))
+  return join(directory, name!)
 }
 
 async function writeRecords(
   records: readonly { cf: 'lock' | 'write' | 'default'; key: Uint8Array; value?: Uint8Array }[],
 ): Promise<void> {
-  const engine = await openRocksdbEngine({ path: join(dataDir, 'kv') })
+  const engine = await openRocksdbEngine({ path: await findDatabaseDirectory(join(dataDir, 'kv')) })
   await engine.write(
     records.map(({ cf, key, value }) =>
       value === undefined
@@ -344,8 +346,8 @@ describe('a corrupted RocksDB', () => {
 it('reports a corrupted Raft log in RocksDB, with raft-engine.enable = false', async () => {
   for (let start = 0; start < 2; start++)
     await (await StorageNode.open({ dataDir, config: { 'raft-engine.enable': false } })).close()
-  const tables = (await readdir(join(dataDir, 'raft'))).filter((name) => name.endsWith('.sst'))
-  const flipAll = () => Promise.all(tables.map((table) => flip(join(dataDir, 'raft', table), () => 10)))
+  const tables = (await readdir(join(dataDir, 'raft/db'))).filter((name) => name.endsWith('.sst'))
+  const flipAll = () => Promise.all(tables.map((table) => flip(join(dataDir, 'raft/db', table), () => 10)))
   // The corrupted state comes first, because RocksDB's block cache would keep the intact blocks.
   await flipAll()
   expect(await codes()).toContain('RAFT_LOG')
@@ -386,7 +388,7 @@ describe('corrupted records', () => {
 
   it('are no errors if a crash has interrupted the deletion of their replica', async () => {
     await writeRecords([{ cf: 'default', key: appendTs(txnKey('b'), 10n) }])
-    const engine = await openRocksdbEngine({ path: join(dataDir, 'kv') })
+    const engine = await openRocksdbEngine({ path: await findDatabaseDirectory(join(dataDir, 'kv')) })
     await engine.write([{ type: 'delete', cf: 'raft', key: regionStateKey(2) }], { sync: true })
     await engine.close()
     expect(await codes()).toEqual([])

@@ -42,6 +42,11 @@ export interface DiskSpace {
 
 /** An exclusive lock, held until `release` or until the process exits or crashes. */
 export interface FileLock {
+  /**
+   * Checks that the lock file is still at its path. It is not if its directory has been removed, moved or replaced.
+   * @throws FileIoError with errno `ESTALE`
+   */
+  verify?(): Promise<void>
   /** Idempotent. */
   release(): Promise<void>
 }

@@ -1,6 +1,7 @@
-import { close, constants, ftruncate, open, write } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { close, constants, fstat, ftruncate, open, write } from 'node:fs'
+import { readFile, stat } from 'node:fs/promises'
 import { createRequire } from 'node:module'
+import { dirname, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { FileIoError, type FileLock, FileLockedError } from '@stratakv/core'
 import '../addon-files.cjs'
@@ -12,6 +13,7 @@ import { getErrno, toFileError } from './errno.ts'
 const fdOps = {
   open: promisify(open),
   close: promisify(close),
+  stat: promisify(fstat),
   truncate: promisify(ftruncate),
   write: promisify(write),
 }
@@ -23,22 +25,41 @@ const fdOps = {
  * The lock file is not removed after release. Otherwise one process could lock the removed file while another locks a
  * new file of the same name. The file contains the holder's process id, which is used only in error messages.
  */
-export async function lockFile(path: string): Promise<FileLock> {
+export async function lockFile(path: string): Promise<Required<FileLock>> {
   const { tryLock } = loadAddon(path)
   const fd = await fdOps.open(path, constants.O_RDWR | constants.O_CREAT)
+  const absolutePath = resolve(path)
+  let inode: bigint
   try {
     if (!tryLock(fd)) throw new FileLockedError(path, await readHolder(path))
+    inode = (await fdOps.stat(fd, { bigint: true })).ino
     await fdOps.truncate(fd, 0)
-    await fdOps.write(fd, `process ${process.pid}\n`, 0)
+    // A full disk must not keep out those who only read, or who would free space.
+    await fdOps.write(fd, `process ${process.pid}\n`, 0).catch((error) => {
+      if (getErrno(error) !== 'ENOSPC') throw error
+    })
   } catch (error) {
     await fdOps.close(fd)
     // Windows reports a held lock as an error.
     throw getErrno(error) === 'EBUSY' ? new FileLockedError(path, undefined, { cause: error }) : error
   }
   let releasing: Promise<void> | undefined
-  // Clear the process id while the lock is still held. After the release, the file could already contain the next
-  // holder's id.
-  return { release: () => (releasing ??= fdOps.truncate(fd, 0).finally(() => fdOps.close(fd))) }
+  return {
+    async verify() {
+      // Other errors are left to the calls that use the directory.
+      const current = await stat(absolutePath, { bigint: true }).then(
+        ({ ino }) => ino,
+        (error) => (['ENOENT', 'ENOTDIR'].includes(error.code) ? undefined : inode),
+      )
+      if (current === inode) return
+      const error = new FileIoError(path, 'lock', 'ESTALE')
+      error.message += `; ${dirname(path)} or its lock file has been removed, moved or replaced while it was in use`
+      throw error
+    },
+    // Clear the process id while the lock is still held. After the release, the file could already contain the next
+    // holder's id.
+    release: () => (releasing ??= fdOps.truncate(fd, 0).finally(() => fdOps.close(fd))),
+  }
 }
 
 /** Keeps {@link lockFile} out until it is released, without writing to the file. @throws FileLockedError, FileIoError */

@@ -29,6 +29,9 @@ const openFlags: Readonly<Record<OpenMode, number>> = {
  * Creates a `FileSystem` for the local disk. Calls run on libuv's thread pool, which has four threads unless
  * `UV_THREADPOOL_SIZE` is set. zlib, dns and native add-ons use the same threads, so an fsync may have to wait for
  * their work.
+ *
+ * While it holds a lock whose file is no longer in place, it refuses to change any entry below that lock's directory,
+ * with errno `ESTALE`: the path may now lead to the files of another program.
  */
 export function createNodeFileSystem(): FileSystem {
   return new NodeFileSystem()
@@ -37,11 +40,14 @@ export function createNodeFileSystem(): FileSystem {
 class NodeFileSystem implements FileSystem {
   /** Node has no fallocate, so `allocate` only extends the file and does not reserve disk blocks. */
   readonly supports: FileSystemSupports = { link: true, allocate: false, durable: true }
+  /** The locks that are held, each with its directory and a trailing slash. */
+  readonly #locks = new Map<Required<FileLock>, string>()
 
   async open(path: string, mode: OpenMode): Promise<File> {
     checkArgument('path', path, is.string)
     checkArgument('mode', mode, openModeCheck)
     return withFileErrors(path, 'open', async () => {
+      if (mode !== 'read') await this.#verifyLocks(path)
       const handle = await open(path, openFlags[mode])
       // Linux can open a directory for reading; only a read would fail.
       if (mode === 'read' && (await handle.stat()).isDirectory()) {
@@ -53,6 +59,7 @@ class NodeFileSystem implements FileSystem {
   }
 
   async createDirectory(path: string): Promise<void> {
+    await this.#verifyLocks(path)
     await withFileErrors(path, 'createDirectory', () => makeDirectories(path))
   }
 
@@ -93,6 +100,7 @@ class NodeFileSystem implements FileSystem {
    * it.
    */
   async #withErrorPath(operation: string, existing: string, path: string, body: () => Promise<void>): Promise<void> {
+    await this.#verifyLocks(path)
     try {
       await body()
     } catch (error) {
@@ -104,6 +112,7 @@ class NodeFileSystem implements FileSystem {
   }
 
   async remove(path: string): Promise<void> {
+    await this.#verifyLocks(path)
     return withFileErrors(path, 'remove', () => unlink(path))
   }
 
@@ -112,6 +121,7 @@ class NodeFileSystem implements FileSystem {
       const status = await this.stat(path)
       if (status === undefined) return
       if (status.kind === 'file') throw new FileIoError(path, 'removeDirectory', 'ENOTDIR')
+      await this.#verifyLocks(path)
       await rm(path, { recursive: true, force: true })
     })
   }
@@ -130,7 +140,17 @@ class NodeFileSystem implements FileSystem {
   }
 
   async lock(path: string): Promise<FileLock> {
-    return withFileErrors(path, 'lock', () => lockFile(path))
+    const lock = await withFileErrors(path, 'lock', () => lockFile(path))
+    this.#locks.set(lock, `${dirname(path)}/`)
+    const release = () => {
+      this.#locks.delete(lock)
+      return lock.release()
+    }
+    return { verify: lock.verify, release }
+  }
+
+  async #verifyLocks(path: string): Promise<void> {
+    for (const [lock, directory] of this.#locks) if (`${path}/`.startsWith(directory)) await lock.verify()
   }
 
   async diskSpace(path: string): Promise<DiskSpace> {

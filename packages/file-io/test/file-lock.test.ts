@@ -91,3 +91,24 @@ describe('the lock between processes', () => {
     await second.release()
   })
 })
+
+it('changes nothing in a directory that has replaced the one that it has locked', async () => {
+  const [fs, path] = [createNodeFileSystem(), join(directory, 'data')]
+  await mkdir(path)
+  const lock = await fs.lock(`${path}/LOCK`)
+  await lock.verify!()
+  await rename(path, `${path}.old`)
+  await mkdir(path)
+  const calls = [
+    () => lock.verify!(),
+    () => fs.open(`${path}/a`, 'create'),
+    () => fs.createDirectory(`${path}/a`),
+    () => fs.rename(`${path}/a`, `${path}/b`),
+    () => fs.remove(`${path}/a`),
+    () => fs.removeDirectory(path),
+  ]
+  for (const call of calls) await expect(call()).rejects.toMatchObject({ errno: 'ESTALE' })
+  await fs.createDirectory(`${path}.other`)
+  await lock.release()
+  await fs.createDirectory(`${path}/a`)
+})

@@ -1,6 +1,17 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  chownSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -133,6 +144,80 @@ describe('with other threads and processes', { tags: 'long' }, () => {
     await owner.kill()
     await warned
     await expect(db.get(['a'])).rejects.toMatchObject({ code: 'SERVER_DATA_DIRECTORY_MISSING' })
+  })
+
+  it.each(['a new database', 'its own copy'])(
+    'harms neither a directory that is moved away nor %s in its place',
+    async (kind) => {
+      const [directory, moved, other] = ['data', 'moved', 'other'].map((name) => join(temporaryDirectory(), name)) as [
+        string,
+        string,
+        string,
+      ]
+      await (await open(directory)).close()
+      if (kind === 'its own copy') cpSync(directory, other, { recursive: true })
+      else await (await open(other)).close()
+      const owner = await Opener.open(directory)
+      await owner.run(({ db }) => db.set(['old'], 1))
+      owner.child.kill('SIGSTOP')
+      renameSync(directory, moved)
+      renameSync(other, directory)
+      const db = await open(directory)
+      await db.set(['new'], 2)
+      owner.child.kill('SIGCONT')
+      // Enough for new log files and a flush, unless the owner notices first.
+      await owner.run(async ({ db }) => {
+        await Promise.allSettled(
+          Array.from({ length: 8 }, (_, index) =>
+            db.set(['large', index], 'x'.repeat(1e6), { signal: AbortSignal.timeout(5000) }),
+          ),
+        )
+        await db.close().catch(() => {})
+      })
+      await owner.kill()
+      expect(existsSync(join(directory, 'SOCKET'))).toBe(true)
+      await db.close()
+      await using replacement = await open(directory)
+      await using original = await open(moved)
+      expect(await replacement.getMany([['old'], ['new']])).toEqual([undefined, 2])
+      expect(await original.getMany([['old'], ['new']])).toEqual([1, undefined])
+    },
+  )
+
+  it('stops an owner whose directory is deleted, and creates a new database at its path', async () => {
+    const directory = join(temporaryDirectory(), 'data')
+    await using old = await open(directory)
+    const warned = once(process, 'warning')
+    rmSync(directory, { recursive: true })
+    await warned
+    await expect(old.set(['a'], 1)).rejects.toMatchObject({ code: 'SERVER_DATA_DIRECTORY_MISSING' })
+    await using db = await open(directory)
+    expect(await db.increment(['a'])).toBe(1)
+  })
+
+  it('warns while it waits for an owner that does not respond', async () => {
+    const directory = temporaryDirectory()
+    const owner = await Opener.open(directory)
+    owner.child.kill('SIGSTOP')
+    const opening = open(directory)
+    expect(await once(process, 'warning')).toMatchObject([{ code: 'KV_OWNER_NOT_RESPONDING' }])
+    owner.child.kill('SIGCONT')
+    await (await opening).close()
+  })
+
+  it('creates the files that the next owner writes to with the permissions of the umask', async () => {
+    const directory = temporaryDirectory()
+    const source = `import { open } from '${await bundledKv()}'; process.umask(2); await (await open('${directory}')).close()`
+    await promisify(execFile)(process.execPath, ['--input-type=module', '-e', source])
+    for (const name of ['LOCK', 'kv/db', 'kv/db/LOCK', 'kv/db/STRATAKV-SYNCED', 'pd/LOCK'])
+      expect(statSync(join(directory, name)).mode & 0o020, name).toBe(0o020)
+  })
+
+  it.skipIf(process.geteuid?.() !== 0)("does not let root become the owner of another user's database", async () => {
+    const directory = temporaryDirectory()
+    await (await open(directory)).close()
+    chownSync(join(directory, 'LOCK'), 1234, 1234)
+    await expect(open(directory)).rejects.toThrow('belongs to user 1234')
   })
 
   it('lets a script end without close, after its writes, and not while it watches', async () => {

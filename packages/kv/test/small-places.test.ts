@@ -140,6 +140,8 @@ it('reads a read-only file system, including what a killed process had only logg
   await writer.kill()
   execFileSync('mount', ['-o', 'remount,ro', directory])
   await expect(open(directory)).rejects.toThrow('EROFS')
+  const script = `import { open } from '${await bundledKv()}'; await open('${directory}', { readOnly: true })`
+  expect(spawnSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' }).stderr).toBe('')
   await using db = await open(directory, { readOnly: true })
   await using again = await open(directory, { readOnly: true })
   expect([await db.getMany([['flushed'], ['logged']]), await again.count()]).toEqual([['x'.repeat(10_000), 2], 2])

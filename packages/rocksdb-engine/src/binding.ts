@@ -71,7 +71,7 @@ export function loadBinding(): LoadedBinding {
     try {
       const { native, path } = loadAddon(`@harperfast/rocksdb-js-${process.platform}-${process.arch}${libc}`)
       // RocksDB's threads must end before the process destroys its static objects.
-      if (isMainThread && !closesOnExit) process.on('exit', () => native.shutdownOnExit())
+      if (isMainThread && !closesOnExit) process.prependListener('exit', () => native.shutdownOnExit())
       closesOnExit = true
       return { native, path }
     } catch (error) {

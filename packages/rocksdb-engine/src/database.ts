@@ -96,7 +96,8 @@ export class Database {
     this.native = native
     this.bindingPath = bindingPath
     this.path = realpathSync(settings.path)
-    this.#checkNotOpen()
+    // The binding would let two engines in one process share a database.
+    if (this.isOpen) throw new FileLockedError(this.path, 'this process')
     blockCacheRequests.set(this, settings.blockCacheBytes)
     // Only one commit is in flight at a time, so it needs neither more threads nor a lock table.
     native.config({
@@ -121,10 +122,9 @@ export class Database {
     }
   }
 
-  /** The binding would let two engines in one process share a database. */
-  #checkNotOpen(): void {
-    if (this.native.registryStatus().some(({ path }) => path === this.path))
-      throw new FileLockedError(this.path, 'this process')
+  /** True if this process has the path open. */
+  get isOpen(): boolean {
+    return this.native.registryStatus().some(({ path }) => path === this.path)
   }
 
   /** Returns the number of the last commit. @throws EngineCorruptionError if it is below `syncedNumber` */

@@ -54,7 +54,12 @@ const openingPaths = new Set<string>()
  * @throws RocksdbUnavailableError; FileLockedError if the database is already open; EngineCorruptionError, also if synced
  * writes are missing; NoSpaceError; FileIoError
  */
-export async function openRocksdbEngine(options: RocksdbEngineOptions): Promise<KvEngine> {
+export function openRocksdbEngine(options: RocksdbEngineOptions): Promise<KvEngine> {
+  return openEngine(options)
+}
+
+/** @param onClosed runs at the end of `close`, if RocksDB has let go of the directory */
+export async function openEngine(options: RocksdbEngineOptions, onClosed = async () => {}): Promise<KvEngine> {
   checkArgument('options', options, rocksdbEngineOptionsCheck)
   const settings = withDefaults(options)
   loadBinding()
@@ -77,7 +82,7 @@ export async function openRocksdbEngine(options: RocksdbEngineOptions): Promise<
       }
     }
     database = new Database(settings)
-    return new RocksdbEngine(database, syncMarker, database.checkCommitNumber(syncedNumber), settings)
+    return new RocksdbEngine(database, syncMarker, database.checkCommitNumber(syncedNumber), settings, onClosed)
   } catch (cause) {
     await syncMarker?.close()
     database?.close()
@@ -105,11 +110,19 @@ class RocksdbEngine implements KvEngine {
   readonly #context: ReadContext
   readonly #queue: WriteQueue
   readonly #pool: ReadPool
+  readonly #onClosed: () => Promise<void>
   #reportCorruption!: (error: EngineCorruptionError) => void
   #lastCompaction: Promise<unknown> = Promise.resolve()
   #closing: Promise<void> | undefined
 
-  constructor(database: Database, syncMarker: SyncMarker | undefined, commitNumber: number, settings: Settings) {
+  constructor(
+    database: Database,
+    syncMarker: SyncMarker | undefined,
+    commitNumber: number,
+    settings: Settings,
+    onClosed: () => Promise<void>,
+  ) {
+    this.#onClosed = onClosed
     this.#database = database
     this.#syncMarker = syncMarker
     this.corrupted = new Promise((resolve) => {
@@ -267,6 +280,7 @@ class RocksdbEngine implements KvEngine {
       }
       await this.#lastCompaction
       await this.#syncMarker?.close()
+      if (!this.#database.isOpen) await this.#onClosed()
     }
   }
 

@@ -46,10 +46,13 @@ export class SyncedWritesLostError extends EngineCorruptionError {
 export function fromRocksdbError(path: string, operation: string, cause: unknown): StrataError {
   if (cause instanceof StrataError) return cause
   const { message = String(cause), code, syscall }: Partial<NodeJS.ErrnoException> = Object(cause)
-  if (/no space left on device|disk quota exceeded/i.test(message)) return new NoSpaceError(path, { cause })
+  // RocksDB recovers by itself only from a full disk.
+  if (/no space left on device|disk quota exceeded|recovery in progress/i.test(message))
+    return new NoSpaceError(path, { cause })
   if (/lock hold by current process|While lock file/.test(message))
     return new FileLockedError(path, undefined, { cause })
   if (syscall !== undefined) return new FileIoError(path, operation, code ?? 'EIO', { cause })
+  if (/Permission denied/.test(message)) return new FileIoError(path, operation, `EACCES (${message})`, { cause })
   const file = /\d+\.(?:sst|blob|log)|MANIFEST-\d+|OPTIONS-\d+|CURRENT/.exec(message)?.[0]
   const isFileMissing = /No such file/.test(message) && file !== undefined && ['open', 'read'].includes(operation)
   if (isFileMissing || /Corruption/.test(message))

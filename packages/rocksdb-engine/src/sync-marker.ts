@@ -37,6 +37,8 @@ export class SyncMarker {
     const marker = new SyncMarker(await open(path, constants.O_RDWR | constants.O_CREAT), commitNumber ?? 0)
     if (commitNumber !== undefined) return marker
     try {
+      // RocksDB would create its lock file without write permission for the group, whatever the umask.
+      await writeFile(join(directory, 'LOCK'), '', { flag: 'wx' }).catch(() => {})
       await marker.update(0)
       await marker.#file.sync()
       await syncDirectory(directory)

@@ -1,11 +1,12 @@
 import { mkdir, mkdtemp, open, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { EngineCorruptionError, KiB, type Logger, silentLogger } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { MetadataError } from '@stratakv/pd-server'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
+import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { DataDirectoryError, DataDirectoryInUseError, StorageNode } from '@stratakv/server'
 import { seededRandom } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -252,27 +253,29 @@ describe('a node on a real directory', () => {
     )
   })
 
+  const enginePath = () => findDatabaseDirectory(join(dataDir, 'kv'))
+
   it("fails to open when the engine's manifest is corrupted, reporting the file and the fix", async () => {
     await nodeWith(dataDir, 'safe')
-    const directory = join(dataDir, 'kv')
+    const directory = await enginePath()
     const manifest = join(directory, (await readdir(directory)).find((name) => name.startsWith('MANIFEST'))!)
     const whole = await readFile(manifest)
     await writeFile(
       manifest,
       whole.map((byte, index) => (index > 10 ? byte ^ 0x55 : byte)),
     )
-    await expectRejected(EngineCorruptionError, /data\/kv.* is corrupted.*restore a backup/s, () =>
-      writeFile(manifest, whole),
+    await expectRejected(EngineCorruptionError, /data\/kv.* is corrupted.*restore a backup/s, async () =>
+      writeFile(join(await enginePath(), basename(manifest)), whole),
     )
   })
 
   it('fails to open when an engine table is missing, naming it', async () => {
     await nodeWith(dataDir, 'safe')
-    const directory = join(dataDir, 'kv')
+    const directory = await enginePath()
     const table = (await readdir(directory)).find((name) => name.endsWith('.sst'))!
     await rename(join(directory, table), join(parent, table))
-    await expectRejected(EngineCorruptionError, new RegExp(`${table} is corrupted`), () =>
-      rename(join(parent, table), join(directory, table)),
+    await expectRejected(EngineCorruptionError, new RegExp(`${table} is corrupted`), async () =>
+      rename(join(parent, table), join(await enginePath(), table)),
     )
   })
 
@@ -292,7 +295,7 @@ describe('a node on a real directory', () => {
       error: (text, fields) => logged.push(`${text} ${JSON.stringify(fields)}`),
     }
     await using served = await serveTestNode({}, { dataDir, logger })
-    const directory = join(dataDir, 'kv')
+    const directory = await enginePath()
     const tables = (await readdir(directory)).filter((name) => name.endsWith('.sst'))
     for (const name of tables) {
       const file = await open(join(directory, name), 'r+')

@@ -70,8 +70,8 @@ describe('data in a newer format', { tags: 'long' }, () => {
     ],
     [
       'the engine',
-      (directory) =>
-        edit(`${directory}/kv/STRATAKV-SYNCED`, (bytes) => {
+      async (directory) =>
+        edit(`${directory}/kv/${await readdir(`${directory}/kv`)}/STRATAKV-SYNCED`, (bytes) => {
           bytes.writeUInt32BE(99, 8)
           bytes.writeUInt32BE(crc32(bytes.subarray(0, 20)), 20)
         }),

@@ -11,6 +11,7 @@ import {
 } from '@stratakv/core'
 import { type PlacementDriverRecords, readPlacementDriverRecords } from '@stratakv/pd-server'
 import { openRocksdbEngine, SyncedWritesLostError } from '@stratakv/rocksdb-engine'
+import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { productVersion } from '@stratakv/server'
 import {
   customEngineDirectory,
@@ -240,7 +241,7 @@ export class DirectoryInspection {
     const tempPath = await mkdtemp(join(this.#tempDirectory, 'stratakv-doctor-'))
     let engine: KvEngine | undefined
     try {
-      engine = await openRocksdbEngine({ path: location, readOnly: true })
+      engine = await openRocksdbEngine({ path: await findDatabaseDirectory(location), readOnly: true })
       await readAllEntries(engine, (done, total) => this.#deps.onProgress?.({ phase: 'files', done, total }))
       return await this.#checkRecords(engine, tempPath)
     } catch (error) {

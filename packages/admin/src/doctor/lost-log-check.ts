@@ -10,6 +10,7 @@ import {
 } from '@stratakv/core'
 import { findLostLogs, resetLostLog } from '@stratakv/raftstore'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
+import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { configSchema } from '@stratakv/server'
 import {
   engineDirectory,
@@ -90,11 +91,12 @@ export async function skipLostLogs(
     `${enginePath}.before-${backupSuffix}`,
     `${logPath}.before-${backupSuffix}`,
   ]
+  const databasePath = await findDatabaseDirectory(enginePath)
   // If this `--repair` run has also repaired the engine, that step already made the backup.
-  if ((await deps.fs.stat(engineBackupPath)) === undefined) await copyRocksdb(enginePath, engineBackupPath)
+  if ((await deps.fs.stat(engineBackupPath)) === undefined) await copyRocksdb(databasePath, engineBackupPath)
   await copyDirectory(logPath, logBackupPath)
   await deps.fs.syncDirectory(engineBackupPath)
-  const engine = await openRocksdbEngine({ path: enginePath })
+  const engine = await openRocksdbEngine({ path: databasePath })
   try {
     const logEngine = await openLog(deps, logPath, logDirectory)
     try {

@@ -1,6 +1,7 @@
 import { EngineCorruptionError, type FileSystem } from '@stratakv/core'
 import { checkLog } from '@stratakv/raft-engine/tools'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
+import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import {
   customLogDirectory,
   isEmptyOrMissing,
@@ -72,7 +73,7 @@ async function checkRaftEngine(fileSystem: FileSystem, location: string, finding
 
 async function checkRaftDb(path: string, findings: FindingList): Promise<void> {
   try {
-    const engine = await openRocksdbEngine({ path, readOnly: true })
+    const engine = await openRocksdbEngine({ path: await findDatabaseDirectory(path), readOnly: true })
     await readAllEntries(engine).finally(() => engine.close())
   } catch (error) {
     if (!(error instanceof EngineCorruptionError)) throw error

@@ -1,4 +1,5 @@
 import { resetSyncMarker } from '@stratakv/rocksdb-engine'
+import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { productVersion } from '@stratakv/server'
 import {
   customLogDirectory,
@@ -30,9 +31,10 @@ export async function repairDirectory(
   const actions: string[] = []
   const [enginePath, backupPath] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${backupSuffix}`]
   if (kinds.has('accept-lost-writes')) {
-    await copyRocksdb(enginePath, backupPath)
+    const databasePath = await findDatabaseDirectory(enginePath)
+    await copyRocksdb(databasePath, backupPath)
     await deps.fs.syncDirectory(backupPath)
-    await resetSyncMarker(enginePath)
+    await resetSyncMarker(databasePath)
     actions.push(`${enginePath} continues from its last intact state; the old files are in ${backupPath}`)
   }
   if (kinds.has('skip-lost-log')) actions.push(...(await skipLostLogs(deps, path, backupSuffix)))

@@ -13,6 +13,7 @@ import {
   storeIdentKey,
 } from '@stratakv/raftstore'
 import { openRocksdbEngine, resetSyncMarker, SyncedWritesLostError } from '@stratakv/rocksdb-engine'
+import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import {
   engineDirectory,
   isEmptyOrMissing,
@@ -78,7 +79,7 @@ export async function withStoppedStore<T>(
   return withTempDirectory(options, async (tempPath) => {
     const warnings: string[] = []
     const copyPath = `${tempPath}/kv`
-    const engine = await openRocksdbCopy(enginePath, copyPath).catch(async (error) => {
+    const engine = await openRocksdbCopy(await findDatabaseDirectory(enginePath), copyPath).catch(async (error) => {
       if (!(error instanceof SyncedWritesLostError)) throw error
       warnings.push(`${enginePath} has lost synced writes. Only those that are still in the Raft log were seen.`)
       await resetSyncMarker(copyPath)

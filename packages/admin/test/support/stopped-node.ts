@@ -5,6 +5,7 @@ import type { KeyChange } from '@stratakv/core'
 import { encodeKey } from '@stratakv/mvcc'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
+import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { type ConfigInput, type Parts, StorageNode } from '@stratakv/server'
 import { onTestFinished } from 'vitest'
 import { bytes } from '../../../server/test/support/test-node.ts'
@@ -62,7 +63,7 @@ export class StoppedNode {
   }
 
   async writeToEngine(changes: readonly KeyChange[]): Promise<void> {
-    const engine = await openRocksdbEngine({ path: `${this.dataDir}/kv` })
+    const engine = await openRocksdbEngine({ path: await findDatabaseDirectory(`${this.dataDir}/kv`) })
     await engine.write(changes, { sync: true }).finally(() => engine.close())
   }
 }

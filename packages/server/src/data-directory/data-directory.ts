@@ -111,6 +111,7 @@ export interface DataDirectory {
    * the node is fully open.
    */
   bindToCluster(clusterId: ClusterId, requiredDirectories: readonly string[]): Promise<void>
+  readonly lock: FileLock
   release(): Promise<void>
 }
 
@@ -173,6 +174,7 @@ export async function openDataDirectory(fs: FileSystem, options: DataDirectoryOp
       )
       return updateMarker({ ...marker, clusterId, parts: requiredDirectories, lastOpenedBy: options.version })
     },
+    lock,
     release: () => lock.release(),
   }
 }
@@ -263,8 +265,10 @@ async function checkRequiredDirectories(
     if (isEmpty) throw dataDirectoryIncompleteError(path, directory, clusterId)
     if (name === raftEngineDirectory)
       await (await import('@stratakv/raft-engine/internal')).checkLogFormat(fs, directory)
-    if (name === engineDirectory && engine === 'rocksdb')
-      await (await import('@stratakv/rocksdb-engine/internal')).checkEngineFormat(directory)
+    if (name === engineDirectory && engine === 'rocksdb') {
+      const { checkEngineFormat, findDatabaseDirectory } = await import('@stratakv/rocksdb-engine/internal')
+      await checkEngineFormat(await findDatabaseDirectory(directory))
+    }
   }
   // Even if the store has used an external PD so far: an empty pd/ would start another cluster.
   if (!isPdEmbedded || (options.hasCustomPd && !parts.includes(placementDriverDirectory))) return

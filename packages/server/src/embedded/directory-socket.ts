@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { rmSync } from 'node:fs'
-import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { lstatSync, rmSync } from 'node:fs'
+import { lstat, mkdtemp, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { connect, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -44,10 +44,11 @@ export interface DirectoryListener {
   /** New connections wait until `close`. */
   suspend(): void
   /** Ends all connections, which tells the other openers to take over. */
-  close(): Promise<void>
+  close(): void
 }
 
-const socketFiles = new Set<string>()
+/** Each removes the socket file of a listener. */
+const removers = new Set<() => void>()
 let removesFilesOnExit = false
 
 /** The caller must hold the lock of the directory until it has closed the listener. @throws a system error */
@@ -70,14 +71,35 @@ export async function listenInDirectory(directory: string): Promise<DirectoryLis
     socket.on('error', () => socket.destroy()).once('close', () => sockets.delete(socket))
     socket.once('readable', () => dispatch(socket, socket.read(1)?.toString()))
   }).unref()
-  await rm(file, { force: true })
-  if (process.platform === 'win32') await writeFile(file, `\\\\.\\pipe\\stratakv-${randomUUID()}`)
+  // Closing a server deletes the path on which it listened, even if that has since become another owner's.
+  const newName = `${socketFileName}.new`
+  const newFile = join(directory, newName)
+  await rm(newFile, { force: true })
+  if (process.platform === 'win32') await writeFile(newFile, `\\\\.\\pipe\\stratakv-${randomUUID()}`)
   // Without `exclusive`, a worker of node:cluster would ask the primary process to listen.
-  await withSocketPath(directory, (path) => once(server.listen({ path, exclusive: true }), 'listening'))
+  await withSocketPath(directory, newName, (path) => once(server.listen({ path, exclusive: true }), 'listening'))
+  const { ino } = await rename(newFile, file)
+    .then(() => lstat(file, { bigint: true }))
+    .catch((error) => {
+      server.close()
+      throw error
+    })
+  const removeFile = () => {
+    removers.delete(removeFile)
+    try {
+      if (lstatSync(file, { bigint: true }).ino === ino) rmSync(file)
+    } catch {
+      // The next owner replaces it.
+    }
+  }
   // Accepting can fail for lack of file descriptors. The other process retries.
   server.on('error', () => {})
-  socketFiles.add(file)
-  if (!removesFilesOnExit) process.on('exit', removeSocketFiles)
+  removers.add(removeFile)
+  // A leftover socket is harmless, but tools such as `fs.cp` refuse to copy it.
+  if (!removesFilesOnExit)
+    process.on('exit', () => {
+      for (const remove of removers) remove()
+    })
   removesFilesOnExit = true
   return {
     serve(given) {
@@ -87,29 +109,17 @@ export async function listenInDirectory(directory: string): Promise<DirectoryLis
     suspend() {
       handlers = undefined
     },
-    async close() {
-      socketFiles.delete(file)
+    close() {
+      removeFile()
       server.close()
-      await rm(file, { force: true }).catch(() => {})
       for (const socket of sockets) socket.destroy()
     },
   }
 }
 
-/** A leftover socket is harmless, but tools such as `fs.cp` refuse to copy it. */
-function removeSocketFiles(): void {
-  for (const file of socketFiles) {
-    try {
-      rmSync(file, { force: true })
-    } catch {
-      // The next owner replaces it.
-    }
-  }
-}
-
 /** @throws a system error, such as ECONNREFUSED if there is no owner */
 export function connectToOwner(directory: string, kind: keyof typeof connectionKinds, clock: Clock): Promise<Socket> {
-  return withSocketPath(directory, async (path) => {
+  return withSocketPath(directory, socketFileName, async (path) => {
     const socket = connect(path)
     if (clock.keepAlive !== undefined) socket.unref()
     await once(socket, 'connect')
@@ -131,14 +141,14 @@ export async function readGreeting(socket: Socket): Promise<Greeting | undefined
   return line === undefined ? undefined : JSON.parse(line)
 }
 
-async function withSocketPath<T>(directory: string, use: (path: string) => Promise<T>): Promise<T> {
-  const file = join(directory, socketFileName)
+async function withSocketPath<T>(directory: string, name: string, use: (path: string) => Promise<T>): Promise<T> {
+  const file = join(directory, name)
   if (process.platform === 'win32') return use(await readFile(file, 'utf8'))
   if (Buffer.byteLength(file) <= maxSocketPathBytes) return use(file)
-  const temporary = await mkdtemp(join(Buffer.byteLength(tmpdir()) < 70 ? tmpdir() : '/tmp', 'stratakv-'))
+  const temporary = await mkdtemp(join(Buffer.byteLength(tmpdir()) < 65 ? tmpdir() : '/tmp', 'stratakv-'))
   try {
     await symlink(directory, join(temporary, 'd'))
-    return await use(join(temporary, 'd', socketFileName))
+    return await use(join(temporary, 'd', name))
   } finally {
     await rm(temporary, { recursive: true })
   }

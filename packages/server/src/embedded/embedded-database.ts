@@ -27,6 +27,7 @@ const pollIntervalMs = 10
 const listenTimeoutMs = 3000
 /** How long `open` waits for an owner that is recovering, closing or paused. */
 const greetingTimeoutMs = 60_000
+const greetingWarningMs = 10_000
 const takeoverRetryMs = 1000
 /** Shorter than the connection timeout of the gRPC channel. */
 const connectTimeoutMs = 4000
@@ -187,14 +188,21 @@ export class EmbeddedDatabase {
 
   /** Returns false if the owner has closed without a greeting. */
   async #joinOwner(socket: Socket): Promise<boolean> {
-    const timer = this.#options.clock.after(greetingTimeoutMs, () => socket.destroy(new Error('timeout')))
+    const { clock } = this.#options
+    const notResponding = (ms: number) =>
+      this.#ownerError(
+        `is open in a process that has not responded for ${ms / 1000} s. It may be paused, or blocked in a call such as execSync`,
+      )
+    let timer = clock.after(greetingWarningMs, () => {
+      process.emitWarning(notResponding(greetingWarningMs).message, { code: 'KV_OWNER_NOT_RESPONDING' })
+      timer = clock.after(greetingTimeoutMs - greetingWarningMs, () => socket.destroy(new Error('timeout')))
+    })
     const greeting = await readGreeting(socket)
       .catch((cause) => {
         throw this.#ownerError('has a socket on which another program listens', cause)
       })
       .finally(() => timer.cancel())
-    if (socket.errored?.message === 'timeout')
-      throw this.#ownerError(`is open in a process that has not responded for ${greetingTimeoutMs / 1000} s`)
+    if (socket.errored?.message === 'timeout') throw notResponding(greetingTimeoutMs)
     if (greeting === undefined || socket.destroyed) return false
     this.#acceptOwner(greeting)
     socket.once('close', this.#onOwnerLost)

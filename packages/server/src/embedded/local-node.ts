@@ -4,7 +4,8 @@ import type { ClientOptions, TikvClient } from '@stratakv/client'
 import { type Clock, composeTimestamp } from '@stratakv/core'
 import { type RpcServer, startRpcServer } from '@stratakv/grpc'
 import { createHttpListener } from '@stratakv/grpc/http-listener'
-import { lockFileName } from '../data-directory/data-directory.ts'
+import { lockFileName, socketFileName } from '../data-directory/data-directory.ts'
+import { DataDirectoryError } from '../data-directory/data-directory-error.ts'
 import { cdc } from '../modules/cdc.ts'
 import { resolvedTs } from '../modules/resolved-ts.ts'
 import { type AssembledNode, assembleNode } from '../node/assemble-node.ts'
@@ -38,6 +39,20 @@ const nodesByLock = new Map<string, LocalNode>()
 async function lockIdentity(directory: string): Promise<string | undefined> {
   const file = await stat(`${directory}/${lockFileName}`, { bigint: true }).catch(() => undefined)
   return file && `${file.dev}:${file.ino}`
+}
+
+/** Root may write to any directory, but the user of the database could not write to the files that root creates. */
+async function checkSameUser(directory: string): Promise<void> {
+  // The socket has just been created. Some file systems do not give new files to root.
+  const [lock, socket] = await Promise.all([
+    stat(`${directory}/${lockFileName}`),
+    stat(`${directory}/${socketFileName}`),
+  ])
+  if (lock.uid === socket.uid) return
+  throw new DataDirectoryError(
+    'SERVER_DATA_DIRECTORY_OWNER',
+    `${directory} belongs to user ${lock.uid}, whom the files of root would lock out: run as that user, or change the owner of all its files`,
+  )
 }
 
 export function clientOptionsOf({ hasKeyspaces }: Greeting): ClientOptions {
@@ -114,6 +129,7 @@ export class LocalNode {
         // Some file systems have no sockets. The database works there too, but other processes get an error.
         listener = await listenInDirectory(directory!).catch(() => undefined)
         stack.defer(() => listener?.close())
+        if (listener !== undefined && process.geteuid?.() === 0) await checkSameUser(directory!)
       }
       const readPdTime = async () => composeTimestamp(pdUnixMs(runtime), 0)
       const node = await assembleNode(runtime, { onLocked, readPdTime })

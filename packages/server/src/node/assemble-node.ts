@@ -1,4 +1,4 @@
-import { InvalidArgumentError, type MethodBinding, type Timestamp } from '@stratakv/core'
+import { InvalidArgumentError, type MethodBinding, type Timer, type Timestamp } from '@stratakv/core'
 import { verifyFileSystem, watchDisks } from '@stratakv/file-io/internal'
 import { MemberError } from '@stratakv/pd-server'
 import { configKeys } from '../config/keys.ts'
@@ -19,6 +19,8 @@ import { CompositionError } from './errors.ts'
 import { Ports } from './ports.ts'
 import { type NodeRuntime, setUpModules } from './runtime.ts'
 import { productVersion } from './version.ts'
+
+const lockCheckIntervalMs = 1000
 
 /** The node's listen addresses, each as `host:port` with the bound port. */
 export interface Endpoints {
@@ -83,7 +85,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
     return opened
   })
   checkStatusPort(runtime)
-  const hung = directory && watchDirectory(runtime, directory, watchdogStack)
+  const diskFailed = directory && watchDirectory(runtime, directory, watchdogStack)
   let served: Promise<Endpoints> | undefined
   // Shutdown waits for a `serve` in progress before it stops the modules, because `serve` runs their `onServe` hooks.
   drainStack.defer(() => served?.catch(() => {}))
@@ -100,7 +102,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
     store: opened.store,
     methods: opened.methods,
     portStack,
-    failed: Promise.race([opened.failed, memberFailed, hung].filter((cause) => cause !== undefined)),
+    failed: Promise.race([opened.failed, memberFailed, diskFailed].filter((cause) => cause !== undefined)),
     serve() {
       served ??= withRetries(() => serve(runtime, { ports, portStack, pd, opened })).catch(async (error) => {
         await portStack.disposeAndLog()
@@ -162,12 +164,26 @@ async function openPd(runtime: NodeRuntime, ports: Ports, directory: DataDirecto
   return { pd, placementDriver, records: placementDriver.records }
 }
 
-/** Starts probing the disks of the data and the Raft log, and resolves if one of them hangs. */
+/** Starts probing the disks of the data and the Raft log, and resolves if one hangs or the directory is gone. */
 function watchDirectory({ context }: NodeRuntime, directory: DataDirectory, stack: DisposalStack): Promise<Error> {
   const config = context.config.current
   const logPaths = config['raft-engine.enable'] && config['raft-engine.dir'] ? [config['raft-engine.dir']] : []
   const deps = { fs: context.fileSystem, clock: context.clock }
-  return stack.use(watchDisks(deps, [directory.snapshotPath, ...logPaths], config['raftstore.disk-hang-timeout'])).hung
+  const { hung } = stack.use(
+    watchDisks(deps, [directory.snapshotPath, ...logPaths], config['raftstore.disk-hang-timeout']),
+  )
+  const { verify } = directory.lock
+  if (verify === undefined) return hung
+  return new Promise((resolve) => {
+    let timer: Timer | undefined
+    const poll = () => {
+      timer = context.clock.after(lockCheckIntervalMs, poll)
+      verify.call(directory.lock).catch(resolve)
+    }
+    poll()
+    stack.defer(() => timer?.cancel())
+    void hung.then(resolve)
+  })
 }
 
 function checkStatusPort({ options, modules }: NodeRuntime): void {

@@ -18,8 +18,8 @@ export async function openDefaultEngine(options: DefaultEngineOptions): Promise<
   const { path, config, logger, budgets } = options
   // During a flush, a memtable's data is on disk twice: in the WAL and in the new SST file.
   const memtableBytes = clamp(options.diskCapacityBytes / 64, MiB(1), budgets.memtableBytes)
-  const { openRocksdbEngine } = await import('@stratakv/rocksdb-engine')
-  return openRocksdbEngine({
+  const { openInUniqueDirectory } = await import('@stratakv/rocksdb-engine/internal')
+  return openInUniqueDirectory({
     path,
     logger,
     blockCacheBytes: budgets.blockCacheBytes,

@@ -89,9 +89,9 @@ export async function openRaftLogAt(
     )
   }
   // Imported lazily, so that a node with a custom engine does not load RocksDB's native addon.
-  const { openRocksdbEngine } = await import('@stratakv/rocksdb-engine')
+  const { openInUniqueDirectory } = await import('@stratakv/rocksdb-engine/internal')
   // All databases share one block cache, whose size the KV engine decides.
-  const engine = await openRocksdbEngine({ path, blockCacheBytes: MiB(1) })
+  const engine = await openInUniqueDirectory({ path, blockCacheBytes: MiB(1) })
   try {
     return await openKvRaftLog({ engine }, { name: path })
   } catch (error) {

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { EngineCorruptionError } from '@stratakv/core'
+import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { PlacementDriverNode, StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
 import { becomesVoter, fastReplication, inMemory, temporaryDirectory } from '../support/composition.ts'
@@ -9,7 +10,8 @@ import { anyPorts } from '../support/test-node.ts'
 
 const pairs = Array.from({ length: 1000 }, (_, index) => ({ key: `key ${1000 + index}`, value: randomBytes(500) }))
 
-async function corruptLargestTable(enginePath: string): Promise<string> {
+async function corruptLargestTable(parent: string): Promise<string> {
+  const enginePath = await findDatabaseDirectory(parent)
   const paths = (await readdir(enginePath))
     .filter((name) => name.endsWith('.sst'))
     .map((name) => join(enginePath, name))
