@@ -44,8 +44,8 @@ function work(
       tx.set(['sent', from], total + 1)
       tx.set(['accounts', from], balance - 1)
       tx.set(['accounts', to], ((await tx.get(['accounts', to])) ?? 0) + 1)
-      // Every fourth receipt is too large for a one-phase commit.
-      tx.set(['receipts', id], { from, to, padding: id < '4' ? 'x'.repeat(17_000) : '' })
+      // Every eighth receipt is too large for a one-phase commit.
+      tx.set(['receipts', id], { from, to, padding: id < '2' ? 'x'.repeat(2 ** 20) : '' })
     })
   }
   const watch = async () => {

@@ -11,6 +11,9 @@ export const maxBatchBytes = 16 * 1024
  */
 const maxAsyncCommitKeyCount = 256
 const maxAsyncCommitKeyBytes = 4096
+/** Limits for one-phase commit. The store holds the latches of all keys, and writes them in one Raft entry. */
+const maxOnePhaseKeyCount = 4096
+const maxOnePhaseBytes = 1024 * 1024
 
 /** Minimum lock TTL. A small transaction commits well within it. */
 export const minLockTtlMs = 3000
@@ -33,6 +36,8 @@ export interface CommitPlan {
   readonly secondaries: readonly Uint8Array[]
   /** True if async commit is possible: all keys get locks, and they fit in the primary lock's list of secondaries. */
   readonly fitsAsyncCommit: boolean
+  /** True if one-phase commit is possible, provided that all keys are in one region. */
+  readonly fitsOnePhase: boolean
   /** Size of all keys and values, in bytes. */
   readonly bytes: number
 }
@@ -51,12 +56,13 @@ export function planCommit(mutations: readonly Mutation[]): CommitPlan {
     keyBytes += key.length
     bytes += key.length + value.length
   }
-  const fitsAsyncCommit =
-    // A `check-not-exists` mutation writes no lock, so it has nowhere to record its min_commit_ts.
-    lockingMutations.length === mutations.length &&
-    mutations.length <= maxAsyncCommitKeyCount &&
-    keyBytes <= maxAsyncCommitKeyBytes
-  return { mutations, primary, secondaries, fitsAsyncCommit, bytes }
+  // A `check-not-exists` mutation writes no lock, so it has nowhere to record its min_commit_ts.
+  const locksAll = lockingMutations.length === mutations.length
+  const fitsAsyncCommit = locksAll && mutations.length <= maxAsyncCommitKeyCount && keyBytes <= maxAsyncCommitKeyBytes
+  // A single mutation cannot be split anyway.
+  const fitsOnePhase =
+    locksAll && mutations.length <= maxOnePhaseKeyCount && (bytes <= maxOnePhaseBytes || mutations.length === 1)
+  return { mutations, primary, secondaries, fitsAsyncCommit, fitsOnePhase, bytes }
 }
 
 export function writesLock({ kind }: Mutation): boolean {

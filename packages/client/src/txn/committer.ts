@@ -19,8 +19,8 @@ export interface CommitOptions {
   /** Attempts async commit, which returns after one round of requests. Stores may fall back to 2PC. Default: true. */
   readonly asyncCommit?: boolean
   /**
-   * Attempts one-phase commit (1PC), a single request, if all keys are in one region. Stores may fall back to 2PC.
-   * Default: true.
+   * Attempts one-phase commit (1PC), a single request, if all keys are in one region and there are at most 4,096 of them
+   * with 1 MiB. Stores may fall back to 2PC. Default: true.
    */
   readonly onePhaseCommit?: boolean
 }
@@ -88,8 +88,11 @@ export class Committer {
 
   async #getFastCommitOptions(scope: CallScope): Promise<FastCommitOptions> {
     const { asyncCommit = true, onePhaseCommit = true } = this.#options
-    const isEligible = this.#plan.fitsAsyncCommit && this.#env.fastCommitGate.isEnabled
-    const fastCommit = { asyncCommit: isEligible && asyncCommit, onePhase: isEligible && onePhaseCommit }
+    const { isEnabled } = this.#env.fastCommitGate
+    const fastCommit = {
+      asyncCommit: isEnabled && asyncCommit && this.#plan.fitsAsyncCommit,
+      onePhase: isEnabled && onePhaseCommit && this.#plan.fitsOnePhase,
+    }
     if (!fastCommit.asyncCommit && !fastCommit.onePhase) return { ...fastCommit, minCommitTs: 0n }
     // For linearizability, the commit timestamp must exceed that of everything committed so far, on any store.
     return { ...fastCommit, minCommitTs: (await fetchTimestamp(this.#env, scope)) + 1n }

@@ -2,6 +2,7 @@ import type { Region, Timestamp } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
+import { WriteTooLargeError } from '../errors.ts'
 import { txnCommands } from './commands.ts'
 import { type CommitPlan, lockTtlMs, splitBatches } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
@@ -117,9 +118,8 @@ export class Prewriter {
     indexes: readonly number[],
     { isFirstAttempt }: { isFirstAttempt: boolean },
   ): Promise<void> {
+    if (!isFirstAttempt) this.#onePhase = false
     const batches = await this.#splitIntoBatches(scope, indexes)
-    // A one-phase commit must be a single request.
-    if (!isFirstAttempt || batches.length > 1) this.#onePhase = false
     await inParallel(batches, maxRequestsInFlight, (batch) => this.#prewriteBatch(scope.fork(), batch))
   }
 
@@ -129,9 +129,11 @@ export class Prewriter {
       scope,
       indexes.map((index) => encodeBytes(mutations[index]!.key)),
     )
+    // A one-phase commit must be a single request.
+    this.#onePhase &&= groups.length === 1
     return groups.flatMap(({ region, indexes: positions }) => {
       const regionIndexes = positions.map((position) => indexes[position]!)
-      return splitBatches(mutations, regionIndexes).map((batch) => ({
+      return (this.#onePhase ? [regionIndexes] : splitBatches(mutations, regionIndexes)).map((batch) => ({
         region,
         indexes: batch,
         regionKeyCount: regionIndexes.length,
@@ -142,10 +144,10 @@ export class Prewriter {
   async #prewriteBatch(scope: CallScope, batch: Batch): Promise<void> {
     const outcome = await this.#sendBatch(scope, batch)
     // Retry outside `#sendBatch`, because the new requests track their own outcomes.
-    if (outcome === 'stale-route') await this.#prewrite(scope, batch.indexes, { isFirstAttempt: false })
+    if (outcome === 'split-again') await this.#prewrite(scope, batch.indexes, { isFirstAttempt: false })
   }
 
-  async #sendBatch(scope: CallScope, batch: Batch): Promise<'stale-route' | 'done'> {
+  async #sendBatch(scope: CallScope, batch: Batch): Promise<'split-again' | 'done'> {
     const { regions } = this.#env
     const tracker = new UndeterminedTracker(scope)
     try {
@@ -156,7 +158,7 @@ export class Prewriter {
         if (response === 'stale-route') {
           if (tracker.isUndetermined) this.#markUndetermined(batch)
           if (tracker.isUndetermined && isOnePhase) this.#mayHaveOnePhaseCommitted = true
-          return 'stale-route'
+          return 'split-again'
         }
         const failure = response.errors[0]?.abort ? extractKeyError(response.errors[0], this.#txn.startTs) : undefined
         // The store rejected the request without reading its keys, so this response does not settle the outcome of an
@@ -173,6 +175,8 @@ export class Prewriter {
       return 'done'
     } catch (error) {
       if (tracker.isUndetermined) this.#markUndetermined(batch)
+      // `raft-entry-max-size` may be below the limit of one-phase commit.
+      else if (this.#onePhase && error instanceof WriteTooLargeError) return 'split-again'
       this.#hasFailed = true
       throw error
     }

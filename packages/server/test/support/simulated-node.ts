@@ -91,7 +91,7 @@ export async function simulatedNode(config: ConfigInput = {}) {
   }
 }
 
-function overriding<T extends object>(target: T, overrides: Partial<T>): T {
+export function overriding<T extends object>(target: T, overrides: Partial<T>): T {
   return new Proxy(target, {
     get(_, name) {
       const member = Reflect.get(overrides, name) ?? Reflect.get(target, name)

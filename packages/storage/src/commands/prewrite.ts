@@ -196,10 +196,8 @@ class Prewriter implements TxnConcurrencyControl {
     for (const { key } of this.mutations) {
       if (key.length > this.env.maxKeyBytes) throw new MvccKeyTooLargeError(key.length, this.env.maxKeyBytes)
     }
-    // After an idle period, the store's upper bound on max_ts is stale. Refreshing the bound from PD is cheaper than
-    // falling back to two-phase commit.
-    const isAsyncOrOnePhase = this.tryOnePhase || this.secondaries !== undefined
-    if (isAsyncOrOnePhase && this.maxTs() >= this.maxCommitTs()) yield* wait(this.env.concurrency.maxTsBound.refresh())
+    const refreshed = this.refreshMaxTsBound()
+    if (refreshed !== undefined) yield refreshed
     this.checkMaxTsSynced()
     // If start_ts is below the safe point, GC may have removed a conflicting write record or this transaction's
     // rollback record.
@@ -210,6 +208,17 @@ class Prewriter implements TxnConcurrencyControl {
       for (const guard of this.guards) guard.release()
       throw error
     }
+  }
+
+  /**
+   * After a period without reads, the store's upper bound on max_ts is stale. Refreshing it from PD is cheaper than
+   * falling back to two-phase commit.
+   */
+  private refreshMaxTsBound(): Promise<void> | undefined {
+    const isAsyncOrOnePhase = this.tryOnePhase || this.secondaries !== undefined
+    return isAsyncOrOnePhase && this.maxTs() >= this.maxCommitTs()
+      ? this.env.concurrency.maxTsBound.refresh()
+      : undefined
   }
 
   maxTs(): Timestamp {
@@ -258,7 +267,7 @@ class Prewriter implements TxnConcurrencyControl {
         else if (error instanceof CommitTsTooLargeError) this.fallBack()
         else throw error
       }
-      if (yielder.isPauseDue()) yield yielder.pause()
+      if (yielder.isPauseDue()) yield yielder.pause().then(() => this.refreshMaxTsBound())
     }
     if (failedAssertion !== undefined && locked.length === 0) throw failedAssertion
     if (locked.length > 0) return this.resultWithoutChanges({ locked, minCommitTs: 0n, onePhaseCommitTs: 0n })
