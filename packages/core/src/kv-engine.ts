@@ -1,9 +1,11 @@
 import { is } from './arguments.ts'
+import type { KeyRange } from './byte-order.ts'
 import type { ColumnFamily } from './column-family.ts'
 import { StrataError } from './errors.ts'
 import type { FlowControlFactors } from './flow-control-factors.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 import type { MemoryReporter } from './memory-tracker.ts'
+import type { Timestamp } from './timestamp.ts'
 
 /** A put or delete of one key. */
 export type KeyChange =
@@ -97,6 +99,13 @@ export interface EngineReader {
   /** Returns one value for each key, in the order of `keys`. */
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]>
   iterate(cf: ColumnFamily, options?: IterateOptions): EngineIterator
+  /**
+   * Returns the first range that overlaps `bounds`, or the last with `isReverse`, that is known to have no lock, no value
+   * at `readTs` and no later write record. A scan may skip it. Only a cache implements this and `addDeletedRange`.
+   */
+  findDeletedRange?(bounds: KeyRange, readTs: Timestamp, isReverse: boolean): KeyRange | undefined
+  /** Reports such a range, which a scan of this reader has found. Its end is not empty. */
+  addDeletedRange?(range: KeyRange, readTs: Timestamp): void
 }
 
 /**

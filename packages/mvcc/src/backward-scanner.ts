@@ -68,6 +68,7 @@ export class BackwardScanner extends Scanner {
     for (let step = 0; step < stepsBeforeSeekBackward; step++) {
       if (!writes.valid || !isVersionOf(writes.key, key)) return newest
       if (!isAtOrBelow(writes.key, this.readTsSuffix)) {
+        this.mayHaveNewerVersion = true
         if (this.options.isolation === 'rc-check-ts') break
         return newest
       }
@@ -83,6 +84,7 @@ export class BackwardScanner extends Scanner {
   }
 
   private *seekVisibleVersion(key: Uint8Array): Steps<ValueLocator | undefined> {
+    this.mayHaveNewerVersion = true
     const checksNewest = this.options.isolation === 'rc-check-ts'
     const found = seekVersion(this.writeCursor, key, checksNewest ? maxTimestamp : this.options.readTs)
     if (isPromise(found)) yield* awaitPromise(found)

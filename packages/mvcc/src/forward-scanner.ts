@@ -58,6 +58,7 @@ export class ForwardScanner extends Scanner {
   }
 
   private *findOlderVersion(key: Uint8Array): Steps<ValueLocator | undefined> {
+    this.mayHaveNewerVersion = true
     yield* skipNewerVersions(this.writeCursor, key, this.readTsSuffix)
     return yield* findVisiblePut(this.writeCursor, key, this.options.readTs)
   }

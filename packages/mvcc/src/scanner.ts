@@ -1,11 +1,13 @@
 import {
-  concatBytes,
+  compareBytes,
   type EngineIterator,
   type EngineReader,
   emptyBytes,
   isPromise,
+  type KeyRange,
   type MaybePromise,
 } from '@stratakv/core'
+import { DeletedRuns } from './deleted-runs.ts'
 import { KeyIsLockedError, type MvccError, MvccWriteConflictError } from './errors.ts'
 import { checkLockConflict, type ReadView } from './isolation.ts'
 import { appendTs, decodeKey, keyOf, versionsEnd } from './key.ts'
@@ -60,11 +62,16 @@ interface Version {
  * It proceeds in windows: it finds the next visible versions first, and then reads the locks in just their key range.
  * Every transaction leaves tombstones in the lock column family, and an unbounded lock cursor would step over all of them
  * up to the next live lock.
+ *
+ * It skips the ranges that the source knows to have only deleted keys, and reports those that it finds.
  */
 export abstract class Scanner {
   protected readonly source: EngineReader
   protected readonly options: ScanOptions
-  protected readonly writeCursor: EngineIterator
+  /** Ends where `nextDeletedRange` begins. It is set unless the scan has nothing left to read. */
+  protected writeCursor!: EngineIterator
+  /** Set by `findVisibleVersion` if the key may have a record above the read timestamp. */
+  protected mayHaveNewerVersion = false
   /** The locks of the current window. Always `undefined` at isolation level `rc` (read committed), which ignores locks. */
   private lockCursor: EngineIterator | undefined
   /** Steps over the long values of the current window, as long as they are close to each other. */
@@ -74,16 +81,17 @@ export abstract class Scanner {
   /** The range after the current window. */
   private lowerBound: Uint8Array
   private upperBound: Uint8Array
+  private nextDeletedRange: KeyRange | undefined
+  private followsDeletedRange = false
+  /** `new` while there is no write cursor, at the start and in front of a deleted range. */
   private state: 'new' | 'open' | 'last-window' | 'closed' = 'new'
 
   constructor(source: EngineReader, options: ScanOptions) {
-    const { lowerBound = emptyBytes, upperBound = emptyBytes, expectedCount } = options
+    const { lowerBound = emptyBytes, upperBound = emptyBytes } = options
     this.source = source
     this.options = options
     this.lowerBound = new Uint8Array(lowerBound)
     this.upperBound = new Uint8Array(upperBound)
-    const hint = expectedCount === undefined ? {} : { expectedCount }
-    this.writeCursor = source.iterate('write', { lowerBound, upperBound, ...hint })
   }
 
   /**
@@ -106,7 +114,7 @@ export abstract class Scanner {
   /** Idempotent. */
   close(): void {
     this.state = 'closed'
-    this.writeCursor.close()
+    this.writeCursor?.close()
     this.lockCursor?.close()
     this.closeValueCursor()
   }
@@ -197,13 +205,48 @@ export abstract class Scanner {
     yield* wait(isAscending ? cursor.seekToFirst() : cursor.seekToLast())
   }
 
-  private *readWindow(maxEntries: number): Steps<void> {
+  /** Returns the rest of the scan's range up to the next deleted range, or `undefined` if nothing is left. */
+  private skipDeletedRanges(): KeyRange | undefined {
     const isAscending = this.options.order === 'ascending'
+    for (;;) {
+      const { lowerBound: start, upperBound: end } = this
+      const deleted = this.source.findDeletedRange?.({ start, end }, this.options.readTs, !isAscending)
+      this.nextDeletedRange = deleted
+      if (deleted === undefined) return { start, end }
+      const coversStart = compareBytes(deleted.start, start) <= 0
+      const coversEnd = end.length > 0 && compareBytes(deleted.end, end) >= 0
+      if (coversStart && coversEnd) return undefined
+      if (isAscending ? !coversStart : !coversEnd)
+        return isAscending ? { start, end: deleted.start } : { start: deleted.end, end }
+      this.passDeletedRange(deleted)
+    }
+  }
+
+  private passDeletedRange({ start, end }: KeyRange): void {
+    const isAscending = this.options.order === 'ascending'
+    const isLast = isAscending
+      ? this.upperBound.length > 0 && compareBytes(end, this.upperBound) >= 0
+      : compareBytes(start, this.lowerBound) <= 0
+    if (isAscending) this.lowerBound = end
+    else this.upperBound = start
+    this.followsDeletedRange = true
+    this.state = isLast ? 'last-window' : 'new'
+  }
+
+  private *readWindow(maxEntries: number): Steps<void> {
+    const { order, readTs, isolation, expectedCount } = this.options
+    const isAscending = order === 'ascending'
     if (this.state === 'new') {
-      this.state = 'open'
+      const range = this.skipDeletedRanges()
+      this.state = range === undefined ? 'last-window' : 'open'
+      if (range === undefined) return
+      const hint = expectedCount === undefined ? {} : { expectedCount }
+      this.writeCursor?.close()
+      this.writeCursor = this.source.iterate('write', { lowerBound: range.start, upperBound: range.end, ...hint })
       yield* wait(isAscending ? this.writeCursor.seekToFirst() : this.writeCursor.seekToLast())
     }
     const versions: Version[] = []
+    const runs = new DeletedRuns(isAscending, isAscending ? this.lowerBound : this.upperBound, this.followsDeletedRange)
     let key: Uint8Array | undefined
     for (let keyCount = 0; keyCount < maxWindowKeys && versions.length < maxEntries; keyCount++) {
       const advanced = this.advanceWriteCursor()
@@ -211,12 +254,16 @@ export abstract class Scanner {
       key = this.writeCursor.valid ? keyOf(this.writeCursor.key) : undefined
       if (key === undefined) break
       try {
+        this.mayHaveNewerVersion = false
         const result = this.findVisibleVersion(key)
         const found = isPromise(result) ? yield* awaitPromise(result) : result
         if (found !== undefined) versions.push({ key, found })
+        if (found === undefined && !this.mayHaveNewerVersion) runs.add(key)
+        else runs.end()
       } catch (error) {
         if (!(error instanceof MvccWriteConflictError)) throw error
         versions.push({ key, found: error })
+        runs.end()
         break
       }
     }
@@ -224,13 +271,21 @@ export abstract class Scanner {
     this.versions = versions.reverse()
     const window = { lowerBound: this.lowerBound, upperBound: this.upperBound, expectedCount: 1 }
     if (this.state !== 'open') return
-    if (key === undefined) this.state = 'last-window'
-    else if (isAscending) this.lowerBound = window.upperBound = concatBytes(key, Uint8Array.of(0))
+    const deleted = key === undefined ? this.nextDeletedRange : undefined
+    this.followsDeletedRange = runs.end(isAscending ? deleted?.start : deleted?.end)
+    if (deleted !== undefined) {
+      if (isAscending) window.upperBound = deleted.start
+      else window.lowerBound = deleted.end
+      this.passDeletedRange(deleted)
+    } else if (key === undefined) this.state = 'last-window'
+    else if (isAscending) this.lowerBound = window.upperBound = versionsEnd(key)
     else this.upperBound = window.lowerBound = key
-    if (this.options.isolation === 'rc') return
+    if (isolation === 'rc') return
     this.lockCursor?.close()
-    this.lockCursor = this.source.iterate('lock', window)
-    yield* wait(isAscending ? this.lockCursor.seekToFirst() : this.lockCursor.seekToLast())
+    const locks = this.source.iterate('lock', window)
+    this.lockCursor = locks
+    const hasLock = yield* wait(isAscending ? locks.seekToFirst() : locks.seekToLast())
+    for (const range of runs.rangesBefore(hasLock ? locks.key : undefined)) this.source.addDeletedRange?.(range, readTs)
   }
 
   /**

@@ -6,6 +6,7 @@ import {
   type EngineSnapshot,
   emptyBytes,
   type IterateOptions,
+  type KeyRange,
   type KvSnapshot,
   keyInRange,
   type LogIndex,
@@ -15,6 +16,7 @@ import {
   noMemoryLocks,
   type Region,
   type Term,
+  type Timestamp,
 } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import { applyStateKey, dataEndKey, dataKey, originKey } from './keys.ts'
@@ -105,6 +107,27 @@ export class RegionSnapshot implements KvSnapshot {
     bounded.upperBound = dataEndKey(upper)
     const inner = this.#engineSnapshot.iterate(cf, bounded)
     return new DataIterator(inner, this.#readFlow)
+  }
+
+  findDeletedRange(bounds: KeyRange, readTs: Timestamp, isReverse: boolean): KeyRange | undefined {
+    const within = this.#toDataRange(bounds)
+    const found = this.#engineSnapshot.findDeletedRange?.(within, readTs, isReverse)
+    return (
+      found && {
+        start: originKey(maxStartKey(found.start, within.start)),
+        end: originKey(minEndKey(found.end, within.end)),
+      }
+    )
+  }
+
+  addDeletedRange(range: KeyRange, readTs: Timestamp): void {
+    this.#engineSnapshot.addDeletedRange?.(this.#toDataRange(range), readTs)
+  }
+
+  /** Returns the data keys of the part of a range that is in the region. */
+  #toDataRange({ start, end }: KeyRange): KeyRange {
+    const { startKey, endKey } = this.region
+    return { start: dataKey(maxStartKey(start, startKey)), end: dataEndKey(minEndKey(end, endKey)) }
   }
 
   release(): void {

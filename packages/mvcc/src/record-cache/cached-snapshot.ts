@@ -9,11 +9,14 @@ import {
   emptyBytes,
   type IterateOptions,
   isPromise,
+  type KeyRange,
   keyInRange,
   type MaybePromise,
+  type Timestamp,
 } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import { appendTs, isVersionOf, keyOf, timestampBytes, tsOf } from '../key.ts'
+import type { DeletedRanges } from './deleted-ranges.ts'
 import { IndexCursor } from './index-cursor.ts'
 import type { NewestRecord } from './record-ring.ts'
 import type { RecordTable } from './record-table.ts'
@@ -40,6 +43,7 @@ export interface CacheSource {
   readonly records: CachedRecords
   /** Sorted index of the newest versions of raw keys. Omitted if raw keys are not versioned. */
   readonly rawIndex?: SortedKeyIndex
+  readonly deletedRanges: DeletedRanges
   readonly lookups: Counter
   readonly isClosed: boolean
   /** Called when a lock is not in the cache. */
@@ -152,6 +156,14 @@ export class CachedSnapshot implements EngineSnapshot {
       },
       copiedOptions,
     )
+  }
+
+  findDeletedRange(bounds: KeyRange, readTs: Timestamp, isReverse: boolean): KeyRange | undefined {
+    return this.cache.deletedRanges.find(bounds, readTs, isReverse, this.completedSequence)
+  }
+
+  addDeletedRange(range: KeyRange, readTs: Timestamp): void {
+    this.cache.deletedRanges.add(range, readTs, this.completedSequence)
   }
 
   release(): void {

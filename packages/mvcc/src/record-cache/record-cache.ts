@@ -18,6 +18,7 @@ import {
 } from '@stratakv/core'
 import { timestampBytes } from '../key.ts'
 import { type CachedColumnFamily, type CachedRecords, CachedSnapshot } from './cached-snapshot.ts'
+import { DeletedRanges } from './deleted-ranges.ts'
 import { RecordTable } from './record-table.ts'
 import { SortedKeyIndex } from './sorted-key-index.ts'
 import { WriteSequencer } from './write-sequencer.ts'
@@ -53,7 +54,8 @@ const maxRawIndexBytes = MiB(8)
  *
  * Three kinds of snapshot reads use the cache: `get` and `getMany`, cursors over write records or versions of raw keys with
  * {@link IterateOptions.prefixSeekSuffixBytes}, and cursors over the newest versions of raw keys with
- * {@link IterateOptions.newestOnlySuffixBytes}. All other calls go directly to the engine.
+ * {@link IterateOptions.newestOnlySuffixBytes}. Snapshots also remember ranges of deleted keys for scans. All other calls go
+ * directly to the engine.
  *
  * The cache preserves snapshot consistency. Writes have sequence numbers, and the cache tracks the last write that
  * changed each key. A snapshot may use a cached entry only if that write had completed when the snapshot was taken.
@@ -81,6 +83,7 @@ class CachedEngine implements RecordCache {
   readonly corrupted?: NonNullable<KvEngine['corrupted']>
   readonly records: CachedRecords
   readonly rawIndex?: SortedKeyIndex
+  readonly deletedRanges = new DeletedRanges()
   readonly lookups: Counter
   isClosed = false
   readonly #engine: KvEngine
@@ -174,6 +177,7 @@ class CachedEngine implements RecordCache {
       // Most locks are deleted within milliseconds, so an engine that buffers writes need not store them at all.
       const isInsert = table === this.records.lock && table.peek(change.key) === 'none'
       table.applyChange(change, sequence)
+      this.deletedRanges.applyChange(change, sequence)
       // The next read of a key needs its new value. Only keys in use are cached, so that a bulk load evicts nothing.
       if (table === this.records.default && change.type === 'put' && this.records.write.peek(change.key) === 'record')
         table.insert(table.slotOf(change.key), change.key, change.value)
@@ -198,6 +202,7 @@ class CachedEngine implements RecordCache {
     // Ranges are deleted when replicas are removed and when TiDB drops tables. That is rare, so it is acceptable
     // to invalidate all cached records of the column family.
     if (cf !== 'raft') this.records[cf].invalidateAll(sequence)
+    if (cf === 'write' || cf === 'lock') this.deletedRanges.invalidateAll(sequence)
     if (cf === 'default') {
       this.records.raw?.invalidateAll(sequence)
       this.rawIndex?.invalidateAll(sequence)
@@ -212,7 +217,8 @@ class CachedEngine implements RecordCache {
 
   memoryUsage(): MemoryUsage[] {
     const parts = Object.values(this.records).map((table) => table.measureMemory())
-    const bytes = parts.reduce((sum, part) => sum + part.bytes, this.rawIndex?.memoryBytes ?? 0)
+    const indexBytes = (this.rawIndex?.memoryBytes ?? 0) + this.deletedRanges.memoryBytes
+    const bytes = parts.reduce((sum, part) => sum + part.bytes, indexBytes)
     const untouchedBytes = parts.reduce((sum, part) => sum + part.untouchedBytes, 0)
     return [
       ...(this.#engine.memoryUsage?.() ?? []),
@@ -234,6 +240,7 @@ class CachedEngine implements RecordCache {
       // The engine may have applied all changes, none, or part of a range deletion.
       for (const records of Object.values(this.records)) records.invalidateAll(sequence)
       this.rawIndex?.invalidateAll(sequence)
+      this.deletedRanges.invalidateAll(sequence)
       throw error
     } finally {
       this.#sequencer.end(sequence)

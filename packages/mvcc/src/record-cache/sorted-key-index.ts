@@ -1,14 +1,9 @@
 import { compareBytes, type KeyChange } from '@stratakv/core'
 import { isVersionOf, keyOf, timestampBytes } from '../key.ts'
+import { RecentChanges } from './recent-changes.ts'
 
 /** Approximate memory per entry, excluding its key. */
 const entryOverheadBytes = 256
-/**
- * Capacity of the log of recent changes. Before the keys found by a scan are indexed, the log is checked for writes to
- * their range since the scan's snapshot. Few writes complete during one scan, so this capacity is enough for almost all
- * scans.
- */
-const maxRecentChanges = 1024
 
 interface CachedKey {
   /** The versioned key (key and timestamp) of the newest version. */
@@ -36,18 +31,7 @@ export class SortedKeyIndex {
   #entries: CachedKey[] = []
   /** Position in `#entries` found by the last search. Most searches end at this position or the next. */
   #lastIndex = 0
-  /** Ring buffer of the most recent changes. */
-  readonly #recentChanges: { readonly key: Uint8Array; readonly writeSequence: number }[] = []
-  #changeCount = 0
-  /** Sequence number of the last write that invalidated all entries. */
-  #invalidatedAt = 0
-  /** Sequence number of the last write that changed a key. */
-  #lastChangeSequence = 0
-  /**
-   * False until the first scan. Changes are not tracked before that, so that writes cost nothing in workloads without
-   * scans.
-   */
-  #isInUse = false
+  readonly #recentChanges = new RecentChanges()
 
   /** @param maxBytes memory limit. When it is reached, the index is cleared and refilled by later scans */
   constructor(maxBytes: number) {
@@ -96,11 +80,6 @@ export class SortedKeyIndex {
    */
   insert(versions: readonly Uint8Array[], snapshotSequence: number): void {
     if (versions.length < 2) return
-    if (!this.#isInUse) {
-      this.#isInUse = true
-      this.#invalidatedAt = Math.max(this.#invalidatedAt, this.#lastChangeSequence)
-    }
-    if (this.#invalidatedAt > snapshotSequence) return
     const [first, last] = [keyOf(versions[0]!), keyOf(versions.at(-1)!)]
     if (this.#hasChanged(first, last, snapshotSequence)) return
     if (this.#bytes > this.#maxBytes) this.#clear()
@@ -121,9 +100,8 @@ export class SortedKeyIndex {
    * Updates the index for a change. Call this for every change, in apply order, before any snapshot can see the change.
    */
   applyChange({ type, key: version }: KeyChange, writeSequence: number): void {
-    this.#lastChangeSequence = writeSequence
-    if (!this.#isInUse || version.length < timestampBytes) return
-    this.#recentChanges[this.#changeCount++ % maxRecentChanges] = { key: version.slice(), writeSequence }
+    if (version.length < timestampBytes) return
+    this.#recentChanges.add(version, writeSequence)
     if (this.#entries.length === 0) return
     const key = keyOf(version)
     const index = this.#lowerBound(key)
@@ -147,8 +125,7 @@ export class SortedKeyIndex {
 
   /** Invalidates all entries, because the write with this sequence number may change any key. */
   invalidateAll(writeSequence: number): void {
-    // Take the maximum, because a failed write may be reported after a later write has started.
-    this.#invalidatedAt = Math.max(this.#invalidatedAt, writeSequence)
+    this.#recentChanges.addUnknown(writeSequence)
     this.#clear()
   }
 
@@ -199,14 +176,9 @@ export class SortedKeyIndex {
 
   /** True if a key in `[first, last]` may have changed after `writeSequence`. */
   #hasChanged(first: Uint8Array, last: Uint8Array, writeSequence: number): boolean {
-    for (let index = this.#changeCount - 1; index >= 0; index--) {
-      if (index < this.#changeCount - maxRecentChanges) return true
-      const change = this.#recentChanges[index % maxRecentChanges]!
-      if (change.writeSequence <= writeSequence) return false
-      const isAbove = compareBytes(change.key, last) > 0 && !isVersionOf(change.key, last)
-      if (compareBytes(change.key, first) >= 0 && !isAbove) return true
-    }
-    return false
+    const isInRange = (key: Uint8Array) =>
+      compareBytes(key, first) >= 0 && (compareBytes(key, last) <= 0 || isVersionOf(key, last))
+    return this.#recentChanges.since(writeSequence)?.some(isInRange) ?? true
   }
 }
 

@@ -1,0 +1,147 @@
+import { compareBytes, type KeyChange, type KeyRange, type Timestamp } from '@stratakv/core'
+import { keyOf, timestampBytes, versionsEnd } from '../key.ts'
+import { RecentChanges } from './recent-changes.ts'
+
+const maxRangeCount = 512
+/** Approximate memory per range, excluding its bounds. */
+const rangeOverheadBytes = 320
+
+/** Both bounds are set. The range is valid for reads at or above `readTs`, in snapshots that include write `sequence`. */
+interface DeletedRange extends KeyRange {
+  readonly readTs: Timestamp
+  readonly sequence: number
+  /** When it was last added or found, by the counter `#useCount`. */
+  usedAt: number
+}
+
+/**
+ * Key ranges in which scans have found no lock and only deleted keys, so that later scans can skip them. They describe
+ * the contents of the engine, so splits, merges and leader changes do not affect them.
+ *
+ * Adjacent ranges are merged only when there are too many. A merged range needs the later timestamp of the two, and a
+ * transaction that had started a moment earlier would have to read all of it.
+ */
+export class DeletedRanges {
+  /** Sorted and disjoint. */
+  #ranges: DeletedRange[] = []
+  readonly #recentChanges = new RecentChanges()
+  #useCount = 0
+  #lastSequence = 0
+
+  get memoryBytes(): number {
+    return this.#ranges.reduce((sum, { start, end }) => sum + rangeOverheadBytes + start.length + end.length, 0)
+  }
+
+  /** See `EngineReader.findDeletedRange`. */
+  find({ start, end }: KeyRange, readTs: Timestamp, isReverse: boolean, sequence: number): KeyRange | undefined {
+    const ranges = this.#ranges
+    if (ranges.length === 0) return undefined
+    const from = this.#firstEndingAfter(start)
+    const to = end.length === 0 ? ranges.length : this.#countStartingBefore(end)
+    let [first, last]: (DeletedRange | undefined)[] = []
+    for (let count = 0; count < to - from; count++) {
+      const range = ranges[isReverse ? to - 1 - count : from + count]!
+      const isUsable = range.readTs <= readTs && range.sequence <= sequence
+      if (last !== undefined && !(isUsable && (isReverse ? touches(range, last) : touches(last, range)))) break
+      if (!isUsable) continue
+      range.usedAt = ++this.#useCount
+      first ??= range
+      last = range
+    }
+    return first && (isReverse ? { start: last!.start, end: first.end } : { start: first.start, end: last!.end })
+  }
+
+  /** Adds what a scan has found in a snapshot that includes all writes up to `sequence`. */
+  add({ start, end }: KeyRange, readTs: Timestamp, sequence: number): void {
+    const changedKeys = this.#recentChanges.since(sequence)
+    if (changedKeys === undefined || compareBytes(start, end) >= 0) return
+    const bounds = { start: new Uint8Array(start), end: new Uint8Array(end) }
+    // The snapshot may also include later writes, such as one that has removed a lock.
+    this.#replace(start, end, [{ ...bounds, readTs, sequence: this.#lastSequence, usedAt: ++this.#useCount }])
+    for (const key of changedKeys) this.#exclude(key)
+    this.#shrink()
+  }
+
+  /** Call it for every change, before any snapshot can see the change. */
+  applyChange({ type, cf, key }: KeyChange, sequence: number): void {
+    this.#lastSequence = sequence
+    // Removing a record never makes a key visible: GC removes a delete only after all versions below it.
+    if (type === 'delete' || (cf !== 'lock' && cf !== 'write')) return
+    const changedKey = cf === 'write' && key.length >= timestampBytes ? keyOf(key) : key
+    this.#recentChanges.add(changedKey, sequence)
+    if (this.#ranges.length === 0) return
+    this.#exclude(changedKey)
+    this.#shrink()
+  }
+
+  /** Forgets all ranges, because the write with this sequence number may change any key. */
+  invalidateAll(sequence: number): void {
+    this.#recentChanges.addUnknown(sequence)
+    this.#ranges = []
+  }
+
+  #exclude(key: Uint8Array): void {
+    const range = this.#ranges[this.#firstEndingAfter(key)]
+    if (range === undefined) return
+    const end = versionsEnd(key)
+    if (compareBytes(range.start, end) < 0) this.#replace(key, end, [])
+  }
+
+  /** Puts `added` in the place of whatever covers `[start, end)`. */
+  #replace(start: Uint8Array, end: Uint8Array, added: DeletedRange[]): void {
+    const [from, to] = [this.#firstEndingAfter(start), this.#countStartingBefore(end)]
+    if (from < to) {
+      const [first, last] = [this.#ranges[from]!, this.#ranges[to - 1]!]
+      if (compareBytes(first.start, start) < 0) added.unshift({ ...first, end: new Uint8Array(start) })
+      if (compareBytes(last.end, end) > 0) added.push({ ...last, start: new Uint8Array(end) })
+    }
+    this.#ranges.splice(from, to - from, ...added)
+  }
+
+  /** Merges the adjacent ranges of the older half, and then drops the least recently used. */
+  #shrink(): void {
+    if (this.#ranges.length <= maxRangeCount) return
+    const medianTs = this.#ranges.map(({ readTs }) => readTs).sort((left, right) => Number(left - right))[
+      maxRangeCount / 2
+    ]!
+    const merged: DeletedRange[] = []
+    for (const range of this.#ranges) {
+      const last = merged.at(-1)
+      if (last === undefined || last.readTs > medianTs || range.readTs > medianTs || !touches(last, range))
+        merged.push(range)
+      else
+        merged[merged.length - 1] = {
+          start: last.start,
+          end: range.end,
+          readTs: medianTs,
+          sequence: Math.max(last.sequence, range.sequence),
+          usedAt: Math.max(last.usedAt, range.usedAt),
+        }
+    }
+    const kept = new Set(merged.toSorted((left, right) => right.usedAt - left.usedAt).slice(0, maxRangeCount * 0.75))
+    this.#ranges = merged.filter((range) => kept.has(range))
+  }
+
+  #firstEndingAfter(key: Uint8Array): number {
+    return this.#partition((range) => compareBytes(range.end, key) <= 0)
+  }
+
+  #countStartingBefore(key: Uint8Array): number {
+    return this.#partition((range) => compareBytes(range.start, key) < 0)
+  }
+
+  /** The number of ranges at the front for which `isBefore` holds. */
+  #partition(isBefore: (range: DeletedRange) => boolean): number {
+    let [low, high] = [0, this.#ranges.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (isBefore(this.#ranges[middle]!)) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+}
+
+function touches(left: KeyRange, right: KeyRange): boolean {
+  return compareBytes(left.end, right.start) === 0
+}
