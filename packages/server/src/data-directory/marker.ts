@@ -7,7 +7,7 @@ import type { ClusterId, FileSystem } from '@stratakv/core'
  */
 export const markerFileName = 'STRATAKV'
 /** A new marker is written to this file, which is then renamed. */
-export const tempMarkerFileName = `${markerFileName}.new`
+const tempMarkerFileName = `${markerFileName}.new`
 const product = 'stratakv'
 /**
  * The current format version. It is incremented when older versions would misread or corrupt what this version writes.
