@@ -14,7 +14,7 @@ exports.loadTuple = () => {
   }
 }
 
-/** Loads a package with Node's own loader, even from inside Jest's sandbox. See build-for-jest.mjs. @public */
+/** Loads a package with Node's own loader, even from inside Jest's sandbox. See build-for-jest.mjs. */
 exports.requireOutsideSandbox = (name) => {
   const realProcess = process.getBuiltinModule('node:vm').runInThisContext('process')
   return realProcess.getBuiltinModule('node:module').createRequire(__filename)(name)
