@@ -6,7 +6,7 @@ import { createNodeFileSystem } from '@stratakv/file-io'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
-import { createChecksum, createKernels, createReferenceChecksum, findNativeChecksum } from '@stratakv/wasm'
+import { createChecksum, createReferenceChecksum } from '@stratakv/wasm'
 import { expect, it, onTestFinished } from 'vitest'
 
 const key = Uint8Array.of(1)
@@ -79,10 +79,7 @@ it.each([
 })
 
 it('checksums reject strings', async () => {
-  const checksums = [
-    createReferenceChecksum(),
-    createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
-  ]
+  const checksums = [createReferenceChecksum(), createChecksum()]
   for (const checksum of checksums) {
     for (const method of ['crc32', 'crc32c', 'crc64']) {
       for (const text of ['a', 'a'.repeat(100_000)]) await expectRejected('data', checksum, method, text)

@@ -18,6 +18,7 @@ export const modules = [
     flags: ['--enable', 'simd'],
   },
   { name: 'lz4', entry: 'assembly/lz4.ts', bytes: 'lz4Bytes', what: 'LZ4', flags: ['--importMemory'] },
+  { name: 'key-batches', entry: 'assembly/key-batches.ts', bytes: 'keyBatchBytes', what: 'batches of keys', flags: [] },
 ]
 
 /** Compiles a module and returns the text of its generated source file. */

@@ -1,17 +1,15 @@
 import { crc32 as zlibCrc32 } from 'node:zlib'
 import { crc32 as nodeRsCrc32, crc32c as nodeRsCrc32c } from '@node-rs/crc32'
 import { seededRandom } from '@stratakv/testkit'
-import { createChecksum, createKernels, createReferenceChecksum, encodeBytes, findNativeChecksum } from '@stratakv/wasm'
-import { encodeBytesInto, encodedLength } from '@stratakv/wasm/internal'
+import { createChecksum, createKernels, createReferenceChecksum, encodeBytes } from '@stratakv/wasm'
+import { encodeBatch, encodeBytesInto, encodedLength } from '@stratakv/wasm/internal'
 import type { Bench, BenchContext } from './bench.ts'
 import { type Compare, contender, inputCount, randomInputs } from './kernel-contender.ts'
 import { measureInRounds } from './rounds.ts'
 import { compareLz4, lz4Notes } from './wasm-lz4.ts'
 
 const notes = [
-  'stratakv: the implementation that @stratakv/wasm selects. For JavaScript arrays: the WASM kernel for CRC-32 below',
-  '  512 B and for CRC-64, @node-rs/crc32 (optional dependency) for longer CRC-32, TypeScript for key encoding.',
-  '  For data in WASM memory: the kernel in place or, for 512 B and more, createChecksum on a view of that memory.',
+  'stratakv: the WASM kernels, except for a single key in a JavaScript array.',
   'stratakv-kernel: always the WASM kernel, including any copies into and out of WASM memory.',
   'reference: plain TypeScript on JavaScript arrays.',
   'Native libraries read JavaScript arrays in every case.',
@@ -35,7 +33,7 @@ export const wasmBench: Bench = {
 
     const kernels = createKernels()
     const reference = createReferenceChecksum()
-    const checksum = createChecksum({ kernels, native: findNativeChecksum() })
+    const checksum = createChecksum()
 
     for (const [label, length] of [
       ['64B', 64],
@@ -45,7 +43,6 @@ export const wasmBench: Bench = {
       const inputs = randomInputs(length, random)
       compare(`crc32/${label}`, length, [
         contender('stratakv', inputs, (data) => checksum.crc32(data)),
-        contender('stratakv-kernel', inputs, (data) => kernels.crc32(data)),
         contender('reference', inputs, (data) => reference.crc32(data)),
         contender('zlib.crc32', inputs, (data) => zlibCrc32(data)),
         contender('@node-rs/crc32', inputs, (data) => nodeRsCrc32(data)),
@@ -56,10 +53,8 @@ export const wasmBench: Bench = {
         return kernels.arenaStart + index * length
       })
       const inPlace = (pointer: number): number => kernels.crc32At(pointer, length)
-      const onView = (pointer: number): number => checksum.crc32(kernels.view().subarray(pointer, pointer + length))
       compare(`crc32/${label}-in-wasm-memory`, length, [
-        contender('stratakv', pointers, length < 512 ? inPlace : onView),
-        contender('stratakv-kernel', pointers, inPlace),
+        contender('stratakv', pointers, inPlace),
         contender('zlib.crc32', inputs, (data) => zlibCrc32(data)),
         contender('@node-rs/crc32', inputs, (data) => nodeRsCrc32(data)),
       ])
@@ -78,7 +73,6 @@ export const wasmBench: Bench = {
       })
       compare(`crc32c/${label}`, length, [
         contender('stratakv', inputs, (data) => checksum.crc32c(data)),
-        contender('stratakv-kernel', inputs, (data) => kernels.crc32c(data)),
         contender('stratakv-in-place', pointers, (pointer) => kernels.crc32cAt(pointer, length)),
         contender('reference', inputs, (data) => reference.crc32c(data)),
         contender('@node-rs/crc32', inputs, (data) => nodeRsCrc32c(data)),
@@ -111,6 +105,18 @@ export const wasmBench: Bench = {
       contender('stratakv', pointers, (pointer) => kernels.encodeBytesAt(pointer, keyBytes, keysEnd)),
       contender('reference', keys, (key) => encodeBytesInto(key, target, 0)),
     ])
+
+    for (const length of [16, 32, 64]) {
+      for (const count of [16, 64, 256]) {
+        const batches = randomInputs(length * count, random).map((bytes) =>
+          Array.from({ length: count }, (_, index) => bytes.subarray(index * length, (index + 1) * length)),
+        )
+        compare(`memcomparable-encode/${count}x${length}B`, length * count, [
+          contender('stratakv', batches, (batch) => encodeBatch(batch).length),
+          contender('reference', batches, (batch) => batch.map(encodeBytes).length),
+        ])
+      }
+    }
 
     compareLz4(compare, random)
 

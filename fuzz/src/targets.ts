@@ -8,6 +8,7 @@ import {
 } from '../../packages/admin/test/backup.fuzz.ts'
 import { coprocessorRequestTarget, coprocessorRowTarget } from '../../packages/coprocessor/test/requests.fuzz.ts'
 import { keyTarget, lockTarget, writeTarget } from '../../packages/mvcc/test/records.fuzz.ts'
+import { scanKernelTarget } from '../../packages/mvcc/test/scan-kernel.fuzz.ts'
 import {
   decimalTarget,
   etcdEntryTarget,
@@ -45,6 +46,7 @@ export const targets: readonly FuzzTarget[] = [
   lockTarget,
   writeTarget,
   keyTarget,
+  scanKernelTarget,
   memcomparableTarget,
   lz4Target,
   regionStateTarget,

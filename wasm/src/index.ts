@@ -4,13 +4,12 @@
  *
  * @packageDocumentation
  */
-export { type ChecksumDeps, createChecksum } from './checksum.ts'
+export { createChecksum } from './checksum.ts'
 export { type CompressorOptions, createCompressor } from './compressor.ts'
 export { KernelMemoryError, MemcomparableError } from './errors.ts'
 export { createKernels, type Kernels, type KernelsOptions, loadKernels } from './kernels.ts'
 export { lz4CompressBound } from './lz4-block.ts'
 export { type DecodedBytes, decodeBytes, encodeBytes } from './memcomparable.ts'
-export { findNativeChecksum, type NativeChecksum } from './native-checksum.ts'
 export { createReferenceChecksum } from './reference/checksum.ts'
 export { createReferenceCompressor } from './reference/compressor.ts'
 export type { WasmMemory } from './web-assembly.ts'

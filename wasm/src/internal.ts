@@ -1,4 +1,5 @@
 // For StrataKV's other packages. This is not a public API.
 
+export { decodeBatch, encodeBatch, minKernelKeyCount, scanWrites } from './key-batches.ts'
 export { linearMemoryBytes } from './linear-memories.ts'
 export { encodeBytesInto, encodedLength } from './memcomparable.ts'

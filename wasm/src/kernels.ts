@@ -108,7 +108,6 @@ export interface Kernels {
   lz4DecompressAt(source: number, length: number, target: number, rawLength: number): void
 }
 
-export const kernelsCheck = is.implementing('Kernels', 'view', 'reserveArena')
 const kernelsOptionsCheck = is.options<KernelsOptions>({ maxMemoryBytes: is.nonNegative })
 
 /**

@@ -9,7 +9,7 @@ const entry = `
   const digits = Uint8Array.of(0x31, 0x32, 0x33, 0x34, 0x35, 0x36, 0x37, 0x38, 0x39)
   const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
   globalThis.run = async () => {
-    const checksum = wasm.createChecksum({ kernels: wasm.createKernels(), native: wasm.findNativeChecksum() })
+    const checksum = wasm.createChecksum()
     const loaded = await wasm.loadKernels()
     return {
       crc32: checksum.crc32(digits).toString(16),
@@ -18,7 +18,6 @@ const entry = `
       crc64Reference: wasm.createReferenceChecksum().crc64(digits).toString(16),
       encoded: hex(wasm.encodeBytes(digits)),
       block: hex(wasm.createCompressor().compress(new Uint8Array(40).fill(0x61))),
-      native: wasm.findNativeChecksum() === undefined ? 'none' : 'some',
     }
   }
 `
@@ -43,8 +42,6 @@ describe('browser bundle', () => {
       bundle: true,
       platform: 'browser',
       conditions: ['stratakv-source'],
-      // The bundle is run as a script; as an ES module in a browser, import.meta.url is the page's own.
-      define: { 'import.meta.url': '"https://example.invalid/"' },
       format: 'iife',
       write: false,
       logLevel: 'silent',
@@ -63,7 +60,6 @@ describe('browser bundle', () => {
       crc64Reference: '995dc9bbdf1939fa',
       encoded: `3132333435363738ff3900000000000000f8`,
       block: '1f6101000f506161616161',
-      native: 'none',
     })
     expect(context.instanceCount).toBe(3)
   })

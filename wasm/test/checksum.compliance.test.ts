@@ -1,12 +1,6 @@
 import { checksumCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
-import {
-  createChecksum,
-  createKernels,
-  createReferenceChecksum,
-  findNativeChecksum,
-  loadKernels,
-} from '../src/index.ts'
+import { createChecksum, createKernels, createReferenceChecksum, loadKernels } from '../src/index.ts'
 
 describe('reference implementation', () =>
   checksumCompliance({ describe, it, expect }, { create: createReferenceChecksum }))
@@ -16,15 +10,7 @@ describe('kernels', () => checksumCompliance({ describe, it, expect }, { create:
 describe('kernels compiled off the main thread', () =>
   checksumCompliance({ describe, it, expect }, { create: () => loadKernels() }))
 
-describe('kernels and native by length', () => {
-  it('finds the native library; otherwise the suite below would repeat the one above', () => {
-    expect(findNativeChecksum()).toBeDefined()
-  })
-  checksumCompliance(
-    { describe, it, expect },
-    { create: () => createChecksum({ kernels: createKernels(), native: findNativeChecksum() }) },
-  )
-})
+describe('createChecksum', () => checksumCompliance({ describe, it, expect }, { create: createChecksum }))
 
 describe('kernels on bytes in their own memory', () =>
   checksumCompliance(

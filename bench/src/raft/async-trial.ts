@@ -14,7 +14,7 @@ import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { configSchema } from '@stratakv/server'
 import { raftStoreOptions } from '@stratakv/server/internal'
 import { InProcessNetwork } from '@stratakv/testkit'
-import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
+import { createChecksum } from '@stratakv/wasm'
 import type { AsyncTrialResult } from './async-io.ts'
 
 const storeCount = 3
@@ -68,7 +68,7 @@ async function openStore(
       fileSystem,
       clock,
       random: systemRandom(),
-      checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
+      checksum: createChecksum(),
       transport: storeTransport,
     },
     raftStoreOptions(config, { storeId, snapshotDirectory: join(directory, `snap-${storeId}`) }),

@@ -19,7 +19,7 @@ import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { configSchema } from '@stratakv/server'
 import { raftStoreOptions } from '@stratakv/server/internal'
 import { LocalKv } from '@stratakv/testkit'
-import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
+import { createChecksum } from '@stratakv/wasm'
 import type { BenchContext } from '../bench.ts'
 import { describeStore, openMemoryPlacementDriver } from '../placement-driver.ts'
 
@@ -144,7 +144,7 @@ async function openRaft(directory: string): Promise<Variant> {
       fileSystem,
       clock,
       random: systemRandom(),
-      checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
+      checksum: createChecksum(),
       transport: { send() {}, sendSnapshot() {} },
       schedule: (task) => setImmediate(task),
     },

@@ -1,6 +1,6 @@
 import { type Checksum, type Clock, type FileSystem, type Random, systemClock, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
+import { createChecksum } from '@stratakv/wasm'
 
 /** The production dependencies of this package's public API. */
 export function systemDeps(): { fs: FileSystem; clock: Clock; random: Random; checksum: Checksum } {
@@ -8,6 +8,6 @@ export function systemDeps(): { fs: FileSystem; clock: Clock; random: Random; ch
     fs: createNodeFileSystem(),
     clock: systemClock(),
     random: systemRandom(),
-    checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
+    checksum: createChecksum(),
   }
 }

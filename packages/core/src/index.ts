@@ -77,6 +77,7 @@ export {
   type KeyChange,
   type KvEngine,
   type KvEngineSupports,
+  type PackedEntries,
 } from './kv-engine.ts'
 export { type LogFields, type Logger, type LogLevel, silentLogger } from './logger.ts'
 export type { LoopDelayMonitor } from './loop-delay.ts'

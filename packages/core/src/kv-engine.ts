@@ -56,6 +56,18 @@ export interface IterateOptions {
   readonly newestOnlySuffixBytes?: number
 }
 
+/** Entries that lie back to back in one buffer, in key order. Neither the buffer nor the offsets change. */
+export interface PackedEntries {
+  readonly buffer: ArrayBuffer
+  /** The key of entry `i` begins at `offsets[2 * i]`, and its value at `offsets[2 * i + 1]`. Each ends where the next begins. */
+  readonly offsets: readonly number[]
+  /** The index of the first entry, and the index after the last. */
+  readonly start: number
+  readonly end: number
+  /** The number of bytes in front of each key that do not belong to it. */
+  readonly keyPrefixBytes: number
+}
+
 /**
  * An iterator over one column family, as of the time it was created. It is invalid until the first seek. The seeks,
  * `next` and `prev` return whether it is positioned on an entry. Moving past either end returns false, after which only
@@ -86,6 +98,13 @@ export interface EngineIterator {
   /** Moves to the next key. Like `prev`, it may be called only while `valid`. */
   next(): MaybePromise<boolean>
   prev(): MaybePromise<boolean>
+  /**
+   * Returns the current entry and those after it that the iterator has already read, or `undefined` if it does not have
+   * them in this form. Scans then need no object for each entry. An iterator with this method must also have `skip`.
+   */
+  peek?(): PackedEntries | undefined
+  /** Moves forward by `count` entries, to one of those that `peek` has just returned. */
+  skip?(count: number): void
   /** Idempotent. */
   close(): void
 }

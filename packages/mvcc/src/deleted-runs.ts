@@ -22,11 +22,11 @@ export class DeletedRuns {
     this.#isContinuation = followsDeletedRange
   }
 
-  /** Adds a key that has no value at the scan's timestamp, and no later record. */
-  add(key: Uint8Array): void {
-    this.#from ??= this.#isAscending ? key : versionsEnd(key)
-    this.#lastKey = key
-    this.#keyCount++
+  /** Adds consecutive keys that have no value at the scan's timestamp, and no later record. */
+  add(firstKey: Uint8Array, lastKey = firstKey, keyCount = 1): void {
+    this.#from ??= this.#isAscending ? firstKey : versionsEnd(firstKey)
+    this.#lastKey = lastKey
+    this.#keyCount += keyCount
   }
 
   /**
@@ -34,7 +34,8 @@ export class DeletedRuns {
    * @param knownBound the bound at which a known range follows
    */
   end(knownBound?: Uint8Array): boolean {
-    const [from, lastKey] = [this.#from, this.#lastKey]
+    const from = this.#from
+    const lastKey = this.#lastKey
     const isKept =
       lastKey === undefined
         ? this.#isContinuation && knownBound !== undefined

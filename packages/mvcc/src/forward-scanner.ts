@@ -1,7 +1,9 @@
 import { compareBytes, type EngineReader, isPromise, type MaybePromise } from '@stratakv/core'
-import { isAtOrBelow, isVersionOf } from './key.ts'
+import { scanWrites } from '@stratakv/wasm/internal'
+import type { DeletedRuns } from './deleted-runs.ts'
+import { isAtOrBelow, isVersionOf, keyOf, timestampBytes } from './key.ts'
 import { checkNoNewerVersion } from './point-get.ts'
-import { Scanner, type ScanOptions } from './scanner.ts'
+import { Scanner, type ScanOptions, type Version } from './scanner.ts'
 import { runSteps, type Steps } from './steps.ts'
 import type { ValueLocator } from './value.ts'
 import {
@@ -11,7 +13,10 @@ import {
   skipRemainingVersions,
   timestampSuffix,
 } from './version-cursor.ts'
-import { isDeleteRecord, isPlainLockRecord } from './write-record.ts'
+import { decodeWrite, isDeleteRecord, isPlainLockRecord } from './write-record.ts'
+
+/** Fewer entries are read one by one. */
+const minBatchEntries = 8
 
 /** Scans keys in ascending order. The write cursor reaches the newest version of a key first. */
 export class ForwardScanner extends Scanner {
@@ -39,6 +44,39 @@ export class ForwardScanner extends Scanner {
 
   protected override compare(left: Uint8Array, right: Uint8Array): number {
     return compareBytes(left, right)
+  }
+
+  protected override readBatch(maxPutCount: number, versions: Version[], runs: DeletedRuns): number {
+    const entries = this.writeCursor.peek?.()
+    if (entries === undefined || entries.end - entries.start < minBatchEntries) return 0
+    const { buffer, offsets, keyPrefixBytes } = entries
+    const bytes = (start: number, end: number) => new Uint8Array(buffer, start, end - start)
+    const keyAt = (entry: number) =>
+      bytes(offsets[2 * entry]! + keyPrefixBytes, offsets[2 * entry + 1]! - timestampBytes)
+    const { readTs, isolation } = this.options
+    const count = scanWrites(
+      entries,
+      { readTs, stopsAtNewer: isolation === 'rc-check-ts', maxPutCount },
+      {
+        onPut(entry, rawKey, shortValue) {
+          runs.end()
+          // The start timestamp only serves to find a long value.
+          if (shortValue !== undefined) versions.push({ key: undefined, rawKey, found: { startTs: 0n, shortValue } })
+          else
+            versions.push({
+              key: keyAt(entry),
+              rawKey,
+              found: decodeWrite(bytes(offsets[2 * entry + 1]!, offsets[2 * entry + 2]!)),
+            })
+        },
+        onDeleted: (first, last, keyCount) => runs.add(keyAt(first), keyAt(last), keyCount),
+        onHidden: () => runs.end(),
+      },
+    )
+    if (count === 0) return 0
+    this.writeCursor.skip!(count - 1)
+    this.keyToSkip = keyOf(this.writeCursor.key)
+    return count
   }
 
   protected override findVisibleVersion(key: Uint8Array): MaybePromise<ValueLocator | undefined> {

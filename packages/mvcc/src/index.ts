@@ -82,6 +82,7 @@ export {
   appendTs,
   decodeKey,
   encodeKey,
+  encodeKeys,
   isEncodedFrom,
   isVersionOf,
   keyOf,

@@ -1,6 +1,6 @@
 import { equalBytes, type Timestamp } from '@stratakv/core'
 import { decodeBytes, encodeBytes, MemcomparableError } from '@stratakv/wasm'
-import { encodedLength } from '@stratakv/wasm/internal'
+import { encodeBatch, encodedLength } from '@stratakv/wasm/internal'
 import { MvccCorruptionError } from './corruption-error.ts'
 import { readUint64Descending, writeUint64Descending } from './uint64.ts'
 
@@ -10,6 +10,11 @@ export const timestampBytes = 8
 /** Encodes a raw key into the form that the lock column family, the latches and the region boundaries use. Returns a new array. */
 export function encodeKey(rawKey: Uint8Array): Uint8Array {
   return encodeBytes(rawKey)
+}
+
+/** Like {@link encodeKey}, in WebAssembly if there are many keys. The results may share one new buffer. */
+export function encodeKeys(rawKeys: readonly Uint8Array[]): Uint8Array[] {
+  return encodeBatch(rawKeys)
 }
 
 /** Decodes an encoded key that has no timestamp suffix. Returns a new array. @throws MvccCorruptionError */

@@ -7,10 +7,11 @@ import {
   type KeyRange,
   type MaybePromise,
 } from '@stratakv/core'
+import { decodeBatch, minKernelKeyCount } from '@stratakv/wasm/internal'
 import { DeletedRuns } from './deleted-runs.ts'
 import { KeyIsLockedError, type MvccError, MvccWriteConflictError } from './errors.ts'
 import { checkLockConflict, type ReadView } from './isolation.ts'
-import { appendTs, decodeKey, keyOf, versionsEnd } from './key.ts'
+import { appendTs, decodeKey, encodeKey, keyOf, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
 import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 import { loadValue, type ValueLocator } from './value.ts'
@@ -50,9 +51,24 @@ const defaultWindowEntries = 16
 const minValueCursorEntries = 8
 
 /** The visible put of a key, or the conflict that reading the key runs into unless its lock decides the outcome. */
-interface Version {
-  readonly key: Uint8Array
+export interface Version {
+  /** The encoded and the raw key. At least one is set. Most versions need only the raw key. */
+  key: Uint8Array | undefined
+  rawKey: Uint8Array | undefined
   readonly found: ValueLocator | MvccWriteConflictError
+}
+
+function encodedKeyOf(version: Version): Uint8Array {
+  version.key ??= encodeKey(version.rawKey!)
+  return version.key
+}
+
+/** Decodes the keys that have not been decoded yet in one batch. A malformed key is left for the call that reaches it. */
+function decodeKeysOf(versions: readonly Version[]): void {
+  if (versions.length < minKernelKeyCount) return
+  const pending = versions.filter(({ rawKey }) => rawKey === undefined)
+  const rawKeys = pending.length < minKernelKeyCount ? undefined : decodeBatch(pending.map(({ key }) => key!))
+  for (let index = 0; index < (rawKeys?.length ?? 0); index++) pending[index]!.rawKey = rawKeys![index]
 }
 
 /**
@@ -140,7 +156,8 @@ export abstract class Scanner {
     if (found === undefined || found instanceof MvccWriteConflictError) return undefined
     const value = this.options.keysOnly ? emptyBytes : found.shortValue
     if (value === undefined || this.state === 'closed' || this.lockCursor?.valid) return undefined
-    return { key: decodeKey(this.versions.pop()!.key), value }
+    const { key, rawKey } = this.versions.pop()!
+    return { key: rawKey ?? decodeKey(key!), value }
   }
 
   /** @param wantedCount how many entries the caller is going to read */
@@ -154,8 +171,9 @@ export abstract class Scanner {
         continue
       }
       // Negative: the key has a version and no lock. Zero: both. Positive: a lock and no visible version.
-      const order = lockKey === undefined ? -1 : version === undefined ? 1 : this.compare(version.key, lockKey)
-      const key = order <= 0 ? this.versions.pop()!.key : lockKey!
+      const order =
+        lockKey === undefined ? -1 : version === undefined ? 1 : this.compare(encodedKeyOf(version), lockKey)
+      const key = order <= 0 ? encodedKeyOf(this.versions.pop()!) : lockKey!
       let found = order <= 0 ? version!.found : undefined
       if (order >= 0) {
         const lock = decodeLock(this.lockCursor!.value)
@@ -168,7 +186,7 @@ export abstract class Scanner {
       if (found === undefined) continue
       if (found instanceof MvccWriteConflictError) throw found
       const value = this.options.keysOnly ? emptyBytes : (found.shortValue ?? (yield* this.loadLongValue(key, found)))
-      return { key: decodeKey(key), value }
+      return { key: (order <= 0 && version!.rawKey) || decodeKey(key), value }
     }
     return undefined
   }
@@ -200,7 +218,10 @@ export abstract class Scanner {
     if (long.length < minValueCursorEntries) return
     const isAscending = this.options.order === 'ascending'
     const [first, last] = isAscending ? [long[0]!, long.at(-1)!] : [long.at(-1)!, long[0]!]
-    const cursor = this.source.iterate('default', { lowerBound: first.key, upperBound: versionsEnd(last.key) })
+    const cursor = this.source.iterate('default', {
+      lowerBound: encodedKeyOf(first),
+      upperBound: versionsEnd(encodedKeyOf(last)),
+    })
     this.valueCursor = cursor
     yield* wait(isAscending ? cursor.seekToFirst() : cursor.seekToLast())
   }
@@ -251,23 +272,27 @@ export abstract class Scanner {
     for (let keyCount = 0; keyCount < maxWindowKeys && versions.length < maxEntries; keyCount++) {
       const advanced = this.advanceWriteCursor()
       if (isPromise(advanced)) yield* awaitPromise(advanced)
+      const entryCount = this.readBatch?.(maxEntries - versions.length, versions, runs) ?? 0
       key = this.writeCursor.valid ? keyOf(this.writeCursor.key) : undefined
       if (key === undefined) break
+      keyCount += entryCount
+      if (entryCount > 0) continue
       try {
         this.mayHaveNewerVersion = false
         const result = this.findVisibleVersion(key)
         const found = isPromise(result) ? yield* awaitPromise(result) : result
-        if (found !== undefined) versions.push({ key, found })
+        if (found !== undefined) versions.push({ key, rawKey: undefined, found })
         if (found === undefined && !this.mayHaveNewerVersion) runs.add(key)
         else runs.end()
       } catch (error) {
         if (!(error instanceof MvccWriteConflictError)) throw error
-        versions.push({ key, found: error })
+        versions.push({ key, rawKey: undefined, found: error })
         runs.end()
         break
       }
     }
     if (this.state === 'open') yield* this.openValueCursor(versions)
+    decodeKeysOf(versions)
     this.versions = versions.reverse()
     const window = { lowerBound: this.lowerBound, upperBound: this.upperBound, expectedCount: 1 }
     if (this.state !== 'open') return
@@ -293,6 +318,11 @@ export abstract class Scanner {
    * cursor is not advanced needlessly after the last entry that the caller reads.
    */
   protected abstract advanceWriteCursor(): MaybePromise<unknown>
+  /**
+   * Does the work of `findVisibleVersion` for many keys at once if it can, and returns the number of entries read. If that is
+   * not 0, the write cursor is at a version of the last key.
+   */
+  protected readBatch?(maxCount: number, versions: Version[], runs: DeletedRuns): number
   /** Compares two encoded keys: negative when `left` comes first in scan order. */
   protected abstract compare(left: Uint8Array, right: Uint8Array): number
   /**

@@ -22,6 +22,7 @@ import {
   type ScanOptions,
   type WriteKind,
 } from '../src/index.ts'
+import { packingReader } from './support/packing-reader.ts'
 import { bytes, key, text } from './support/percolator-store.ts'
 import { InjectedFailure, SlowEngine } from './support/slow-engine.ts'
 
@@ -101,7 +102,14 @@ it.each(Array.from({ length: 30 }, (_, seed) => seed))(
       if (cached.findDeletedRange!({ start: options.lowerBound!, end: options.upperBound! }, options.readTs, false))
         skipCount++
       const limit = [1, 2, 1000][below(3)]!
-      expect(await scan(cached, options, limit)).toEqual(await scan(plain, options, limit))
+      const packing = Object.assign(
+        packingReader(plain, () => 1 + below(60)),
+        {
+          findDeletedRange: cached.findDeletedRange!.bind(cached),
+          addDeletedRange: cached.addDeletedRange!.bind(cached),
+        },
+      )
+      expect(await scan(below(3) === 0 ? packing : cached, options, limit)).toEqual(await scan(plain, options, limit))
     }
     const repeat = async (step: () => Promise<void>, count: number) => {
       for (let index = 0; index < count; index++) await step()

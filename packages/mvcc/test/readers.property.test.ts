@@ -21,6 +21,7 @@ import {
   withOverlappedRollback,
 } from '../src/index.ts'
 import { type NaiveKey, naiveRead } from './support/naive-reader.ts'
+import { packingReader } from './support/packing-reader.ts'
 import { asyncEngine, bytes, key, text } from './support/percolator-store.ts'
 
 const seeds = Array.from({ length: 40 }, (_, index) => 1000 + index)
@@ -94,7 +95,7 @@ describe.each(seeds)('readers compared with the reference implementation, seed %
         const inRange = data.filter(({ name }) => name >= from && (upper === '' || name < upper))
         const expected = naiveScan(order === 'ascending' ? inRange : inRange.toReversed(), view)
         const limit = 1 + (random.uint32() % 30)
-        for (const reader of [source, asyncEngine(source)]) {
+        for (const reader of [source, asyncEngine(source), packingReader(source, () => 1 + (random.uint32() % 100))]) {
           const options = {
             ...view,
             order,

@@ -27,7 +27,7 @@ import {
   raftLogUnavailableError,
   raftLogWriteOptionsCheck,
 } from '@stratakv/core/internal'
-import { createChecksum, createCompressor, createKernels, findNativeChecksum } from '@stratakv/wasm'
+import { createChecksum, createCompressor, createKernels } from '@stratakv/wasm'
 import { BlockCache } from './block-cache.ts'
 import { BlockReader } from './block-reader.ts'
 import { EntryReader } from './entry-reader.ts'
@@ -106,7 +106,7 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
   verifyCodecs(deps)
   const sanitized = sanitizeOptions(options)
   const { fileSystem, clock, listeners = [] } = deps
-  const checksum = deps.checksum ?? createChecksum({ kernels: createKernels(), native: findNativeChecksum() })
+  const checksum = deps.checksum ?? createChecksum()
   const compressor = deps.compressor ?? createCompressor()
   const cache = new BlockCache(sanitized.readCacheSize)
   const files = new FileTable(({ slot }) => cache.dropFile(slot))
@@ -140,7 +140,6 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
       new LogBatchWriter(
         {
           createKernels: () => createKernels({ maxMemoryBytes: maxArenaBytes }),
-          checksum,
           customChecksum: deps.checksum,
           customCompressor: deps.compressor,
         },

@@ -5,7 +5,7 @@
  */
 import { type Checksum, type Compressor, equalBytes, InvalidArgumentError, isPromise } from '@stratakv/core'
 import { checkArgument, errorMessage, is } from '@stratakv/core/internal'
-import { createChecksum, createCompressor, createKernels } from '@stratakv/wasm'
+import { createChecksum, createCompressor } from '@stratakv/wasm'
 
 /** Replacements for the built-in codecs of Raft Engine. */
 export interface Codecs {
@@ -33,7 +33,7 @@ export function verifyCodecs(deps: Codecs): void {
   checkArgument('deps', deps, codecsCheck)
   const { checksum, compressor } = deps
   if (checksum !== undefined) {
-    const builtIn = createChecksum({ kernels: createKernels() })
+    const builtIn = createChecksum()
     verify('deps.checksum', (data) => verifyChecksum(checksum, builtIn, data))
   }
   if (compressor !== undefined) {

@@ -14,6 +14,7 @@ import {
   type MemoryLocks,
   type MemoryLockTable,
   noMemoryLocks,
+  type PackedEntries,
   type Region,
   type Term,
   type Timestamp,
@@ -157,6 +158,7 @@ class DataIterator implements EngineIterator {
   /** The current key, once it has been accessed. Each key and value is added to the read flow only once. */
   #key: Uint8Array | undefined
   #isValueCounted = false
+  #peeked: PackedEntries | undefined
 
   constructor(inner: EngineIterator, readFlow: ReadFlow) {
     this.#inner = inner
@@ -218,6 +220,23 @@ class DataIterator implements EngineIterator {
 
   prev(): MaybePromise<boolean> {
     return this.#beforeMove().prev()
+  }
+
+  peek(): PackedEntries | undefined {
+    this.#peeked = this.#inner.peek?.()
+    if (this.#peeked === undefined) return undefined
+    const { buffer, offsets, start, end, keyPrefixBytes } = this.#peeked
+    return { buffer, offsets, start, end, keyPrefixBytes: keyPrefixBytes + 1 }
+  }
+
+  skip(count: number): void {
+    if (count === 0) return
+    const { offsets, start } = this.#peeked!
+    // Accessing them counts the current key and value. The other entries are counted here, without their prefixes.
+    void [this.key, this.value]
+    this.#readFlow.keys += count - 1
+    this.#readFlow.bytes += offsets[2 * (start + count)]! - offsets[2 * (start + 1)]! - (count - 1)
+    this.#beforeMove().skip!(count)
   }
 
   close(): void {

@@ -12,15 +12,12 @@ import {
   systemClock,
 } from '@stratakv/core'
 import { type Binding, loadBinding, type NativeColumnFamily } from './binding.ts'
+import { EntryBatch, maxSlabEntryBytes, Slab } from './entry-batch.ts'
 import type { Settings } from './rocksdb-engine-options.ts'
 import { SyncedWritesLostError } from './rocksdb-errors.ts'
 
 /** The key, in the column family `meta`, of the number of the last commit. */
 export const commitNumberKey = new TextEncoder().encode('commit')
-
-/** Small keys and values are copied into shared slabs, because allocating an ArrayBuffer costs more than a cached read. */
-const slabBytes = KiB(32)
-const maxSlabEntryBytes = KiB(4)
 
 /** The clock is read a few times for each block of 4 KiB, and not for each entry. */
 const bytesPerStopCheck = KiB(1)
@@ -37,16 +34,6 @@ export interface ScanRequest {
   readonly maxCount: number
   /** The entry that exceeds this size is still read. */
   readonly maxBytes: number
-}
-
-export interface ScanResult {
-  /** In scan order. */
-  readonly keys: Uint8Array[]
-  readonly values: Uint8Array[]
-  /** Total size of the keys and values. */
-  readonly bytes: number
-  /** True if the range has no further entries. */
-  readonly isComplete: boolean
 }
 
 /** The result of a cache-only read that would need the disk. */
@@ -86,8 +73,7 @@ export class Database {
   /** Views of the first bytes of `#valueBuffer`, by length. Creating a view costs more than copying a short value. */
   readonly #valuePrefixes = new Array<Uint8Array | undefined>(maxSlabEntryBytes + 1).fill(undefined)
   readonly #lengths = new Uint32Array(new ArrayBuffer(8))
-  #slab = new ArrayBuffer(slabBytes)
-  #slabOffset = 0
+  readonly #slab = new Slab()
   #trimmedVersion = -1
 
   constructor(settings: Settings) {
@@ -147,7 +133,7 @@ export class Database {
     this.#reserveKeyBuffer(key.length).set(key)
     const result: Uint8Array | number | undefined = this.handles[cf].getSync(key.length, flags, snapshotId)
     if (typeof result !== 'number') return result && plainView(result)
-    return result === this.native.constants.NOT_IN_MEMORY_CACHE_FLAG ? notCached : this.#copy(this.#valueBuffer, result)
+    return result === this.native.constants.NOT_IN_MEMORY_CACHE_FLAG ? notCached : this.#copyValue(result)
   }
 
   /** Reads on the libuv thread pool. The snapshot must stay open until the promise settles. */
@@ -155,7 +141,7 @@ export class Database {
     return new Promise((resolve, reject) => {
       this.#reserveKeyBuffer(key.length).set(key)
       const onValue = (value: Uint8Array | number | undefined) =>
-        resolve(typeof value === 'number' ? this.#copy(this.#valueBuffer, value) : value && plainView(value))
+        resolve(typeof value === 'number' ? this.#copyValue(value) : value && plainView(value))
       this.handles[cf].get(key.length, onValue, reject, snapshotId)
     })
   }
@@ -166,7 +152,7 @@ export class Database {
    *
    * @param shouldStop called after the first entry, and then at least once for each block
    */
-  scan(request: ScanRequest, snapshotId: number | undefined, shouldStop: () => boolean): ScanResult {
+  scan(request: ScanRequest, snapshotId: number | undefined, shouldStop: () => boolean): EntryBatch {
     const { lower, upper, keysOnly, maxCount, maxBytes } = request
     const { constants, Iterator: NativeIterator } = this.native
     const end = lower.length + upper.length
@@ -178,30 +164,28 @@ export class Database {
       (snapshotId === undefined ? 0 : constants.ITERATOR_HAS_TRANSACTION_ID_FLAG)
     const handle = this.handles[request.cf]
     const iterator = new NativeIterator(handle, flags, lower.length, lower.length, end, undefined, snapshotId)
-    const keys: Uint8Array[] = []
-    const values: Uint8Array[] = []
+    const batch = new EntryBatch()
+    batch.offsets.push(this.#slab.usedBytes)
     try {
-      let bytes = 0
       let checkedBytes = Number.NEGATIVE_INFINITY
-      while (keys.length < maxCount && bytes < maxBytes) {
-        if (keys.length > 0 && bytes >= checkedBytes + bytesPerStopCheck) {
+      for (; batch.count < maxCount && batch.bytes < maxBytes; batch.count++) {
+        if (batch.count > 0 && batch.bytes >= checkedBytes + bytesPerStopCheck) {
           if (shouldStop()) break
-          checkedBytes = bytes
+          checkedBytes = batch.bytes
         }
         const result = iterator.next()
-        const isShared = typeof result === 'number'
-        if (isShared && result !== constants.ITERATOR_RESULT_FAST) return { keys, values, bytes, isComplete: true }
-        const key = isShared ? this.#copy(this.#keyBuffer, this.#lengths[0]!) : plainView(result.key)
-        const value = keysOnly
-          ? emptyBytes
-          : isShared
-            ? this.#copy(this.#valueBuffer, this.#lengths[1]!)
-            : plainView(result.value!)
-        keys.push(key)
-        values.push(value)
-        bytes += key.length + value.length
+        if (result === constants.ITERATOR_RESULT_FAST) {
+          this.#append(batch, this.#keyBuffer, this.#lengths[0]!)
+          this.#append(batch, this.#valueBuffer, keysOnly ? 0 : this.#lengths[1]!)
+        } else if (typeof result === 'number') {
+          batch.isComplete = true
+          break
+        } else
+          for (const field of [result.key, keysOnly ? emptyBytes : result.value!])
+            this.#append(batch, field, field.length)
       }
-      return { keys, values, bytes, isComplete: false }
+      batch.buffer = this.#slab.buffer
+      return batch
     } finally {
       iterator.return()
     }
@@ -246,22 +230,40 @@ export class Database {
     return this.#keyBuffer
   }
 
-  #copy(source: Uint8Array, length: number): Uint8Array {
-    if (length > maxSlabEntryBytes) return source.slice(0, length)
-    if (this.#slabOffset + length > slabBytes) {
-      this.#slab = new ArrayBuffer(slabBytes)
-      this.#slabOffset = 0
+  #copyValue(length: number): Uint8Array {
+    if (length > maxSlabEntryBytes) return this.#valueBuffer.slice(0, length)
+    const slab = this.#slab
+    slab.reserve(length, slab.usedBytes)
+    this.#copyToSlab(this.#valueBuffer, length)
+    return new Uint8Array(slab.buffer, slab.usedBytes - length, length)
+  }
+
+  /** Adds a key or a value. `source` is one of the shared buffers, or else a new array that has just that. */
+  #append(batch: EntryBatch, source: Uint8Array, length: number): void {
+    const { offsets } = batch
+    if (length > maxSlabEntryBytes) {
+      const isShared = source === this.#keyBuffer || source === this.#valueBuffer
+      batch.separate ??= new Map()
+      batch.separate.set(offsets.length - 1, isShared ? source.slice(0, length) : plainView(source))
+    } else {
+      const shift = this.#slab.reserve(length, offsets[0]!)
+      if (shift > 0) for (let index = 0; index < offsets.length; index++) offsets[index]! -= shift
+      this.#copyToSlab(source, length)
     }
-    const copy = new Uint8Array(this.#slab, this.#slabOffset, length)
-    this.#slabOffset += length
+    offsets.push(this.#slab.usedBytes)
+    batch.bytes += length
+  }
+
+  #copyToSlab(source: Uint8Array, length: number): void {
+    const { bytes, usedBytes } = this.#slab
+    this.#slab.usedBytes += length
     // For short keys a loop is faster than creating the view that `set` needs.
-    if (length <= 64) for (let at = 0; at < length; at++) copy[at] = source[at]!
-    else if (source !== this.#valueBuffer) copy.set(source.subarray(0, length))
+    if (length <= 64) for (let at = 0; at < length; at++) bytes[usedBytes + at] = source[at]!
+    else if (source !== this.#valueBuffer) bytes.set(source.subarray(0, length), usedBytes)
     else {
       this.#valuePrefixes[length] ??= source.subarray(0, length)
-      copy.set(this.#valuePrefixes[length])
+      bytes.set(this.#valuePrefixes[length], usedBytes)
     }
-    return copy
   }
 }
 

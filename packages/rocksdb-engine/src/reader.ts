@@ -1,6 +1,7 @@
 import { ClosedError, type ColumnFamily, type MaybePromise, type StrataError, systemClock } from '@stratakv/core'
 import { nextIteration, setImmediate } from '@stratakv/core/internal'
-import { type Database, notCached, type ScanRequest, type ScanResult } from './database.ts'
+import { type Database, notCached, type ScanRequest } from './database.ts'
+import type { EntryBatch } from './entry-batch.ts'
 import type { ReadPool } from './read-pool.ts'
 import type { SharedSnapshot, SharedSnapshots } from './shared-snapshots.ts'
 
@@ -55,7 +56,7 @@ export class Reader {
   }
 
   /** @param mayYield true if the request continues a scan, which must not keep the event loop for long */
-  scan(snapshot: SharedSnapshot, request: ScanRequest, mayYield: boolean): MaybePromise<ScanResult> {
+  scan(snapshot: SharedSnapshot, request: ScanRequest, mayYield: boolean): MaybePromise<EntryBatch> {
     const { pool } = this.#deps
     if (pool.isNeeded(request.cf))
       return this.#after(pool.prefetch(request), snapshot, () => this.#scan(snapshot, request, true))
@@ -128,13 +129,13 @@ export class Reader {
     return read
   }
 
-  #scan(snapshot: SharedSnapshot, request: ScanRequest, isPrefetched: boolean): ScanResult {
+  #scan(snapshot: SharedSnapshot, request: ScanRequest, isPrefetched: boolean): EntryBatch {
     const { database, snapshots, pool, toError } = this.#deps
     if (!isPrefetched) pool.startInlineRead(request.cf)
     const startedAt = this.#clock.now()
     try {
       const result = database.scan(request, snapshots.idOf(snapshot), () => this.#clock.now() > startedAt + sliceMs)
-      if (!isPrefetched) pool.endInlineRead(request.cf, this.#clock.now() - startedAt, result.keys.length, result.bytes)
+      if (!isPrefetched) pool.endInlineRead(request.cf, this.#clock.now() - startedAt, result.count, result.bytes)
       return result
     } catch (cause) {
       throw toError('read', cause)

@@ -23,7 +23,8 @@ import {
 import { checkArgument, checkBytes, engineWriteOptionsCheck, is, keyChangeCheck } from '@stratakv/core/internal'
 import { rocksdbSignals } from '@stratakv/flow-control/rocksdb'
 import { loadBinding } from './binding.ts'
-import { closeUnflushedDatabase, Database, type ScanRequest, type ScanResult } from './database.ts'
+import { closeUnflushedDatabase, Database, type ScanRequest } from './database.ts'
+import type { EntryBatch } from './entry-batch.ts'
 import { ReadPool } from './read-pool.ts'
 import { Reader } from './reader.ts'
 import {
@@ -228,10 +229,13 @@ class RocksdbEngine implements KvEngine {
     if (isEmptyRange(start, end)) return 0
     if (start.length === 0 && end.length === 0) return readFileBytes(this.#database, cf)
     const request = { ...sizeSample, cf, lower: start, upper: end }
-    const { keys, values, isComplete } = await this.#withSnapshot((snapshot) => snapshot.scan(request, true))
-    const sampleBytes = [...keys, ...values].reduce((sum, { length }) => sum + length, 0)
+    const {
+      count,
+      bytes: sampleBytes,
+      isComplete,
+    } = await this.#withSnapshot((snapshot) => snapshot.scan(request, true))
     if (isComplete) return sampleBytes
-    return Math.round(sampleBytes * Math.max(1, this.approximateKeyCount(cf, start, end) / keys.length))
+    return Math.round(sampleBytes * Math.max(1, this.approximateKeyCount(cf, start, end) / count))
   }
 
   approximateKeyCount(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): number {
@@ -353,7 +357,7 @@ class RocksdbSnapshot implements EngineSnapshot, IteratorSource {
     return this.iterate(cf, options)
   }
 
-  scan(request: ScanRequest, mayYield: boolean): MaybePromise<ScanResult> {
+  scan(request: ScanRequest, mayYield: boolean): MaybePromise<EntryBatch> {
     return this.#context.reader.scan(this.#requireOpen(), request, mayYield)
   }
 

@@ -8,9 +8,11 @@ import {
   isPromise,
   KiB,
   type MaybePromise,
+  type PackedEntries,
 } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
-import type { ScanRequest, ScanResult } from './database.ts'
+import type { ScanRequest } from './database.ts'
+import { EntryBatch } from './entry-batch.ts'
 
 /** Batches grow by this factor, so that a short scan reads little more than it needs and a long one rarely seeks. */
 const batchGrowth = 4
@@ -18,10 +20,10 @@ const defaultBatchCount = 8
 const maxBatchCount = 1024
 const maxBatchBytes = KiB(256)
 
-const emptyBatch: ScanResult = { keys: [], values: [], bytes: 0, isComplete: true }
+const emptyBatch = new EntryBatch()
 
 export interface IteratorSource {
-  scan(request: ScanRequest, mayYield: boolean): MaybePromise<ScanResult>
+  scan(request: ScanRequest, mayYield: boolean): MaybePromise<EntryBatch>
   onClose(iterator: RocksdbIterator): void
 }
 
@@ -41,6 +43,9 @@ export class RocksdbIterator implements EngineIterator {
   #request: ScanRequest | undefined
   #batch = emptyBatch
   #index = 0
+  /** Of the current entry, once they have been accessed. */
+  #key: Uint8Array | undefined
+  #value: Uint8Array | undefined
   #isClosed = false
 
   constructor(source: IteratorSource, cf: ColumnFamily, options: IterateOptions) {
@@ -56,17 +61,19 @@ export class RocksdbIterator implements EngineIterator {
   }
 
   get valid(): boolean {
-    return this.#index >= 0 && this.#index < this.#batch.keys.length
+    return this.#index >= 0 && this.#index < this.#batch.count
   }
 
   get key(): Uint8Array {
     this.#checkValid()
-    return this.#batch.keys[this.#index]!
+    this.#key ??= this.#batch.keyAt(this.#index)
+    return this.#key
   }
 
   get value(): Uint8Array {
     this.#checkValid()
-    return this.#batch.values[this.#index]!
+    this.#value ??= this.#batch.valueAt(this.#index)
+    return this.#value
   }
 
   seek(key: Uint8Array): MaybePromise<boolean> {
@@ -104,6 +111,15 @@ export class RocksdbIterator implements EngineIterator {
     return this.#step(true)
   }
 
+  peek(): PackedEntries | undefined {
+    return this.valid && !this.#request!.isReverse ? this.#batch.packedFrom(this.#index) : undefined
+  }
+
+  skip(count: number): void {
+    this.#moveTo(this.#index + count)
+    this.#checkValid()
+  }
+
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
@@ -112,14 +128,16 @@ export class RocksdbIterator implements EngineIterator {
   }
 
   #step(isReverse: boolean): MaybePromise<boolean> {
-    const { key } = this
+    this.#checkValid()
+    const index = this.#index
     const request = this.#request!
     const isSameDirection = isReverse === request.isReverse
-    this.#index += isSameDirection ? 1 : -1
+    this.#moveTo(index + (isSameDirection ? 1 : -1))
     if (this.valid) return true
     if (isSameDirection && this.#batch.isComplete) return false
     // A batch that ran out of time does not grow, or the read pool would prefetch the same entries again and again.
-    const { length } = this.#batch.keys
+    const length = this.#batch.count
+    const key = this.#batch.keyAt(index)
     const grownCount = length < request.maxCount ? length : Math.min(length * batchGrowth, maxBatchCount)
     const count = isSameDirection ? grownCount : 1
     return isReverse
@@ -129,17 +147,23 @@ export class RocksdbIterator implements EngineIterator {
 
   /** Moves to the first key >= `key` if the current batch shows which one that is. */
   #seekInBatch(key: Uint8Array): boolean {
-    const { keys } = this.#batch
-    if (keys.length === 0 || this.#request!.isReverse || this.#suffixBytes !== undefined) return false
-    if (compareBytes(key, keys[0]!) < 0 || compareBytes(key, keys.at(-1)!) > 0) return false
-    let [low, high] = [0, keys.length - 1]
+    const batch = this.#batch
+    if (batch.count === 0 || this.#request!.isReverse || this.#suffixBytes !== undefined) return false
+    if (compareBytes(key, batch.keyAt(0)) < 0 || compareBytes(key, batch.keyAt(batch.count - 1)) > 0) return false
+    let [low, high] = [0, batch.count - 1]
     while (low < high) {
       const middle = (low + high) >>> 1
-      if (compareBytes(keys[middle]!, key) < 0) low = middle + 1
+      if (compareBytes(batch.keyAt(middle), key) < 0) low = middle + 1
       else high = middle
     }
-    this.#index = low
+    this.#moveTo(low)
     return true
+  }
+
+  #moveTo(index: number): void {
+    this.#index = index
+    this.#key = undefined
+    this.#value = undefined
   }
 
   /** @param nextCount the size of a batch that continues the scan; omitted for a seek */
@@ -160,11 +184,11 @@ export class RocksdbIterator implements EngineIterator {
     return isPromise(batch) ? batch.then((read) => this.#setBatch(read)) : this.#setBatch(batch)
   }
 
-  #setBatch(batch: ScanResult): boolean {
+  #setBatch(batch: EntryBatch): boolean {
     this.#checkOpen()
     this.#batch = batch
-    this.#index = 0
-    return batch.keys.length > 0
+    this.#moveTo(0)
+    return batch.count > 0
   }
 
   #limitUpper(upper: Uint8Array): Uint8Array {

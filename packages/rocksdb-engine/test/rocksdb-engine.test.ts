@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { emptyBytes, isPromise, type KeyChange, type KvEngine, MiB, seededRandom, silentLogger } from '@stratakv/core'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { EntryBatch } from '../src/entry-batch.ts'
 import { ReadPool } from '../src/read-pool.ts'
 import { bindingVersion } from '../src/rocksdb-errors.ts'
 import { RocksdbIterator } from '../src/rocksdb-iterator.ts'
@@ -141,8 +142,9 @@ describe('the read pool', () => {
     let [readCount, requestedCount] = [0, 0]
     const scan = ({ maxCount }: { readonly maxCount: number }) => {
       requestedCount += maxCount
-      const keys = Array.from({ length: Math.min(maxCount, 10) }, () => key(readCount++))
-      return { keys, values: keys, bytes: 0, isComplete: readCount >= 1000 }
+      const count = Math.min(maxCount, 10)
+      readCount += count
+      return Object.assign(new EntryBatch(), { count, isComplete: readCount >= 1000 })
     }
     const iterator = new RocksdbIterator({ scan, onClose() {} }, 'default', {})
     for (let found = iterator.seekToFirst(); found; found = iterator.next());

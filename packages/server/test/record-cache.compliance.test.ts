@@ -1,21 +1,28 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { KiB, noTelemetry } from '@stratakv/core'
+import { KiB, noTelemetry, systemClock } from '@stratakv/core'
 import { kvEngineCompliance } from '@stratakv/core/compliance'
 import { openRecordCache } from '@stratakv/mvcc'
+import { openWriteBackEngine } from '@stratakv/raftstore'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { describe, expect, it } from 'vitest'
 
 async function open(path: string) {
   return openRecordCache(
-    { engine: await openRocksdbEngine({ path }), telemetry: noTelemetry() },
+    {
+      engine: openWriteBackEngine(
+        { engine: await openRocksdbEngine({ path }), clock: systemClock() },
+        { maxDelayMs: 1000 },
+      ),
+      telemetry: noTelemetry(),
+    },
     { maxBytes: KiB(256) },
   )
 }
 
-// An on-disk node combines these two. The cache alone is tested in its own package.
-describe('record cache over the level engine', () => {
+// An on-disk node combines these three. Each alone is tested in its own package.
+describe('record cache over the write-back buffer over RocksDB', () => {
   kvEngineCompliance(
     { describe, it, expect },
     {

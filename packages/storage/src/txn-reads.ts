@@ -18,6 +18,7 @@ import {
   checkMemoryLockConflict,
   decodeKey,
   encodeKey,
+  encodeKeys,
   findKeyByStartTs,
   type KeyHistory,
   KeyIsLockedError,
@@ -104,7 +105,7 @@ export class TxnReads {
 
   batchGet({ context, keys, version }: BatchGetRequest): MaybePromise<readonly KvPair[]> {
     this.#countAndCheckKeys('batch_get', context, keys)
-    const encodedKeys = keys.map(encodeKey)
+    const encodedKeys = encodeKeys(keys)
     const view = readView(version, context)
     this.#deps.concurrency.updateMaxTs(version)
     for (const key of encodedKeys) this.#checkMemoryLock(key, view)

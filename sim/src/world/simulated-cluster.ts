@@ -12,7 +12,7 @@ import type { PdClient } from '@stratakv/grpc/pd-client'
 import type { EmbeddedPlacementDriver, PdConfig } from '@stratakv/pd-server'
 import type { ConfigInput } from '@stratakv/server'
 import { type SimulatedClock, simulatedClock } from '@stratakv/testkit'
-import { createChecksum, createKernels } from '@stratakv/wasm'
+import { createChecksum } from '@stratakv/wasm'
 import { TimestampChecker } from '../check/timestamps.ts'
 import { type LimitValues, setLimits } from '../limits.ts'
 import { type Host, Network } from './network.ts'
@@ -60,7 +60,7 @@ export interface ClientProcess {
  */
 export class SimulatedCluster {
   readonly clock: SimulatedClock = simulatedClock()
-  readonly checksum: Checksum = createChecksum({ kernels: createKernels() })
+  readonly checksum: Checksum = createChecksum()
   readonly logger: Logger
   readonly network: Network
   readonly servers: SimulatedServers

@@ -2,14 +2,14 @@ import { type FileSystem, systemRandom } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
-import { createChecksum, createKernels } from '@stratakv/wasm'
+import { createChecksum } from '@stratakv/wasm'
 import { readChain } from '../../src/backup/backup-chain.ts'
 import type { Cluster } from '../../src/backup/cluster.ts'
 import type { Pair } from '../../src/backup/pair-checksum.ts'
 import { wholeCluster } from '../../src/backup/scope.ts'
 import { readPairs, verifyChain } from '../../src/backup/verify-backup.ts'
 
-export const checksum = createChecksum({ kernels: createKernels() })
+export const checksum = createChecksum()
 
 /** Dependencies for backup and restore. */
 export function backupDeps<Source extends Cluster>(fs: FileSystem, cluster: Source, seed = 1) {

@@ -23,20 +23,13 @@ import type { FormatVersion } from './file-header.ts'
 const growthBytes = 1024 * 1024
 /** `reset` releases the memory if it has grown beyond this size. */
 const maxRetainedMemoryBytes = 8 * 1024 * 1024
-/**
- * Minimum input size at which the native CRC32 is used. For smaller inputs the WASM implementation is faster, because
- * the bytes are already in WASM memory.
- */
-const minNativeChecksumBytes = 512
 /** Size of the uncompressed-length prefix of an LZ4 block. */
 const rawLengthBytes = 4
 
 export interface LogBatchWriterDeps {
   /** Creates a WASM instance for this writer's exclusive use. Called again when `reset` releases memory. */
   readonly createKernels: () => Kernels
-  /** Used for inputs of at least `minNativeChecksumBytes`; smaller ones use the WASM CRC32. */
-  readonly checksum: Checksum
-  /** Replaces both `checksum` and the WASM CRC32, for inputs of every size. */
+  /** Replaces the WASM CRC32. */
   readonly customChecksum?: Checksum | undefined
   /** Replaces the WASM LZ4 compressor. */
   readonly customCompressor?: Compressor | undefined
@@ -326,10 +319,9 @@ export class LogBatchWriter {
   }
 
   #crc32(pointer: number, lengthBytes: number): number {
-    const { customChecksum, checksum } = this.#deps
-    if (customChecksum === undefined && lengthBytes < minNativeChecksumBytes)
-      return this.#kernels.crc32At(pointer, lengthBytes)
-    return (customChecksum ?? checksum).crc32(this.#kernels.view().subarray(pointer, pointer + lengthBytes))
+    const { customChecksum } = this.#deps
+    if (customChecksum === undefined) return this.#kernels.crc32At(pointer, lengthBytes)
+    return customChecksum.crc32(this.#kernels.view().subarray(pointer, pointer + lengthBytes))
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Checksum, Compressor, FileSystem } from '@stratakv/core'
 import { is } from '@stratakv/core/internal'
-import { createChecksum, createCompressor, createKernels, findNativeChecksum, type Kernels } from '@stratakv/wasm'
+import { createChecksum, createCompressor, createKernels, type Kernels } from '@stratakv/wasm'
 
 /** Dependencies of the log tools. */
 export interface LogToolDeps {
@@ -41,7 +41,7 @@ export interface LogToolContext {
 export function createToolContext({ fileSystem }: LogToolDeps): LogToolContext {
   return {
     fs: fileSystem,
-    checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
+    checksum: createChecksum(),
     compressor: createCompressor(),
     createKernels: () => createKernels({ maxMemoryBytes: maxRewriteBytes }),
   }

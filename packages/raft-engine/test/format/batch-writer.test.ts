@@ -2,7 +2,7 @@ import { equalBytes } from '@stratakv/core'
 import { createKernels, type Kernels } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { LogBatchWriter } from '../../src/format/batch-writer.ts'
-import { addItems, checksum, type Item, readBatch } from './batch-items.ts'
+import { addItems, type Item, readBatch } from './batch-items.ts'
 import { naiveBatch } from './naive-batch.ts'
 
 const KiB = 1024
@@ -16,7 +16,6 @@ function writerOf(maxMemoryBytes: number, compressionThresholdBytes = 0) {
         made.push(createKernels({ maxMemoryBytes }))
         return made.at(-1)!
       },
-      checksum,
     },
     { compressionThresholdBytes, compressionAcceleration: 1 },
   )

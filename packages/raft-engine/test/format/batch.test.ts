@@ -3,13 +3,13 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeBatchHeader } from '../../src/format/batch-header.ts'
 import { batchSignature, LogBatchWriter } from '../../src/format/batch-writer.ts'
-import { addItems, checksum, type Item, readBatch } from './batch-items.ts'
+import { addItems, type Item, readBatch } from './batch-items.ts'
 import { goldenBatches } from './golden-batches.ts'
 import { naiveBatch } from './naive-batch.ts'
 
 function writerOf(compressionThresholdBytes: number): LogBatchWriter {
   return new LogBatchWriter(
-    { createKernels: () => createKernels(), checksum },
+    { createKernels: () => createKernels() },
     { compressionThresholdBytes, compressionAcceleration: 1 },
   )
 }

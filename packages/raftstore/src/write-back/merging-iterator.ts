@@ -8,6 +8,7 @@ import {
   isPromise,
   keyInRange,
   type MaybePromise,
+  type PackedEntries,
 } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import { type BufferedWrite, hasKeyAt, lowerBound, type SortedWrites, visibleVersion } from './buffered-writes.ts'
@@ -86,6 +87,26 @@ export class MergingIterator implements EngineIterator {
   prev(): MaybePromise<boolean> {
     const { key } = this
     return this.#direction === -1 ? this.#step() : chain(this.seekForPrev(key), () => this.#step())
+  }
+
+  /** Returns the engine's entries in front of the next buffered write. */
+  peek(): PackedEntries | undefined {
+    const entries = this.#source === 'base' && this.#direction === 1 ? this.#base.peek?.() : undefined
+    if (entries === undefined || this.#write === undefined) return entries
+    const { buffer, offsets, start, keyPrefixBytes } = entries
+    let [low, high] = [start + 1, entries.end]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      const keyStart = offsets[2 * middle]! + keyPrefixBytes
+      const key = new Uint8Array(buffer, keyStart, offsets[2 * middle + 1]! - keyStart)
+      if (compareBytes(key, this.#write.key) < 0) low = middle + 1
+      else high = middle
+    }
+    return { buffer, offsets, start, end: low, keyPrefixBytes }
+  }
+
+  skip(count: number): void {
+    this.#base.skip!(count)
   }
 
   close(): void {

@@ -3,7 +3,7 @@ import { withComponent } from '@stratakv/core/internal'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { type Codecs, verifyCodecs } from '@stratakv/raft-engine/internal/verify-codecs'
 import { storeIdentKey } from '@stratakv/raftstore'
-import { createChecksum, createCompressor, createKernels, findNativeChecksum } from '@stratakv/wasm'
+import { createChecksum, createCompressor } from '@stratakv/wasm'
 import {
   customEngineDirectory,
   customLogDirectory,
@@ -32,9 +32,7 @@ export interface Engines {
 /** @param directory `undefined` for an in-memory node @throws CompositionError, SERVER_ENGINE_MISMATCH, engine errors */
 export async function openEngines(runtime: NodeRuntime, directory: DataDirectory | undefined): Promise<Engines> {
   const { parts, context } = runtime
-  const checksum = await createPart(parts, 'checksum', context, () =>
-    createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
-  )
+  const checksum = await createPart(parts, 'checksum', context, () => createChecksum())
   // Without custom codecs, Raft Engine runs its own WebAssembly kernels directly on its buffers.
   const codecs = {
     ...(parts.checksum && { checksum }),

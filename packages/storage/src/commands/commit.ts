@@ -1,7 +1,7 @@
 import type { Timestamp } from '@stratakv/core'
 import {
   commitKey,
-  encodeKey,
+  encodeKeys,
   InvalidTxnTsoError,
   type MvccReader,
   MvccTxn,
@@ -27,7 +27,7 @@ export interface CommitResponse {
 
 /** Implements KvCommit: commits all keys or none. Throws InvalidTxnTsoError, CommitTsExpiredError, TxnLockNotFoundError. */
 export function commitCommand(request: CommitRequest): WriteCommand<CommitResponse> {
-  const keys = request.keys.map(encodeKey)
+  const keys = encodeKeys(request.keys)
   return txnCommand({
     name: 'commit',
     purpose: 'release',

@@ -9,7 +9,7 @@ import {
 import {
   acquirePessimisticLock,
   decodeKey,
-  encodeKey,
+  encodeKeys,
   InvalidTxnRequestError,
   KeyIsLockedError,
   type LockReturnMode,
@@ -104,7 +104,7 @@ export function pessimisticLockCommand(
   request: PessimisticLockRequest,
   options: PessimisticLockOptions,
 ): WriteCommand<PessimisticLockResult> {
-  const keys = request.keys.map(({ key }) => encodeKey(key))
+  const keys = encodeKeys(request.keys.map(({ key }) => key))
   return txnCommand<PessimisticLockResult>({
     name: 'acquire_pessimistic_lock',
     purpose: 'normal',

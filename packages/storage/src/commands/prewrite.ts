@@ -4,7 +4,7 @@ import {
   type AssertionLevel,
   type CommitKind,
   CommitTsTooLargeError,
-  encodeKey,
+  encodeKeys,
   hashKey,
   InvalidTxnRequestError,
   KeyIsLockedError,
@@ -102,18 +102,21 @@ export interface PrewriteResponse {
  * or one-phase commit and `max_ts` is not synced, throws MaxTimestampNotSyncedError.
  */
 export function prewriteCommand(request: PrewriteRequest): WriteCommand<PrewriteResponse> {
+  const keys = encodeKeys(request.mutations.map(({ key }) => key))
   const mutations = request.mutations.map(
-    ({
+    (
+      {
+        kind,
+        value = emptyValue,
+        assertion = 'none',
+        isPessimisticLock = false,
+        checksConstraints,
+        expectedForUpdateTs,
+      },
+      index,
+    ): KeyMutation => ({
       kind,
-      key,
-      value = emptyValue,
-      assertion = 'none',
-      isPessimisticLock = false,
-      checksConstraints,
-      expectedForUpdateTs,
-    }): KeyMutation => ({
-      kind,
-      key: encodeKey(key),
+      key: keys[index]!,
       value,
       assertion,
       isPessimisticLock: isPessimisticLock && isPessimistic(request),

@@ -2,7 +2,7 @@ import type { Timestamp } from '@stratakv/core'
 import {
   cleanupKey,
   commitKey,
-  encodeKey,
+  encodeKeys,
   InvalidTxnRequestError,
   InvalidTxnTsoError,
   MvccTxn,
@@ -29,7 +29,7 @@ export interface ResolveLockLiteRequest {
  */
 export function resolveLockLiteCommand(request: ResolveLockLiteRequest): WriteCommand<void> {
   const { startTs, commitTs } = request
-  const keys = request.keys.map(encodeKey)
+  const keys = encodeKeys(request.keys)
   return txnCommand({
     name: 'resolve_lock_lite',
     purpose: 'release',

@@ -1,5 +1,5 @@
 import type { Timestamp } from '@stratakv/core'
-import { CommittedError, cleanupKey, encodeKey, MvccTxn, rollbackPessimisticLock } from '@stratakv/mvcc'
+import { CommittedError, cleanupKey, encodeKey, encodeKeys, MvccTxn, rollbackPessimisticLock } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
 import type { RequestContext } from '../request.ts'
 import { CommandYielder } from './command-yielder.ts'
@@ -18,7 +18,7 @@ export interface BatchRollbackRequest {
  * written.
  */
 export function batchRollbackCommand(request: BatchRollbackRequest): WriteCommand<void> {
-  const keys = request.keys.map(encodeKey)
+  const keys = encodeKeys(request.keys)
   return txnCommand({
     name: 'rollback',
     purpose: 'release',
@@ -94,7 +94,7 @@ export interface PessimisticRollbackRequest {
  */
 export function pessimisticRollbackCommand(request: PessimisticRollbackRequest): WriteCommand<void> {
   if (request.keys.length === 0) return regionPessimisticRollback(request)
-  const keys = request.keys.map(encodeKey)
+  const keys = encodeKeys(request.keys)
   return txnCommand({
     name: 'pessimistic_rollback',
     purpose: 'release',

@@ -3,6 +3,7 @@ import {
   checkSecondaryLock,
   checkTxnStatus,
   encodeKey,
+  encodeKeys,
   heartbeat,
   type LockInfo,
   MvccTxn,
@@ -87,7 +88,7 @@ export type CheckSecondaryLocksResponse =
 export function checkSecondaryLocksCommand(
   request: CheckSecondaryLocksRequest,
 ): WriteCommand<CheckSecondaryLocksResponse> {
-  const keys = request.keys.map(encodeKey)
+  const keys = encodeKeys(request.keys)
   return txnCommand<CheckSecondaryLocksResponse>({
     name: 'check_secondary_locks',
     purpose: 'release',
