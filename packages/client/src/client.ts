@@ -16,6 +16,7 @@ import type { RawClientOptions } from './raw-options.ts'
 import { defaultRegionCacheOptions, type RegionCacheOptions } from './region-cache.ts'
 import { RegionDispatcher } from './region-dispatcher.ts'
 import type { ContextDefaults } from './region-route.ts'
+import { type ImportOptions, iterableCheck, validImportOptions } from './txn/importer.ts'
 import type { KeyVersions } from './txn/key-versions.ts'
 import type { ResolveLocksOptions, ResolveLocksResult } from './txn/scan-and-resolve-locks.ts'
 import type { Snapshot } from './txn/snapshot.ts'
@@ -137,6 +138,22 @@ export interface TikvClient extends AsyncDisposable {
    */
   snapshot(options?: SnapshotAtOptions): Promise<Snapshot>
   /**
+   * Writes any number of transactional keys, much faster than transactions on unsorted keys would, and resolves to the
+   * number of pairs read. The input may be in any order, and the last value of a key wins. It is sorted in chunks, regions
+   * are split and scattered in advance, and the writes slow down when a store is busy.
+   *
+   * **An import is not atomic.** It commits up to 2,048 keys of one region at a time, in no particular order. Readers see
+   * it in part, and an error leaves it in part, with no write in flight. Repeating it is harmless.
+   *
+   * @throws InvalidArgumentError, the errors of `txn`, and whatever the input throws
+   */
+  import(
+    pairs:
+      | Iterable<{ readonly key: Bytes; readonly value: Bytes }>
+      | AsyncIterable<{ readonly key: Bytes; readonly value: Bytes }>,
+    options?: ImportOptions,
+  ): Promise<number>
+  /**
    * Returns the MVCC versions and the lock of a transactional key. Intended for debugging; applications should read
    * from a snapshot.
    *
@@ -238,6 +255,12 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
     async snapshot(options) {
       checkArgument('options', options, validSnapshotOptions)
       return await txn.snapshot(options)
+    },
+    async import(pairs, options) {
+      checkArgument('pairs', pairs, iterableCheck)
+      checkArgument('options', options, validImportOptions)
+      const codec = keyspaceId === undefined ? undefined : new KeyspaceCodec('txn', keyspaceId)
+      return await txn.import(pairs, { ...options }, (key) => codec?.toBoundary(key) ?? key)
     },
     async versions(key, options) {
       checkArgument('options', options, validCallOptions)

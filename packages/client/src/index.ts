@@ -73,6 +73,7 @@ export {
   UndeterminedCommitError,
   WriteConflictError,
 } from './txn/errors.ts'
+export type { ImportOptions } from './txn/importer.ts'
 export type { KeyVersion, KeyVersions } from './txn/key-versions.ts'
 export type { LockResolverOptions } from './txn/lock-resolver.ts'
 export type { MemBufferLimits } from './txn/mem-buffer.ts'

@@ -1,7 +1,9 @@
 // The order of writes, for `@stratakv/kv`. It is not a public API and may change in any version.
 
 export { findKeyspace } from './keyspace/find-keyspace.ts'
+export { PageIterator, pagesOf } from './page-iterator.ts'
 export { maxScanPageSize } from './raw-options.ts'
+export { iterableCheck } from './txn/importer.ts'
 export { firstKeyFrom } from './txn/region-boundary.ts'
 export { defaultScanPageSize } from './txn/snapshot-scan.ts'
 export { WriteOrder, type WriteTarget, type WriteTurn } from './write-order.ts'

@@ -296,4 +296,9 @@ export interface PlacementDriver {
    * `DEFAULT`, with ID 0.
    */
   keyspace(name: string): Promise<KeyspaceInfo | undefined>
+  /**
+   * Splits regions at these boundaries, and starts to spread the new regions evenly over the stores. Resolves when the
+   * splits are done or have timed out. An import works without it.
+   */
+  splitAndScatterRegions?(keys: readonly Uint8Array[]): Promise<void>
 }

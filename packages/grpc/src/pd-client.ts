@@ -51,7 +51,13 @@ import {
 } from '@stratakv/proto'
 import { KeyspaceState, LoadKeyspaceRequest } from '@stratakv/proto/keyspacepb'
 import type { Peer as PeerMessage, Region as RegionMessage } from '@stratakv/proto/metapb'
-import { AskBatchSplitRequest, ErrorType, RequestHeader, type ResponseHeader } from '@stratakv/proto/pdpb'
+import {
+  AskBatchSplitRequest,
+  ErrorType,
+  RequestHeader,
+  type ResponseHeader,
+  SplitAndScatterRegionsRequest,
+} from '@stratakv/proto/pdpb'
 import { PdClientError } from './pd-client-error.ts'
 import { PdClusterMismatchError, PdRejectedError, type PdUnavailableError, pdCountError } from './pd-errors.ts'
 import { PdHeartbeatStream } from './pd-heartbeat-stream.ts'
@@ -317,6 +323,10 @@ export class PdClient implements PlacementDriver {
     const request = AskBatchSplitRequest.create({ region: regionToMessage(region), splitCount: count })
     const { ids } = await this.#call(pdMethods.askBatchSplit, request)
     return ids.map(({ newRegionId, newPeerIds }) => ({ regionId: newRegionId, peerIds: [...newPeerIds] }))
+  }
+
+  async splitAndScatterRegions(keys: readonly Uint8Array[]): Promise<void> {
+    await this.#call(pdMethods.splitAndScatterRegions, SplitAndScatterRegionsRequest.create({ splitKeys: [...keys] }))
   }
 
   async regionByKey(key: Uint8Array, options?: PdCallOptions): Promise<RegionWithLeader | undefined> {

@@ -16,7 +16,7 @@ import { encodeRecord, formatVersion } from './record.ts'
 import { RetryQueues } from './retry-queues.ts'
 
 /** What a database needs of a client. A `TikvClient`, a `StorageNode` and the result of its `keyspace` all have it. */
-export type Backend = Pick<TikvClient, 'txn' | 'snapshot' | 'changes'>
+export type Backend = Pick<TikvClient, 'txn' | 'snapshot' | 'changes' | 'import'>
 
 /** One attempt of a transaction, on stored bytes. All subspaces of the transaction share it. */
 export class Attempt implements ReadView {
@@ -125,6 +125,11 @@ export class Connection {
     if (this.#isClosed) throw new ClosedError('database')
   }
 
+  checkWritable(): void {
+    this.checkOpen()
+    if (this.#isReadOnly) throw new ReadOnlyError()
+  }
+
   /** Returns a snapshot without the writes that this database begins after the call. */
   snapshot(signal: AbortSignal | undefined): Promise<ClientSnapshot> {
     const snapshot = this.backend.snapshot(signal && { signal })
@@ -148,8 +153,8 @@ export class Connection {
     signal: AbortSignal | undefined,
     body: (transact: Transact) => Promise<T>,
   ): Promise<T> {
-    const { backend } = this
-    if (this.#isReadOnly) throw new ReadOnlyError()
+    this.checkWritable()
+    const backend = this.#backend
     if (this.#openIncrements.size > 0) this.#closeIncrements(target)
     const ticket = this.#order.enter(target)
     const release = clock.keepAlive()

@@ -14,7 +14,7 @@ const locationCheck = is.anyOf(
     "a directory, ':memory:', a tikv:// URL, a StorageNode or a TikvClient",
     (location) => typeof location === 'string' && location !== '',
   ),
-  is.implementing('Backend', 'txn', 'snapshot', 'changes'),
+  is.implementing('Backend', 'txn', 'snapshot', 'changes', 'import'),
 )
 const optionsCheck = is.options<OpenOptions>({
   config: is.record,

@@ -63,6 +63,7 @@ export async function openLocation(
     embedded,
     txn: (work, options) => embedded.client.txn(work, options),
     snapshot: (options) => embedded.client.snapshot(options),
+    import: (pairs, options) => embedded.client.import(pairs, options),
     changes: (options) => embedded.client.changes(options),
     close: () => embedded.close(),
   }

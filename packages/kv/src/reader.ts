@@ -1,5 +1,5 @@
-import type { Snapshot as ClientSnapshot } from '@stratakv/client'
-import { defaultScanPageSize } from '@stratakv/client/internal'
+import type { Snapshot as ClientSnapshot, KeyValue } from '@stratakv/client'
+import { defaultScanPageSize, PageIterator, pagesOf } from '@stratakv/client/internal'
 import { InvalidArgumentError } from '@stratakv/core'
 import { checkArgument, is, type Shape } from '@stratakv/core/internal'
 import { clock } from './clock.ts'
@@ -213,27 +213,36 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
     return options.checkConflicts ? this.#readKeys : undefined
   }
 
-  async *#scan<T>(
+  #scan<T>(
     range: ByteRange,
-    { reverse, signal, limit = Number.POSITIVE_INFINITY }: ListOptions,
+    options: ListOptions,
     conflictKeys: Uint8Array[] | undefined,
     convert: Convert<Value, K, T>,
   ): AsyncGenerator<T, void, undefined> {
+    return new PageIterator(this.#scanPages(range, options), ({ key, value }) => {
+      conflictKeys?.push(key)
+      return convert(this.layout, key, value)
+    })
+  }
+
+  async *#scanPages(
+    range: ByteRange,
+    { reverse, signal, limit = Number.POSITIVE_INFINITY }: ListOptions,
+  ): AsyncGenerator<readonly KeyValue[], void, undefined> {
     let release: (() => void) | undefined = clock.keepAlive()
     try {
       const { source, nowMs } = await this.view(signal)
       if (limit === 0 || range.start.compare(range.end) >= 0) return
       const options = { signal, pageSize: Math.min(Math.max(limit, minScanPageSize), defaultScanPageSize) }
-      let count = 0
-      for await (const { key, value } of reverse ? source.reverseScan(range, options) : source.scan(range, options)) {
-        if (isExpired(value, nowMs)) continue
-        conflictKeys?.push(key)
+      let remainingCount = limit
+      for await (const pairs of pagesOf(reverse ? source.reverseScan(range, options) : source.scan(range, options))) {
+        const page = pairs.filter(({ value }) => !isExpired(value, nowMs) && remainingCount-- > 0)
         // An abandoned iterator must not keep the process alive.
         release()
         release = undefined
-        yield convert(this.layout, key, value)
+        yield page
+        if (remainingCount <= 0) return
         release = clock.keepAlive()
-        if (++count === limit) return
       }
     } finally {
       release?.()

@@ -59,13 +59,14 @@ export function formatVersion(version: Timestamp): string {
 }
 
 const unversioned = formatVersion(0n)
-const versionBuffer = Buffer.alloc(8)
+const hexPairs = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
 
 /** The version of a stored value, as {@link formatVersion} formats it. */
 export function versionOf(bytes: Uint8Array): string {
   if (bytes[0] !== headerMarker || bytes.length < versionEnd) return unversioned
-  for (let at = 0; at < 8; at++) versionBuffer[at] = bytes[2 + at]!
-  return versionBuffer.toString('hex')
+  let version = ''
+  for (let at = 2; at < versionEnd; at++) version += hexPairs[bytes[at]!]
+  return version
 }
 
 /** Returns `undefined` for a missing value, and for any value without a valid expiry. */

@@ -1,14 +1,16 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import type { Snapshot as ClientSnapshot } from '@stratakv/client'
+import type { Snapshot as ClientSnapshot, ImportOptions, KeyValue } from '@stratakv/client'
+import { iterableCheck } from '@stratakv/client/internal'
 import { InvalidArgumentError, type Timestamp } from '@stratakv/core'
 import { checkArgument, is, type Shape } from '@stratakv/core/internal'
+import { clock } from './clock.ts'
 import { type Codec, codecCheck, type UniversalCodec } from './codec.ts'
 import { type Attempt, type Connection, viewOf } from './connection.ts'
 import { VersionMismatchError } from './errors.ts'
 import type { Key, KeyPrefix } from './key.ts'
-import { Layout } from './layout.ts'
+import { type Entry, Layout } from './layout.ts'
 import { type CallOptions, callOptionsCheck, callShape, Reader, type ReadView } from './reader.ts'
-import { isExpired, versionOf } from './record.ts'
+import { encodeRecord, expiryOf, isExpired, payloadOf, versionOf } from './record.ts'
 import { type Watch, type WatchOptions, watch, watchOptionsCheck } from './watch.ts'
 
 export interface SubspaceOptions<Value = unknown> {
@@ -54,6 +56,18 @@ const writeOptionsCheck = is.options<WriteOptions>(writeShape)
 const setWriteOptionsCheck = is.options<SetOptions & WriteOptions>({ ...setShape, ...writeShape })
 const incrementOptionsCheck = is.options<SetOptions & CallOptions>({ ...setShape, ...callShape })
 const amountCheck = is.integer(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)
+const importOptionsCheck = is.options<Omit<ImportOptions, 'commit'>>({
+  ...callShape,
+  sortBufferBytes: is.integer(1),
+  concurrency: is.integer(1),
+  onProgress: is.function,
+})
+const importEntryCheck = is.object<Entry>({
+  key: is.array,
+  value: () => undefined,
+  version: is.optional(is.string),
+  expiresAtMs: is.optional(is.unsigned),
+})
 const subspaceOptionsCheck = is.options<SubspaceOptions>({
   codec: codecCheck,
   schema: is.satisfying(
@@ -170,6 +184,57 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
         position = await transact((attempt) => deleteBatch(attempt, from))
       }
     })
+  }
+
+  /**
+   * Sets any number of keys, much faster than transactions on unsorted keys would, and resolves to the number of entries
+   * read. They may be in any order, and the last value of a key wins. The result of a `list` is a valid input: `expiresAtMs`
+   * is kept, and each key gets a new `version`.
+   *
+   * **An import is not atomic.** It commits up to 2,048 keys at a time, in no particular order. Readers see it in part,
+   * and an error leaves it in part. Repeating it is harmless.
+   */
+  async import(
+    entries: Iterable<Omit<Entry<Value, K>, 'version'>> | AsyncIterable<Omit<Entry<Value, K>, 'version'>>,
+    options?: Omit<ImportOptions, 'commit'>,
+  ): Promise<number> {
+    checkArgument('entries', entries, iterableCheck)
+    checkArgument('options', options, importOptionsCheck)
+    const [connection, layout] = [this.#connection, this.layout]
+    connection.checkWritable()
+    async function* encode() {
+      let index = 0
+      for await (const entry of entries) {
+        const name = `entries[${index++}]`
+        checkArgument(name, entry, importEntryCheck)
+        const key = layout.encodeKey(`${name}.key`, entry.key)
+        yield {
+          key,
+          value: encodeRecord({
+            payload: layout.encodeValue(entry.value),
+            version: 0n,
+            expiresAtMs: entry.expiresAtMs,
+          }),
+        }
+      }
+    }
+    const commit = (pairs: readonly KeyValue[]) =>
+      connection.write(
+        pairs.map(({ key }) => key),
+        options?.signal,
+        (transact) =>
+          transact((attempt) => {
+            for (const { key, value } of pairs) {
+              const expiresAtMs = expiryOf(value)
+              attempt.set(
+                Buffer.from(key.buffer, key.byteOffset, key.length),
+                payloadOf(value),
+                expiresAtMs === undefined ? undefined : expiresAtMs - attempt.nowMs,
+              )
+            }
+          }),
+      )
+    return await connection.backend.import(encode(), { ...options, commit }).finally(clock.keepAlive())
   }
 
   /**

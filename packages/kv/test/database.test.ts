@@ -354,7 +354,7 @@ describe('TTL', () => {
     let failureCount = 0
     const errors: Error[] = []
     const txn = () => Promise.reject(new Error(`failure ${++failureCount}`))
-    const backend = { txn, snapshot: () => node.snapshot(), changes: () => node.changes() }
+    const backend = { txn, snapshot: () => node.snapshot(), changes: () => node.changes(), import: txn }
     await using _db = await open(backend, { sweepIntervalMs: 1, onSweepError: (error) => errors.push(error) })
     await expect.poll(() => failureCount).toBeGreaterThan(2)
     expect(errors).toEqual([new Error('failure 1')])

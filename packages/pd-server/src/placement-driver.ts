@@ -72,6 +72,7 @@ import { RegionLabeler } from './schedule/region-labeler.ts'
 import { type ReplicationProgress, replicationProgress } from './schedule/replication.ts'
 import { RuleManager } from './schedule/rule-manager.ts'
 import { SerialQueue } from './serial-queue.ts'
+import { splitRegionsAt } from './service/region-splits.ts'
 import { isStoreReachable, type StoreHeartbeatStats, type StoreRecord, storeLimit, storeStateName } from './stores.ts'
 import { testedTidbVersion, watchTidbServers } from './tidb-servers.ts'
 import { openTso, type TsoService } from './tso-service.ts'
@@ -585,6 +586,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    */
   get routes(): RegionRoutes {
     return this.#regions.routes
+  }
+
+  async splitAndScatterRegions(keys: readonly Uint8Array[]): Promise<void> {
+    this.coordinator.scatter((await splitRegionsAt(this, this.clock, keys)).ids, '')
   }
 
   async regionByKey(key: Uint8Array): Promise<RegionWithLeader | undefined> {

@@ -8,6 +8,8 @@ export class CommandError extends CodedError<
   | 'STRATAKV_FLAG_CONFLICT'
   /** A value cannot be read from, or written to, a file or a standard stream. */
   | 'STRATAKV_VALUE_IO'
+  /** A line of an import is invalid. Earlier lines may have been written. */
+  | 'STRATAKV_IMPORT_LINE'
   /** A shell transaction failed, or a command does not fit the transaction's state. */
   | 'STRATAKV_SHELL_TRANSACTION'
   /** The cluster has no such store. */

@@ -7,6 +7,7 @@ import { dashboardCommand } from './dashboard-command.ts'
 import { keyCommands } from './data-command.ts'
 import { doctorCommand } from './doctor-command.ts'
 import { drainCommand } from './drain-command.ts'
+import { importCommand } from './import-command.ts'
 import { keyspaceCommand } from './keyspace-command.ts'
 import { locksCommand } from './locks-command.ts'
 import { pdCommand } from './pd-command.ts'
@@ -32,6 +33,7 @@ const program = new Command('stratakv')
   .addCommand(playgroundCommand())
   .addCommand(backupCommand())
   .addCommand(restoreCommand())
+  .addCommand(importCommand())
   .addCommand(doctorCommand())
   .addCommand(recoverCommand())
   .addCommand(topCommand())

@@ -125,3 +125,23 @@ it.for([1, 2] as const)('shares its data with @stratakv/kv in API V%i', { tags: 
   await cli('put', 'test', 'value')
   expect(await served.txn((txn) => txn.get('test'))).toBeDefined()
 })
+
+it('`import` loads JSON lines, including those of `scan --json`, and names an invalid line', {
+  tags: 'long',
+}, async () => {
+  const lines = [
+    '{"key":["imported",2],"value":{"name":"Ada"}}',
+    '',
+    '{"key":["imported",1],"value":[1],"expiresAt":"2100-01-01T00:00:00.000Z"}',
+  ]
+  expect(await run(['import'], lines.join('\n'))).toMatchObject({ code: 0, stdout: 'imported 2 keys\n' })
+  await using db = await open(`tikv://${node.pd}`)
+  const expected = [{ value: [1], expiresAtMs: Date.UTC(2100, 0) }, { value: { name: 'Ada' } }]
+  expect((await db.page(['imported'])).entries).toMatchObject(expected)
+  const { stdout } = await run(['scan', '["imported"]', '--json'])
+  await db.clear(['imported'])
+  await run(['import'], stdout)
+  expect((await db.page(['imported'])).entries).toMatchObject(expected)
+  for (const line of ['{"key":"a"}', '{"key":"a","value":1,"ttl":1}', '{"key":"a","value":9007199254740993}', 'text'])
+    expect(await run(['import'], `\n${line}`)).toMatchObject({ code: 1, stderr: expect.stringContaining('line 2: ') })
+})

@@ -3,6 +3,7 @@ import { InvalidArgumentError } from '@stratakv/core'
 import { checkArgument } from '@stratakv/core/internal'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
+import { PageIterator } from '../page-iterator.ts'
 import type { KeyValue } from '../raw-options.ts'
 import { bufferedScan } from './buffered-scan.ts'
 import type { CommitOptions } from './committer.ts'
@@ -11,7 +12,7 @@ import { TransactionFinishedError, UndeterminedCommitError } from './errors.ts'
 import { defaultMemBufferLimits, MemBuffer, type MemBufferLimits } from './mem-buffer.ts'
 import { Snapshot } from './snapshot.ts'
 import { SnapshotReads } from './snapshot-reads.ts'
-import { scanPairs, type TxnScanOptions, validScanOptions } from './snapshot-scan.ts'
+import { scanPages, type TxnScanOptions, validScanOptions } from './snapshot-scan.ts'
 import { type TxnCallOptions, type TxnEnv, validCallOptions } from './txn-env.ts'
 
 /** Matches TiDB's default for `innodb_lock_wait_timeout`. */
@@ -102,14 +103,14 @@ export abstract class BaseTransaction implements AsyncDisposable {
   scan(range: KeyRangeInput = {}, options?: TxnScanOptions): AsyncGenerator<KeyValue, void, undefined> {
     const keyRange = toByteRange(this.env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
-    return this.#scan(keyRange, { ...options, reverse: false })
+    return new PageIterator(this.#scanPages(keyRange, { ...options, reverse: false }), (pair) => pair)
   }
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
   reverseScan(range: KeyRangeInput = {}, options?: TxnScanOptions): AsyncGenerator<KeyValue, void, undefined> {
     const keyRange = toByteRange(this.env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
-    return this.#scan(keyRange, { ...options, reverse: true })
+    return new PageIterator(this.#scanPages(keyRange, { ...options, reverse: true }), (pair) => pair)
   }
 
   /**
@@ -212,13 +213,13 @@ export abstract class BaseTransaction implements AsyncDisposable {
     if (this.#state !== 'active') throw new TransactionFinishedError(this.startTs, this.#state)
   }
 
-  async *#scan(
+  async *#scanPages(
     keyRange: KeyRange,
     options: TxnScanOptions & { readonly reverse: boolean },
-  ): AsyncGenerator<KeyValue, void, undefined> {
+  ): AsyncGenerator<readonly KeyValue[], void, undefined> {
     this.checkActive()
     yield* bufferedScan(this.buffer, keyRange, options, (scanOptions) =>
-      scanPairs(this.env, this.#reads, keyRange, { ...scanOptions, reverse: options.reverse }),
+      scanPages(this.env, this.#reads, keyRange, { ...scanOptions, reverse: options.reverse }),
     )
   }
 }

@@ -1,18 +1,19 @@
 import { compareBytes, emptyBytes, type KeyRange } from '@stratakv/core'
+import { PageIterator } from '../page-iterator.ts'
 import type { KeyValue } from '../raw-options.ts'
 import type { BufferedEntry, MemBuffer } from './mem-buffer.ts'
 import { defaultScanPageSize, type TxnScanOptions } from './snapshot-scan.ts'
 
 /**
- * Scans the stored pairs, merged with the transaction's buffered writes as of the start of the scan. `scanStored` scans
+ * Scans the stored pairs in pages, merged with the transaction's buffered writes as of the start of the scan. `scanStored` scans
  * the transaction's snapshot with the given options.
  */
 export async function* bufferedScan(
   buffer: MemBuffer,
   range: KeyRange,
   options: TxnScanOptions & { readonly reverse: boolean },
-  scanStored: (options: TxnScanOptions) => AsyncGenerator<KeyValue, void, undefined>,
-): AsyncGenerator<KeyValue, void, undefined> {
+  scanStored: (options: TxnScanOptions) => AsyncGenerator<readonly KeyValue[], void, undefined>,
+): AsyncGenerator<readonly KeyValue[], void, undefined> {
   const writes = buffer.range(range.start, range.end)
   if (writes.length === 0) {
     yield* scanStored(options)
@@ -23,9 +24,10 @@ export async function* bufferedScan(
   // Buffered deletes hide stored pairs, so the limit is applied after the merge.
   let remainingCount = limit ?? Number.POSITIVE_INFINITY
   if (remainingCount === 0) return
-  const storedPairs = scanStored({ keyOnly, signal, pageSize: Math.min(pageSize, remainingCount + writes.length) })
+  const storedPages = scanStored({ keyOnly, signal, pageSize: Math.min(pageSize, remainingCount + writes.length) })
+  const storedPairs = new PageIterator(storedPages, (pair) => pair)
   for await (const pair of mergeBufferedWrites(writes, storedPairs, { reverse, keyOnly })) {
-    yield pair
+    yield [pair]
     if (--remainingCount === 0) return
   }
 }

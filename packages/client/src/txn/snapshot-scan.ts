@@ -37,15 +37,15 @@ const scanKind = { name: 'txn_scan', isWrite: false }
 type DirectedScanOptions = TxnScanOptions & { readonly reverse: boolean }
 
 /**
- * Scans `range` and yields its pairs, as copies that the caller owns. Each page is a separate call with its own backoff
+ * Scans `range` and yields its pairs in pages. The caller owns them. Each page is a separate call with its own backoff
  * budget.
  */
-export async function* scanPairs(
+export async function* scanPages(
   env: TxnEnv,
   reads: SnapshotReads,
   range: KeyRange,
   options: DirectedScanOptions,
-): AsyncGenerator<KeyValue, void, undefined> {
+): AsyncGenerator<readonly KeyValue[], void, undefined> {
   const scan = new SnapshotScan(env.regions, reads, range, options)
   for (;;) {
     const page = await env.call(scanKind, options.signal, async (scope) => {
@@ -54,7 +54,8 @@ export async function* scanPairs(
       return pairs
     })
     if (page === undefined) return
-    for (const { key, value } of page) yield { key: env.bytes.toOwned(key), value: env.bytes.toOwned(value) }
+    // A store decodes the keys for each response, so only the values can be its own.
+    yield page.map(({ key, value }) => ({ key, value: env.bytes.toOwned(value) }))
   }
 }
 
@@ -105,7 +106,7 @@ class SnapshotScan {
       }
       const { pairs } = result
       this.#pageSize.observe(pairs)
-      const page = await this.#rereadLockedKeys(scope, pairs)
+      const page = pairs.some(({ error }) => error !== undefined) ? await this.#rereadLockedKeys(scope, pairs) : pairs
       if (pairs.length < limit) this.#advancePastRegion(region)
       else this.#advancePastKey(pairs.at(-1)!)
       if (page.length === 0) continue
@@ -156,7 +157,6 @@ class SnapshotScan {
   /** Locked keys are returned without a value, so they are read again after their locks are resolved. */
   async #rereadLockedKeys(scope: CallScope, pairs: readonly kvrpcpb.KvPair[]): Promise<KeyValue[]> {
     const locks = pairs.flatMap(({ error }) => (error === undefined ? [] : [this.#reads.extractLock(error)]))
-    if (locks.length === 0) return pairs.map(({ key, value }) => ({ key, value }))
     await this.#reads.resolveReadLocks(scope, locks)
     const values = await this.#reads.batchGet(
       scope,

@@ -1,10 +1,11 @@
 import { chain, type Timestamp } from '@stratakv/core'
 import { checkArgument } from '@stratakv/core/internal'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
+import { PageIterator } from '../page-iterator.ts'
 import type { KeyValue } from '../raw-options.ts'
 import { keyToString } from './key-to-string.ts'
 import type { SnapshotReads } from './snapshot-reads.ts'
-import { scanPairs, type TxnScanOptions, validScanOptions } from './snapshot-scan.ts'
+import { scanPages, type TxnScanOptions, validScanOptions } from './snapshot-scan.ts'
 import { type TxnCallOptions, type TxnEnv, validCallOptions } from './txn-env.ts'
 
 /**
@@ -62,14 +63,14 @@ export class Snapshot {
   scan(range: KeyRangeInput = {}, options?: TxnScanOptions): AsyncGenerator<KeyValue, void, undefined> {
     const keyRange = toByteRange(this.#env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
-    return scanPairs(this.#env, this.#reads, keyRange, { ...options, reverse: false })
+    return new PageIterator(scanPages(this.#env, this.#reads, keyRange, { ...options, reverse: false }), (pair) => pair)
   }
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
   reverseScan(range: KeyRangeInput = {}, options?: TxnScanOptions): AsyncGenerator<KeyValue, void, undefined> {
     const keyRange = toByteRange(this.#env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
-    return scanPairs(this.#env, this.#reads, keyRange, { ...options, reverse: true })
+    return new PageIterator(scanPages(this.#env, this.#reads, keyRange, { ...options, reverse: true }), (pair) => pair)
   }
 }
 

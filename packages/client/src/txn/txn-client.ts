@@ -11,12 +11,14 @@ import { withDefaults } from '@stratakv/core/internal'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import { CallRunner } from '../call-runner.ts'
 import type { CallScopeFactory } from '../call-scope.ts'
+import type { KeyValue } from '../raw-options.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import { BackgroundTasks, type BackgroundTasksOptions, defaultBackgroundTasksOptions } from './background-tasks.ts'
 import type { TransactionOptions } from './base-transaction.ts'
 import { TransactionFinishedError } from './errors.ts'
 import { FastCommitGate } from './fast-commit-gate.ts'
 import { fetchTimestamp } from './fetch-timestamp.ts'
+import { Importer, type ImporterDeps, type ImportInput, type ImportOptions } from './importer.ts'
 import { isRetryableTxnError } from './key-error.ts'
 import { type KeyVersions, readVersions } from './key-versions.ts'
 import { defaultLockResolverOptions, LockResolver, type LockResolverOptions } from './lock-resolver.ts'
@@ -198,6 +200,18 @@ export class TxnClient {
         await retryScope.backoff('txn-lock-fast', error)
       }
     }
+  }
+
+  /** See `TikvClient.import`. */
+  import(pairs: ImportInput, options: ImportOptions, toBoundary: ImporterDeps['toBoundary']): Promise<number> {
+    const putAll = (batch: readonly KeyValue[]) =>
+      this.run(
+        (txn) => {
+          for (const { key, value } of batch) txn.put(key, value)
+        },
+        { signal: options.signal },
+      )
+    return new Importer({ ...this.#env, toBoundary }, { ...options, commit: options.commit ?? putAll }).run(pairs)
   }
 
   /** See `TikvClient.versions`. */

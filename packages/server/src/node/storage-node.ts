@@ -1,6 +1,7 @@
 import type {
   Changes,
   ChangesOptions,
+  ImportOptions,
   RawClient,
   RunOptions,
   Snapshot,
@@ -115,6 +116,11 @@ export class StorageNode implements AsyncDisposable {
     return this.store.client.txn(work, options)
   }
 
+  /** Writes any number of transactional keys, not atomically. See `TikvClient.import`. */
+  import(pairs: Parameters<EmbeddedClientApi['import']>[0], options?: ImportOptions): Promise<number> {
+    return this.store.client.import(pairs, options)
+  }
+
   /** Begins a transaction that the caller commits or rolls back. */
   begin<Mode extends TransactionMode = 'optimistic'>(options?: RunOptions<Mode>): Promise<TransactionByMode[Mode]> {
     return this.store.client.begin(options)
@@ -136,7 +142,7 @@ export class StorageNode implements AsyncDisposable {
   }
 
   /**
-   * Returns a client (`raw`, `txn`, `begin`, `snapshot` and `changes`) that is scoped to the keyspace `name`. With API
+   * Returns a client (`raw`, `txn`, `begin`, `snapshot`, `import` and `changes`) that is scoped to the keyspace `name`. With API
    * V2, the node's own methods use the keyspace `DEFAULT`. Repeated calls with the same name return the same object,
    * which is closed with the node.
    *

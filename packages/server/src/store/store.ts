@@ -25,7 +25,10 @@ import type { RangeScan, Storage, StoreGeneration } from '@stratakv/storage'
 import type { CommandRequest, LockManager, SlowCommandLog } from '@stratakv/tikv-service'
 
 /** The in-process RawKV and transaction API. After the node has closed, calls fail with ClosedError. */
-export type EmbeddedClientApi = Pick<TikvClient, 'raw' | 'txn' | 'begin' | 'snapshot' | 'changes' | 'versions'>
+export type EmbeddedClientApi = Pick<
+  TikvClient,
+  'raw' | 'txn' | 'begin' | 'snapshot' | 'changes' | 'versions' | 'import'
+>
 
 /** What `Store.scanRanges` reads. */
 export interface RangeScanOptions extends CommandRequest {

@@ -1,0 +1,152 @@
+import { compareBytes, equalBytes, KiB, MiB, type PlacementDriver } from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core/internal'
+import { encodeBytes } from '@stratakv/wasm'
+import { ByteSlab, type Bytes, bytesInputCheck } from '../bytes.ts'
+import type { KeyValue } from '../raw-options.ts'
+import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
+
+export interface ImportOptions extends TxnCallOptions {
+  /** How much of the input is read and sorted before it is written, in bytes of memory. Default: 64 MiB. */
+  readonly sortBufferBytes?: number | undefined
+  /** The number of transactions in flight. Default: 4. */
+  readonly concurrency?: number | undefined
+  /** Called after each transaction with the number of input pairs that are committed, and their size in bytes. */
+  readonly onProgress?: ((progress: { readonly count: number; readonly bytes: number }) => void) | undefined
+  /** Writes sorted pairs of one region, and resolves when they are committed. Default: one transaction that puts them. */
+  readonly commit?: ((pairs: readonly KeyValue[]) => Promise<unknown>) | undefined
+}
+
+type Pair = { readonly key: Bytes; readonly value: Bytes }
+export type ImportInput = Iterable<Pair> | AsyncIterable<Pair>
+
+export interface ImporterDeps extends Pick<TxnEnv, 'regions' | 'call'> {
+  readonly placementDriver: Pick<PlacementDriver, 'stores' | 'splitAndScatterRegions'>
+  /** Converts an encoded key of the client to a region boundary. */
+  toBoundary(key: Uint8Array): Uint8Array
+}
+
+export const validImportOptions = is.options<ImportOptions>({
+  signal: is.abortSignal,
+  sortBufferBytes: is.integer(1),
+  concurrency: is.integer(1, 256),
+  onProgress: is.function,
+  commit: is.function,
+})
+export const iterableCheck = is.satisfying(
+  'an iterable or an async iterable',
+  (value) => typeof value === 'object' && value !== null && (Symbol.iterator in value || Symbol.asyncIterator in value),
+)
+const pairCheck = is.object<Pair>({ key: bytesInputCheck, value: bytesInputCheck })
+
+/** Half the limits of one-phase commit, which leaves room for what `commit` may add. */
+const maxBatchCount = 2048
+const maxBatchBytes = KiB(512)
+/** Memory per pair, besides its bytes. */
+const pairOverheadBytes = 250
+/** A region that is about to get more than this is split first. PD would merge smaller ones again. */
+const splitBytes = MiB(20)
+const locateKind = { name: 'txn_import', isWrite: false }
+
+const bytesOf = ({ key, value }: KeyValue) => key.length + value.length
+
+/** One call of `TikvClient.import`. */
+export class Importer {
+  readonly #deps: ImporterDeps
+  readonly #options: ImportOptions & { readonly commit: NonNullable<ImportOptions['commit']> }
+  #progress = { count: 0, bytes: 0 }
+
+  constructor(deps: ImporterDeps, options: ImportOptions & { readonly commit: NonNullable<ImportOptions['commit']> }) {
+    this.#deps = deps
+    this.#options = options
+  }
+
+  async run(input: ImportInput): Promise<number> {
+    const { sortBufferBytes = MiB(64), signal } = this.#options
+    const slab = new ByteSlab()
+    const pairs: KeyValue[] = []
+    let [count, bufferedBytes] = [0, 0]
+    for await (const pair of input) {
+      checkArgument(`pairs[${count++}]`, pair, pairCheck)
+      pairs.push({ key: slab.copy(pair.key), value: slab.copy(pair.value) })
+      bufferedBytes += pairOverheadBytes + bytesOf(pairs.at(-1)!)
+      if (bufferedBytes < sortBufferBytes && !signal?.aborted) continue
+      await this.#write(pairs.splice(0))
+      bufferedBytes = 0
+    }
+    await this.#write(pairs)
+    return count
+  }
+
+  async #write(pairs: KeyValue[]): Promise<void> {
+    const { concurrency = 4, commit, onProgress } = this.#options
+    // The sort is stable, so the last of equal keys comes last.
+    pairs.sort((left, right) => compareBytes(left.key, right.key))
+    await this.#splitRegions(pairs)
+    const inFlight = new Set<Promise<unknown>>()
+    const failures: unknown[] = []
+    const commitBatch = async (batch: readonly KeyValue[], next: KeyValue | undefined) => {
+      const lastOfEach = batch.filter(({ key }, index) => {
+        const following = batch[index + 1] ?? next
+        return following === undefined || !equalBytes(key, following.key)
+      })
+      if (lastOfEach.length > 0) await commit(lastOfEach)
+      const { count, bytes } = this.#progress
+      this.#progress = { count: count + batch.length, bytes: batch.reduce((sum, pair) => sum + bytesOf(pair), bytes) }
+      onProgress?.(this.#progress)
+    }
+    try {
+      for (let start = 0, end = 0; start < pairs.length && failures.length === 0; start = end) {
+        let bytes = bytesOf(pairs[start]!)
+        for (end = start + 1; end < pairs.length && end - start < maxBatchCount; end++) {
+          bytes += bytesOf(pairs[end]!)
+          if (bytes > maxBatchBytes) break
+        }
+        end = await this.#endOfRegion(pairs, start, end)
+        const done = commitBatch(pairs.slice(start, end), pairs[end])
+          .catch((error) => failures.push(error))
+          .finally(() => inFlight.delete(done))
+        inFlight.add(done)
+        if (inFlight.size >= concurrency) await Promise.race(inFlight)
+      }
+    } finally {
+      await Promise.all(inFlight)
+    }
+    if (failures.length > 0) throw failures[0]
+  }
+
+  /** Returns the index of the first pair before `end` that is not in the region of the pair at `start`, or else `end`. */
+  async #endOfRegion(pairs: readonly KeyValue[], start: number, end: number): Promise<number> {
+    const { regions, call } = this.#deps
+    const keyAt = (index: number) => encodeBytes(pairs[index]!.key)
+    const { endKey } = await call(locateKind, this.#options.signal, (scope) => regions.locate(scope, keyAt(start)))
+    let [low, high] = [start + 1, end]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (endKey.length === 0 || compareBytes(keyAt(middle), endKey) < 0) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+
+  /** Spreads the writes over the stores. With one store, more regions would only cost later transactions their 1PC. */
+  async #splitRegions(pairs: readonly KeyValue[]): Promise<void> {
+    const { placementDriver, toBoundary } = this.#deps
+    const keys: Uint8Array[] = []
+    for (let index = 0; index < pairs.length; ) {
+      const end = await this.#endOfRegion(pairs, index, pairs.length)
+      for (let bytes = 0; index < end; index++) {
+        bytes += pairOverheadBytes + bytesOf(pairs[index]!)
+        if (bytes < splitBytes) continue
+        keys.push(toBoundary(encodeBytes(pairs[index]!.key)))
+        bytes = 0
+      }
+    }
+    if (keys.length === 0) return
+    try {
+      if ((await placementDriver.stores({ includeTombstones: false })).length > 1)
+        await placementDriver.splitAndScatterRegions?.(keys)
+    } catch {
+      // The stores then split the regions as they grow, and PD balances them later.
+    }
+  }
+}

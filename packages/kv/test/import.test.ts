@@ -1,0 +1,33 @@
+import { open, ReadOnlyError } from '@stratakv/kv'
+import { expect, it } from 'vitest'
+import { z } from 'zod'
+import { collect, openDatabase } from './open-database.ts'
+
+it('copies a list with its expiry times, and gives each key a later version', async () => {
+  const { db, advance, storedKeyCount } = await openDatabase()
+  const [source, target] = [db.subspace(['source']), db.subspace(['target'])]
+  await source.set(['session'], 'expires', { ttlMs: 3_600_000 })
+  await source.set(['user', 1], { name: 'Ada' })
+  const version = await target.set(['user', 1], 'replaced')
+  expect(await target.import(source.list())).toBe(2)
+  const copied = await collect(target.list())
+  const withoutVersion = ({ version: _, ...entry }: { version: string }) => entry
+  expect(copied.map(withoutVersion)).toEqual((await collect(source.list())).map(withoutVersion))
+  expect(copied[1]!.version > version).toBe(true)
+  // Each session has an entry in the expiry index.
+  expect(await storedKeyCount()).toBe(6)
+  await advance(3_600_000)
+  expect(await target.get(['session'])).toBeUndefined()
+})
+
+it('validates keys, values and options, and needs a writable database', async () => {
+  const { db, node } = await openDatabase()
+  const numbers = db.subspace(['numbers'], { schema: z.number() })
+  await expect(numbers.import([{ key: [1], value: 'one' as never }])).rejects.toThrow('schema')
+  await expect(numbers.import([{ key: [0.5], value: 1 }])).rejects.toThrow('entries[0].key[0]')
+  await expect(numbers.import([{ key: [1], value: 1, ttlMs: 5 } as never])).rejects.toThrow('ttlMs')
+  await expect(numbers.import([], { commit() {} } as never)).rejects.toThrow('commit')
+  await using readOnly = await open(node, { readOnly: true })
+  await expect(readOnly.import([])).rejects.toThrow(ReadOnlyError)
+  expect(await db.count()).toBe(0)
+})

@@ -1,0 +1,84 @@
+import { connect } from '@stratakv/client/grpc'
+import { emptyBytes, KiB } from '@stratakv/core'
+import { PlacementDriverNode, StorageNode } from '@stratakv/server'
+import { encodeBytes } from '@stratakv/wasm'
+import { expect, it } from 'vitest'
+import { becomesVoter, fastReplication, inMemory } from '../support/composition.ts'
+
+const text = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toString()
+
+it('commits each region in one phase, and keeps the last value of a key across batches and chunks', async () => {
+  await using node = await StorageNode.open({ config: { 'storage.engine': 'memory', 'storage.api-version': 1 } })
+  const keyOf = (index: number) => `key ${1000 + ((index * 7919) % 500)}`
+  await node.import(Array.from({ length: 10 }, (_, index) => ({ key: keyOf(index), value: 'old' })))
+  await node.placementDriver.splitAndScatterRegions!([
+    encodeBytes(Buffer.from('key 1100')),
+    encodeBytes(Buffer.from('key 1333')),
+  ])
+  // The client learns of the new regions.
+  for (const key of ['key 1000', 'key 1200', 'key 1400']) await (await node.snapshot()).get(key)
+  let lockCount = 0
+  node.store.observe({
+    onWrite(_, { changes }) {
+      lockCount += changes.filter(({ cf }) => cf === 'lock').length
+    },
+  })
+  const pairs = Array.from({ length: 12_000 }, (_, index) => ({ key: keyOf(index), value: `${index}` }))
+  const counts: number[] = []
+  const onProgress = ({ count }: { count: number }) => counts.push(count)
+  expect(await node.import(pairs, { sortBufferBytes: KiB(2000), onProgress })).toBe(12_000)
+  const stored = new Map<unknown, unknown>()
+  for await (const { key, value } of (await node.snapshot()).scan()) stored.set(text(key), text(value))
+  expect(stored).toEqual(new Map(pairs.map(({ key, value }) => [key, value])))
+  expect([node.store.regions.length, lockCount, counts.at(-1)]).toEqual([3, 0, 12_000])
+})
+
+it('stops at an invalid pair, a failed commit or an abort, with no write in flight', async () => {
+  await using node = await StorageNode.open({ config: { 'storage.engine': 'memory' } })
+  const pairs = Array.from({ length: 20_000 }, (_, index) => ({ key: `${index}`, value: '' }))
+  await expect(node.import([pairs[0]!, { key: 1 as never, value: '' }])).rejects.toThrow('pairs[1].key')
+  await expect(node.import('text' as never)).rejects.toThrow('iterable')
+  let [startedCount, endedCount] = [0, 0]
+  const commit = async () => {
+    if (startedCount++ === 2) throw new Error('no luck')
+    await node.txn(() => {})
+    endedCount++
+  }
+  await expect(node.import(pairs, { commit })).rejects.toThrow('no luck')
+  expect([startedCount - endedCount, startedCount < 10]).toEqual([1, true])
+  const stop = new AbortController()
+  const aborted = node.import(pairs, { signal: stop.signal, concurrency: 1, onProgress: () => stop.abort() })
+  await expect(aborted).rejects.toMatchObject({ name: 'CallAbortedError' })
+  expect(await (await node.snapshot()).get('9999')).toBeUndefined()
+})
+
+it('splits regions in advance and spreads them over the stores, in a keyspace', { tags: 'long' }, async () => {
+  await using pd = await PlacementDriverNode.open({ config: { ...inMemory, 'schedule.leader-schedule-limit': 0 } })
+  const { address } = await pd.serve()
+  const start = async () => {
+    const node = await StorageNode.open({
+      config: { ...inMemory, ...fastReplication, 'storage.api-version': 2, 'pd.endpoints': [address] },
+    })
+    await node.serve()
+    await becomesVoter(node)
+    return node
+  }
+  await using first = await start()
+  await using second = await start()
+  await using third = await start()
+  await using client = await connect({ pd: [address], keyspace: 'DEFAULT' })
+  const value = new Uint8Array(KiB(100))
+  const batches: number[] = []
+  // Nothing needs to be written to show the plan.
+  const commit = async (pairs: readonly unknown[]) => batches.push(pairs.length)
+  await client.import(
+    Array.from({ length: 630 }, (_, index) => ({ key: `row ${index}`, value })),
+    { commit },
+  )
+  const regions = await first.placementDriver.regionsInRange(emptyBytes, emptyBytes, 100)
+  const splitCount = regions.filter(({ region }) => text(region.startKey)!.includes('row')).length
+  expect([splitCount, batches.reduce((sum, count) => sum + count)]).toEqual([3, 630])
+  await expect
+    .poll(() => [first, second, third].filter(({ store }) => store.leaderRegions.length > 0).length)
+    .toBeGreaterThan(1)
+})
