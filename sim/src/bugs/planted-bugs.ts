@@ -34,6 +34,14 @@ export const plantedBugs: readonly PlantedBug[] = [
     extraChanges: [{ find: 'assert(this.#isRunning,', replacement: 'assert(true,' }],
   },
   {
+    name: 'deleted-range-hides-lock',
+    summary: 'a range of deleted keys is still skipped after a key in it has been locked',
+    file: 'mvcc/src/record-cache/deleted-ranges.ts',
+    find: "(cf !== 'lock' && cf !== 'write')",
+    replacement: "cf !== 'write'",
+    seedOptions: { features: ['queue-head'] },
+  },
+  {
     name: 'changes-lose-key-after-merge',
     summary:
       "a merged region keeps the target's resolved timestamp, which is higher than the timestamp of a lock in the source region",

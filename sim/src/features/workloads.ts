@@ -8,6 +8,7 @@ import { CounterWorkload } from '../workload/counter.ts'
 import { FutureReadsWorkload } from '../workload/future-reads.ts'
 import { LedgerWorkload } from '../workload/ledger.ts'
 import { ListAppendWorkload } from '../workload/list-append.ts'
+import { QueueHeadWorkload } from '../workload/queue-head.ts'
 import { RawChangeStreamWorkload } from '../workload/raw-change-stream.ts'
 import { RegisterWorkload } from '../workload/register.ts'
 import { TicketWorkload } from '../workload/ticket.ts'
@@ -54,6 +55,9 @@ export const workloadFeatures: readonly Feature[] = [
   // `duty` is the write skew test, and `changes` is the CDC test.
   createWorkloadFeature('duty', 0.1, () => new WriteSkewWorkload(), { txn: ['t/duty/1'] }),
   createWorkloadFeature('ticket', 0.1, () => new TicketWorkload(), { txn: ['t/next/1', 't/tick/'] }),
+  createWorkloadFeature('queue-head', 0.1, () => new QueueHeadWorkload(), {
+    txn: ['t/queue/', 't/queue/4', 't/queue/7'],
+  }),
   createWorkloadFeature('changes', 0.15, (random) => new ChangeStreamWorkload(random), feedSplitKeys),
   {
     name: 'abandoned-transactions',

@@ -1,5 +1,5 @@
 /** Few writes complete during one scan, so this is enough for almost all scans. */
-const capacity = 1024
+const maxRecentChanges = 1024
 
 /**
  * The keys of the last changes. What a scan has found in a snapshot may be cached only if no later write has touched it.
@@ -14,7 +14,7 @@ export class RecentChanges {
 
   add(key: Uint8Array, sequence: number): void {
     if (this.#changes !== undefined) {
-      const index = this.#count++ % capacity
+      const index = this.#count++ % maxRecentChanges
       this.addUnknown(this.#changes[index]?.sequence ?? 0)
       this.#changes[index] = { key: new Uint8Array(key), sequence }
     } else this.addUnknown(sequence)
@@ -31,7 +31,7 @@ export class RecentChanges {
     if (this.#unknownSequence > sequence) return undefined
     const keys: Uint8Array[] = []
     for (let index = this.#count - 1; index >= this.#count - this.#changes.length; index--) {
-      const change = this.#changes[index % capacity]!
+      const change = this.#changes[index % maxRecentChanges]!
       if (change.sequence <= sequence) break
       keys.push(change.key)
     }
