@@ -6,13 +6,18 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 
 it('encodes and decodes the keys of a prewrite, a batch get and a scan in WebAssembly', async () => {
   const called = new Set<string>()
-  const { WebAssembly } = globalThis as unknown as { WebAssembly: { Instance: new (...args: unknown[]) => { exports: object } } }
+  const { WebAssembly } = globalThis as unknown as {
+    WebAssembly: { Instance: new (...args: unknown[]) => { exports: object } }
+  }
   const { Instance } = WebAssembly
   vi.spyOn(WebAssembly, 'Instance').mockImplementation(
     class {
       readonly exports: object
       constructor(...args: unknown[]) {
-        const spyOn = ([name, value]: [string, unknown]) => [name, typeof value === 'function' ? (...given: unknown[]) => called.add(name) && value(...given) : value]
+        const spyOn = ([name, value]: [string, unknown]) => [
+          name,
+          typeof value === 'function' ? (...given: unknown[]) => called.add(name) && value(...given) : value,
+        ]
         this.exports = Object.fromEntries(Object.entries(new Instance(...args).exports).map(spyOn))
       }
     },
@@ -35,5 +40,9 @@ it('encodes and decodes the keys of a prewrite, a batch get and a scan in WebAss
   expect(await callsOf(async () => (await node.snapshot()).batchGet(keys))).toContain('encodeKeys')
   await node.store.engine.syncWal()
   expect(await callsOf(scan)).toContain('scanWrites')
-  expect(await callsOf(async () => { for await (const _ of (await node.snapshot()).reverseScan()); })).toContain('decodeKeys')
+  expect(
+    await callsOf(async () => {
+      for await (const _ of (await node.snapshot()).reverseScan());
+    }),
+  ).toContain('decodeKeys')
 })
