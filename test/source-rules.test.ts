@@ -33,7 +33,8 @@ const rules: readonly Rule[] = [
   {
     title: 'randomness comes from Random',
     banned: /\bMath\.random\b|\bgetRandomValues\b|\brandomBytes\b/,
-    except: ['packages/core/src/system-random.ts'],
+    // RocksDB does not run in the simulator.
+    except: ['packages/core/src/system-random.ts', 'packages/rocksdb-engine/src/unique-directory.ts'],
   },
   {
     title: 'errors are distinguished by class or code',

@@ -159,7 +159,17 @@ const txnMethods = {
 }
 
 const work = (txn: BaseTransaction) => txn.put('work', 'done')
+const pairs = arrayOf(record({ key: bytes, value: bytes }, 'key', 'value'))
+const iterablePairs = {
+  ...pairs,
+  allows: (value: unknown) =>
+    typeof value === 'object' && Symbol.iterator in Object(value) && pairs.allows([...(value as Iterable<unknown>)]),
+}
 const sharedMethods = {
+  import: method(
+    [iterablePairs, options({ sortBufferBytes: large, concurrency: count })],
+    (model, _, given: RawPair[]) => [...given].map(({ key, value }) => put(model, _, key, value)),
+  ),
   txn: method(
     [scalar((value) => typeof value === 'function', work), runOptions],
     (model, _, given: unknown) => given === work && put(model, _, 'work', 'done'),

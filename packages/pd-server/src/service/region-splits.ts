@@ -1,5 +1,11 @@
 import { type Clock, compareBytes, equalBytes, type RegionId, sleep } from '@stratakv/core'
-import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
+import type { RegionLookup } from '@stratakv/pd-scheduler'
+import type { Coordinator } from '../schedule/coordinator.ts'
+
+interface SplittingPd {
+  readonly regions: RegionLookup
+  readonly coordinator: Coordinator
+}
 
 /** Poll interval and timeout for requested splits (pd v6.1.0, server/schedule/region_splitter.go). */
 const splitPollIntervalMs = 100
@@ -10,7 +16,7 @@ const splitTimeoutMs = 60_000
  * that start at the keys.
  */
 export async function splitRegionsAt(
-  pd: EmbeddedPlacementDriver,
+  pd: SplittingPd,
   clock: Clock,
   keys: readonly Uint8Array[],
 ): Promise<{ ids: RegionId[]; finishedPercentage: number }> {
@@ -35,12 +41,12 @@ export async function splitRegionsAt(
   }
 }
 
-function regionStartingAt(pd: EmbeddedPlacementDriver, key: Uint8Array): RegionId | undefined {
+function regionStartingAt(pd: SplittingPd, key: Uint8Array): RegionId | undefined {
   const region = pd.regions.byKey(key)?.region
   return region !== undefined && equalBytes(region.startKey, key) ? region.id : undefined
 }
 
-function groupKeysByRegion(pd: EmbeddedPlacementDriver, keys: readonly Uint8Array[]): Map<RegionId, Uint8Array[]> {
+function groupKeysByRegion(pd: SplittingPd, keys: readonly Uint8Array[]): Map<RegionId, Uint8Array[]> {
   const keysByRegion = new Map<RegionId, Uint8Array[]>()
   for (const key of keys) {
     const id = pd.regions.byKey(key)?.region.id

@@ -36,9 +36,13 @@ it('reports what the components hold, and not their capacities', async () => {
   const keys = Array.from({ length: 500 }, (_, index) => `key ${index}`)
   // Raft Engine keeps the WASM memory of a batch of this size. That of a larger one counts only until the next GC.
   for (const key of ['large', 'large too']) await served.node.raw.put(key, new Uint8Array(MiB(2)).fill(1))
-  await served.node.txn((txn) => {
-    for (const key of keys) txn.put(key, new Uint8Array(1000))
-  })
+  // Two phases write enough Raft entries for the index to grow.
+  await served.node.txn(
+    (txn) => {
+      for (const key of keys) txn.put(key, new Uint8Array(1000))
+    },
+    { onePhaseCommit: false },
+  )
   await (await served.node.snapshot()).batchGet(keys)
   await served.node.store.engine.syncWal()
   const locking = await served.node.begin({ mode: 'pessimistic' })
