@@ -82,7 +82,7 @@ describe('a second node', { tags: 'long' }, () => {
     const text = await rejection(...anyPorts, '--data-dir', dataDir)
     expect(text).toContain(`data directory ${dataDir} is in use by`)
     expect(text).toContain(String(first.pid))
-    expect(text).toContain('storage.data-dir')
+    expect(text).toContain('use another directory')
     await expectAll(first, [])
     expect(await first.stop('SIGTERM')).toMatchObject({ code: 0 })
   })
