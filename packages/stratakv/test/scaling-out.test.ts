@@ -28,7 +28,7 @@ it('the guide "Scaling out" moves a directory to a server, and to clusters with 
   const expected = await entriesOf(embedded)
   await embedded.close()
 
-  const serve = new Runbook(command, 'Share the data between processes', guide)
+  const serve = new Runbook(command, 'Share the data between machines', guide)
   expect(serve.block('stratakv server')).toBe('stratakv server --data-dir "$DATA_DIR"\n')
   const source = await startNode({ command, flags: [...anyPorts, '--data-dir', DATA_DIR] })
   {
