@@ -108,14 +108,16 @@ export async function firstUseChecks({ directory, env, published }) {
     assert.equal((await project.readJson('data/STRATAKV')).engine, 'rocksdb')
     for (const [index, each] of [runtime, ['node'], runtime].entries())
       assert.match(await project.runProgram(counter('./data'), each), new RegExp(`^runs: ${index + 1}$`, 'm'))
-    // Two processes that both got the lock would corrupt the directory.
-    for (const [holder, other] of [
-      [runtime, ['node']],
-      [['node'], runtime],
+    for (const [owner, other, runs] of [
+      [runtime, ['node'], 4],
+      [['node'], runtime, 5],
     ])
-      await project.whileRunning(holding, holder, /opened/, () =>
-        assert.rejects(project.runProgram(counter('./data'), other), /DataDirectoryInUseError/),
-      )
+      await project.whileRunning(holding, owner, /opened/, async () => {
+        const ownerId = await project.readText('data/LOCK')
+        assert.match(await project.runProgram(counter('./data'), other), new RegExp(`^runs: ${runs}$`, 'm'))
+        // Two processes that both got the lock would corrupt the directory.
+        assert.equal(await project.readText('data/LOCK'), ownerId)
+      })
   }
 
   return [

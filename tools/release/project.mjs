@@ -52,8 +52,12 @@ export class Project {
     return existsSync(join(this.#options.cwd, path))
   }
 
+  readText(path) {
+    return readFile(join(this.#options.cwd, path), 'utf8')
+  }
+
   async readJson(path) {
-    return JSON.parse(await readFile(join(this.#options.cwd, path), 'utf8'))
+    return JSON.parse(await this.readText(path))
   }
 
   /** Saves a program as an ES module, and runs it with a runtime's command line. @returns its output */
