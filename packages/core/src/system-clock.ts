@@ -57,21 +57,23 @@ export function startTimer(
   keepsAlive: boolean,
   platform = platformTimers,
 ): Timer {
-  const deadline = platform.performance.now() + delayMs
+  // A browser rejects these functions as methods of another object.
+  const { setTimeout, clearTimeout, performance } = platform
+  const deadline = performance.now() + delayMs
   let handle = arm(delayMs)
 
   function arm(remainingMs: number): ReturnType<typeof setTimeout> {
-    const timeout = platform.setTimeout(check, Math.min(Math.ceil(remainingMs), maxTimeoutMs))
+    const timeout = setTimeout(check, Math.min(Math.ceil(remainingMs), maxTimeoutMs))
     return keepsAlive ? timeout : timeout.unref()
   }
 
   // The delay may not have elapsed yet: a system timer can fire a fraction of a millisecond early, and a long delay
   // needs several timers.
   function check(): void {
-    const remainingMs = deadline - platform.performance.now()
+    const remainingMs = deadline - performance.now()
     if (remainingMs > 0) handle = arm(remainingMs)
     else callback()
   }
 
-  return { cancel: () => platform.clearTimeout(handle) }
+  return { cancel: () => clearTimeout(handle) }
 }
