@@ -1,5 +1,5 @@
 import { compareBytes, type EngineIterator, type KeyRange, type MaybePromise } from '@stratakv/core'
-import { isVersionOf, type Steps, versionsEnd, wait } from '@stratakv/mvcc'
+import { isVersionOf, keyOf, PackedVersions, type Steps, versionsEnd, wait } from '@stratakv/mvcc'
 import type { ChangeRow } from './change-row.ts'
 
 /** An incremental scan: reads, page by page, a region's changes between a subscription's checkpoint and its start. */
@@ -23,8 +23,24 @@ export const maxPageBytes = 1024 * 1024
  */
 const seekBound = 8
 
-/** Moves the cursor past the remaining versions of `key`. */
-export function* skipVersions(cursor: EngineIterator, key: Uint8Array): Steps<void> {
+/**
+ * Moves the cursor, which is at a version up to the checkpoint, past that key or further, but not past any later change.
+ * Returns the number of records that it has passed in the engine's buffer.
+ *
+ * @param checkpoint a result of `timestampSuffix`
+ */
+export function* skipOldVersions(cursor: EngineIterator, checkpoint: Uint8Array): Steps<number> {
+  const packed = PackedVersions.at(cursor)
+  let count = 1
+  if (packed !== undefined) {
+    while (count < packed.count && packed.isVersioned(count) && packed.isAtOrBelow(count, checkpoint)) count++
+    cursor.skip!(count - 1)
+  }
+  yield* skipVersions(cursor, keyOf(cursor.key))
+  return count
+}
+
+function* skipVersions(cursor: EngineIterator, key: Uint8Array): Steps<void> {
   for (let step = 0; step < seekBound; step++) {
     yield* wait(cursor.next())
     if (!cursor.valid || !isVersionOf(cursor.key, key)) return

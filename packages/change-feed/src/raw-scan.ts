@@ -1,8 +1,16 @@
-import type { ApiVersion, EngineIterator, KeyRange, KvSnapshot, MaybePromise, Timestamp } from '@stratakv/core'
+import {
+  type ApiVersion,
+  type EngineIterator,
+  isPromise,
+  type KeyRange,
+  type KvSnapshot,
+  type MaybePromise,
+  type Timestamp,
+} from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
-import { runSteps, type Steps, wait } from '@stratakv/mvcc'
+import { awaitPromise, runSteps, type Steps, timestampSuffix, wait } from '@stratakv/mvcc'
 import { type ChangeRow, rowBytes } from './change-row.ts'
-import { type ChangeScan, maxPageBytes, maxPageRecords, skipVersions } from './change-scan.ts'
+import { type ChangeScan, maxPageBytes, maxPageRecords, skipOldVersions } from './change-scan.ts'
 import { rawRow } from './raw-rows.ts'
 import { RowArena } from './row-arena.ts'
 
@@ -51,17 +59,19 @@ export class RawScan implements ChangeScan {
     assert(rawVersions !== undefined, 'a raw CDC scan requires an API version with versioned raw keys (API V2)')
     const rows: ChangeRow[] = []
     const arena = new RowArena(maxPageBytes)
+    const suffix = timestampSuffix(checkpoint)
     let pageBytes = 0
     for (let count = 0; count < maxPageRecords && pageBytes < maxPageBytes && cursor.valid; count++) {
       const version = rawVersions.splitVersionKey(cursor.key)
       if (version.timestamp <= checkpoint) {
-        yield* skipVersions(cursor, version.key)
+        count += (yield* skipOldVersions(cursor, suffix)) - 1
         continue
       }
       const row = rawRow(version, cursor.value, apiVersion, arena)
       rows.push(row)
       pageBytes += rowBytes(row)
-      yield* wait(cursor.next())
+      const moved = cursor.next()
+      if (isPromise(moved)) yield* awaitPromise(moved)
     }
     return rows
   }

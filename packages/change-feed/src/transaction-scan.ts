@@ -1,14 +1,29 @@
 import {
   compareBytes,
   type EngineIterator,
+  equalBytes,
+  isPromise,
   type KeyRange,
   type KvSnapshot,
   type MaybePromise,
   type Timestamp,
 } from '@stratakv/core'
-import { decodeLock, decodeWrite, keyOf, MvccReader, runSteps, type Steps, tsOf, wait } from '@stratakv/mvcc'
+import {
+  appendTs,
+  awaitPromise,
+  decodeLock,
+  decodeWrite,
+  keyOf,
+  MvccReader,
+  runSteps,
+  type Steps,
+  timestampSuffix,
+  tsOf,
+  type Write,
+  wait,
+} from '@stratakv/mvcc'
 import { type ChangeRow, rowBytes } from './change-row.ts'
-import { type ChangeScan, maxPageBytes, maxPageRecords, skipVersions } from './change-scan.ts'
+import { type ChangeScan, maxPageBytes, maxPageRecords, skipOldVersions } from './change-scan.ts'
 import { RowArena } from './row-arena.ts'
 import { committedRow, lockRow } from './transaction-rows.ts'
 
@@ -20,6 +35,9 @@ export interface TransactionScanOptions {
   readonly includeOldValues: boolean
 }
 
+/** After this many long values in a row, stepping through their column family is cheaper than looking up each one. */
+const minDenseCount = 8
+
 /**
  * Reads a region's current prewrites and all versions committed after the checkpoint, in key order. The lock of a key
  * comes first, then its versions, newest first. (TiKV `src/storage/mvcc/reader/scanner/forward.rs`, the delta scanner.)
@@ -29,12 +47,19 @@ export class TransactionScan implements ChangeScan {
   readonly #reader: MvccReader
   readonly #locks: EngineIterator
   readonly #writes: EngineIterator
+  readonly #snapshot: KvSnapshot
+  readonly #checkpoint: Uint8Array
+  /** Open while the long values follow each other. */
+  #values: EngineIterator | undefined
+  #denseCount = 0
   /** The arena for the rows of the current page. */
   #arena = new RowArena(maxPageBytes)
   #isStarted = false
 
   constructor(snapshot: KvSnapshot, options: TransactionScanOptions) {
     this.#options = options
+    this.#snapshot = snapshot
+    this.#checkpoint = timestampSuffix(options.checkpoint)
     const bounds = { lowerBound: options.range.start, upperBound: options.range.end }
     this.#reader = new MvccReader(snapshot)
     this.#locks = snapshot.iterate('lock', bounds)
@@ -49,6 +74,7 @@ export class TransactionScan implements ChangeScan {
     this.#reader.close()
     this.#locks.close()
     this.#writes.close()
+    this.#closeValues()
   }
 
   *#readPage(): Steps<readonly ChangeRow[] | undefined> {
@@ -65,6 +91,11 @@ export class TransactionScan implements ChangeScan {
     for (let count = 0; count < maxPageRecords && pageBytes < maxPageBytes; count++) {
       if (!locks.valid && !writes.valid) break
       const isLock = locks.valid && (!writes.valid || compareBytes(locks.key, keyOf(writes.key)) <= 0)
+      if (!isLock && tsOf(writes.key) <= this.#options.checkpoint) {
+        this.#closeValues()
+        count += (yield* skipOldVersions(writes, this.#checkpoint)) - 1
+        continue
+      }
       const row = yield* isLock ? this.#readLock() : this.#readVersion()
       if (row === undefined) continue
       rows.push(row)
@@ -86,17 +117,32 @@ export class TransactionScan implements ChangeScan {
   *#readVersion(): Steps<ChangeRow | undefined> {
     const cursor = this.#writes
     const key = keyOf(cursor.key)
-    const commitTs = tsOf(cursor.key)
-    if (commitTs <= this.#options.checkpoint) {
-      yield* skipVersions(cursor, key)
-      return undefined
-    }
     const write = decodeWrite(cursor.value)
     const isValueInDefaultCf = write.kind === 'put' && write.shortValue === undefined
-    const value = isValueInDefaultCf ? yield* wait(this.#reader.loadValue(key, write)) : undefined
-    const row = yield* this.#withOldValue(key, committedRow(key, { commitTs, write }, value, this.#arena))
-    yield* wait(cursor.next())
-    return row
+    const value = isValueInDefaultCf ? yield* this.#loadLongValue(key, write) : undefined
+    const row = committedRow(key, { commitTs: tsOf(cursor.key), write }, value, this.#arena)
+    const moved = cursor.next()
+    if (isPromise(moved)) yield* awaitPromise(moved)
+    return yield* this.#withOldValue(key, row)
+  }
+
+  *#loadLongValue(key: Uint8Array, write: Write): Steps<Uint8Array> {
+    if (++this.#denseCount >= minDenseCount) {
+      const target = appendTs(key, write.startTs)
+      const isOpen = this.#values !== undefined
+      this.#values ??= this.#snapshot.iterate('default', { lowerBound: target, upperBound: this.#options.range.end })
+      const cursor = this.#values
+      const moved = isOpen ? cursor.next() : cursor.seekToFirst()
+      if ((isPromise(moved) ? yield* awaitPromise(moved) : moved) && equalBytes(cursor.key, target)) return cursor.value
+      this.#closeValues()
+    }
+    return yield* wait(this.#reader.loadValue(key, write))
+  }
+
+  #closeValues(): void {
+    this.#values?.close()
+    this.#values = undefined
+    this.#denseCount = 0
   }
 
   *#withOldValue(key: Uint8Array, row: ChangeRow | undefined): Steps<ChangeRow | undefined> {

@@ -1,12 +1,14 @@
 import {
   type ColumnFamily,
   compareBytes,
+  type EngineIterator,
   type EngineReader,
   isPromise,
   type MaybePromise,
   type Timestamp,
 } from '@stratakv/core'
 import { isVersionOf, keyOf } from './key.ts'
+import { PackedVersions } from './packed-versions.ts'
 import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 import { skipNewerVersions, skipRemainingVersions, timestampSuffix } from './version-cursor.ts'
 import { decodeWrite } from './write-record.ts'
@@ -63,6 +65,7 @@ function* garbageScanSteps(source: EngineReader, scan: GarbageScanOptions): Step
   try {
     yield* wait(cursor.seekToFirst())
     for (let keyCount = 0; cursor.valid; keyCount++) {
+      keyCount += findPackedGarbage(cursor, { suffix, versions, maxKeyCount: maxKeyCount - keyCount }, keys)
       const key = keyOf(cursor.key)
       if (keyCount === maxKeyCount) return { keys, next: key }
       yield* skipNewerVersions(cursor, key, suffix)
@@ -78,4 +81,26 @@ function* garbageScanSteps(source: EngineReader, scan: GarbageScanOptions): Step
   } finally {
     cursor.close()
   }
+}
+
+/** Checks the keys whose versions the cursor has all read, moves it to the next key, and returns their number. */
+function findPackedGarbage(
+  cursor: EngineIterator,
+  { suffix, versions, maxKeyCount }: { suffix: Uint8Array; versions: VersionedRecordFormat; maxKeyCount: number },
+  keys: Uint8Array[],
+): number {
+  const packed = PackedVersions.at(cursor)
+  if (packed === undefined) return 0
+  let [start, keyCount] = [0, 0]
+  for (; keyCount < maxKeyCount && packed.isVersioned(start); keyCount++) {
+    const end = packed.endOfKey(start)
+    if (end === packed.count) break
+    const oldest = end - 1
+    const hasSeveral = oldest > start && packed.isAtOrBelow(oldest - 1, suffix)
+    if (hasSeveral || (packed.isAtOrBelow(oldest, suffix) && !versions.isLive(packed.value(oldest))))
+      keys.push(packed.key(start))
+    start = end
+  }
+  cursor.skip!(start)
+  return keyCount
 }

@@ -106,6 +106,7 @@ export {
 } from './lock-record.ts'
 export { type LockedKey, type LockScanOptions, type LockScanPage, lockScanSteps, scanLocks } from './lock-scan.ts'
 export { MvccTxn } from './mvcc-txn.ts'
+export { PackedVersions } from './packed-versions.ts'
 export { batchGet, pointGet, type ReadOutcome } from './point-get.ts'
 export { type CommitRecord, MvccReader, type OverlappedWrite, withReader } from './reader.ts'
 export {
@@ -119,6 +120,7 @@ export type { ScanEntry, ScanLimits, Scanner, ScanOptions } from './scanner.ts'
 export { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 export { isExpired } from './time-to-live.ts'
 export type { ValueLocator } from './value.ts'
+export { timestampSuffix } from './version-cursor.ts'
 export {
   createRollback,
   createWrite,

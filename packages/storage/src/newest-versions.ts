@@ -10,7 +10,7 @@ import {
   type MaybePromise,
 } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
-import { isVersionOf, keyOf, timestampBytes, versionsEnd } from '@stratakv/mvcc'
+import { isVersionOf, keyOf, PackedVersions, timestampBytes, versionsEnd } from '@stratakv/mvcc'
 import { withCursor } from './cursor-scan.ts'
 import type { VersionDensity } from './version-density.ts'
 
@@ -156,6 +156,10 @@ class NewestVersionsCursor implements EngineIterator {
       const moved = this.#inner.next()
       if (isPromise(moved)) return moved.then(() => this.#skipVersions(key))
       if (!moved || !isVersionOf(this.#inner.key, key)) return this.#loadForward(moved)
+      const skippedCount = (PackedVersions.at(this.#inner)?.endOfKey(0) ?? 1) - 1
+      if (skippedCount > 0) this.#inner.skip!(skippedCount)
+      this.#versionCount += skippedCount
+      step += skippedCount
     }
     return this.#loadForward(this.#inner.seek(versionsEnd(key)))
   }
