@@ -231,7 +231,7 @@ export abstract class Scanner {
     const isAscending = this.options.order === 'ascending'
     for (;;) {
       const { lowerBound: start, upperBound: end } = this
-      const deleted = this.source.findDeletedRange?.({ start, end }, this.options.readTs, !isAscending)
+      const deleted = this.source.findDeletedRange?.('txn', { start, end }, this.options.readTs, !isAscending)
       this.nextDeletedRange = deleted
       if (deleted === undefined) return { start, end }
       const coversStart = compareBytes(deleted.start, start) <= 0
@@ -310,7 +310,8 @@ export abstract class Scanner {
     const locks = this.source.iterate('lock', window)
     this.lockCursor = locks
     const hasLock = yield* wait(isAscending ? locks.seekToFirst() : locks.seekToLast())
-    for (const range of runs.rangesBefore(hasLock ? locks.key : undefined)) this.source.addDeletedRange?.(range, readTs)
+    for (const range of runs.rangesBefore(hasLock ? locks.key : undefined))
+      this.source.addDeletedRange?.('txn', range, readTs)
   }
 
   /**

@@ -99,7 +99,9 @@ it.each(Array.from({ length: 30 }, (_, seed) => seed))(
         isolation: (['si', 'si', 'si', 'rc', 'rc-check-ts'] as const)[below(5)]!,
         readTs: below(10) === 0 ? 3n : now + 2n - BigInt(below(8)),
       }
-      if (cached.findDeletedRange!({ start: options.lowerBound!, end: options.upperBound! }, options.readTs, false))
+      if (
+        cached.findDeletedRange!('txn', { start: options.lowerBound!, end: options.upperBound! }, options.readTs, false)
+      )
         skipCount++
       const limit = [1, 2, 1000][below(3)]!
       const packing = Object.assign(

@@ -110,9 +110,10 @@ export class RegionSnapshot implements KvSnapshot {
     return new DataIterator(inner, this.#readFlow)
   }
 
-  findDeletedRange(bounds: KeyRange, readTs: Timestamp, isReverse: boolean): KeyRange | undefined {
+  findDeletedRange(mode: 'txn' | 'raw', bounds: KeyRange, readTs: Timestamp, isReverse: boolean): KeyRange | undefined {
     const within = this.#toDataRange(bounds)
-    const found = this.#engineSnapshot.findDeletedRange?.(within, readTs, isReverse)
+    if (compareBytes(within.start, within.end) >= 0) return undefined
+    const found = this.#engineSnapshot.findDeletedRange?.(mode, within, readTs, isReverse)
     return (
       found && {
         start: originKey(maxStartKey(found.start, within.start)),
@@ -121,8 +122,8 @@ export class RegionSnapshot implements KvSnapshot {
     )
   }
 
-  addDeletedRange(range: KeyRange, readTs: Timestamp): void {
-    this.#engineSnapshot.addDeletedRange?.(this.#toDataRange(range), readTs)
+  addDeletedRange(mode: 'txn' | 'raw', range: KeyRange, readTs: Timestamp): void {
+    this.#engineSnapshot.addDeletedRange?.(mode, this.#toDataRange(range), readTs)
   }
 
   /** Returns the data keys of the part of a range that is in the region. */

@@ -3,18 +3,20 @@ import {
   type ColumnFamily,
   chain,
   compareBytes,
+  concatBytes,
   emptyBytes,
   type KeyRange,
   type KvSnapshot,
   type MaybePromise,
 } from '@stratakv/core'
+import { versionsEnd } from '@stratakv/mvcc'
 import { scanCursor, withCursor } from './cursor-scan.ts'
 import { invalidKeyRangesError } from './errors.ts'
 import { createRawReader } from './newest-versions.ts'
 import type { RawPair } from './raw-request.ts'
 import { checkBoundInRegion } from './region-snapshot.ts'
 import type { ResponseBudget } from './response-budget.ts'
-import type { TimeSlice } from './time-slice.ts'
+import { repeat, type TimeSlice } from './time-slice.ts'
 import type { VersionDensity } from './version-density.ts'
 
 /** Settings of a scan. All ranges of a batch scan share them. */
@@ -40,32 +42,93 @@ export function scanRawRange(
   { start, end }: KeyRange,
   scan: RawScanOptions,
 ): MaybePromise<readonly RawPair[]> {
-  const { apiVersion, cf, reverse, keyOnly, limit } = scan
+  const { apiVersion, reverse } = scan
   // In a reverse scan, an empty start means that there is no upper bound. In a forward scan, it is the smallest key.
   const encodedStart = start.length === 0 && reverse ? emptyBytes : apiVersion.encodeRawKey(start)
   const encodedEnd = end.length === 0 ? emptyBytes : apiVersion.encodeRawKey(end)
   if (encodedStart.length !== 0 || !reverse) checkBoundInRegion(encodedStart, snapshot.region)
   const [lowerBound, upperBound] = reverse ? [encodedEnd, encodedStart] : [encodedStart, encodedEnd]
   if (upperBound.length !== 0 && compareBytes(lowerBound, upperBound) >= 0) return []
-  const pairs: RawPair[] = []
-  const visit = (storedKey: Uint8Array, storedValue: Uint8Array): boolean => {
-    const decoded = apiVersion.decodeRawValue(storedValue, scan.nowUnixSeconds)
-    if (decoded === undefined) return true
-    const pair = { key: apiVersion.decodeRawKey(storedKey), value: keyOnly ? emptyBytes : decoded.value }
-    scan.budget.charge(pair.key, pair.value)
-    pairs.push(pair)
-    return pairs.length < limit
+  const range = { start: lowerBound, end: upperBound.length === 0 ? snapshot.region.endKey : upperBound }
+  return new RawRangeScan(snapshot, scan).read(range)
+}
+
+/** Skipping a range takes a seek, which costs about as much as stepping over this many keys. */
+const minDeletedCount = 16
+
+/** Skips the ranges that the snapshot knows to have no live key, and reports those that it finds. */
+class RawRangeScan {
+  readonly #snapshot: KvSnapshot
+  readonly #scan: RawScanOptions
+  readonly #pairs: RawPair[] = []
+
+  constructor(snapshot: KvSnapshot, scan: RawScanOptions) {
+    this.#snapshot = snapshot
+    this.#scan = scan
   }
-  const cursor = createRawReader(apiVersion, snapshot, scan.density).iterate(cf, {
-    lowerBound,
-    upperBound,
-    expectedCount: limit,
-    // The expiry time is stored in the value, so values must be read.
-    keysOnly: keyOnly && !apiVersion.hasTtl,
-  })
-  return withCursor(cursor, () =>
-    chain(scanCursor(cursor, reverse ? 'descending' : 'ascending', scan.slice, visit), () => pairs),
-  )
+
+  read(range: KeyRange): MaybePromise<readonly RawPair[]> {
+    const { cf, reverse, limit, nowUnixSeconds, slice } = this.#scan
+    let { start, end } = range
+    let followsDeleted = false
+    const done = repeat(slice, () => {
+      const now = BigInt(nowUnixSeconds)
+      const deleted =
+        cf === 'default' ? this.#snapshot.findDeletedRange?.('raw', { start, end }, now, reverse) : undefined
+      const part = reverse ? { start: deleted?.end ?? start, end } : { start, end: deleted?.start ?? end }
+      const coversStart = deleted !== undefined && compareBytes(deleted.start, start) <= 0
+      const coversEnd = deleted !== undefined && end.length > 0 && compareBytes(deleted.end, end) >= 0
+      return chain((reverse ? coversEnd : coversStart) ? undefined : this.#readPart(part, followsDeleted), () => {
+        if (deleted === undefined || this.#pairs.length >= limit) return false
+        followsDeleted = true
+        if (reverse) end = deleted.start
+        else start = deleted.end
+        return !(reverse ? coversStart : coversEnd)
+      })
+    })
+    return chain(done, () => this.#pairs)
+  }
+
+  #readPart({ start, end }: KeyRange, followsDeleted: boolean): MaybePromise<void> {
+    const { apiVersion, density, cf, reverse, keyOnly, limit, nowUnixSeconds, budget, slice } = this.#scan
+    const pairs = this.#pairs
+    const isVersioned = apiVersion.rawVersions !== undefined
+    const after = (key: Uint8Array) => (isVersioned ? versionsEnd(key) : concatBytes(key, Uint8Array.of(0)))
+    let liveKey: Uint8Array | undefined
+    // Without versions, the engine steps over deleted keys itself, and does not say how many.
+    let deletedCount = !isVersioned ? minDeletedCount : followsDeleted ? minDeletedCount - 1 : 0
+    const endRun = (key: Uint8Array | undefined) => {
+      const [low, high] = reverse ? [key, liveKey] : [liveKey, key]
+      const run = { start: low === undefined ? start : after(low), end: high ?? end }
+      if (cf === 'default' && compareBytes(run.start, run.end) < 0)
+        this.#snapshot.addDeletedRange?.('raw', run, BigInt(nowUnixSeconds))
+    }
+    const visit = (storedKey: Uint8Array, storedValue: Uint8Array): boolean => {
+      const decoded = apiVersion.decodeRawValue(storedValue, nowUnixSeconds)
+      if (decoded === undefined) {
+        deletedCount++
+        return true
+      }
+      if (deletedCount >= minDeletedCount) endRun(storedKey)
+      liveKey = storedKey
+      deletedCount = 0
+      const pair = { key: apiVersion.decodeRawKey(storedKey), value: keyOnly ? emptyBytes : decoded.value }
+      budget.charge(pair.key, pair.value)
+      return pairs.push(pair) < limit
+    }
+    const cursor = createRawReader(apiVersion, this.#snapshot, density).iterate(cf, {
+      lowerBound: start,
+      upperBound: end,
+      expectedCount: limit - pairs.length,
+      // The expiry time is stored in the value, so values must be read.
+      keysOnly: keyOnly && !apiVersion.hasTtl,
+    })
+    return withCursor(cursor, () =>
+      chain(scanCursor(cursor, reverse ? 'descending' : 'ascending', slice, visit), () => {
+        if (deletedCount >= minDeletedCount) endRun(undefined)
+      }),
+    )
+  }
 }
 
 /**

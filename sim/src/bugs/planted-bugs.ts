@@ -36,9 +36,9 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'deleted-range-hides-lock',
     summary: 'a range of deleted keys is still skipped after a key in it has been locked',
-    file: 'mvcc/src/record-cache/deleted-ranges.ts',
-    find: "(cf !== 'lock' && cf !== 'write')",
-    replacement: "cf !== 'write'",
+    file: 'mvcc/src/record-cache/record-cache.ts',
+    find: "if (change.cf !== 'default') this.deletedRanges",
+    replacement: "if (change.cf === 'write') this.deletedRanges",
     seedOptions: { features: ['queue-head'] },
   },
   {

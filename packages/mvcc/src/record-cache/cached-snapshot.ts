@@ -43,7 +43,7 @@ export interface CacheSource {
   readonly records: CachedRecords
   /** Sorted index of the newest versions of raw keys. Omitted if raw keys are not versioned. */
   readonly rawIndex?: SortedKeyIndex
-  readonly deletedRanges: DeletedRanges
+  readonly deletedRanges: { readonly txn: DeletedRanges; readonly raw: DeletedRanges }
   readonly lookups: Counter
   readonly isClosed: boolean
   /** Called when a lock is not in the cache. */
@@ -158,12 +158,12 @@ export class CachedSnapshot implements EngineSnapshot {
     )
   }
 
-  findDeletedRange(bounds: KeyRange, readTs: Timestamp, isReverse: boolean): KeyRange | undefined {
-    return this.cache.deletedRanges.find(bounds, readTs, isReverse, this.completedSequence)
+  findDeletedRange(mode: 'txn' | 'raw', bounds: KeyRange, readTs: Timestamp, isReverse: boolean): KeyRange | undefined {
+    return this.cache.deletedRanges[mode].find(bounds, readTs, isReverse, this.completedSequence)
   }
 
-  addDeletedRange(range: KeyRange, readTs: Timestamp): void {
-    this.cache.deletedRanges.add(range, readTs, this.completedSequence)
+  addDeletedRange(mode: 'txn' | 'raw', range: KeyRange, readTs: Timestamp): void {
+    this.cache.deletedRanges[mode].add(range, readTs, this.completedSequence)
   }
 
   release(): void {

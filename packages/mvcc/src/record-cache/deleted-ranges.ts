@@ -62,12 +62,15 @@ export class DeletedRanges {
     this.#shrink()
   }
 
-  /** Call it for every change, before any snapshot can see the change. */
-  applyChange({ type, cf, key }: KeyChange, sequence: number): void {
+  /**
+   * Call it for every change of the records that the ranges describe, before any snapshot can see the change.
+   * @param isVersioned whether the key ends with a timestamp
+   */
+  applyChange({ type, key }: KeyChange, isVersioned: boolean, sequence: number): void {
     this.#lastSequence = sequence
     // Removing a record never makes a key visible: GC removes a delete only after all versions below it.
-    if (type === 'delete' || (cf !== 'lock' && cf !== 'write')) return
-    const changedKey = cf === 'write' && key.length >= timestampBytes ? keyOf(key) : key
+    if (type === 'delete') return
+    const changedKey = isVersioned && key.length >= timestampBytes ? keyOf(key) : key
     this.#recentChanges.add(changedKey, sequence)
     if (this.#ranges.length === 0) return
     this.#exclude(changedKey)

@@ -83,7 +83,7 @@ class CachedEngine implements RecordCache {
   readonly corrupted?: NonNullable<KvEngine['corrupted']>
   readonly records: CachedRecords
   readonly rawIndex?: SortedKeyIndex
-  readonly deletedRanges = new DeletedRanges()
+  readonly deletedRanges = { txn: new DeletedRanges(), raw: new DeletedRanges() }
   readonly lookups: Counter
   isClosed = false
   readonly #engine: KvEngine
@@ -177,7 +177,8 @@ class CachedEngine implements RecordCache {
       // Most locks are deleted within milliseconds, so an engine that buffers writes need not store them at all.
       const isInsert = table === this.records.lock && table.peek(change.key) === 'none'
       table.applyChange(change, sequence)
-      this.deletedRanges.applyChange(change, sequence)
+      if (change.cf !== 'default') this.deletedRanges.txn.applyChange(change, change.cf === 'write', sequence)
+      else this.deletedRanges.raw.applyChange(change, table === this.records.raw, sequence)
       // The next read of a key needs its new value. Only keys in use are cached, so that a bulk load evicts nothing.
       if (table === this.records.default && change.type === 'put' && this.records.write.peek(change.key) === 'record')
         table.insert(table.slotOf(change.key), change.key, change.value)
@@ -202,7 +203,7 @@ class CachedEngine implements RecordCache {
     // Ranges are deleted when replicas are removed and when TiDB drops tables. That is rare, so it is acceptable
     // to invalidate all cached records of the column family.
     if (cf !== 'raft') this.records[cf].invalidateAll(sequence)
-    if (cf === 'write' || cf === 'lock') this.deletedRanges.invalidateAll(sequence)
+    if (cf !== 'raft') this.deletedRanges[cf === 'default' ? 'raw' : 'txn'].invalidateAll(sequence)
     if (cf === 'default') {
       this.records.raw?.invalidateAll(sequence)
       this.rawIndex?.invalidateAll(sequence)
@@ -217,7 +218,8 @@ class CachedEngine implements RecordCache {
 
   memoryUsage(): MemoryUsage[] {
     const parts = Object.values(this.records).map((table) => table.measureMemory())
-    const indexBytes = (this.rawIndex?.memoryBytes ?? 0) + this.deletedRanges.memoryBytes
+    const { txn, raw } = this.deletedRanges
+    const indexBytes = (this.rawIndex?.memoryBytes ?? 0) + txn.memoryBytes + raw.memoryBytes
     const bytes = parts.reduce((sum, part) => sum + part.bytes, indexBytes)
     const untouchedBytes = parts.reduce((sum, part) => sum + part.untouchedBytes, 0)
     return [
@@ -240,7 +242,7 @@ class CachedEngine implements RecordCache {
       // The engine may have applied all changes, none, or part of a range deletion.
       for (const records of Object.values(this.records)) records.invalidateAll(sequence)
       this.rawIndex?.invalidateAll(sequence)
-      this.deletedRanges.invalidateAll(sequence)
+      for (const ranges of Object.values(this.deletedRanges)) ranges.invalidateAll(sequence)
       throw error
     } finally {
       this.#sequencer.end(sequence)
