@@ -14,9 +14,10 @@ function sizeOf({ key, value }: Change): number {
  * emitted in commit order. The newest can be moved to a file, from which they return when their turn comes.
  */
 export class ChangeSorter {
-  #changes: Change[] = []
-  /** Length of the sorted prefix. */
-  #sortedCount = 0
+  /** The sorted changes, the oldest last, so that taking some does not move the others. */
+  #sorted: Change[] = []
+  /** The changes that have arrived since the last sort. */
+  #added: Change[] = []
   #bytes = 0
   #minTimestamp: Timestamp = maxTimestamp
 
@@ -41,12 +42,7 @@ export class ChangeSorter {
   }
 
   add(change: Change): void {
-    const changes = this.#changes
-    const last = changes[changes.length - 1]
-    if (this.#sortedCount === changes.length && (last === undefined || last.timestamp < change.timestamp)) {
-      this.#sortedCount++
-    }
-    changes.push(change)
+    this.#added.push(change)
     this.#bytes += sizeOf(change)
     if (change.timestamp < this.#minTimestamp) this.#minTimestamp = change.timestamp
   }
@@ -58,12 +54,10 @@ export class ChangeSorter {
   take(limitTs: Timestamp, maxCount: number): Change[] {
     if (this.minTimestamp > limitTs) return []
     const timestamp = this.#loadSpilled(limitTs)
-    this.#sort()
-    const changes = this.#changes
+    const changes = this.#sort()
     const taken: Change[] = []
-    let index = 0
-    for (; index < changes.length; index++) {
-      const change = changes[index]!
+    for (; changes.length > 0; changes.pop()) {
+      const change = changes.at(-1)!
       if (change.timestamp > timestamp) break
       const last = taken[taken.length - 1]
       if (taken.length >= maxCount && last!.timestamp !== change.timestamp) break
@@ -72,7 +66,7 @@ export class ChangeSorter {
       // A raw batch may write a key twice with one timestamp, and the store keeps the second value.
       else taken[taken.length - 1] = change
     }
-    this.#setChanges(changes.slice(index))
+    this.#minTimestamp = changes.at(-1)?.timestamp ?? maxTimestamp
     return taken
   }
 
@@ -111,8 +105,7 @@ export class ChangeSorter {
   }
 
   #removeNewest(maxBytes: number, accept: (changes: readonly Change[]) => boolean): Timestamp | undefined {
-    this.#sort()
-    const changes = this.#changes
+    const changes = this.#sort().toReversed()
     let keptCount = 0
     let keptBytes = 0
     for (let index = 0, bytes = 0; index < changes.length; ) {
@@ -125,20 +118,16 @@ export class ChangeSorter {
     }
     if (keptCount === changes.length || !accept(changes.slice(keptCount))) return undefined
     this.#bytes = keptBytes
-    this.#setChanges(changes.slice(0, keptCount))
-    return this.#changes[keptCount - 1]!.timestamp
+    this.#sorted = this.#sorted.slice(-keptCount)
+    return this.#sorted[0]!.timestamp
   }
 
-  #sort(): void {
-    // The array is mostly sorted already, so the built-in sort needs little more than one pass.
-    if (this.#sortedCount < this.#changes.length) this.#changes.sort(compareChanges)
-    this.#sortedCount = this.#changes.length
-  }
-
-  #setChanges(changes: Change[]): void {
-    this.#changes = changes
-    this.#sortedCount = changes.length
-    this.#minTimestamp = changes[0]?.timestamp ?? maxTimestamp
+  #sort(): Change[] {
+    if (this.#added.length === 0) return this.#sorted
+    // Most changes are in order already, so the built-in sort needs little more than one pass. It is stable.
+    this.#sorted = this.#sorted.reverse().concat(this.#added).sort(compareChanges).reverse()
+    this.#added = []
+    return this.#sorted
   }
 }
 

@@ -13,7 +13,7 @@ interface Block {
 /** Looked up at run time, because the client also runs in browsers. */
 function nodeModules() {
   const load = globalThis.process?.getBuiltinModule
-  return load && { fs: load('node:fs'), os: load('node:os'), v8: load('node:v8'), zlib: load('node:zlib') }
+  return load && { fs: load('node:fs'), os: load('node:os'), zlib: load('node:zlib') }
 }
 
 /**
@@ -42,13 +42,13 @@ export class SpillFile {
   /** Writes blocks of sorted changes. Returns false, and keeps none of them, if there is no room. */
   write(blocks: Iterable<readonly Change[]>): boolean {
     if (this.#sizeBytes >= this.#maxBytes) return false
-    const { fs, v8, zlib } = this.#node!
+    const { fs, zlib } = this.#node!
     const written: Block[] = []
     let offset = this.#sizeBytes
     try {
       this.#descriptor ??= this.#create()
       for (const changes of blocks) {
-        const bytes = v8.serialize(changes)
+        const bytes = encodeBlock(changes)
         if (offset + bytes.length > this.#maxBytes) return false
         if (fs.writeSync(this.#descriptor, bytes, 0, bytes.length, offset) < bytes.length) return false
         written.push({ minTimestamp: changes[0]!.timestamp, offset, length: bytes.length, crc32: zlib.crc32(bytes) })
@@ -67,7 +67,7 @@ export class SpillFile {
 
   /** Removes and returns the block with the lowest timestamp. @throws ChangesSpillError */
   takeBlock(): Change[] {
-    const { fs, v8, zlib } = this.#node!
+    const { fs, zlib } = this.#node!
     const { offset, length, crc32 } = this.#blocks.at(-1)!
     const bytes = new Uint8Array(length)
     try {
@@ -78,7 +78,7 @@ export class SpillFile {
     if (zlib.crc32(bytes) !== crc32) throw new ChangesSpillError('checksum mismatch')
     this.#blocks.pop()
     if (this.#blocks.length === 0) this.clear()
-    return v8.deserialize(bytes)
+    return decodeBlock(bytes)
   }
 
   /** Frees the disk space. */
@@ -98,4 +98,48 @@ export class SpillFile {
       fs.rmSync(directory, { recursive: true })
     }
   }
+}
+
+/** Both timestamps, the expiry time, the lengths of the key and the value, and the kind. A deletion has the length -1. */
+const headerBytes = 33
+
+function encodeBlock(changes: readonly Change[]): Uint8Array {
+  const bytes = new Uint8Array(
+    changes.reduce((sum, { key, value }) => sum + headerBytes + key.length + (value?.length ?? 0), 0),
+  )
+  const view = new DataView(bytes.buffer)
+  let offset = 0
+  for (const { kind, key, value, timestamp, startTimestamp, expiresAtUnixSeconds } of changes) {
+    view.setBigUint64(offset, timestamp)
+    view.setBigUint64(offset + 8, startTimestamp)
+    view.setFloat64(offset + 16, expiresAtUnixSeconds)
+    view.setUint32(offset + 24, key.length)
+    view.setInt32(offset + 28, value?.length ?? -1)
+    view.setUint8(offset + 32, kind === 'raw' ? 1 : 0)
+    bytes.set(key, offset + headerBytes)
+    offset += headerBytes + key.length
+    if (value !== undefined) bytes.set(value, offset)
+    offset += value?.length ?? 0
+  }
+  return bytes
+}
+
+/** The keys and values are views of `bytes`. */
+function decodeBlock(bytes: Uint8Array): Change[] {
+  const view = new DataView(bytes.buffer)
+  const changes: Change[] = []
+  for (let offset = 0; offset < bytes.length; ) {
+    const keyEnd = offset + headerBytes + view.getUint32(offset + 24)
+    const valueBytes = view.getInt32(offset + 28)
+    changes.push({
+      kind: view.getUint8(offset + 32) === 1 ? 'raw' : 'txn',
+      key: bytes.subarray(offset + headerBytes, keyEnd),
+      value: valueBytes < 0 ? undefined : bytes.subarray(keyEnd, keyEnd + valueBytes),
+      timestamp: view.getBigUint64(offset),
+      startTimestamp: view.getBigUint64(offset + 8),
+      expiresAtUnixSeconds: view.getFloat64(offset + 16),
+    })
+    offset = keyEnd + Math.max(0, valueBytes)
+  }
+  return changes
 }
