@@ -85,7 +85,7 @@ export interface RestoreOptions extends VerifyOptions, KeySelection {
   readonly confirm?: ((plan: RestorePlan) => boolean | Promise<boolean>) | undefined
   /** Reads everything back at the end and compares it with the backup. Default: true. */
   readonly compare?: boolean | undefined
-  /** Maximum number of concurrent writes. Default: 4. */
+  /** Maximum number of concurrent writes, up to 256. Default: 4. */
   readonly concurrency?: number | undefined
   /** Write rate limit. Default: no limit. */
   readonly maxBytesPerSecond?: number | undefined
@@ -134,7 +134,7 @@ const restoreOptionsCheck = is.options<RestoreOptions>({
   replace: is.boolean,
   confirm: is.function,
   compare: is.boolean,
-  concurrency: is.integer(1),
+  concurrency: is.integer(1, 256),
   maxBytesPerSecond: is.number(1),
 })
 

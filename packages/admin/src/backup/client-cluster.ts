@@ -3,6 +3,7 @@ import {
   type ApiVersionName,
   type ClusterId,
   type ClusterRecords,
+  emptyBytes,
   KiB,
   MiB,
   type PlacementDriver,
@@ -90,8 +91,26 @@ export class ClientCluster implements RestoreCluster {
     }
   }
 
-  async write(mutations: readonly Mutation[]): Promise<void> {
+  /** The client's import splits and scatters the regions, and forms the batches. It knows no deletions or raw keys. */
+  async import(
+    mutations: readonly Mutation[],
+    concurrency: number,
+    beforeWrite: (batch: readonly Mutation[]) => Promise<void>,
+  ): Promise<void> {
     const route = new KeyRoute(this.#deps.clients, this.apiVersion, mutations[0]!.key)
+    const pairs = mutations.map(({ key, value }) => ({ key: route.clientKey(key), value: value ?? emptyBytes }))
+    let startedCount = 0
+    const commit = async ({ length }: readonly unknown[]) => {
+      // Batches start in key order.
+      const batch = mutations.slice(startedCount, startedCount + length)
+      startedCount += length
+      await beforeWrite(batch)
+      await this.#write(route, batch)
+    }
+    await route.client.import(pairs, { concurrency, commit, sortBufferBytes: Number.MAX_SAFE_INTEGER })
+  }
+
+  async #write(route: KeyRoute, mutations: readonly Mutation[]): Promise<void> {
     let isTwoPhase = false
     for (let attempt = 1; ; attempt++) {
       try {
@@ -105,8 +124,8 @@ export class ClientCluster implements RestoreCluster {
       }
     }
     const half = mutations.length >> 1
-    await this.write(mutations.slice(0, half))
-    await this.write(mutations.slice(half))
+    await this.#write(route, mutations.slice(0, half))
+    await this.#write(route, mutations.slice(half))
   }
 
   /** Writes each value with its remaining TTL. */

@@ -64,8 +64,16 @@ export interface RestoreCluster extends Cluster {
   unixSeconds(): Promise<number>
   /** How far that time is ahead of PD's wall clock. */
   clockOffsetMs(): Promise<number>
-  /** Durably applies mutations of distinct keys of one keyspace and mode. A put that has expired deletes its key. */
-  write(mutations: readonly Mutation[]): Promise<void>
+  /**
+   * Durably applies sorted mutations of distinct keys of one keyspace and mode, in concurrent batches. A put that has expired
+   * deletes its key. No write is in flight when the call ends.
+   * @param beforeWrite delays a batch, or fails the call
+   */
+  import(
+    mutations: readonly Mutation[],
+    concurrency: number,
+    beforeWrite: (batch: readonly Mutation[]) => Promise<void>,
+  ): Promise<void>
   /** Creates the keyspace unless its name exists, and gives it this config and state. */
   putKeyspace(keyspace: Keyspace): Promise<void>
 }

@@ -67,7 +67,6 @@ export const defaultRestoreOptions = {
   selection: {},
   policy: 'keep',
   compare: true,
-  maxBatchCount: 1000,
   concurrency: 4,
   sortBufferBytes: MiB(128),
   maxBytesPerSecond: Number.POSITIVE_INFINITY,

@@ -1,11 +1,9 @@
-import { type Clock, MiB, sleep } from '@stratakv/core'
+import { type Clock, compareBytes, MiB, sleep } from '@stratakv/core'
 import type { Mutation, RestoreCluster } from './cluster.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import { groupIdOf } from './verify-backup.ts'
 
 export interface RestoreWriterOptions {
-  /** Maximum number of pairs in one write. */
-  readonly maxBatchCount: number
   /** Maximum number of concurrent writes. */
   readonly concurrency: number
   /** Rate limit, or Infinity for none. */
@@ -13,18 +11,21 @@ export interface RestoreWriterOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Target size of the keys and values in one write. */
-const maxBatchBytes = MiB(1)
+/** Memory for the mutations of one import. It is enough for the import to split regions in advance. */
+const maxImportBytes = MiB(48)
+/** Memory per mutation, besides its bytes. */
+const mutationOverheadBytes = 250
 
-/** Writes mutations of distinct keys in concurrent batches. Calls must not overlap. */
+const bytesOf = ({ key, value }: Mutation) => key.length + (value?.length ?? 0)
+
+/** Writes mutations of distinct keys. It collects the next import while one is running. Calls must not overlap. */
 export class RestoreWriter implements AsyncDisposable {
   readonly #deps: { readonly clock: Clock; readonly cluster: RestoreCluster }
   readonly #options: RestoreWriterOptions
   readonly #rateLimiter: RateLimiter
-  readonly #inFlight = new Set<Promise<void>>()
-  #batch: Mutation[] = []
-  #batchBytes = 0
-  #failure: { readonly error: unknown } | undefined
+  #pending: Mutation[] = []
+  #pendingBytes = 0
+  #running: Promise<void> = Promise.resolve()
 
   constructor(deps: { readonly clock: Clock; readonly cluster: RestoreCluster }, options: RestoreWriterOptions) {
     this.#deps = deps
@@ -34,47 +35,46 @@ export class RestoreWriter implements AsyncDisposable {
 
   /** @throws the error of an earlier write */
   async add(mutations: readonly Mutation[]): Promise<void> {
+    // Progress is counted as mutations are added, so they must not be far ahead of a rate limit.
+    const maxBytes = Math.min(maxImportBytes, this.#options.maxBytesPerSecond)
     for (const mutation of mutations) {
-      const bytes = mutation.key.length + (mutation.value?.length ?? 0)
-      const [first] = this.#batch
-      const isFull = this.#batchBytes + bytes > maxBatchBytes || this.#batch.length >= this.#options.maxBatchCount
+      const [first] = this.#pending
       // A transaction stays within a keyspace, because its clients cannot resolve locks whose primary is elsewhere.
-      if (first !== undefined && (isFull || groupIdOf(first.key) !== groupIdOf(mutation.key))) await this.#submit()
-      this.#batch.push(mutation)
-      this.#batchBytes += bytes
+      if (first !== undefined && (this.#pendingBytes >= maxBytes || groupIdOf(first.key) !== groupIdOf(mutation.key)))
+        await this.#startImport()
+      this.#pending.push(mutation)
+      this.#pendingBytes += mutationOverheadBytes + bytesOf(mutation)
     }
   }
 
   /** Resolves once all mutations are durable. */
   async flush(): Promise<void> {
-    if (this.#batch.length > 0) await this.#submit()
-    await Promise.all(this.#inFlight)
-    if (this.#failure !== undefined) throw this.#failure.error
+    if (this.#pending.length > 0) await this.#startImport()
+    await this.#running
   }
 
   /** Waits for the writes in flight, so that none lands after a failed restore has returned. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#inFlight)
+    await this.#running.catch(() => {})
   }
 
-  /** Starts a write once the rate limit and the concurrency limit allow it. */
-  async #submit(): Promise<void> {
-    const { clock, cluster } = this.#deps
-    const { concurrency, signal } = this.#options
-    const sendAt = clock.now() + this.#rateLimiter.consume(this.#batchBytes, clock.now())
+  async #startImport(): Promise<void> {
+    await this.#running
+    const mutations = this.#pending.sort((left, right) => compareBytes(left.key, right.key))
+    this.#running = this.#deps.cluster.import(mutations, this.#options.concurrency, (batch) => this.#throttle(batch))
+    // The next call reports the error.
+    this.#running.catch(() => {})
+    this.#pending = []
+    this.#pendingBytes = 0
+  }
+
+  async #throttle(batch: readonly Mutation[]): Promise<void> {
+    const { clock } = this.#deps
+    const { signal } = this.#options
+    const bytes = batch.reduce((sum, mutation) => sum + bytesOf(mutation), 0)
+    const sendAt = clock.now() + this.#rateLimiter.consume(bytes, clock.now())
     // Short steps keep a restore with a low rate limit interruptible.
     while (clock.now() < sendAt && !signal?.aborted) await sleep(clock, Math.min(sendAt - clock.now(), 1000))
-    while (this.#inFlight.size >= concurrency) await Promise.race(this.#inFlight)
     signal?.throwIfAborted()
-    if (this.#failure !== undefined) throw this.#failure.error
-    const write = cluster
-      .write(this.#batch)
-      .catch((error: unknown) => {
-        this.#failure ??= { error }
-      })
-      .finally(() => this.#inFlight.delete(write))
-    this.#inFlight.add(write)
-    this.#batch = []
-    this.#batchBytes = 0
   }
 }

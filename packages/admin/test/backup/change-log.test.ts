@@ -121,7 +121,8 @@ describe('a log of changes', () => {
     const interrupted = async (clusterId: bigint) => {
       const target = new MemoryCluster(clusterId)
       target.breaksAfter = 2
-      await expect(restore(disk, target, { maxBatchCount: 1, concurrency: 1 })).rejects.toThrow(ClusterGoneError)
+      target.writeBatchCount = 1
+      await expect(restore(disk, target)).rejects.toThrow(ClusterGoneError)
       target.breaksAfter = Number.POSITIVE_INFINITY
       return target
     }

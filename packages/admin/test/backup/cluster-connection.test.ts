@@ -30,7 +30,7 @@ it('connects to a cluster with mutual TLS', async () => {
   const security = { caPath, ...(await files('operator')) }
   await using connection = await connectCluster(deps, { endpoints: [pd], security })
   expect(connection.cluster.clusterId).toBe(node.clusterId)
-  await connection.cluster.write([{ key: txnKey(1), value: Uint8Array.of(2) }])
+  await connection.cluster.import([{ key: txnKey(1), value: Uint8Array.of(2) }], 1, async () => {})
   expect(await connection.cluster.keyspaces()).toMatchObject([{ name: 'DEFAULT' }])
   await directory.remove()
 })

@@ -20,7 +20,6 @@ import { ClusterGoneError, MemoryCluster, txnKey, writeAtRandom } from '../suppo
 const options = {
   ...defaultRestoreOptions,
   directories: ['/backup'],
-  maxBatchCount: 10,
 } as const
 
 let disk: ReturnType<typeof newDisk>

@@ -33,6 +33,7 @@ export class MemoryCluster implements RestoreCluster {
   writeCount = 0
   safePoint: Timestamp = 0n
   scanBatchCount = 7
+  writeBatchCount = 10
   /** Number of batches that can still be scanned or written before the cluster fails. */
   breaksAfter = Number.POSITIVE_INFINITY
   /** Runs between two batches of a scan. */
@@ -99,6 +100,14 @@ export class MemoryCluster implements RestoreCluster {
       this.#step()
       yield pairs.slice(at, at + this.scanBatchCount)
       await this.onBatch()
+    }
+  }
+
+  async import(...[mutations, , beforeWrite]: Parameters<RestoreCluster['import']>): Promise<void> {
+    for (let at = 0; at < mutations.length; at += this.writeBatchCount) {
+      const batch = mutations.slice(at, at + this.writeBatchCount)
+      await beforeWrite(batch)
+      await this.write(batch)
     }
   }
 

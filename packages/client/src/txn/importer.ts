@@ -12,7 +12,10 @@ export interface ImportOptions extends TxnCallOptions {
   readonly concurrency?: number | undefined
   /** Called after each transaction with the number of input pairs that are committed, and their size in bytes. */
   readonly onProgress?: ((progress: { readonly count: number; readonly bytes: number }) => void) | undefined
-  /** Writes sorted pairs of one region, and resolves when they are committed. Default: one transaction that puts them. */
+  /**
+   * Writes sorted pairs of one region, and resolves when they are committed. The calls for one sort buffer start in key
+   * order. Default: one transaction that puts the pairs.
+   */
   readonly commit?: ((pairs: readonly KeyValue[]) => Promise<unknown>) | undefined
 }
 
