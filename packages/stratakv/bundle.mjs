@@ -1,6 +1,6 @@
-// Bundles the CLI into a single file, dist/main.js, from the sources of all packages. No package needs to be built
+// Bundles the CLI into a single file, dist/cli.js, from the sources of all packages. No package needs to be built
 // first, and Node loads one file instead of hundreds. `node bundle.mjs` does nothing if no source has changed.
-import { chmod, mkdir, readdir, readFile, rename, stat, utimes, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rename, stat, utimes, writeFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundlePages } from '../dashboard/bundle.mjs'
@@ -8,7 +8,13 @@ import { buildLineTable } from './line-table.mjs'
 
 const packageDirectory = import.meta.dirname
 const root = join(packageDirectory, '..', '..')
-const output = join(packageDirectory, 'dist', 'main.js')
+const output = join(packageDirectory, 'dist', 'cli.js')
+/** The executable. It is a separate file, because Node's compile cache applies only to the modules that load later. */
+const launcher = join(packageDirectory, 'dist', 'main.js')
+const launcherSource = `#!/usr/bin/env node
+import { enableCompileCache } from '../core/src/compile-cache.ts'
+enableCompileCache()
+await import('./cli.js')`
 /** A cache file that lists the input files of the bundle. */
 const inputsFile = join(root, 'node_modules', '.cache', 'stratakv-bundle.json')
 
@@ -19,9 +25,9 @@ const external = ['@aws-sdk/client-s3', '@datadog/pprof']
 const banner = `import { createRequire as bundleCreateRequire } from 'node:module'
 const require = bundleCreateRequire(import.meta.url)`
 
-/** Builds the bundle if a source has changed. @returns {Promise<string>} the path of the bundle */
+/** Builds the bundle if a source has changed. @returns {Promise<string>} the path of the executable */
 export async function bundleCli() {
-  if (await isUpToDate()) return output
+  if (await isUpToDate()) return launcher
   const startedAt = new Date()
   const { build } = await import('esbuild')
   const pages = await bundlePages()
@@ -56,19 +62,28 @@ export async function bundleCli() {
     if (path === `${output}.map`)
       await replaceFile(`${output}.lines`, buildLineTable(text, relative(root, dirname(path))))
   }
-  await chmod(output, 0o755)
+  const stdin = { contents: launcherSource, resolveDir: packageDirectory }
+  const launched = await build({
+    stdin,
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    external: ['./cli.js'],
+    write: false,
+  })
+  await replaceFile(launcher, launched.outputFiles[0].contents, 0o755)
   // Backdate the bundle to the start of the build, so that a source edited during the build triggers a rebuild.
   await utimes(output, startedAt, startedAt)
   await replaceFile(join(packageDirectory, 'dist', 'THIRD-PARTY-LICENSES.txt'), await collectLicenses(inputs))
   await replaceFile(inputsFile, JSON.stringify(inputs))
-  return output
+  return launcher
 }
 
 /** Replaces a file atomically, because another process may be running or building the bundle concurrently. */
-async function replaceFile(path, contents) {
+async function replaceFile(path, contents, mode = 0o644) {
   const temporaryPath = `${path}.${process.pid}`
   await mkdir(dirname(path), { recursive: true })
-  await writeFile(temporaryPath, contents)
+  await writeFile(temporaryPath, contents, { mode })
   await rename(temporaryPath, path)
 }
 
@@ -76,7 +91,7 @@ async function replaceFile(path, contents) {
 async function isUpToDate() {
   try {
     const inputs = JSON.parse(await readFile(inputsFile, 'utf8')).map((path) => join(root, path))
-    const { mtimeMs } = await stat(output)
+    const [{ mtimeMs }] = await Promise.all([stat(output), stat(launcher)])
     const mtimes = await Promise.all([...inputs, import.meta.filename].map(async (path) => (await stat(path)).mtimeMs))
     return mtimes.every((time) => time <= mtimeMs)
   } catch (error) {

@@ -23,6 +23,19 @@ const holding = `
   setInterval(() => {}, 1000)
 `
 
+/** A program that finds a cache directory with this mode, and prints whether the compile cache is on. */
+const compileCache = (mode) => `
+  import { chmodSync, mkdirSync, mkdtempSync } from 'node:fs'
+  import { getCompileCacheDir } from 'node:module'
+  import { open } from '@stratakv/kv'
+  process.env.TMPDIR = mkdtempSync(process.cwd() + '/tmp-')
+  const directory = process.env.TMPDIR + '/stratakv-compile-cache-' + process.geteuid()
+  mkdirSync(directory)
+  chmodSync(directory, ${mode})
+  await open(':memory:')
+  console.log('cached: ' + (getCompileCacheDir() !== undefined))
+`
+
 /** The repository's README also has commands for a clone, so its install line and first program may be anywhere. */
 function rootExample() {
   const readme = readFileSync(join(root, 'README.md'), 'utf8')
@@ -101,6 +114,12 @@ export async function firstUseChecks({ directory, env, published }) {
     }
   }
 
+  async function checkCompileCache() {
+    const project = await projectWith('24', readmeExample(join(root, 'packages', 'kv', 'README.md')).install)
+    assert.match(await project.runProgram(compileCache(0o700)), /^cached: true$/m)
+    assert.match(await project.runProgram(compileCache(0o777)), /^cached: false$/m)
+  }
+
   async function checkFromDisk(runtime) {
     const { install, code } = readmeExample(join(root, 'packages', 'kv', 'README.md'))
     const project = await projectWith('24', install)
@@ -125,6 +144,7 @@ export async function firstUseChecks({ directory, env, published }) {
       [`Node ${major}: npx stratakv playground, and @stratakv/kv alone as its client`, () => checkPlayground(major)],
       [`Node ${major}: the server's version, engine and native file I/O`, () => checkServer(major)],
     ]),
+    ['Node 24: the compile cache, unless others may write to it', checkCompileCache],
     ['Node 20, 22 and 24: README of the repository', () => checkReadme(rootExample())],
     ...(await readPublished())
       .filter(({ manifest }) => !manifest.internal)

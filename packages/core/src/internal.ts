@@ -4,6 +4,7 @@ export { apiVersionNotMatchedError, malformedRawDataError, ttlNotEnabledError } 
 export { type Check, checkArgument, checkBytes, is, type Shape, type Violation, withDefaults } from './arguments.ts'
 export { assert, unreachable } from './assert.ts'
 export { ByteQuota } from './byte-quota.ts'
+export { enableCompileCache } from './compile-cache.ts'
 export { maxCompressorRawBytes } from './compressor.ts'
 export { errorMessage, isError } from './errors.ts'
 export { fromEscapedText, toEscapedText } from './escaped-text.ts'

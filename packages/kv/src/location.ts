@@ -1,6 +1,7 @@
 import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
 import type { ConnectOptions } from '@stratakv/client/grpc'
 import { InvalidArgumentError } from '@stratakv/core'
+import { enableCompileCache } from '@stratakv/core/internal'
 import { clock } from './clock.ts'
 import type { Codec } from './codec.ts'
 import type { Backend } from './connection.ts'
@@ -50,6 +51,7 @@ export async function openLocation(
   }
   if (client !== undefined) throw new InvalidArgumentError('options.client', 'applies only to a tikv:// URL')
   if (location.includes('\0')) throw new InvalidArgumentError('location', 'must not contain a NUL character')
+  enableCompileCache()
   const { EmbeddedDatabase } = await import('@stratakv/server/internal/embedded').catch((cause) => {
     const isMissing = /MODULE_NOT_FOUND/.test(cause?.code) && String(cause.message).includes("'@stratakv/server")
     throw isMissing ? new ServerNotInstalledError({ cause }) : cause
