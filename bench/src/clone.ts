@@ -1,6 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runCommand } from './kv/process.ts'
 
@@ -34,6 +34,13 @@ export class Clone implements Disposable {
   /** Path of this clone's `stratakv` executable, which exists after a build. */
   get command(): string {
     return join(this.directory, 'packages', 'stratakv', 'dist', 'main.js')
+  }
+
+  /** Copies a built script of this commit with its directory, so that it imports the clone's packages. Returns its new path. */
+  adopt(script: string): string {
+    const copy = join(this.directory, relative(root, script))
+    cpSync(dirname(script), dirname(copy), { recursive: true })
+    return copy
   }
 
   /** Runs npm to completion, without the environment variables of a parent npm. */

@@ -9,6 +9,8 @@ import { commandPath, LogTail, maxStopMs, startAndWaitForReady } from './process
 export interface StrataNodeOptions {
   /** Where the temporary data directory is created. Default: the system's temporary directory. */
   readonly parentDir?: string
+  /** Path of the `stratakv` executable. Default: that of this checkout. */
+  readonly command?: string | undefined
   /** Arguments for the Node.js runtime, for example `--cpu-prof`. */
   readonly nodeArgs?: readonly string[]
   /** Additional arguments for the `stratakv` command. */
@@ -110,6 +112,7 @@ export class StrataNode {
     const command = faultRules === undefined ? ['server', '--data-dir'] : ['playground', '--dir']
     // A fixed seed, so that a failure is reproducible.
     const faults = (faultRules ?? []).flatMap((rule) => ['--fault', rule, '--fault-seed', '7'])
-    return [commandPath(), ...command, this.dataDir, '--config', this.configPath, ...faults, ...serverArgs]
+    const executable = this.options.command ?? commandPath()
+    return [executable, ...command, this.dataDir, '--config', this.configPath, ...faults, ...serverArgs]
   }
 }

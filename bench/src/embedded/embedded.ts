@@ -6,12 +6,13 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import type { Bench, BenchContext } from '../bench.ts'
+import { Clone } from '../clone.ts'
 import { hasCommand, runCommand } from '../kv/process.ts'
 import type { Better, Report } from '../report.ts'
 import { median, rotateForRound } from '../rounds.ts'
 import { installDeno, installPeers, peerVersions } from './peers.ts'
 import type { Command, Operation, Trial } from './store-process.ts'
-import { type StoreName, stores } from './stores.ts'
+import { stores } from './stores.ts'
 import { straceArguments, syncsPerResponse } from './sync-trace.ts'
 
 /** Compares `@stratakv/kv` on disk with other stores that run inside the application. */
@@ -19,6 +20,7 @@ export const embeddedBench: Bench = {
   name: 'embedded',
   summary: '@stratakv/kv on disk against the bare client, lmdb, better-sqlite3 and Deno KV, with every commit synced',
   hasSelectableCases: true,
+  comparesBuilds: true,
   run,
 }
 
@@ -27,8 +29,9 @@ const callerCounts = [1, 32]
 const tracedCommitCount = 50
 const script = fileURLToPath(new URL('./store-process.js', import.meta.url))
 
-async function run({ report, quick, seed, isSelected }: BenchContext): Promise<void> {
-  const [keyCount, roundCount, durationMs, warmupMs] = quick ? [2000, 1, 50, 50] : [100_000, 5, 300, 1000]
+async function run({ report, quick, seed, against, isSelected }: BenchContext): Promise<void> {
+  const [keyCount, roundCount, durationMs, warmupMs] = quick ? [2000, 1, 50, 50] : [100_000, 5, 1000, 1000]
+  const [importCount, coldCount, warmupCount] = quick ? [2000, 20, 20] : [1_000_000, 500, 10_000]
   const hasCompiler = await hasCommand('c++', '--version')
   const [peers, deno] = [await installPeers(hasCompiler), await installDeno()]
   report.begin({
@@ -38,6 +41,9 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
     list: '100 entries',
     transaction: 'reads one key and writes it',
     durability: 'every commit is synced before it is acknowledged',
+    cold: `the first ${coldCount} operations of a new process`,
+    warm: `all other cases but first-get, after ${warmupCount} operations`,
+    import: `${importCount} keys in random order, once`,
     rounds: roundCount,
     trialMs: durationMs,
     statistic: 'median of rounds; each store has its own process, and they take turns',
@@ -45,24 +51,27 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
     deno: (await runCommand(deno, ['-V'], '.')).trim(),
   })
   if (!hasCompiler) report.note('No better-sqlite3: it is compiled with a C++ compiler, which is not installed.')
-  const names = (Object.keys(stores) as StoreName[]).filter((name) => hasCompiler || name !== 'better-sqlite3')
+  const names = Object.keys(stores).filter((name) => hasCompiler || name !== 'better-sqlite3')
+  using clone = against === undefined ? undefined : await Clone.createAndBuild(against)
+  const cloneScript = clone?.adopt(script)
+  if (against !== undefined) names.splice(1, 0, against)
   const root = mkdtempSync(join(tmpdir(), 'stratakv-bench-embedded-'))
   const running: StoreProcess[] = []
-  const start = (name: StoreName, prefix: readonly string[] = [], directory = join(root, name)) => {
+  const start = (name: string, { prefix = [] as string[], suffix = '', count = keyCount } = {}) => {
+    const directory = join(root, `${names.indexOf(name)}${suffix}`)
     mkdirSync(directory, { recursive: true })
     const runtime = name === 'deno-kv' ? [deno, 'run', '-A', '--no-config', '--unstable-kv'] : [process.execPath]
-    running.push(
-      new StoreProcess(name, [...prefix, ...runtime, script, name, directory, peers, `${keyCount}`, `${seed}`]),
-    )
+    const program = name === against ? [cloneScript!, 'stratakv'] : [script, name]
+    running.push(new StoreProcess(name, [...prefix, ...runtime, ...program, directory, peers, `${count}`, `${seed}`]))
     return running.at(-1)!
   }
   try {
     if (await hasCommand('strace', '-V')) {
       for (const name of names) {
-        const trace = join(root, `${name}.trace`)
+        const trace = join(root, 'trace')
         await checkSyncs(
           report,
-          start(name, ['strace', ...straceArguments, '-o', trace], join(root, `${name}-traced`)),
+          start(name, { prefix: ['strace', ...straceArguments, '-o', trace], suffix: '-traced' }),
           trace,
         )
       }
@@ -73,9 +82,9 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
     await Promise.all(processes.map((each) => each.send({ type: 'cpu' })))
     // This reads every key once, so the other cases find each store's caches as they are in a long-running application.
     await measure(report, 'first-get/1', processes, { type: 'first-gets', count: keyCount / roundCount }, roundCount)
-    for (const operation of operations) {
+    for (const operation of operations.filter(isSelected)) {
+      for (const each of processes) await each.send({ type: 'repeat', operation, count: warmupCount })
       for (const callerCount of callerCounts) {
-        if (!isSelected(operation)) continue
         const command = { type: 'run', operation, callerCount, durationMs } as const
         for (const each of processes) await each.send({ ...command, durationMs: warmupMs })
         await measure(report, `${operation}/${callerCount}`, processes, command, roundCount)
@@ -87,6 +96,18 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
         await start(each.name).finish({ type: 'verify', versions })
       }),
     )
+    for (const operation of (['set', 'transaction'] as const).filter((name) => isSelected(`${name}/cold`))) {
+      const command = { type: 'repeat', operation, count: coldCount } as const
+      await measureFresh(report, `${operation}/cold`, names, roundCount, (name) => runOnce(start(name), command))
+    }
+    if (isSelected('import')) {
+      await measureFresh(report, 'import', names, 1, async (name) => {
+        const options = { suffix: '-import', count: importCount }
+        const trial = await runOnce(start(name, options), { type: 'import' })
+        await start(name, options).finish({ type: 'verify', versions: new Array(importCount).fill(0) })
+        return trial
+      })
+    }
   } finally {
     await Promise.all(running.map((each) => each.kill()))
     rmSync(root, { recursive: true, force: true })
@@ -117,27 +138,58 @@ async function measure(report: Report, name: string, processes: StoreProcess[], 
   for (let round = 0; round < roundCount; round++)
     for (const { store, trials } of rotateForRound(sides, round)) trials.push(await store.send<Trial>(command))
   const cpuAfter = await readCpu()
-  const compare = (name: string, unit: string, better: Better, values: readonly number[]) => {
-    for (const [index, { store }] of sides.entries()) {
-      report.measure({ case: name, impl: store.name, value: values[index]!, unit, better })
-      if (index > 0) report.ratio({ case: name, ratio: values[0]! / values[index]!, against: store.name, better })
+  const results = sides.map(({ store, trials }, index) => {
+    return { name: store.name, trials, cpuUs: cpuAfter[index]! - cpuBefore[index]! }
+  })
+  compare(report, name, results)
+}
+
+/** Runs one command in a process that has just opened its store. */
+async function runOnce(store: StoreProcess, command: Command): Promise<Trial & { cpuUs: number }> {
+  const cpuBefore = await store.send<number>({ type: 'cpu' })
+  const trial = await store.send<Trial>(command)
+  return { ...trial, cpuUs: (await store.finish<number>({ type: 'cpu' })) - cpuBefore }
+}
+
+async function measureFresh(
+  report: Report,
+  name: string,
+  names: readonly string[],
+  roundCount: number,
+  runTrial: (name: string) => ReturnType<typeof runOnce>,
+) {
+  const sides = names.map((name) => ({ name, trials: [] as Trial[], cpuUs: 0 }))
+  for (let round = 0; round < roundCount; round++) {
+    for (const side of rotateForRound(sides, round)) {
+      const trial = await runTrial(side.name)
+      side.trials.push(trial)
+      side.cpuUs += trial.cpuUs
+    }
+  }
+  compare(report, name, sides)
+}
+
+function compare(report: Report, name: string, sides: readonly { name: string; trials: Trial[]; cpuUs: number }[]) {
+  const add = (name: string, unit: string, better: Better, values: readonly number[]) => {
+    for (const [index, { name: impl }] of sides.entries()) {
+      report.measure({ case: name, impl, value: values[index]!, unit, better })
+      if (index > 0) report.ratio({ case: name, ratio: values[0]! / values[index]!, against: impl, better })
     }
   }
   const rates = sides.map(({ trials }) => median(trials.map(({ count, elapsedMs }) => (1000 * count) / elapsedMs)))
-  const counts = sides.map(({ trials }) => trials.reduce((sum, { count }) => sum + count, 0))
-  const costs = counts.map((count, index) => (cpuAfter[index]! - cpuBefore[index]!) / count)
-  compare(name, 'ops/s', 'higher', rates)
-  compare(`${name}/cpu`, 'µs', 'lower', costs)
+  const costs = sides.map(({ trials, cpuUs }) => cpuUs / trials.reduce((sum, { count }) => sum + count, 0))
+  add(name, 'ops/s', 'higher', rates)
+  add(`${name}/cpu`, 'µs', 'lower', costs)
 }
 
 /** A running `store-process.ts`. */
 class StoreProcess {
-  readonly name: StoreName
+  readonly name: string
   readonly #child
   readonly #lines
   readonly #exited
 
-  constructor(name: StoreName, [command, ...args]: readonly string[]) {
+  constructor(name: string, [command, ...args]: readonly string[]) {
     this.name = name
     this.#child = spawn(command!, args, { stdio: ['pipe', 'pipe', 'inherit'] })
     this.#child.stdin.on('error', () => {})

@@ -6,10 +6,11 @@ import { createInterface } from 'node:readline'
 import { type StoreName, stores, type User } from './stores.ts'
 
 export type Operation = keyof typeof operations
-/** `run` and `first-gets` respond with a {@link Trial}, and `versions` with the expected version of each key. */
+/** `run`, `repeat`, `first-gets` and `import` respond with a {@link Trial}, and `versions` with the expected version of each key. */
 export type Command =
-  | { readonly type: 'load' | 'set-one' | 'versions' | 'cpu' }
+  | { readonly type: 'load' | 'import' | 'set-one' | 'versions' | 'cpu' }
   | { readonly type: 'run'; readonly operation: Operation; readonly callerCount: number; readonly durationMs: number }
+  | { readonly type: 'repeat'; readonly operation: Operation; readonly count: number }
   | { readonly type: 'first-gets'; readonly count: number }
   | { readonly type: 'verify'; readonly versions: readonly number[] }
 export interface Trial {
@@ -104,6 +105,12 @@ async function run(operation: () => Promise<void>, callerCount: number, duration
   return { count, elapsedMs: performance.now() - startedAt }
 }
 
+async function repeat(operation: () => Promise<void>, count: number): Promise<Trial> {
+  const startedAt = performance.now()
+  for (let done = 0; done < count; done++) await operation()
+  return { count, elapsedMs: performance.now() - startedAt }
+}
+
 async function verify(expected: readonly number[]): Promise<void> {
   for (let start = 0; start <= keyCount; start += batchSize) {
     const entries = await store.list(start, batchSize)
@@ -113,8 +120,22 @@ async function verify(expected: readonly number[]): Promise<void> {
   }
 }
 
-async function load(): Promise<void> {
-  for (let start = 0; start < keyCount; start += batchSize) await store.setAll(users.slice(start, start + batchSize))
+async function load(rows = users): Promise<void> {
+  for (let start = 0; start < keyCount; start += batchSize) await store.setAll(rows.slice(start, start + batchSize))
+}
+
+/** Loads all keys in random order, and reads the last one, which waits for a commit that ends in the background. */
+async function importAll(): Promise<Trial> {
+  const rows = [...users]
+  for (let index = rows.length - 1; index > 0; index--) {
+    const other = randomBelow(index + 1)
+    ;[rows[index], rows[other]] = [rows[other]!, rows[index]!]
+  }
+  const { elapsedMs } = await repeat(async () => {
+    await (store.import ?? load)(rows)
+    await get(rows.at(-1)!.id)
+  }, 1)
+  return { count: keyCount, elapsedMs }
 }
 
 /** The CPU time of all threads so far, in microseconds. */
@@ -125,9 +146,10 @@ function cpu(): number {
 
 function execute(command: Command): unknown {
   if (command.type === 'run') return run(operations[command.operation], command.callerCount, command.durationMs)
+  if (command.type === 'repeat') return repeat(operations[command.operation], command.count)
   if (command.type === 'first-gets') return firstGets(command.count)
   if (command.type === 'verify') return verify(command.versions)
-  return { load, 'set-one': operations.set, versions: () => versions, cpu }[command.type]()
+  return { load, import: importAll, 'set-one': operations.set, versions: () => versions, cpu }[command.type]()
 }
 
 for await (const line of createInterface({ input: process.stdin }))

@@ -18,6 +18,8 @@ export interface Store {
   set(user: User): unknown
   /** Writes all users in one transaction. */
   setAll(users: readonly User[]): unknown
+  /** Writes any number of users, not atomically. Without it, a load uses `setAll`. */
+  readonly import?: ((users: readonly User[]) => unknown) | undefined
   /** Up to `limit` entries from `id` on, with decoded keys and values. */
   list(id: number, limit: number): Promise<Entry[]> | Entry[]
   /** Reads and replaces a user in one transaction, which is retried after a conflict. */
@@ -42,6 +44,8 @@ async function openKv(directory: string): Promise<Store> {
       db.transaction((tx) => {
         for (const user of users) tx.set(keyOf(user.id), user)
       }),
+    // The commit of `--against` may not have it.
+    import: db.import && ((users) => db.import(users.map((value) => ({ key: keyOf(value.id), value })))),
     async list(id, limit) {
       const entries: Entry[] = []
       for await (const { key, value } of db.list(['users'], { start: keyOf(id), limit }))

@@ -13,11 +13,12 @@ import { RoundResults } from './round-results.ts'
 import { type SingleProcessServer, startStrata } from './servers.ts'
 
 const regionCount = 8
-const callerCount = 256
+/** With a constant total, each further store would get smaller batches, and each request would cost more. */
+const callersPerStore = 64
 
 /**
- * `raw-checksum` is bound by the server: it reads 1,000 keys per request, and the client does little. `txn-rmw` shows
- * what smaller batches per store cost.
+ * `raw-checksum` is bound by the server: it reads 1,000 keys per request, and the client does little. `txn-rmw` has
+ * small requests, and needs PD for each.
  */
 const workloads = [
   { operation: 'raw-checksum', load: 'load', valueBytes: 16 },
@@ -46,7 +47,7 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
   const [recordCount, roundCount, durationMs] = quick ? [800, 1, 200] : [20_000, 3, 8000]
   // Ratios compare the first with the others.
   const storeCounts = quick ? [2, 1] : [2, 1, 4, 8]
-  report.begin({ storeCounts, regionCount, recordCount, callers: callerCount, roundCount, durationMs })
+  report.begin({ storeCounts, regionCount, recordCount, callersPerStore, roundCount, durationMs })
   if (!(await hasCommand('go', 'version'))) {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
@@ -58,10 +59,13 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
       const driver = await buildDriver(directory)
       const configPath = join(directory, 'config.toml')
       writeFileSync(configPath, config)
-      const options = { operation, callerCount, durationMs, recordCount, valueBytes, seed }
+      const optionsFor = (storeCount: number) => {
+        return { operation, callerCount: callersPerStore * storeCount, durationMs, recordCount, valueBytes, seed }
+      }
       for (const storeCount of storeCounts) {
         const server = await startStrata(directory, { configPath, storeCount })
         servers.push(server)
+        const options = optionsFor(storeCount)
         await spreadRegions(server, recordCount, load === 'txn-load' ? encodeBytes : (key) => key)
         await driver.drive(server, { ...options, operation: load })
         // Each process has its own JIT compiler to warm up.
@@ -69,7 +73,8 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
       }
       const results = new RoundResults(servers)
       for (let round = 0; round < roundCount; round++)
-        for (const server of rotateForRound(servers, round)) await results.measure(driver, server, options)
+        for (const server of rotateForRound(servers, round))
+          await results.measure(driver, server, optionsFor(storeCounts[servers.indexOf(server)]!))
       results.report(report, operation)
     } finally {
       for (const server of servers) await server.stop()

@@ -8,12 +8,14 @@ import { Clone } from '../clone.ts'
 import { buildEtcd } from '../kv/go-program.ts'
 import { hasCommand } from '../kv/process.ts'
 import type { Report } from '../report.ts'
+import { rotateForRound } from '../rounds.ts'
 import type { Trial } from './trial.ts'
 import {
   commandPath,
   etcdTrial,
   type FirstReadTrial,
   firstNodeTrial,
+  firstReadPath,
   firstReadTrial,
   playgroundTrial,
   warmNodeTrial,
@@ -48,12 +50,14 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
     stratakv: 'in memory; the client queries PD for the region and the store first',
     etcd: `a process, one member, an empty directory ${root === tmpdir() ? 'on disk' : 'in memory (tmpfs)'}`,
   })
-  await measureFirstReads(report, roundCount)
+  using baselineClone = against === undefined ? undefined : await Clone.createAndBuild(against)
+  const builds = [{ impl: 'stratakv', script: firstReadPath }]
+  if (baselineClone !== undefined) builds.push({ impl: against!, script: baselineClone.adopt(firstReadPath) })
+  await measureFirstReads(report, builds, roundCount)
   const hasEtcd = await hasCommand('go', 'version')
   if (!hasEtcd) report.note('No baseline: etcd is built with Go, which is not installed.')
   else await buildEtcd()
   const directory = mkdtempSync(join(root, 'stratakv-bench-start-'))
-  using baselineClone = against === undefined ? undefined : await Clone.createAndBuild(against)
   const loadedMs: number[] = []
   /** Times until the playground reports readiness, for this commit (`ours`) and the `--against` commit (`theirs`). */
   const readyMs = { ours: [] as number[], theirs: [] as number[] }
@@ -121,22 +125,32 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
   }
 }
 
-async function measureFirstReads(report: Report, roundCount: number): Promise<void> {
-  const trials: Record<'memory' | 'new' | 'existing', FirstReadTrial[]> = { memory: [], new: [], existing: [] }
-  const root = mkdtempSync(join(tmpdir(), 'stratakv-bench-first-read-'))
-  try {
-    for (let round = 0; round < roundCount; round++) {
-      trials.memory.push(await firstReadTrial(':memory:', false))
-      trials.new.push(await firstReadTrial(join(root, `${round}`), false))
-      trials.existing.push(await firstReadTrial(join(root, `${round}`), true))
+async function measureFirstReads(
+  report: Report,
+  builds: readonly { readonly impl: string; readonly script: string }[],
+  roundCount: number,
+): Promise<void> {
+  const names = ['memory', 'new', 'existing']
+  const sides = builds.map((build) => ({ ...build, trials: names.map(() => [] as FirstReadTrial[]) }))
+  for (let round = 0; round < roundCount; round++) {
+    for (const { script, trials } of rotateForRound(sides, round)) {
+      const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-first-read-'))
+      try {
+        for (const [index, name] of names.entries())
+          trials[index]!.push(await firstReadTrial(script, index === 0 ? ':memory:' : directory, name === 'existing'))
+      } finally {
+        rmSync(directory, { recursive: true, force: true })
+      }
     }
-  } finally {
-    rmSync(root, { recursive: true, force: true })
   }
-  for (const [name, measured] of Object.entries(trials)) {
-    const value = median(measured.map(({ elapsedMs }) => elapsedMs))
-    const extraColumns = { 'CPU ms': median(measured.map(({ cpuMs }) => cpuMs)).toFixed(0) }
-    report.measure({ case: `first-read/${name}`, impl: 'stratakv', value, unit: 'ms', better: 'lower', extraColumns })
+  for (const [index, name] of names.entries()) {
+    const common = { case: `first-read/${name}`, better: 'lower' } as const
+    const values = sides.map(({ trials }) => median(trials[index]!.map(({ elapsedMs }) => elapsedMs)))
+    for (const [side, { impl, trials }] of sides.entries()) {
+      const extraColumns = { 'CPU ms': median(trials[index]!.map(({ cpuMs }) => cpuMs)).toFixed(0) }
+      report.measure({ ...common, impl, value: values[side]!, unit: 'ms', extraColumns })
+      if (side > 0) report.ratio({ ...common, ratio: values[0]! / values[side]!, against: impl })
+    }
   }
   report.note(
     'first-read: from the import of @stratakv/kv in a fresh process to the result of a get, in memory, in a new directory on disk, and in an existing one.',

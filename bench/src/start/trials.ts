@@ -12,7 +12,7 @@ const clock = systemClock()
 /** Path of the `stratakv` executable built from this commit. */
 export const commandPath = fileURLToPath(new URL('../../../packages/stratakv/dist/main.js', import.meta.url))
 const firstTrialPath = fileURLToPath(new URL('./first-node-trial.js', import.meta.url))
-const firstReadPath = fileURLToPath(new URL('./first-read-trial.js', import.meta.url))
+export const firstReadPath = fileURLToPath(new URL('./first-read-trial.js', import.meta.url))
 
 /** Runs a trial in this process, which earlier trials have warmed up. */
 export async function warmNodeTrial(): Promise<Trial> {
@@ -38,8 +38,8 @@ export interface FirstReadTrial {
 }
 
 /** Opens `location` in a fresh process. @param isExisting whether an earlier trial has written to it */
-export async function firstReadTrial(location: string, isExisting: boolean): Promise<FirstReadTrial> {
-  const trial = JSON.parse(await runCommand(process.execPath, [firstReadPath, location], '.'))
+export async function firstReadTrial(script: string, location: string, isExisting: boolean): Promise<FirstReadTrial> {
+  const trial = JSON.parse(await runCommand(process.execPath, [script, location], '.'))
   if (trial.isFound !== isExisting) throw new Error(`the first read of ${location} returned a wrong value`)
   return trial
 }

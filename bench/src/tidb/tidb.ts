@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { findTidbServer, type SqlSession, StrataNode, TidbServer } from '@stratakv/conformance'
 import { systemClock } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'
+import { Clone } from '../clone.ts'
 import { hasCommand } from '../kv/process.ts'
 import { cpuMicroseconds } from '../process-stats.ts'
 import { quantile } from '../profiling-overhead/paired-changes.ts'
@@ -10,7 +11,6 @@ import { median, rotateForRound } from '../rounds.ts'
 import { getsPerSecond, RawGets } from './raw-gets.ts'
 import { prepareSysbench, runSysbench, threadCount } from './sysbench.ts'
 
-const impls = ['stratakv', 'unistore'] as const
 const scripts = ['oltp_point_select', 'oltp_update_non_index', 'oltp_read_write']
 /** Each `check` gives the same rows as its `sql`, but with a function that StrataKV leaves to TiDB. */
 const queries = {
@@ -25,9 +25,14 @@ const queries = {
   },
 }
 
-/** TiDB on one of the two stores. */
-interface System {
-  readonly impl: (typeof impls)[number]
+/** `stratakv`, `unistore`, or another commit with its executable. */
+interface Build {
+  readonly impl: string
+  readonly command?: string | undefined
+}
+
+/** TiDB on one of the stores. */
+interface System extends Build {
   readonly tidb: TidbServer
   /** Missing for unistore, which runs inside TiDB. */
   readonly node: StrataNode | undefined
@@ -53,11 +58,12 @@ export const tidbBench: Bench = {
   name: 'tidb',
   summary: 'boot, sysbench and table scans of an unmodified TiDB on one node, against TiDB on unistore',
   hasSelectableCases: true,
+  comparesBuilds: true,
   run,
 }
 
 async function run(context: BenchContext): Promise<void> {
-  const { report, quick, seed, isSelected } = context
+  const { report, quick, seed, against, isSelected } = context
   const settings = { rowCount: quick ? 2000 : 100_000, roundCount: quick ? 1 : 3, seconds: quick ? 1 : 3 }
   const durability = 'StrataKV syncs every write; unistore has no network and no durable writes'
   report.begin({ ...settings, threadCount, getsPerSecond, apiVersion: 2, durability })
@@ -67,9 +73,12 @@ async function run(context: BenchContext): Promise<void> {
   if (!(await hasCommand('sysbench', '--version')))
     return report.note('Skipped: there is no `sysbench` on this machine.')
 
+  using clone = against === undefined ? undefined : await Clone.createAndBuild(against)
+  const builds: Build[] = [{ impl: 'stratakv' }, { impl: 'unistore' }]
+  if (clone !== undefined) builds.push({ impl: against!, command: clone.command })
   const systems: System[] = []
   try {
-    for (const impl of impls) systems.push(await start(binary, impl))
+    for (const build of builds) systems.push(await start(binary, build))
     if (isSelected('first-boot')) await measureBoot(report, binary, systems, settings)
     for (const { tidb, session } of systems) {
       // On unistore the default is optimistic, and sysbench stops at the first write conflict.
@@ -100,14 +109,14 @@ async function run(context: BenchContext): Promise<void> {
 }
 
 /** The boot time is that of TiDB, from its start on an empty store until it accepts a connection. */
-async function start(binary: string, impl: System['impl']): Promise<System> {
+async function start(binary: string, { impl, command }: Build): Promise<System> {
   const config = '[storage]\napi-version = 2\nenable-ttl = true\n'
-  const node = impl === 'stratakv' ? await StrataNode.start({ config }) : undefined
+  const node = impl === 'unistore' ? undefined : await StrataNode.start({ config, command })
   try {
     const startedAt = clock.now()
     const tidb = await TidbServer.start({ binary, ...(node && { pdAddress: node.pdAddress }) })
     const bootMs = clock.now() - startedAt
-    return { impl, tidb, node, bootMs, session: await tidb.connect() }
+    return { impl, command, tidb, node, bootMs, session: await tidb.connect() }
   } catch (error) {
     await node?.remove()
     throw error
@@ -119,30 +128,30 @@ async function remove({ tidb, node }: System): Promise<void> {
   await node?.remove()
 }
 
-/** Reports both sides of a case, ours first, and their ratio. */
-function reportPair(
+/** Reports the sides of a case, ours first, and its ratios to the others. */
+function reportSides(
   report: Report,
   common: Omit<Measurement, 'impl' | 'value'>,
   sides: readonly Pick<Measurement, 'impl' | 'value' | 'extraColumns'>[],
 ): void {
   for (const side of sides) report.measure({ ...common, ...side })
-  const [ours, theirs] = sides
-  report.ratio({ case: common.case, ratio: ours!.value / theirs!.value, against: theirs!.impl, better: common.better })
+  for (const { impl, value } of sides.slice(1))
+    report.ratio({ case: common.case, ratio: sides[0]!.value / value, against: impl, better: common.better })
 }
 
 async function measureBoot(report: Report, binary: string, systems: readonly System[], { roundCount }: Settings) {
   const boots = [...systems]
   for (let round = 1; round < roundCount; round++) {
-    for (const impl of rotateForRound(impls, round)) {
-      boots.push(await start(binary, impl))
+    for (const build of rotateForRound(systems, round)) {
+      boots.push(await start(binary, build))
       await remove(boots.at(-1)!)
     }
   }
-  const sides = impls.map((impl) => ({
+  const sides = systems.map(({ impl }) => ({
     impl,
     value: median(boots.filter((boot) => boot.impl === impl).map(({ bootMs }) => bootMs)),
   }))
-  reportPair(report, { case: 'first-boot', unit: 'ms', better: 'lower' }, sides)
+  reportSides(report, { case: 'first-boot', unit: 'ms', better: 'lower' }, sides)
 }
 
 async function repeatQuery(session: SqlSession, sql: string, seconds: number): Promise<Trial> {
@@ -175,13 +184,13 @@ async function compare(
     }
   }
   const rates = totals.map(({ system, rates }) => ({ impl: system.impl, value: median(rates) }))
-  reportPair(report, { case: name, unit: 'ops/s', better: 'higher' }, rates)
+  reportSides(report, { case: name, unit: 'ops/s', better: 'higher' }, rates)
   const cpu = totals.map(({ system, eventCount, tidbUs, storeUs }) => ({
     impl: system.impl,
     value: (tidbUs + storeUs) / eventCount,
     extraColumns: { 'store µs': system.node ? (storeUs / eventCount).toFixed(0) : '' },
   }))
-  reportPair(report, { case: `${name}/cpu`, unit: 'µs', better: 'lower' }, cpu)
+  reportSides(report, { case: `${name}/cpu`, unit: 'µs', better: 'lower' }, cpu)
 }
 
 /** The p99 of raw gets while one connection repeats the aggregate, against the same gets on the idle node. */
@@ -198,7 +207,7 @@ async function measureRawGets(report: Report, { node, session }: System, { round
       }
     }
     const sides = phases.map(({ impl, p99s }) => ({ impl, value: median(p99s) }))
-    reportPair(report, { case: 'raw-get-p99', unit: 'ms', better: 'lower' }, sides)
+    reportSides(report, { case: 'raw-get-p99', unit: 'ms', better: 'lower' }, sides)
   } finally {
     await gets.close()
   }
