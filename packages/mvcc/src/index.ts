@@ -126,6 +126,7 @@ export {
   createWrite,
   decodeWrite,
   encodeWrite,
+  isDeleteRecord,
   isFenced,
   isProtectedRollback,
   type VersionedWrite,

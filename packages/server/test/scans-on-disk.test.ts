@@ -1,5 +1,5 @@
 // Only a node on disk has the record cache and the packed entries, with which scans skip keys and versions.
-import { keyInRange, randomBelow, seededRandom } from '@stratakv/core'
+import { keyInRange, type Region, randomBelow, seededRandom } from '@stratakv/core'
 import { encodeKey } from '@stratakv/mvcc'
 import { StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
@@ -32,6 +32,23 @@ it.each([false, true])(
     await scanAll()
   },
 )
+
+it('knows the range of a bulk deletion before any scan of it', async () => {
+  await using directory = await temporaryDirectory()
+  await using node = await StorageNode.open({ dataDir: directory.path, defaultApiVersion: 1 })
+  // The first deletion only makes the cache track writes.
+  for (const from of [0, 300]) await node.txn((txn) => keysOf(from, from + 300).map((key) => txn.delete(key)))
+  const [{ id, epoch }] = node.store.regions as [Region]
+  const bounds = { start: encodeKey(bytes(keyAt(300))), end: encodeKey(bytes(keyAt(599))) }
+  const findRange = async () => {
+    const { timestamp } = await node.snapshot()
+    const snapshot = await node.store.kv.snapshot({ regionId: id, epoch })
+    const range = snapshot.findDeletedRange!('txn', bounds, timestamp, false)
+    snapshot.release()
+    return range
+  }
+  await expect.poll(findRange).toEqual(bounds)
+})
 
 it.each([1, 2] as const)('scans raw keys among many deleted ones like a sorted map, API V%i', async (apiVersion) => {
   await using directory = await temporaryDirectory()

@@ -55,6 +55,7 @@ export {
   type KeyGuard,
   type LockCheck,
 } from './concurrency-manager.ts'
+export { deletedRangeFinder } from './deleted-range-finder.ts'
 export {
   invalidKeyRangesError,
   rawKeyTooLargeError,

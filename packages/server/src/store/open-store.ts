@@ -35,7 +35,14 @@ import {
   storeGenerationKey,
   storeIdentKey,
 } from '@stratakv/raftstore'
-import { ClusterClock, RangeDeletionLog, SafePointGuard, Storage, StoreGeneration } from '@stratakv/storage'
+import {
+  ClusterClock,
+  deletedRangeFinder,
+  RangeDeletionLog,
+  SafePointGuard,
+  Storage,
+  StoreGeneration,
+} from '@stratakv/storage'
 import { createLoopDelayMonitor } from '@stratakv/telemetry'
 import {
   openLockManager,
@@ -118,6 +125,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   // The observer is registered only after the single-voter regions have elected their leaders, so that all current
   // leaders share one TSO request to update `max_ts`.
   raftStore.observe(storage.observer)
+  if (recordCache) raftStore.observe(deletedRangeFinder(raftKv))
   await Promise.all([storage.awaitMaxTsSync(), safePointGuard.start()])
   if (recordCache && joined.apiVersion.rawVersions) enableRawWriteCaching(recordCache, placementDriver)
   const onError = (error: unknown, regionId?: number) =>
