@@ -64,7 +64,7 @@ export class Layout<Value, K extends Key> {
   }
 
   decodeKey(bytes: Uint8Array): K {
-    return decodeKey(bytes.subarray(this.prefix.length)) as K
+    return decodeKey(this.prefix.length === 0 ? bytes : bytes.subarray(this.prefix.length)) as K
   }
 
   /** The range of `prefix` itself and of all keys that extend it. */

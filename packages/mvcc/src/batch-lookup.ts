@@ -9,10 +9,12 @@ import {
 } from '@stratakv/core'
 import { timestampBytes, versionsEnd } from './key.ts'
 import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
-import { seekVersion, skipNewerVersions, stepsBeforeSeek, timestampSuffix } from './version-cursor.ts'
+import { seekVersion, skipNewerVersions, timestampSuffix } from './version-cursor.ts'
 
 /** Fewer keys are sought one by one, which the record cache can serve. */
 const minSweepKeyCount = 16
+/** A sweep continues while it steps over at most this many records per key on average. A seek costs about as much. */
+const stepsPerKey = 16
 /** Maximum number of seeks of one batch that wait for the engine at the same time. */
 const maxConcurrentSeeks = 4
 /** Maximum number of keys that a {@link PagedLookup} loads at once, without yielding to the event loop. */
@@ -23,7 +25,7 @@ const lookupPageSize = 128
  * past the key if there is none. `visit` may move the cursor over older versions of that key.
  *
  * Adjacent keys, as in a bulk load or an index range, need a single seek: one cursor steps from key to key. From the first
- * gap on, each key needs its own seek, and those that wait for the disk run concurrently.
+ * large gap on, each key needs its own seek, and those that wait for the disk run concurrently.
  */
 export function* visitVersions(
   source: EngineReader,
@@ -40,12 +42,12 @@ export function* visitVersions(
     const suffix = timestampSuffix(timestamp)
     try {
       yield* wait(cursor.seekToFirst())
-      for (; position < order.length; position++) {
+      for (let stepsLeft = stepsPerKey; position < order.length; position++, stepsLeft += stepsPerKey) {
         const key = keys[order[position]!]!
         // The cursor has passed the newest version of a repeated key.
         if (position > 0 && compareBytes(key, keys[order[position - 1]!]!) === 0) return
-        for (let step = 0; cursor.valid && compareBytes(cursor.key, key) < 0; step++) {
-          if (step === stepsBeforeSeek) return
+        while (cursor.valid && compareBytes(cursor.key, key) < 0) {
+          if (stepsLeft-- === 0) return
           const moved = cursor.next()
           if (isPromise(moved)) yield* awaitPromise(moved)
         }

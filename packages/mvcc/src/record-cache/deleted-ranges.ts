@@ -1,5 +1,5 @@
 import { compareBytes, type KeyChange, type KeyRange, type Timestamp } from '@stratakv/core'
-import { keyOf, timestampBytes, versionsEnd } from '../key.ts'
+import { timestampBytes, versionsEnd } from '../key.ts'
 import { RecentChanges } from './recent-changes.ts'
 
 const maxRangeCount = 512
@@ -70,7 +70,13 @@ export class DeletedRanges {
     this.#lastSequence = sequence
     // Removing a record never makes a key visible: GC removes a delete only after all versions below it.
     if (type === 'delete') return
-    const changedKey = isVersioned && key.length >= timestampBytes ? keyOf(key) : key
+    if (!this.#recentChanges.isInUse) {
+      this.#recentChanges.addUnknown(sequence)
+      return
+    }
+    // A view of a short key would move its bytes off the heap, which costs far more than a copy.
+    const changedKey = new Uint8Array(key.length - (isVersioned && key.length >= timestampBytes ? timestampBytes : 0))
+    for (let at = 0; at < changedKey.length; at++) changedKey[at] = key[at]!
     this.#recentChanges.add(changedKey, sequence)
     if (this.#ranges.length === 0) return
     this.#exclude(changedKey)

@@ -12,6 +12,10 @@ export class RecentChanges {
   /** The last write whose keys are not all in `#changes`. */
   #unknownSequence = 0
 
+  get isInUse(): boolean {
+    return this.#changes !== undefined
+  }
+
   add(key: Uint8Array, sequence: number): void {
     if (this.#changes !== undefined) {
       const index = this.#count++ % maxRecentChanges
