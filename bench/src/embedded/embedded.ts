@@ -57,12 +57,14 @@ async function run({ report, quick, seed, against, isSelected }: BenchContext): 
   if (against !== undefined) names.splice(1, 0, against)
   const root = mkdtempSync(join(tmpdir(), 'stratakv-bench-embedded-'))
   const running: StoreProcess[] = []
-  const start = (name: string, { prefix = [] as string[], suffix = '', count = keyCount } = {}) => {
+  const start = (name: string, { prefix = [] as string[], suffix = '', count = keyCount, round = 0 } = {}) => {
     const directory = join(root, `${names.indexOf(name)}${suffix}`)
     mkdirSync(directory, { recursive: true })
     const runtime = name === 'deno-kv' ? [deno, 'run', '-A', '--no-config', '--unstable-kv'] : [process.execPath]
     const program = name === against ? [cloneScript!, 'stratakv'] : [script, name]
-    running.push(new StoreProcess(name, [...prefix, ...runtime, ...program, directory, peers, `${count}`, `${seed}`]))
+    running.push(
+      new StoreProcess(name, [...prefix, ...runtime, ...program, directory, peers, `${count}`, `${seed + 2 * round}`]),
+    )
     return running.at(-1)!
   }
   try {
@@ -98,7 +100,10 @@ async function run({ report, quick, seed, against, isSelected }: BenchContext): 
     )
     for (const operation of (['set', 'transaction'] as const).filter((name) => isSelected(`${name}/cold`))) {
       const command = { type: 'repeat', operation, count: coldCount } as const
-      await measureFresh(report, `${operation}/cold`, names, roundCount, (name) => runOnce(start(name), command))
+      // Each round has other keys, because SQLite skips the write of an unchanged row.
+      await measureFresh(report, `${operation}/cold`, names, roundCount, (name, round) =>
+        runOnce(start(name, { round: round + 1 }), command),
+      )
     }
     if (isSelected('import')) {
       await measureFresh(report, 'import', names, 1, async (name) => {
@@ -156,12 +161,12 @@ async function measureFresh(
   name: string,
   names: readonly string[],
   roundCount: number,
-  runTrial: (name: string) => ReturnType<typeof runOnce>,
+  runTrial: (name: string, round: number) => ReturnType<typeof runOnce>,
 ) {
   const sides = names.map((name) => ({ name, trials: [] as Trial[], cpuUs: 0 }))
   for (let round = 0; round < roundCount; round++) {
     for (const side of rotateForRound(sides, round)) {
-      const trial = await runTrial(side.name)
+      const trial = await runTrial(side.name, round)
       side.trials.push(trial)
       side.cpuUs += trial.cpuUs
     }
