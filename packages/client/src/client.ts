@@ -18,6 +18,7 @@ import { RegionDispatcher } from './region-dispatcher.ts'
 import type { ContextDefaults } from './region-route.ts'
 import { type ImportOptions, iterableCheck, validImportOptions } from './txn/importer.ts'
 import type { KeyVersions } from './txn/key-versions.ts'
+import type { LocalCommit } from './txn/local-commit.ts'
 import type { ResolveLocksOptions, ResolveLocksResult } from './txn/scan-and-resolve-locks.ts'
 import type { Snapshot } from './txn/snapshot.ts'
 import {
@@ -60,6 +61,8 @@ export interface ClientOptions {
    * mode and keyspace prefix, and `changes` needs a `kind`.
    */
   readonly keyspace?: ClientKeyspace | '*' | undefined
+  /** For the embedded database. @internal */
+  readonly localCommit?: LocalCommit | undefined
   readonly raw?: Partial<RawClientOptions>
   readonly txn?: Partial<TxnClientOptions>
   readonly regionCache?: Partial<RegionCacheOptions>
@@ -102,6 +105,7 @@ export const clientOptionsShape: Shape<ClientOptions> = {
   }),
   requestSource: is.string,
   retriesDiskFull: is.boolean,
+  localCommit: is.function,
 }
 const validOptions = is.options<ClientOptions>(clientOptionsShape)
 
@@ -215,7 +219,10 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
   const dispatcherFor = (mode: 'raw' | 'txn') =>
     keyspaceId === undefined ? dispatcher : new KeyspaceDispatcher(dispatcher, new KeyspaceCodec(mode, keyspaceId))
   const sharesMessages = !rpc.supports.prefersBatching
-  const txn = new TxnClient({ ...deps, regions: dispatcherFor('txn'), scopes, sharesMessages }, options.txn)
+  const txn = new TxnClient(
+    { ...deps, regions: dispatcherFor('txn'), scopes, sharesMessages, localCommit: options.localCommit },
+    options.txn,
+  )
   const changes = new ChangesClient({
     ...deps,
     scopes,

@@ -3,11 +3,12 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
 import { txnCommands } from './commands.ts'
-import { type CommitPlan, planCommit, splitBatches, writesLock } from './commit-plan.ts'
+import { type CommitPlan, lockTtlMs, planCommit, splitBatches, writesLock } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
 import { ProtocolViolationError, SnapshotTooOldError, UndeterminedCommitError } from './errors.ts'
 import { fetchTimestamp } from './fetch-timestamp.ts'
 import { extractKeyError } from './key-error.ts'
+import type { LocalCommit } from './local-commit.ts'
 import { LockHeartbeat } from './lock-heartbeat.ts'
 import type { Mutation } from './mem-buffer.ts'
 import { inParallel } from './parallel.ts'
@@ -56,11 +57,34 @@ export class Committer {
    * CallAbortedError if the transaction had no effect
    * @throws UndeterminedCommitError if it may or may not have been committed
    */
-  async commit(scope: CallScope): Promise<Timestamp | undefined> {
+  commit(scope: CallScope): Promise<Timestamp | undefined> {
+    const { localCommit } = this.#env
+    // Only a request can be aborted.
+    const isLocal = localCommit !== undefined && this.#txn.forUpdateTs === undefined && scope.signal === undefined
+    return isLocal ? this.#commitLocally(scope, localCommit) : this.#commit(scope)
+  }
+
+  async #commitLocally(scope: CallScope, localCommit: LocalCommit): Promise<Timestamp | undefined> {
+    const { startTs, beganAt } = this.#txn
+    const fastCommit = await this.#getFastCommitOptions(scope)
+    if (!fastCommit.onePhase) return this.#commit(scope, fastCommit)
+    const { minCommitTs } = fastCommit
+    const ttlMs = lockTtlMs(this.#plan.bytes, this.#env.clock.now() - beganAt)
+    const outcome = await localCommit(this.#plan, { startTs, minCommitTs, lockTtlMs: ttlMs })
+    return typeof outcome === 'bigint' ? outcome : this.#commit(scope, fastCommit, outcome === 'unknown')
+  }
+
+  async #commit(scope: CallScope, fastCommit?: FastCommitOptions, isRetry = false): Promise<Timestamp | undefined> {
     const heartbeat = new LockHeartbeat(this.#env, this.#txn, this.#plan.primary)
     let prewriter: Prewriter | undefined
     try {
-      prewriter = new Prewriter(this.#env, this.#txn, this.#plan, await this.#getFastCommitOptions(scope))
+      prewriter = new Prewriter(
+        this.#env,
+        this.#txn,
+        this.#plan,
+        fastCommit ?? (await this.#getFastCommitOptions(scope)),
+      )
+      if (isRetry) prewriter.afterUndeterminedOnePhase()
       const prewritten = await prewriter.run(scope)
       if (this.#lockingMutations.length === 0) return undefined
       if (prewritten.type === 'one-phase-committed') return this.#cacheCommitTs(prewritten.commitTs)

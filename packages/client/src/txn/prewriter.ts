@@ -83,6 +83,13 @@ export class Prewriter {
     this.#minCommitTs = fastCommit.minCommitTs > latestReadTs ? fastCommit.minCommitTs : latestReadTs + 1n
   }
 
+  /** Continues after a one-phase commit of all keys whose outcome is unknown. Call it before `run`. */
+  afterUndeterminedOnePhase(): void {
+    this.#onePhase = this.#asyncCommit = false
+    this.#mayHaveOnePhaseCommitted = this.#hasSent = true
+    for (const index of this.#plan.mutations.keys()) this.#undetermined.add(index)
+  }
+
   /** False if no request has been sent yet. */
   get hasSent(): boolean {
     return this.#hasSent

@@ -21,6 +21,7 @@ import { fetchTimestamp } from './fetch-timestamp.ts'
 import { Importer, type ImporterDeps, type ImportInput, type ImportOptions } from './importer.ts'
 import { isRetryableTxnError } from './key-error.ts'
 import { type KeyVersions, readVersions } from './key-versions.ts'
+import type { LocalCommit } from './local-commit.ts'
 import { defaultLockResolverOptions, LockResolver, type LockResolverOptions } from './lock-resolver.ts'
 import { PessimisticTransaction } from './pessimistic-transaction.ts'
 import { SafePointCache } from './safe-point-cache.ts'
@@ -42,6 +43,8 @@ export interface TxnClientDeps {
    * copied.
    */
   readonly sharesMessages: boolean
+  /** @internal */
+  readonly localCommit?: LocalCommit | undefined
 }
 
 export interface TxnClientOptions {
@@ -117,6 +120,7 @@ export class TxnClient {
       lockResolver: new LockResolver({ regions, placementDriver, telemetry }, options.lockResolver),
       safePoints: new SafePointCache({ placementDriver, clock }),
       fastCommitGate: new FastCommitGate({ clock }),
+      localCommit: deps.localCommit,
       background: new BackgroundTasks({ clock }, options.background),
       call: (kind, signal, body) => this.#calls.run(kind, options.maxBackoffMs, signal, body),
       bytes: new TxnBytes({ sharesMessages }),

@@ -5,6 +5,7 @@ import type { CallScope } from '../call-scope.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import type { BackgroundTasks } from './background-tasks.ts'
 import type { FastCommitGate } from './fast-commit-gate.ts'
+import type { LocalCommit } from './local-commit.ts'
 import type { LockResolver } from './lock-resolver.ts'
 import type { SafePointCache } from './safe-point-cache.ts'
 import type { TxnBytes } from './txn-bytes.ts'
@@ -25,6 +26,7 @@ export interface TxnEnv {
   readonly lockResolver: LockResolver
   readonly safePoints: SafePointCache
   readonly fastCommitGate: FastCommitGate
+  readonly localCommit?: LocalCommit | undefined
   readonly background: BackgroundTasks
   /**
    * Runs an API call with a backoff budget, a span and a latency metric. Never throws: errors from `body` become

@@ -14,6 +14,7 @@ import { type NodeRuntime, withRuntime } from '../node/runtime.ts'
 import { productVersion } from '../node/version.ts'
 import type { Store } from '../store/store.ts'
 import { type DirectoryListener, type Greeting, listenInDirectory, protocolVersion } from './directory-socket.ts'
+import { localCommit } from './local-commit.ts'
 import { maintenance } from './maintenance.ts'
 import { embeddedDefaults, reserveBytesOf, type Settings } from './settings.ts'
 
@@ -89,7 +90,9 @@ export class LocalNode {
     const [clusterId, hasKeyspaces] = [`${store.clusterId}`, store.apiVersion.name === 'V2']
     const { pid } = process
     this.greeting = { protocol: protocolVersion, version: productVersion, pid, clusterId, hasKeyspaces, settings }
-    this.client = runtime.stack.use(store.createClient(clientOptionsOf(this.greeting)))
+    this.client = runtime.stack.use(
+      store.createClient({ ...clientOptionsOf(this.greeting), localCommit: localCommit(store) }),
+    )
     store.observe({ onWrite: () => void this.writeCount++ })
     listener?.serve({ greeting: this.greeting, accept: (socket) => this.#accept(socket) })
     void node.failed.then(async () => {

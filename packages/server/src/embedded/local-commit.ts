@@ -1,0 +1,43 @@
+import { keyspacePrefix } from '@stratakv/api-v2'
+import type { LocalCommit } from '@stratakv/client/internal'
+import { concatBytes, keyInRange, type Region, RegionError, StaleCommandError } from '@stratakv/core'
+import { encodeKeys, MvccError } from '@stratakv/mvcc'
+import { prewriteCommand } from '@stratakv/storage'
+import type { Store } from '../store/store.ts'
+
+/** As for a request. After it, the client retries and finally reports that the outcome is undetermined. */
+const timeoutMs = 30_000
+
+/** Commits directly in the scheduler of a store that has all regions, and no module that intercepts commands. */
+export function localCommit(store: Store): LocalCommit {
+  const prefix = store.apiVersion.name === 'V2' ? keyspacePrefix('txn', 0) : undefined
+  let regions: readonly Region[] | undefined
+  const findRegion = (keys: readonly Uint8Array[]) => {
+    regions ??= store.regions
+    if (regions.length === 1) return regions[0]
+    const encoded = encodeKeys(keys)
+    return regions.find(({ startKey, endKey }) => encoded.every((key) => keyInRange(key, startKey, endKey)))
+  }
+  return async (plan, { startTs, minCommitTs, lockTtlMs }) => {
+    const toStored = (key: Uint8Array) => (prefix === undefined ? key : concatBytes(prefix, key))
+    const mutations = plan.mutations.map(({ kind, key, value }) => ({ kind, key: toStored(key), value }))
+    const region = findRegion(mutations.map(({ key }) => key))
+    if (region === undefined) {
+      // The regions may have been merged since.
+      regions = undefined
+      return 'no-effect'
+    }
+    const kv = { regionId: region.id, epoch: region.epoch, peer: region.peers[0]! }
+    const context = { kv, maxExecutionDurationMs: timeoutMs, requestSource: 'embedded' }
+    const [primary, txnSize] = [toStored(plan.primary), mutations.length]
+    try {
+      const request = { context, mutations, primary, startTs, lockTtlMs, txnSize, minCommitTs, tryOnePhase: true }
+      const { locked, onePhaseCommitTs } = await store.storage.execute(prewriteCommand(request), context)
+      return locked.length > 0 ? 'no-effect' : onePhaseCommitTs || 'unknown'
+    } catch (error) {
+      if (error instanceof MvccError) return 'no-effect'
+      regions = undefined
+      return error instanceof RegionError && !(error instanceof StaleCommandError) ? 'no-effect' : 'unknown'
+    }
+  }
+}
