@@ -9,7 +9,7 @@ import {
 } from '@stratakv/core'
 import { timestampBytes, versionsEnd } from './key.ts'
 import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
-import { seekVersion, skipNewerVersions, timestampSuffix } from './version-cursor.ts'
+import { seekVersion, skipNewerVersions, stepsBeforeSeek, timestampSuffix } from './version-cursor.ts'
 
 /** Fewer keys are sought one by one, which the record cache can serve. */
 const minSweepKeyCount = 16
@@ -42,12 +42,13 @@ export function* visitVersions(
     const suffix = timestampSuffix(timestamp)
     try {
       yield* wait(cursor.seekToFirst())
-      for (let stepsLeft = stepsPerKey; position < order.length; position++, stepsLeft += stepsPerKey) {
+      for (let stepCount = 0; position < order.length; position++) {
         const key = keys[order[position]!]!
         // The cursor has passed the newest version of a repeated key.
         if (position > 0 && compareBytes(key, keys[order[position - 1]!]!) === 0) return
         while (cursor.valid && compareBytes(cursor.key, key) < 0) {
-          if (stepsLeft-- === 0) return
+          // The first gap must be small, so that scattered keys waste few steps.
+          if (stepCount++ >= stepsBeforeSeek + stepsPerKey * (position - 1)) return
           const moved = cursor.next()
           if (isPromise(moved)) yield* awaitPromise(moved)
         }
