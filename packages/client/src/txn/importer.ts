@@ -1,8 +1,9 @@
 import { compareBytes, equalBytes, KiB, MiB, type PlacementDriver } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { encodeBytes } from '@stratakv/wasm'
-import { ByteSlab, type Bytes, bytesInputCheck } from '../bytes.ts'
+import { type Bytes, bytesInputCheck } from '../bytes.ts'
 import type { KeyValue } from '../raw-options.ts'
+import { SortBuffer } from './sort-buffer.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
 export interface ImportOptions extends TxnCallOptions {
@@ -44,13 +45,13 @@ const pairCheck = is.object<Pair>({ key: bytesInputCheck, value: bytesInputCheck
 /** Half the limits of one-phase commit, which leaves room for what `commit` may add. */
 const maxBatchCount = 2048
 const maxBatchBytes = KiB(512)
-/** Memory per pair, besides its bytes. */
-const pairOverheadBytes = 250
+/** What a pair adds to the size of a region besides its bytes: the key's encoding, a timestamp and a write record. */
+const storedOverheadBytes = 32
 /** A region that is about to get more than this is split first. PD would merge smaller ones again. */
 const splitBytes = MiB(20)
 const locateKind = { name: 'txn_import', isWrite: false }
 
-const bytesOf = ({ key, value }: KeyValue) => key.length + value.length
+const toBytes = (input: Bytes) => (typeof input === 'string' ? Buffer.from(input) : input)
 
 /** One call of `TikvClient.import`. */
 export class Importer {
@@ -65,47 +66,46 @@ export class Importer {
 
   async run(input: ImportInput): Promise<number> {
     const { sortBufferBytes = MiB(64), signal } = this.#options
-    const slab = new ByteSlab()
-    const pairs: KeyValue[] = []
-    let [count, bufferedBytes] = [0, 0]
+    let pairs = new SortBuffer()
+    let count = 0
     for await (const pair of input) {
       checkArgument(`pairs[${count++}]`, pair, pairCheck)
-      pairs.push({ key: slab.copy(pair.key), value: slab.copy(pair.value) })
-      bufferedBytes += pairOverheadBytes + bytesOf(pairs.at(-1)!)
-      if (bufferedBytes < sortBufferBytes && !signal?.aborted) continue
-      await this.#write(pairs.splice(0))
-      bufferedBytes = 0
+      pairs.add(toBytes(pair.key), toBytes(pair.value))
+      if (pairs.memoryBytes < sortBufferBytes && !signal?.aborted) continue
+      await this.#write(pairs)
+      pairs = new SortBuffer()
     }
     await this.#write(pairs)
     return count
   }
 
-  async #write(pairs: KeyValue[]): Promise<void> {
+  async #write(pairs: SortBuffer): Promise<void> {
     const { concurrency = 4, commit, onProgress } = this.#options
-    // The sort is stable, so the last of equal keys comes last.
-    pairs.sort((left, right) => compareBytes(left.key, right.key))
+    pairs.sort()
     await this.#splitRegions(pairs)
     const inFlight = new Set<Promise<unknown>>()
     const failures: unknown[] = []
-    const commitBatch = async (batch: readonly KeyValue[], next: KeyValue | undefined) => {
-      const lastOfEach = batch.filter(({ key }, index) => {
-        const following = batch[index + 1] ?? next
-        return following === undefined || !equalBytes(key, following.key)
-      })
+    const commitBatch = async (start: number, end: number) => {
+      const lastOfEach: KeyValue[] = []
+      let batchBytes = 0
+      for (let index = start; index < end; index++) {
+        const pair = pairs.pairAt(index)
+        if (index + 1 === pairs.count || !equalBytes(pair.key, pairs.keyAt(index + 1))) lastOfEach.push(pair)
+        batchBytes += pairs.bytesAt(index)
+      }
       if (lastOfEach.length > 0) await commit(lastOfEach)
-      const { count, bytes } = this.#progress
-      this.#progress = { count: count + batch.length, bytes: batch.reduce((sum, pair) => sum + bytesOf(pair), bytes) }
+      this.#progress = { count: this.#progress.count + end - start, bytes: this.#progress.bytes + batchBytes }
       onProgress?.(this.#progress)
     }
     try {
-      for (let start = 0, end = 0; start < pairs.length && failures.length === 0; start = end) {
-        let bytes = bytesOf(pairs[start]!)
-        for (end = start + 1; end < pairs.length && end - start < maxBatchCount; end++) {
-          bytes += bytesOf(pairs[end]!)
+      for (let start = 0, end = 0; start < pairs.count && failures.length === 0; start = end) {
+        let bytes = pairs.bytesAt(start)
+        for (end = start + 1; end < pairs.count && end - start < maxBatchCount; end++) {
+          bytes += pairs.bytesAt(end)
           if (bytes > maxBatchBytes) break
         }
         end = await this.#endOfRegion(pairs, start, end)
-        const done = commitBatch(pairs.slice(start, end), pairs[end])
+        const done = commitBatch(start, end)
           .catch((error) => failures.push(error))
           .finally(() => inFlight.delete(done))
         inFlight.add(done)
@@ -118,9 +118,9 @@ export class Importer {
   }
 
   /** Returns the index of the first pair before `end` that is not in the region of the pair at `start`, or else `end`. */
-  async #endOfRegion(pairs: readonly KeyValue[], start: number, end: number): Promise<number> {
+  async #endOfRegion(pairs: SortBuffer, start: number, end: number): Promise<number> {
     const { regions, call } = this.#deps
-    const keyAt = (index: number) => encodeBytes(pairs[index]!.key)
+    const keyAt = (index: number) => encodeBytes(pairs.keyAt(index))
     const { endKey } = await call(locateKind, this.#options.signal, (scope) => regions.locate(scope, keyAt(start)))
     let [low, high] = [start + 1, end]
     while (low < high) {
@@ -132,15 +132,15 @@ export class Importer {
   }
 
   /** Spreads the writes over the stores. With one store, more regions would only cost later transactions their 1PC. */
-  async #splitRegions(pairs: readonly KeyValue[]): Promise<void> {
+  async #splitRegions(pairs: SortBuffer): Promise<void> {
     const { placementDriver, toBoundary } = this.#deps
     const keys: Uint8Array[] = []
-    for (let index = 0; index < pairs.length; ) {
-      const end = await this.#endOfRegion(pairs, index, pairs.length)
+    for (let index = 0; index < pairs.count; ) {
+      const end = await this.#endOfRegion(pairs, index, pairs.count)
       for (let bytes = 0; index < end; index++) {
-        bytes += pairOverheadBytes + bytesOf(pairs[index]!)
+        bytes += storedOverheadBytes + pairs.bytesAt(index)
         if (bytes < splitBytes) continue
-        keys.push(toBoundary(encodeBytes(pairs[index]!.key)))
+        keys.push(toBoundary(encodeBytes(pairs.keyAt(index))))
         bytes = 0
       }
     }
