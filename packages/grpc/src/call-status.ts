@@ -1,5 +1,6 @@
-import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http2'
+import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http2'
 import { type RpcStatusCode, RpcStatusError, rpcStatus } from '@stratakv/core'
+import { nodeHttp2 } from './node-modules.ts'
 
 export type CallOutcome = 'ok' | RpcStatusError
 
@@ -42,11 +43,11 @@ const rpcStatusByHttpStatus: Readonly<Record<number, RpcStatusCode>> = {
 export function errorFromResetCode(resetCode: number | undefined): RpcStatusError {
   const message = `the stream was reset with HTTP/2 error code ${resetCode ?? 'unknown'}`
   switch (resetCode) {
-    case constants.NGHTTP2_REFUSED_STREAM:
+    case nodeHttp2().constants.NGHTTP2_REFUSED_STREAM:
       return new RpcStatusError(rpcStatus.unavailable, message)
-    case constants.NGHTTP2_CANCEL:
+    case nodeHttp2().constants.NGHTTP2_CANCEL:
       return new RpcStatusError(rpcStatus.cancelled, message)
-    case constants.NGHTTP2_ENHANCE_YOUR_CALM:
+    case nodeHttp2().constants.NGHTTP2_ENHANCE_YOUR_CALM:
       return new RpcStatusError(rpcStatus.resourceExhausted, message)
     default:
       return new RpcStatusError(rpcStatus.internal, message)

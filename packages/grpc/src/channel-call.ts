@@ -1,4 +1,4 @@
-import { type ClientHttp2Session, type ClientHttp2Stream, constants, type OutgoingHttpHeaders } from 'node:http2'
+import type { ClientHttp2Session, ClientHttp2Stream, OutgoingHttpHeaders } from 'node:http2'
 import {
   type Clock,
   type MethodDefinition,
@@ -12,6 +12,7 @@ import { type CallOutcome, errorFromHttpStatus, errorFromResetCode, parseOutcome
 import type { SessionWaiter } from './channel-connection.ts'
 import { rejectCompressed } from './message-compression.ts'
 import { FrameReader } from './message-frames.ts'
+import { nodeHttp2 } from './node-modules.ts'
 import { closeReason } from './shutdown.ts'
 
 /** State that all calls of one channel share. */
@@ -158,7 +159,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
   /** Cancels the stream and ends the call with `error`. */
   abort(error: RpcStatusError): void {
     if (this.#isFinished) return
-    this.stream?.close(constants.NGHTTP2_CANCEL)
+    this.stream?.close(nodeHttp2().constants.NGHTTP2_CANCEL)
     this.finish(error)
     // Discards the bytes that have already arrived.
     this.stream?.resume()

@@ -1,7 +1,6 @@
 import { lookup } from 'node:dns/promises'
-import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
+import type { ClientHttp2Session } from 'node:http2'
 import { connect as connectTcp, isIP, type Socket } from 'node:net'
-import { connect as connectTls } from 'node:tls'
 import {
   type Clock,
   type Instant,
@@ -14,6 +13,7 @@ import {
 import { randomFraction } from '@stratakv/core/internal'
 import type { ChannelSecurity } from './channel-security.ts'
 import { deferSessionDestroy } from './defer-session-destroy.ts'
+import { nodeHttp2, nodeTls } from './node-modules.ts'
 import { connectionWindowBytes, streamWindowBytes } from './receive-windows.ts'
 import { watchShutdown } from './shutdown.ts'
 
@@ -137,7 +137,7 @@ export class ChannelConnection {
     }
     const { socket } = attempt
     if (this.#deps.clock.keepAlive !== undefined) socket.unref()
-    const session = connectHttp2(url, {
+    const session = nodeHttp2().connect(url, {
       createConnection: () => socket,
       settings: { enablePush: false, initialWindowSize: streamWindowBytes },
       // Disable Node's session memory limit, whose default of 10 MB would reject a single large message. Memory is
@@ -186,7 +186,7 @@ export class ChannelConnection {
     const { host, port } = splitAddress(this.#address)
     if (security === undefined) return connectTcp({ host, port, noDelay: true })
     const options = await security.connectOptions(host)
-    const socket = connectTls({ host, port, ALPNProtocols: ['h2'], ...options })
+    const socket = nodeTls().connect({ host, port, ALPNProtocols: ['h2'], ...options })
     socket.setNoDelay(true)
     return socket
   }

@@ -1,10 +1,11 @@
-import { createServer as createHttpServer, type RequestListener } from 'node:http'
+import type { RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
 import { type Clock, type MemoryUsage, type MethodBinding, MiB } from '@stratakv/core'
 import { ByteQuota, setImmediate } from '@stratakv/core/internal'
 import { ActiveCalls } from './active-calls.ts'
 import { CallScheduler } from './call-scheduler.ts'
 import { createMethodRouter } from './method-routes.ts'
+import { nodeHttp } from './node-modules.ts'
 import { defaultMaxRequestMemoryBytes, RequestMemory } from './request-memory.ts'
 import type { UnexpectedErrorHandler } from './server-call.ts'
 import { ServerConnection } from './server-connection.ts'
@@ -114,7 +115,7 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
   })
   const connections = new Set<ServerConnection>()
   let closing: Promise<void> | undefined
-  const http1 = createHttpServer(onHttp1)
+  const http1 = nodeHttp().createServer(onHttp1)
   http1.on('request', (_request, response) => {
     activeCalls.begin()
     response.once('close', activeCalls.end)

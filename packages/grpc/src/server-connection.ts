@@ -1,7 +1,8 @@
-import { performServerHandshake, type ServerHttp2Session } from 'node:http2'
+import type { ServerHttp2Session } from 'node:http2'
 import type { Socket } from 'node:net'
 import type { Clock, Timer } from '@stratakv/core'
 import { deferSessionDestroy } from './defer-session-destroy.ts'
+import { nodeHttp2 } from './node-modules.ts'
 import { connectionWindowBytes, streamWindowBytes } from './receive-windows.ts'
 import type { IncomingCall } from './server-call.ts'
 
@@ -39,7 +40,7 @@ export class ServerConnection {
     this.#clock = clock
     this.#socket = socket
     const peer = `${socket.remoteAddress}:${socket.remotePort}`
-    const session = performServerHandshake(socket, {
+    const session = nodeHttp2().performServerHandshake(socket, {
       settings: { maxConcurrentStreams, initialWindowSize: streamWindowBytes },
       // Disable Node's session memory limit, whose default of 10 MB would reject a single large response. Memory is
       // already bounded by the receive windows and by `UnreadResponses`.

@@ -1,8 +1,8 @@
 import { readFile, stat } from 'node:fs/promises'
 import type { PeerCertificate, SecureContextOptions, TLSSocket } from 'node:tls'
-import { createSecureContext } from 'node:tls'
 import { InvalidArgumentError, StrataError } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
+import { nodeTls } from './node-modules.ts'
 
 export interface ServerSecurityOptions {
   /** PEM file with the server certificate, followed by any intermediate certificates. */
@@ -145,7 +145,7 @@ export class ServerSecurity {
     const [cert, key, ca] = await Promise.all([certPath, keyPath, caPath].map((path) => path && readFile(path)))
     const secureContextOptions: SecureContextOptions = { cert: cert!, key: key!, ...(ca ? { ca } : {}) }
     // Throws when the files are not PEM, or when the key does not belong to the certificate.
-    createSecureContext(secureContextOptions)
+    nodeTls().createSecureContext(secureContextOptions)
     return secureContextOptions
   }
 }

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
-import { createServer, type SecureContextOptions, type TLSSocket } from 'node:tls'
+import type { SecureContextOptions, TLSSocket } from 'node:tls'
+import { nodeTls } from './node-modules.ts'
 import type { ServerSecurity } from './server-security.ts'
 
 const handshakeTimeoutMs = 10_000
@@ -40,7 +41,7 @@ export function createTlsAcceptor(
   let secureContextOptions: SecureContextOptions | undefined
   const protocolOrder = servesHttp1 ? ['http/1.1', 'h2'] : ['h2']
   // This server never listens: `accept` hands it each connection after checking the certificate files.
-  const server = createServer({
+  const server = nodeTls().createServer({
     handshakeTimeout: handshakeTimeoutMs,
     requestCert: security.requiresClientCertificate,
     rejectUnauthorized: security.requiresClientCertificate && !allowsUnauthenticated,

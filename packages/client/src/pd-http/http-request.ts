@@ -1,6 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { type IncomingMessage, request as requestHttp } from 'node:http'
-import { request as requestHttps } from 'node:https'
+import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
@@ -62,7 +61,9 @@ export async function sendHttpRequest(call: HttpRequestOptions): Promise<HttpCli
   const headers = { 'content-type': 'application/json', 'content-length': Buffer.byteLength(payload), ...call.headers }
   const options = { method, timeout, signal, headers, ca, cert, key, ...(socket && { createConnection: () => socket }) }
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const request = security === undefined ? requestHttp : requestHttps
+    // They are loaded late, because an embedded database does not need them.
+    const { request } =
+      security === undefined ? process.getBuiltinModule('node:http') : process.getBuiltinModule('node:https')
     const clientRequest = request(`${security === undefined ? 'http' : 'https'}://${address}${path}`, options, resolve)
     clientRequest.on('timeout', () => clientRequest.destroy(new Error('request timed out')))
     clientRequest.on('error', reject)

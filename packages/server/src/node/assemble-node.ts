@@ -64,9 +64,15 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   await setUpModules(runtime, { dataDir: directory?.path, hasStore: true })
 
   const ports = new Ports(runtime)
-  const { pd, ...cluster } = await openPd(runtime, ports, directory)
+  const pdOpening = openPd(runtime, ports, directory)
+  // Other nodes may be refused by their PD or have to wait for it, and create no engine before that.
+  const enginesOpening = (embedding === undefined ? pdOpening : Promise.resolve()).then(() =>
+    openEngines(runtime, directory),
+  )
+  // After a failure of one, the other must still register what it has opened before the stack is disposed.
+  await Promise.allSettled([pdOpening, enginesOpening])
+  const [{ pd, ...cluster }, engines] = [await pdOpening, await enginesOpening]
   const withRetries: NodePd['withStartupRetries'] = (phase) => pd?.withStartupRetries(phase) ?? phase()
-  const engines = await openEngines(runtime, directory)
 
   // The ports open last but must not close first: other stores have to reach this one while it transfers its leaders.
   const portStack = new DisposalStack(context.logger)
