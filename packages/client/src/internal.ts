@@ -1,5 +1,6 @@
 // The order of writes, for `@stratakv/kv`. It is not a public API and may change in any version.
 
+export { ByteSlab } from './bytes.ts'
 export { findKeyspace } from './keyspace/find-keyspace.ts'
 export { PageIterator, pagesOf } from './page-iterator.ts'
 export { maxScanPageSize } from './raw-options.ts'

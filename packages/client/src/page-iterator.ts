@@ -5,7 +5,7 @@ type Pages<Item> = AsyncGenerator<readonly Item[], void, undefined>
  * microtask queue for each item, which costs more than the store's work for it.
  */
 export class PageIterator<Item, T = Item> implements AsyncGenerator<T, void, undefined> {
-  /** A caller that has not begun to iterate may consume these instead. */
+  /** A caller that has not begun to iterate may consume these instead. Their items have not been converted. */
   readonly pages: Pages<Item>
   readonly #convert: (item: Item) => T
   #page: readonly Item[] = []
@@ -81,7 +81,10 @@ export class PageIterator<Item, T = Item> implements AsyncGenerator<T, void, und
   }
 }
 
-/** Returns the pages of a scan that has not begun. Any other iterable gives pages of one item. */
+/**
+ * Returns the pages of a scan that has not begun. Their values must not be modified. Any other iterable gives pages of
+ * one item.
+ */
 export async function* pagesOf<Item>(items: AsyncIterable<Item>): Pages<Item> {
   const { pages } = items as Partial<PageIterator<Item>>
   if (pages !== undefined) yield* pages

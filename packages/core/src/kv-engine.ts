@@ -40,7 +40,7 @@ export interface IterateOptions {
   /** If true, values are not read and `value` is always empty. */
   readonly keysOnly?: boolean
   /** Number of entries that the caller expects to visit after a seek, 1 for a point lookup. A hint for read-ahead. */
-  readonly expectedCount?: number
+  readonly expectedCount?: number | undefined
   /**
    * A hint that enables a prefix seek, as in RocksDB. The value is the length in bytes of each key's timestamp suffix.
    * Set it if the caller reads only MVCC versions of the seek key (keys that differ from the seek key only in the

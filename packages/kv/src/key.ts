@@ -101,16 +101,25 @@ function packSimple(key: Key): Buffer | undefined {
   return Buffer.from(bytes)
 }
 
+/** The string that was decoded last. The keys of a list repeat those of their prefix. */
+let lastText = ''
+
 /** The inverse of `packSimple`. It avoids the library's buffers, and encoding each listed key again to verify it. */
-function unpackSimple(bytes: Uint8Array): Key | undefined {
+function unpackSimple(bytes: Uint8Array, start: number): Key | undefined {
   const key: KeyPart[] = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = start; at < bytes.length; ) {
     const code = bytes[at++]!
     if (code === 0x02) {
-      const codes: number[] = []
-      while (bytes[at]! > 0 && bytes[at]! <= 0x7f) codes.push(bytes[at++]!)
-      if (bytes[at++] !== 0 || codes.length > 1024) return undefined
-      key.push(String.fromCharCode(...codes))
+      let length = 0
+      while (length < lastText.length && bytes[at + length] === lastText.charCodeAt(length)) length++
+      if (length < lastText.length || bytes[at + length] !== 0) {
+        const codes: number[] = []
+        for (let index = at; bytes[index]! > 0 && bytes[index]! <= 0x7f; index++) codes.push(bytes[index]!)
+        if (bytes[at + codes.length] !== 0 || codes.length > 1024) return undefined
+        lastText = String.fromCharCode(...codes)
+      }
+      key.push(lastText)
+      at += lastText.length + 1
     } else if (code >= 0x14 && code <= 0x18) {
       const end = at + code - 0x14
       if (end > bytes.length || (end > at && bytes[at] === 0)) return undefined
@@ -142,9 +151,14 @@ export function encodeKey(key: Key): Uint8Array {
  */
 export function decodeKey(bytes: Uint8Array): Key {
   checkArgument('bytes', bytes, is.bytes)
-  const simple = unpackSimple(bytes)
+  return decodeKeyFrom(bytes, 0)
+}
+
+/** Like {@link decodeKey}, for the bytes from `start` on. */
+export function decodeKeyFrom(bytes: Uint8Array, start: number): Key {
+  const simple = unpackSimple(bytes, start)
   if (simple !== undefined) return simple
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset + start, bytes.length - start)
   try {
     const key = unpack(buffer, true).map(toPart)
     // The library accepts truncated elements and invalid UTF-8, which would be reported as some other key.

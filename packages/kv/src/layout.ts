@@ -2,9 +2,9 @@ import { inspect, isDeepStrictEqual } from 'node:util'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { InvalidArgumentError } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
-import type { Codec } from './codec.ts'
+import { type Codec, jsonCodec, textCodec } from './codec.ts'
 import { DecodeError, SchemaValidationError } from './errors.ts'
-import { decodeKey, encodeKeyArgument, type Key } from './key.ts'
+import { decodeKey, decodeKeyFrom, encodeKeyArgument, type Key } from './key.ts'
 import { payloadOf } from './record.ts'
 
 /** A key with its value. The caller owns both. */
@@ -38,11 +38,14 @@ export class Layout<Value, K extends Key> {
   readonly prefix: Buffer
   readonly codec: Codec<Value>
   readonly schema: StandardSchemaV1<unknown, Value> | undefined
+  /** True if the codec is known neither to keep nor to modify the bytes that it decodes. */
+  readonly onlyReadsBytes: boolean
 
   constructor(prefix: Buffer, codec: Codec<Value>, schema: StandardSchemaV1<unknown, Value> | undefined) {
     this.prefix = prefix
     this.codec = codec
     this.schema = schema
+    this.onlyReadsBytes = codec.decode === jsonCodec.decode || codec.decode === textCodec.decode
   }
 
   /** The encoding of a tuple is the concatenation of the encodings of its elements. */
@@ -64,7 +67,7 @@ export class Layout<Value, K extends Key> {
   }
 
   decodeKey(bytes: Uint8Array): K {
-    return decodeKey(this.prefix.length === 0 ? bytes : bytes.subarray(this.prefix.length)) as K
+    return decodeKeyFrom(bytes, this.prefix.length) as K
   }
 
   /** The range of `prefix` itself and of all keys that extend it. */

@@ -1,5 +1,5 @@
 import type { Snapshot as ClientSnapshot, KeyValue } from '@stratakv/client'
-import { defaultScanPageSize, PageIterator, pagesOf } from '@stratakv/client/internal'
+import { ByteSlab, defaultScanPageSize, PageIterator, pagesOf } from '@stratakv/client/internal'
 import { InvalidArgumentError } from '@stratakv/core'
 import { checkArgument, is, type Shape } from '@stratakv/core/internal'
 import { clock } from './clock.ts'
@@ -67,6 +67,8 @@ const pageOptionsCheck = is.options<PageOptions>({ ...listShape, limit: is.integ
 const defaultPageLimit = 100
 /** A list with a small limit may have to step over expired entries, so it fetches at least this many at a time. */
 const minScanPageSize = 8
+/** The values of a scan may be the store's own, so a codec that may keep or modify them gets copies. */
+const valueSlab = new ByteSlab()
 
 /**
  * The read methods of a database, a subspace, a snapshot and a transaction. Each call reads at a single timestamp, and
@@ -221,7 +223,7 @@ export abstract class Reader<Value = unknown, K extends Key = Key> {
   ): AsyncGenerator<T, void, undefined> {
     return new PageIterator(this.#scanPages(range, options), ({ key, value }) => {
       conflictKeys?.push(key)
-      return convert(this.layout, key, value)
+      return convert(this.layout, key, this.layout.onlyReadsBytes ? value : valueSlab.copy(value))
     })
   }
 

@@ -59,14 +59,17 @@ export function formatVersion(version: Timestamp): string {
 }
 
 const unversioned = formatVersion(0n)
-const hexPairs = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
+const hexCodes = Buffer.from('0123456789abcdef')
+const versionCodes = new Array<number>(unversioned.length).fill(0)
 
 /** The version of a stored value, as {@link formatVersion} formats it. */
 export function versionOf(bytes: Uint8Array): string {
   if (bytes[0] !== headerMarker || bytes.length < versionEnd) return unversioned
-  let version = ''
-  for (let at = 2; at < versionEnd; at++) version += hexPairs[bytes[at]!]
-  return version
+  for (let at = 2; at < versionEnd; at++) {
+    versionCodes[2 * at - 4] = hexCodes[bytes[at]! >> 4]!
+    versionCodes[2 * at - 3] = hexCodes[bytes[at]! & 15]!
+  }
+  return String.fromCharCode(...versionCodes)
 }
 
 /** Returns `undefined` for a missing value, and for any value without a valid expiry. */

@@ -61,7 +61,7 @@ export function* visitVersions(
   }
 
   function* seekRemaining(): Steps<void> {
-    const cursor = source.iterate('write', { ...bounds, expectedCount: 1, prefixSeekSuffixBytes: timestampBytes })
+    const cursor = source.iterate('write', { expectedCount: 1, prefixSeekSuffixBytes: timestampBytes, ...bounds })
     try {
       while (position < order.length) {
         const index = order[position++]!

@@ -261,9 +261,8 @@ export abstract class Scanner {
       const range = this.skipDeletedRanges()
       this.state = range === undefined ? 'last-window' : 'open'
       if (range === undefined) return
-      const hint = expectedCount === undefined ? {} : { expectedCount }
       this.writeCursor?.close()
-      this.writeCursor = this.source.iterate('write', { lowerBound: range.start, upperBound: range.end, ...hint })
+      this.writeCursor = this.source.iterate('write', { lowerBound: range.start, upperBound: range.end, expectedCount })
       yield* wait(isAscending ? this.writeCursor.seekToFirst() : this.writeCursor.seekToLast())
     }
     const versions: Version[] = []

@@ -204,7 +204,7 @@ export class RawStore {
     const scan = this.#startScan('raw_scan', request, limit)
     if (limit <= 0) return []
     return this.#readWithBudget(context, (snapshot, budget) =>
-      scanRawRange(snapshot, { start, end }, { ...scan, budget }),
+      scanRawRange(snapshot, { start, end }, { budget, ...scan }),
     )
   }
 
@@ -219,7 +219,7 @@ export class RawStore {
     return this.#readWithBudget(context, (snapshot, budget) => {
       const allPairs: RawPair[] = []
       const scanned = repeatTimes(scan.slice, boundedRanges.length, (index) =>
-        chain(scanRawRange(snapshot, boundedRanges[index]!, { ...scan, budget }), (pairs) => {
+        chain(scanRawRange(snapshot, boundedRanges[index]!, { budget, ...scan }), (pairs) => {
           for (const pair of pairs) allPairs.push(pair)
         }),
       )

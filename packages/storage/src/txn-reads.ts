@@ -272,7 +272,10 @@ export class TxnReads {
   ): MaybePromise<KvPair[]> {
     const { limit, sampleStep = 0 } = request
     const scanner = openScanner(snapshot, {
-      ...view,
+      readTs: view.readTs,
+      isolation: view.isolation,
+      resolvedLocks: view.resolvedLocks,
+      committedLocks: view.committedLocks,
       lowerBound: range.start,
       upperBound: range.end,
       order: request.reverse ? 'descending' : 'ascending',

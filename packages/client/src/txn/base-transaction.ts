@@ -103,14 +103,14 @@ export abstract class BaseTransaction implements AsyncDisposable {
   scan(range: KeyRangeInput = {}, options?: TxnScanOptions): AsyncGenerator<KeyValue, void, undefined> {
     const keyRange = toByteRange(this.env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
-    return new PageIterator(this.#scanPages(keyRange, { ...options, reverse: false }), (pair) => pair)
+    return new PageIterator(this.#scanPages(keyRange, { reverse: false, ...options }), this.env.bytes.toOwnedPair)
   }
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
   reverseScan(range: KeyRangeInput = {}, options?: TxnScanOptions): AsyncGenerator<KeyValue, void, undefined> {
     const keyRange = toByteRange(this.env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
-    return new PageIterator(this.#scanPages(keyRange, { ...options, reverse: true }), (pair) => pair)
+    return new PageIterator(this.#scanPages(keyRange, { reverse: true, ...options }), this.env.bytes.toOwnedPair)
   }
 
   /**
@@ -219,7 +219,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
   ): AsyncGenerator<readonly KeyValue[], void, undefined> {
     this.checkActive()
     yield* bufferedScan(this.buffer, keyRange, options, (scanOptions) =>
-      scanPages(this.env, this.#reads, keyRange, { ...scanOptions, reverse: options.reverse }),
+      scanPages(this.env, this.#reads, keyRange, scanOptions, options.reverse),
     )
   }
 }

@@ -1,5 +1,4 @@
 import { compareBytes, emptyBytes, type KeyRange, type Region } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
 import { encodeBytes } from '@stratakv/wasm'
 
 const groupBytes = 8
@@ -42,31 +41,22 @@ export function intersectWithRegion(region: Region, range: KeyRange): KeyRange |
  * key always exists.
  */
 export function firstKeyFrom(boundary: Uint8Array): Uint8Array {
-  checkArgument('boundary', boundary, is.bytes)
   const key: number[] = []
   for (let offset = 0; offset < boundary.length; offset += groupBytes + 1) {
-    const group = boundary.subarray(offset, offset + groupBytes)
     const marker = boundary[offset + groupBytes]
-    if (marker === fullGroupMarker) {
-      key.push(...group)
-      continue
-    }
+    let length = Math.min(groupBytes, boundary.length - offset)
     // Trailing zeros of a group may be padding. Drop them, because the shortest key with these bytes is the smallest.
-    let length = group.length
-    while (length > 0 && group[length - 1] === 0) length--
-    if (marker !== undefined) {
-      // The marker encodes the length of the key's last group, so a greater marker requires a longer last group.
-      length = Math.max(length, marker - (fullGroupMarker - groupBytes))
-      const hasSameMarker = marker === fullGroupMarker - groupBytes + length
-      const hasMore = offset + groupBytes + 1 < boundary.length
-      key.push(...group.subarray(0, length))
-      // In this case the key's encoding is a proper prefix of the boundary, and therefore below it. Use the key's
-      // successor, which is the key with a zero byte appended.
-      if (hasSameMarker && hasMore) key.push(0)
-    } else key.push(...group.subarray(0, length))
+    while (length > 0 && boundary[offset + length - 1] === 0) length--
+    // The marker encodes the length of the group, so a greater marker requires a longer group.
+    const markedLength = marker === undefined ? -1 : marker - (fullGroupMarker - groupBytes)
+    for (let at = 0; at < Math.max(length, markedLength); at++) key.push(boundary[offset + at]!)
+    if (marker === fullGroupMarker) continue
+    // In this case the key's encoding is a proper prefix of the boundary, and therefore below it. Use the key's
+    // successor, which is the key with a zero byte appended.
+    if (markedLength >= length && offset + groupBytes + 1 < boundary.length) key.push(0)
     break
   }
-  return Uint8Array.from(key)
+  return new Uint8Array(key)
 }
 
 /** `end` is exclusive. An empty `end` means no limit. */

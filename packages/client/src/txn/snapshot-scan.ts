@@ -34,19 +34,18 @@ export const validScanOptions = is.options<TxnScanOptions>({
 
 const scanKind = { name: 'txn_scan', isWrite: false }
 
-type DirectedScanOptions = TxnScanOptions & { readonly reverse: boolean }
-
 /**
- * Scans `range` and yields its pairs in pages. The caller owns them. Each page is a separate call with its own backoff
- * budget.
+ * Scans `range` and yields its pairs in pages. The caller owns the keys, but a value may be the store's own: see
+ * `TxnBytes.toOwned`. Each page is a separate call with its own backoff budget.
  */
 export async function* scanPages(
   env: TxnEnv,
   reads: SnapshotReads,
   range: KeyRange,
-  options: DirectedScanOptions,
+  options: TxnScanOptions,
+  reverse: boolean,
 ): AsyncGenerator<readonly KeyValue[], void, undefined> {
-  const scan = new SnapshotScan(env.regions, reads, range, options)
+  const scan = new SnapshotScan(env.regions, reads, range, options, reverse)
   for (;;) {
     const page = await env.call(scanKind, options.signal, async (scope) => {
       const pairs = await scan.nextPage(scope)
@@ -54,8 +53,7 @@ export async function* scanPages(
       return pairs
     })
     if (page === undefined) return
-    // A store decodes the keys for each response, so only the values can be its own.
-    yield page.map(({ key, value }) => ({ key, value: env.bytes.toOwned(value) }))
+    yield page
   }
 }
 
@@ -75,14 +73,20 @@ class SnapshotScan {
   #remainingCount: number
   #isDone = false
 
-  constructor(regions: RegionRequests, reads: SnapshotReads, range: KeyRange, options: DirectedScanOptions) {
+  constructor(
+    regions: RegionRequests,
+    reads: SnapshotReads,
+    range: KeyRange,
+    options: TxnScanOptions,
+    reverse: boolean,
+  ) {
     const { start, end } = encodeTxnRange(range)
     this.#regions = regions
     this.#reads = reads
     this.#start = start
     this.#end = end
     this.#keyOnly = options.keyOnly ?? false
-    this.#reverse = options.reverse
+    this.#reverse = reverse
     this.#remainingCount = options.limit ?? Number.POSITIVE_INFINITY
     this.#pageSize = new AdaptivePageSize(options.pageSize ?? defaultScanPageSize)
     this.#isDone = end.length > 0 && compareBytes(start, end) >= 0

@@ -63,14 +63,20 @@ export class Snapshot {
   scan(range: KeyRangeInput = {}, options?: TxnScanOptions): AsyncGenerator<KeyValue, void, undefined> {
     const keyRange = toByteRange(this.#env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
-    return new PageIterator(scanPages(this.#env, this.#reads, keyRange, { ...options, reverse: false }), (pair) => pair)
+    return new PageIterator(
+      scanPages(this.#env, this.#reads, keyRange, { ...options }, false),
+      this.#env.bytes.toOwnedPair,
+    )
   }
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
   reverseScan(range: KeyRangeInput = {}, options?: TxnScanOptions): AsyncGenerator<KeyValue, void, undefined> {
     const keyRange = toByteRange(this.#env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
-    return new PageIterator(scanPages(this.#env, this.#reads, keyRange, { ...options, reverse: true }), (pair) => pair)
+    return new PageIterator(
+      scanPages(this.#env, this.#reads, keyRange, { ...options }, true),
+      this.#env.bytes.toOwnedPair,
+    )
   }
 }
 

@@ -1,4 +1,5 @@
 import { ByteSlab } from '../bytes.ts'
+import type { KeyValue } from '../raw-options.ts'
 
 /**
  * Copies bytes that pass between callers and RPC messages. Callers may modify their buffers at any time, but messages
@@ -26,4 +27,7 @@ export class TxnBytes {
   toOwned(bytes: Uint8Array): Uint8Array {
     return this.#sharesMessages ? this.#resultSlab.copy(bytes) : bytes
   }
+
+  /** Likewise for a pair of a scan. A store decodes the keys for each response, so only the value can be its own. */
+  readonly toOwnedPair = ({ key, value }: KeyValue): KeyValue => ({ key, value: this.toOwned(value) })
 }
