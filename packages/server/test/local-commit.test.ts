@@ -2,7 +2,8 @@ import { UndeterminedCommitError, WriteConflictError } from '@stratakv/client'
 import type { LocalCommit } from '@stratakv/client/internal'
 import { encodeKey } from '@stratakv/mvcc'
 import { StorageNode } from '@stratakv/server'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { simulatedClock } from '@stratakv/testkit'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { localCommit } from '../src/embedded/local-commit.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
@@ -66,4 +67,42 @@ describe.each([1, 2] as const)('a local commit in API V%i', (apiVersion) => {
     const { node, put } = await openClient(() => () => node.close().then(() => 'unknown'))
     await expect(put('a')).rejects.toThrow(UndeterminedCommitError)
   })
+})
+
+it('warns once while the Raft log hangs, and commits afterwards', async () => {
+  const clock = simulatedClock()
+  let hang: Promise<void> | undefined
+  let resume = () => {}
+  await using node = await StorageNode.open({
+    config: { 'storage.engine': 'memory', 'storage.api-version': 1 },
+    parts: {
+      clock: () => clock,
+      async raftLog({ createDefault }) {
+        const log = await createDefault()
+        const write = log.write.bind(log)
+        log.write = async (...args) => {
+          await hang
+          return write(...args)
+        }
+        return log
+      },
+    },
+  })
+  await using client = node.store.createClient({ localCommit: localCommit(node.store) })
+  await client.txn((txn) => txn.put('a', 'old'))
+  hang = new Promise((resolve) => {
+    resume = resolve
+  })
+  onTestFinished(resume)
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  onTestFinished(() => warn.mockRestore())
+  const done = ['a', 'b'].map((key) => client.txn((txn) => txn.put(key, 'new')))
+  for (let seconds = 0; seconds < 35; seconds++) {
+    await new Promise(setImmediate)
+    await clock.advance(1000)
+  }
+  resume()
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('30 s'), { code: 'KV_DISK_HANG' }]])
+  await Promise.all(done)
+  expect(await (await client.snapshot()).batchGet(['a', 'b'])).toEqual([bytes('new'), bytes('new')])
 })

@@ -1,6 +1,13 @@
 import { keyspacePrefix } from '@stratakv/api-v2'
 import type { LocalCommit } from '@stratakv/client/internal'
-import { concatBytes, keyInRange, type Region, RegionError, StaleCommandError } from '@stratakv/core'
+import {
+  concatBytes,
+  keyInRange,
+  type Region,
+  RegionError,
+  StaleCommandError,
+  WriteOutcomeUnknownError,
+} from '@stratakv/core'
 import { encodeKeys, MvccError } from '@stratakv/mvcc'
 import { prewriteCommand } from '@stratakv/storage'
 import type { Store } from '../store/store.ts'
@@ -12,6 +19,12 @@ const timeoutMs = 30_000
 export function localCommit(store: Store): LocalCommit {
   const prefix = store.apiVersion.name === 'V2' ? keyspacePrefix('txn', 0) : undefined
   let regions: readonly Region[] | undefined
+  let hasWarned = false
+  const warnOfHang = () => {
+    const message = `a write has not reached the disk for ${timeoutMs / 1000} s: check whether the disk hangs`
+    if (!hasWarned) process.emitWarning(message, { code: 'KV_DISK_HANG' })
+    hasWarned = true
+  }
   const findRegion = (keys: readonly Uint8Array[]) => {
     regions ??= store.regions
     if (regions.length === 1) return regions[0]
@@ -33,9 +46,11 @@ export function localCommit(store: Store): LocalCommit {
     try {
       const request = { context, mutations, primary, startTs, lockTtlMs, txnSize, minCommitTs, tryOnePhase: true }
       const { locked, onePhaseCommitTs } = await store.storage.execute(prewriteCommand(request), context)
+      hasWarned = false
       return locked.length > 0 ? 'no-effect' : onePhaseCommitTs || 'unknown'
     } catch (error) {
       if (error instanceof MvccError) return 'no-effect'
+      if (error instanceof WriteOutcomeUnknownError && error.reason === 'deadline') warnOfHang()
       regions = undefined
       return error instanceof RegionError && !(error instanceof StaleCommandError) ? 'no-effect' : 'unknown'
     }

@@ -121,7 +121,9 @@ export class LocalNode {
     const location =
       directory === undefined ? ({ 'storage.engine': 'memory' } as const) : { 'storage.data-dir': directory }
     const config = { ...embeddedDefaults, ...(settings ?? { 'gc.enable': false }), ...location }
-    const options = { config, modules: [resolvedTs(), cdc(), gc], parts: { clock: () => clock } }
+    // The event loop delay serves only to balance leaders, and measuring it wakes the application 100 times a second.
+    const eventLoop = () => ({ schedule: (poll: () => void) => void setImmediate(poll) })
+    const options = { config, modules: [resolvedTs(), cdc(), gc], parts: { clock: () => clock, eventLoop } }
     return withRuntime(options, async (runtime) => {
       let listener: DirectoryListener | undefined
       const onLocked = async () => {
