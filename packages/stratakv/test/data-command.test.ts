@@ -142,6 +142,24 @@ it('`import` loads JSON lines, including those of `scan --json`, and names an in
   await db.clear(['imported'])
   await run(['import'], stdout)
   expect((await db.page(['imported'])).entries).toMatchObject(expected)
-  for (const line of ['{"key":"a"}', '{"key":"a","value":1,"ttl":1}', '{"key":"a","value":9007199254740993}', 'text'])
-    expect(await run(['import'], `\n${line}`)).toMatchObject({ code: 1, stderr: expect.stringContaining('line 2: ') })
+  const latin1 = Buffer.from('{"key":"Müller","value":1}', 'latin1')
+  for (const line of ['{"key":"a"}', '{"key":"a","value":1,"ttl":1}', '{"key":[],"value":1}', 'text', latin1])
+    expect(await run(['import'], Buffer.concat([Buffer.from('\n'), Buffer.from(line)]))).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('line 2: '),
+    })
+})
+
+it('`import` keeps strings and numbers exactly as written', { tags: 'long' }, async () => {
+  const values = ['"12345"', '"ü,\\"}:"', '{"a":[6.02e23,9007199254740993],"value":1.0}']
+  const lines = [
+    `\ufeff{"key":["exact",1],"value":${values[0]}}`,
+    `{ "value" : ${values[1]} , "key" : ["exact", 2] }`,
+    `{"key":["exact",2.0],"value":${values[2]}}`,
+  ]
+  expect(await run(['import'], lines.join('\r\n'))).toMatchObject({ code: 0 })
+  expect((await run(['scan', '["exact"]'])).stdout).toBe(
+    ['1', '2', '2.0'].map((part, index) => `["exact",${part}]\t${values[index]}\n`).join(''),
+  )
+  expect((await run(['import', 'missing.jsonl'])).stderr).toMatch(/^error: cannot read missing.jsonl: .*\n$/)
 })
