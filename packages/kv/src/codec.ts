@@ -4,7 +4,7 @@ import { checkArgument, is } from '@stratakv/core/internal'
 
 /**
  * Converts values to bytes and back. The bytes of `encode` are copied at once, so it may reuse its buffer. `decode` owns
- * its argument. Both are synchronous and may throw.
+ * its argument, but not the rest of that view's `ArrayBuffer`. Both are synchronous and may throw.
  *
  * @example
  * import { deserialize, serialize } from 'node:v8'

@@ -101,6 +101,7 @@ export class Connection {
   /** Ends each watch that is being iterated. */
   readonly watches = new Set<() => Promise<unknown>>()
   #isClosed = false
+  readonly #closing = new AbortController()
   #transactionCount = 0
   #onIdle: (() => void) | undefined
   /** False once `close` has stopped waiting. */
@@ -113,6 +114,10 @@ export class Connection {
 
   get isClosed(): boolean {
     return this.#isClosed
+  }
+
+  get closing(): AbortSignal {
+    return this.#closing.signal
   }
 
   /** @throws ClosedError */
@@ -258,6 +263,7 @@ export class Connection {
 
   async close(): Promise<void> {
     this.#isClosed = true
+    this.#closing.abort()
     await Promise.all([...this.watches].map((end) => end()))
     if (this.#transactionCount > 0) {
       const idle = new Promise<void>((resolve) => (this.#onIdle = resolve))

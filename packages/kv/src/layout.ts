@@ -76,11 +76,10 @@ export class Layout<Value, K extends Key> {
     return { start, end: Buffer.concat([start, afterElements]) }
   }
 
-  /** Returns the payload, which the codec may overwrite at its next call. */
-  encodeValue(value: Value): Uint8Array {
-    if (value === undefined)
-      throw new InvalidArgumentError('value', 'must not be undefined; use delete to remove a key')
-    const output = this.#validate(value, () => 'the value')
+  /** Returns the payload, which the codec may overwrite at its next call. `name` is the value's name in errors. */
+  encodeValue(value: Value, name = 'value'): Uint8Array {
+    if (value === undefined) throw new InvalidArgumentError(name, 'must not be undefined; use delete to remove a key')
+    const output = this.#validate(value, () => (name === 'value' ? 'the value' : name))
     // Reads validate too, so a schema that rejects or changes its own output would not return what was written.
     if (
       output !== value &&
@@ -94,9 +93,17 @@ export class Layout<Value, K extends Key> {
         'must leave its own output unchanged, because it is also applied to reads',
       )
     }
-    const payload = this.codec.encode(output)
-    checkArgument('the result of codec.encode', payload, is.bytes)
-    return payload
+    try {
+      const payload = this.codec.encode(output)
+      checkArgument('the result of codec.encode', payload, is.bytes)
+      return payload
+    } catch (error) {
+      if (name === 'value' || !(error instanceof InvalidArgumentError)) throw error
+      throw new InvalidArgumentError(
+        error.argument.replace(/^value/, name),
+        error.message.slice(error.argument.length + 1),
+      )
+    }
   }
 
   decodeValue(key: Uint8Array, stored: Uint8Array): Value {

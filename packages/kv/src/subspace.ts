@@ -1,5 +1,5 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import type { Snapshot as ClientSnapshot, ImportOptions, KeyValue } from '@stratakv/client'
+import { CallAbortedError, type Snapshot as ClientSnapshot, type ImportOptions, type KeyValue } from '@stratakv/client'
 import { iterableCheck } from '@stratakv/client/internal'
 import { InvalidArgumentError, type Timestamp } from '@stratakv/core'
 import { checkArgument, is, type Shape } from '@stratakv/core/internal'
@@ -88,7 +88,7 @@ let layoutOf: <Value, K extends Key>(subspace: Subspace<Value, K>, connection: C
  *
  * **Order.** The writes of one database and its subspaces to one key take effect in call order, even if the caller does
  * not await them. That includes `clear`, and transactions with a synchronous callback. A transaction with an
- * asynchronous callback commits after earlier writes of those kinds, but later calls may overtake it. Reads do not wait.
+ * asynchronous callback commits after earlier writes of those kinds, but later calls may overtake it, as they may an `import`. Reads do not wait.
  *
  * **Errors.** Besides those of {@link Reader}, a write may fail with EntryTooLargeError,
  * TransactionTooLargeError, ReadOnlyError or, in memory and on disk, DiskFullError. After UndeterminedCommitError it may or may not have been committed. After any other error
@@ -192,7 +192,7 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
    * is kept, and each key gets a new `version`.
    *
    * **An import is not atomic.** It commits up to 2,048 keys at a time, in no particular order. Readers see it in part,
-   * and an error leaves it in part. Repeating it is harmless.
+   * and an error leaves it in part. Repeating it is harmless. Later writes can overtake it, so await it before them.
    */
   async import(
     entries: Iterable<Omit<Entry<Value, K>, 'version'>> | AsyncIterable<Omit<Entry<Value, K>, 'version'>>,
@@ -208,14 +208,8 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
         const name = `entries[${index++}]`
         checkArgument(name, entry, importEntryCheck)
         const key = layout.encodeKey(`${name}.key`, entry.key)
-        yield {
-          key,
-          value: encodeRecord({
-            payload: layout.encodeValue(entry.value),
-            version: 0n,
-            expiresAtMs: entry.expiresAtMs,
-          }),
-        }
+        const payload = layout.encodeValue(entry.value, `${name}.value`)
+        yield { key, value: encodeRecord({ payload, version: 0n, expiresAtMs: entry.expiresAtMs }) }
       }
     }
     const commit = (pairs: readonly KeyValue[]) =>
@@ -234,7 +228,17 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
             }
           }),
       )
-    return await connection.backend.import(encode(), { ...options, commit }).finally(clock.keepAlive())
+    // Other databases in this thread may keep the client open.
+    const signal = AbortSignal.any(options?.signal ? [options.signal, connection.closing] : [connection.closing])
+    const release = clock.keepAlive()
+    try {
+      return await connection.backend.import(encode(), { ...options, signal, commit })
+    } catch (error) {
+      if (error instanceof CallAbortedError && !options?.signal?.aborted) connection.checkOpen()
+      throw error
+    } finally {
+      release()
+    }
   }
 
   /**

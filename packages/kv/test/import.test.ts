@@ -31,3 +31,36 @@ it('validates keys, values and options, and needs a writable database', async ()
   await expect(readOnly.import([])).rejects.toThrow(ReadOnlyError)
   expect(await db.count()).toBe(0)
 })
+
+it('ends at an abort or a close while the input is idle, and closes the input when it continues', async () => {
+  const { db } = await openDatabase()
+  const continuations: (() => void)[] = []
+  let closedCount = 0
+  async function* idle() {
+    try {
+      for (;;) {
+        yield { key: [1], value: 1 }
+        await new Promise<void>((resolve) => continuations.push(resolve))
+      }
+    } finally {
+      closedCount++
+    }
+  }
+  const stop = new AbortController()
+  const [aborted, closed] = [db.import(idle(), { signal: stop.signal }), db.import(idle())].map((done) =>
+    done.catch((error) => error.name),
+  )
+  await expect.poll(() => continuations.length).toBe(2)
+  stop.abort()
+  expect(await aborted).toBe('CallAbortedError')
+  await db.close()
+  expect(await closed).toBe('ClosedError')
+  for (const resume of continuations) resume()
+  await expect.poll(() => closedCount).toBe(2)
+})
+
+it('names the entry whose value cannot be stored', async () => {
+  const { db } = await openDatabase()
+  const entries = [1, { at: new Date() }].map((value) => ({ key: [1], value }))
+  await expect(db.import(entries)).rejects.toHaveProperty('argument', 'entries[1].value.at')
+})

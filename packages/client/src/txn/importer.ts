@@ -1,7 +1,8 @@
-import { compareBytes, equalBytes, KiB, MiB, type PlacementDriver } from '@stratakv/core'
+import { ClosedError, compareBytes, equalBytes, KiB, MiB, type PlacementDriver } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { encodeBytes } from '@stratakv/wasm'
 import { type Bytes, bytesInputCheck } from '../bytes.ts'
+import { CallAbortedError } from '../errors.ts'
 import type { KeyValue } from '../raw-options.ts'
 import { SortBuffer } from './sort-buffer.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
@@ -25,6 +26,8 @@ export type ImportInput = Iterable<Pair> | AsyncIterable<Pair>
 
 export interface ImporterDeps extends Pick<TxnEnv, 'regions' | 'call'> {
   readonly placementDriver: Pick<PlacementDriver, 'stores' | 'splitAndScatterRegions'>
+  /** Aborted when the client closes. */
+  readonly closing: AbortSignal
   /** Converts an encoded key of the client to a region boundary. */
   toBoundary(key: Uint8Array): Uint8Array
 }
@@ -65,18 +68,43 @@ export class Importer {
   }
 
   async run(input: ImportInput): Promise<number> {
-    const { sortBufferBytes = MiB(64), signal } = this.#options
+    const { signal } = this.#options
+    const stop = AbortSignal.any(signal === undefined ? [this.#deps.closing] : [signal, this.#deps.closing])
+    let onStop = () => {}
+    const buffers = this.#read(input, stop)
+    try {
+      for (;;) {
+        // The input may stay idle forever, so a stop does not wait for it.
+        const { value: pairs } = await new Promise<IteratorResult<SortBuffer, void>>((resolve, reject) => {
+          stop.removeEventListener('abort', onStop)
+          onStop = () => reject(signal?.aborted ? new CallAbortedError(signal.reason) : new ClosedError('client'))
+          if (stop.aborted) return onStop()
+          stop.addEventListener('abort', onStop)
+          buffers.next().then(resolve, reject)
+        })
+        if (!pairs) return this.#progress.count
+        await this.#write(pairs)
+      }
+    } finally {
+      stop.removeEventListener('abort', onStop)
+      const closed = buffers.return().catch(() => {})
+      if (!stop.aborted) await closed
+    }
+  }
+
+  async *#read(input: ImportInput, stop: AbortSignal): AsyncGenerator<SortBuffer, void> {
+    const { sortBufferBytes = MiB(64) } = this.#options
     let pairs = new SortBuffer()
     let count = 0
     for await (const pair of input) {
+      if (stop.aborted) return
       checkArgument(`pairs[${count++}]`, pair, pairCheck)
       pairs.add(toBytes(pair.key), toBytes(pair.value))
-      if (pairs.memoryBytes < sortBufferBytes && !signal?.aborted) continue
-      await this.#write(pairs)
+      if (pairs.memoryBytes < sortBufferBytes) continue
+      yield pairs
       pairs = new SortBuffer()
     }
-    await this.#write(pairs)
-    return count
+    yield pairs
   }
 
   async #write(pairs: SortBuffer): Promise<void> {

@@ -98,6 +98,7 @@ const timestampKind = { name: 'txn_timestamp', isWrite: false }
 /** Transactions and snapshots over {@link RegionRequests}. */
 export class TxnClient {
   readonly #env: TxnEnv
+  readonly #closing = new AbortController()
   readonly #calls: CallRunner
   /** A timestamp that PD has issued. No earlier one is in the future. */
   #issuedTs: Timestamp = 0n
@@ -215,7 +216,8 @@ export class TxnClient {
         },
         { signal: options.signal },
       )
-    return new Importer({ ...this.#env, toBoundary }, { ...options, commit: options.commit ?? putAll }).run(pairs)
+    const deps = { ...this.#env, toBoundary, closing: this.#closing.signal }
+    return new Importer(deps, { ...options, commit: options.commit ?? putAll }).run(pairs)
   }
 
   /** See `TikvClient.versions`. */
@@ -238,6 +240,7 @@ export class TxnClient {
    */
   async close(): Promise<void> {
     this.#calls.close()
+    this.#closing.abort()
     await this.#env.background.close()
   }
 }
