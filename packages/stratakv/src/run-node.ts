@@ -73,6 +73,7 @@ export async function runNode({
       const storeRemoved: StoreRemoved = { storeId: error.storeId, replicaCount: error.replicaCount }
       return new Promise((resolve) => process.send?.({ storeRemoved }, () => resolve()))
     }
+    if (isSupervised) await reportLateRemoval(error)
     if (!isStopRequested(signal)) throw error
     if (error !== signal.reason) logger.warn(String(error))
     logger.info(`${await stopReason}: startup aborted`)
@@ -107,6 +108,7 @@ export async function runNode({
       )
     reason = await Promise.race([stopReason, waitForFatalError(node), ...(tidb ? [tidb.failure()] : [])])
   } catch (error) {
+    if (isSupervised) await reportLateRemoval(error)
     await tidb?.stop()
     await node.close()
     throw error
@@ -115,6 +117,12 @@ export async function runNode({
   await tidb?.stop()
   await node.close()
   logger.info('shut down cleanly')
+}
+
+/** Asks the supervisor for another start if PD has removed the store since it checked. That start counts the replicas. */
+async function reportLateRemoval(error: unknown): Promise<void> {
+  if (/store \d+ is tombstone/.test(String(error)))
+    await new Promise((resolve) => process.send?.({ isRemovedLate: true }, resolve))
 }
 
 /**

@@ -191,6 +191,26 @@ describe('stratakv server --stores', () => {
     await expectValues(again, 'a')
   })
 
+  it('replaces a store that PD removes in the middle of its start', { tags: ['long'] }, async () => {
+    const plugin = join(directory, 'remove-once.mjs')
+    await writeFile(
+      plugin,
+      `import { existsSync, writeFileSync } from 'node:fs'
+      const marker = new URL('removed', import.meta.url)
+      const setup = ({ dataDir, onStart, pdHttp }) => onStart(async ({ storeId }) => {
+        if (!dataDir.endsWith('store-2') || existsSync(marker)) return
+        writeFileSync(marker, '')
+        await pdHttp.change('DELETE', '/store/' + storeId)
+        while ((await pdHttp.get('/store/' + storeId)).store.state_name !== 'Tombstone')
+          await new Promise((resolve) => setTimeout(resolve, 200))
+      })
+      export default { modules: [{ name: 'remove-once', setup }] }`,
+    )
+    await using node = await start('--stores', '2', '--plugin', plugin)
+    await node.logged('removed a store')
+    expect(storesOf(node)).toHaveLength(2)
+  })
+
   it('keeps its stores running after its PD member was removed', { tags: ['long'] }, async () => {
     const pds = await freeAddresses(3)
     const startMachine = (index: number) => {

@@ -19,6 +19,13 @@ export interface StoreRemoved {
   readonly replicaCount: number
 }
 
+interface StoreMessage {
+  readonly storeReady?: StoreReady
+  readonly storeRemoved?: StoreRemoved
+  /** PD has removed the store in the middle of its start. */
+  readonly isRemovedLate?: boolean
+}
+
 function storeProcessError(name: string, exitStatus: string, when: string): CommandError {
   return new CommandError(
     'STRATAKV_STORE_PROCESS',
@@ -60,6 +67,7 @@ export class SupervisedStore {
   readonly #finished: Promise<Error | undefined>
   #child: ChildProcess | undefined
   #wasReady = false
+  #isRemovedLate = false
   #removed: StoreRemoved | undefined
 
   constructor(deps: { readonly clock: Clock; readonly logger: Logger }, options: SupervisedStoreOptions) {
@@ -104,6 +112,7 @@ export class SupervisedStore {
     const { signal } = this.#stopping
     for (let backoffMs = minBackoffMs; !signal.aborted; backoffMs = Math.min(2 * backoffMs, maxBackoffMs)) {
       const startedAt = clock.now()
+      this.#isRemovedLate = false
       const status = await this.#runProcess(onReady)
       // SIGTERM ends a process that has not installed its handlers yet, and so has opened nothing.
       if (signal.aborted)
@@ -114,7 +123,7 @@ export class SupervisedStore {
         onReady(this.#removed)
         return undefined
       }
-      if (!this.#wasReady) return storeProcessError(name, status, 'before it was ready')
+      if (!this.#wasReady && !this.#isRemovedLate) return storeProcessError(name, status, 'before it was ready')
       if (!isRestartable) return storeProcessError(name, status, 'and its in-memory data is lost')
       if (clock.now() - startedAt >= stableAfterMs) backoffMs = minBackoffMs
       logger.warn('store process exited; restarting it', { store: name, status, afterMs: backoffMs })
@@ -138,20 +147,18 @@ export class SupervisedStore {
     process.setMaxListeners(process.getMaxListeners() + 1).once('exit', kill)
     // A failure to start the process or to write to it is reported through its exit.
     child.stdin?.on('error', () => {}).end(config)
-    child.on(
-      'message',
-      (message: { readonly storeReady?: StoreReady; readonly storeRemoved?: StoreRemoved } | null) => {
-        this.#removed ??= message?.storeRemoved
-        if (message?.storeReady === undefined) return
-        this.#wasReady = true
-        this.#deps.logger.info('store process started', {
-          store: name,
-          pid: child.pid,
-          addr: message.storeReady.address,
-        })
-        onReady(message.storeReady)
-      },
-    )
+    child.on('message', (message: StoreMessage | null) => {
+      this.#isRemovedLate ||= message?.isRemovedLate === true
+      this.#removed ??= message?.storeRemoved
+      if (message?.storeReady === undefined) return
+      this.#wasReady = true
+      this.#deps.logger.info('store process started', {
+        store: name,
+        pid: child.pid,
+        addr: message.storeReady.address,
+      })
+      onReady(message.storeReady)
+    })
     return new Promise<string>((resolve) => {
       child.on('error', (error) => child.pid === undefined && resolve(error.message))
       // Unlike `exit`, this event follows the last message.
