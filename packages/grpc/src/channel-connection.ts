@@ -11,7 +11,7 @@ import {
   type Timer,
 } from '@stratakv/core'
 import { randomFraction } from '@stratakv/core/internal'
-import type { ChannelSecurity } from './channel-security.ts'
+import { type ChannelSecurityOptions, tlsConnectOptions } from './channel-security.ts'
 import { deferSessionDestroy } from './defer-session-destroy.ts'
 import { nodeHttp2, nodeTls } from './node-modules.ts'
 import { connectionWindowBytes, streamWindowBytes } from './receive-windows.ts'
@@ -23,7 +23,7 @@ const backoffFactor = 1.6
 export interface ConnectionDeps {
   readonly clock: Clock
   readonly random: Random
-  readonly security: ChannelSecurity | undefined
+  readonly security: ChannelSecurityOptions | undefined
   readonly openSocket?: (() => Promise<Socket>) | undefined
   /** Resolves a host name again while it is connected. Default: the system's resolver. */
   readonly resolve?: (host: string) => Promise<readonly { readonly address: string }[]>
@@ -185,7 +185,7 @@ export class ChannelConnection {
     const { security } = this.#deps
     const { host, port } = splitAddress(this.#address)
     if (security === undefined) return connectTcp({ host, port, noDelay: true })
-    const options = await security.connectOptions(host)
+    const options = await tlsConnectOptions(security, host)
     const socket = nodeTls().connect({ host, port, ALPNProtocols: ['h2'], ...options })
     socket.setNoDelay(true)
     return socket

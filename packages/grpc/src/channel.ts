@@ -25,7 +25,7 @@ import {
 import { is, withDefaults } from '@stratakv/core/internal'
 import type { ChannelCall, ChannelContext } from './channel-call.ts'
 import { ChannelConnection, type ConnectionDeps } from './channel-connection.ts'
-import { type ChannelSecurityOptions, channelSecurity, validChannelSecurity } from './channel-security.ts'
+import { type ChannelSecurityOptions, validChannelSecurity } from './channel-security.ts'
 import { ChannelStream } from './channel-stream.ts'
 import { ChannelUnary } from './channel-unary.ts'
 
@@ -108,7 +108,7 @@ class GrpcRpc implements Rpc {
   #isClosed = false
 
   constructor(deps: GrpcRpcDeps, options: Required<Omit<GrpcRpcOptions, 'security'>> & GrpcRpcOptions) {
-    this.#deps = { ...deps, security: options.security && channelSecurity(options.security) }
+    this.#deps = { ...deps, security: options.security && { ...options.security } }
     this.#options = options
     this.#context = {
       clock: deps.clock,

@@ -1,8 +1,8 @@
-import { readFile } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
+import { tlsConnectOptions } from '@stratakv/grpc/internal'
 
 /** An HTTP request to a node of the cluster. */
 export interface HttpRequestOptions {
@@ -53,13 +53,12 @@ export interface HttpClientResponse {
 export async function sendHttpRequest(call: HttpRequestOptions): Promise<HttpClientResponse> {
   checkArgument('call', call, validRequestOptions)
   const { address, security, path, body, json } = call
-  const read = (file: string | undefined) => (file === undefined ? undefined : readFile(file))
-  const [ca, cert, key] = await Promise.all([security?.caPath, security?.certPath, security?.keyPath].map(read))
+  const tls = security && (await tlsConnectOptions(security, new URL(`https://${address}`).hostname))
   const { method, timeoutMs: timeout, signal, socket } = call
   const payload = json ?? (body === undefined ? '' : JSON.stringify(body))
   // Node would send the body of a GET or DELETE request without a length.
   const headers = { 'content-type': 'application/json', 'content-length': Buffer.byteLength(payload), ...call.headers }
-  const options = { method, timeout, signal, headers, ca, cert, key, ...(socket && { createConnection: () => socket }) }
+  const options = { method, timeout, signal, headers, ...tls, ...(socket && { createConnection: () => socket }) }
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     // They are loaded late, because an embedded database does not need them.
     const { request } =
