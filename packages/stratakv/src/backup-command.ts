@@ -1,21 +1,33 @@
-import { type BackupProgress, type BackupSummary, backUpCluster, describeBackup, verifyBackup } from '@stratakv/admin'
+import {
+  type BackupProgress,
+  type BackupSummary,
+  backUpCluster,
+  describeBackup,
+  generateBackupKeyPair,
+  verifyBackup,
+} from '@stratakv/admin'
 import { fileBytesLimits } from '@stratakv/admin/internal'
 import { physicalMs, systemClock } from '@stratakv/core'
 import { Command } from 'commander'
 import {
   formatProgress,
   formatTimestamp,
+  identityOption,
   parseSecondsFlag,
   parseSizeFlag,
   parseTimestampFlag,
+  readIdentityFiles,
+  repeatableOption,
   runInterruptibly,
 } from './backup-flags.ts'
 import { type ClusterFlags, toClusterAccess, withClusterFlags } from './cluster-flags.ts'
 import { rejectRepeatedFlags } from './flag-value.ts'
 import { type SelectionFlags, toKeySelection, withSelectionFlags } from './key-selection-flags.ts'
+import { createPrivateFile } from './private-file.ts'
 import { ProgressLine } from './progress-line.ts'
 
 interface BackupFlags extends ClusterFlags, SelectionFlags {
+  readonly recipient?: readonly string[]
   readonly at?: string
   readonly fileSize?: string
   readonly compress: boolean
@@ -40,7 +52,7 @@ export function createProgressPrinter(): (progress: BackupProgress) => void {
   }
 }
 
-/** Defines `stratakv backup <dir>` and its subcommands `verify` and `status`. */
+/** Defines `stratakv backup <dir>` and its subcommands `verify`, `status` and `keygen`. */
 export function backupCommand(): Command {
   const command = new Command('backup')
     .description(
@@ -54,6 +66,7 @@ export function backupCommand(): Command {
     )
     .option('--since <dir>', 'back up only the changes after an earlier backup')
   return rejectRepeatedFlags(command)
+    .addOption(repeatableOption('--recipient <key>', 'encrypt the backup to this age public key'))
     .option('--follow', 'keep backing up changes until interrupted; takes a full backup first if there is none')
     .option('--flush-interval <duration>', 'time between two writes of captured changes, from 1s to 1m (default: 4s)')
     .option('--retain <duration>', 'keep later changes from GC for this long, so that --since can continue this backup')
@@ -74,6 +87,7 @@ export function backupCommand(): Command {
       new Command('verify')
         .description('Verify the integrity of a backup, and of those that it continues. Does not need a cluster.')
         .argument('<dir...>', 'directory or S3 URL of a complete backup, or of each backup of a chain')
+        .addOption(identityOption())
         .option('--json', 'print the result as one JSON object')
         .action(runVerify),
     )
@@ -83,6 +97,13 @@ export function backupCommand(): Command {
         .argument('<dir>', 'directory or S3 URL of a backup')
         .option('--json', 'print the result as one JSON object')
         .action(runStatus),
+    )
+    .addCommand(
+      new Command('keygen')
+        .description('Create a key pair for encrypted backups, and print its public key.')
+        .argument('<file>', 'new file for the private key')
+        .option('--json', 'print the result as one JSON object')
+        .action(runKeygen),
     )
 }
 
@@ -99,6 +120,7 @@ function runBackup(directory: string, flags: BackupFlags): Promise<void> {
     const cluster = toClusterAccess(flags)
     const summary = await backUpCluster(cluster, directory, {
       ...toKeySelection(flags),
+      recipients: flags.recipient,
       compress,
       since,
       follow,
@@ -116,9 +138,10 @@ function runBackup(directory: string, flags: BackupFlags): Promise<void> {
   })
 }
 
-function runVerify(directories: string[], _flags: object, command: Command): Promise<void> {
+function runVerify(directories: string[], flags: { identity?: string[] }, command: Command): Promise<void> {
   return runInterruptibly(async (signal) => {
-    const summary = await verifyBackup(directories, { onProgress: createProgressPrinter(), signal })
+    const identities = await readIdentityFiles(flags.identity)
+    const summary = await verifyBackup(directories, { identities, onProgress: createProgressPrinter(), signal })
     // `backup` also has a --json flag, so commander may have assigned it to the parent command.
     const { json } = command.optsWithGlobals<{ json?: boolean }>()
     process.stdout.write(formatBackupSummary('verified', directories.at(-1)!, summary, json))
@@ -135,6 +158,15 @@ function runStatus(directory: string, _flags: object, command: Command): Promise
         ? formatJson({ directory, ...summary, lagSeconds })
         : `${formatBackupSummary('backup', directory, summary, false)}lag: ${lagSeconds.toFixed(1)} s\n`,
     )
+  })
+}
+
+function runKeygen(path: string, _flags: object, command: Command): Promise<void> {
+  return runInterruptibly(async () => {
+    const { identity, recipient } = await generateBackupKeyPair()
+    await createPrivateFile(path, `# public key: ${recipient}\n${identity}\n`)
+    const { json } = command.optsWithGlobals<{ json?: boolean }>()
+    process.stdout.write(json ? formatJson({ recipient }) : `${recipient}\n`)
   })
 }
 
@@ -156,6 +188,7 @@ export function formatBackupSummary(
   const contents = `${action === 'restored' ? 'from a backup of ' : ''}${count} pairs, ${bytes} bytes${changeCount === 0 ? '' : `, and ${changeCount} changes`}`
   const lines = [`${action}: ${directory}, cluster ${clusterId}, ${time} ${formatTimestamp(ts)}: ${contents}`]
   if (keyspaces.length > 0) lines.push(`keyspaces: ${keyspaces.join(', ')}`)
+  if (summary.recipients.length > 0) lines.push(`encrypted to: ${summary.recipients.join(', ')}`)
   if (omissions.length > 0) lines.push(`left out: ${omissions.join(', and ')}`)
   if (!isSnapshot) lines.push('not a snapshot: some keys have the values that they had when they were read')
   return `${lines.join('\n')}\n`

@@ -1,6 +1,8 @@
+import { readFile } from 'node:fs/promises'
 import type { BackupProgress } from '@stratakv/admin'
 import { composeTimestamp, physicalMs, StrataError, type Timestamp } from '@stratakv/core'
 import { parseDuration, parseSize } from '@stratakv/server/internal'
+import { Option } from 'commander'
 import { flagValueError } from './flag-value.ts'
 
 /** The PD address of a node with the default configuration. */
@@ -14,6 +16,27 @@ export function parseEndpoints(text: string): string[] {
     .filter((endpoint) => endpoint !== '')
   if (endpoints.length === 0) throw flagValueError('--pd', text, 'addresses such as 127.0.0.1:2379,127.0.0.2:2379')
   return endpoints
+}
+
+/** A flag that may be given several times, and has an array of values. */
+export function repeatableOption(flags: string, description: string): Option {
+  return new Option(flags, `${description}; may be repeated`).argParser((value, previous: string[] = []) => [
+    ...previous,
+    value,
+  ])
+}
+
+export const identityOption = () =>
+  repeatableOption('--identity <file>', 'file with the private key of an encrypted backup')
+
+/** @throws STRATAKV_FLAG_VALUE */
+export function readIdentityFiles(paths: readonly string[] | undefined): Promise<string[]> | undefined {
+  const read = (path: string) =>
+    readFile(path, 'utf8').catch((error) => {
+      const shown = /^AGE-SECRET-KEY-/i.test(path) ? 'AGE-SECRET-KEY-…' : path
+      throw flagValueError('--identity', shown, `the path of a readable file (${error.code})`)
+    })
+  return paths && Promise.all(paths.map(read))
 }
 
 /** Parses a TSO timestamp or a time such as `2026-11-25T22:28:14Z`. Without a zone it is local. @throws STRATAKV_FLAG_VALUE */

@@ -28,6 +28,8 @@ export class CommandError extends CodedError<
    * A plugin cannot be loaded, conflicts with another plugin, or provides something that the command does not support.
    */
   | 'STRATAKV_PLUGIN'
+  /** A key or a certificate cannot be created, or the CA cannot be used. */
+  | 'STRATAKV_KEY_FILE'
   /** PD has no such member. */
   | 'STRATAKV_UNKNOWN_MEMBER'
   | 'STRATAKV_NOT_CONFIRMED'

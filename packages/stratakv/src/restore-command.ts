@@ -2,7 +2,15 @@ import { type RestorePlan, restoreCluster } from '@stratakv/admin'
 import { GiB, KiB, physicalMs, type Timestamp } from '@stratakv/core'
 import { Command, Option } from 'commander'
 import { createProgressPrinter, formatBackupSummary, formatJson } from './backup-command.ts'
-import { formatTimestamp, parseCountFlag, parseSizeFlag, parseTimestampFlag, runInterruptibly } from './backup-flags.ts'
+import {
+  formatTimestamp,
+  identityOption,
+  parseCountFlag,
+  parseSizeFlag,
+  parseTimestampFlag,
+  readIdentityFiles,
+  runInterruptibly,
+} from './backup-flags.ts'
 import { type ClusterFlags, toClusterAccess, withClusterFlags } from './cluster-flags.ts'
 import { rejectRepeatedFlags } from './flag-value.ts'
 import { type SelectionFlags, toKeySelection, withSelectionFlags } from './key-selection-flags.ts'
@@ -14,6 +22,7 @@ import {
 } from './recover/confirmation.ts'
 
 interface RestoreFlags extends ClusterFlags, SelectionFlags, ConfirmationFlags {
+  readonly identity?: readonly string[]
   readonly to?: string
   readonly into?: string
   readonly overwrite?: boolean
@@ -44,6 +53,7 @@ export function restoreCommand(): Command {
       new Option('--overwrite', 'overwrite the keys that are in the backup, and keep the others').conflicts('replace'),
     )
   return rejectRepeatedFlags(withConfirmationFlags(withSelectionFlags(withClusterFlags(command))))
+    .addOption(identityOption())
     .option('--no-compare', 'do not compare the cluster with the backup at the end')
     .option('--rate-limit <size>', 'maximum bytes per second, such as 20MiB (default: no limit)')
     .option('--concurrency <count>', 'number of concurrent writes (default: 4)')
@@ -61,6 +71,7 @@ function runRestore(directories: string[], flags: RestoreFlags): Promise<void> {
     }
     const summary = await restoreCluster(cluster, directories, {
       ...toKeySelection(flags),
+      identities: await readIdentityFiles(flags.identity),
       into,
       overwrite,
       replace,

@@ -16,15 +16,19 @@ import { openStorage } from './backup-location.ts'
 import type { BackupProgress } from './backup-progress.ts'
 import { type BackupSummary, summarizeChain, summarizeLink } from './backup-summary.ts'
 import { type ClusterAccess, clusterAccessCheck, connectCluster } from './cluster-connection.ts'
+import { keysCheck, parseIdentities, parseRecipients } from './encryption.ts'
 import { takeIncrementalBackup } from './incremental-backup.ts'
+import { allKeys, contains } from './key-ranges.ts'
 import { keyspaceNamePattern } from './keyspace-catalog.ts'
 import { defaultRestoreOptions, type RestorePlan, type RestoreSummary, restoreBackup } from './restore-backup.ts'
 import { type BackupMode, type KeySelection, modesOf, type Scope, selectScope, wholeCluster } from './scope.ts'
 import { defaultBackupOptions, fileBytesLimits, takeBackup } from './take-backup.ts'
 import { verifyChain } from './verify-backup.ts'
 
-/** Options of {@link verifyBackup}. {@link backUpCluster} and {@link restoreCluster} accept them too. */
+/** Options of {@link verifyBackup}. {@link restoreCluster} accepts them too, and {@link backUpCluster} all but `identities`. */
 export interface VerifyOptions {
+  /** The private keys of an encrypted backup. Each string is a key, or the text of an age identity file. */
+  readonly identities?: readonly string[] | undefined
   /** Called at most once a second, at each flush of captured changes, and at the end of each phase. */
   readonly onProgress?: ((progress: BackupProgress) => void) | undefined
   /** Stops the operation, which then rejects with the signal's reason. A backup or restore can be resumed. */
@@ -32,7 +36,12 @@ export interface VerifyOptions {
 }
 
 /** Options of {@link backUpCluster}. */
-export interface BackupOptions extends VerifyOptions, KeySelection {
+export interface BackupOptions extends Omit<VerifyOptions, 'identities'>, KeySelection {
+  /**
+   * Encrypts the backup to these age public keys, so that the private key of any one of them can read it. It cannot be
+   * combined with `range`, whose keys would be in the manifest. An interrupted scan starts over. Default: no encryption.
+   */
+  readonly recipients?: readonly string[] | undefined
   /**
    * Timestamp of the backup. It must not be older than the GC safe point. Raw keys cannot be read in the past, so a full
    * backup then needs `mode: 'txn'`. Default: now.
@@ -110,9 +119,10 @@ const clusterChecks = {
   mode: is.keyOf<BackupMode>({ txn: true, raw: true }),
   range: is.options<KeyRange>({ start: is.bytes, end: is.bytes }),
 }
-const verifyOptionsCheck = is.options<VerifyOptions>(verifyChecks)
+const verifyOptionsCheck = is.options<VerifyOptions>({ ...verifyChecks, identities: keysCheck })
 const backupOptionsCheck = is.options<BackupOptions>({
   ...clusterChecks,
+  recipients: keysCheck,
   at: is.uint64,
   compress: is.boolean,
   maxFileBytes: is.integer(fileBytesLimits.min, fileBytesLimits.max),
@@ -125,6 +135,7 @@ const backupOptionsCheck = is.options<BackupOptions>({
 })
 const restoreOptionsCheck = is.options<RestoreOptions>({
   ...clusterChecks,
+  identities: keysCheck,
   to: is.anyOf(is.uint64, dateCheck),
   into: is.satisfying(
     '1 to 20 letters, digits, - and _',
@@ -163,6 +174,7 @@ export async function backUpCluster(
   rejectOptions(options, consistent === false, ['retainSeconds'], 'a backup that is not a snapshot')
   rejectOptions(options, isFull, ['flushIntervalMs'], 'a full backup')
   rejectOptions(options, !isFull && consistent === false, ['consistent'], 'an incremental backup')
+  const recipients = await parseRecipients(options.recipients)
   const system = systemDeps()
   using storage = openStorage(system)
   const path = storage.pathOf('directory', directory)
@@ -174,12 +186,14 @@ export async function backUpCluster(
   const source = since ? { name: parent!, ...since.latest } : { name: 'the cluster', apiVersion, scope: wholeCluster }
   const scope = selectScope({ ...source, keyspaces }, options)
   checkRawOptions(options, apiVersion, scope)
+  if (recipients !== undefined && !contains(scope.range, allKeys))
+    throw new InvalidArgumentError('options.recipients', 'cannot hide the bounds of a backup of a key range')
   const deps = { ...system, ...connection, fs: storage.fs, onProgress }
   const defaults = follow ? { ...defaultBackupOptions, gcTtlSeconds: followerGcTtlSeconds } : defaultBackupOptions
   const settings = withDefaults<
     Record<'maxFileBytes' | 'gcTtlSeconds' | 'flushIntervalMs', number> & { compress: boolean }
   >(defaults, options as object)
-  const task = { ...settings, directory: path, scope, version: productVersion }
+  const task = { ...settings, directory: path, scope, recipients, version: productVersion }
   if (isFull) await takeBackup(deps, task)
   else await takeIncrementalBackup(deps, { ...task, since, follow })
   return summarizeLink(await readLink(storage.fs, path))
@@ -233,13 +247,14 @@ export async function restoreCluster(
   checkSelection(options)
   const { overwrite = false, replace = false, onProgress } = options
   rejectOptions(options, overwrite && replace, ['overwrite'], 'a restore that replaces')
+  const identities = await parseIdentities(options.identities)
   const system = systemDeps()
   using storage = openStorage(system)
   const directories = [directory].flat().map((each) => storage.pathOf('directory', each))
   await using connection = await connectCluster({ ...system, mayCreate: true }, cluster)
   const temporary = { fs: system.fs, directory: tmpdir() }
   return await restoreBackup(
-    { ...system, fs: storage.fs, temporary, cluster: connection.cluster, onProgress },
+    { ...system, fs: storage.fs, temporary, cluster: connection.cluster, identities, onProgress },
     {
       ...withDefaults(defaultRestoreOptions, options as object),
       directories,
@@ -254,7 +269,7 @@ export async function restoreCluster(
  * cluster and writes nothing.
  *
  * @param directory as for {@link restoreCluster}
- * @throws InvalidArgumentError, BACKUP_MISSING, BACKUP_TOO_NEW, BackupCorruptedError, BACKUP_CHAIN,
+ * @throws InvalidArgumentError, BACKUP_MISSING, BACKUP_TOO_NEW, BackupCorruptedError, BACKUP_CHAIN, BACKUP_KEY,
  * S3RequestError
  */
 export async function verifyBackup(
@@ -264,13 +279,14 @@ export async function verifyBackup(
   checkArgument('directory', directory, directoriesCheck)
   checkArgument('options', options, verifyOptionsCheck)
   const { onProgress, signal } = options
+  const identities = await parseIdentities(options.identities)
   const system = systemDeps()
   using storage = openStorage(system)
   const chain = await readChain(
     storage.fs,
     [directory].flat().map((each) => storage.pathOf('directory', each)),
   )
-  return summarizeChain(await verifyChain({ ...system, fs: storage.fs, onProgress }, chain, signal))
+  return summarizeChain(await verifyChain({ ...system, fs: storage.fs, identities, onProgress }, chain, signal))
 }
 
 /**

@@ -8,6 +8,8 @@ export class BackupError extends CodedError<
   | 'BACKUP_DIRECTORY'
   /** There is no complete backup in the directory. */
   | 'BACKUP_MISSING'
+  /** The private key of an encrypted backup is missing or wrong, or the backup is not encrypted. Nothing was written. */
+  | 'BACKUP_KEY'
   /** The directory contains an interrupted backup that was started with different options. */
   | 'BACKUP_RESUME'
   /**

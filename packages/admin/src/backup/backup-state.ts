@@ -1,16 +1,15 @@
-import { type Checksum, compareBytes, type FileSystem, type KeyRange, keyInRange, type Random } from '@stratakv/core'
+import { compareBytes, type FileSystem, type KeyRange, keyInRange, type Random } from '@stratakv/core'
 import type { BackupChain } from './backup-chain.ts'
 import type { BackupFile, BackupStorage } from './backup-storage.ts'
 import { decodeValue, encodeValue, readChanges } from './change-log.ts'
 import type { Mutation } from './cluster.ts'
-import { DataFileWriter, type FileOpener, readDataFile } from './data-file.ts'
+import { type DataFileDeps, DataFileWriter, type FileOpener, readDataFile } from './data-file.ts'
 import { randomId } from './manifest.ts'
 import { mergeMutations, type SortedMutations } from './sorted-mutations.ts'
 import { readPairs } from './verify-backup.ts'
 
-export interface BackupStateDeps {
+export interface BackupStateDeps extends DataFileDeps {
   readonly fs: BackupStorage
-  readonly checksum: Checksum
   readonly random: Random
   /** Where changes are sorted if they do not fit in memory. */
   readonly temporary: { readonly fs: FileSystem; readonly directory: string }

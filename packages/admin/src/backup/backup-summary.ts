@@ -27,6 +27,8 @@ export interface BackupSummary {
   readonly bytes: number
   /** Number of puts and deletions on top of those pairs. */
   readonly changeCount: number
+  /** The public keys to which the newest data is encrypted. Empty without encryption. */
+  readonly recipients: readonly string[]
   /** Version of the software that took the backup. */
   readonly createdBy: string
 }
@@ -38,14 +40,14 @@ export function summarizeLink({ full, log, latest }: ChainLink): BackupSummary {
 }
 
 export function summarizeChain({ full, spans, ts, scope, keyspaces, changeCount }: VerifiedChain): BackupSummary {
-  const { clockOffsetMs } = spans.at(-1)?.log ?? full
-  return summarize({ ...full, clockOffsetMs, ts, scope, keyspaces }, { earliestTs: full.ts, changeCount })
+  const { clockOffsetMs, recipients } = spans.at(-1)?.log ?? full
+  return summarize({ ...full, clockOffsetMs, recipients, ts, scope, keyspaces }, { earliestTs: full.ts, changeCount })
 }
 
 function summarize(manifest: Manifest, changes: Pick<BackupSummary, 'earliestTs' | 'changeCount'>): BackupSummary {
-  const { id, clusterId, apiVersion, ts, clockOffsetMs, createdBy } = manifest
+  const { id, clusterId, apiVersion, ts, clockOffsetMs, createdBy, recipients = [] } = manifest
   const { count, bytes } = totalChecksum(manifest)
   const keyspaces = [...new Set(manifest.keyspaces.map(({ name }) => name))]
   const coverage = { isSnapshot: isSnapshot(manifest), keyspaces, omissions: omissionsOf(manifest) }
-  return { id, clusterId, apiVersion, ts, ...changes, clockOffsetMs, ...coverage, count, bytes, createdBy }
+  return { id, clusterId, apiVersion, ts, ...changes, clockOffsetMs, ...coverage, count, bytes, recipients, createdBy }
 }

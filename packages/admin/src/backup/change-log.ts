@@ -1,8 +1,8 @@
-import { type Checksum, compareBytes, type Timestamp } from '@stratakv/core'
+import { compareBytes, type Timestamp } from '@stratakv/core'
 import type { BackupStorage } from './backup-storage.ts'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
 import type { LoggedChange, MarkTime } from './cluster.ts'
-import { DataFileWriter, readDataFile } from './data-file.ts'
+import { type DataFileDeps, DataFileWriter, readDataFile } from './data-file.ts'
 import { BackupCorruptedError } from './errors.ts'
 import { dataFileName, decodeManifest, encodeManifest, FieldReader, type Manifest } from './manifest.ts'
 import type { Pair } from './pair-checksum.ts'
@@ -26,9 +26,8 @@ const timestampBytes = 8
 const deleteTag = 0
 const putTag = 1
 
-export interface ChangeLogDeps {
+export interface ChangeLogDeps extends DataFileDeps {
   readonly fs: BackupStorage
-  readonly checksum: Checksum
 }
 
 /** All changes after `since`, up to and including the checkpoint `ts`. `files` lists only those of the last page. */
@@ -70,7 +69,13 @@ async function readHead(fs: BackupStorage, path: string): Promise<ChangeLog | un
 
 function writeHead(fs: BackupStorage, directory: string, name: string, log: ChangeLog): Promise<void> {
   const { until, parent, fullPageCount, changeCount } = log
-  const fields = { ...encodeManifest(log), until: until?.toString(), parent, fullPageCount, changeCount }
+  const fields = {
+    ...encodeManifest(log, () => timestampBytes),
+    until: until?.toString(),
+    parent,
+    fullPageCount,
+    changeCount,
+  }
   return writeChecksummedJson(fs, directory, name, fields)
 }
 
@@ -163,7 +168,8 @@ export class ChangeLogWriter implements AsyncDisposable {
       await this.#deps.fs.createDirectory(this.#pageDirectory)
       await this.#deps.fs.syncDirectory(this.#directory)
     }
-    return DataFileWriter.create(this.#deps, this.#pageDirectory, fileNumber, { compress: this.#compress })
+    const options = { compress: this.#compress, recipients: this.#log.recipients }
+    return DataFileWriter.create(this.#deps, this.#pageDirectory, fileNumber, options)
   }
 }
 

@@ -12,6 +12,7 @@ import {
   fileHeaderBytes,
   pairBytes,
 } from './data-file-format.ts'
+import { type ByteSink, type ByteSource, decryptingSource, encryptingSink, type Identities } from './encryption.ts'
 import { BackupCorruptedError, scanOrderError } from './errors.ts'
 import { type DataFileEntry, dataFileName, isDataFileName } from './manifest.ts'
 import { equalChecksums, type Pair, PairChecksummer } from './pair-checksum.ts'
@@ -24,6 +25,8 @@ export type FileOpener = Pick<ObjectStorage, 'open'>
 export interface DataFileDeps {
   readonly fs: FileOpener
   readonly checksum: Checksum
+  /** For reading encrypted files. */
+  readonly identities?: Identities | undefined
 }
 
 /** Writes one data file. Calls must not overlap. */
@@ -34,6 +37,8 @@ export class DataFileWriter {
   readonly #compress: boolean
   readonly #hash = createHash('sha256')
   readonly #checksummer: PairChecksummer
+  readonly #fileSink: ByteSink = { write: (chunks) => this.#append(chunks), end: async () => {}, abort: async () => {} }
+  #sink = this.#fileSink
   #block: Pair[] = []
   #blockBytes = 0
   #blockCount = 0
@@ -54,16 +59,22 @@ export class DataFileWriter {
     deps: DataFileDeps,
     directory: string,
     fileNumber: number,
-    options: { readonly compress: boolean },
+    options: { readonly compress: boolean; readonly recipients?: readonly string[] | undefined },
   ): Promise<DataFileWriter> {
     const name = dataFileName(fileNumber)
     const file = await deps.fs.open(`${directory}/${name}`, 'create-new')
     const writer = new DataFileWriter(deps, file, name, options.compress)
-    await writer.#append([encodeFileHeader(deps.checksum, fileNumber)])
-    return writer
+    try {
+      if (options.recipients !== undefined) writer.#sink = await encryptingSink(options.recipients, writer.#sink.write)
+      await writer.#sink.write([encodeFileHeader(deps.checksum, fileNumber)])
+      return writer
+    } catch (error) {
+      await writer.close()
+      throw error
+    }
   }
 
-  /** Size of the file, including buffered pairs. */
+  /** Size of the file, including buffered pairs. With encryption, it may lag by a few blocks. */
   get sizeBytes(): number {
     return this.#sizeBytes + this.#blockBytes
   }
@@ -87,7 +98,8 @@ export class DataFileWriter {
   /** Writes the end block and syncs the file. The caller must also sync the directory to make the file name durable. */
   async finish(): Promise<DataFileEntry> {
     await this.#flush()
-    await this.#append(encodeEndBlock(this.#deps.checksum, this.#blockCount))
+    await this.#sink.write(encodeEndBlock(this.#deps.checksum, this.#blockCount))
+    await this.#sink.end()
     await this.#file.sync('all')
     await this.#file.close()
     return {
@@ -97,17 +109,19 @@ export class DataFileWriter {
       firstKey: this.#firstKey ?? emptyBytes,
       lastKey: this.#lastKey ?? emptyBytes,
       sum: this.#checksummer.sum,
+      isEncrypted: this.#sink !== this.#fileSink,
     }
   }
 
   /** Abandons the file. It has no end block, so readers treat it as incomplete. */
-  close(): Promise<void> {
-    return this.#file.close()
+  async close(): Promise<void> {
+    await this.#sink.abort()
+    await this.#file.close()
   }
 
   async #flush(): Promise<void> {
     if (this.#block.length === 0) return
-    await this.#append(await encodeBlock(this.#deps.checksum, this.#block, { compress: this.#compress }))
+    await this.#sink.write(await encodeBlock(this.#deps.checksum, this.#block, { compress: this.#compress }))
     this.#blockCount++
     this.#block = []
     this.#blockBytes = 0
@@ -129,7 +143,7 @@ export class DataFileWriter {
  * @throws BackupCorruptedError, BACKUP_TOO_NEW
  */
 export async function* readDataFile(
-  { fs, checksum }: DataFileDeps,
+  { fs, checksum, identities = new Map() }: DataFileDeps,
   directory: string,
   entry: DataFileEntry,
   fileNumber: number,
@@ -139,6 +153,7 @@ export async function* readDataFile(
   const file = await fs.open(path, 'read').catch((error: unknown) => {
     throw error instanceof FileNotFoundError ? new BackupCorruptedError(path, 0, 'file is missing') : error
   })
+  let plaintext: ReturnType<typeof decryptingSource> | undefined
   try {
     const sizeBytes = await file.sizeBytes()
     if (sizeBytes !== entry.sizeBytes) {
@@ -146,11 +161,18 @@ export async function* readDataFile(
     }
     const hash = createHash('sha256')
     const checksummer = new PairChecksummer(checksum)
-    let offset = 0
-    const readBytes = async (length: number): Promise<Uint8Array> => {
-      const buffer = new Uint8Array(Math.min(length, Math.max(0, sizeBytes - offset)))
-      const bytes = buffer.subarray(0, await file.readAt(buffer, offset))
+    let fileOffset = 0
+    const readFile: ByteSource = async (length) => {
+      const buffer = new Uint8Array(Math.min(length, Math.max(0, sizeBytes - fileOffset)))
+      const bytes = buffer.subarray(0, await file.readAt(buffer, fileOffset))
       hash.update(bytes)
+      fileOffset += bytes.length
+      return bytes
+    }
+    if (entry.isEncrypted) plaintext = decryptingSource(path, identities, readFile)
+    let offset = 0
+    const readBytes: ByteSource = async (length) => {
+      const bytes = await (plaintext?.read ?? readFile)(length)
       offset += bytes.length
       return bytes
     }
@@ -177,14 +199,18 @@ export async function* readDataFile(
       }
       yield pairs
     }
-    if (offset !== sizeBytes) throw new BackupCorruptedError(path, offset, 'trailing bytes after the end block')
+    if ((await readBytes(1)).length > 0)
+      throw new BackupCorruptedError(path, offset - 1, 'trailing bytes after the end block')
     if (hash.digest('hex') !== entry.sha256) throw new BackupCorruptedError(path, 0, 'SHA-256 mismatch')
+    const isListed = (listed: Uint8Array, key = emptyBytes) =>
+      compareBytes(entry.isEncrypted ? key.subarray(0, listed.length) : key, listed) === 0
     const matchesManifest =
-      equalChecksums(checksummer.sum, entry.sum) &&
-      compareBytes(firstKey ?? emptyBytes, entry.firstKey) === 0 &&
-      compareBytes(lastKey ?? emptyBytes, entry.lastKey) === 0
+      equalChecksums({ ...checksummer.sum, ...(entry.isEncrypted && { crc64Xor: entry.sum.crc64Xor }) }, entry.sum) &&
+      isListed(entry.firstKey, firstKey) &&
+      isListed(entry.lastKey, lastKey)
     if (!matchesManifest) throw new BackupCorruptedError(path, 0, 'contents do not match the manifest')
   } finally {
+    await plaintext?.close()
     await file.close()
   }
 }

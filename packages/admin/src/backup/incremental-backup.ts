@@ -10,7 +10,14 @@ import type { ClusterHistory } from './cluster.ts'
 import { backupChainError, backupDirectoryError, backupResumeError, changesNotCapturedError } from './errors.ts'
 import { findSourceDifference, type Manifest, manifestFileName, progressFileName } from './manifest.ts'
 import { rangesOf, type Scope } from './scope.ts'
-import { type BackupDeps, type BackupTaskOptions, createManifest, emptyLog, takeBackup } from './take-backup.ts'
+import {
+  type BackupDeps,
+  type BackupTaskOptions,
+  checkSameEncryption,
+  createManifest,
+  emptyLog,
+  takeBackup,
+} from './take-backup.ts'
 
 const finalErrorCodes: readonly BackupError['code'][] = [
   'BACKUP_RANGE_DELETED',
@@ -120,10 +127,16 @@ async function prepareLog(deps: IncrementalDeps, options: IncrementalTaskOptions
     // With API V1, the log has only the transactional keys of the full backup.
     const isNarrowed = log === undefined && latest.apiVersion === 'V1' && latest.scope.mode === undefined
     requireContinuation(directory, isNarrowed ? { ...latest, scope: { ...latest.scope, mode: 'txn' } } : latest)
+    checkSameEncryption(directory, latest, requested)
     if (at !== undefined && at !== full?.ts) throw backupResumeError(directory, 'timestamp', `${full?.ts}`, `${at}`)
     return { ...(log ?? emptyLog({ ...latest, scope }, latest.ts)), until: undefined }
   }
   requireContinuation(since.directory, { ...since.latest, scope })
+  if (since.latest.recipients !== undefined && requested.recipients === undefined)
+    throw backupChainError(
+      directory,
+      `it would be in clear text, but ${since.directory} is encrypted: pass --recipient`,
+    )
   const existing = await readChangeLog(fs, directory)
   if (existing !== undefined) return checkResumable(existing, requested, since, options)
   const names = (await fs.list(directory)).map(({ name }) => name)
@@ -146,6 +159,7 @@ function checkResumable(
   const difference = findSourceDifference(log, requested)
   if (difference !== undefined)
     throw backupResumeError(directory, difference.property, difference.expected, difference.found)
+  checkSameEncryption(directory, log, requested)
   if (log.parent.id !== since.latest.id)
     throw backupResumeError(directory, '--since', log.parent.location, `another backup in ${since.directory}`)
   if (at !== undefined && at !== log.until) throw backupResumeError(directory, 'timestamp', `${log.until}`, `${at}`)

@@ -4,6 +4,7 @@ import { fromHex, toHex } from '@stratakv/core/internal'
 import type { BackupStorage } from './backup-storage.ts'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
 import type { Keyspace, MarkTime } from './cluster.ts'
+import { recipientPattern } from './encryption.ts'
 import { BackupCorruptedError, backupTooNewError } from './errors.ts'
 import { equalConfigs, keyspaceNamePattern, keyspaceStates } from './keyspace-catalog.ts'
 import { combineChecksums, type PairChecksum } from './pair-checksum.ts'
@@ -30,6 +31,8 @@ export interface DataFileEntry {
   readonly firstKey: Uint8Array
   readonly lastKey: Uint8Array
   readonly sum: PairChecksum
+  /** The manifest on disk then has only prefixes of the two keys, and no CRC, with which a guess could be confirmed. */
+  readonly isEncrypted: boolean
 }
 
 /** The settings of a keyspace, as the backup found them when it reached `seenTs`. PD keeps no history of them. */
@@ -55,6 +58,8 @@ export interface Manifest extends MarkTime {
   readonly keyspaces: readonly RecordedKeyspace[]
   /** Version of the software that took the backup. */
   readonly createdBy: string
+  /** The public keys to which the data files are encrypted, in sorted order. */
+  readonly recipients?: readonly string[] | undefined
   /** Data files, in key order. */
   readonly files: readonly DataFileEntry[]
 }
@@ -85,7 +90,7 @@ export function isDataFileName(name: string): boolean {
   return /^data-\d{6,}\.skb$/.test(name)
 }
 
-export function totalChecksum(manifest: Manifest): PairChecksum {
+export function totalChecksum(manifest: Pick<Manifest, 'files'>): PairChecksum {
   return combineChecksums(manifest.files.map(({ sum }) => sum))
 }
 
@@ -112,12 +117,33 @@ export function findSourceDifference(
     .find((each) => each.expected !== each.found)
 }
 
-export function writeManifest(fs: BackupStorage, directory: string, name: string, manifest: Manifest): Promise<void> {
-  return writeChecksummedJson(fs, directory, name, encodeManifest(manifest))
+export function formatEncryption({ recipients }: Pick<Manifest, 'recipients'>): string {
+  return recipients === undefined ? 'off' : `to ${recipients.join(', ')}`
 }
 
-export function encodeManifest(manifest: Manifest): object {
+export function writeManifest(fs: BackupStorage, directory: string, name: string, manifest: Manifest): Promise<void> {
+  return writeChecksummedJson(
+    fs,
+    directory,
+    name,
+    encodeManifest(manifest, (key) => (keyModeOf(key) === 'tidb' ? 1 : 4)),
+  )
+}
+
+/** @param publicBytesOf the length of the part of a key that is not the user's */
+export function encodeManifest(manifest: Manifest, publicBytesOf: (key: Uint8Array) => number): object {
   const { owner, mode, range } = manifest.scope
+  const publicPartOf = (key: Uint8Array) => key.subarray(0, publicBytesOf(key))
+  const files = manifest.files.map((file) =>
+    file.isEncrypted
+      ? {
+          ...file,
+          firstKey: publicPartOf(file.firstKey),
+          lastKey: publicPartOf(file.lastKey),
+          sum: { ...file.sum, crc64Xor: 0n },
+        }
+      : file,
+  )
   return {
     product,
     format: manifestFormat,
@@ -134,8 +160,9 @@ export function encodeManifest(manifest: Manifest): object {
     scope: { owner, mode, start: toHex(range.start), end: toHex(range.end) },
     keyspaces: manifest.keyspaces.map((keyspace) => ({ ...keyspace, seenTs: keyspace.seenTs.toString() })),
     createdBy: manifest.createdBy,
-    sum: checksumToJson(totalChecksum(manifest)),
-    files: manifest.files.map(({ name: fileName, sizeBytes, sha256, firstKey, lastKey, sum }) => ({
+    recipients: manifest.recipients,
+    sum: checksumToJson(totalChecksum({ files })),
+    files: files.map(({ name: fileName, sizeBytes, sha256, firstKey, lastKey, sum }) => ({
       name: fileName,
       sizeBytes,
       sha256,
@@ -163,6 +190,10 @@ export function decodeManifest(path: string, fields: Record<string, unknown>): M
   const format = reader.unsignedInteger('format')
   if (format > manifestFormat) throw backupTooNewError(path, format, manifestFormat)
   if (format < manifestFormat) throw new BackupCorruptedError(path, 0, 'invalid field format')
+  const { recipients } = fields
+  const isRecipient = (key: unknown): key is string => typeof key === 'string' && recipientPattern.test(key)
+  if (recipients !== undefined && !(Array.isArray(recipients) && recipients.every(isRecipient)))
+    throw reader.invalidField('recipients')
   return {
     id: reader.string('id'),
     apiVersion: reader.oneOf('apiVersion', ['V1', 'V1ttl', 'V2']),
@@ -177,7 +208,8 @@ export function decodeManifest(path: string, fields: Record<string, unknown>): M
     scope: decodeScope(reader.object('scope')),
     keyspaces: reader.objects('keyspaces').map(decodeKeyspace),
     createdBy: reader.string('createdBy'),
-    files: reader.objects('files').map(decodeFile),
+    recipients,
+    files: reader.objects('files').map((file, index) => decodeFile(file, index, recipients !== undefined)),
   }
 }
 
@@ -204,7 +236,7 @@ function decodeKeyspace(reader: FieldReader): RecordedKeyspace {
   }
 }
 
-function decodeFile(reader: FieldReader, index: number): DataFileEntry {
+function decodeFile(reader: FieldReader, index: number, isEncrypted: boolean): DataFileEntry {
   const name = reader.string('name')
   // The name becomes part of a file path, so accept only the name that is expected at this index.
   if (name !== dataFileName(index + 1)) throw reader.invalidField('name')
@@ -216,6 +248,7 @@ function decodeFile(reader: FieldReader, index: number): DataFileEntry {
     firstKey: reader.hex('firstKey'),
     lastKey: reader.hex('lastKey'),
     sum: { count: sum.unsignedInteger('count'), bytes: sum.unsignedInteger('bytes'), crc64Xor: sum.bigint('crc64Xor') },
+    isEncrypted,
   }
 }
 

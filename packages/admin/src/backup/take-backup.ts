@@ -13,6 +13,7 @@ import { clip, nextKey } from './key-ranges.ts'
 import {
   type DataFileEntry,
   findSourceDifference,
+  formatEncryption,
   isDataFileName,
   lockFileName,
   type Manifest,
@@ -46,6 +47,8 @@ export interface BackupTaskOptions {
   /** StrataKV version to record in the manifest. */
   readonly version: string
   readonly compress: boolean
+  /** As in the manifest. */
+  readonly recipients?: readonly string[] | undefined
   /** Target size of a data file. After an interruption, at most one file is written again. */
   readonly maxFileBytes: number
   /**
@@ -119,10 +122,19 @@ async function findInterruptedBackup(deps: BackupDeps, options: BackupTaskOption
     throw backupResumeError(directory, difference.property, difference.expected, difference.found)
   if (at !== undefined && at !== interrupted.ts)
     throw backupResumeError(directory, 'timestamp', `${interrupted.ts}`, `${at}`)
+  checkSameEncryption(directory, interrupted, requested)
   const { consistent } = requested
   if (consistent ? !interrupted.consistent : interrupted.since !== undefined)
     throw backupResumeError(directory, 'consistency', consistent ? 'off' : 'on', consistent ? 'on' : 'off')
-  return { ...interrupted, consistent, files: await findIntactFiles(deps, directory, interrupted.files) }
+  // The last key of an encrypted file cannot be read here, so the scan starts over.
+  const files = interrupted.recipients === undefined ? await findIntactFiles(deps, directory, interrupted.files) : []
+  return { ...interrupted, consistent, files }
+}
+
+/** The keys in a manifest are never used unasked, because whoever can write there could add one. @throws BACKUP_RESUME */
+export function checkSameEncryption(directory: string, existing: Manifest, requested: Manifest): void {
+  const [original, changed] = [formatEncryption(existing), formatEncryption(requested)]
+  if (original !== changed) throw backupResumeError(directory, 'encryption', original, changed)
 }
 
 /**
@@ -164,7 +176,7 @@ export function emptyLog(manifest: Manifest, since: Timestamp): ChangeLog {
 
 /** Describes a new backup at `options.at` or now, without files. @throws BACKUP_FUTURE_TIMESTAMP */
 export async function createManifest({ cluster, random }: BackupDeps, options: BackupTaskOptions): Promise<Manifest> {
-  const { scope, at, version: createdBy, consistent = true } = options
+  const { scope, at, version: createdBy, consistent = true, recipients } = options
   const { clusterId, storeId, apiVersion } = cluster
   const now = await cluster.timestamp()
   const ts = at ?? now
@@ -173,7 +185,7 @@ export async function createManifest({ cluster, random }: BackupDeps, options: B
       'BACKUP_FUTURE_TIMESTAMP',
       `backup timestamp ${ts} is in the future: the current cluster timestamp is ${now}`,
     )
-  const empty = { markTs: 0n, clockOffsetMs: 0, maxClockOffsetMs: 0, keyspaces: [], files: [] }
+  const empty = { markTs: 0n, clockOffsetMs: 0, maxClockOffsetMs: 0, keyspaces: [], files: [], recipients }
   return { ...empty, id: randomId(random), clusterId, storeId, apiVersion, ts, consistent, scope, createdBy }
 }
 

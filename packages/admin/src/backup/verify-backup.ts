@@ -1,21 +1,21 @@
 import { keyModeOf, keyspacePrefix } from '@stratakv/api-v2'
-import { type Checksum, type Clock, compareBytes, type KeyRange, physicalMs } from '@stratakv/core'
+import { type Clock, compareBytes, type KeyRange, physicalMs } from '@stratakv/core'
 import type { BackupChain } from './backup-chain.ts'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import type { BackupStorage } from './backup-storage.ts'
 import { readChanges } from './change-log.ts'
 import type { Mutation } from './cluster.ts'
-import { readDataFile } from './data-file.ts'
+import { type DataFileDeps, readDataFile } from './data-file.ts'
+import { checkIdentities } from './encryption.ts'
 import { BackupCorruptedError } from './errors.ts'
 import { allKeys, clip, nextKey, withPrefix } from './key-ranges.ts'
 import { type Manifest, manifestFileName, type RecordedKeyspace, totalChecksum } from './manifest.ts'
 import type { Pair } from './pair-checksum.ts'
 import type { BackupMode } from './scope.ts'
 
-export interface VerifyDeps {
+export interface VerifyDeps extends DataFileDeps {
   readonly fs: BackupStorage
   readonly clock: Clock
-  readonly checksum: Checksum
   readonly onProgress?: ProgressListener | undefined
 }
 
@@ -55,10 +55,12 @@ function groupOf(key: Uint8Array): KeyGroup {
 /**
  * Reads and verifies every byte that a restore of the chain needs. Does not need a cluster.
  *
- * @throws BACKUP_TOO_NEW; BackupCorruptedError naming the first corrupted file
+ * @throws BACKUP_KEY, BACKUP_TOO_NEW; BackupCorruptedError naming the first corrupted file
  */
 export async function verifyChain(deps: VerifyDeps, chain: BackupChain, signal?: AbortSignal): Promise<VerifiedChain> {
   const { directory, full, spans } = chain
+  const logs = spans.map(({ directory, log }) => ({ directory, recipients: log.recipients }))
+  checkIdentities([{ directory, recipients: full.recipients }, ...logs], deps.identities)
   const meter = new ProgressMeter(deps, 'verifying', spans.length === 0 ? totalChecksum(full).bytes : undefined)
   const groups = new Map<number, KeyGroup>()
   const count = (mutations: readonly Mutation[]) => {
@@ -105,20 +107,22 @@ function keyspacesOf({ full, spans, ts, scope }: BackupChain, groups: readonly K
  * @throws BackupCorruptedError, BACKUP_TOO_NEW
  */
 export async function* readPairs(
-  deps: Pick<VerifyDeps, 'fs' | 'checksum'>,
+  deps: DataFileDeps,
   directory: string,
   manifest: Manifest,
   ranges: readonly KeyRange[] = [allKeys],
 ): AsyncGenerator<readonly Pair[], void, void> {
   let previousLastKey: Uint8Array | undefined
   for (const [index, entry] of manifest.files.entries()) {
-    // The manifest is checksummed, so its key ranges can be trusted to check the order of the files. `readDataFile`
-    // then checks that each file matches its manifest entry.
-    if (previousLastKey !== undefined && compareBytes(entry.firstKey, previousLastKey) <= 0) {
-      throw new BackupCorruptedError(`${directory}/${manifestFileName}`, 0, `${entry.name} overlaps the previous file`)
+    const { name, firstKey, lastKey, isEncrypted } = entry
+    const end = isEncrypted ? withPrefix(lastKey).end : nextKey(lastKey)
+    if (clip(ranges, { start: firstKey, end }).length === 0) continue
+    for await (const pairs of readDataFile(deps, directory, entry, index + 1)) {
+      if (pairs.length === 0) continue
+      if (previousLastKey !== undefined && compareBytes(pairs[0]!.key, previousLastKey) <= 0)
+        throw new BackupCorruptedError(`${directory}/${manifestFileName}`, 0, `${name} overlaps the previous file`)
+      previousLastKey = pairs.at(-1)!.key
+      yield pairs
     }
-    previousLastKey = entry.lastKey
-    if (clip(ranges, { start: entry.firstKey, end: nextKey(entry.lastKey) }).length === 0) continue
-    yield* readDataFile(deps, directory, entry, index + 1)
   }
 }

@@ -16,7 +16,7 @@ import { decideLocks, keyspacesWithData, rangesOf, storeSource } from './store-s
 import { lockMachine, storeSuffixes } from './survey.ts'
 
 /** Options of {@link exportStore}. */
-export interface ExportOptions extends StoppedStoreOptions, VerifyOptions {
+export interface ExportOptions extends StoppedStoreOptions, Omit<VerifyOptions, 'identities'> {
   /** Target size of a data file, from 1 MiB to 4 GiB. Default: 128 MiB. */
   readonly maxFileBytes?: number | undefined
   /** Decides whether the backup is written. Return false for a dry run. */

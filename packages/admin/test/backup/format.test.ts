@@ -55,6 +55,7 @@ const manifest = {
       firstKey: bytes('city'),
       lastKey: bytes('old'),
       sum: { count: 2, bytes: 10, crc64Xor: checksum.crc64(bytes('cityUlm')) ^ checksum.crc64(bytes('old')) },
+      isEncrypted: false,
     },
   ],
 } as const
