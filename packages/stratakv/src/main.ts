@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
 import { backupCommand } from './backup-command.ts'
+import { certCommand } from './cert-command.ts'
 import { configCommand } from './config-command.ts'
 import { dashboardCommand } from './dashboard-command.ts'
 import { keyCommands } from './data-command.ts'
@@ -40,6 +41,7 @@ const program = new Command('stratakv')
   .addCommand(dashboardCommand())
   .addCommand(drainCommand())
   .addCommand(keyspaceCommand())
+  .addCommand(certCommand())
   .addCommand(raftEngineCommand())
   .addCommand(configCommand())
   .hook('preAction', (_, command) => {
