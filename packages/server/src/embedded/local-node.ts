@@ -12,6 +12,7 @@ import { type AssembledNode, assembleNode } from '../node/assemble-node.ts'
 import { createUnexpectedErrorLogger } from '../node/ports.ts'
 import { type NodeRuntime, withRuntime } from '../node/runtime.ts'
 import { productVersion } from '../node/version.ts'
+import type { Parts } from '../parts/parts.ts'
 import type { Store } from '../store/store.ts'
 import { type DirectoryListener, type Greeting, listenInDirectory, protocolVersion } from './directory-socket.ts'
 import { localCommit } from './local-commit.ts'
@@ -122,7 +123,7 @@ export class LocalNode {
       directory === undefined ? ({ 'storage.engine': 'memory' } as const) : { 'storage.data-dir': directory }
     const config = { ...embeddedDefaults, ...(settings ?? { 'gc.enable': false }), ...location }
     // The event loop delay serves only to balance leaders, and measuring it wakes the application 100 times a second.
-    const eventLoop = () => ({ schedule: (poll: () => void) => void setImmediate(poll) })
+    const eventLoop: Parts['eventLoop'] = async ({ createDefault }) => ({ schedule: (await createDefault()).schedule })
     const options = { config, modules: [resolvedTs(), cdc(), gc], parts: { clock: () => clock, eventLoop } }
     return withRuntime(options, async (runtime) => {
       let listener: DirectoryListener | undefined
