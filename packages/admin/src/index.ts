@@ -20,7 +20,7 @@ export { BackupError } from './backup/backup-error.ts'
 export type { BackupProgress } from './backup/backup-progress.ts'
 export type { BackupSummary } from './backup/backup-summary.ts'
 export type { ClusterAccess, RemoteCluster } from './backup/cluster-connection.ts'
-export { type BackupKeyPair, generateBackupKeyPair } from './backup/encryption.ts'
+export { generateBackupKeyPair } from './backup/encryption.ts'
 export {
   BackupCorruptedError,
   S3RequestError,

@@ -1,7 +1,7 @@
-import { randomBytes } from 'node:crypto'
 import { mkdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
+import { systemRandom } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
 import { Command } from 'commander'
 import type { CertificateRequest, Credentials } from './certificates.ts'
@@ -55,7 +55,7 @@ export function certCommand(): Command {
 
 async function createCa({ dir, days }: CertFlags): Promise<void> {
   // During a rotation both authorities are trusted, and some TLS libraries tell them apart only by name.
-  const commonName = `StrataKV CA ${randomBytes(4).toString('hex')}`
+  const commonName = `StrataKV CA ${systemRandom().uint32().toString(16)}`
   const request = { commonName, days: parseIntegerFlag('--days', days, 1, maxDays) }
   const { createAuthority } = await import('./certificates.ts')
   await save(dir, 'ca', await createAuthority(request), false)

@@ -15,6 +15,7 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509'
+import { systemClock } from '@stratakv/core'
 
 /** A certificate and its private key in PEM. The key is PKCS #8, the only form that all TiKV clients read. */
 export interface Credentials {
@@ -38,7 +39,10 @@ const backdateMs = 3_600_000
 async function prepare({ commonName, days }: CertificateRequest) {
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify'])
   const key = PemConverter.encode(await webcrypto.subtle.exportKey('pkcs8', keys.privateKey), 'PRIVATE KEY')
-  const validity = { notBefore: new Date(Date.now() - backdateMs), notAfter: new Date(Date.now() + days * dayMs) }
+  const validity = {
+    notBefore: new Date(systemClock().unixMs() - backdateMs),
+    notAfter: new Date(systemClock().unixMs() + days * dayMs),
+  }
   const keyId = await SubjectKeyIdentifierExtension.create(keys.publicKey)
   return { keys, key: `${key}\n`, name: [{ CN: [commonName] }], validity, keyId }
 }
@@ -68,7 +72,8 @@ export async function issueCertificate(
   if (!parsed.ca) throw new Error('its certificate is not that of a CA')
   if (!parsed.checkPrivateKey(issuerKey)) throw new Error('its key does not belong to its certificate')
   if (issuerKey.asymmetricKeyDetails?.namedCurve !== 'prime256v1') throw new Error('its key is not an ECDSA P-256 key')
-  if (issuer.notAfter.getTime() <= Date.now()) throw new Error(`it expired at ${issuer.notAfter.toISOString()}`)
+  if (issuer.notAfter.getTime() <= systemClock().unixMs())
+    throw new Error(`it expired at ${issuer.notAfter.toISOString()}`)
   const pkcs8 = issuerKey.export({ type: 'pkcs8', format: 'der' })
   const { keys, key, name, validity, keyId } = await prepare(request)
   const { hosts } = request

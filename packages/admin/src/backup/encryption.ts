@@ -21,16 +21,11 @@ export const keysCheck = (value: unknown) =>
 /** A private key by its public key. */
 export type Identities = ReadonlyMap<string, string>
 
-/** A key pair for encrypted backups, as `age-keygen` creates it. */
-export interface BackupKeyPair {
-  /** The private key, `AGE-SECRET-KEY-1…`. A backup cannot be read without it. */
-  readonly identity: string
-  /** The public key, `age1…`. */
-  readonly recipient: string
-}
-
-/** Creates a random X25519 key pair for the options `recipients` and `identities`. */
-export async function generateBackupKeyPair(): Promise<BackupKeyPair> {
+/**
+ * Creates a random X25519 key pair, as `age-keygen` does. `recipient` is the public key, for the option `recipients`.
+ * `identity` is the private key, for `identities`: a backup cannot be read without it.
+ */
+export async function generateBackupKeyPair(): Promise<{ readonly identity: string; readonly recipient: string }> {
   const age = await loadAge()
   const identity = await age.generateX25519Identity()
   return { identity, recipient: await age.identityToRecipient(identity) }
