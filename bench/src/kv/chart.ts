@@ -1,5 +1,5 @@
 // Draws docs/benchmarks.svg from results of `bench kv` and `ycsb` with `--json`:
-//   node bench/dist/kv/chart.js bench/results/2026-12-26-{kv,ycsb}.jsonl > docs/benchmarks.svg
+//   node bench/dist/kv/chart.js bench/results/2026-12-{29-kv,26-ycsb}.jsonl > docs/benchmarks.svg
 import { readFileSync } from 'node:fs'
 
 const labels: Readonly<Record<string, string>> = {
