@@ -1,4 +1,12 @@
-import { type Clock, ClosedError, type Histogram, type Random, type Telemetry } from '@stratakv/core'
+import {
+  type Clock,
+  ClosedError,
+  type Histogram,
+  type Random,
+  RpcStatusError,
+  rpcStatus,
+  type Telemetry,
+} from '@stratakv/core'
 import { type BackoffKind, backoffConfigs, backoffMs, requestedBackoffMs } from './backoff-config.ts'
 import { BackoffExhaustedError, type BackoffStep, CallAbortedError, CallTimeoutError } from './errors.ts'
 import type { WriteTurn } from './write-order.ts'
@@ -233,8 +241,14 @@ export async function retryPdRequest<T>(
     try {
       return await scope.withinBudget(request())
     } catch (error) {
-      if (error instanceof ClosedError || error instanceof CallAbortedError) throw error
+      throwIfFinal(error)
       await scope.backoff('pd-rpc', wrapError(error))
     }
   }
+}
+
+/** Rethrows the error of a PD request unless a retry may succeed. */
+export function throwIfFinal(error: unknown): void {
+  const isDenied = error instanceof RpcStatusError && error.status === rpcStatus.permissionDenied
+  if (isDenied || error instanceof ClosedError || error instanceof CallAbortedError) throw error
 }

@@ -220,7 +220,14 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
     keyspaceId === undefined ? dispatcher : new KeyspaceDispatcher(dispatcher, new KeyspaceCodec(mode, keyspaceId))
   const sharesMessages = !rpc.supports.prefersBatching
   const txn = new TxnClient(
-    { ...deps, regions: dispatcherFor('txn'), scopes, sharesMessages, localCommit: options.localCommit },
+    {
+      ...deps,
+      regions: dispatcherFor('txn'),
+      scopes,
+      sharesMessages,
+      spansKeyspaces: keyspace === '*',
+      localCommit: options.localCommit,
+    },
     options.txn,
   )
   const changes = new ChangesClient({

@@ -10,7 +10,7 @@ import {
   type Telemetry,
 } from '@stratakv/core'
 import { assert, randomFraction, toHex } from '@stratakv/core/internal'
-import type { CallScope } from './call-scope.ts'
+import { type CallScope, throwIfFinal } from './call-scope.ts'
 import { CallAbortedError, RouteUnknownError } from './errors.ts'
 import type { RegionRoute } from './region-route.ts'
 
@@ -120,7 +120,7 @@ export class RegionCache {
         if (route !== undefined && contains(route, key)) return route
         if (inFlight !== undefined) continue
       } catch (error) {
-        if (error instanceof ClosedError || error instanceof CallAbortedError) throw error
+        throwIfFinal(error)
         await scope.backoff('pd-rpc', new RouteUnknownError(`region of key ${toHex(key)}`, { cause: error }))
         continue
       }

@@ -55,6 +55,7 @@ export interface RegionDispatcherOptions {
 export const nonRetryableStatuses: ReadonlySet<RpcStatusCode> = new Set([
   rpcStatus.invalidArgument,
   rpcStatus.notFound,
+  rpcStatus.permissionDenied,
   rpcStatus.failedPrecondition,
   // Almost always caused by a message that exceeds the receiver's size limit.
   rpcStatus.resourceExhausted,

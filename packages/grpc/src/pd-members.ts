@@ -5,6 +5,7 @@ import {
   type Instant,
   type Rpc,
   RpcStatusError,
+  rpcStatus,
   type Timer,
 } from '@stratakv/core'
 import { pdMethods } from '@stratakv/proto'
@@ -225,7 +226,11 @@ export class PdMembers {
             if (isFinished) return
             errors.push(error)
             const isSkipped = error instanceof PdClusterMismatchError && ++mismatchCount < this.addresses.length
-            if (isSkipped || error instanceof RpcStatusError || error instanceof PdRejectedError) queryNext()
+            const mayAnotherServe =
+              error instanceof RpcStatusError
+                ? error.status !== rpcStatus.permissionDenied
+                : error instanceof PdRejectedError
+            if (isSkipped || mayAnotherServe) queryNext()
             else finish(() => reject(error))
           },
         )

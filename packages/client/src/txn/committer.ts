@@ -244,7 +244,7 @@ export class Committer {
   }
 
   #cacheCommitTs(commitTs: Timestamp): Timestamp {
-    this.#env.lockResolver.cacheStatus(this.#txn.startTs, { type: 'committed', commitTs })
+    this.#env.lockResolver.cacheStatus(this.#txn.startTs, this.#plan.primary, { type: 'committed', commitTs })
     return commitTs
   }
 }

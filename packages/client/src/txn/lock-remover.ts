@@ -6,7 +6,7 @@ import type { RegionRequests } from '../region-requests.ts'
 import { txnCommands } from './commands.ts'
 import { extractKeyError } from './key-error.ts'
 import { inParallel } from './parallel.ts'
-import type { FinalTxnStatus } from './txn-status.ts'
+import { type FinalTxnStatus, groupByTransaction } from './txn-status.ts'
 
 /**
  * If a transaction has at least this many keys in a region, one request resolves all its locks there (client-go's
@@ -24,13 +24,8 @@ export class LockRemover {
   }
 
   async resolveFinished(scope: CallScope, finished: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
-    const locksByStartTs = new Map<Timestamp, { status: FinalTxnStatus; locks: kvrpcpb.LockInfo[] }>()
-    for (const [lock, status] of finished) {
-      const group = locksByStartTs.get(lock.lockVersion)
-      if (group === undefined) locksByStartTs.set(lock.lockVersion, { status, locks: [lock] })
-      else group.locks.push(lock)
-    }
-    await inParallel([...locksByStartTs], maxRequestsInFlight, ([startTs, { status, locks }]) => {
+    await inParallel(groupByTransaction(finished.keys()), maxRequestsInFlight, (locks) => {
+      const [startTs, status] = [locks[0]!.lockVersion, finished.get(locks[0]!)!]
       // `txnSize` is the number of the transaction's keys in one region. The locks of a large transaction are resolved
       // together, because readers would otherwise encounter them one by one.
       const isLarge = locks.some(({ txnSize }) => txnSize >= bigTxnThreshold)

@@ -1,4 +1,11 @@
-import { type Counter, maxTimestamp, type PlacementDriver, type Telemetry, type Timestamp } from '@stratakv/core'
+import {
+  type Counter,
+  equalBytes,
+  maxTimestamp,
+  type PlacementDriver,
+  type Telemetry,
+  type Timestamp,
+} from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
@@ -10,7 +17,7 @@ import { extractKeyError } from './key-error.ts'
 import { LockRemover } from './lock-remover.ts'
 import { inParallel } from './parallel.ts'
 import { type AsyncCommitStatus, SecondaryLocks } from './secondary-locks.ts'
-import { type FinalTxnStatus, parsePrimaryStatus, type TxnStatus, ttlLeftMs } from './txn-status.ts'
+import { type FinalTxnStatus, groupByTransaction, parsePrimaryStatus, type TxnStatus, ttlLeftMs } from './txn-status.ts'
 
 export interface LockResolverDeps {
   readonly regions: RegionRequests
@@ -47,11 +54,14 @@ export interface ResolveForReadResult {
 /**
  * Determines the status of transactions that left locks behind, and resolves those locks. A transaction whose TTL has
  * expired is rolled back. Final statuses never change, so they are cached.
+ *
+ * A transaction is identified by its start timestamp and its primary key. A client chooses its own start timestamp, so one
+ * tenant could otherwise make a resolver that serves several keyspaces commit or roll back the locks of another.
  */
 export class LockResolver {
   readonly #deps: LockResolverDeps
   readonly #options: LockResolverOptions
-  readonly #resolvedCache = new Map<Timestamp, FinalTxnStatus>()
+  readonly #resolvedCache = new Map<Timestamp, { readonly primary: Uint8Array; readonly status: FinalTxnStatus }>()
   readonly #remover: LockRemover
   readonly #actionCounter: Counter
 
@@ -142,7 +152,7 @@ export class LockResolver {
    */
   async getTxnStatusFromLock(scope: CallScope, lock: kvrpcpb.LockInfo, callerStartTs: Timestamp): Promise<TxnStatus> {
     const cached = this.#resolvedCache.get(lock.lockVersion)
-    if (cached !== undefined) return cached
+    if (cached !== undefined && equalBytes(cached.primary, lock.primaryLock)) return cached.status
     this.#actionCounter.add(1, 'query_txn_status')
     const resolvingPessimisticLock = lock.lockType === kvrpcpb.Op.PessimisticLock
     let forceSyncCommit = false
@@ -179,19 +189,20 @@ export class LockResolver {
       }
       if (response.error !== undefined) throw extractKeyError(response.error, lock.lockVersion)
       const primaryStatus = parsePrimaryStatus(response, lock.lockVersion, currentTs, { forceSyncCommit })
-      if (primaryStatus.type !== 'async-commit') return this.#cacheIfFinal(lock.lockVersion, primaryStatus)
+      if (primaryStatus.type !== 'async-commit')
+        return this.#cacheIfFinal(lock.lockVersion, Uint8Array.from(lock.primaryLock), primaryStatus)
       const outcome = await this.#checkSecondaries(scope, primaryStatus.primaryLock)
       if (outcome.type !== 'not-async') {
         await this.#finishAsyncCommit(scope, primaryStatus.primaryLock, outcome)
-        return this.#cacheIfFinal(lock.lockVersion, outcome)
+        return this.#cacheIfFinal(lock.lockVersion, Uint8Array.from(lock.primaryLock), outcome)
       }
       forceSyncCommit = true
     }
   }
 
   /** Caches a final status that the caller already knows, e.g. because it committed the transaction. */
-  cacheStatus(startTs: Timestamp, status: FinalTxnStatus): void {
-    this.#cacheIfFinal(startTs, status)
+  cacheStatus(startTs: Timestamp, primary: Uint8Array, status: FinalTxnStatus): void {
+    this.#cacheIfFinal(startTs, primary, status)
   }
 
   async #checkSecondaries(scope: CallScope, primaryLock: kvrpcpb.LockInfo): Promise<AsyncCommitStatus> {
@@ -235,23 +246,13 @@ export class LockResolver {
     return this.#remover.resolveKeys(scope, primaryLock.lockVersion, keys, status)
   }
 
-  #cacheIfFinal<F extends TxnStatus>(startTs: Timestamp, status: F): F {
+  #cacheIfFinal<F extends TxnStatus>(startTs: Timestamp, primary: Uint8Array, status: F): F {
     if (status.type !== 'committed' && status.type !== 'rolled-back') return status
     if (this.#resolvedCache.size >= this.#options.resolvedCacheSize && !this.#resolvedCache.has(startTs)) {
       const [oldest] = this.#resolvedCache.keys()
       this.#resolvedCache.delete(oldest!)
     }
-    this.#resolvedCache.set(startTs, status)
+    this.#resolvedCache.set(startTs, { primary, status })
     return status
   }
-}
-
-function groupByTransaction(locks: readonly kvrpcpb.LockInfo[]): Iterable<readonly kvrpcpb.LockInfo[]> {
-  const groups = new Map<Timestamp, kvrpcpb.LockInfo[]>()
-  for (const lock of locks) {
-    const txnLocks = groups.get(lock.lockVersion)
-    if (txnLocks === undefined) groups.set(lock.lockVersion, [lock])
-    else txnLocks.push(lock)
-  }
-  return groups.values()
 }

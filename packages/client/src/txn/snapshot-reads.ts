@@ -1,3 +1,4 @@
+import { splitKeyspaceKey } from '@stratakv/api-v2'
 import { chain, type MaybePromise, type Timestamp } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
@@ -39,7 +40,8 @@ export class SnapshotReads {
   readonly #isolation: kvrpcpb.IsolationLevel
   readonly #replicaRead: boolean
   readonly #staleRead: boolean
-  readonly #bypassed = new BypassedLocks()
+  /** By keyspace, because a store knows these transactions only by their start timestamps, which a tenant can forge. */
+  #bypassed: Map<number | undefined, BypassedLocks> | undefined
 
   constructor(
     env: TxnEnv,
@@ -61,7 +63,7 @@ export class SnapshotReads {
   }
 
   #sendGet(scope: CallScope, key: Uint8Array): MaybePromise<kvrpcpb.GetResponse> {
-    const request = kvrpcpb.GetRequest.create({ context: this.context(), key, version: this.timestamp })
+    const request = kvrpcpb.GetRequest.create({ context: this.context(key), key, version: this.timestamp })
     return this.#env.regions.callKey(scope, txnCommands.get, encodeBytes(key), request)
   }
 
@@ -83,14 +85,18 @@ export class SnapshotReads {
 
   /**
    * Builds the context of a read: its isolation level and the transactions whose locks it can bypass. Returns
-   * `undefined` for the defaults.
+   * `undefined` for the defaults. @param key a key that the request reads, or the lower bound of its range
    */
-  context(): kvrpcpb.Context | undefined {
+  context(key: Uint8Array): kvrpcpb.Context | undefined {
     const [isolationLevel, replicaRead, staleRead] = [this.#isolation, this.#replicaRead, this.#staleRead]
     const isDefault = isolationLevel === kvrpcpb.IsolationLevel.SI && !replicaRead && !staleRead
-    if (this.#bypassed.isEmpty && isDefault) return undefined
-    const { resolvedLocks, committedLocks } = this.#bypassed.toContextFields()
-    return kvrpcpb.Context.create({ isolationLevel, replicaRead, staleRead, resolvedLocks, committedLocks })
+    const bypassed = this.#bypassed?.get(this.#keyspaceOf(key))
+    if ((bypassed?.isEmpty ?? true) && isDefault) return undefined
+    return kvrpcpb.Context.create({ isolationLevel, replicaRead, staleRead, ...bypassed?.toContextFields() })
+  }
+
+  #keyspaceOf(key: Uint8Array): number | undefined {
+    return this.#env.spansKeyspaces ? splitKeyspaceKey(key)?.keyspaceId : undefined
   }
 
   /** Extracts the lock from a key error. @throws the corresponding client error if the key error is not a lock */
@@ -106,7 +112,12 @@ export class SnapshotReads {
   async resolveReadLocks(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): Promise<void> {
     const { lockResolver: resolver, background } = this.#env
     const outcome = await resolver.resolveForRead(scope, this.timestamp, locks)
-    const hasNewBypassedLocks = this.#bypassed.add(outcome.ignorable, outcome.accessible)
+    // The locks are from one region, and tenants do not share regions.
+    const keyspace = this.#keyspaceOf(locks[0]!.key)
+    this.#bypassed ??= new Map()
+    const bypassed = this.#bypassed.get(keyspace) ?? new BypassedLocks()
+    this.#bypassed.set(keyspace, bypassed)
+    const hasNewBypassedLocks = bypassed.add(outcome.ignorable, outcome.accessible)
     if (outcome.resolvable.size > 0) {
       // The store should bypass the locks listed in a request's `resolved_locks` and `committed_locks`. If a lock that
       // was already listed still blocked the read, the store ignores those fields, so the lock must be resolved
@@ -142,7 +153,7 @@ export class SnapshotReads {
     await inParallel(requests, maxRequestsInFlight, async ({ region, keys: regionKeys }) => {
       const childScope = requests.length === 1 ? scope : scope.fork()
       const request = kvrpcpb.BatchGetRequest.create({
-        context: this.context(),
+        context: this.context(regionKeys[0]!),
         keys: regionKeys,
         version: this.timestamp,
       })

@@ -147,7 +147,7 @@ class SnapshotScan {
 
   #buildRequest(range: { start: Uint8Array; end: Uint8Array }, limit: number): kvrpcpb.ScanRequest {
     return kvrpcpb.ScanRequest.create({
-      context: this.#reads.context(),
+      context: this.#reads.context(range.start),
       // In a reverse scan the protocol's start is the exclusive upper bound.
       startKey: this.#reverse ? range.end : range.start,
       endKey: this.#reverse ? range.start : range.end,

@@ -43,6 +43,8 @@ export interface TxnClientDeps {
    * copied.
    */
   readonly sharesMessages: boolean
+  /** True if keys include their keyspace prefix. */
+  readonly spansKeyspaces?: boolean
   /** @internal */
   readonly localCommit?: LocalCommit | undefined
 }
@@ -122,6 +124,7 @@ export class TxnClient {
       safePoints: new SafePointCache({ placementDriver, clock }),
       fastCommitGate: new FastCommitGate({ clock }),
       localCommit: deps.localCommit,
+      spansKeyspaces: deps.spansKeyspaces,
       background: new BackgroundTasks({ clock }, options.background),
       call: (kind, signal, body) => this.#calls.run(kind, options.maxBackoffMs, signal, body),
       bytes: new TxnBytes({ sharesMessages }),

@@ -24,6 +24,8 @@ export interface TxnEnv {
   readonly clock: Clock
   readonly bytes: TxnBytes
   readonly lockResolver: LockResolver
+  /** True if keys include their keyspace prefix. */
+  readonly spansKeyspaces?: boolean | undefined
   readonly safePoints: SafePointCache
   readonly fastCommitGate: FastCommitGate
   readonly localCommit?: LocalCommit | undefined

@@ -1,6 +1,7 @@
 import { physicalMs, type Timestamp } from '@stratakv/core'
 import type { CheckTxnStatusResponse, LockInfo } from '@stratakv/proto/kvrpcpb'
 import { Action } from '@stratakv/proto/kvrpcpb'
+import { keyToString } from './key-to-string.ts'
 
 /** The status of a finished transaction, which never changes. */
 export type FinalTxnStatus =
@@ -50,4 +51,16 @@ export function parsePrimaryStatus(
     return { type: 'stale-lock' }
   }
   return { type: 'rolled-back' }
+}
+
+/** Groups locks by start timestamp and primary key. */
+export function groupByTransaction(locks: Iterable<LockInfo>): (readonly LockInfo[])[] {
+  const groups = new Map<string, LockInfo[]>()
+  for (const lock of locks) {
+    const id = `${lock.lockVersion}/${keyToString(lock.primaryLock)}`
+    const txnLocks = groups.get(id)
+    if (txnLocks === undefined) groups.set(id, [lock])
+    else txnLocks.push(lock)
+  }
+  return [...groups.values()]
 }
