@@ -16,6 +16,7 @@ const layerOf = new Map(mapRows.map(([layer, name]) => [name!, Number(layer)]))
 
 /** gRPC services and their interceptors, and packages whose stored format is protobuf. */
 const mayImportProto = [
+  'access-control/src',
   'admin/src/doctor/region-probe.ts',
   'client/src',
   'coprocessor/src',
@@ -25,6 +26,7 @@ const mayImportProto = [
   'raft/src/wire',
   'raftstore/src/state-records.ts',
   'raftstore/src/wire',
+  'stratakv/src/access-cluster.ts',
   'tikv-service/src',
   'proto',
 ]

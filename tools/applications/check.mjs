@@ -129,7 +129,9 @@ try {
     await cp(join(import.meta.dirname, name), join(installed, name))
   // The optional Rust backend is left out, as it is for users.
   const isWanted = ({ name }) =>
-    !/^(stratakv|@stratakv\/(file-io-native|admin|profiler|dashboard|status-server|fault-injection))$/.test(name)
+    !/^(stratakv|@stratakv\/(file-io-native|admin|profiler|dashboard|status-server|fault-injection|access-control))$/.test(
+      name,
+    )
   const archives = (await packPublished(into)).filter(isWanted).map(({ path }) => path)
   const flags = ['--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts', '--include=peer']
   await exec(installed, ['npm', 'install', ...flags, ...archives, ...rocksdbBinary()])

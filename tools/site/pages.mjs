@@ -62,7 +62,7 @@ const howToGuides = {
     'scaling-out',
     'tidb',
   ],
-  'Deploy a cluster': ['three-machines', 'deploy', 'cores', 'pd', 'tls', 'access'],
+  'Deploy a cluster': ['three-machines', 'deploy', 'cores', 'pd', 'tls', 'share-a-cluster', 'access'],
   'Operate a cluster': ['operations', 'backup', 'recovery', 'upgrades', 'profiling', 'api-v2-migration', 'scale'],
   'Extend a node': ['compose'],
 }

@@ -18,7 +18,6 @@ export {
   maxKeyspaceId,
   splitKeyspaceKey,
 } from './keyspace.ts'
-export { isTidbKey } from './txn-key-layout.ts'
 export { v1 } from './v1.ts'
 export { v1Ttl } from './v1-ttl.ts'
 export { v2 } from './v2.ts'

@@ -1,4 +1,5 @@
 import type { MaybePromise } from './maybe-promise.ts'
+import type { RpcCall } from './rpc-service.ts'
 
 /** An HTTP request with a fully buffered body. */
 export interface HttpRequest {
@@ -47,6 +48,11 @@ export type HttpAccess = 'anyone' | 'scrapers' | 'pd-clients' | 'admin'
 export interface RoutedRequest extends HttpRequest {
   /** The path segments that matched the route's `:name` parameters, still percent-encoded. */
   readonly params: Readonly<Record<string, string>>
+  /** Who sent the request. Absent for a call from the same process. */
+  readonly caller?: Pick<RpcCall, 'peer' | 'identity'> & {
+    /** Whether the request has the cluster token, or a session cookie issued for it. @throws if PD is unreachable */
+    hasToken(): Promise<boolean>
+  }
 }
 
 /** One HTTP endpoint. */

@@ -18,9 +18,13 @@ export { loggerCheck, logLevels, withComponent } from './logger.ts'
 export { withCatch, withFinally } from './maybe-promise.ts'
 export { ParseError } from './parse-error.ts'
 export {
+  accessModeRecord,
+  accessRecordsPrefix,
+  apiVersionRecord,
   builtInGcCaller,
   builtInGcServiceId,
   externalGcMarkerKey,
+  grantsPrefix,
   rangeDeletionsPrefix,
   removedStoresPrefix,
   tidbGcMarker,

@@ -167,6 +167,14 @@ export const builtInGcServiceId = 'stratakv-gc'
 export const rangeDeletionsPrefix = '/stratakv/range-deletions/'
 /** Prefix of the cluster records in which PD notes when it removed a store. The store's ID follows it. */
 export const removedStoresPrefix = '/stratakv/removed-stores/'
+/** The cluster record with the API version, written by the most recently started store. */
+export const apiVersionRecord = 'stratakv/api-version'
+/** Prefix of the cluster records of access control. */
+export const accessRecordsPrefix = '/stratakv/access/'
+/** The cluster record that exists once a cluster has access control. It is enforced unless the text is `audit`. */
+export const accessModeRecord = '/stratakv/access/mode'
+/** Prefix of the cluster records with the grants of each identity, which follows it. */
+export const grantsPrefix = '/stratakv/access/grants/'
 
 /** A request by a service, e.g. a backup, to retain all versions needed by reads at `safePoint` or later. */
 export interface ServiceSafePoint {

@@ -33,6 +33,8 @@ export interface RpcCall {
   metadata(name: string): string | undefined
   /** The caller's address (the gRPC peer, not a Raft peer), for logs. */
   readonly peer: string
+  /** The common name of the caller's verified TLS certificate. Absent if there is none, or if it has several. */
+  readonly identity?: string | undefined
   /** Aborted when the caller cancels, its deadline passes, or the connection breaks. */
   readonly signal: AbortSignal
 }

@@ -21,10 +21,8 @@ export {
   noLimits,
 } from './flow-policy.ts'
 export {
-  defaultFlowThresholds,
   FlowThresholdError,
   type FlowThresholds,
-  flowThresholds,
   type LoweredThresholds,
   thresholdsBelowWriteStall,
 } from './thresholds.ts'

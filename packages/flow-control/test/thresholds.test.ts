@@ -1,11 +1,7 @@
 import { GiB } from '@stratakv/core'
-import {
-  defaultFlowThresholds,
-  FlowThresholdError,
-  flowThresholds,
-  thresholdsBelowWriteStall,
-} from '@stratakv/flow-control'
+import { FlowThresholdError, thresholdsBelowWriteStall } from '@stratakv/flow-control'
 import { describe, expect, it } from 'vitest'
+import { defaultFlowThresholds, flowThresholds } from '../src/thresholds.ts'
 
 describe('flow thresholds', () => {
   it('are those of TiKV by default', () => {

@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
-import { type HttpResponse, type HttpRoute, textResponse } from '@stratakv/core'
+import { type HttpResponse, type HttpRoute, type RoutedRequest, textResponse } from '@stratakv/core'
 import { checkArgument, errorMessage, is } from '@stratakv/core/internal'
 import { compressResponse } from './compress-response.ts'
 import type { HttpRouter } from './http-router.ts'
@@ -22,6 +22,8 @@ export interface HttpListenerDeps {
     request: IncomingMessage,
     access: NonNullable<HttpRoute['access']>,
   ) => Promise<HttpResponse | undefined>
+  /** Describes the sender of a request to its route. */
+  readonly callerOf?: (request: IncomingMessage) => NonNullable<RoutedRequest['caller']>
   /** Called when a route throws or returns an invalid response. */
   readonly onUnexpectedError: (path: string, error: unknown) => void
 }
@@ -48,7 +50,7 @@ export function createHttpListener(deps: HttpListenerDeps): RequestListener {
 /** Never rejects. An unhandled rejection in a request listener would terminate the process. */
 async function handleRequest(
   request: IncomingMessage,
-  { router, authorize, onUnexpectedError }: HttpListenerDeps,
+  { router, authorize, callerOf, onUnexpectedError }: HttpListenerDeps,
   signal: AbortSignal,
 ): Promise<HttpResponse> {
   const url = parseTarget(request.url)
@@ -56,6 +58,8 @@ async function handleRequest(
   const { method = 'GET' } = request
   const { pathname: path, searchParams: query, search } = url
   try {
+    // A socket forgets its peer when it closes.
+    const caller = callerOf?.(request)
     const match = router().find(method, path)
     const rejection = await authorize(request, match?.route.access ?? 'admin')
     if (rejection !== undefined) return rejection
@@ -72,6 +76,7 @@ async function handleRequest(
       headers: joinedHeaders(request),
       body,
       signal,
+      ...(caller && { caller }),
     })
     if (reply === undefined) return notFound()
     checkArgument(`the response of ${route.path}`, reply, responseCheck)

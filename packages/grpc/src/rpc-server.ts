@@ -130,7 +130,7 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
         socket.destroy()
         return
       }
-      const connection = new ServerConnection({ clock, serve }, options, socket)
+      const connection = new ServerConnection({ clock, serve }, options, socket, deps.security?.identity(socket))
       connections.add(connection)
       socket.once('close', () => connections.delete(connection))
     },

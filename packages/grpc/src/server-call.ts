@@ -39,6 +39,7 @@ export interface IncomingCall {
   readonly headers: IncomingHttpHeaders
   /** `address:port` of the client (the gRPC peer, not a Raft peer). */
   readonly peer: string
+  readonly identity: string | undefined
 }
 
 const responseHeaders: OutgoingHttpHeaders = {
@@ -53,6 +54,7 @@ const responseHeaders: OutgoingHttpHeaders = {
  */
 export abstract class ServerCall implements RpcCall, PartialRequest {
   readonly peer: string
+  readonly identity: string | undefined
   protected readonly method: MethodDefinition<unknown, unknown>
   protected readonly context: ServerContext
   protected readonly stream: ServerHttp2Stream
@@ -77,11 +79,12 @@ export abstract class ServerCall implements RpcCall, PartialRequest {
   #requestBytes = 0
 
   constructor(
-    { stream, headers, peer }: IncomingCall,
+    { stream, headers, peer, identity }: IncomingCall,
     method: MethodDefinition<unknown, unknown>,
     context: ServerContext,
   ) {
     this.peer = peer
+    this.identity = identity
     this.method = method
     this.context = context
     this.stream = stream

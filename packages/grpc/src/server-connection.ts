@@ -31,11 +31,12 @@ export class ServerConnection {
   readonly #session: ServerHttp2Session
   #keepalive: Timer | undefined
 
-  /** Takes over a socket from which nothing has been consumed. */
+  /** Takes over a socket from which nothing has been consumed. @param identity see `RpcCall.identity` */
   constructor(
     { clock, serve }: ServerConnectionDeps,
     { maxConcurrentStreams }: ServerConnectionOptions,
     socket: Socket,
+    identity?: string,
   ) {
     this.#clock = clock
     this.#socket = socket
@@ -51,7 +52,7 @@ export class ServerConnection {
     deferSessionDestroy(session)
     session.setLocalWindowSize(connectionWindowBytes)
     this.#session = session
-    session.on('stream', (stream, headers) => serve({ stream, headers, peer }))
+    session.on('stream', (stream, headers) => serve({ stream, headers, peer, identity }))
     // Ignore session errors: the socket closes too, and each call is notified through its own stream.
     session.on('error', () => {})
     socket.once('close', () => this.#keepalive?.cancel())

@@ -1,4 +1,5 @@
 import { readFile, stat } from 'node:fs/promises'
+import type { Socket } from 'node:net'
 import type { PeerCertificate, SecureContextOptions, TLSSocket } from 'node:tls'
 import { InvalidArgumentError, StrataError } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
@@ -24,6 +25,8 @@ export interface ServerSecurityDeps {
    * in use.
    */
   readonly onReloadError: (error: SecurityFilesError) => void
+  /** Called with the certificate chain and the CA certificates in PEM, each time that they have been loaded. */
+  readonly onLoaded?: (pems: { readonly node: string; readonly ca: string }) => void
   /** Called when a client is rejected: its certificate is missing or invalid, or it offers no supported protocol. */
   readonly onRejected: (clientAddress: string, reason: string) => void
 }
@@ -113,6 +116,12 @@ export class ServerSecurity {
     return [certificate.subject?.CN ?? []].flat()
   }
 
+  /** The common name of a client's valid certificate. A certificate with several names has no identity. */
+  identity(socket: Socket): string | undefined {
+    const names = this.commonNames(socket as TLSSocket)
+    return names?.length === 1 ? names[0] : undefined
+  }
+
   /** Whether a client whose certificate has these common names is accepted. */
   isAllowed(names: readonly string[]): boolean {
     const { allowedCommonNames } = this.#options
@@ -146,6 +155,7 @@ export class ServerSecurity {
     const secureContextOptions: SecureContextOptions = { cert: cert!, key: key!, ...(ca ? { ca } : {}) }
     // Throws when the files are not PEM, or when the key does not belong to the certificate.
     nodeTls().createSecureContext(secureContextOptions)
+    this.#deps.onLoaded?.({ node: `${cert}`, ca: `${ca ?? ''}` })
     return secureContextOptions
   }
 }

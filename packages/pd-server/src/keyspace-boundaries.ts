@@ -28,6 +28,11 @@ export function keyspaceLabelRuleId(id: number): string {
   return `keyspaces/${id}`
 }
 
+/** True for the ID of a label rule that only PD's keyspace manager may change. */
+export function isKeyspaceLabelRuleId(id: string): boolean {
+  return /^keyspaces\/\d+$/.test(id)
+}
+
 function keyspaceRange(mode: number, id: number): RegionRange {
   const endKey = id === maxKeyspaceId ? encodeKeyspacePrefix(mode + 1, 0) : encodeKeyspacePrefix(mode, id + 1)
   return { startKey: encodeKeyspacePrefix(mode, id), endKey }

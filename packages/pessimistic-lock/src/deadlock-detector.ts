@@ -13,6 +13,8 @@ export interface DeadlockDetectorDeps {
   readonly clock: Clock
   readonly client: DeadlockClient
   readonly telemetry: Telemetry
+  /** See `WaitForGraphOptions.partitionOf`. */
+  readonly partitionOf?: ((key: Uint8Array) => number) | undefined
 }
 
 export interface DeadlockDetectorOptions {
@@ -59,6 +61,7 @@ const deadlockDetectorDepsCheck = is.object<DeadlockDetectorDeps>({
   clock: is.clock,
   client: deadlockClientCheck,
   telemetry: is.telemetry,
+  partitionOf: is.optional(is.function),
 })
 const deadlockDetectorOptionsCheck = is.options<DeadlockDetectorOptions>({ edgeTtlMs: is.nonNegative })
 export const deadlockDetectionCheck = is.implementing('DeadlockDetection', 'detect', 'cleanUpWaitFor')
@@ -85,7 +88,7 @@ export function createDeadlockDetector(
     name: 'tikv_lock_manager_detector_leader_heartbeat',
     help: '1 on the deadlock detector leader, 0 on other stores.',
   })
-  const graph = new WaitForGraph(options)
+  const graph = new WaitForGraph({ ...options, partitionOf: deps.partitionOf })
   const leaderRegionIds = new Set<RegionId>()
   /** ID of the first region if this store is its leader; otherwise `undefined`. */
   let firstRegionId: RegionId | undefined

@@ -20,7 +20,16 @@ export interface WaitForGraphOptions {
    * go undetected, in which case its transactions time out instead. Default: 100,000.
    */
   readonly maxEdgeCount?: number
+  /**
+   * Maps a key to an unsigned integer, such as its keyspace. Only waits for keys of one partition form a cycle. A client
+   * chooses its own start timestamps, so without this it could pose as transactions of another partition, make them
+   * abort, and read their keys in the wait chain. Default: one partition.
+   */
+  readonly partitionOf?: ((key: Uint8Array) => number) | undefined
 }
+
+/** A transaction within a partition: the partition is in the bits above those of the start timestamp. */
+type Vertex = bigint
 
 /** All edges from one transaction to another. */
 interface EdgeGroup {
@@ -32,6 +41,7 @@ interface EdgeGroup {
 const waitForGraphOptionsCheck = is.options<WaitForGraphOptions>({
   edgeTtlMs: is.nonNegative,
   maxEdgeCount: is.nonNegative,
+  partitionOf: is.function,
 })
 
 /** The wait-for graph, with cycle detection. It has no clock: callers pass the time, and `now` must never decrease. */
@@ -39,14 +49,16 @@ export class WaitForGraph {
   /** May be changed at any time. The new TTL also applies to existing edges. */
   edgeTtlMs: number
   readonly #maxEdgeCount: number
+  readonly #partitionOf: (key: Uint8Array) => number
   /** The edges, indexed by the waiting transaction and then by the lock holder. */
-  readonly #edgesByWaiter = new Map<Timestamp, Map<Timestamp, EdgeGroup>>()
+  readonly #edgesByWaiter = new Map<Vertex, Map<Vertex, EdgeGroup>>()
   #edgeCount = 0
   #lastCleanupAt: Instant = 0
 
   constructor(options: WaitForGraphOptions = {}) {
     checkArgument('options', options, waitForGraphOptionsCheck)
-    const { edgeTtlMs = 1_000, maxEdgeCount = 100_000 } = options
+    const { edgeTtlMs = 1_000, maxEdgeCount = 100_000, partitionOf = () => 0 } = options
+    this.#partitionOf = partitionOf
     this.edgeTtlMs = edgeTtlMs
     this.#maxEdgeCount = maxEdgeCount
   }
@@ -61,9 +73,10 @@ export class WaitForGraph {
   /** Returns the deadlock if the edge would close a cycle. Otherwise adds the edge and returns `undefined`. */
   detect(edge: WaitForEdge, now: Instant): Deadlock | undefined {
     this.#removeExpired(now)
-    const existingGroup = this.#edgesByWaiter.get(edge.startTs)?.get(edge.waitsForTs)
+    const [waiter, holder] = this.#verticesOf(edge)
+    const existingGroup = this.#edgesByWaiter.get(waiter)?.get(holder)
     if (existingGroup === undefined || this.#isExpired(existingGroup, now)) {
-      const chain = this.#findPath(edge.waitsForTs, edge.startTs, now)
+      const chain = this.#findPath(holder, waiter, now)
       if (chain !== undefined) return { deadlockKeyHash: chain.at(-1)!.keyHash, chain: [...chain, edge] }
     }
     this.#add(edge, now)
@@ -72,18 +85,21 @@ export class WaitForGraph {
 
   /** Removes one edge. */
   cleanUpWaitFor(waitForEdge: WaitForEdge): void {
-    const { startTs, waitsForTs, keyHash } = waitForEdge
-    const edges = this.#edgesByWaiter.get(startTs)?.get(waitsForTs)?.edges
-    const index = edges?.findIndex((edge) => edge.keyHash === keyHash) ?? -1
+    const [waiter, holder] = this.#verticesOf(waitForEdge)
+    const edges = this.#edgesByWaiter.get(waiter)?.get(holder)?.edges
+    const index = edges?.findIndex((edge) => edge.keyHash === waitForEdge.keyHash) ?? -1
     if (edges === undefined || index < 0) return
     edges.splice(index, 1)
     this.#edgeCount--
-    if (edges.length === 0) this.#delete(startTs, waitsForTs)
+    if (edges.length === 0) this.#delete(waiter, holder)
   }
 
   /** Removes all edges from this transaction. */
   cleanUp(startTs: Timestamp): void {
-    for (const waitsForTs of this.#edgesByWaiter.get(startTs)?.keys() ?? []) this.#delete(startTs, waitsForTs)
+    for (const [waiter, groupsByHolder] of this.#edgesByWaiter) {
+      if (BigInt.asUintN(64, waiter) === startTs)
+        for (const holder of groupsByHolder.keys()) this.#delete(waiter, holder)
+    }
   }
 
   clear(): void {
@@ -91,37 +107,43 @@ export class WaitForGraph {
     this.#edgeCount = 0
   }
 
+  #verticesOf({ startTs, waitsForTs, key }: WaitForEdge): readonly [waiter: Vertex, holder: Vertex] {
+    const partition = BigInt(this.#partitionOf(key)) << 64n
+    return [partition | startTs, partition | waitsForTs]
+  }
+
   #add(edge: WaitForEdge, now: Instant): void {
-    const existingGroup = this.#edgesByWaiter.get(edge.startTs)?.get(edge.waitsForTs)
+    const [waiter, holder] = this.#verticesOf(edge)
+    const existingGroup = this.#edgesByWaiter.get(waiter)?.get(holder)
     // Drop an expired group first. Otherwise refreshing `registeredAt` would revive its edges for other keys.
-    if (existingGroup !== undefined && this.#isExpired(existingGroup, now)) this.#delete(edge.startTs, edge.waitsForTs)
-    let groupsByHolder = this.#edgesByWaiter.get(edge.startTs)
-    let group = groupsByHolder?.get(edge.waitsForTs)
+    if (existingGroup !== undefined && this.#isExpired(existingGroup, now)) this.#delete(waiter, holder)
+    let groupsByHolder = this.#edgesByWaiter.get(waiter)
+    let group = groupsByHolder?.get(holder)
     if (group !== undefined) group.registeredAt = now
     if (group?.edges.some(({ keyHash }) => keyHash === edge.keyHash) || this.#edgeCount >= this.#maxEdgeCount) return
     if (groupsByHolder === undefined) {
       groupsByHolder = new Map()
-      this.#edgesByWaiter.set(edge.startTs, groupsByHolder)
+      this.#edgesByWaiter.set(waiter, groupsByHolder)
     }
     if (group === undefined) {
       group = { edges: [], registeredAt: now }
-      groupsByHolder.set(edge.waitsForTs, group)
+      groupsByHolder.set(holder, group)
     }
     group.edges.push(edge)
     this.#edgeCount++
   }
 
-  #delete(startTs: Timestamp, waitsForTs: Timestamp): void {
-    const groupsByHolder = this.#edgesByWaiter.get(startTs)
-    this.#edgeCount -= groupsByHolder?.get(waitsForTs)?.edges.length ?? 0
-    groupsByHolder?.delete(waitsForTs)
-    if (groupsByHolder?.size === 0) this.#edgesByWaiter.delete(startTs)
+  #delete(waiter: Vertex, holder: Vertex): void {
+    const groupsByHolder = this.#edgesByWaiter.get(waiter)
+    this.#edgeCount -= groupsByHolder?.get(holder)?.edges.length ?? 0
+    groupsByHolder?.delete(holder)
+    if (groupsByHolder?.size === 0) this.#edgesByWaiter.delete(waiter)
   }
 
   /** A path of wait-for edges from `from` to `to`, if there is one. */
-  #findPath(from: Timestamp, to: Timestamp, now: Instant): readonly WaitForEdge[] | undefined {
+  #findPath(from: Vertex, to: Vertex, now: Instant): readonly WaitForEdge[] | undefined {
     /** The edge by which the search reached each transaction. */
-    const reachedBy = new Map<Timestamp, WaitForEdge | undefined>([[from, undefined]])
+    const reachedBy = new Map<Vertex, WaitForEdge | undefined>([[from, undefined]])
     const stack = [from]
     for (let current = stack.pop(); current !== undefined; current = stack.pop()) {
       for (const [next, group] of this.#edgesByWaiter.get(current) ?? []) {
@@ -129,7 +151,7 @@ export class WaitForGraph {
         const edge = group.edges[0]!
         if (next === to) {
           const path = [edge]
-          for (let step = reachedBy.get(current); step !== undefined; step = reachedBy.get(step.startTs))
+          for (let step = reachedBy.get(current); step !== undefined; step = reachedBy.get(this.#verticesOf(step)[0]))
             path.push(step)
           return path.reverse()
         }
@@ -152,9 +174,9 @@ export class WaitForGraph {
   #removeExpired(now: Instant): void {
     if (now - this.#lastCleanupAt < this.edgeTtlMs) return
     this.#lastCleanupAt = now
-    for (const [startTs, groupsByHolder] of this.#edgesByWaiter) {
-      for (const [waitsForTs, group] of groupsByHolder) {
-        if (this.#isExpired(group, now)) this.#delete(startTs, waitsForTs)
+    for (const [waiter, groupsByHolder] of this.#edgesByWaiter) {
+      for (const [holder, group] of groupsByHolder) {
+        if (this.#isExpired(group, now)) this.#delete(waiter, holder)
       }
     }
   }

@@ -15,7 +15,7 @@ export { type ConfigKeyName, configKeys } from './config/keys.ts'
 export { memoryBudgets } from './config/memory-budgets.ts'
 export { formatDuration, formatSize, parseDuration, parseSize } from './config/quantities.ts'
 export { raftStoreOptions } from './config/raft-options.ts'
-export { clientTlsOptions } from './config/security.ts'
+export { clientTlsOptions, firstExpiryMs } from './config/security.ts'
 export {
   customEngineDirectory,
   customLogDirectory,
@@ -39,4 +39,5 @@ export {
   readMarker,
   writeMarker,
 } from './data-directory/marker.ts'
+export { redactKeys } from './node/log-redaction.ts'
 export { openRaftLogAt, type RaftLogDeps } from './parts/open-raft-log.ts'

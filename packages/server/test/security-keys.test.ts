@@ -9,7 +9,7 @@ it.each([
   ['cert-path = "node.pem"', 'did you mean security.cert-path?'],
   ['security.cacert-path = "ca.pem"', 'did you mean security.ca-path?'],
   ['security.cert-alowed-cn = ["a"]', 'did you mean security.cert-allowed-cn?'],
-  ['security.redact-info-log = true', 'security.redact-info-log'],
+  ['security.redact-info-log = "marker"', 'security.redact-info-log'],
   ['[security.encryption]\ndata-encryption-method = "aes256-ctr"', 'security.encryption.data-encryption-method'],
   ['[Security]\nca-path = "ca.pem"', 'Security.ca-path'],
   ['[[security]]\nca-path = "ca.pem"', 'not implemented'],

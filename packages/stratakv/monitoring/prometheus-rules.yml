@@ -202,3 +202,12 @@ groups:
           summary: "Transactions deadlock frequently"
           action: >-
             `stratakv locks` shows recent deadlocks with their keys. Make all transactions lock keys in the same order.
+
+      - alert: StrataKVCertificateExpires
+        expr: stratakv_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within 30 days"
+          action: >-
+            Replace the files. Follow docs/guides/tls.md#rotate-certificates.

@@ -33,14 +33,18 @@ export function certCommand(): Command {
     )
   const issuing = (name: string, description: string) =>
     subcommand(name, description, 365)
-      .argument('<name>', 'common name of the certificate, and name of its files')
+      .argument('<name...>', 'common name of each certificate, and name of its files')
       .option('--renew', 'replace the certificate and the key of this name')
-      .action((commonName: string, flags: CertFlags) => withErrorReporting(() => issue(commonName, flags)))
+      .action((names: string[], flags: CertFlags) =>
+        withErrorReporting(async () => {
+          for (const each of names) process.stdout.write(await issue(each, flags))
+        }),
+      )
   return new Command('cert')
     .description('Create a certificate authority (CA), and issue certificates for mutual TLS.')
     .addCommand(
       subcommand('ca', 'Create ca.pem, and its private key ca.key.', 3650).action((flags: CertFlags) =>
-        withErrorReporting(() => createCa(flags)),
+        withErrorReporting(async () => void process.stdout.write(await createCa(flags))),
       ),
     )
     .addCommand(
@@ -53,15 +57,17 @@ export function certCommand(): Command {
     .addCommand(issuing('client', 'Issue NAME.pem and NAME.key for a client. They cannot be used by a server.'))
 }
 
-async function createCa({ dir, days }: CertFlags): Promise<void> {
+/** Resolves to a line that reports the files. */
+export async function createCa({ dir, days }: CertFlags): Promise<string> {
   // During a rotation both authorities are trusted, and some TLS libraries tell them apart only by name.
   const commonName = `StrataKV CA ${systemRandom().uint32().toString(16)}`
   const request = { commonName, days: parseIntegerFlag('--days', days, 1, maxDays) }
   const { createAuthority } = await import('./certificates.ts')
-  await save(dir, 'ca', await createAuthority(request), false)
+  return save(dir, 'ca', await createAuthority(request), false)
 }
 
-async function issue(commonName: string, { dir, days, host, renew = false }: CertFlags): Promise<void> {
+/** Resolves to a line that reports the files. */
+export async function issue(commonName: string, { dir, days, host, renew = false }: CertFlags): Promise<string> {
   if (!namePattern.test(commonName) || commonName.toLowerCase() === 'ca')
     throw flagValueError('the name', commonName, 'up to 64 letters, digits and . _ @ -, and not "ca"')
   const hosts = host?.split(',')
@@ -77,7 +83,7 @@ async function issue(commonName: string, { dir, days, host, renew = false }: Cer
       const reason = cause.code === 'ENOENT' ? `${cause.path} is missing: run "stratakv cert ca"` : errorMessage(cause)
       throw new CommandError('STRATAKV_KEY_FILE', `cannot use the CA in ${dir}: ${reason}`, { cause })
     })
-  await save(dir, commonName, credentials, renew)
+  return save(dir, commonName, credentials, renew)
 }
 
 async function save(dir: string, name: string, { cert, key, expiresAt }: Credentials, mayReplace: boolean) {
@@ -98,5 +104,5 @@ async function save(dir: string, name: string, { cert, key, expiresAt }: Credent
   }
   // A running node never reads half of a file, and keeps its old pair while the two do not match.
   for (const { path } of mayReplace ? files : []) await rename(`${path}.new`, path)
-  process.stdout.write(`created ${files[1]!.path} and ${files[0]!.path}, valid until ${expiresAt.toISOString()}\n`)
+  return `created ${files[1]!.path} and ${files[0]!.path}, valid until ${expiresAt.toISOString()}\n`
 }

@@ -30,6 +30,8 @@ export class CommandError extends CodedError<
   | 'STRATAKV_PLUGIN'
   /** A key or a certificate cannot be created, or the CA cannot be used. */
   | 'STRATAKV_KEY_FILE'
+  /** A change of access control is not possible, or has not reached every node. */
+  | 'STRATAKV_ACCESS'
   /** PD has no such member. */
   | 'STRATAKV_UNKNOWN_MEMBER'
   | 'STRATAKV_NOT_CONFIRMED'

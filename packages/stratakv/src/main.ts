@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
+import { accessCommand } from './access-command.ts'
 import { backupCommand } from './backup-command.ts'
 import { certCommand } from './cert-command.ts'
 import { configCommand } from './config-command.ts'
@@ -42,6 +43,7 @@ const program = new Command('stratakv')
   .addCommand(drainCommand())
   .addCommand(keyspaceCommand())
   .addCommand(certCommand())
+  .addCommand(accessCommand())
   .addCommand(raftEngineCommand())
   .addCommand(configCommand())
   .hook('preAction', (_, command) => {

@@ -3,7 +3,7 @@ import { type CheckedConfig, configSchema, type Module } from '@stratakv/server'
 import { type ConfigKeyName, configFileError, readToml } from '@stratakv/server/internal'
 
 /** Configuration values, indexed by configuration key. A value of `undefined` is treated as unset. */
-export type ConfigValues = Readonly<Partial<Record<ConfigKeyName, string | object | undefined>>>
+export type ConfigValues = Readonly<Partial<Record<ConfigKeyName, string | number | object | undefined>>>
 
 export interface ConfigSources {
   /** The modules of the node, which determine its configuration keys. */

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { accessControl } from '@stratakv/access-control'
 import { coprocessor } from '@stratakv/coprocessor'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { dashboard } from '@stratakv/dashboard'
@@ -18,7 +19,7 @@ export function pluginError(path: string, reason: string, options?: ErrorOptions
 
 /** The modules of every node that the `stratakv` CLI starts. */
 export function standardModules(profilerOptions?: ProfilerOptions): Module[] {
-  return [...defaultModules(), coprocessor(), statusServer(), profiler(profilerOptions), dashboard()]
+  return [...defaultModules(), accessControl(), coprocessor(), statusServer(), profiler(profilerOptions), dashboard()]
 }
 
 /** The repeatable option `--plugin`. */

@@ -8,6 +8,7 @@ import { addFaultFlags, type FaultFlags, parseFaultFlags } from './fault-flags.t
 import { flagValueError, parseIntegerFlag } from './flag-value.ts'
 import { type ConfigValues, nodeConfig } from './node-flags.ts'
 import { standardModules } from './node-modules.ts'
+import { preparePlaygroundAccess } from './playground-access.ts'
 import { PlaygroundTidb } from './playground-tidb.ts'
 import { runCluster } from './run-cluster.ts'
 import { runNode, withErrorReporting } from './run-node.ts'
@@ -18,6 +19,7 @@ interface PlaygroundFlags extends FaultFlags {
   readonly memory?: boolean
   readonly processes?: boolean
   readonly tidb?: string
+  readonly accessControl?: boolean
   readonly basePort?: string
   readonly config?: string
   readonly logLevel?: string
@@ -52,6 +54,10 @@ export function playgroundCommand(): Command {
     )
     .option('--dir <dir>', 'data directory, kept after exit (default: a temporary directory, removed on exit)')
     .option('--tidb <path>', 'also run this tidb-server binary, and print the mysql command')
+    .option(
+      '--access-control',
+      'create certificates, and use API V2 with access control, an administrator and one application',
+    )
     .option('--memory', 'keep all data in memory')
     .option(
       '--base-port <port>',
@@ -80,7 +86,8 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
     }
     if (flags.tidb === '') throw flagValueError('--tidb', flags.tidb, 'the path of a tidb-server binary')
     if (flags.dir !== undefined) return runIn(flags.dir, flags.dir, flags, storeCount)
-    if (flags.memory && flags.tidb === undefined) return runIn('', 'in memory', flags, storeCount)
+    if (flags.memory && flags.tidb === undefined && !flags.accessControl)
+      return runIn('', 'in memory', flags, storeCount)
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-playground-'))
     try {
       await runIn(directory, flags.memory ? 'in memory' : `${directory}, removed on exit`, flags, storeCount)
@@ -91,8 +98,8 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
 }
 
 /**
- * @param directory holds the data of a single node, or a subdirectory for PD and each store, and one for TiDB. With
- * `--memory`, only TiDB uses it
+ * @param directory holds the data of a single node, or a subdirectory for PD and each store, one for TiDB and one
+ * for certificates. With `--memory`, only the last two exist
  */
 async function runIn(
   directory: string,
@@ -104,11 +111,12 @@ async function runIn(
   const useProcesses = flags.processes === true
   const isCluster = storeCount > 1 || useProcesses
   const storageConfig = flags.memory ? { 'storage.engine': 'memory' } : { 'storage.data-dir': directory }
+  const access = flags.accessControl ? await preparePlaygroundAccess(join(directory, 'tls')) : undefined
   const checkedConfig = nodeConfig({
     modules: standardModules(),
-    defaults: { 'log.level': 'warn', ...(isCluster && fastTickDefaults) },
+    defaults: { 'log.level': 'warn', ...(isCluster && fastTickDefaults), ...(access && { 'storage.api-version': 2 }) },
     file: flags.config,
-    flags: { 'log.level': flags.logLevel, ...addressConfig(flags, storeCount), ...storageConfig },
+    flags: { 'log.level': flags.logLevel, ...addressConfig(flags, storeCount), ...storageConfig, ...access?.config },
   })
   const { config } = checkedConfig
   if (flags.tidb !== undefined && config['security.cert-path'] !== '')
@@ -127,14 +135,23 @@ async function runIn(
         )
   if (!isCluster) {
     const composition = { parts: {}, schedulers: [], modules: standardModules() }
-    return runNode({ checkedConfig, composition, dataLocation, faults, tidb })
+    return runNode({ checkedConfig, composition, dataLocation, faults, tidb, onServe: access?.setUp })
   }
   const dataDir = config['storage.data-dir']
   const stores = Array.from({ length: storeCount }, (_, index) => ({
     ...storeAddresses(flags.basePort, index),
     dataDir: `${dataDir}/store-${index + 1}`,
   }))
-  return runCluster({ checkedConfig, stores, pdDirectory: `${dataDir}/pd`, dataLocation, useProcesses, faults, tidb })
+  return runCluster({
+    checkedConfig,
+    stores,
+    pdDirectory: `${dataDir}/pd`,
+    dataLocation,
+    useProcesses,
+    faults,
+    tidb,
+    onServe: access?.setUp,
+  })
 }
 
 /**

@@ -86,6 +86,8 @@ function runRestore(directories: string[], flags: RestoreFlags): Promise<void> {
     if (summary === undefined) return
     process.stdout.write(formatBackupSummary('restored', directories.at(-1)!, summary, json))
     if (!json) process.stdout.write(`${describeWrites(summary).join('\n')}\n`)
+    if (!json && Object.keys(summary.grants).length > 0)
+      process.stdout.write('The backup also has grants of access control: `stratakv access restore` applies them.\n')
   })
 }
 

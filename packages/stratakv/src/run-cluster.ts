@@ -14,7 +14,7 @@ import { toFaultArguments } from './fault-flags.ts'
 import { standardModules } from './node-modules.ts'
 import type { PlaygroundTidb } from './playground-tidb.ts'
 import { ProgressLine } from './progress-line.ts'
-import { openLog, printBanner, waitForStopSignal } from './run-node.ts'
+import { openLog, printBanner, type RunNodeOptions, waitForStopSignal } from './run-node.ts'
 import { closeTimeoutMs } from './supervisor/run-machine.ts'
 import { storeName } from './supervisor/store-configs.ts'
 import { SupervisedStore } from './supervisor/supervised-store.ts'
@@ -36,6 +36,8 @@ export interface RunClusterOptions {
   readonly faults: FaultOptions | undefined
   /** Started after the stores, and stopped before them. */
   readonly tidb: PlaygroundTidb | undefined
+  /** See `RunNodeOptions.onServe`. */
+  readonly onServe: RunNodeOptions['onServe']
 }
 
 export interface ClusterStoreOptions {
@@ -104,10 +106,11 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
       dashboard: pd.module<Dashboard>('dashboard').url!,
       dataLocation: options.dataLocation,
       hasFaults: options.faults !== undefined,
-      tidb,
     }
-    if (tidb === undefined || (!isStopRequested && (await tidb.start(pdAddress, stopReason))))
-      printBanner(formatBanner(pd, bannerInfo, runningStores), logger)
+    if (tidb === undefined || (!isStopRequested && (await tidb.start(pdAddress, stopReason)))) {
+      const howToConnect = tidb?.banner ?? (await options.onServe?.(pdAddress))
+      printBanner(formatBanner(pd, { ...bannerInfo, howToConnect }, runningStores), logger)
+    }
     logger.info(`${await Promise.race([stopReason, ...(tidb ? [tidb.failure()] : [])])}: shutting down`)
   } finally {
     progress.end()
@@ -192,13 +195,13 @@ function formatBanner(
     dashboard,
     dataLocation,
     hasFaults,
-    tidb,
+    howToConnect,
   }: {
     readonly pdAddress: string
     readonly dashboard: string
     readonly dataLocation: string
     readonly hasFaults: boolean
-    readonly tidb: PlaygroundTidb | undefined
+    readonly howToConnect: string | undefined
   },
   stores: readonly RunningStore[],
 ): string {
@@ -207,9 +210,10 @@ function formatBanner(
   )
   const lines = stores.map(({ address, statusAddress, processId }) => {
     const prefix = `  ${`store ${storeIdByAddress.get(address)}`.padEnd(18)} ${address}`
-    const details = [statusAddress && `http://${statusAddress}/metrics`, processId && `process ${processId}`].filter(
-      Boolean,
-    )
+    const details = [
+      statusAddress && `${new URL(dashboard).protocol}//${statusAddress}/metrics`,
+      processId && `process ${processId}`,
+    ].filter(Boolean)
     return details.length === 0 ? prefix : `${prefix}      ${details.join(', ')}`
   })
   return `
@@ -218,7 +222,7 @@ StrataKV is ready (cluster ${pd.placementDriver!.id}, ${stores.length} stores)
   placement driver   ${pdAddress}      connect TiKV clients here
 ${lines.join('\n')}
   dashboard          ${dashboard}${hasFaults ? '\n  faults             /faults on the status port of each store' : ''}
-  data               ${dataLocation}${tidb ? `\n\n${tidb.banner}` : ''}
+  data               ${dataLocation}${howToConnect ? `\n\n${howToConnect}` : ''}
 
 Press Ctrl-C to stop.
 `

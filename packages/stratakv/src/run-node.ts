@@ -10,7 +10,7 @@ import {
   StorageNode,
   StoreRemovedError,
 } from '@stratakv/server'
-import { memberEndpoints } from '@stratakv/server/internal'
+import { memberEndpoints, redactKeys } from '@stratakv/server/internal'
 import type { Profiler } from '@stratakv/status-server'
 import { pinoLogger } from '@stratakv/telemetry'
 import type { Plugin } from './node-modules.ts'
@@ -31,6 +31,8 @@ export interface RunNodeOptions {
   readonly isSupervised?: boolean | undefined
   /** Started after the node, and stopped before it. */
   readonly tidb?: PlaygroundTidb | undefined
+  /** Runs before the banner is printed, and resolves to the part of it that says how to connect. */
+  readonly onServe?: ((pdAddress: string) => Promise<string>) | undefined
 }
 
 /** The log goes to standard error by default. Standard output is reserved for machine-readable output. */
@@ -49,6 +51,7 @@ export async function runNode({
   faults,
   isSupervised,
   tidb,
+  onServe,
 }: RunNodeOptions): Promise<void> {
   const { config, unknownKeys } = checkedConfig
   const logger = openLog(config)
@@ -102,7 +105,7 @@ export async function runNode({
           endpoints,
           dataLocation,
           faults === undefined ? undefined : node.module<Faults>('faults').seed,
-          tidb,
+          tidb?.banner ?? (await onServe?.(endpoints.pd)),
         ),
         logger,
       )
@@ -142,7 +145,7 @@ async function waitForFatalError(node: StorageNode): Promise<string> {
   const isDiskFull = error instanceof NoSpaceError || error.cause instanceof NoSpaceError
   if (isDiskFull) return new Promise(() => {})
   process.exitCode = 1
-  return `fatal error (${error.message})`
+  return `fatal error (${node.config['security.redact-info-log'] ? redactKeys(error.message) : error.message})`
 }
 
 /** Creates the logger from the `log.*` configuration keys. @throws LogFileError */
@@ -255,7 +258,7 @@ function formatBanner(
   endpoints: Endpoints,
   dataLocation: string,
   faultSeed: number | undefined,
-  tidb: PlaygroundTidb | undefined,
+  howToConnect: string | undefined,
 ): string {
   const { pd, store, status } = endpoints
   const dashboard = node.module<Dashboard | undefined>('dashboard')?.url
@@ -279,7 +282,7 @@ StrataKV is ready (cluster ${node.clusterId}${isTlsEnabled ? ', TLS' : ''})
   dashboard          ${dashboard ?? 'off'}
   data               ${dataLocation}${faults}
 
-${tidb?.banner ?? rawClients}
+${howToConnect ?? rawClients}
 
 Press Ctrl-C to stop.
 `

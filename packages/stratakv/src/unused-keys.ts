@@ -32,7 +32,7 @@ const unusedNames: Readonly<Record<string, string>> = {
   cdc: 'hibernate-regions-compatible incremental-scan-threads incremental-scan-ts-filter-ratio old-value-cache-*',
   'resolved-ts': 'scan-lock-pool-size',
   // The schema reports these only if they are switched off. Any other value is an error.
-  security: 'cacert-path redact-info-log',
+  security: 'cacert-path',
   'pd-server': 'metric-storage runtime-services',
   dashboard: 'tidb-* public-path-prefix internal-proxy enable-telemetry enable-experimental',
 }

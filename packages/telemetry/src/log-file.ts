@@ -22,7 +22,7 @@ export class LogFileError extends StrataError {
   readonly path: string
   constructor(path: string, options: { readonly cause: unknown }) {
     const reason = errorMessage(options.cause)
-    super(`log.file.filename: cannot write ${path}: ${reason}`, options)
+    super(`cannot write the log file ${path}: ${reason}`, options)
     this.path = path
   }
 }
@@ -64,7 +64,10 @@ export function createFdOutput(fd: number): LogOutput {
  *
  * @throws LogFileError
  */
-export function createRotatingOutput({ clock }: { readonly clock: Clock }, options: LogFileOptions): LogOutput {
+export function createRotatingOutput(
+  { clock }: { readonly clock: Clock },
+  options: LogFileOptions,
+): LogOutput & { close(): void } {
   const { path, maxSizeBytes } = options
   let destination: Destination
   let sizeBytes: number
@@ -100,6 +103,7 @@ export function createRotatingOutput({ clock }: { readonly clock: Clock }, optio
       sizeBytes += lineBytes
       destination.write(line)
     },
+    close: () => destination.destroy(),
   }
 }
 

@@ -1,3 +1,4 @@
+import { splitKeyspaceKey } from '@stratakv/api-v2'
 import type { Clock, MethodBinding, PlacementDriver, RegionObserver, Rpc, Telemetry } from '@stratakv/core'
 import {
   type ConfigurableWaiterManager,
@@ -15,6 +16,8 @@ export interface LockManagerDeps {
   readonly placementDriver: PlacementDriver
   /** Used to reach the deadlock detector leader. If `undefined`, this is the only store. */
   readonly rpc: Rpc | undefined
+  /** With API V2, a deadlock is detected only among the keys of one keyspace, or among TiDB's. Default: false. */
+  readonly hasKeyspaces?: boolean
 }
 
 /** The `pessimistic-txn.*` durations. */
@@ -34,6 +37,8 @@ export interface RecentDeadlock {
 
 /** Number of recent deadlocks retained for `GET /locks`. */
 const maxRecentDeadlocks = 100
+
+const partitionOf = (key: Uint8Array) => 1 + (splitKeyspaceKey(key)?.keyspaceId ?? -1)
 
 /** A store's pessimistic locking: the lock waiters and the deadlock detector. */
 export interface LockManager {
@@ -57,7 +62,12 @@ export function openLockManager(deps: LockManagerDeps, options: LockManagerOptio
   const { clock, telemetry, placementDriver, rpc } = deps
   const recentDeadlocks: RecentDeadlock[] = []
   const detector = createDeadlockDetector(
-    { clock, telemetry, client: createDeadlockClient({ placementDriver, rpc }) },
+    {
+      clock,
+      telemetry,
+      client: createDeadlockClient({ placementDriver, rpc }),
+      partitionOf: deps.hasKeyspaces ? partitionOf : undefined,
+    },
     { edgeTtlMs: options.waitTimeoutMs },
   )
   const waiterManager = createWaiterManager(

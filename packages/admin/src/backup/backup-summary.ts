@@ -20,6 +20,11 @@ export interface BackupSummary {
   readonly isSnapshot: boolean
   /** Names of the keyspaces in the backup. Empty for API V1. */
   readonly keyspaces: readonly string[]
+  /**
+   * The grants of access control by identity, as of the newest checkpoint, such as `{ shop: 'write:shop:1' }`. Only a
+   * backup of all keyspaces has them. A restore does not apply them: `stratakv access restore` does.
+   */
+  readonly grants: Readonly<Record<string, string>>
   /** What the backup leaves out of its cluster, such as `raw keys`. Empty if it covers everything. */
   readonly omissions: readonly string[]
   /** Number of pairs in the full backup, and the size of their keys and values. 0 for an incremental backup alone. */
@@ -40,14 +45,17 @@ export function summarizeLink({ full, log, latest }: ChainLink): BackupSummary {
 }
 
 export function summarizeChain({ full, spans, ts, scope, keyspaces, changeCount }: VerifiedChain): BackupSummary {
-  const { clockOffsetMs, recipients } = spans.at(-1)?.log ?? full
-  return summarize({ ...full, clockOffsetMs, recipients, ts, scope, keyspaces }, { earliestTs: full.ts, changeCount })
+  const { clockOffsetMs, recipients, grants } = spans.at(-1)?.log ?? full
+  return summarize(
+    { ...full, clockOffsetMs, recipients, grants, ts, scope, keyspaces },
+    { earliestTs: full.ts, changeCount },
+  )
 }
 
 function summarize(manifest: Manifest, changes: Pick<BackupSummary, 'earliestTs' | 'changeCount'>): BackupSummary {
-  const { id, clusterId, apiVersion, ts, clockOffsetMs, createdBy, recipients = [] } = manifest
+  const { id, clusterId, apiVersion, ts, clockOffsetMs, createdBy, recipients = [], grants = {} } = manifest
   const { count, bytes } = totalChecksum(manifest)
   const keyspaces = [...new Set(manifest.keyspaces.map(({ name }) => name))]
-  const coverage = { isSnapshot: isSnapshot(manifest), keyspaces, omissions: omissionsOf(manifest) }
+  const coverage = { isSnapshot: isSnapshot(manifest), keyspaces, grants, omissions: omissionsOf(manifest) }
   return { id, clusterId, apiVersion, ts, ...changes, clockOffsetMs, ...coverage, count, bytes, recipients, createdBy }
 }

@@ -3,12 +3,12 @@ import type { ProgressListener } from './backup-progress.ts'
 import type { BackupSafePoint } from './backup-safe-point.ts'
 import type { ChangeLogWriter } from './change-log.ts'
 import type { Cluster, ClusterHistory, HistoryBatch } from './cluster.ts'
-import { recordKeyspaces } from './manifest.ts'
+import { readPdMetadata } from './manifest.ts'
 import { rangesOf } from './scope.ts'
 
 export interface CaptureDeps {
   readonly clock: Clock
-  readonly cluster: Pick<Cluster, 'keyspaces'>
+  readonly cluster: Pick<Cluster, 'keyspaces' | 'records'>
   readonly history: Pick<ClusterHistory, 'changes' | 'mark' | 'disconnectCount'>
   readonly writer: ChangeLogWriter
   readonly safePoint: BackupSafePoint
@@ -84,8 +84,8 @@ async function captureUntilDisconnect(
       if (checkpoint > writer.log.ts) {
         const mark = await history.mark(writer.log)
         await check(writer.log.ts)
-        const keyspaces = recordKeyspaces(writer.log, await cluster.keyspaces(), checkpoint)
-        if (isConnected()) await writer.commit({ ...mark, ts: checkpoint, keyspaces })
+        const metadata = await readPdMetadata(cluster, writer.log, checkpoint)
+        if (isConnected()) await writer.commit({ ...mark, ...metadata, ts: checkpoint })
       }
       await safePoint.renewIfDue(writer.log.ts)
       report()

@@ -127,7 +127,7 @@ export class ChangeLogWriter implements AsyncDisposable {
   }
 
   /** Durably declares that all changes up to `checkpoint.ts` have been added. */
-  async commit(checkpoint: MarkTime & Pick<ChangeLog, 'ts' | 'keyspaces'>): Promise<void> {
+  async commit(checkpoint: MarkTime & Pick<ChangeLog, 'ts' | 'keyspaces' | 'grants'>): Promise<void> {
     const { fs } = this.#deps
     let log: ChangeLog = { ...this.#log, ...checkpoint }
     if (this.#file !== undefined) {

@@ -33,6 +33,8 @@ export interface Cluster {
   /** Set if the source is one stopped store. */
   readonly storeId?: StoreId
   readonly apiVersion: ApiVersionName
+  /** Absent or `undefined` if there is no PD, or a custom PD has none. */
+  readonly records?: ClusterRecords | undefined
   /** Ordered by ID. Empty unless the cluster has API V2. */
   keyspaces(): Promise<readonly Keyspace[]>
   /** Returns a new timestamp, greater than all earlier ones. */
@@ -58,8 +60,6 @@ export interface LoggedChange extends Mutation {
 
 /** The target of a restore. */
 export interface RestoreCluster extends Cluster {
-  /** `undefined` if a custom PD has none. */
-  readonly records: ClusterRecords | undefined
   /** The time by which raw values expire. */
   unixSeconds(): Promise<number>
   /** How far that time is ahead of PD's wall clock. */

@@ -1,9 +1,9 @@
 import { keyModeOf, maxKeyspaceId } from '@stratakv/api-v2'
 import type { ApiVersionName, ClusterId, Random, StoreId, Timestamp } from '@stratakv/core'
-import { fromHex, toHex } from '@stratakv/core/internal'
+import { fromHex, grantsPrefix, toHex } from '@stratakv/core/internal'
 import type { BackupStorage } from './backup-storage.ts'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
-import type { Keyspace, MarkTime } from './cluster.ts'
+import type { Cluster, Keyspace, MarkTime } from './cluster.ts'
 import { recipientPattern } from './encryption.ts'
 import { BackupCorruptedError, backupTooNewError } from './errors.ts'
 import { equalConfigs, keyspaceNamePattern, keyspaceStates } from './keyspace-catalog.ts'
@@ -56,6 +56,8 @@ export interface Manifest extends MarkTime {
   readonly scope: Scope
   /** The keyspaces in `scope`, oldest entry first. A log has another entry for each change of their settings. */
   readonly keyspaces: readonly RecordedKeyspace[]
+  /** The records of access control by identity, as of the last checkpoint. Only a backup of all keyspaces has them. */
+  readonly grants?: Readonly<Record<string, string>> | undefined
   /** Version of the software that took the backup. */
   readonly createdBy: string
   /** The public keys to which the data files are encrypted, in sorted order. */
@@ -68,12 +70,20 @@ export function randomId(random: Random): string {
   return Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join('')
 }
 
-/** Returns `manifest.keyspaces` with an entry for each keyspace in its scope that is new or has changed. */
-export function recordKeyspaces(
+/** Reads what a backup keeps of PD's metadata, for a checkpoint at `seenTs`. */
+export async function readPdMetadata(
+  cluster: Pick<Cluster, 'keyspaces' | 'records'>,
   manifest: Manifest,
-  current: readonly Keyspace[],
   seenTs: Timestamp,
-): RecordedKeyspace[] {
+): Promise<Pick<Manifest, 'keyspaces' | 'grants'>> {
+  const records = (manifest.scope.owner === undefined && (await cluster.records?.read(grantsPrefix))) || []
+  const grants = Object.fromEntries(records.map(({ name, text }) => [name.slice(grantsPrefix.length), text]))
+  const keyspaces = recordKeyspaces(manifest, await cluster.keyspaces(), seenTs)
+  return { keyspaces, grants: records.length > 0 ? grants : undefined }
+}
+
+/** Returns `manifest.keyspaces` with an entry for each keyspace in its scope that is new or has changed. */
+function recordKeyspaces(manifest: Manifest, current: readonly Keyspace[], seenTs: Timestamp): RecordedKeyspace[] {
   const latest = new Map(manifest.keyspaces.map((keyspace) => [keyspace.id, keyspace]))
   const changed = current.filter(({ id, state, config }) => {
     const known = latest.get(id)
@@ -159,6 +169,7 @@ export function encodeManifest(manifest: Manifest, publicBytesOf: (key: Uint8Arr
     maxClockOffsetMs: manifest.maxClockOffsetMs,
     scope: { owner, mode, start: toHex(range.start), end: toHex(range.end) },
     keyspaces: manifest.keyspaces.map((keyspace) => ({ ...keyspace, seenTs: keyspace.seenTs.toString() })),
+    grants: manifest.grants,
     createdBy: manifest.createdBy,
     recipients: manifest.recipients,
     sum: checksumToJson(totalChecksum({ files })),
@@ -207,6 +218,7 @@ export function decodeManifest(path: string, fields: Record<string, unknown>): M
     maxClockOffsetMs: reader.unsignedInteger('maxClockOffsetMs'),
     scope: decodeScope(reader.object('scope')),
     keyspaces: reader.objects('keyspaces').map(decodeKeyspace),
+    grants: fields.grants === undefined ? undefined : reader.strings('grants'),
     createdBy: reader.string('createdBy'),
     recipients,
     files: reader.objects('files').map((file, index) => decodeFile(file, index, recipients !== undefined)),
@@ -223,7 +235,6 @@ function decodeScope(reader: FieldReader): Scope {
 }
 
 function decodeKeyspace(reader: FieldReader): RecordedKeyspace {
-  const config = reader.object('config')
   const name = reader.string('name')
   if (!keyspaceNamePattern.test(name)) throw reader.invalidField('name')
   return {
@@ -231,7 +242,7 @@ function decodeKeyspace(reader: FieldReader): RecordedKeyspace {
     name,
     state: reader.oneOf('state', keyspaceStates),
     createdAt: reader.unsignedInteger('createdAt'),
-    config: Object.fromEntries(Object.keys(config.fields).map((key) => [key, config.string(key)])),
+    config: reader.strings('config'),
     seenTs: reader.bigint('seenTs'),
   }
 }
@@ -270,6 +281,12 @@ export class FieldReader {
     const value = this.fields[name]
     if (typeof value !== 'string') throw this.invalidField(name)
     return value
+  }
+
+  /** Reads an object whose values are strings. */
+  strings(name: string): Record<string, string> {
+    const object = this.object(name)
+    return Object.fromEntries(Object.keys(object.fields).map((key) => [key, object.string(key)]))
   }
 
   unsignedInteger(name: string, max = Number.MAX_SAFE_INTEGER): number {

@@ -21,7 +21,7 @@ import {
   progressFileName,
   randomId,
   readManifest,
-  recordKeyspaces,
+  readPdMetadata,
   writeManifest,
 } from './manifest.ts'
 import type { Pair } from './pair-checksum.ts'
@@ -249,7 +249,7 @@ class BackupTask {
     const { ts } = this.#manifest
     // Check that neither GC, a rollback nor a range deletion has altered the snapshot during the scan.
     await this.#safePoint.hold(ts)
-    this.#manifest = { ...this.#manifest, keyspaces: recordKeyspaces(this.#manifest, await cluster.keyspaces(), ts) }
+    this.#manifest = { ...this.#manifest, ...(await readPdMetadata(cluster, this.#manifest, ts)) }
     await this.#mark()
     await this.#checkSnapshot()
     if (retainSeconds !== undefined) await this.#safePoint.hold(ts, retainSeconds)

@@ -7,6 +7,7 @@ import { PdClient } from '@stratakv/grpc/pd-client'
 import { formatTimestamp } from '../backup/errors.ts'
 import { readUnfinishedRestores, type UnfinishedRestore } from '../backup/restore-record.ts'
 import { systemDeps } from '../system-deps.ts'
+import { checkCertificates } from './certificate-check.ts'
 import type { DirectoryInfo } from './directory-inspection.ts'
 import type { Finding, FindingCode } from './finding.ts'
 import { findUnavailableRanges } from './region-probe.ts'
@@ -25,7 +26,7 @@ const maxListedRangeCount = 10
 
 /**
  * Asks a running cluster for its problems, and reads from every region. That takes 25 s if a region does not respond.
- * An unavailable PD is a finding, not an error.
+ * With TLS, it also reports certificates that expire within 30 days. An unavailable PD is a finding, not an error.
  * @param facts from {@link inspectDataDirectory}, to also check that the directory's store can rejoin this cluster
  * @throws InvalidArgumentError
  */
@@ -37,31 +38,35 @@ export async function inspectCluster(options: PdHttpOptions, facts?: DirectoryIn
     { severity: 'error', code, location, detail, advice },
   ]
   const pdAdvice = `check the addresses and start PD. If its data or most of its members are lost, see ${pdLostRunbook}`
-  try {
-    const report = await fetchClusterProblems(pd)
-    if (report === undefined) {
-      const [detail, advice] = ['this PD does not report problems', 'use its own monitoring']
-      return [{ severity: 'info', code: 'NOT_CHECKED', location, detail, advice }]
+  return [...(await checkCertificates(options)), ...(await checkCluster())]
+
+  async function checkCluster(): Promise<Finding[]> {
+    try {
+      const report = await fetchClusterProblems(pd)
+      if (report === undefined) {
+        const [detail, advice] = ['this PD does not report problems', 'use its own monitoring']
+        return [{ severity: 'info', code: 'NOT_CHECKED', location, detail, advice }]
+      }
+      const clusterId = facts?.clusterIds.kv ?? facts?.clusterIds.marker
+      if (clusterId !== undefined && String(clusterId) !== report.cluster_id)
+        return error('CLUSTER_MISMATCH', `it belongs to cluster ${report.cluster_id}, not ${clusterId}`, pdAdvice)
+      const findings = report.problems.map(
+        ({ type, severity, message, runbook }): Finding => ({
+          severity: severity === 'critical' ? 'error' : 'warning',
+          code: codes[type] ?? 'NOT_CHECKED',
+          location: 'cluster',
+          detail: message,
+          advice: `see ${runbook}`,
+        }),
+      )
+      findings.unshift(...(await probeCluster(options, !findings.some(({ code }) => code === 'QUORUM_LOST'))))
+      if (facts?.storeId === undefined || !(await isTombstone(pd, facts.storeId))) return findings
+      const advice = 'start the node with an empty data directory. `stratakv recover export` can still read this one'
+      return [...error('STORE_REMOVED', `store ${facts.storeId} was removed from the cluster`, advice), ...findings]
+    } catch (cause) {
+      if (!(cause instanceof StrataError)) throw cause
+      return error('PD_UNAVAILABLE', cause.message, pdAdvice)
     }
-    const clusterId = facts?.clusterIds.kv ?? facts?.clusterIds.marker
-    if (clusterId !== undefined && String(clusterId) !== report.cluster_id)
-      return error('CLUSTER_MISMATCH', `it belongs to cluster ${report.cluster_id}, not ${clusterId}`, pdAdvice)
-    const findings = report.problems.map(
-      ({ type, severity, message, runbook }): Finding => ({
-        severity: severity === 'critical' ? 'error' : 'warning',
-        code: codes[type] ?? 'NOT_CHECKED',
-        location: 'cluster',
-        detail: message,
-        advice: `see ${runbook}`,
-      }),
-    )
-    findings.unshift(...(await probeCluster(options, !findings.some(({ code }) => code === 'QUORUM_LOST'))))
-    if (facts?.storeId === undefined || !(await isTombstone(pd, facts.storeId))) return findings
-    const advice = 'start the node with an empty data directory. `stratakv recover export` can still read this one'
-    return [...error('STORE_REMOVED', `store ${facts.storeId} was removed from the cluster`, advice), ...findings]
-  } catch (cause) {
-    if (!(cause instanceof StrataError)) throw cause
-    return error('PD_UNAVAILABLE', cause.message, pdAdvice)
   }
 }
 

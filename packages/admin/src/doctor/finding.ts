@@ -50,6 +50,7 @@ export type FindingCode =
   | 'GC_ABANDONED'
   | 'CLOCK_OFFSET'
   | 'RESTORE_UNFINISHED'
+  | 'CERTIFICATE_EXPIRES'
 
 /** Maximum number of findings that are listed per code. Further findings with that code are only counted. */
 const maxListedPerCode = 20

@@ -1,6 +1,7 @@
 import { KiB, MiB } from '@stratakv/core'
-import { defaultFlowThresholds, tikvPolicy } from '@stratakv/flow-control'
+import { tikvPolicy } from '@stratakv/flow-control'
 import { describe, expect, it } from 'vitest'
+import { defaultFlowThresholds } from '../../src/thresholds.ts'
 import { actionNames, ObservedEngine } from '../support/observed-engine.ts'
 
 const unlimited = Number.POSITIVE_INFINITY

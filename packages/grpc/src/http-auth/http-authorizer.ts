@@ -1,6 +1,13 @@
 import type { IncomingMessage } from 'node:http'
 import type { TLSSocket } from 'node:tls'
-import { type Clock, type HttpAccess, type HttpResponse, StrataError, textResponse } from '@stratakv/core'
+import {
+  type Clock,
+  type HttpAccess,
+  type HttpResponse,
+  type RoutedRequest,
+  StrataError,
+  textResponse,
+} from '@stratakv/core'
 import type { ServerSecurity } from '../server-security.ts'
 import type { ClusterToken } from './cluster-token.ts'
 import { constantTimeEqual } from './constant-time.ts'
@@ -43,6 +50,14 @@ export class HttpAuthorizer {
     } catch (error) {
       if (!(error instanceof StrataError)) throw error
       return textResponse(503, `cannot verify the token: ${error.message}\n`)
+    }
+  }
+
+  callerOf({ socket, headers }: IncomingMessage): NonNullable<RoutedRequest['caller']> {
+    return {
+      peer: `${socket.remoteAddress}:${socket.remotePort}`,
+      identity: this.#deps.security?.identity(socket),
+      hasToken: () => this.#hasToken(headers),
     }
   }
 

@@ -1,8 +1,9 @@
-import { equalBytes, type RegionId, type StoreId } from '@stratakv/core'
+import { equalBytes, keyInRange, type RegionId, type RegionRange, type StoreId } from '@stratakv/core'
 import { fromHex } from '@stratakv/core/internal'
 import type { RegionState } from '@stratakv/pd-scheduler'
 import { formatGoDuration, isVoter, jsonInteger, type OperatorRecord, storeIds } from '@stratakv/pd-scheduler/internal'
 import * as v from 'valibot'
+import { isKeyspaceLabelRuleId } from '../keyspace-boundaries.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { idParameter, integerQueryParameter } from './http-parameters.ts'
 import { HttpError, type Route } from './http-routes.ts'
@@ -104,6 +105,11 @@ function formatOperator(record: OperatorRecord): string {
   )
 }
 
+function keyspaceOf({ regionLabels }: EmbeddedPlacementDriver, { region }: RegionState): string | undefined {
+  const contains = ({ startKey, endKey }: RegionRange) => keyInRange(region.startKey, startKey, endKey)
+  return regionLabels.all().find(({ id, ranges }) => isKeyspaceLabelRuleId(id) && ranges.some(contains))?.id
+}
+
 /** Explains why a valid operator could not be started. */
 function describeStartFailure({ coordinator }: EmbeddedPlacementDriver, request: JsonObject): string {
   const id = integerField(request, request.name === 'merge-region' ? 'source_region_id' : 'region_id')
@@ -123,6 +129,8 @@ function startOperator(pd: EmbeddedPlacementDriver, request: JsonObject): boolea
   if (name === 'merge-region') {
     const [source, target] = [findRegion(pd, request, 'source_region_id'), findRegion(pd, request, 'target_region_id')]
     if (!areAdjacent(source, target)) throw new HttpError(400, 'the two regions are not adjacent')
+    if (keyspaceOf(pd, source) !== keyspaceOf(pd, target))
+      throw new HttpError(400, 'the two regions are not in the same keyspace')
     return coordinator.merge(source.region.id, target.region.id)
   }
   const state = findRegion(pd, request, 'region_id')

@@ -1,6 +1,7 @@
 import { goField, regionLabelRuleJson } from '@stratakv/pd-scheduler/internal'
 import * as v from 'valibot'
 import { unknownRegionError } from '../errors.ts'
+import { isKeyspaceLabelRuleId } from '../keyspace-boundaries.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { idParameter, nameParameter } from './http-parameters.ts'
 import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
@@ -14,6 +15,16 @@ export function regionLabelRoutes({ regionLabels, regions }: EmbeddedPlacementDr
     const state = regions.byId(id)
     if (state === undefined) throw new HttpError(404, unknownRegionError(id).message)
     return regionLabels.forRegion(state.region)
+  }
+  const checkId = (id: string) => {
+    if (isKeyspaceLabelRuleId(id))
+      throw new HttpError(400, `the rule ${id} is reserved for the boundaries of a keyspace`)
+    return id
+  }
+  const parse = (json: unknown) => {
+    const rule = regionLabels.parse(json)
+    checkId(rule.id)
+    return rule
   }
   return [
     { method: 'GET', path: '/config/region-label/rules', handle: () => regionLabels.all().map(regionLabelRuleJson) },
@@ -37,10 +48,7 @@ export function regionLabelRoutes({ regionLabels, regions }: EmbeddedPlacementDr
             sets: goField.list(v.unknown()),
             deletes: goField.list(v.string('deletes should be a list of strings')),
           })
-          await regionLabels.change(
-            sets.map((rule) => regionLabels.parse(rule)),
-            deletes,
-          )
+          await regionLabels.change(sets.map(parse), deletes.map(checkId))
           return 'Update region label rules successfully.'
         }),
     },
@@ -49,7 +57,7 @@ export function regionLabelRoutes({ regionLabels, regions }: EmbeddedPlacementDr
       path: '/config/region-label/rule',
       handle: ({ body }) =>
         withRuleHttpErrors(async () => {
-          await regionLabels.change([regionLabels.parse(parseJsonBody(body))], [])
+          await regionLabels.change([parse(parseJsonBody(body))], [])
           return 'Update region label rule successfully.'
         }),
     },
@@ -68,7 +76,7 @@ export function regionLabelRoutes({ regionLabels, regions }: EmbeddedPlacementDr
       path: '/config/region-label/rule/:id',
       handle: (request) =>
         withRuleHttpErrors(async () => {
-          await regionLabels.remove(nameParameter(request, 'id'))
+          await regionLabels.remove(checkId(nameParameter(request, 'id')))
           return 'Delete rule successfully.'
         }),
     },

@@ -52,7 +52,6 @@ const securityKeyPattern = /(^|\.)(security(\.|$)|(ca|cacert|cert|key)-path$|cer
  */
 const securityOffValues = new Map<string, readonly unknown[]>([
   ['security.cacert-path', ['']],
-  ['security.redact-info-log', [false, 'off']],
   ['security.encryption.data-encryption-method', ['plaintext']],
   ['security.encryption.data-key-rotation-period', ['7d', '168h']],
   ['security.encryption.enable-file-dictionary-log', [true, false]],

@@ -247,6 +247,17 @@ export const configKeys = {
   'security.cert-allowed-cn': names(
     'Allowed common names of client certificates. [] = any certificate signed by a trusted CA.',
   ),
+  'security.redact-info-log': schema<boolean>(
+    v.pipe(
+      v.union([v.boolean(), v.picklist(['on', 'off'])]),
+      v.transform((value) => value === true || value === 'on'),
+    ),
+    {
+      default: false,
+      doc: 'Replaces user keys and values in the log with ?. Errors that clients receive are not changed.',
+      expected: 'true or false',
+    },
+  ),
 
   ...dashboardKeys,
 

@@ -1,4 +1,5 @@
-import type { Logger } from '@stratakv/core'
+import { X509Certificate } from 'node:crypto'
+import type { Logger, Telemetry } from '@stratakv/core'
 import { ServerSecurity } from '@stratakv/grpc'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import { isLoopback } from './addresses.ts'
@@ -15,12 +16,26 @@ export function isTlsEnabled(config: Config): boolean {
  *
  * @throws ConfigValueError naming the key that is missing, SecurityFilesError
  */
-export async function openServerSecurity(config: Config, logger: Logger): Promise<ServerSecurity | undefined> {
+export async function openServerSecurity(
+  config: Config,
+  { logger, telemetry }: { readonly logger: Logger; readonly telemetry: Telemetry },
+): Promise<ServerSecurity | undefined> {
   checkSecurityKeys(config)
   if (!isTlsEnabled(config)) return undefined
   const caPath = config['security.ca-path']
+  const expiry = telemetry.gauge({
+    name: 'stratakv_certificate_expiry_timestamp_seconds',
+    help: "Unix time at which the node's certificate, or the first of its CA certificates, expires.",
+    labels: ['certificate'],
+  })
   return ServerSecurity.open(
     {
+      onLoaded(pems) {
+        for (const [name, pem] of Object.entries(pems)) {
+          const expiryMs = firstExpiryMs(pem)
+          if (Number.isFinite(expiryMs)) expiry.set(expiryMs / 1000, name)
+        }
+      },
       onReloadError: (error) =>
         logger.error('failed to reload the TLS files; keeping the old ones', { error: error.message }),
       // `peer` is the remote end of the connection, not a Raft peer.
@@ -33,6 +48,12 @@ export async function openServerSecurity(config: Config, logger: Logger): Promis
       allowedCommonNames: config['security.cert-allowed-cn'],
     },
   )
+}
+
+/** The Unix time in milliseconds at which the first certificate in a PEM file expires. Infinite if it has none. */
+export function firstExpiryMs(pem: string): number {
+  const certificates = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
+  return Math.min(...certificates.map((each) => Date.parse(new X509Certificate(each).validTo)))
 }
 
 /** A config key that holds a listen address. */

@@ -40,6 +40,8 @@ const commandsCheck = is.options<Record<string, unknown>>(
   Object.fromEntries(optionalCommandNames.map((name) => [name, is.function])),
 )
 const interceptorsCheck = is.options<Interceptors>({
+  portMethod: is.function,
+  portRoute: is.function,
   command: is.function,
   storeMethod: is.function,
   pdMethod: is.function,
@@ -249,7 +251,7 @@ export class ModuleHost {
         path.replace(/[^/]+/g, (name) => (name.includes('*') ? '2' : name[0] === ':' ? '1' : '0'))
       const compare = (left: HttpRoute, right: HttpRoute) =>
         fixedPrefixLength(right) - fixedPrefixLength(left) || rank(left).localeCompare(rank(right), 'en')
-      router = new HttpRouter(this.#routes[port].toSorted(compare))
+      router = new HttpRouter(this.#routes[port].toSorted(compare).map((route) => this.intercept('portRoute', route)))
       this.#routers.set(port, router)
     }
     return router

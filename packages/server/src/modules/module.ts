@@ -1,6 +1,7 @@
 import type { PdHttpClient } from '@stratakv/client/pd-http'
 import type {
   Clock,
+  ClusterRecords,
   ColumnFamily,
   FileSystem,
   HttpHandler,
@@ -68,6 +69,13 @@ export interface ModuleRoute extends HttpRoute {
  * module in the list is the outermost.
  */
 export interface Interceptors {
+  /**
+   * Wraps each gRPC method of each port, including those that only stores and PD members call. It runs before all other
+   * interceptors and before forwarding, and does not see calls from the same process.
+   */
+  readonly portMethod?: (next: MethodBinding) => MethodBinding
+  /** Wraps each HTTP route of each port. It sees the requests that have passed the route's `access`. */
+  readonly portRoute?: (next: HttpRoute) => HttpRoute
   /** Wraps each TiKV command, whether it arrives as a unary call, in BatchCommands or from the embedded client. */
   readonly command?: CommandInterceptor
   /** Wraps each gRPC method that clients call on the store, including streams. */
@@ -146,6 +154,8 @@ export interface ModuleContext<Keys extends ConfigKeys = ConfigKeys> extends Nod
   readonly pdHttp: PdHttpClient
   /** Returns the embedded PD, or `undefined` if PD is external or this PD member is not the leader. */
   pdLeader(): EmbeddedPlacementDriver | undefined
+  /** Returns the records that the nodes share through PD. `undefined` until PD is open, or if a custom PD has none. */
+  pdRecords(): ClusterRecords | undefined
   readonly auth: ClusterAuth
   /** Returns the API of another module. `undefined` if the node lacks it, or its `setup` has not run yet. */
   module<Api>(name: string): Api | undefined

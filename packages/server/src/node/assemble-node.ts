@@ -14,6 +14,7 @@ import { createPart } from '../parts/parts.ts'
 import { type NodePd, openEmbeddedPd, remotePd, transferPdLeadership } from '../pd/node-pd.ts'
 import { type OpenStore, openStore } from '../store/open-store.ts'
 import type { Store } from '../store/store.ts'
+import { watchAccessMode } from './access-mode.ts'
 import { DisposalStack } from './disposal-stack.ts'
 import { CompositionError } from './errors.ts'
 import { Ports } from './ports.ts'
@@ -74,6 +75,9 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   const [{ pd, ...cluster }, engines] = [await pdOpening, await enginesOpening]
   const withRetries: NodePd['withStartupRetries'] = (phase) => pd?.withStartupRetries(phase) ?? phase()
 
+  // Whoever opens an embedded database can read its files anyway.
+  const access = embedding === undefined ? await withRetries(() => watchAccessMode(runtime)) : undefined
+
   // The ports open last but must not close first: other stores have to reach this one while it transfers its leaders.
   const portStack = new DisposalStack(context.logger)
   const closePorts = () => portStack.dispose()
@@ -108,7 +112,9 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
     store: opened.store,
     methods: opened.methods,
     portStack,
-    failed: Promise.race([opened.failed, memberFailed, diskFailed].filter((cause) => cause !== undefined)),
+    failed: Promise.race(
+      [opened.failed, memberFailed, diskFailed, access?.failed].filter((cause) => cause !== undefined),
+    ),
     serve() {
       served ??= withRetries(() => serve(runtime, { ports, portStack, pd, opened })).catch(async (error) => {
         await portStack.disposeAndLog()
@@ -213,7 +219,7 @@ async function serve(
 ): Promise<Endpoints> {
   const { parts, context, modules } = runtime
   const config = context.config.current
-  const { methods } = opened
+  const methods = ports.intercept(opened.methods)
   const { address } = await createPart(
     parts,
     'listener',

@@ -39,6 +39,11 @@ export class Ports {
     this.#runtime = runtime
   }
 
+  /** Applies the `portMethod` interceptors. `listen` does not, because a custom listener needs them too. */
+  intercept(methods: readonly MethodBinding[]): MethodBinding[] {
+    return methods.map((method) => this.#runtime.modules.intercept('portMethod', method))
+  }
+
   /**
    * Listens at the configured address until `stack` is disposed.
    *
@@ -54,7 +59,7 @@ export class Ports {
     const { clock, logger } = context
     const config = context.config.current
     const key = listenKeys[port]
-    this.#security ??= openServerSecurity(config, logger)
+    this.#security ??= openServerSecurity(config, context)
     const security = await this.#security
     const onUnexpectedError = createUnexpectedErrorLogger(logger)
     const isHttp = port === 'pd' || port === 'status'
@@ -64,6 +69,7 @@ export class Ports {
         http1: createHttpListener({
           router: () => modules.router(port),
           authorize: (request, access) => authorizer.authorize(request, access),
+          callerOf: (request) => authorizer.callerOf(request),
           onUnexpectedError,
         }),
         http1AllowsUnauthenticated: port === 'status',

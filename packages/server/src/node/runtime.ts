@@ -31,6 +31,7 @@ import { openNodeFileSystem } from '../parts/node-file-system.ts'
 import { type BaseContext, createPart, type Parts } from '../parts/parts.ts'
 import { DisposalStack } from './disposal-stack.ts'
 import { CompositionError, startupError } from './errors.ts'
+import { redactingLogger } from './log-redaction.ts'
 
 /** The options that storage nodes and standalone PD nodes share. */
 export interface NodeOptions {
@@ -69,8 +70,7 @@ export const nodeOptionChecks = {
 
 /** What the ports and modules need from PD. It is filled in as PD opens. */
 interface PdAccess {
-  /** Where the cluster token is kept. */
-  records: ClusterRecords
+  records?: ClusterRecords | undefined
   /** The HTTP API of the PD in this process. */
   http?: HttpHandler
   leader?: () => EmbeddedPlacementDriver | undefined
@@ -106,11 +106,12 @@ export async function withRuntime<T>(
   options: NodeOptions & { readonly parts?: Parts; readonly configFile?: string },
   assemble: (runtime: NodeRuntime) => Promise<T>,
 ): Promise<T> {
-  const { modules = defaultModules(), logger = silentLogger() } = options
+  const { modules = defaultModules(), logger: givenLogger = silentLogger() } = options
   const parts = { ...options.parts }
   const schema = configSchema(modules)
   const completed = schema.complete(options.config)
   const values = completed['embedded-pd.join'].length === 0 ? completed : await applyJoinList(completed)
+  const logger = values['security.redact-info-log'] ? redactingLogger(givenLogger) : givenLogger
   const budgets = memoryBudgets(values)
   const config = new LiveConfig(schema, values, options.configFile, logger)
   const stack = new DisposalStack(logger)
@@ -152,10 +153,11 @@ export async function withRuntime<T>(
     const rpc = await createPart(parts, 'rpc', context, () =>
       stack.use(grpcRpc({ clock, random }, clientTlsOptions(values))),
     )
-    const pd: PdAccess = { records: createMemoryClusterRecords() }
+    const pd: PdAccess = {}
+    const ownRecords = createMemoryClusterRecords()
     const records: ClusterRecords = {
-      read: (prefix) => pd.records.read(prefix),
-      replace: (name, revision, text) => pd.records.replace(name, revision, text),
+      read: (prefix) => (pd.records ?? ownRecords).read(prefix),
+      replace: (name, revision, text) => (pd.records ?? ownRecords).replace(name, revision, text),
     }
     // The token must be unpredictable, so the `random` part is not used.
     const token = new ClusterToken({ records, clock, random: systemRandom() }, values['dashboard.token'])
@@ -213,6 +215,7 @@ export function setUpModules(runtime: NodeRuntime, node: Pick<ModuleContext, 'da
     ...node,
     closing,
     pdHttp: createPdHttpClient(runtime),
+    pdRecords: () => pd.records,
     pdLeader: () => pd.leader?.(),
     auth: {
       tls: security,

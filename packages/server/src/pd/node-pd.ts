@@ -142,7 +142,7 @@ async function openMember(runtime: NodeRuntime, ports: Ports, directory: string)
   // Forwarded etcd calls get their own connections, so that many or slow watchers cannot delay Raft messages.
   const etcdRpc = runtime.parts.rpc === undefined ? stack.use(grpcRpc(deps, clientTlsOptions(config))) : rpc
   const address = await listen(runtime, ports, memberServices(member, { ...deps, rpc: etcdRpc }), stack)
-  if (config['embedded-pd.peer-addr'] !== '') await ports.listen('peer', member.methods, stack)
+  if (config['embedded-pd.peer-addr'] !== '') await ports.listen('peer', ports.intercept(member.methods), stack)
   // The store always reaches the PD leader through the PD client, even if the leader is in this process.
   return {
     ...remotePd(runtime, endpoints, (signal) => waitUntilJoined(member, signal)),
@@ -191,7 +191,7 @@ function addHttpApi({ modules, context, pd }: NodeRuntime, api: HttpHandler): vo
 
 function listen(runtime: NodeRuntime, ports: Ports, methods: readonly MethodBinding[], stack: DisposalStack) {
   const intercepted = [...methods, ...healthService()].map((method) => runtime.modules.intercept('pdMethod', method))
-  return ports.listen('pd', intercepted, stack)
+  return ports.listen('pd', ports.intercept(intercepted), stack)
 }
 
 async function openMemberLog({ context }: NodeRuntime, directory: string): Promise<RaftLogEngine> {

@@ -3,6 +3,7 @@ import { checkArgument, is } from '@stratakv/core/internal'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import type { Config } from '../config/keys.ts'
 import type { Module } from '../modules/module.ts'
+import { watchAccessMode } from '../node/access-mode.ts'
 import { DisposalStack } from '../node/disposal-stack.ts'
 import { startupError } from '../node/errors.ts'
 import { Ports } from '../node/ports.ts'
@@ -23,6 +24,12 @@ const optionsCheck = is.options<PlacementDriverNodeOptions>({ ...nodeOptionCheck
  * transactions wait while it is down.
  */
 export class PlacementDriverNode implements AsyncDisposable {
+  /**
+   * Resolves with the cause if the cluster turns on access control and this node lacks it. With `embedded-pd.join`, it
+   * also resolves if this member's disk fails or it is removed from PD.
+   */
+  readonly failed: Promise<Error>
+  #fail: (cause: Error) => void = () => {}
   readonly #runtime: NodeRuntime
   readonly #ports: Ports
   readonly #portStack: DisposalStack
@@ -33,6 +40,10 @@ export class PlacementDriverNode implements AsyncDisposable {
     this.#runtime = runtime
     this.#ports = ports
     this.#pd = pd
+    this.failed = new Promise((resolve) => {
+      this.#fail = resolve
+      void pd.member?.failed.then(resolve)
+    })
     this.#portStack = new DisposalStack(runtime.context.logger)
     runtime.stack.defer(() => this.#portStack.dispose())
     runtime.drainStack.defer(() => this.#served?.catch(() => {}))
@@ -71,14 +82,6 @@ export class PlacementDriverNode implements AsyncDisposable {
     return this.#runtime.context.config.current
   }
 
-  /**
-   * Resolves with the cause if this member's disk fails or it is removed from PD. Never resolves without
-   * `embedded-pd.join`.
-   */
-  get failed(): Promise<Error> {
-    return this.#pd.member?.failed ?? new Promise(() => {})
-  }
-
   /** Returns what a module's `setup` returned. @throws CompositionError if the node does not have the module */
   module<Api>(module: Module<Api> | string): Api {
     return this.#runtime.modules.api(module)
@@ -102,9 +105,10 @@ export class PlacementDriverNode implements AsyncDisposable {
 
   async #serve() {
     const { modules, logBackend } = this.#runtime
-    const address = await this.#pd.serve!(this.#portStack)
     const client = await this.#pd.connect()
     return this.#pd.withStartupRetries(async () => {
+      void (await watchAccessMode(this.#runtime)).failed.then(this.#fail)
+      const address = await this.#pd.serve!(this.#portStack)
       await modules.run('onServe', { pd: this.#ports.url('pd', address) })
       logBackend()
       return { address, clusterId: await client.clusterId() }

@@ -470,7 +470,10 @@ async function openCommands(
     wakeUpDelayMs: values['pessimistic-txn.wake-up-delay-duration'],
   })
   const lockManager = stack.use(
-    openLockManager({ clock, telemetry, placementDriver, rpc }, lockOptions(config.current)),
+    openLockManager(
+      { clock, telemetry, placementDriver, rpc, hasKeyspaces: apiVersion.name === 'V2' },
+      lockOptions(config.current),
+    ),
   )
   config.onChange((values) => lockManager.update(lockOptions(values)))
   raft.raftStore.observe(lockManager.observer)

@@ -1,10 +1,11 @@
 import { availableParallelism } from 'node:os'
-import { format, parse } from 'node:path'
+import { format, isAbsolute, parse } from 'node:path'
 import { GiB, MiB } from '@stratakv/core'
 import { type Config, ConfigValueError } from '@stratakv/server'
 import { formatSize, memoryBudgets, parseAddress } from '@stratakv/server/internal'
 import { parseIntegerFlag } from '../flag-value.ts'
 
+const auditFileKey = 'security.audit-log.filename' as keyof Config
 const maxStoreCount = 100
 /** With more stores, the default store ports would reach the default status ports. */
 const maxAutoStoreCount = 20
@@ -63,13 +64,19 @@ export function storeConfigs(config: Config, { host, storeNumbers }: Machine): C
   }
   const configs = storeNumbers.map((number): Config => {
     const [logDirectory, logFile] = [config['raft-engine.dir'], config['log.file.filename']]
-    const { dir, name, ext } = parse(logFile)
+    const ownFile = (path: string) => {
+      const { dir, name, ext } = parse(path)
+      return format({ dir, name: `${name}-${storeName(number)}`, ext })
+    }
+    // A relative path is in the store's own directory already.
+    const auditFile = String(config[auditFileKey] ?? '')
     return {
       ...shared,
       ...Object.fromEntries(addressKeys.map((key) => [key, offsetPort(config, key, number - 1)])),
       'storage.data-dir': storeDirectory(config['storage.data-dir'], number),
       'raft-engine.dir': logDirectory && storeDirectory(logDirectory, number),
-      'log.file.filename': logFile && format({ dir, name: `${name}-${storeName(number)}`, ext }),
+      'log.file.filename': logFile && ownFile(logFile),
+      ...(isAbsolute(auditFile) && { [auditFileKey]: ownFile(auditFile) }),
     }
   })
   checkPorts(config, configs)

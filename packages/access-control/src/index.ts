@@ -1,0 +1,13 @@
+/**
+ * Makes keyspaces a security boundary. A client's identity is the common name of its certificate, and its roles are
+ * stored in PD. The model follows etcd's roles on key ranges, and works with unmodified TiKV clients.
+ *
+ * @packageDocumentation
+ * @example
+ * const node = await StorageNode.open({
+ *   modules: [...defaultModules(), accessControl()],
+ *   config: { ...tls, 'security.access-control.enable': true },
+ * })
+ */
+export { type AccessControl, accessControl } from './access-control.ts'
+export type { Role } from './grants.ts'

@@ -1,0 +1,122 @@
+import type { Clock, ClusterRecords, Logger, Timer } from '@stratakv/core'
+import { accessModeRecord, accessRecordsPrefix, apiVersionRecord, grantsPrefix } from '@stratakv/core/internal'
+import { Caller } from './caller.ts'
+import { parseGrants } from './grants.ts'
+
+/** The records of access control at one time. */
+export interface Policy {
+  /** `undefined` if the cluster has never had access control. */
+  readonly mode: 'audit' | 'enforce' | undefined
+  readonly hasKeyspaces: boolean
+  /** The text of each identity's record. */
+  readonly grants: ReadonlyMap<string, string>
+}
+
+/** @throws an error of the PD client */
+export async function readPolicy(records: ClusterRecords): Promise<Policy> {
+  const [found, [version]] = await Promise.all([records.read(accessRecordsPrefix), records.read(apiVersionRecord)])
+  const mode = found.find(({ name }) => name === accessModeRecord)?.text
+  const grants = found.filter(({ name }) => name.startsWith(grantsPrefix))
+  return {
+    mode: mode === undefined || mode === 'audit' ? mode : 'enforce',
+    hasKeyspaces: !version?.text.startsWith('V1'),
+    grants: new Map(grants.map(({ name, text }) => [name.slice(grantsPrefix.length), text])),
+  }
+}
+
+/** A revocation must reach every node within 5 s. */
+const pollIntervalMs = 1000
+/** A read from a PD leader that has just failed takes seconds to time out, so the next ones do not wait for it. */
+const maxPollsInFlight = 4
+
+export interface PolicyCacheDeps {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly records: () => ClusterRecords | undefined
+  /** The identities that are members whatever PD says. */
+  readonly members: readonly string[]
+  /** Called after the callers have changed. `previous` is `undefined` at first. */
+  readonly onChange: (policy: Policy, previous: Policy | undefined) => void
+}
+
+/** A node's copy of the policy. It keeps the last one while PD is unreachable. */
+export class PolicyCache {
+  readonly #deps: PolicyCacheDeps
+  readonly #members: ReadonlySet<string | undefined>
+  readonly #member = new Caller([{ role: 'member' }], true)
+  #policy: Policy | undefined
+  #callers = new Map<string | undefined, Caller>()
+  #stranger = new Caller([], true)
+  #startedCount = 0
+  #appliedNumber = 0
+  #pollCount = 0
+  #timer: Timer
+
+  /** Starts polling at once. */
+  constructor(deps: PolicyCacheDeps) {
+    this.#deps = deps
+    this.#members = new Set(deps.members)
+    this.#timer = deps.clock.after(pollIntervalMs, () => this.#poll())
+  }
+
+  get isEnforced(): boolean {
+    return this.#policy?.mode !== 'audit'
+  }
+
+  /** Returns `undefined` if the node has not read the policy yet, and the identity is not a configured member. */
+  caller(identity: string | undefined): Caller | undefined {
+    if (this.#members.has(identity)) return this.#member
+    return this.#policy && (this.#callers.get(identity) ?? this.#stranger)
+  }
+
+  /** Resolves when the node applies all changes that were made before the call. @throws an error of the PD client */
+  async refresh(): Promise<void> {
+    const records = this.#deps.records()
+    if (records === undefined) return
+    const number = ++this.#startedCount
+    const policy = await readPolicy(records)
+    // The record keeps nodes without access control out of the cluster.
+    if (policy.mode === undefined) await records.replace(accessModeRecord, 0, 'enforce')
+    if (number < this.#appliedNumber) return
+    this.#appliedNumber = number
+    this.#apply({ ...policy, mode: policy.mode ?? 'enforce' })
+  }
+
+  close(): void {
+    this.#timer.cancel()
+    this.#appliedNumber = Number.POSITIVE_INFINITY
+  }
+
+  #poll(): void {
+    this.#timer = this.#deps.clock.after(pollIntervalMs, () => this.#poll())
+    if (this.#pollCount >= maxPollsInFlight) return
+    this.#pollCount++
+    // Other components report that PD is unavailable.
+    this.refresh()
+      .catch(() => {})
+      .finally(() => this.#pollCount--)
+  }
+
+  #apply(policy: Policy): void {
+    const previous = this.#policy
+    if (previous !== undefined && isSame(previous, policy)) return
+    this.#policy = policy
+    this.#stranger = new Caller([], policy.hasKeyspaces)
+    this.#callers = new Map()
+    for (const [identity, text] of policy.grants) {
+      const grants = parseGrants(text)
+      if (grants === undefined) this.#deps.logger.error('ignoring malformed grants', { identity })
+      this.#callers.set(identity, new Caller(grants ?? [], policy.hasKeyspaces))
+    }
+    this.#deps.onChange(policy, previous)
+  }
+}
+
+function isSame(left: Policy, right: Policy): boolean {
+  return (
+    left.mode === right.mode &&
+    left.hasKeyspaces === right.hasKeyspaces &&
+    left.grants.size === right.grants.size &&
+    [...left.grants].every(([identity, text]) => right.grants.get(identity) === text)
+  )
+}

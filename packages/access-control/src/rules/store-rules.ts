@@ -1,0 +1,72 @@
+import { changeDataMethods, deadlockMethods, healthMethods, tikvMethods as tikv } from '@stratakv/proto'
+import type { ChangeDataEvent, ChangeDataRequest } from '@stratakv/proto/cdcpb'
+import { decodeBytes, MemcomparableError } from '@stratakv/wasm'
+import { level } from '../caller.ts'
+import { noOwner, type Owner, ownerOfRange, tidbOwner } from '../key-owner.ts'
+import { maskRegionError } from '../region-mask.ts'
+import { commandRules, describeOwner } from './command-rules.ts'
+import { everyRole, type MethodRule, memberOnly, type Rule, rule, rules } from './rule.ts'
+
+/** A store subscribes to the whole region if a bound is not validly encoded. */
+function ownerOfSubscription({ startKey, endKey }: ChangeDataRequest): Owner {
+  try {
+    const [start, end] = [decodeBytes(startKey), decodeBytes(endKey)]
+    if (start.next !== startKey.length || end.next !== endKey.length) return noOwner
+    return ownerOfRange({ startKey: start.key, endKey: end.key })
+  } catch (error) {
+    if (error instanceof MemcomparableError) return noOwner
+    throw error
+  }
+}
+
+const changeFeed: Rule<ChangeDataRequest, ChangeDataEvent> = {
+  roles: everyRole,
+  limit: 'each range must be in one keyspace that the identity may read',
+  check(request, caller) {
+    if (request.request?.case === 'deregister' || !caller.hasKeyspaces || caller.has('backup')) return undefined
+    const owner = ownerOfSubscription(request)
+    const isAllowed = owner === tidbOwner ? caller.has('tidb') : caller.levelOf(owner) > level.none
+    return isAllowed ? undefined : { denial: `it may not read ${describeOwner(owner)}` }
+  },
+  mask: (response, caller) => ({
+    ...response,
+    events: response.events.map((each) =>
+      each.event?.case === 'error'
+        ? { ...each, event: { case: 'error', value: maskRegionError(each.event.value, caller) } }
+        : each,
+    ),
+  }),
+}
+
+/** The methods of a store's port. */
+export const storeRules: readonly MethodRule[] = [
+  ...commandRules,
+  // Each command in a batch has its own rule.
+  rule(tikv.batchCommands, { roles: everyRole }),
+  rule(changeDataMethods.eventFeed, changeFeed),
+  rule(changeDataMethods.eventFeedV2, changeFeed),
+  rule(tikv.getStoreSafeTS, {
+    roles: everyRole,
+    // The results for different ranges would show where the regions of others begin. That of the store is a lower bound.
+    check: (_, caller) => (caller.isConfined ? { request: { keyRange: undefined } } : undefined),
+  }),
+  ...rules({ roles: 'anyone' }, healthMethods.check, healthMethods.watch),
+  ...rules({ roles: ['admin', 'tidb'] }, tikv.getLockWaitInfo),
+  ...rules({ roles: ['admin'] }, deadlockMethods.getWaitForEntries),
+  ...rules({ roles: ['admin', 'backup'] }, { path: '/stratakv.Stores/AdvanceGeneration' }),
+  ...rules(memberOnly, tikv.raft, tikv.batchRaft, tikv.snapshot, tikv.checkLeader, deadlockMethods.detect, {
+    path: '/stratakv.Stores/Introduce',
+  }),
+]
+
+/** The name of a command in BatchCommands: `get` for KvGet, and `rawGet` for RawGet. */
+const batchedName = (name: string) => name.replace(/^kv([A-Z]+)/, (_, capitals: string) => capitals.toLowerCase())
+
+/** The path of the method whose rule applies to each command of BatchCommands. */
+export const batchedPaths: ReadonlyMap<string | undefined, string> = new Map([
+  ...Object.entries(tikv).map(([name, { path }]) => [batchedName(name), path] as const),
+  // A store answers these, and commands that it does not know, with an empty response.
+  ...['empty', 'getHealthFeedback', 'broadcastTxnStatus', undefined].map(
+    (name) => [name, tikv.batchCommands.path] as const,
+  ),
+])

@@ -1,0 +1,106 @@
+import { formatGrants, type Grant, parseGrants, probeService, readPolicy } from '@stratakv/access-control/internal'
+import { PdHttpClient } from '@stratakv/client/pd-http'
+import { RpcStatusError, rpcStatus, systemClock, systemRandom } from '@stratakv/core'
+import { accessModeRecord, errorMessage, grantsPrefix } from '@stratakv/core/internal'
+import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
+import { PdClient } from '@stratakv/grpc/pd-client'
+import { healthMethods } from '@stratakv/proto'
+import { rotateToken } from '@stratakv/server/internal'
+import { CommandError } from './command-error.ts'
+
+const probeTimeoutMs = 5000
+
+export interface NodeProblem {
+  readonly address: string
+  /** False if the node did not respond. */
+  readonly lacksAccessControl: boolean
+  readonly message: string
+}
+
+/** Reads and changes the access control records of a cluster. */
+export class AccessCluster implements AsyncDisposable {
+  readonly #rpc
+  readonly #pd: PdClient
+  readonly #http: PdHttpClient
+
+  constructor(endpoints: readonly string[], security: ChannelSecurityOptions | undefined) {
+    const deps = { clock: systemClock(), random: systemRandom() }
+    this.#rpc = grpcRpc(deps, security === undefined ? {} : { security })
+    this.#pd = new PdClient({ ...deps, rpc: this.#rpc }, { endpoints, failFast: true })
+    this.#http = new PdHttpClient({ endpoints, security })
+  }
+
+  policy(): ReturnType<typeof readPolicy> {
+    return readPolicy(this.#pd.records)
+  }
+
+  /** Returns `undefined` if there is no such keyspace. Loading it also makes PD split the regions at its boundaries. */
+  async keyspace(name: string, { mayCreate = false } = {}): Promise<Grant['keyspace']> {
+    if (!(await this.policy()).hasKeyspaces) return name === 'DEFAULT' ? { name, id: 0 } : undefined
+    const found = await this.#pd.keyspace(name)
+    if (found !== undefined || !mayCreate) return found && { name, id: found.id }
+    return { name, id: (await this.#http.callV2<{ id: number }>('POST', '/keyspaces', { name })).id }
+  }
+
+  /**
+   * Changes the grants of an identity. Its record stays after the last revocation, so that a restore does not undo that.
+   * @param change gets `undefined` if the identity has never had grants, and may be called several times
+   */
+  async update(identity: string, change: (grants: readonly Grant[] | undefined) => readonly Grant[]): Promise<void> {
+    await this.#replace(`${grantsPrefix}${identity}`, (text) =>
+      formatGrants(change(text === undefined ? undefined : (parseGrants(text) ?? []))),
+    )
+  }
+
+  /** @throws STRATAKV_ACCESS for `enforce`, if a node has no access control or cannot be asked */
+  async setMode(mode: 'audit' | 'enforce', { ignoresUnreachable = false } = {}): Promise<void> {
+    const problems = mode === 'audit' ? [] : await this.sync()
+    const blocking = problems.filter(({ lacksAccessControl }) => lacksAccessControl || !ignoresUnreachable)
+    if (blocking.length > 0) {
+      const advice = 'Restart each node with security.access-control.enable = true. --force skips nodes that are down'
+      throw new CommandError('STRATAKV_ACCESS', `${blocking.map(({ message }) => message).join('; ')}. ${advice}`)
+    }
+    await this.#replace(accessModeRecord, () => mode)
+  }
+
+  /** Invalidates the cluster token, which every administrator can read. */
+  async rotateToken(): Promise<void> {
+    await rotateToken(this.#pd.records, systemRandom())
+  }
+
+  /** Lists the nodes now, and returns a function that waits until each has applied the latest records. */
+  async prepareSync(): Promise<() => Promise<NodeProblem[]>> {
+    const stores = (await this.#pd.isBootstrapped()) ? await this.#pd.stores({ includeTombstones: false }) : []
+    const members = (await this.#pd.members()).map(({ clientUrls }) => new URL(clientUrls[0]!).host)
+    const addresses = [...members, ...stores.map(({ address }) => address)]
+    return async () => (await Promise.all(addresses.map((address) => this.#probe(address)))).flat()
+  }
+
+  async sync(): Promise<NodeProblem[]> {
+    return (await this.prepareSync())()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#pd.close()
+    await this.#rpc.close()
+  }
+
+  async #probe(address: string): Promise<NodeProblem[]> {
+    try {
+      await this.#rpc.unary(address, healthMethods.check, { service: probeService }, { timeoutMs: probeTimeoutMs })
+      return []
+    } catch (error) {
+      const lacksAccessControl = error instanceof RpcStatusError && error.status === rpcStatus.notFound
+      const reason = lacksAccessControl ? 'runs without access control' : `has not confirmed: ${errorMessage(error)}`
+      return [{ address, lacksAccessControl, message: `${address} ${reason}` }]
+    }
+  }
+
+  async #replace(name: string, change: (text: string | undefined) => string): Promise<void> {
+    for (;;) {
+      const record = (await this.#pd.records.read(name)).find((each) => each.name === name)
+      const text = change(record?.text)
+      if (text === record?.text || (await this.#pd.records.replace(name, record?.revision ?? 0, text))) return
+    }
+  }
+}
