@@ -12,7 +12,7 @@ check_tests() { npx vitest run --tags-filter '!native'; }
 check_raft-scenarios() { node conformance/dist/raft-scenarios/main.js; }
 check_sim() { node sim/dist/main.js --kept && node sim/dist/main.js --seed 1 --seeds 30; }
 check_fuzz() { npm run --silent fuzz -- --runs 2000 --seed 1; }
-check_chaos() { ! command -v go >/dev/null || npm run --silent chaos -- --seconds 60; }
+check_chaos() { ! command -v go >/dev/null || npm run --silent chaos -- --seconds 60 --access-control 1; }
 # Exit code 77 means that the privileges or tools are missing. The program says which.
 check_power() { node conformance/dist/power-failure/main.js --rounds "${POWER_FAILURES:-6}"; }
 check_clients() { node conformance/dist/main.js --fast; }

@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/tikv/client-go/v2/config"
 	"github.com/tikv/client-go/v2/rawkv"
 	"github.com/tikv/client-go/v2/tikvrpc/interceptor"
 	"github.com/tikv/client-go/v2/txnkv"
@@ -22,7 +23,8 @@ func main() {
 			if api.Keyspace != "" {
 				return nil, errors.New("this revision supports only the DEFAULT keyspace")
 			}
-			return rawkv.NewClientWithOpts(ctx, []string{pd}, rawkv.WithAPIVersion(api.ClientVersion()))
+			return rawkv.NewClientWithOpts(ctx, []string{pd}, rawkv.WithSecurity(config.GetGlobalConfig().Security),
+				rawkv.WithAPIVersion(api.ClientVersion()))
 		},
 		ConnectTxn: func(pd string, api revision.API) (*txnkv.Client, error) {
 			if api.ClientVersion() != kvrpcpb.APIVersion_V1 {

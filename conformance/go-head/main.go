@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/tikv/client-go/v2/config"
 	"github.com/tikv/client-go/v2/rawkv"
 	"github.com/tikv/client-go/v2/tikv"
 	"github.com/tikv/client-go/v2/tikvrpc/interceptor"
@@ -22,7 +23,8 @@ func main() {
 		RunFairLocking:     runFairLocking,
 		ConnectRaw: func(ctx context.Context, pd string, api revision.API) (*rawkv.Client, error) {
 			return rawkv.NewClientWithOpts(
-				ctx, []string{pd}, rawkv.WithAPIVersion(api.ClientVersion()), rawkv.WithKeyspace(api.Keyspace))
+				ctx, []string{pd}, rawkv.WithSecurity(config.GetGlobalConfig().Security),
+				rawkv.WithAPIVersion(api.ClientVersion()), rawkv.WithKeyspace(api.Keyspace))
 		},
 		ConnectTxn: func(pd string, api revision.API) (*txnkv.Client, error) {
 			return txnkv.NewClient(

@@ -1,4 +1,6 @@
 import { keyspaceKey } from '@stratakv/api-v2'
+import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
+import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import { encodeBytes } from '@stratakv/wasm'
 
 /** The API version that a client uses: V1TTL, or V2 with a keyspace. */
@@ -26,15 +28,20 @@ export function regionKey({ version }: ApiMode, mode: 'raw' | 'txn', keyspaceId:
 }
 
 /** Splits regions at `keys`, and resolves when each key is the start key of a region. */
-export async function splitRegions(pdAddress: string, keys: readonly Uint8Array[]): Promise<void> {
+export async function splitRegions(
+  pdAddress: string,
+  keys: readonly Uint8Array[],
+  security?: ChannelSecurityOptions,
+): Promise<void> {
   const hex = keys.map((key) => Buffer.from(key).toString('hex'))
-  const response = await post(pdAddress, 'v1/regions/split', { split_keys: hex })
+  const response = await post(pdAddress, 'v1/regions/split', { split_keys: hex }, security)
   const { 'processed-percentage': percentage } = response as { 'processed-percentage': number }
   if (percentage !== 100) throw new Error(`only ${percentage}% of ${keys.length} splits completed`)
 }
 
-async function post(pdAddress: string, path: string, body: object): Promise<unknown> {
-  const response = await fetch(`http://${pdAddress}/pd/api/${path}`, { method: 'POST', body: JSON.stringify(body) })
-  if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`)
-  return response.json()
+async function post(address: string, path: string, body: object, security?: ChannelSecurityOptions): Promise<unknown> {
+  const request = { method: 'POST', address, path: `/pd/api/${path}`, body, security, timeoutMs: 120_000 }
+  const { status, text } = await sendHttpRequest(request)
+  if (status !== 200) throw new Error(`${path}: ${status} ${text}`)
+  return JSON.parse(text)
 }

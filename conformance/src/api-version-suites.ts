@@ -6,7 +6,7 @@ import { runChecks, type Suite, withFreshNode } from './client-suites.ts'
  * Split keys inside the ranges that the test programs scan, checksum and delete, so that those operations span several
  * regions.
  */
-const splitKeys = {
+export const splitKeys = {
   raw: [
     'raw/batch-scan/000040',
     'raw/batch/000600',
@@ -26,7 +26,7 @@ const splitKeys = {
  * Split keys that are omitted for client-rust, which sends a multi-region reverse scan to the lowest region instead of
  * the highest, and applies the limit of a batch scan per region.
  */
-const splitKeysSkippedForRust: readonly string[] = ['raw/batch-scan/000040', 'raw/reverse/000150']
+export const splitKeysSkippedForRust: readonly string[] = ['raw/batch-scan/000040', 'raw/reverse/000150']
 
 interface ApiModeSuiteOptions {
   readonly name: string

@@ -2,10 +2,12 @@ import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
 import type { PdStores } from '@stratakv/client/pd-http'
 import { type Clock, systemClock } from '@stratakv/core'
 import { ProgramFailedError } from './child-program.ts'
 import type { ClusterUnderTest } from './cluster-load.ts'
+import { Credentials } from './credentials.ts'
 import { consecutiveFreePorts } from './free-ports.ts'
 import { poll } from './poll.ts'
 import { maxStartMs } from './process-startup.ts'
@@ -28,9 +30,18 @@ export class MachineCluster implements ClusterUnderTest {
   /** PD address of the first machine. Clients discover the other members through it. */
   readonly pdAddress: string
   readonly machines: readonly Machine[]
+  /** Set if the cluster has access control. */
+  readonly credentials: Credentials | undefined
   readonly #clock: Clock
 
-  private constructor(directory: string, ports: readonly number[], storeCount: number, clock: Clock) {
+  private constructor(
+    directory: string,
+    ports: readonly number[],
+    storeCount: number,
+    clock: Clock,
+    credentials?: Credentials,
+  ) {
+    this.credentials = credentials
     this.directory = directory
     this.#clock = clock
     const addresses = ports.map((port) => `127.0.0.1:${port}`)
@@ -67,12 +78,18 @@ export class MachineCluster implements ClusterUnderTest {
     }
   }
 
-  /** Prepares the directory and the ports without starting any process. */
-  static async create(config: string, clock: Clock, storesPerMachine = 1): Promise<MachineCluster> {
+  /** Prepares the directory and the ports without starting any process. `identities` turns on access control. */
+  static async create(
+    config: string,
+    clock: Clock,
+    storesPerMachine = 1,
+    identities?: readonly string[],
+  ): Promise<MachineCluster> {
     const ports = await consecutiveFreePorts((1 + storesPerMachine) * machineCount)
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-machines-'))
-    await writeFile(join(directory, 'machines.toml'), config)
-    return new MachineCluster(directory, ports, storesPerMachine, clock)
+    const credentials = identities && (await Credentials.create(join(directory, 'tls'), identities))
+    await writeFile(join(directory, 'machines.toml'), `${config}${credentials?.config() ?? ''}`)
+    return new MachineCluster(directory, ports, storesPerMachine, clock, credentials)
   }
 
   /** Resolves when the first region has a voter on each machine. */
@@ -87,7 +104,9 @@ export class MachineCluster implements ClusterUnderTest {
   /** The machine with the PD leader. All machines must be running. */
   async pdLeaderMachine(): Promise<Machine> {
     const leader = (await this.request('leader')) as { readonly client_urls: readonly string[] } | null
-    const found = this.machines.find(({ pdAddress }) => leader?.client_urls[0] === `http://${pdAddress}`)
+    const found = this.machines.find(
+      ({ pdAddress }) => leader?.client_urls[0] === `${this.credentials ? 'https' : 'http'}://${pdAddress}`,
+    )
     if (found === undefined) throw new Error(`no machine is the PD leader: ${JSON.stringify(leader)}`)
     return found
   }
@@ -124,11 +143,15 @@ export class MachineCluster implements ClusterUnderTest {
 
   /** Calls PD's HTTP API on a machine: a GET, or a POST of `body`. */
   async request(path: string, machine: Machine = this.machines[0]!, body?: object): Promise<unknown> {
-    const response = await fetch(`http://${machine.pdAddress}/pd/api/v1/${path}`, {
-      signal: AbortSignal.timeout(maxRequestMs),
-      ...(body && { method: 'POST', body: JSON.stringify(body) }),
+    const { status, text } = await sendHttpRequest({
+      method: body === undefined ? 'GET' : 'POST',
+      address: machine.pdAddress,
+      path: `/pd/api/v1/${path}`,
+      body,
+      security: this.credentials?.of('node'),
+      timeoutMs: maxRequestMs,
     })
-    if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`)
-    return response.json()
+    if (status !== 200) throw new Error(`${path}: ${status} ${text}`)
+    return JSON.parse(text)
   }
 }

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { systemClock } from '@stratakv/core'
+import { accessSuites } from './access-suites.ts'
 import { apiVersionSuites } from './api-version-suites.ts'
 import { ProgramFailedError } from './child-program.ts'
 import { type BuiltPrograms, ClientPrograms, type Language, type Toolchain } from './client-programs.ts'
@@ -27,6 +28,7 @@ import { ycsbSuites } from './ycsb.ts'
 const suites: readonly Suite[] = [
   ...clientSuites,
   ...apiVersionSuites,
+  ...accessSuites,
   opendalSuite,
   ...pessimisticClusterSuites,
   ...staleReadSuites,

@@ -1,5 +1,5 @@
 import { type Clock, type Rpc, sleep, systemRandom, type Timestamp } from '@stratakv/core'
-import { grpcRpc } from '@stratakv/grpc/channel'
+import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient, PdUnavailableError } from '@stratakv/grpc/pd-client'
 
 const clientCount = 4
@@ -19,12 +19,12 @@ export class TimestampChecker {
   #longestGapMs = 0
   #isStopped = false
 
-  constructor(endpoints: readonly string[], clock: Clock, pauseMs = 5) {
+  constructor(endpoints: readonly string[], clock: Clock, pauseMs = 5, security?: ChannelSecurityOptions) {
     this.#clock = clock
     this.#lastResponseAt = clock.now()
     const random = systemRandom()
     this.#clients = Array.from({ length: clientCount }, () => {
-      const rpc = grpcRpc({ clock, random })
+      const rpc = grpcRpc({ clock, random }, security && { security })
       return { rpc, client: new PdClient({ rpc, clock, random }, { endpoints }) }
     })
     this.#done = Promise.all(this.#clients.map(({ client }) => this.#runRequestLoop(client, pauseMs)))

@@ -13,6 +13,7 @@ import (
 	"stratakv/conformance/go-suite/counters"
 	"stratakv/conformance/go-suite/isolation"
 	"stratakv/conformance/go-suite/journal"
+	"stratakv/conformance/go-suite/probe"
 	"stratakv/conformance/go-suite/rawapi"
 	"stratakv/conformance/go-suite/revision"
 	"stratakv/conformance/go-suite/txnapi"
@@ -24,6 +25,7 @@ const usage = `usage: PROGRAM COMMAND --pd HOST:PORT [flags]
   txn              optimistic transactions, scans, what dead clients leave behind
   pessimistic      pessimistic transactions: locks, waits, deadlocks
   isolation        three applications in one cluster of API V2, each with its own keys
+  probe            read and write one key, and print what was allowed
   leader-change    what happens to pessimistic locks when the leader changes
   stale-reads      older data, read from any replica
   bank             money moves between contended accounts, and leaders change every second
@@ -31,7 +33,8 @@ const usage = `usage: PROGRAM COMMAND --pd HOST:PORT [flags]
   counters-worker  one of these processes
   verify           scan go-ycsb's table: count and contents
   journal-write    write until SIGTERM, and keep a journal of what was acknowledged
-  journal-check    find every acknowledged write`
+  journal-check    find every acknowledged write
+TLS_CA, TLS_CERT and TLS_KEY in the environment turn on TLS.`
 
 // Main runs the command in os.Args and exits.
 func Main(rev revision.Revision) {
@@ -65,6 +68,7 @@ func Main(rev revision.Revision) {
 	}
 	config.UpdateGlobal(func(conf *config.Config) {
 		conf.EnableForwarding = *forwarding
+		conf.Security = config.NewSecurity(os.Getenv("TLS_CA"), os.Getenv("TLS_CERT"), os.Getenv("TLS_KEY"), nil)
 		if *unary {
 			conf.TiKVClient.MaxBatchSize = 0
 		}
@@ -82,6 +86,8 @@ func Main(rev revision.Revision) {
 		os.Exit(txnapi.RunPessimistic(*pd, api, rev))
 	case "isolation":
 		os.Exit(isolation.Run(*pd, api, rev))
+	case "probe":
+		probe.Run(*pd, *mode, api, rev)
 	case "leader-change":
 		os.Exit(txnapi.RunLeaderChange(*pd, rev))
 	case "stale-reads":

@@ -6,6 +6,7 @@ mod dead_clients;
 mod journal;
 mod opendal_objects;
 mod pessimistic;
+mod probe;
 mod raw_api;
 mod raw_keys;
 mod raw_scans;
@@ -22,13 +23,18 @@ const USAGE: &str =
     "usage: strata-rust-suite COMMAND --pd HOST:PORT [--keyspace NAME] [--mode raw|txn] [--journal FILE]
   raw            every method of the raw API
   txn            optimistic transactions, what dead clients leave behind, a bank
+  probe          read and write one key, and print what was allowed
   opendal        objects through the TiKV service of Apache OpenDAL
   journal-write  write until SIGTERM, and keep a journal of what was acknowledged";
 
 /// Client configuration with a message size limit that fits the largest test values, and a timeout that suits a busy
 /// machine.
 fn config() -> Config {
-    Config::default().with_grpc_max_decoding_message_size(16 << 20).with_timeout(Duration::from_secs(20))
+    let config = Config::default().with_grpc_max_decoding_message_size(16 << 20).with_timeout(Duration::from_secs(20));
+    match ["TLS_CA", "TLS_CERT", "TLS_KEY"].map(std::env::var) {
+        [Ok(ca), Ok(cert), Ok(key)] => config.with_security(ca, cert, key),
+        _ => config,
+    }
 }
 
 /// A client with a keyspace speaks API V2, and V1 without one.
@@ -74,6 +80,7 @@ async fn main() -> ExitCode {
     match arguments.command.as_str() {
         "raw" => raw_api::run(&arguments.pd, arguments.keyspace.as_deref()).await,
         "txn" => txn_api::run(&arguments.pd, arguments.keyspace.as_deref()).await,
+        "probe" => probe::run(&arguments.pd, &arguments.mode, arguments.keyspace.as_deref()).await,
         "opendal" => opendal_objects::run(&arguments.pd).await,
         "journal-write" => match journal::write(&arguments.pd, &arguments.mode, &arguments.journal).await {
             Ok(()) => ExitCode::SUCCESS,

@@ -15,7 +15,8 @@ import type { Standby } from './standby.ts'
 
 export interface BackupsDeps {
   readonly directory: string
-  readonly pd: readonly string[]
+  /** The flags that connect a backup to the cluster. */
+  readonly clusterFlags: readonly string[]
   readonly operator: Operator
   readonly standby: Standby
   readonly clock: Clock
@@ -132,7 +133,7 @@ export class Backups {
 
   /** Repeats the command until it succeeds, as the guide advises. @returns false if the history has forked */
   async #backUp(path: string, ...flags: string[]): Promise<boolean> {
-    const { clock, log, pd } = this.#deps
+    const { clock, log, clusterFlags } = this.#deps
     for (const deadline = clock.now() + maxBackupMs; ; await sleep(clock, 1000)) {
       const { isOk, output } = await runCommand(
         log,
@@ -142,8 +143,7 @@ export class Backups {
         '--retain',
         '1h',
         '--json',
-        '--pd',
-        pd.join(),
+        ...clusterFlags,
       )
       if (isOk || isForked(output)) return isOk
       assert(clock.now() < deadline, `${path} keeps failing: ${output}`)
@@ -152,13 +152,13 @@ export class Backups {
 
   /** Starts the follower unless it is running. @returns false if it has exited because the history has forked */
   #keepFollowing(): boolean {
-    const { log, pd } = this.#deps
+    const { log, clusterFlags } = this.#deps
     const output = this.#follower?.lines ?? []
     assert(!output.some(isStackTrace), `the follower crashed: ${output.join('\n')}`)
     if (this.#follower?.hasExited === false) return true
     if (output.some(isForked)) return false
     const lines: string[] = []
-    const args = ['backup', this.#followed, '--follow', '--flush-interval', '1s', '--json', '--pd', pd.join()]
+    const args = ['backup', this.#followed, '--follow', '--flush-interval', '1s', '--json', ...clusterFlags]
     const program = new ChildProgram(process.execPath, [commandPath(), ...args], { onLine: (line) => lines.push(line) })
     const follower = { program, lines, hasExited: false }
     void program.exited.then(({ code, signal }) => {
@@ -171,13 +171,14 @@ export class Backups {
   }
 
   /** @returns false if the history has forked */
-  #followUntil(timestamp: Timestamp): Promise<boolean> {
+  async #followUntil(timestamp: Timestamp): Promise<boolean> {
+    // A checkpoint from before a rollback can be ahead of the new timestamps, so only a new checkpoint counts.
+    const before = (await this.#window(this.#followed))?.last ?? 0n
     return poll(this.#deps.clock, maxRecoveryMs, 'the follower did not catch up', async () => {
       if (!this.#keepFollowing()) return false
       await sleep(this.#deps.clock, 1000)
       const last = (await this.#window(this.#followed))?.last ?? 0n
-      // A checkpoint from before a rollback can be ahead of the new timestamps.
-      assert(last >= timestamp && this.#follower?.hasExited === false, `its checkpoint is ${last}, not ${timestamp}`)
+      assert(last >= timestamp && last > before, `its checkpoint is ${last}, not ${timestamp}`)
       return true
     })
   }
@@ -215,7 +216,7 @@ export class Backups {
 
   async #compare(expected: State, action: string): Promise<void> {
     const { standby, clock, log } = this.#deps
-    const restored = await readState([standby.pdAddress], clock).catch((error) =>
+    const restored = await readState({ pd: [standby.pdAddress], clock }).catch((error) =>
       assert.fail(`after ${action}, ${error}`),
     )
     const differences = [...findDifferences(expected, restored)]

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import type { TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
 import type { Clock, SeededRandom, Timestamp } from '@stratakv/core'
+import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import { poll, withTimeout } from '../poll.ts'
 import { TimestampChecker } from '../timestamp-checker.ts'
 import { findDifferences } from './checkers.ts'
@@ -19,15 +20,19 @@ export const maxRecoveryMs = 120_000
 
 export interface EpochDeps {
   readonly pd: readonly string[]
+  readonly security?: ChannelSecurityOptions | undefined
   readonly clock: Clock
   readonly random: SeededRandom
   readonly log: (line: string) => void
   readonly fail: (error: unknown) => void
 }
 
+type ClientTarget = Pick<EpochDeps, 'pd' | 'security' | 'clock'>
+
 /** Reads all raw and transactional keys of the default keyspace. No raw key may be written meanwhile. */
-export async function readState(pd: readonly string[], clock: Clock): Promise<State> {
-  await using client = await connectClient(pd, clock)
+export async function readState(target: ClientTarget): Promise<State> {
+  const { clock } = target
+  await using client = await connectClient(target)
   const scan = async () => {
     const state = new Map<string, string>()
     for (const reader of [client.raw, await client.snapshot()])
@@ -38,8 +43,10 @@ export async function readState(pd: readonly string[], clock: Clock): Promise<St
   return await poll(clock, maxRecoveryMs, failure, () => withTimeout(clock, maxRecoveryMs, 'no response', scan()))
 }
 
-function connectClient(pd: readonly string[], clock: Clock): Promise<TikvClient> {
-  return poll(clock, maxRecoveryMs, 'no client connected', () => connect({ pd, keyspace: 'DEFAULT' }))
+function connectClient({ pd, security, clock }: ClientTarget): Promise<TikvClient> {
+  return poll(clock, maxRecoveryMs, 'no client connected', () =>
+    connect({ pd, keyspace: 'DEFAULT', grpc: { ...(security && { security }) } }),
+  )
 }
 
 /**
@@ -64,12 +71,12 @@ export class Epoch {
   }
 
   async start(): Promise<void> {
-    const { pd, clock, fail } = this.#deps
-    this.#clients.push(...(await Promise.all(Array.from({ length: 1 + clientCount }, () => connectClient(pd, clock)))))
+    const { pd, security, clock, fail } = this.#deps
+    this.#clients.push(...(await Promise.all(Array.from({ length: 1 + clientCount }, () => connectClient(this.#deps)))))
     this.workloads.recordChanges(this.#clients[0]!).catch((error) => this.#isClosed || fail(error))
     await this.#waitForStream(0n)
     this.workloads.start(this.#clients.slice(1))
-    this.timestampChecker = new TimestampChecker(pd, clock, 100)
+    this.timestampChecker = new TimestampChecker(pd, clock, 100, security)
   }
 
   /** Resolves when every key slot has taken a new write, and the change stream has advanced. */
@@ -95,13 +102,13 @@ export class Epoch {
 
   /** Stops the workloads, and reads the final state. */
   async finish(): Promise<FinalState> {
-    const { pd, clock } = this.#deps
+    const { clock } = this.#deps
     const stopped = Promise.all([this.workloads.stop(), this.timestampChecker!.stop()])
     await withTimeout(clock, maxRecoveryMs, 'calls did not return', stopped)
     const read = this.workloads.readFinalState(this.#clients[0]!, this.base)
     this.finalState = await withTimeout(clock, maxRecoveryMs, 'the final scan did not end', read)
     await this.#waitForStream(this.finalState.timestamp)
-    const earlier = [...(await readState(pd, clock))].filter(([key]) => this.base.has(key))
+    const earlier = [...(await readState(this.#deps))].filter(([key]) => this.base.has(key))
     const [difference] = findDifferences(this.base, new Map(earlier))
     assert(difference === undefined, `a key of an earlier epoch has changed: ${difference}`)
     return this.finalState

@@ -38,10 +38,16 @@ advance-ts-interval = "1s"
 enable = false
 ${serverConfig({ version: 'v2' })}`
 
-const { seconds, seed, stores } = readIntegerOptions('chaos', {
+const {
+  seconds,
+  seed,
+  stores,
+  'access-control': hasAccessControl,
+} = readIntegerOptions('chaos', {
   seconds: { default: 60 },
   seed: { default: randomBelow(systemRandom(), 2 ** 31) },
   stores: { default: 2, min: 1, max: 8 },
+  'access-control': { default: 0, max: 1 },
 })
 const go = await findGo()
 if ('missing' in go) {
@@ -51,8 +57,13 @@ if ('missing' in go) {
 const porcupine = await buildPorcupine()
 const clock = systemClock()
 const random = seededRandom(seed)
-const cluster = await MachineCluster.create(config, clock, stores)
-const { directory } = cluster
+const cluster = await MachineCluster.create(
+  config,
+  clock,
+  stores,
+  hasAccessControl ? ['admin', 'app', 'backup'] : undefined,
+)
+const { directory, credentials } = cluster
 console.log(`chaos: ${seconds} s with seed ${seed} and up to ${stores} stores per machine in ${directory}`)
 
 let fail: (error: unknown) => void = () => {}
@@ -67,7 +78,7 @@ if ('missing' in faultySync) reporter.skip('slow, hung and failing syncs', fault
 const syncLibrary = 'path' in faultySync ? faultySync.path : undefined
 const nodes = cluster.machines.map((machine) => new ChaosNode(machine, { directory, clock, fail, syncLibrary }))
 const pd = cluster.machines.map(({ pdAddress }) => pdAddress)
-const epochDeps = { pd, clock, random, log, fail }
+const epochDeps = { pd, security: credentials?.of('app'), clock, random, log, fail }
 let epoch = new Epoch(epochDeps, 0, new Map())
 const deps = { cluster, nodes, clock, log, epoch: () => epoch }
 const operator = new Operator(deps)
@@ -99,8 +110,12 @@ process.exit(reporter.exitCode)
 async function run(): Promise<void> {
   for (const node of nodes) await node.setUpProxies(nodes)
   await cluster.start()
+  await credentials?.grant(pd, 'admin', 'admin')
+  await credentials?.grant(pd, 'backup', 'backup')
+  await credentials?.grant(pd, 'app', 'write', 'DEFAULT')
+  const clusterFlags = ['--pd', pd.join(), ...(credentials?.flags('backup') ?? [])]
   const standby = await Standby.start(directory, clock, fail)
-  backups = new Backups({ ...deps, directory, pd, operator, standby })
+  backups = new Backups({ ...deps, directory, clusterFlags, operator, standby })
   await epoch.start()
   await operator.waitForReplication()
   await epoch.waitForRecovery()
@@ -130,7 +145,7 @@ async function rollBack(number: number, backups: Backups): Promise<void> {
   // A follower must also notice a rollback while it is running.
   if (number % 2 === 0) await backups.stopFollower('SIGKILL')
   const mark = await operator.rollBack()
-  const base = await readState(pd, clock)
+  const base = await readState(epochDeps)
   record('rollbacks', { keys: base.size }, findRollbackAnomalies(previous.workloads.history, mark, previous.base, base))
   rollbackCount++
   epoch = new Epoch(epochDeps, number, base)

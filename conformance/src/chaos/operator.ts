@@ -170,7 +170,10 @@ export class Operator {
     await node.stop('SIGKILL')
     await poll(clock, maxRecoveryMs, 'the stores were not removed', async () => {
       for (const id of await cluster.storeIdsOf(node.machine, other))
-        await new PdHttpClient({ endpoints: [other.pdAddress] }).change('DELETE', `/store/${id}?force=true`)
+        await new PdHttpClient({ endpoints: [other.pdAddress], security: cluster.credentials?.of('admin') }).change(
+          'DELETE',
+          `/store/${id}?force=true`,
+        )
     })
     await rm(node.machine.dataDir, { recursive: true })
     await node.start()
@@ -198,7 +201,13 @@ export class Operator {
   }
 
   #command(...args: string[]) {
-    return runCommand(this.#deps.log, ...args, '--pd', this.#endpoints.join())
+    return runCommand(
+      this.#deps.log,
+      ...args,
+      '--pd',
+      this.#endpoints.join(),
+      ...(this.#deps.cluster.credentials?.flags('admin') ?? []),
+    )
   }
 }
 

@@ -31,9 +31,10 @@ if (isMainThread) {
   }
 
   const routes = JSON.parse(process.env.CHAOS_ROUTES!) as Record<number, number>
-  const net = createRequire(import.meta.url)('node:net')
-  const { connect } = net
-  net.connect = (options: TcpNetConnectOpts, ...rest: unknown[]) =>
-    connect(options.port in routes ? { ...options, port: routes[options.port] } : options, ...rest)
+  for (const module of ['node:net', 'node:tls'].map(createRequire(import.meta.url))) {
+    const { connect } = module
+    module.connect = (options: TcpNetConnectOpts, ...rest: unknown[]) =>
+      connect(options.port in routes ? { ...options, port: routes[options.port] } : options, ...rest)
+  }
   syncBuiltinESMExports()
 }

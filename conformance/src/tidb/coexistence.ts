@@ -164,7 +164,7 @@ class Coexistence {
     })
     await this.#checkNone('restored/raw-and-lists', `${expected.state.size} keys match the history`, async () => {
       assert(expected.state.size > 0, 'the backup was taken before the first write')
-      return findDifferences(expected.state, await readState(pd, clock))
+      return findDifferences(expected.state, await readState({ pd, clock }))
     })
   }
 

@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util'
 import { randomBelow, systemClock, systemRandom } from '@stratakv/core'
 import { TestReporter } from '../test-reporter.ts'
+import { accessSuite } from './access.ts'
 import { coexistenceSuite } from './coexistence.ts'
 import { collationsSuite } from './collations.ts'
 import { gcSuite } from './gc.ts'
@@ -17,6 +18,7 @@ const suites: readonly TidbSuite[] = [
   randomSuite,
   collationsSuite,
   gcSuite,
+  accessSuite,
   coexistenceSuite,
   largeScanSuite,
   recordSuite,

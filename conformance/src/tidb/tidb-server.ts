@@ -24,11 +24,13 @@ export interface TidbServerOptions {
   readonly binary: string
   /** PD's addresses, separated by commas. If omitted, TiDB runs on unistore, its built-in mock of TiKV. */
   readonly pdAddress?: string
+  /** Additional TOML configuration, which must start with a section header. */
+  readonly tidbConfig?: string
   /** Called with each line of TiDB's log. */
   readonly onLine?: (line: string) => void
 }
 
-/** An unmodified `tidb-server` on loopback. Its only settings are addresses, paths, and telemetry turned off. */
+/** An unmodified `tidb-server` on loopback. By default, its only settings are addresses, paths, and telemetry turned off. */
 export class TidbServer {
   readonly port: number
   readonly statusPort: number
@@ -51,7 +53,10 @@ export class TidbServer {
     const server = new TidbServer(directory, await freePorts(2), options)
     try {
       const temporary = JSON.stringify(join(directory, 'tmp'))
-      await writeFile(join(directory, 'tidb.toml'), `enable-telemetry = false\ntmp-storage-path = ${temporary}\n`)
+      await writeFile(
+        join(directory, 'tidb.toml'),
+        `enable-telemetry = false\ntmp-storage-path = ${temporary}\n${options.tidbConfig ?? ''}`,
+      )
       await server.restart()
       return server
     } catch (error) {

@@ -49,7 +49,7 @@ final class Journal {
   static void write(String pd, String mode, String path) throws Exception {
     boolean raw = mode.equals("raw");
     TiSession session =
-        TiSession.create(Main.withLongTimeouts(raw ? TiConfiguration.createRawDefault(pd) : TiConfiguration.createDefault(pd)));
+        TiSession.create(Main.configure(raw ? TiConfiguration.createRawDefault(pd) : TiConfiguration.createDefault(pd)));
     // Not synced: only the server is killed, not the machine.
     Journal journal =
         new Journal(

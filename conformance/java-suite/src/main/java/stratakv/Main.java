@@ -12,6 +12,7 @@ final class Main {
       usage: Main COMMAND --pd HOST:PORT [--api v1|v2] [--mode raw|txn] [--journal FILE]
         raw            every method of the raw API
         txn            timestamps, and two-phase commits put together from the client's parts
+        probe          read and write one raw key, and print what was allowed
         journal-write  write until SIGTERM, and keep a journal of what was acknowledged""";
 
   /** Generous for a busy machine; the client's default of 200 ms assumes an idle one. */
@@ -28,6 +29,7 @@ final class Main {
     String pd = flags.getOrDefault("--pd", "127.0.0.1:2379");
     switch (args.length == 0 ? "" : args[0]) {
       case "raw" -> System.exit(RawApi.run(pd, versions.get(flags.getOrDefault("--api", "v1"))));
+      case "probe" -> Probe.run(pd, versions.get(flags.getOrDefault("--api", "v1")));
       case "txn" -> System.exit(TxnApi.run(pd));
       case "journal-write" -> Journal.write(pd, flags.getOrDefault("--mode", "raw"), flags.get("--journal"));
       default -> {
@@ -37,13 +39,19 @@ final class Main {
     }
   }
 
-  static TiConfiguration withLongTimeouts(TiConfiguration configuration) {
+  static TiConfiguration configure(TiConfiguration configuration) {
     configuration.setTimeout(TIMEOUT_MS);
     configuration.setRawKVReadTimeoutInMS(TIMEOUT_MS);
     configuration.setRawKVWriteTimeoutInMS(TIMEOUT_MS);
     configuration.setRawKVBatchReadTimeoutInMS(TIMEOUT_MS);
     configuration.setRawKVBatchWriteTimeoutInMS(TIMEOUT_MS);
     configuration.setRawKVScanTimeoutInMS(TIMEOUT_MS);
+    if (System.getenv("TLS_CA") != null) {
+      configuration.setTlsEnable(true);
+      configuration.setTrustCertCollectionFile(System.getenv("TLS_CA"));
+      configuration.setKeyCertChainFile(System.getenv("TLS_CERT"));
+      configuration.setKeyFile(System.getenv("TLS_KEY"));
+    }
     return configuration;
   }
 }

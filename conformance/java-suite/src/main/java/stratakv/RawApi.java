@@ -46,8 +46,8 @@ final class RawApi {
   static int run(String pd, ApiVersion version) throws Exception {
     Checks checks = new Checks();
     boolean isV2 = version == ApiVersion.V2;
-    TiConfiguration configuration = Main.withLongTimeouts(TiConfiguration.createRawDefault(pd)).setApiVersion(version);
-    TiConfiguration atomic = Main.withLongTimeouts(TiConfiguration.createRawDefault(pd)).setApiVersion(version);
+    TiConfiguration configuration = Main.configure(TiConfiguration.createRawDefault(pd)).setApiVersion(version);
+    TiConfiguration atomic = Main.configure(TiConfiguration.createRawDefault(pd)).setApiVersion(version);
     atomic.setEnableAtomicForCAS(true);
     try (TiSession session = TiSession.create(configuration);
         TiSession atomicSession = TiSession.create(atomic)) {

@@ -44,7 +44,7 @@ final class TxnApi {
 
   static int run(String pd) throws Exception {
     Checks checks = new Checks();
-    try (TiSession session = TiSession.create(Main.withLongTimeouts(TiConfiguration.createDefault(pd)))) {
+    try (TiSession session = TiSession.create(Main.configure(TiConfiguration.createDefault(pd)))) {
       TxnApi api = new TxnApi(session);
       checks.run("timestamps-grow", api::timestampsGrow);
       checks.run("timestamps-of-many-callers", api::timestampsOfManyCallers);

@@ -1,0 +1,103 @@
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { regionKey, serverConfig, splitRegions } from './api-mode.ts'
+import { splitKeys, splitKeysSkippedForRust } from './api-version-suites.ts'
+import { runProgram } from './child-program.ts'
+import type { ClientProgram, Language, ProgramName } from './client-programs.ts'
+import { runChecks, type Suite, withFreshNode } from './client-suites.ts'
+import { Credentials } from './credentials.ts'
+import type { StrataNode } from './strata-node.ts'
+
+/** A client that retries a denial for longer than this retries it forever. */
+const maxProbeMs = 120_000
+
+/** The denials in a node's audit log. */
+export async function readDenials({
+  dataDir,
+}: StrataNode): Promise<{ identity: string; operation: string; reason: string }[]> {
+  const lines = (await readFile(join(dataDir, 'audit.log'), 'utf8')).split('\n').filter(Boolean)
+  return lines.map((line) => JSON.parse(line)).filter(({ event }) => event === 'denied')
+}
+
+function withCertificate(
+  { command, args }: ClientProgram,
+  { caPath, certPath, keyPath }: ReturnType<Credentials['of']>,
+) {
+  return { command: 'env', args: [`TLS_CA=${caPath}`, `TLS_CERT=${certPath}`, `TLS_KEY=${keyPath}`, command, ...args] }
+}
+
+/**
+ * Runs a client's usual checks as a tenant with `write`, and then has a reader and another tenant try to read and write.
+ * @param keyspace `undefined` for API V1
+ */
+function accessSuite(
+  name: string,
+  language: Language,
+  program: ProgramName,
+  keyspace: string | undefined,
+  commands: readonly ('raw' | 'txn')[],
+): Suite {
+  const keyspaceArgs = keyspace === undefined || keyspace === 'DEFAULT' ? [] : ['--keyspace', keyspace]
+  const args = [...(keyspace === undefined || language === 'rust' ? [] : ['--api', 'v2']), ...keyspaceArgs]
+  return {
+    name,
+    languages: [language],
+    async run({ programs, reporter }) {
+      const directory = await mkdtemp(join(tmpdir(), 'stratakv-tls-'))
+      const credentials = await Credentials.create(directory, ['writer', 'reader', 'other'])
+      const as = (identity: string) => withCertificate(programs.get(program), credentials.of(identity))
+
+      async function probe(node: StrataNode, identity: string, mode: string, expected: RegExp): Promise<void> {
+        const { command, args: prefix } = as(identity)
+        const { lines, timedOut } = await runProgram(
+          command,
+          [...prefix, 'probe', '--pd', node.pdAddress, '--mode', mode, ...args],
+          maxProbeMs,
+        )
+        const outcome = lines.filter((line) => /^(allowed|denied) /.test(line)).join(', ')
+        const isLogged = (await readDenials(node)).some((denial) => denial.identity === identity)
+        if (!timedOut && expected.test(outcome) && isLogged) reporter.pass(`${name}/${identity}-${mode}`)
+        else
+          reporter.fail(
+            `${name}/${identity}-${mode}`,
+            `${timedOut ? 'timed out: ' : ''}${outcome || lines.slice(-3).join(' | ')}`,
+          )
+      }
+
+      async function check(node: StrataNode, command: 'raw' | 'txn'): Promise<void> {
+        const pd = [node.pdAddress]
+        await credentials.grant(pd, 'writer', 'write', keyspace)
+        await credentials.grant(pd, 'reader', 'read', keyspace)
+        if (keyspace !== undefined) await credentials.grant(pd, 'other', 'write', 'other')
+        const userKeys = splitKeys[command].filter(
+          (key) => language !== 'rust' || !splitKeysSkippedForRust.includes(key),
+        )
+        const keys = userKeys.map((key) => regionKey({ version: 'v2' }, command, keyspace === 'DEFAULT' ? 0 : 1, key))
+        if (keyspace !== undefined) await splitRegions(node.pdAddress, keys, credentials.of('node'))
+        await runChecks(reporter, `${name}/${command}`, as('writer'), [command, '--pd', node.pdAddress, ...args])
+        if (language === 'java' && command === 'txn') return
+        await Promise.all([
+          probe(node, 'reader', command, /^allowed connect, allowed read, denied write/),
+          probe(node, 'other', command, /^(allowed connect, )?denied (connect|read)/),
+        ])
+      }
+
+      const config = `${keyspace === undefined ? '' : serverConfig({ version: 'v2' })}${credentials.config()}`
+      for (const command of commands)
+        await withFreshNode(reporter, `${name}/${command}`, (node) => check(node, command), { config })
+      await rm(directory, { recursive: true })
+    },
+  }
+}
+
+export const accessSuites: readonly Suite[] = [
+  accessSuite('access-head-v1', 'go', 'clientsHead', undefined, ['raw', 'txn']),
+  accessSuite('access-head-v2', 'go', 'clientsHead', 'orders', ['raw', 'txn']),
+  accessSuite('access-2022-v1', 'go', 'clients2022', undefined, ['raw', 'txn']),
+  accessSuite('access-2022-v2', 'go', 'clients2022', 'DEFAULT', ['raw']),
+  accessSuite('access-rust-v1', 'rust', 'rust', undefined, ['raw', 'txn']),
+  accessSuite('access-rust-v2', 'rust', 'rust', 'orders', ['raw', 'txn']),
+  accessSuite('access-java-v1', 'java', 'java', undefined, ['raw', 'txn']),
+  accessSuite('access-java-v2', 'java', 'java', 'DEFAULT', ['raw']),
+]
