@@ -10,6 +10,7 @@ import { firstMinuteBench } from './first-minute/first-minute.ts'
 import { flowControlBench } from './flow-control/flow-control.ts'
 import { flowControlStandaloneBench } from './flow-control/standalone.ts'
 import { idleRegionsBench } from './idle-regions/idle-regions.ts'
+import { accessBench } from './kv/access.ts'
 import { coresBench } from './kv/cores.ts'
 import { kvBench } from './kv/kv.ts'
 import { pausesBench } from './kv/pauses.ts'
@@ -34,6 +35,7 @@ import { wasmBench } from './wasm.ts'
 export const benches: readonly Bench[] = [
   wasmBench,
   kvBench,
+  accessBench,
   ycsbBench,
   coresBench,
   pausesBench,

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describeBackup } from '@stratakv/admin'
+import { describeBackup, generateBackupKeyPair } from '@stratakv/admin'
 import { connect } from '@stratakv/client/grpc'
 import { GiB, KiB, MiB, physicalMs, randomBelow, seededRandom, sleep, systemClock } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'
@@ -126,7 +126,7 @@ async function measureFollower(
     })
 }
 
-/** Loads incompressible rows, takes a full backup, overwrites a random 1% of the rows, and takes an incremental backup. */
+/** Loads incompressible rows, takes a full backup, overwrites a random 1% of the rows, and takes an incremental backup. Then compares full backups with and without encryption. */
 async function measureIncremental(
   { report, seed }: BenchContext,
   server: SingleProcessServer,
@@ -181,4 +181,15 @@ async function measureIncremental(
   })
   for (const { impl, seconds } of [incremental, full])
     report.measure({ case: 'incremental/time', impl, value: seconds, unit: 's', better: 'lower' })
+
+  const { recipient } = await generateBackupKeyPair()
+  const totalSeconds = { encrypted: 0, plain: 0 }
+  for (const impl of ['plain', 'encrypted', 'encrypted', 'plain'] as const) {
+    totalSeconds[impl] += (await backUp(impl, ...(impl === 'plain' ? [] : ['--recipient', recipient]))).seconds
+    await rm(join(directory, impl), { recursive: true })
+  }
+  const time = { case: 'encryption/time', better: 'lower' } as const
+  for (const [impl, seconds] of Object.entries(totalSeconds))
+    report.measure({ ...time, impl, value: seconds / 2, unit: 's' })
+  report.ratio({ ...time, ratio: totalSeconds.encrypted / totalSeconds.plain, against: 'plain' })
 }

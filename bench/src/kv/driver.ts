@@ -79,6 +79,7 @@ export async function buildDriver(directory: string): Promise<Driver> {
           ...['-records', `${options.recordCount}`, '-value-size', `${options.valueBytes}`, '-seed', `${options.seed}`],
         ],
         directory,
+        server.driverEnv,
       )
       return JSON.parse(output) as DriverResult
     },

@@ -13,6 +13,8 @@ export interface ServerUnderTest extends Pick<ServerProcess, 'stop'> {
   readonly address: string
   /** `storage.api-version`, which clients must match. Default: 1. */
   readonly apiVersion?: 2
+  /** `TLS_CA`, `TLS_CERT` and `TLS_KEY`, if the driver needs a certificate. */
+  readonly driverEnv?: Readonly<Record<string, string>>
 }
 
 /** A server that consists of one process, and possibly its children. */
