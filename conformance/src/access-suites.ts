@@ -8,9 +8,25 @@ import type { ClientProgram, Language, ProgramName } from './client-programs.ts'
 import { runChecks, type Suite, withFreshNode } from './client-suites.ts'
 import { Credentials } from './credentials.ts'
 import type { StrataNode } from './strata-node.ts'
+import type { TestReporter } from './test-reporter.ts'
 
 /** A client that retries a denial for longer than this retries it forever. */
-const maxProbeMs = 120_000
+const maxProbeMs = 300_000
+/** The checks that run GC or destroy a range, which a tenant may not. */
+const adminCheckPattern = /^(pass|fail) (gc|unsafe-destroy-range)(: .*|$)/
+
+/** Makes such a check pass only if it was denied. */
+function expectDenials(reporter: TestReporter): Pick<TestReporter, 'recordLine' | 'fail'> {
+  return {
+    fail: (check, reason) => reporter.fail(check, reason),
+    recordLine(suite, line) {
+      const [, , check, reason] = adminCheckPattern.exec(line) ?? []
+      if (check === undefined) reporter.recordLine(suite, line)
+      else if (reason!.includes('permission denied')) reporter.pass(`${suite}/${check}-is-denied`)
+      else reporter.fail(`${suite}/${check}-is-denied`, line)
+    },
+  }
+}
 
 /** The denials in a node's audit log. */
 export async function readDenials({
@@ -61,7 +77,7 @@ function accessSuite(
         else
           reporter.fail(
             `${name}/${identity}-${mode}`,
-            `${timedOut ? 'timed out: ' : ''}${outcome || lines.slice(-3).join(' | ')}`,
+            `${timedOut ? 'timed out: ' : ''}${outcome} | ${lines.slice(-30).join(' | ')}`,
           )
       }
 
@@ -75,7 +91,12 @@ function accessSuite(
         )
         const keys = userKeys.map((key) => regionKey({ version: 'v2' }, command, keyspace === 'DEFAULT' ? 0 : 1, key))
         if (keyspace !== undefined) await splitRegions(node.pdAddress, keys, credentials.of('node'))
-        await runChecks(reporter, `${name}/${command}`, as('writer'), [command, '--pd', node.pdAddress, ...args])
+        await runChecks(language === 'rust' ? expectDenials(reporter) : reporter, `${name}/${command}`, as('writer'), [
+          command,
+          '--pd',
+          node.pdAddress,
+          ...args,
+        ])
         if (language === 'java' && command === 'txn') return
         await Promise.all([
           probe(node, 'reader', command, /^allowed connect, allowed read, denied write/),

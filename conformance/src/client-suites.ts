@@ -35,7 +35,7 @@ const maxProgramMs = 10 * 60_000
  * exit without a `fail` line is a failure too.
  */
 export async function runChecks(
-  reporter: TestReporter,
+  reporter: Pick<TestReporter, 'recordLine' | 'fail'>,
   suite: string,
   program: ClientProgram,
   args: readonly string[],

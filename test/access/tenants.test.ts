@@ -149,6 +149,49 @@ describe('a tenant cannot', () => {
     expect(await new Promise((resolve) => stream.onEnd(resolve))).toMatchObject(denied)
   })
 
+  it("follow the resolved timestamps of another tenant's region", async () => {
+    const { id: regionId, epoch } = cluster.regionOf(txnKey('bank', 'a'))
+    const stream = cluster.rpc('write').stream(cluster.endpoints.store, changeDataMethods.eventFeed)
+    const range = { startKey: encodeBytes(txnKey('shop', 'a')), endKey: encodeBytes(txnKey('shop', 'b')) }
+    stream.write(ChangeDataRequest.create({ regionId, regionEpoch: { ...epoch }, ...range }))
+    expect(await new Promise((resolve) => stream.onMessage(resolve))).toMatchObject({
+      events: [{ event: { value: { regionNotFound: { regionId } } } }],
+    })
+  })
+
+  it('get around the limit of a batch with commands that are denied', async () => {
+    const stream = cluster.rpc('read').stream(cluster.endpoints.store, tikv.batchCommands)
+    const requestIds = Array.from({ length: 20_000 }, (_, index) => index)
+    const cmd = { case: 'rawPut', value: tikv.rawPut.request.decode(emptyBytes) } as const
+    stream.write({
+      ...tikv.batchCommands.request.decode(emptyBytes),
+      requestIds,
+      requests: requestIds.map(() => ({ cmd })),
+    })
+    expect(await new Promise((resolve) => stream.onEnd(resolve))).toMatchObject({ status: rpcStatus.resourceExhausted })
+  })
+
+  it('keep locks that cannot be resolved from an administrator', async () => {
+    await using admin = await cluster.connect('admin', 'blog')
+    const [a, b, forever, primary, secondary, again] = [...'abcdef'].map((key) => txnKey('blog', `stuck-${key}`))
+    const { startVersion } = await prewrite('admin', [a!], { primaryLock: b, lockTtl: 1 })
+    await prewrite('admin', [b!], { primaryLock: a, lockTtl: 1, startVersion })
+    await prewrite('admin', [forever!], { lockTtl: Number.MAX_SAFE_INTEGER })
+    await commit('admin', primary!, (await prewrite('admin', [primary!, secondary!])).startVersion)
+    const first = await prewrite('admin', [again!])
+    await commit('admin', again!, first.startVersion)
+    await prewrite('admin', [again!], { ...first, primaryLock: a, skipConstraintCheck: true })
+    const range = { start: 'stuck', end: 'stucl' }
+    await expect(admin.resolveLocksBefore(await admin.timestamp(), range)).rejects.toThrow(`start ts ${startVersion}`)
+    await admin.resolveLocksBefore(await admin.timestamp(), range, { force: true })
+    expect(await admin.resolveLocksBefore(await admin.timestamp(), range)).toMatchObject({
+      resolvedCount: 0,
+      aliveCount: 0,
+    })
+    const left = await (await admin.snapshot()).scan(range).toArray()
+    expect(left.map(({ key }) => text(key))).toEqual(['stuck-d', 'stuck-e', 'stuck-f'])
+  })
+
   it("abort another tenant's transaction with a forged deadlock", async () => {
     const [first, second] = [await cluster.timestamp(), await cluster.timestamp()]
     const lock = async (identity: string, key: Uint8Array, startVersion: bigint) => {
@@ -245,6 +288,37 @@ it('lets a reader get past an abandoned lock, but not undo a committed transacti
   await using reader = await cluster.connect('read', 'shop')
   const snapshot = await reader.snapshot()
   expect([text(await snapshot.get('c2')), await snapshot.get('c3')]).toEqual(['value', undefined])
+})
+
+it('keeps a reader from making a key unwritable, or a committed transaction unresolvable', async () => {
+  const [key, secondary, long] = [txnKey('shop', 'r1'), txnKey('shop', 'r2'), txnKey('shop', 'r'.repeat(20_000))]
+  const context = cluster.contextOf(key)
+  const rollBack = async (key: Uint8Array, startVersion: bigint) => [
+    await cluster.call('read', tikv.kvCleanup, { context, key, startVersion }),
+    await cluster.call('read', tikv.kvCheckSecondaryLocks, { context, keys: [key], startVersion }),
+    await cluster.call('read', tikv.kvCheckTxnStatus, {
+      context,
+      primaryKey: key,
+      lockTs: startVersion,
+      rollbackIfNotExist: true,
+    }),
+  ]
+  for (const { regionError } of await rollBack(key, 2n ** 63n)) expect(regionError?.maxTimestampNotSynced).toBeDefined()
+  for (const { error } of await rollBack(long, await cluster.timestamp())) expect(error?.abort).toMatch(/large/i)
+
+  const { startVersion } = await prewrite('write', [key, secondary], { minCommitTs: 1n })
+  const commitVersion = await cluster.timestamp()
+  const commitKey = async (key: Uint8Array) =>
+    (await cluster.call('write', tikv.kvCommit, { context, keys: [key], startVersion, commitVersion })).error
+  expect(await commitKey(key)).toBeUndefined()
+  const callerStartTs = await cluster.timestamp()
+  await cluster.call('read', tikv.kvCheckTxnStatus, {
+    context,
+    primaryKey: secondary,
+    lockTs: startVersion,
+    callerStartTs,
+  })
+  expect(await commitKey(secondary)).toBeUndefined()
 })
 
 it("confines TiDB's data commands to its own keys", async () => {

@@ -1,5 +1,5 @@
 import { Caller, level } from './caller.ts'
-import { formatGrant, type Grant, parseGrants } from './grants.ts'
+import { formatGrant, type Grant, isKeyspaceRole, parseGrants } from './grants.ts'
 import type { Policy } from './policy.ts'
 import { methodRules } from './rules/method-rules.ts'
 import { findRouteRule } from './rules/route-rules.ts'
@@ -53,12 +53,12 @@ export function explain(
     return { isAllowed: true, reasons: [`${identity} has the role ${formatGrant(grant.each)}.`, ...limits] }
   }
   const usable = rule.roles.filter((role) => keyspace === undefined || !policy.hasKeyspaces || role !== 'tidb')
+  const isOnKeyspace = keyspace !== undefined && usable.some(isKeyspaceRole)
   return {
     isAllowed: false,
     reasons: [
-      `${operation}${keyspace ? ` in keyspace ${keyspace.name}` : ''} needs ${formatRoles({ roles: usable })}.`,
+      `${operation} needs ${formatRoles({ roles: usable })}${isOnKeyspace ? ` on ${keyspace.name}` : ''}.`,
       `${identity} has ${grants.map(formatGrant).join(', ') || 'no grants in PD'}.`,
-      "A node's own common name, and those in its security.access-control.members, are members without a grant.",
     ],
   }
 }

@@ -26,7 +26,8 @@ import { batchedPaths } from './rules/store-rules.ts'
 
 /**
  * An administrator's gRPC health check of this service succeeds once the node has read the latest policy. A node without
- * access control responds with NOT_FOUND.
+ * access control responds with NOT_FOUND. With `/IDENTITY` appended, the status is SERVING only if the node's
+ * configuration makes that identity a member.
  */
 export const probeService = 'stratakv.AccessControl'
 
@@ -51,6 +52,8 @@ interface OpenStream {
 
 /** The holder of the cluster token. */
 const tokenHolder = new Caller([{ role: 'admin' }], true)
+/** The store's own limit, which applies only to the commands that pass. */
+const maxBatchCommands = 16_384
 const notReady = 'this node has not read the grants from PD yet'
 
 /** Applies the rules to everything that arrives at a port. */
@@ -189,13 +192,13 @@ export class Gate {
 
   #messageGuard(path: string, rule: Rule | undefined, open: OpenStream): StreamGuard {
     return {
-      receive: (message) => {
+      receive: (message, respond) => {
         const verdict = this.#decide(path, rule, message, open.stream, open.caller, open)
         if (verdict === undefined) return message
         if ('request' in verdict) return verdict.request
         if ('denial' in verdict)
           throw new RpcStatusError(rpcStatus.permissionDenied, denialMessage(open.stream, path, verdict.denial))
-        return void open.stream.write(verdict.response)
+        return respond(verdict.response)
       },
       send: (message) => this.#mask(rule, message, open.caller),
     }
@@ -203,7 +206,7 @@ export class Gate {
 
   #batchGuard(open: OpenStream): StreamGuard {
     return {
-      receive: (message) => this.#filterBatch(message as BatchCommandsRequest, open),
+      receive: (message, respond) => this.#filterBatch(message as BatchCommandsRequest, open, respond),
       send: (message) => {
         const batch = message as BatchCommandsResponse
         if (!open.caller.isConfined || !batch.responses.some(hasRegionError)) return batch
@@ -217,8 +220,14 @@ export class Gate {
   }
 
   /** Responds to the commands that must not run, and returns a message with the others. */
-  #filterBatch(batch: BatchCommandsRequest, open: OpenStream): BatchCommandsRequest | undefined {
+  #filterBatch(
+    batch: BatchCommandsRequest,
+    open: OpenStream,
+    respond: (response: BatchCommandsResponse) => void,
+  ): BatchCommandsRequest | undefined {
     const { requests, requestIds } = batch
+    if (requests.length > maxBatchCommands)
+      throw new RpcStatusError(rpcStatus.resourceExhausted, `send at most ${maxBatchCommands} commands per message`)
     let verdicts: Map<number, NonNullable<Verdict>> | undefined
     for (let index = 0; index < requests.length; index++) {
       const { cmd } = requests[index]!
@@ -249,14 +258,19 @@ export class Gate {
       else passed.requests.push(verdict !== undefined && 'request' in verdict ? withValue(verdict.request) : request)
       ;(isAnswered ? answered : passed).requestIds.push(requestIds[index]!)
     }
-    if (answered.responses.length > 0) open.stream.write(answered)
+    if (answered.responses.length > 0) respond(answered)
     return passed.requests.length > 0 ? passed : undefined
   }
 
   #withProbe(checkHealth: UnaryHandler<unknown, unknown>): UnaryHandler<unknown, unknown> {
     const { policy } = this.#deps
     return async (request, call) => {
-      if ((request as HealthCheckRequest).service !== probeService) return checkHealth(request, call)
+      const { service } = request as HealthCheckRequest
+      if (service.startsWith(`${probeService}/`)) {
+        const isMember = policy.isConfiguredMember(service.slice(probeService.length + 1))
+        return { status: isMember && this.#caller(call).isTrusted ? ServingStatus.SERVING : ServingStatus.NOT_SERVING }
+      }
+      if (service !== probeService) return checkHealth(request, call)
       // Others must not make the node send requests to PD.
       if (this.#caller(call).isTrusted || !policy.isEnforced) {
         await policy.refresh().catch((cause) => {

@@ -1,14 +1,31 @@
 import type { RpcStatusError, RpcStream } from '@stratakv/core'
 
 export interface StreamGuard {
-  /** Returns the message for the handler, or `undefined` to drop it. @throws RpcStatusError to end the stream */
-  receive(message: unknown): unknown
+  /**
+   * Returns the message for the handler, or `undefined` to drop it.
+   * @param respond sends a message to the client. The stream is paused while the client does not read it
+   * @throws RpcStatusError to end the stream
+   */
+  receive(message: unknown, respond: (message: unknown) => void): unknown
   /** Returns the message for the client. */
   send(message: unknown): unknown
 }
 
 /** Shows a handler only the messages that `guard` lets through. */
 export function guardStream(stream: RpcStream<unknown, unknown>, guard: StreamGuard): RpcStream<unknown, unknown> {
+  let [isBlocked, isPausedByHandler] = [false, false]
+  let notifyHandler = () => {}
+  const respond = (message: unknown) => {
+    if (stream.write(message)) return
+    isBlocked = true
+    stream.pause()
+  }
+  stream.onDrain(() => {
+    const wasBlocked = isBlocked
+    isBlocked = false
+    notifyHandler()
+    if (wasBlocked && !isBlocked && !isPausedByHandler) stream.resume()
+  })
   return {
     peer: stream.peer,
     identity: stream.identity,
@@ -16,14 +33,22 @@ export function guardStream(stream: RpcStream<unknown, unknown>, guard: StreamGu
     metadata: (name) => stream.metadata(name),
     onMessage: (receive) =>
       stream.onMessage((given) => {
-        const message = guard.receive(given)
+        const message = guard.receive(given, respond)
         if (message !== undefined) receive(message)
       }),
     write: (message) => stream.write(guard.send(message)),
     onHalfClose: (notify) => stream.onHalfClose(notify),
-    onDrain: (notify) => stream.onDrain(notify),
-    pause: () => stream.pause(),
-    resume: () => stream.resume(),
+    onDrain(notify) {
+      notifyHandler = notify
+    },
+    pause() {
+      isPausedByHandler = true
+      stream.pause()
+    },
+    resume() {
+      isPausedByHandler = false
+      if (!isBlocked) stream.resume()
+    },
     end: () => stream.end(),
     fail: (error: RpcStatusError) => stream.fail(error),
     ...(stream.retainMessage && { retainMessage: () => stream.retainMessage!() }),

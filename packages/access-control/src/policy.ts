@@ -63,6 +63,10 @@ export class PolicyCache {
     return this.#policy?.mode !== 'audit'
   }
 
+  isConfiguredMember(identity: string): boolean {
+    return this.#members.has(identity)
+  }
+
   /** Returns `undefined` if the node has not read the policy yet, and the identity is not a configured member. */
   caller(identity: string | undefined): Caller | undefined {
     if (this.#members.has(identity)) return this.#member

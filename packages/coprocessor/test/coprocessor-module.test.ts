@@ -2,7 +2,7 @@ import { concatBytes, type Logger, MiB, silentLogger } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import type { Request, Response } from '@stratakv/proto/coprocessor'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import { ChecksumResponse } from '@stratakv/proto/tipb'
+import { AnalyzeColumnsReq, AnalyzeReq, ChecksumResponse, ColumnInfo } from '@stratakv/proto/tipb'
 import { type ConfigInput, defaultModules, defineModule, type ModuleContext, type Store } from '@stratakv/server'
 import { encodeBytes } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
@@ -66,6 +66,18 @@ const rows = (count: number, padding = '') =>
 const handles = (from: number, to: number) => ({ start: rowKey(100, from), end: rowKey(100, to) })
 
 describe('a coprocessor request', () => {
+  it('cannot make ANALYZE copy a column without limit', async () => {
+    await using node = await start()
+    await node.write(rows(1))
+    const analyze = (columnOffsets: number[]) => {
+      const columnsInfo = [ColumnInfo.create({ columnId: 1, tp: 8 })]
+      const colReq = AnalyzeColumnsReq.create({ columnsInfo, columnGroups: [{ columnOffsets }], sketchSize: 10 })
+      return node.send({ ...select(), tp: 104, data: AnalyzeReq.encode(AnalyzeReq.create({ tp: 5, colReq })) })
+    }
+    expect((await analyze(Array(16).fill(0))).otherError).toBe('')
+    expect((await analyze(Array(17).fill(0))).otherError).toContain('too many columns')
+  })
+
   it('reads ranges and single rows at its timestamp, in both directions, also as a unary call', async () => {
     await using node = await start()
     await node.write(rows(9))

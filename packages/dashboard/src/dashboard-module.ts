@@ -19,7 +19,8 @@ const dashboardKeys = {
 export interface Dashboard {
   /**
    * The dashboard's URL on the status port, or on the PD port of a standalone PD. `undefined` until that port is open.
-   * It includes the cluster token if one is required, so show it only to administrators.
+   * It includes the cluster token if one is required, so show it only to administrators. With access control it does
+   * not, because the token would give the role `admin` to whoever reads a log of the node's output.
    */
   readonly url: string | undefined
 }
@@ -63,7 +64,8 @@ export function dashboard(): Module<Dashboard> {
       node.onServe(async (urls) => {
         const port = node.hasStore ? 'status' : 'pd'
         if (urls[port] === undefined) return
-        api.url = `${urls[port]}/dashboard/${auth.isRequired(port) ? `?token=${await auth.token()}` : ''}`
+        const hasAccessControl = (node.config.current as Record<string, unknown>)['security.access-control.enable']
+        api.url = `${urls[port]}/dashboard/${auth.isRequired(port) && !hasAccessControl ? `?token=${await auth.token()}` : ''}`
       })
       return api
     },

@@ -177,7 +177,11 @@ export class ChannelConnection {
     })
     session.on('close', () => {
       detachSession()
-      fail(failure ?? new RpcStatusError(rpcStatus.unavailable, 'the connection was closed before it could be used'))
+      const hint = this.#deps.security === undefined ? '; the server may require TLS' : ''
+      fail(
+        failure ??
+          new RpcStatusError(rpcStatus.unavailable, `the connection was closed before it could be used${hint}`),
+      )
     })
   }
 

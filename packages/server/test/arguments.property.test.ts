@@ -470,6 +470,6 @@ describe('with an arbitrary composition, a node works or throws a typed error', 
   it('covers every method of ModuleContext that has parameters', async () => {
     await using node = await StorageNode.open({ config, modules: [{ name: 'custom', setup: (context) => context }] })
     const methods = methodsOf(node.module<ModuleContext>('custom'))
-    expect(new Set(methods)).toEqual(new Set([...Object.keys(contextMethods), 'pdLeader']))
+    expect(new Set(methods)).toEqual(new Set([...Object.keys(contextMethods), 'pdLeader', 'pdRecords']))
   })
 })

@@ -476,8 +476,9 @@ export class RawStore {
     return apiVersion.decodeRawValue(stored, apiVersion.hasTtl ? this.#unixSeconds() : 0)?.value
   }
 
+  /** Saturates, as in TiKV. The limit is 285 million years away. */
   #expiresAt(ttlSeconds = 0): number {
-    return ttlSeconds === 0 ? 0 : this.#unixSeconds() + ttlSeconds
+    return ttlSeconds === 0 ? 0 : Math.min(this.#unixSeconds() + ttlSeconds, Number.MAX_SAFE_INTEGER)
   }
 
   #unixSeconds(): number {

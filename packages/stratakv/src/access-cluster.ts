@@ -5,6 +5,7 @@ import { accessModeRecord, errorMessage, grantsPrefix } from '@stratakv/core/int
 import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { healthMethods } from '@stratakv/proto'
+import { HealthCheckResponse_ServingStatus as ServingStatus } from '@stratakv/proto/health'
 import { rotateToken } from '@stratakv/server/internal'
 import { CommandError } from './command-error.ts'
 
@@ -70,9 +71,7 @@ export class AccessCluster implements AsyncDisposable {
 
   /** Lists the nodes now, and returns a function that waits until each has applied the latest records. */
   async prepareSync(): Promise<() => Promise<NodeProblem[]>> {
-    const stores = (await this.#pd.isBootstrapped()) ? await this.#pd.stores({ includeTombstones: false }) : []
-    const members = (await this.#pd.members()).map(({ clientUrls }) => new URL(clientUrls[0]!).host)
-    const addresses = [...members, ...stores.map(({ address }) => address)]
+    const addresses = await this.#addresses()
     return async () => (await Promise.all(addresses.map((address) => this.#probe(address)))).flat()
   }
 
@@ -80,9 +79,26 @@ export class AccessCluster implements AsyncDisposable {
     return (await this.prepareSync())()
   }
 
+  /** The responding nodes that take an identity for a member whatever its grants are, because of their configuration. */
+  async nodesThatTrust(identity: string): Promise<string[]> {
+    const request = { service: `${probeService}/${identity}` }
+    const ask = (address: string) =>
+      this.#rpc.unary(address, healthMethods.check, request, { timeoutMs: probeTimeoutMs }).then(
+        ({ status }) => (status === ServingStatus.SERVING ? [address] : []),
+        () => [],
+      )
+    return (await Promise.all((await this.#addresses()).map(ask))).flat()
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#pd.close()
     await this.#rpc.close()
+  }
+
+  async #addresses(): Promise<string[]> {
+    const stores = (await this.#pd.isBootstrapped()) ? await this.#pd.stores({ includeTombstones: false }) : []
+    const members = (await this.#pd.members()).map(({ clientUrls }) => new URL(clientUrls[0]!).host)
+    return [...members, ...stores.map(({ address }) => address)]
   }
 
   async #probe(address: string): Promise<NodeProblem[]> {

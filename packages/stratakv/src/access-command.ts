@@ -93,6 +93,13 @@ function checkIdentity(identity: string): void {
     throw flagValueError('the identity', identity, 'a common name of 1 to 64 characters')
 }
 
+/** Returns a sentence if the identity is a member by the configuration of some nodes, so that its grants do not limit it. */
+async function describeMembership(cluster: AccessCluster, identity: string): Promise<string | undefined> {
+  const nodes = await cluster.nodesThatTrust(identity)
+  if (nodes.length === 0) return undefined
+  return `${identity} is a member on ${nodes.join(', ')} without a grant: it is the node's own common name, or in security.access-control.members`
+}
+
 async function findKeyspace(
   cluster: AccessCluster,
   { keyspace: name, create }: AccessFlags,
@@ -112,6 +119,8 @@ async function grant(cluster: AccessCluster, flags: AccessFlags, identity: strin
   checkIdentity(identity)
   if (!isKeyspaceRole(role) && (flags.keyspace !== undefined || flags.create))
     throw new CommandError('STRATAKV_FLAG_CONFLICT', `the role ${role} applies to the whole cluster, not to a keyspace`)
+  const membership = role === 'member' ? undefined : await describeMembership(cluster, identity)
+  if (membership !== undefined) throw new CommandError('STRATAKV_ACCESS', membership)
   const isV1 = isKeyspaceRole(role) && !(await cluster.policy()).hasKeyspaces
   const keyspace = await findKeyspace(cluster, { ...(isV1 && { keyspace: 'DEFAULT' }), ...flags })
   if (isKeyspaceRole(role) && keyspace === undefined)
@@ -132,9 +141,13 @@ async function revoke(cluster: AccessCluster, { keyspace }: AccessFlags, identit
     (role ?? each.role) === each.role && (keyspace === undefined || keyspace === each.keyspace?.name)
   const text = (await cluster.policy()).grants.get(identity) ?? ''
   const before = parseGrants(text)
+  const membership = await describeMembership(cluster, identity)
   // A mistyped name must not look like a successful revocation.
   if (before !== undefined && !before.some(isRevoked))
-    throw new CommandError('STRATAKV_ACCESS', `nothing to revoke: ${identity} has ${describeGrants(before)}`)
+    throw new CommandError(
+      'STRATAKV_ACCESS',
+      `nothing to revoke: ${membership ?? `${identity} has ${describeGrants(before)}`}`,
+    )
   const knowsToken = before?.some((each) => isRevoked(each) && (each.role === 'admin' || each.role === 'member'))
   let result: readonly Grant[] = []
   await change(cluster, () =>
@@ -144,9 +157,10 @@ async function revoke(cluster: AccessCluster, { keyspace }: AccessFlags, identit
     }),
   )
   print(`${identity} has ${describeGrants(result)}`)
+  if (membership !== undefined) throw new CommandError('STRATAKV_ACCESS', `not fully revoked: ${membership}`)
   if (!knowsToken) return
   await cluster.rotateToken().catch((cause) => {
-    const message = `${identity} may still know the dashboard token: another administrator must run \`stratakv dashboard token --new\``
+    const message = `${identity} may still know the dashboard token: run \`stratakv dashboard token --new\` with the certificate of a node or of another administrator`
     throw new CommandError('STRATAKV_ACCESS', message, { cause })
   })
   print('The dashboard token has been replaced.')
@@ -167,6 +181,8 @@ async function explainAccess(cluster: AccessCluster, flags: AccessFlags, identit
   const explanation = explain(policy, identity, operation, await findKeyspace(cluster, flags))
   if (explanation === undefined)
     throw flagValueError('the operation', operation, 'read, write, or an RPC or HTTP request that StrataKV serves')
+  const membership = await describeMembership(cluster, identity)
+  if (membership !== undefined) return print('allowed', `${membership}.`)
   print(explanation.isAllowed ? 'allowed' : 'denied', ...explanation.reasons)
   if (policy.mode !== 'enforce') print(`Nothing is enforced, because the mode is ${policy.mode ?? 'off'}.`)
   if (!explanation.isAllowed) process.exitCode = 1

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto'
 import { mkdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
@@ -37,6 +38,7 @@ export function certCommand(): Command {
       .option('--renew', 'replace the certificate and the key of this name')
       .action((names: string[], flags: CertFlags) =>
         withErrorReporting(async () => {
+          for (const each of names) await checkName(each, flags)
           for (const each of names) process.stdout.write(await issue(each, flags))
         }),
       )
@@ -62,14 +64,30 @@ export async function createCa({ dir, days }: CertFlags): Promise<string> {
   // During a rotation both authorities are trusted, and some TLS libraries tell them apart only by name.
   const commonName = `StrataKV CA ${systemRandom().uint32().toString(16)}`
   const request = { commonName, days: parseIntegerFlag('--days', days, 1, maxDays) }
+  await checkAbsent(dir, 'ca', 'use another --dir for a new CA')
   const { createAuthority } = await import('./certificates.ts')
   return save(dir, 'ca', await createAuthority(request), false)
 }
 
+async function checkName(name: string, { dir, host, renew }: CertFlags): Promise<void> {
+  if (!namePattern.test(name) || name.toLowerCase() === 'ca')
+    throw flagValueError('the name', name, 'up to 64 letters, digits and . _ @ -, and not "ca"')
+  const path = join(dir, `${name}.pem`)
+  const existing = await readFile(path)
+    .then((pem) => new X509Certificate(pem))
+    .catch(() => undefined)
+  if (existing?.subjectAltName !== undefined && host === undefined)
+    throw new CommandError('STRATAKV_KEY_FILE', `${path} is the certificate of a node: choose another name`)
+  if (!renew) await checkAbsent(dir, name, 'pass --renew to replace it')
+}
+
+async function checkAbsent(dir: string, name: string, advice: string): Promise<void> {
+  for (const path of [join(dir, `${name}.key`), join(dir, `${name}.pem`)])
+    if (await stat(path).catch(() => false)) throw new CommandError('STRATAKV_KEY_FILE', `${path} exists: ${advice}`)
+}
+
 /** Resolves to a line that reports the files. */
 export async function issue(commonName: string, { dir, days, host, renew = false }: CertFlags): Promise<string> {
-  if (!namePattern.test(commonName) || commonName.toLowerCase() === 'ca')
-    throw flagValueError('the name', commonName, 'up to 64 letters, digits and . _ @ -, and not "ca"')
   const hosts = host?.split(',')
   const invalidHost = hosts?.find((each) => each.includes('%') || !(isIP(each) || hostNamePattern.test(each)))
   if (invalidHost !== undefined)
@@ -91,11 +109,6 @@ async function save(dir: string, name: string, { cert, key, expiresAt }: Credent
     { path: join(dir, `${name}.key`), text: key, mode: 0o600 },
     { path: join(dir, `${name}.pem`), text: cert, mode: 0o644 },
   ]
-  for (const { path } of mayReplace ? [] : files) {
-    if ((await stat(path).catch(() => undefined)) === undefined) continue
-    const advice = name === 'ca' ? 'use another --dir for a new CA' : 'pass --renew to replace it'
-    throw new CommandError('STRATAKV_KEY_FILE', `${path} exists: ${advice}`)
-  }
   // `createPrivateFile` reports a failure.
   await mkdir(dir, { recursive: true, mode: 0o700 }).catch(() => {})
   for (const { path, text, mode } of files) {

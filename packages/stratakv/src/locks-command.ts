@@ -4,9 +4,11 @@ import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { readToken } from '@stratakv/server/internal'
 import type { LocksReport } from '@stratakv/status-server/internal/reports'
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
 import { CommandError } from './command-error.ts'
+import { connectDataClient } from './data/data-connection.ts'
+import { flagValueError } from './flag-value.ts'
 import { formatLocks, type StoreLocks } from './locks-format.ts'
 import { withErrorReporting } from './run-node.ts'
 import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
@@ -14,6 +16,7 @@ import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 interface LocksFlags extends SecurityFlags {
   readonly pd: string
   readonly json?: boolean
+  readonly abort?: string
 }
 
 /** Per-store request timeout. A store that times out is skipped. */
@@ -28,7 +31,22 @@ export function locksCommand(): Command {
     .option('--cert-path <file>', 'client certificate file for mutual TLS')
     .option('--key-path <file>', 'private key file of the client certificate')
     .option('--json', 'print one JSON object per store')
-    .action(showLocks)
+    .addOption(
+      new Option('--abort <keyspace>', 'abort all open transactions of a keyspace, and remove their locks').conflicts(
+        'json',
+      ),
+    )
+    .action((flags: LocksFlags) => (flags.abort === undefined ? showLocks(flags) : abortTransactions(flags)))
+}
+
+function abortTransactions(flags: LocksFlags): Promise<void> {
+  return withErrorReporting(async () => {
+    // A client without a keyspace would reach the locks of all.
+    if (flags.abort === '') throw flagValueError('--abort', '', 'the name of a keyspace')
+    await using client = await connectDataClient({ ...flags, keyspace: flags.abort! })
+    const { resolvedCount } = await client.resolveLocksBefore(await client.timestamp(), {}, { force: true })
+    process.stdout.write(`removed ${resolvedCount} ${resolvedCount === 1 ? 'lock' : 'locks'}\n`)
+  })
 }
 
 function showLocks(flags: LocksFlags): Promise<void> {

@@ -30,6 +30,7 @@ export async function preparePlaygroundAccess(directory: string) {
       await cluster.sync()
       return `  As app:     stratakv put city Ulm --pd ${pdAddress}${hasKeyspaces ? ' --keyspace app' : ''} ${flagsOf('app')}
   As admin:   stratakv access list --pd ${pdAddress} ${flagsOf('admin')}
+  Dashboard:  stratakv dashboard token --pd ${pdAddress} ${flagsOf('admin')}
   Add one:    stratakv cert client NAME --dir ${file('')}`
     },
   }

@@ -282,7 +282,7 @@ StrataKV is ready (cluster ${node.clusterId}${isTlsEnabled ? ', TLS' : ''})
   dashboard          ${dashboard ?? 'off'}
   data               ${dataLocation}${faults}
 
-${howToConnect ?? rawClients}
+${howToConnect ?? (isTlsEnabled ? '  Clients must connect with TLS.' : rawClients)}
 
 Press Ctrl-C to stop.
 `

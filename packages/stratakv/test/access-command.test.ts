@@ -77,6 +77,11 @@ it('grants, explains and revokes, and replaces a lost administrator', async () =
   )
   expect(await as('alice', 'access explain shop RawGet --keyspace DEFAULT')).toMatch(/^failed: denied\n/)
   expect(await as('alice', 'access revoke shpo')).toContain('nothing to revoke')
+  for (const line of ['grant node read --keyspace shop', 'revoke node'])
+    expect(await as('alice', `access ${line}`)).toMatch(/^failed: .*node is a member on/)
+  expect(await as('alice', 'access explain node write')).toMatch(/^allowed\nnode is a member on/)
+  expect(await run('access', 'list', '--pd', node.pdAddress)).toContain('may require TLS')
+  expect(await as('alice', 'locks --abort shop')).toBe('removed 0 locks\n')
 
   const token = await as('alice', 'dashboard token')
   await as('node', 'access grant bob admin')

@@ -26,7 +26,7 @@ interface Response {
   readonly regionError?: errorpb.Error | undefined
 }
 
-interface CommandOptions<Req, Res> extends Pick<Rule<Req, Res>, 'audit' | 'reject'> {
+interface CommandOptions<Req, Res> extends Partial<Pick<Rule<Req, Res>, 'roles' | 'audit' | 'reject'>> {
   /** TiDB's GC resolves the locks of the whole cluster. */
   readonly isUsedByGc?: boolean
   /**
@@ -164,10 +164,15 @@ export const commandRules: readonly MethodRule[] = [
     const isOpenV1 = request.endKey.length === 0 && (request.context?.apiVersion ?? 0) === APIVersion.V1
     return isOpenV1 && ownerOfKey(request.startKey) === tidbOwner ? tidbOwner : ownerOfRange(request)
   }),
-  command(tikv.coprocessor, 'read', (request) =>
-    request.tasks.length + request.versionedRanges.length + request.tableShardInfos.length > 0
-      ? noOwner
-      : ownerOfRanges(request.ranges.map(({ start, end }) => ({ startKey: start, endKey: end }))),
+  command(
+    tikv.coprocessor,
+    'read',
+    (request) =>
+      request.tasks.length + request.versionedRanges.length + request.tableShardInfos.length > 0
+        ? noOwner
+        : ownerOfRanges(request.ranges.map(({ start, end }) => ({ startKey: start, endKey: end }))),
+    // It evaluates the caller's expressions, and only on TiDB's rows, so tenants have no use for it.
+    { roles: ['admin', 'tidb', 'backup'] },
   ),
   command(tikv.readIndex, 'read', ranges, withStatus),
   command(tikv.mvccGetByKey, 'read', key),

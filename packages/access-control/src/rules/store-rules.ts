@@ -1,5 +1,5 @@
 import { changeDataMethods, deadlockMethods, healthMethods, tikvMethods as tikv } from '@stratakv/proto'
-import type { ChangeDataEvent, ChangeDataRequest } from '@stratakv/proto/cdcpb'
+import { Error as CdcError, ChangeDataEvent, type ChangeDataRequest, Event } from '@stratakv/proto/cdcpb'
 import { decodeBytes, MemcomparableError } from '@stratakv/wasm'
 import { level } from '../caller.ts'
 import { noOwner, type Owner, ownerOfRange, tidbOwner } from '../key-owner.ts'
@@ -22,11 +22,17 @@ function ownerOfSubscription({ startKey, endKey }: ChangeDataRequest): Owner {
 const changeFeed: Rule<ChangeDataRequest, ChangeDataEvent> = {
   roles: everyRole,
   limit: 'each range must be in one keyspace that the identity may read',
-  check(request, caller) {
+  check(request, caller, regions) {
     if (request.request?.case === 'deregister' || !caller.hasKeyspaces || caller.has('backup')) return undefined
     const owner = ownerOfSubscription(request)
     const isAllowed = owner === tidbOwner ? caller.has('tidb') : caller.levelOf(owner) > level.none
-    return isAllowed ? undefined : { denial: `it may not read ${describeOwner(owner)}` }
+    if (!isAllowed) return { denial: `it may not read ${describeOwner(owner)}` }
+    // Another region's resolved timestamps would show when its owner has open transactions. This is not a denial, because
+    // the client may only have a stale route.
+    const { regionId, requestId } = request
+    if (!caller.isConfined || regions.get(regionId)?.owner === owner) return undefined
+    const event = { case: 'error', value: CdcError.create({ regionNotFound: { regionId } }) } as const
+    return { response: ChangeDataEvent.create({ events: [Event.create({ regionId, requestId, event })] }) }
   },
   mask: (response, caller) => ({
     ...response,

@@ -118,12 +118,18 @@ export class ChangeLogWriter implements AsyncDisposable {
     return this.#file?.sizeBytes ?? 0
   }
 
-  /** Adds changes that are newer than all earlier ones. A key may have one change per timestamp. */
+  /**
+   * Adds changes that are newer than all earlier ones. A faulty client can commit a key twice at one timestamp. The last
+   * change is kept, as on the stores.
+   */
   async add(changes: readonly LoggedChange[]): Promise<void> {
     if (changes.length === 0) return
     this.#file ??= await this.#createFile()
     const pairs = changes.map(encodeChange).sort((left, right) => compareBytes(left.key, right.key))
-    for (const pair of pairs) await this.#file.add(pair)
+    for (const [index, pair] of pairs.entries()) {
+      const next = pairs[index + 1]
+      if (next === undefined || compareBytes(next.key, pair.key) !== 0) await this.#file.add(pair)
+    }
   }
 
   /** Durably declares that all changes up to `checkpoint.ts` have been added. */

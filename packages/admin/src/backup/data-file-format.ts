@@ -87,7 +87,7 @@ export function encodePairs(pairs: readonly Pair[], { canExpire }: PairEncoding 
     offset = putVarint(uncompressed, offset, key.length)
     offset = putVarint(uncompressed, offset, value.length)
     if (canExpire) {
-      view.setBigUint64(offset, BigInt(expiresAt), true)
+      view.setBigUint64(offset, BigInt(Math.min(expiresAt, Number.MAX_SAFE_INTEGER)), true)
       offset += expiryBytes
     }
     uncompressed.set(key, offset)

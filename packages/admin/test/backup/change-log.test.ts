@@ -50,6 +50,17 @@ async function restore(fs: FileSystem, target: MemoryCluster, options: object = 
 const contentOf = (cluster: MemoryCluster, ts = cluster.now()) => linesOf(cluster.pairsAt(ts))
 
 describe('a log of changes', () => {
+  it('keeps the last of two changes of a key at one timestamp', async () => {
+    const { source, disk, full, changes } = await createHistory(2)
+    const last = changes[1]!
+    await using writer = await ChangeLogWriter.open({ fs: disk, checksum }, location, emptyLog(full, full.ts))
+    await writer.add([{ ...last, value: Uint8Array.of(7) }, ...changes])
+    await writer.commit({ ...writer.log, ts: last.timestamp })
+    const target = new MemoryCluster(8n)
+    await restore(disk, target)
+    expect(contentOf(target)).toBe(contentOf(source))
+  })
+
   it('restores to timestamps on both sides of a page boundary', async () => {
     const { source, disk, full, changes, append } = await createHistory(105)
     await append(disk)

@@ -148,6 +148,15 @@ describe('a followed backup', () => {
     await expect(follow(source, at('live')).done).rejects.toThrow('file is missing')
   })
 
+  it('restores the longest TTL, from the scan and from the log', async () => {
+    const ttlSeconds = Number.MAX_SAFE_INTEGER
+    await source.raw.put('scanned', 'value', { ttlSeconds })
+    await backUp('full', { mode: 'raw' })
+    await source.raw.put('logged', 'value', { ttlSeconds })
+    await backUpCluster(source, at('changes'), { since: at('full') })
+    expect(await restored(at('changes'))).toEqual({ scanned: 'value', logged: 'value' })
+  })
+
   it('carries over raw deletions and TTLs', async () => {
     await source.raw.batchPut(['deleted', 'expired'].map((key) => ({ key, value: 'old' })))
     const follower = follow(source, at('log'), { mode: 'raw' })

@@ -41,7 +41,7 @@ export function extractKeyError(error: KeyError, startTs: Timestamp): StrataErro
   if (safePoint !== undefined) return new SnapshotTooOldError(startTs, BigInt(safePoint))
   if (abort !== '') return apiVersionMismatch(abort) ?? new KeyRejectedError(abort)
   const field = Object.entries(error).find(([, value]) => value !== undefined && value !== '')?.[0]
-  return new KeyRejectedError(`unexpected key error of kind ${field ?? 'unknown'}`)
+  return new KeyRejectedError(`unexpected key error of kind ${field ?? 'unknown'} for start ts ${startTs}`)
 }
 
 /** True if transaction `startTs` definitely had no effect and may succeed when retried with a newer start timestamp. */

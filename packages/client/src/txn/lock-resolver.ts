@@ -12,6 +12,7 @@ import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import { txnCommands } from './commands.ts'
+import { KeyRejectedError, ProtocolViolationError, TransactionRolledBackError } from './errors.ts'
 import { fetchTimestamp } from './fetch-timestamp.ts'
 import { extractKeyError } from './key-error.ts'
 import { LockRemover } from './lock-remover.ts'
@@ -141,6 +142,23 @@ export class LockResolver {
     return { resolved: locks.length - alive.length, alive }
   }
 
+  /** Like {@link resolve}, as if every TTL had expired. A lock that still remains is removed on its own. */
+  async resolveByForce(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): ReturnType<LockResolver['resolve']> {
+    await inParallel(locks, maxRequestsInFlight, async (lock) => {
+      const { key, lockVersion: startTs, minCommitTs } = lock
+      const child = scope.fork()
+      const resolveAs = (status: FinalTxnStatus) => this.#remover.resolveKeys(child, startTs, [key], status)
+      const resolving = this.resolve(child, [{ ...lock, lockTtl: 0 }])
+      if (await unlessViolation(resolving.then(({ resolved }) => resolved > 0))) return
+      if (await unlessViolation(resolveAs({ type: 'rolled-back' }).then(() => true))) return
+      // The key has a commit record of the same transaction.
+      let commitTs = await fetchTimestamp(this.#deps, child)
+      if (commitTs < minCommitTs) commitTs = minCommitTs
+      await resolveAs({ type: 'committed', commitTs })
+    })
+    return { resolved: locks.length, alive: [] }
+  }
+
   /** Commits or rolls back the locked keys, depending on the status of their transactions. */
   resolveFinished(scope: CallScope, finished: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
     return this.#remover.resolveFinished(scope, finished)
@@ -255,4 +273,13 @@ export class LockResolver {
     this.#resolvedCache.set(startTs, { primary, status })
     return status
   }
+}
+
+/** Resolves to false if the stores' responses contradict each other. An unavailable store is still an error. */
+function unlessViolation(attempt: Promise<boolean>): Promise<boolean> {
+  return attempt.catch((error) => {
+    const violations = [KeyRejectedError, ProtocolViolationError, TransactionRolledBackError]
+    if (violations.some((type) => error instanceof type)) return false
+    throw error
+  })
 }

@@ -11,6 +11,11 @@ import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 export interface ResolveLocksOptions extends TxnCallOptions {
   /** Number of locks fetched per request. Default: 1,024. */
   readonly pageSize?: number | undefined
+  /**
+   * Also aborts the transactions that are still alive, and removes locks that cannot be resolved because their client
+   * violated the protocol. Only the transactions of such a client can lose their atomicity. Default: false.
+   */
+  readonly force?: boolean | undefined
 }
 
 /** Matches the scan-lock limit of client-go's GC. */
@@ -86,7 +91,9 @@ export class ScanAndResolveLocks {
       await scope.backoff('txn-lock-fast', extractKeyError(response.error, this.#maxTs))
       return from
     }
-    const { resolved, alive } = await lockResolver.resolve(scope, response.locks)
+    const { resolved, alive } = this.#options.force
+      ? await lockResolver.resolveByForce(scope, response.locks)
+      : await lockResolver.resolve(scope, response.locks)
     this.#resolvedCount += resolved
     this.#aliveCount += alive.length
     for (const { lockVersion } of alive) {

@@ -36,6 +36,7 @@ export const validResolveLocksOptions = is.options<ResolveLocksOptions>({
   signal: is.abortSignal,
   // ScanLockRequest.limit has 32 bits.
   pageSize: is.integer(1, 2 ** 32 - 1),
+  force: is.boolean,
 })
 
 export const validTxnClientOptions = is.options<TxnClientOptions>({

@@ -103,7 +103,8 @@ export class DatumWriter {
 
   #reserve(size: number): Buffer {
     if (this.length + size > this.#buffer.length) {
-      const larger = Buffer.allocUnsafe(Math.max(this.length + size, 4 * Math.min(this.length, 2 ** 20) + this.length))
+      const growth = Math.max(size, 4 * Math.min(this.length, 2 ** 20), this.length >> 1)
+      const larger = Buffer.allocUnsafe(this.length + growth)
       this.#buffer.copy(larger, 0, 0, this.length)
       this.#buffer = larger
     }

@@ -1,4 +1,4 @@
-import { FieldBudget, type Random } from '@stratakv/core'
+import { FieldBudget, KiB, type Random } from '@stratakv/core'
 import { randomFraction } from '@stratakv/core/internal'
 import type { Steps } from '@stratakv/mvcc'
 import type { Request } from '@stratakv/proto/coprocessor'
@@ -27,6 +27,10 @@ const maxSketchSize = 100_000
 /** The approximate heap sizes of a hash in a sketch and of a value in a sample. */
 const hashBytes = 40
 const valueBytes = 200
+/** TiDB's limit on the columns of an index. */
+const maxGroupSize = 16
+/** A row that is larger than this while it is copied counts against the store's quota. */
+const smallRowBytes = KiB(256)
 
 /** A request of type 104, for statistics of version 2. TiDB builds the histograms itself, from the samples. */
 export function analyzeTask({ data, ranges }: Request, random: Random): Task {
@@ -57,6 +61,7 @@ function* sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Random): S
   // The statistics of the single columns come first, and then those of the indexes.
   const groups = [...columns.map((_, offset) => [offset]), ...columnGroups.map(({ columnOffsets }) => columnOffsets)]
   if (groups.flat().some((offset) => columns[offset] === undefined)) throw malformed('a column group is out of range')
+  if (groups.some(({ length }) => length > maxGroupSize)) throw malformed('a column group has too many columns')
   const statistics = groups.map((offsets) => ({
     offsets,
     nullCount: 0,
@@ -70,9 +75,18 @@ function* sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Random): S
   const visit = (key: Uint8Array, value: Uint8Array) => {
     row.load(key, value)
     if (loop.pairCount <= spec.sketchSize) loop.scan.charge(groups.length * hashBytes)
+    let rowBytes = 0
+    // A request can repeat a large column many times.
+    const countCopy = (bytes: number) => {
+      rowBytes += bytes
+      if (rowBytes < smallRowBytes) return
+      loop.scan.charge(rowBytes)
+      loop.scan.charge(-rowBytes)
+    }
     const values = columns.map(({ read, collation }) => {
       const cell = read()
       writer.cell(cell)
+      countCopy(writer.length)
       const datum = writer.take()
       if (collation === undefined || cell.flag === flag.null) return { datum, identity: datum }
       writer.string(collation.key(cell.string()))
@@ -83,6 +97,7 @@ function* sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Random): S
         group.size += values[offset]!.datum.length - 1
         writer.raw(values[offset]!.identity)
       }
+      countCopy(writer.length)
       if (writer.length === 1) group.nullCount++
       else group.sketch.add(writer.view())
       writer.length = 0

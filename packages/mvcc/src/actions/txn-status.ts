@@ -108,8 +108,9 @@ function* checkExistingLock(
   }
   let updatedLock = lock
   // If the lock's `minCommitTs` is 0, its client cannot handle a pushed `minCommitTs` at commit time, so it is not
-  // pushed.
-  if (lock.minCommitTs !== 0n && callerStartTs !== maxTimestamp && callerStartTs >= lock.minCommitTs) {
+  // pushed. Neither is a secondary's: its transaction may have committed, and it could then never follow.
+  const canBePushed = lock.minCommitTs !== 0n && isEncodedFrom(key, lock.primary)
+  if (canBePushed && callerStartTs !== maxTimestamp && callerStartTs >= lock.minCommitTs) {
     const afterCallerTs = callerStartTs + 1n
     updatedLock = { ...lock, minCommitTs: afterCallerTs > currentTs ? afterCallerTs : currentTs }
     txn.putLock(key, updatedLock)

@@ -32,6 +32,7 @@ import { type BaseContext, createPart, type Parts } from '../parts/parts.ts'
 import { DisposalStack } from './disposal-stack.ts'
 import { CompositionError, startupError } from './errors.ts'
 import { redactingLogger } from './log-redaction.ts'
+import { samplingLogger } from './log-sampling.ts'
 
 /** The options that storage nodes and standalone PD nodes share. */
 export interface NodeOptions {
@@ -134,7 +135,7 @@ export async function withRuntime<T>(
     const telemetry = await createTelemetry(parts, { ...base, clock }, options.processMetrics ?? false)
     const memory = new MemoryTracker(logger)
     memory.track(() => [{ owner: 'wasm', space: 'native', bytes: linearMemoryBytes() }])
-    const shared = { ...base, clock, random, telemetry, memory }
+    const shared = { ...base, logger: samplingLogger(logger, clock), clock, random, telemetry, memory }
     const isMemory = values['storage.engine'] === 'memory'
     let logBackend = () => {}
     const fileSystem = await createPart(parts, 'fileSystem', shared, async () => {

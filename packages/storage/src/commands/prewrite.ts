@@ -130,13 +130,23 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
     firstKey: request.mutations[0]?.key,
     context: request.context,
     keys: mutations.map(({ key }) => key),
-    extraWriteBytes: mutations.reduce((sum, { value }) => sum + value.length + request.primary.length, 0),
+    extraWriteBytes: mutations.reduce(
+      (sum, { value }) => sum + value.length + request.primary.length,
+      secondariesBytes(request),
+    ),
     processWrite: (reader, env) => new Prewriter(request, mutations, env).processWrite(reader),
   })
   if (request.tryOnePhase || request.asyncCommitSecondaries !== undefined) {
     command.commitWaitTs = ({ minCommitTs, onePhaseCommitTs }) => commitWaitTs(request, onePhaseCommitTs || minCommitTs)
   }
   return command
+}
+
+/** The primary's lock lists the secondaries, and is written as often as the request repeats the primary. */
+function secondariesBytes({ asyncCommitSecondaries = [], mutations, primary }: PrewriteRequest): number {
+  if (asyncCommitSecondaries.length === 0) return 0
+  const listBytes = asyncCommitSecondaries.reduce((sum, key) => sum + key.length + 1, 0)
+  return listBytes * mutations.filter(({ key }) => equalBytes(key, primary)).length
 }
 
 /** The lowest commit timestamp that the request itself allows, ignoring `max_ts`. */

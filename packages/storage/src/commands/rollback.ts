@@ -4,7 +4,7 @@ import type { WriteCommand } from '../command.ts'
 import type { RequestContext } from '../request.ts'
 import { CommandYielder } from './command-yielder.ts'
 import { scanAndResolveLocksCommand } from './scan-and-resolve-locks.ts'
-import { finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.ts'
+import { checkForeignRollback, finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.ts'
 
 export interface BatchRollbackRequest {
   readonly context: RequestContext
@@ -72,6 +72,7 @@ export function cleanupCommand(request: CleanupRequest): WriteCommand<CleanupRes
         if (!(error instanceof CommittedError)) throw error
         return finalResult([], { commitTs: error.commitTs })
       }
+      yield* checkForeignRollback(txn, key, request.context, env)
       return resultWithReleasedLocks(txn, 0n, { commitTs: 0n })
     },
   })

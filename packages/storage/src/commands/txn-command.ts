@@ -1,5 +1,13 @@
-import type { KeyChange, KvSnapshot, MaybePromise, MemoryLocks, Timestamp, WritePurpose } from '@stratakv/core'
-import { type MvccReader, type MvccTxn, type Steps, withReader } from '@stratakv/mvcc'
+import {
+  type KeyChange,
+  type KvSnapshot,
+  MaxTimestampNotSyncedError,
+  type MaybePromise,
+  type MemoryLocks,
+  type Timestamp,
+  type WritePurpose,
+} from '@stratakv/core'
+import { MvccKeyTooLargeError, type MvccReader, type MvccTxn, type Steps, wait, withReader } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import { checkKeyInRegion } from '../region-snapshot.ts'
 import type { RequestContext } from '../request.ts'
@@ -62,4 +70,22 @@ export function resultWithReleasedLocks<R>(
   response: R,
 ): WriteResult<R> {
   return { changes, response, released: [{ startTs, commitTs, changes }] }
+}
+
+/**
+ * Checks the rollback record that a client writes for another's transaction, on a key that it has not locked. One in the
+ * future would make every write of the key conflict, and GC would never remove it.
+ * @throws MvccKeyTooLargeError; MaxTimestampNotSyncedError if PD does not confirm the start timestamp
+ */
+export function* checkForeignRollback(
+  { startTs, changes }: MvccTxn,
+  key: Uint8Array,
+  { kv }: RequestContext,
+  { concurrency: { maxTsBound }, maxKeyBytes }: CommandEnv,
+): Steps<void> {
+  const isUnlocking = changes.some(({ type, cf }) => type === 'delete' && cf === 'lock')
+  if (isUnlocking || !changes.some(({ cf }) => cf === 'write')) return
+  if (key.length > maxKeyBytes) throw new MvccKeyTooLargeError(key.length, maxKeyBytes)
+  if (startTs > maxTsBound.limit) yield* wait(maxTsBound.refresh())
+  if (startTs > maxTsBound.limit) throw new MaxTimestampNotSyncedError(kv.regionId)
 }

@@ -15,7 +15,7 @@ import { responseTooLargeError } from '../errors.ts'
 import type { RequestContext } from '../request.ts'
 import { lockInfoBytes, maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
-import { finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.ts'
+import { checkForeignRollback, finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.ts'
 
 export interface CheckTxnStatusRequest {
   readonly context: RequestContext
@@ -63,6 +63,7 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
       const effectiveRequest = mayPushMinCommitTs && exceedsMaxTsLimit() ? { ...request, callerStartTs: 0n } : request
       const txn = new MvccTxn(lockTs)
       const status = yield* checkTxnStatus(reader, txn, key, effectiveRequest)
+      yield* checkForeignRollback(txn, key, request.context, env)
       return resultWithReleasedLocks(txn, 0n, status)
     },
   })
@@ -102,7 +103,10 @@ export function checkSecondaryLocksCommand(
       const yielder = new CommandYielder(env.clock)
       for (const key of keys) {
         const status = yield* checkSecondaryLock(reader, txn, key)
-        if (status.type !== 'locked') return resultWithReleasedLocks(txn, 0n, status)
+        if (status.type !== 'locked') {
+          yield* checkForeignRollback(txn, key, request.context, env)
+          return resultWithReleasedLocks(txn, 0n, status)
+        }
         lockBytes += lockInfoBytes(status.lock)
         if (lockBytes > maxCommandResponseBytes) throw responseTooLargeError(maxCommandResponseBytes)
         locks.push(status.lock)

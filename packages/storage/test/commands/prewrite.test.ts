@@ -239,6 +239,11 @@ describe('async commit', () => {
     expect(runner.concurrency.lockedKeyCount()).toBe(0)
   })
 
+  it('counts the secondaries in its write size as often as the primary is repeated', () => {
+    const request = prewriteRequest(5n, Array(100).fill(put('a')), { asyncCommitSecondaries: [new Uint8Array(1000)] })
+    expect(prewriteCommand({ ...request, primary: bytes('a') }).writeBytes).toBeGreaterThan(100_000)
+  })
+
   it('accepts a duplicate key', async () => {
     const runner = new CommandRunner()
     expect(await prewrite(runner, 5n, [put('a', '1'), put('a', '2')], secondaries)).toMatchObject({ minCommitTs: 6n })
