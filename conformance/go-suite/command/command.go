@@ -64,7 +64,7 @@ func Main(rev revision.Revision) {
 		os.Exit(2)
 	}
 	if *quiet {
-		log.ReplaceGlobals(zap.NewNop(), &log.ZapProperties{})
+		log.ReplaceGlobals(zap.NewNop(), &log.ZapProperties{Level: zap.NewAtomicLevel()})
 	}
 	config.UpdateGlobal(func(conf *config.Config) {
 		conf.EnableForwarding = *forwarding
