@@ -10,14 +10,14 @@ import { Credentials } from '../credentials.ts'
 import { poll } from '../poll.ts'
 import { StrataNode } from '../strata-node.ts'
 import { check, type TidbSuite } from './suite.ts'
-import { maxGcRoundMs, TidbGcLog } from './tidb-gc.ts'
+import { makeGcDue, maxGcRoundMs, TidbGcLog } from './tidb-gc.ts'
 import { TidbServer } from './tidb-server.ts'
 
 /** What TiDB needs beyond reading and writing rows: DDL, splits, placement rules, labels and its system tables. */
 const statements = [
   'CREATE TABLE t (id INT PRIMARY KEY, v INT) PARTITION BY HASH(id) PARTITIONS 2',
   'INSERT INTO t VALUES (1, 1), (2, 2), (3, 3)',
-  'SPLIT TABLE t BETWEEN (0) AND (100) REGIONS 4',
+  'SPLIT TABLE t BETWEEN (0) AND (100000) REGIONS 4',
   'ALTER TABLE t ADD INDEX (v)',
   'BEGIN PESSIMISTIC',
   'UPDATE t SET v = v + 1',
@@ -62,7 +62,10 @@ export const accessSuite: TidbSuite = {
         for (const statement of statements) await session.query(statement)
       })
       await check(reporter, 'access/gc', () =>
-        poll(systemClock(), maxGcRoundMs, 'TiDB has not run GC', () => assert(completed.length > 0)),
+        poll(systemClock(), maxGcRoundMs, 'TiDB has not run GC', async () => {
+          await makeGcDue(session)
+          assert(completed.length > 0)
+        }),
       )
       await check(reporter, 'access/no-denials', async () => assert.deepEqual(await readDenials(node), []))
     } finally {

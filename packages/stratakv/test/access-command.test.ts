@@ -8,6 +8,7 @@ import { StorageNode } from '@stratakv/server'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { standardModules } from '../src/node-modules.ts'
 import { bundleCli } from './support/command-bundle.ts'
+import { NodeProcess } from './support/node-process.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'stratakv-access-'))
 const pathOf = (name: string) => join(cwd, 'tls', name)
@@ -141,4 +142,14 @@ it('warns before a certificate expires', async () => {
     timeoutMs: 60_000,
   })
   expect(text).toMatch(/^stratakv_certificate_expiry_timestamp_seconds\{certificate="node"\} \d{10}$/m)
+})
+
+it('sets up a playground, whose banner has commands that work, but not the dashboard token', async () => {
+  const flags = ['--access-control', '--memory', '--base-port', '0']
+  await using playground = await NodeProcess.start({ command: await bundleCli(), subcommand: 'playground', flags })
+  const runLine = (label: string) =>
+    run(...new RegExp(`${label}: +stratakv (.*)`).exec(playground.banner)![1]!.split(' '))
+  expect(await runLine('As app')).toBe('')
+  expect(await runLine('As admin')).toMatch(/^app +write +app$/m)
+  expect(playground.banner).not.toContain((await runLine('Dashboard')).trim())
 })
