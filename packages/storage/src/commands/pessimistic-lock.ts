@@ -28,7 +28,7 @@ import { responseTooLargeError } from '../errors.ts'
 import type { RequestContext } from '../request.ts'
 import { maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
-import { finalResult, txnCommand } from './txn-command.ts'
+import { checkReferencedKey, finalResult, txnCommand } from './txn-command.ts'
 
 /**
  * Where locks are stored and when the client gets its response. In TiKV 6.1, `pipelined` and `inMemory` default to
@@ -181,6 +181,7 @@ function checkRequest(
   }
   if (allowsConflict && keys.length !== 1)
     throw new InvalidTxnRequestError(`WakeUpModeForceLock requires exactly one key, got ${keys.length}`)
+  checkReferencedKey(primary, env)
   for (const key of keys) if (key.length > env.maxKeyBytes) throw new MvccKeyTooLargeError(key.length, env.maxKeyBytes)
 }
 

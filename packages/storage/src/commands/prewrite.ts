@@ -28,7 +28,7 @@ import type { KeyGuard } from '../concurrency-manager.ts'
 import type { RequestContext } from '../request.ts'
 import { lockInfoBytes, maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
-import { txnCommand } from './txn-command.ts'
+import { checkReferencedKey, txnCommand } from './txn-command.ts'
 
 export interface Mutation {
   readonly kind: MutationKind
@@ -209,6 +209,8 @@ class Prewriter implements TxnConcurrencyControl {
     for (const { key } of this.mutations) {
       if (key.length > this.env.maxKeyBytes) throw new MvccKeyTooLargeError(key.length, this.env.maxKeyBytes)
     }
+    checkReferencedKey(this.request.primary, this.env)
+    for (const key of this.secondaries ?? []) checkReferencedKey(key, this.env)
     const refreshed = this.refreshMaxTsBound()
     if (refreshed !== undefined) yield refreshed
     this.checkMaxTsSynced()

@@ -7,7 +7,15 @@ import {
   type Timestamp,
   type WritePurpose,
 } from '@stratakv/core'
-import { MvccKeyTooLargeError, type MvccReader, type MvccTxn, type Steps, wait, withReader } from '@stratakv/mvcc'
+import {
+  encodeKey,
+  MvccKeyTooLargeError,
+  type MvccReader,
+  type MvccTxn,
+  type Steps,
+  wait,
+  withReader,
+} from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import { checkKeyInRegion } from '../region-snapshot.ts'
 import type { RequestContext } from '../request.ts'
@@ -88,4 +96,15 @@ export function* checkForeignRollback(
   if (key.length > maxKeyBytes) throw new MvccKeyTooLargeError(key.length, maxKeyBytes)
   if (startTs > maxTsBound.limit) yield* wait(maxTsBound.refresh())
   if (startTs > maxTsBound.limit) throw new MaxTimestampNotSyncedError(kv.regionId)
+}
+
+/**
+ * Checks an unencoded key that a lock refers to. A resolver could not roll the transaction back on one that is too large.
+ * @throws MvccKeyTooLargeError
+ */
+export function checkReferencedKey(key: Uint8Array, { maxKeyBytes }: CommandEnv): void {
+  // Encoding adds less than this, so most keys need not be encoded.
+  if (2 * key.length + 9 <= maxKeyBytes) return
+  const { length } = encodeKey(key)
+  if (length > maxKeyBytes) throw new MvccKeyTooLargeError(length, maxKeyBytes)
 }

@@ -81,6 +81,9 @@ describe('prewrite', () => {
     const attempt = prewrite(runner, 5n, [put('a'), put('x'.repeat(16))])
     await expect(attempt).rejects.toMatchObject({ code: 'MVCC_KEY_TOO_LARGE', keyBytes: 27, limitBytes: 18 })
     await expect(prewrite(runner, 5n, [put('x'.repeat(16))])).rejects.toBeInstanceOf(MvccKeyTooLargeError)
+    const long = bytes('x'.repeat(16))
+    for (const fields of [{ primary: long }, { asyncCommitSecondaries: [long] }])
+      await expect(prewrite(runner, 5n, [put('b')], fields)).rejects.toBeInstanceOf(MvccKeyTooLargeError)
   })
 
   it('rejects keys of another region', async () => {
