@@ -188,8 +188,9 @@ describe('a tenant cannot', () => {
       resolvedCount: 0,
       aliveCount: 0,
     })
-    const left = await (await admin.snapshot()).scan(range).toArray()
-    expect(left.map(({ key }) => text(key))).toEqual(['stuck-d', 'stuck-e', 'stuck-f'])
+    const left = []
+    for await (const { key } of (await admin.snapshot()).scan(range)) left.push(text(key))
+    expect(left).toEqual(['stuck-d', 'stuck-e', 'stuck-f'])
   })
 
   it("abort another tenant's transaction with a forged deadlock", async () => {

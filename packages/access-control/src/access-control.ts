@@ -143,15 +143,18 @@ async function ownIdentity(certPath: string): Promise<string> {
 }
 
 function openAuditLog({ config, clock, dataDir, logger, defer }: Context): AuditLog {
-  const name = config.current['security.audit-log.filename']
+  const configKey = 'security.audit-log.filename'
+  const name = config.current[configKey]
   const path = isAbsolute(name) ? name : name && dataDir && join(dataDir, name)
   const maxSizeBytes = config.current['security.audit-log.max-size']
   const maxBackupCount = config.current['security.audit-log.max-backups']
-  const output = path ? createRotatingOutput({ clock }, { path, maxSizeBytes, maxBackupCount, maxDays: 0 }) : undefined
+  const output = path
+    ? createRotatingOutput({ clock }, { path, maxSizeBytes, maxBackupCount, maxDays: 0, configKey })
+    : undefined
   const audit = new AuditLog({
     clock,
     write({ time, ...fields }) {
-      if (output === undefined) logger.warn('audit', fields)
+      if (output === undefined) logger.warn('audit', { ...fields, component: 'audit' })
       else output.write(`${JSON.stringify({ time, ...fields })}\n`)
     },
   })

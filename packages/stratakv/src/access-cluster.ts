@@ -83,7 +83,7 @@ export class AccessCluster implements AsyncDisposable {
   async nodesThatTrust(identity: string): Promise<string[]> {
     const request = { service: `${probeService}/${identity}` }
     const ask = (address: string) =>
-      this.#rpc.unary(address, healthMethods.check, request, { timeoutMs: probeTimeoutMs }).then(
+      Promise.resolve(this.#rpc.unary(address, healthMethods.check, request, { timeoutMs: probeTimeoutMs })).then(
         ({ status }) => (status === ServingStatus.SERVING ? [address] : []),
         () => [],
       )

@@ -20,9 +20,9 @@ export interface LogFileOptions {
 export class LogFileError extends StrataError {
   readonly code = 'SERVER_LOG_FILE'
   readonly path: string
-  constructor(path: string, options: { readonly cause: unknown }) {
+  constructor(path: string, options: { readonly cause: unknown }, configKey = 'log.file.filename') {
     const reason = errorMessage(options.cause)
-    super(`cannot write the log file ${path}: ${reason}`, options)
+    super(`${configKey}: cannot write ${path}: ${reason}`, options)
     this.path = path
   }
 }
@@ -66,7 +66,7 @@ export function createFdOutput(fd: number): LogOutput {
  */
 export function createRotatingOutput(
   { clock }: { readonly clock: Clock },
-  options: LogFileOptions,
+  options: LogFileOptions & { readonly configKey?: string },
 ): LogOutput & { close(): void } {
   const { path, maxSizeBytes } = options
   let destination: Destination
@@ -75,7 +75,7 @@ export function createRotatingOutput(
     destination = openDestination({ dest: path, mkdir: true })
     sizeBytes = statSync(path).size
   } catch (cause) {
-    throw new LogFileError(path, { cause })
+    throw new LogFileError(path, { cause }, options.configKey)
   }
   /** Timestamp in the name of the last rotated file. The next one is always later, so names never collide. */
   let lastRotationMs = 0

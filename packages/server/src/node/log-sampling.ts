@@ -17,6 +17,8 @@ export function samplingLogger(logger: Logger, clock: Pick<Clock, 'now'>): Logge
     error: logger.error.bind(logger),
     ...(logger.setLevel && { setLevel: logger.setLevel.bind(logger) }),
     warn(message, fields) {
+      // Without a file, the audit log goes here. It limits its own denials, and must lose nothing else.
+      if (fields?.component === 'audit') return logger.warn(message, fields)
       const now = clock.now()
       if (now >= windowEndsAt) [previousCounts, counts, windowEndsAt] = [counts, new Map(), now + windowMs]
       const count = (counts.get(message) ?? 0) + 1
