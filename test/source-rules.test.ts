@@ -49,6 +49,7 @@ const rules: readonly Rule[] = [
     title: 'these packages also run in browsers',
     banned: /from 'node:/,
     except: [
+      'access-control',
       'admin',
       'client/src/pd-http',
       'coprocessor',

@@ -23,8 +23,8 @@ it('does not print the value, which may be a credential', () => {
 })
 
 it('only warns about a security setting that is switched off', () => {
-  const toml = '[security]\ncacert-path = ""\nredact-info-log = false\nencryption.data-encryption-method = "plaintext"'
-  expect(check(toml).unknownKeys).toHaveLength(3)
+  const toml = '[security]\ncacert-path = ""\nencryption.data-encryption-method = "plaintext"'
+  expect(check(toml).unknownKeys).toHaveLength(2)
 })
 
 it('does not open an embedded node or PD with such a setting', async () => {

@@ -71,7 +71,10 @@ describe('a running cluster', () => {
   })
 
   it('has every metric, label and value that the dashboard and the alerts query', { tags: 'long' }, async () => {
-    const queries = [...panelQueries, ...rules.map(({ expr }) => expr)]
+    // These nodes have no TLS. access-command.test.ts checks the metric of the certificates.
+    const queries = [...panelQueries, ...rules.map(({ expr }) => expr)].filter(
+      (query) => !query.startsWith('stratakv_certificate_expiry_timestamp_seconds '),
+    )
     const unmatched = async () => {
       await work(nodes[0]!.pd, nodes[0]!.store)
       const samples = recorded(await samplesOf(nodes))
