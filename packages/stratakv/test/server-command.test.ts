@@ -235,7 +235,7 @@ describe('shutdown', () => {
       )
       node.signal('SIGTERM')
       await node.logged('SIGTERM: shutting down')
-      expect((await node.stop(second)).code).toBe(code)
+      expect(await node.stop(second)).toMatchObject({ code, signal: null })
     }
   })
 })

@@ -55,6 +55,12 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
     if (profile === undefined) throw new ProfilerError('PROFILER_CPU_UNAVAILABLE', 'the inspector returned no profile')
     return profile
   }
+  const close = () => {
+    process.off('exit', close)
+    session.disconnect()
+  }
+  // `process.exit` frees the platform that V8's sampling thread uses, and that thread would then crash the process.
+  process.on('exit', close)
   return {
     begin() {
       const name = `${namePrefix} ${startedCount++}`
@@ -62,9 +68,7 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
       beginRecording(inspector.console, name)
       return { end: () => end(name) }
     },
-    close() {
-      session.disconnect()
-    },
+    close,
   }
 }
 

@@ -6,13 +6,13 @@ import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import { expect, it } from 'vitest'
 
-// Runs in a separate process, because the bugs under test crash the process.
-it('starts, profiles and stops 200 workers', { tags: ['long'] }, async () => {
+/** Runs the first script in a separate process, because the bugs under test crash the process. Returns what it prints. */
+async function runChild(...names: string[]): Promise<unknown> {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-workers-'))
   try {
     // Loading only the files that the workers need is faster than loading everything 200 times.
     await build({
-      entryPoints: ['many-workers', 'burning-worker'].map((name) => join(import.meta.dirname, 'child', `${name}.ts`)),
+      entryPoints: names.map((name) => join(import.meta.dirname, 'child', `${name}.ts`)),
       outdir: directory,
       bundle: true,
       platform: 'node',
@@ -23,9 +23,17 @@ it('starts, profiles and stops 200 workers', { tags: ['long'] }, async () => {
       logLevel: 'warning',
     })
     await writeFile(join(directory, 'package.json'), '{"type":"module"}')
-    const { stdout } = await promisify(execFile)(process.execPath, [join(directory, 'many-workers.js')])
-    expect(JSON.parse(stdout)).toEqual({ endedCount: 200, hasWork: true })
+    const { stdout } = await promisify(execFile)(process.execPath, [join(directory, `${names[0]}.js`)])
+    return JSON.parse(stdout)
   } finally {
     await rm(directory, { recursive: true })
   }
+}
+
+it('starts, profiles and stops 200 workers', { tags: ['long'] }, async () => {
+  expect(await runChild('many-workers', 'burning-worker')).toEqual({ endedCount: 200, hasWork: true })
+})
+
+it.runIf(process.platform === 'linux')('ends the sampling thread before the process exits', async () => {
+  expect(await runChild('exiting')).toEqual({ before: 1, after: 0 })
 })
