@@ -10,8 +10,17 @@ import { anyPorts } from '../support/test-node.ts'
 
 const pairs = Array.from({ length: 1000 }, (_, index) => ({ key: `key ${1000 + index}`, value: randomBytes(500) }))
 
-async function corruptLargestTable(parent: string): Promise<string> {
+async function corruptLargestTable(node: StorageNode, parent: string): Promise<string> {
   const enginePath = await findDatabaseDirectory(parent)
+  await node.store.raftStore.awaitApplied()
+  // A table keeps its sequence numbers while an older snapshot is open. RocksDB then rewrites it by itself, and could
+  // replace the damaged file with an intact one.
+  const compact = async () => {
+    await node.store.engine.compactRange!('default', new Uint8Array(), new Uint8Array())
+    const log = await readFile(join(enginePath, 'LOG'), 'utf8')
+    return [...log.matchAll(/"cf_name": "default".*"table_file_creation".*?"largest_seqno": (\d+)/g)].at(-1)?.[1]
+  }
+  await expect.poll(compact).toBe('0')
   const paths = (await readdir(enginePath))
     .filter((name) => name.endsWith('.sst'))
     .map((name) => join(enginePath, name))
@@ -38,12 +47,10 @@ it('a store with a corrupt block stops, the others keep serving, and an empty st
     return node
   }
   await using first = await start('first')
+  await first.raw.batchPut(pairs)
   await using second = await start('second')
   await using _third = await start('third')
-  await first.raw.batchPut(pairs)
-  await first.store.raftStore.awaitApplied()
-  await first.store.engine.compactRange!('default', new Uint8Array(), new Uint8Array())
-  const table = await corruptLargestTable(join(directory.path, 'first', 'kv'))
+  const table = await corruptLargestTable(first, join(directory.path, 'first', 'kv'))
   const readAll = async (node: StorageNode) => {
     const values = await node.raw.batchGet(pairs.map(({ key }) => key))
     return values.every((value, index) => value !== undefined && pairs[index]!.value.equals(value))
@@ -76,9 +83,7 @@ it('a store does not send corrupt data in a snapshot', { tags: 'long' }, async (
   await using first = await StorageNode.open({ dataDir: directory.path, config })
   const { pd } = await first.serve()
   await first.raw.batchPut(pairs)
-  await first.store.raftStore.awaitApplied()
-  await first.store.engine.compactRange!('default', new Uint8Array(), new Uint8Array())
-  await corruptLargestTable(join(directory.path, 'kv'))
+  await corruptLargestTable(first, join(directory.path, 'kv'))
   await using second = await StorageNode.open({ config: { ...config, ...inMemory, 'pd.endpoints': [pd] } })
   await second.serve()
   await first.store.engine.corrupted
