@@ -5,7 +5,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { readdirSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { bytesCodec, DiskFullError, open, SnapshotTooOldError } from '@stratakv/kv'
 import { StorageNode } from '@stratakv/server'
@@ -20,7 +20,7 @@ afterEach(() => void vi.useRealTimers())
 function filesOf(directory: string) {
   return readdirSync(directory, { recursive: true, encoding: 'utf8' }).flatMap((name) => {
     const file = statSync(join(directory, name), { throwIfNoEntry: false })
-    return file ? [{ name, size: file.size, mtimeMs: file.mtimeMs }] : []
+    return file?.isFile() ? [{ name, size: file.size, mtimeMs: file.mtimeMs }] : []
   })
 }
 
@@ -76,9 +76,11 @@ it('writes nothing while it is idle, and still deletes a key when it expires', a
   await changes
   // The Raft log is compacted once more, within 20 s.
   await sleep(30_000)
-  const before = filesOf(directory)
+  // RocksDB logs statistics every ten minutes, first at a time that depends on how many databases the process has opened.
+  const dataFiles = () => filesOf(directory).filter(({ name }) => !basename(name).startsWith('LOG'))
+  const before = dataFiles()
   await sleep(25_000)
-  expect(filesOf(directory)).toEqual(before)
+  expect(dataFiles()).toEqual(before)
   const deleted = collect(db.watch(), 1)
   await db.get(['session'])
   vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + dayMs })
