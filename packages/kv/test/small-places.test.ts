@@ -20,7 +20,7 @@ afterEach(() => void vi.useRealTimers())
 function filesOf(directory: string) {
   return readdirSync(directory, { recursive: true, encoding: 'utf8' }).flatMap((name) => {
     const file = statSync(join(directory, name), { throwIfNoEntry: false })
-    return file?.isFile() ? [{ name, size: file.size, mtimeMs: file.mtimeMs }] : []
+    return file ? [{ name, size: file.size, mtimeMs: file.mtimeMs }] : []
   })
 }
 
