@@ -29,6 +29,13 @@ export interface PdRebuildOptions extends StoppedStoreOptions {
   readonly minId?: number | undefined
   /** A timestamp that the old PD is known to have issued. */
   readonly minTimestamp?: Timestamp | undefined
+  /**
+   * What to do if a survivor's data or clock, or `minTimestamp`, is over a minute ahead of both this machine's clock and
+   * the surviving PD members. `accept` moves the cluster's time there for good, so TTLs expire and GC removes history
+   * early. `ignore` does not, so versions at those timestamps stay invisible and block writes of their keys until then;
+   * `minTimestamp` still applies. Default: the rebuild fails with ADMIN_RECOVERY.
+   */
+  readonly futureTimestamps?: 'accept' | 'ignore' | undefined
   /** Decides whether the plan is carried out. All directories stay locked meanwhile. Return false for a dry run. */
   readonly confirm: (plan: PdRebuildPlan) => boolean | Promise<boolean>
 }
@@ -66,6 +73,9 @@ const idMargin = 100_000_000
  */
 const timestampMarginMs = 30_000
 
+/** The cluster's time cannot be set back, so only the operator can decide to move it further ahead than this. */
+const maxTimeJumpMs = 60_000
+
 const probeTimeoutMs = 2000
 
 const optionsCheck = is.options<PdRebuildOptions>({
@@ -81,6 +91,7 @@ const optionsCheck = is.options<PdRebuildOptions>({
   ),
   minId: is.integer(0, 2 ** 52),
   minTimestamp: is.satisfying('a bigint below 2^63', (value) => !is.uint64(value) && (value as bigint) < 2n ** 63n),
+  futureTimestamps: is.oneOf('accept', 'ignore'),
   confirm: is.function,
 })
 
@@ -202,11 +213,7 @@ function planRebuild(deps: ReturnType<typeof systemDeps>, surveys: readonly Surv
   const clusterId = commonClusterId(surveys)
   const newest = members.toSorted(byPosition).at(-1)
   const highest = (values: readonly number[]) => values.reduce((left, right) => Math.max(left, right), 0)
-  const knownMs = highest([
-    ...[...stores, ...members].map(({ highestTimestampMs }) => highestTimestampMs),
-    ...surveys.map(({ clockMs }) => clockMs),
-    physicalMs(options.minTimestamp ?? 0n),
-  ])
+  const { knownMs, warnings: timeWarnings } = findClusterTime(deps.clock.unixMs(), surveys, options)
   const timestampFloorMs = knownMs + timestampMarginMs
   // The cluster's age grows from one rebuild to the next, so ids do not repeat even if PD is lost again before any
   // store has recorded a new one. The upper half of a cluster id is its creation time in seconds.
@@ -225,13 +232,7 @@ function planRebuild(deps: ReturnType<typeof systemDeps>, surveys: readonly Surv
     },
     deps.random,
   )
-  const warnings = surveys.flatMap((survey) => survey.warnings)
-  const aheadSeconds = Math.round((knownMs - deps.clock.unixMs()) / 1000)
-  if (aheadSeconds > 60) {
-    warnings.push(
-      `The survivors' timestamps or clocks are ${aheadSeconds} s ahead of this machine's clock. Correct it before you start PD: no lock expires until it has caught up.`,
-    )
-  }
+  const warnings = [...surveys.flatMap((survey) => survey.warnings), ...timeWarnings]
   const surveyedStores = [...new Set(stores.map(({ storeId }) => storeId))].sort((left, right) => left - right)
   const plan = {
     clusterId,
@@ -246,6 +247,36 @@ function planRebuild(deps: ReturnType<typeof systemDeps>, surveys: readonly Surv
     addedKeyspaces: rebuilt.addedKeyspaces.map(({ id, name }) => ({ id, name })),
   }
   return { plan, rebuilt }
+}
+
+/** Finds the latest time that the old PD may have reached, in Unix ms. @throws ADMIN_RECOVERY */
+function findClusterTime(nowMs: number, surveys: readonly Survey[], options: PdRebuildOptions) {
+  const trustedMs = Math.max(nowMs, ...surveys.map(({ pd }) => (pd?.isBootstrapped ? pd.highestTimestampMs : 0)))
+  const minMs = physicalMs(options.minTimestamp ?? 0n)
+  const latest = surveys
+    .flatMap(({ origin, clockMs, stores }) => [
+      { source: `The clock or a file of ${origin}`, timeMs: clockMs },
+      ...stores.map((store) => ({ source: `A record in store ${store.storeId}`, timeMs: store.highestTimestampMs })),
+    ])
+    .reduce((left, right) => (right.timeMs > left.timeMs ? right : left), { source: '--min-timestamp', timeMs: minMs })
+  const describe = (timeMs: number) =>
+    `${new Date(timeMs).toISOString()}, ${Math.round((timeMs - nowMs) / 1000)} s ahead of this machine's clock`
+  const finding = `${latest.source} has the time ${describe(latest.timeMs)}.`
+  const limitMs = trustedMs + maxTimeJumpMs
+  if (latest.timeMs > limitMs && options.futureTimestamps === undefined) {
+    throw new AdminError(
+      'ADMIN_RECOVERY',
+      `nothing was changed. ${finding} Moving the cluster's time there cannot be undone: keys whose TTL ends before then would expire, in all keyspaces. If this machine's clock is wrong, correct it. Otherwise pass --future-timestamps accept if PD had reached that time, or --future-timestamps ignore if it had not`,
+    )
+  }
+  const surveyedMs = options.futureTimestamps === 'ignore' ? Math.min(latest.timeMs, limitMs) : latest.timeMs
+  const knownMs = Math.max(trustedMs, minMs, surveyedMs)
+  const warnings: string[] = []
+  if (knownMs < latest.timeMs)
+    warnings.push(`${finding} It is ignored: a version in the future is invisible, and blocks writes of its key.`)
+  if (knownMs > nowMs + maxTimeJumpMs)
+    warnings.push(`The cluster's time will be ${describe(knownMs)}. Keys whose TTL ends before then expire.`)
+  return { knownMs, warnings }
 }
 
 function commonClusterId(surveys: readonly Survey[]): ClusterId {

@@ -1,12 +1,15 @@
 import { existsSync } from 'node:fs'
 import { cp, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { composeTimestamp, physicalMs } from '@stratakv/core'
+import { appendTs, createRollback, encodeKey, encodeWrite } from '@stratakv/mvcc'
+import { dataKey } from '@stratakv/raftstore'
 import { DataDirectoryInUseError, type StorageNode } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
 import { backUpCluster, type PdRebuildOptions, type PdRebuildPlan, rebuildPd, writeSurvey } from '../../src/index.ts'
 import { pdOf, StoppedNode, splitAt } from '../support/stopped-node.ts'
 
 const hourMs = 3_600_000
+const accept = { futureTimestamps: 'accept' } as const
 const text = (value: Uint8Array | undefined) => value && new TextDecoder().decode(value)
 const issue = async (node: StorageNode) => ({
   id: await pdOf(node).allocateIds(1),
@@ -49,6 +52,20 @@ describe('a rebuild of PD', () => {
     }
   })
 
+  it("does not move the cluster's time to a record in the future without a decision", async () => {
+    const stopped = await StoppedNode.create({ 'storage.api-version': 2 })
+    await stopped.run((node) => node.raw.put('invoice', 'kept', { ttlSeconds: 86_400 }))
+    const future = composeTimestamp(Date.now() + 48 * hourMs, 0)
+    const key = dataKey(appendTs(encodeKey(Buffer.from('x\0\0\0key')), future))
+    await stopped.writeToEngine([{ type: 'put', cf: 'write', key, value: encodeWrite(createRollback(future, false)) }])
+    await losePd(stopped)
+    await expect(rebuild(stopped.dataDir)).rejects.toThrow(/A record in store \d+ has the time .* --future-timestamps/)
+    expect(existsSync(`${stopped.dataDir}/pd`)).toBe(false)
+    const { warnings } = await rebuild(stopped.dataDir, { futureTimestamps: 'ignore' })
+    expect(warnings).toEqual([expect.stringContaining('It is ignored')])
+    expect(text(await stopped.run((node) => node.raw.get('invoice')))).toBe('kept')
+  })
+
   it('finds ids and timestamps that are only in the Raft log', { tags: 'long' }, async () => {
     const stopped = await StoppedNode.create()
     const last = await stopped.runUnapplied(async (node) => {
@@ -58,7 +75,7 @@ describe('a rebuild of PD', () => {
       return issue(node)
     })
     await losePd(stopped)
-    expect((await rebuild(stopped.dataDir)).warnings).toEqual([
+    expect((await rebuild(stopped.dataDir, accept)).warnings).toEqual([
       expect.stringContaining("ahead of this machine's clock"),
     ])
     await expectContinues(stopped, last)
@@ -81,7 +98,7 @@ describe('a rebuild of PD', () => {
     })
     await writeFile(`${stopped.dataDir}/pd/metadata.log`, 'garbage'.repeat(10))
     await writeSurvey(`${stopped.root}/member`, `${stopped.root}/survey`)
-    const plan = await rebuild(stopped.dataDir, { from: [`${stopped.root}/survey`] })
+    const plan = await rebuild(stopped.dataDir, { ...accept, from: [`${stopped.root}/survey`] })
     expect(plan).toMatchObject({ regionCount: 2, metadataOrigin: expect.stringMatching(/member$/) })
     expect(await readFile(`${plan.directory}/metadata.log${plan.backupSuffix}`, 'utf8')).toContain('garbage')
     await expectContinues(stopped, last)
@@ -101,9 +118,11 @@ describe('a rebuild of PD', () => {
     await losePd(stopped)
     const laterMs = Date.now() + hourMs
     await utimes(`${stopped.dataDir}/STRATAKV`, laterMs / 1000, laterMs / 1000)
-    expect(physicalMs((await rebuild(stopped.dataDir)).timestampFloor)).toBeGreaterThan(laterMs)
+    await expect(rebuild(stopped.dataDir)).rejects.toThrow('The clock or a file of')
+    expect(physicalMs((await rebuild(stopped.dataDir, accept)).timestampFloor)).toBeGreaterThan(laterMs)
     const known = { id: 2 ** 40, timestamp: composeTimestamp(laterMs + hourMs, 0) }
-    await rebuild(stopped.dataDir, { minId: known.id, minTimestamp: known.timestamp })
+    await expect(rebuild(stopped.dataDir, { minTimestamp: known.timestamp })).rejects.toThrow('--min-timestamp has')
+    await rebuild(stopped.dataDir, { ...accept, minId: known.id, minTimestamp: known.timestamp })
     await expectContinues(stopped, known)
     await stopped.run(async (node) => {
       await splitAt(node, 'm')
@@ -122,7 +141,7 @@ describe('a rebuild of PD', () => {
       }
     })
     await losePd(stopped)
-    expect(await rebuild(stopped.dataDir)).toMatchObject({
+    expect(await rebuild(stopped.dataDir, accept)).toMatchObject({
       apiVersions: ['V2'],
       addedKeyspaces: [1, 2].map((id) => ({ id, name: `recovered-${id}` })),
     })

@@ -11,6 +11,7 @@ interface PdRebuildFlags extends StoreFlags, ConfirmationFlags {
   readonly keyspace?: string[]
   readonly minId?: string
   readonly minTimestamp?: string
+  readonly futureTimestamps?: 'accept' | 'ignore'
   readonly writeSurvey?: string
 }
 
@@ -26,9 +27,15 @@ export function pdRebuildCommand(): Command {
     .option('--min-timestamp <ts>', 'a timestamp that the old PD is known to have issued')
     .addOption(
       new Option(
+        '--future-timestamps <action>',
+        "whether the cluster's time follows a survivor that is far ahead of this machine's clock",
+      ).choices(['accept', 'ignore']),
+    )
+    .addOption(
+      new Option(
         '--write-survey <file>',
         'only read --data-dir, and write a file for --from on another machine',
-      ).conflicts(['from', 'keyspace', 'minId', 'minTimestamp', 'dryRun', 'yes']),
+      ).conflicts(['from', 'keyspace', 'minId', 'minTimestamp', 'futureTimestamps', 'dryRun', 'yes']),
     )
     .action((flags: PdRebuildFlags) =>
       withErrorReporting(() => (flags.writeSurvey === undefined ? rebuild(flags) : survey(flags, flags.writeSurvey))),
@@ -53,6 +60,7 @@ async function rebuild(flags: PdRebuildFlags): Promise<void> {
     keyspaces: parseKeyspaces(flags.keyspace ?? []),
     minId: minId === undefined ? undefined : parseIntegerFlag('--min-id', minId, 0, 2 ** 52),
     minTimestamp: minTimestamp === undefined ? undefined : BigInt(minTimestamp),
+    futureTimestamps: flags.futureTimestamps,
     confirm: (plan) => confirmPlan(flags, describePlan(plan)),
   })
   if (isDone)
