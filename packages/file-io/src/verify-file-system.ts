@@ -16,7 +16,8 @@ export async function verifyFileSystem(fs: FileSystem, directory: string): Promi
   checkArgument('fs', fs, is.fileSystem)
   checkArgument('directory', directory, is.nonEmptyString)
   const path = `${directory}/read-back-test.tmp`
-  const sample = new Uint8Array(sampleBytes).map((_, at) => Math.imul(at + 1, 0x9e3779b1) >>> 24)
+  const sample = new Uint8Array(sampleBytes)
+  for (let at = 0; at < sampleBytes; at++) sample[at] = Math.imul(at + 1, 0x9e3779b1) >>> 24
   const withFile = async (mode: 'create' | 'read', use: (file: File) => Promise<void>) => {
     const file = await fs.open(path, mode)
     await use(file).finally(() => file.close())

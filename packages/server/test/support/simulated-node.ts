@@ -1,6 +1,7 @@
 import {
   type Clock,
   type KvEngine,
+  MiB,
   noTelemetry,
   type PlacementDriver,
   type RaftLogEngine,
@@ -49,7 +50,9 @@ export function openSimulatedOnDisk(
     raftLog: () => overriding(raftLog, { supports: { ...raftLog.supports, durable: true } }),
     placementDriver: () => placementDriver,
   }
-  return StorageNode.open({ dataDir: '/data', config, parts, defaultApiVersion: 1 })
+  // Allocating a cache of the default size would take longer than most tests.
+  const smallCache = { 'storage.record-cache.capacity': MiB(8) }
+  return StorageNode.open({ dataDir: '/data', config: { ...smallCache, ...config }, parts, defaultApiVersion: 1 })
 }
 
 /** A store and its PD on a simulated clock. `link` controls the store's requests for timestamps and the safe point, and PD's wall clock. */
