@@ -304,7 +304,7 @@ it('keeps a reader from making a key unwritable, or a committed transaction unre
       rollbackIfNotExist: true,
     }),
   ]
-  for (const { regionError } of await rollBack(key, 2n ** 63n)) expect(regionError?.maxTimestampNotSynced).toBeDefined()
+  for (const { error } of await rollBack(key, 2n ** 63n)) expect(error?.abort).toContain('is in the future')
   for (const { error } of await rollBack(long, await cluster.timestamp())) expect(error?.abort).toMatch(/large/i)
 
   const { startVersion } = await prewrite('write', [key, secondary], { minCommitTs: 1n })

@@ -386,6 +386,11 @@ describe('corrupted records', () => {
     expect(findings[0]!.detail).toContain('with start_ts 10')
   })
 
+  it('include a transaction that has committed a key twice', async () => {
+    await writeRecords([{ cf: 'write', key: appendTs(txnKey('b'), 99n), value: encodeWrite(createWrite('put', 10n)) }])
+    expect(await codes()).toEqual(['TXN_RECORDED_TWICE'])
+  })
+
   it('are no errors if a crash has interrupted the deletion of their replica', async () => {
     await writeRecords([{ cf: 'default', key: appendTs(txnKey('b'), 10n) }])
     const engine = await openRocksdbEngine({ path: await findDatabaseDirectory(join(dataDir, 'kv')) })

@@ -18,7 +18,10 @@ export interface Lock {
   /** TTL in milliseconds, counted from the physical part of `startTs`. */
   readonly ttlMs: number
   readonly shortValue: Uint8Array | undefined
-  /** 0 in optimistic transactions. */
+  /**
+   * The transaction commits above this timestamp. A prewrite that skips the conflict check raises it to that of the key's
+   * newest record. Otherwise it is 0 in optimistic transactions.
+   */
   readonly forUpdateTs: Timestamp
   /** Number of keys in the transaction as the client reported it; 0 when unknown. */
   readonly txnSize: number
@@ -30,10 +33,13 @@ export interface Lock {
   /**
    * Start timestamps of other transactions that were rolled back on this key while it was locked. If this lock's commit
    * timestamp equals one of them, its write record must represent that rollback too: see `hasOverlappedRollback` in
-   * write-record.ts.
+   * write-record.ts. A list of {@link maxRollbackTsCount} timestamps may be incomplete.
    */
   readonly rollbackTs: readonly Timestamp[]
 }
+
+/** Limits `Lock.rollbackTs`, which any reader of the key can extend. */
+export const maxRollbackTsCount = 64
 
 /** Creates a lock. Optional fields that are left out are 0, false or empty. */
 export function createLock(

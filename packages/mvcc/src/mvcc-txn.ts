@@ -20,6 +20,11 @@ interface DeferredLock {
  */
 export class MvccTxn {
   readonly startTs: Timestamp
+  /**
+   * The highest timestamp of a record that a prewrite has found above the transaction's own timestamps, without a
+   * conflict; 0 if there is none. The transaction has to commit above it, although its client does not know it.
+   */
+  newerWriteTs: Timestamp = 0n
   private pending: KeyChange[] = []
   private deferred: DeferredLock[] = []
   private bytes = 0

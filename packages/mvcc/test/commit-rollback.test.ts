@@ -179,11 +179,11 @@ describe('a rollback at the commit timestamp of another transaction', () => {
     await expect(store.put(10n, 'a')).rejects.toMatchObject({ variant: 'WriteConflict' })
   })
 
-  it('is not recorded in a two-phase lock', async () => {
+  it('is also recorded in a two-phase lock, whose client may choose any commit timestamp', async () => {
     const store = new PercolatorStore()
     const plain = await store.placeLock('a', { startTs: 5n, minCommitTs: 6n })
     await store.rollback(10n, 'a', 'protected')
-    expect(store.lock('a')).toEqual(plain)
+    expect(store.lock('a')).toEqual({ ...plain, rollbackTs: [10n] })
   })
 })
 

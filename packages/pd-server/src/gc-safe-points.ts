@@ -1,4 +1,4 @@
-import { composeTimestamp, emptyBytes, type Timestamp } from '@stratakv/core'
+import { composeTimestamp, emptyBytes, physicalMs, type Timestamp } from '@stratakv/core'
 import { builtInGcCaller, builtInGcServiceId, externalGcMarkerKey, tidbGcMarker } from '@stratakv/core/internal'
 import { invalidSafePointError, invalidServiceError, pdLimitError, tidbRegisteredError } from './errors.ts'
 import type { EtcdKv } from './etcd-kv.ts'
@@ -196,7 +196,9 @@ export class GcSafePoints {
         staged.delete(serviceId)
       }
       if (!staged.has(gcWorkerServiceId)) {
-        const safePoint = minServiceSafePoint(staged)?.safePoint ?? 0n
+        // A barrier may be in the future. If GC's safe point started there, no service could set a valid one.
+        const lowest = minServiceSafePoint(staged)?.safePoint ?? 0n
+        const safePoint = physicalMs(lowest) > this.#deps.unixMs() ? this.#gcSafePoint : lowest
         staged.set(gcWorkerServiceId, { serviceId: gcWorkerServiceId, safePoint, expiresAt: neverExpires })
       }
       if (ttlSeconds > 0n && safePoint >= minServiceSafePoint(staged)!.safePoint) {

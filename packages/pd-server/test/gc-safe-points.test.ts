@@ -8,6 +8,15 @@ async function sample() {
   return fixture
 }
 
+it('accepts service safe points after a barrier in the future', async () => {
+  const { pd } = await sample()
+  const now = await pd.timestamps(1)
+  await pd.gc.setBarrier('wrong-clock', now + (60_000n << 18n), 60n)
+  await pd.gc.updateServiceSafePoint('backup', now, 60n)
+  expect(pd.gc.serviceSafePoints()).toContainEqual(expect.objectContaining({ serviceId: 'backup', safePoint: now }))
+  await pd.close()
+})
+
 it('rejects safe points in the future, which could never be lowered again', async () => {
   const { pd } = await sample()
   const now = await pd.timestamps(1)

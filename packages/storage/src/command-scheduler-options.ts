@@ -3,7 +3,7 @@ import type { CommandEnv } from './command.ts'
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 import type { SlowWriteLog } from './slow-writes.ts'
 
-export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint'> {
+export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint' | 'rawKeys'> {
   readonly kv: Kv
   readonly admission: WriteAdmission
   readonly clock: Clock

@@ -33,6 +33,7 @@ import { commandCancelledError } from './errors.ts'
 import { createLatches, type Latches, type LatchTicket } from './latches.ts'
 import { beginLockRemoval, wakeUpWaiters } from './lock-release.ts'
 import { createWriteTimerFactory, type WriteTimer } from './raft-metrics.ts'
+import { type DeletionPeriod, RangeDeletionFence } from './range-deletion-fence.ts'
 import { type SchedulerMetrics, type SchedulerStage, schedulerMetrics } from './scheduler-metrics.ts'
 import type { WriteWaitTimes } from './slow-writes.ts'
 
@@ -103,6 +104,8 @@ interface Task<R> {
   refundableBytes: number
   /** Set while the command reads. */
   snapshot: KvSnapshot | undefined
+  /** When the last snapshot was requested; `undefined` for a write that reads nothing. */
+  readPeriod: DeletionPeriod | undefined
   guards: readonly KeyGuard[]
   /** The region's in-memory pessimistic locks as of the last snapshot; `undefined` before the first snapshot. */
   locks: MemoryLocks | undefined
@@ -137,6 +140,7 @@ export class CommandScheduler {
   readonly #startWriteTimer: () => WriteTimer
   readonly #admission: CommandAdmission
   readonly #waiterManager: WaiterManager
+  readonly #deletionFence = new RangeDeletionFence()
   readonly #waits = new Set<LatchWait>()
   /**
    * Tasks whose next round (see `WriteResult.continue`) can start. Without this queue, a long chain of commands waking
@@ -161,11 +165,12 @@ export class CommandScheduler {
     this.#deps = deps
     this.#options = options
     this.#waiterManager = deps.waiterManager ?? noopWaiterManager()
-    const { clock, concurrency, checkSafePoint } = deps
+    const { clock, concurrency, checkSafePoint, rawKeys } = deps
     this.#env = {
       clock,
       concurrency,
       checkSafePoint,
+      rawKeys,
       waiterManager: this.#waiterManager,
       maxKeyBytes: options.maxKeyBytes,
     }
@@ -293,6 +298,7 @@ export class CommandScheduler {
         heapBytes,
         refundableBytes: 0,
         snapshot: undefined,
+        readPeriod: undefined,
         guards: noGuards,
         locks: undefined,
         lockRemoval: undefined,
@@ -396,6 +402,7 @@ export class CommandScheduler {
       this.#handleResult(task, job.precomputed)
       return
     }
+    task.readPeriod = this.#deletionFence.current
     let snapshot: MaybePromise<KvSnapshot>
     try {
       snapshot = this.#deps.kv.snapshot(job.kv)
@@ -486,6 +493,13 @@ export class CommandScheduler {
 
   #write<R>(task: Task<R>, result: WriteResult<R>): void {
     if (this.#failIfCancelled(task)) return
+    if (task.readPeriod !== undefined && this.#deletionFence.conflicts(task.readPeriod, task.latchKeys)) {
+      this.#fail(task, new ServerIsBusyError('a range that contains the key is being deleted'))
+      return
+    }
+    // A range deletion has no other changes, and the same range in each column family.
+    const [first] = result.changes
+    const deletion = first?.type === 'delete-range' ? first : undefined
     this.#countStage(task.job, 'write')
     this.#metrics.keysWritten.observe(result.changes.length, task.job.name)
     if (result.released !== undefined) wakeUpWaiters(this.#waiterManager, result.released)
@@ -502,6 +516,7 @@ export class CommandScheduler {
       this.#markResponded(task)
     }
     const onWritten = () => {
+      if (deletion !== undefined) this.#deletionFence.end(deletion)
       task.waits.raftMs += timer.end()
       deadlineTimer?.cancel()
       this.#endRemoval(task, 'finish')
@@ -511,6 +526,7 @@ export class CommandScheduler {
       this.#completeRound(task, result)
     }
     const onError = (thrown: unknown) => {
+      if (deletion !== undefined) this.#deletionFence.end(deletion)
       task.waits.raftMs += timer.end(thrown)
       deadlineTimer?.cancel()
       const error = thrown instanceof RegionError ? thrown : toOutcomeUnknownError(task, thrown)
@@ -526,6 +542,7 @@ export class CommandScheduler {
     }
     let written: MaybePromise<void>
     try {
+      if (deletion !== undefined) this.#deletionFence.begin(deletion)
       task.lockRemoval = beginLockRemoval(task.locks, result.changes)
       written = (result.writer ?? this.#deps.kv).write(task.target, result.changes, onStage)
     } catch (error) {

@@ -1,6 +1,7 @@
 import type {
   Clock,
   KeyChange,
+  KeyRange,
   Kv,
   KvContext,
   KvSnapshot,
@@ -23,6 +24,8 @@ export interface CommandEnv {
   readonly waiterManager: WaiterManager
   /** `storage.max-key-size`, which limits the encoded key. */
   readonly maxKeyBytes: number
+  /** The keys that the API version reserves for raw data, if any. */
+  readonly rawKeys?: KeyRange | undefined
   /**
    * Throws if GC may have removed versions that a transaction with this start timestamp needs. If omitted, GC is
    * assumed to be off.

@@ -2,6 +2,7 @@ import {
   type Clock,
   composeTimestamp,
   type Instant,
+  type MaybePromise,
   maxTimestamp,
   type PlacementDriver,
   sleep,
@@ -20,6 +21,11 @@ const requestTimeoutMs = 1000
 const retryIntervalMs = 200
 const commitWaitPollMs = 20
 const maxCommitWaitMs = 2000
+/** For this long, PD's time is estimated without a request. It may advance 1% slower than real time. */
+const maxEstimateAgeMs = 10_000
+
+/** `unconfirmed`: the timestamp is ahead of the store's estimate of PD's time, and PD does not respond. */
+export type TimestampValidity = 'valid' | 'future' | 'unconfirmed'
 
 /**
  * Tracks `max_ts`, the highest timestamp at which this store has served a read, and validates it against PD in the
@@ -40,6 +46,7 @@ export class MaxTs {
   /** The highest read timestamp since the last request to PD was sent. */
   #maxReadTsSinceRequest: Timestamp = 0n
   #lastIssuedTs: Timestamp = 0n
+  #lastIssuedAt: Instant = 0
   #limit: Timestamp
   /**
    * A `max_ts` above this triggers a refresh. The threshold is halfway between the last timestamp from PD and the
@@ -80,6 +87,7 @@ export class MaxTs {
     if (timestamp > this.#value) this.#value = timestamp
     if (timestamp <= this.#lastIssuedTs || this.#deps === undefined) return
     this.#lastIssuedTs = timestamp
+    this.#lastIssuedAt = this.#deps.clock.now()
     this.#limit = timestamp + maxDrift
     this.#refreshThreshold = timestamp + maxDrift / 2n
   }
@@ -87,6 +95,17 @@ export class MaxTs {
   /** True when PD's TSO is known to have reached `timestamp`. */
   isIssued(timestamp: Timestamp): boolean {
     return this.#deps === undefined || timestamp <= this.#lastIssuedTs
+  }
+
+  /**
+   * Checks that a client's timestamp is at most `maxDrift` ahead of PD's time. That time is estimated with the monotonic
+   * clock, so a valid timestamp rarely has to wait for PD, and is also accepted while PD is unreachable.
+   */
+  validate(timestamp: Timestamp): MaybePromise<TimestampValidity> {
+    if (timestamp <= this.#limit || this.#deps === undefined) return 'valid'
+    const { clock } = this.#deps
+    const isRecent = clock.now() - this.#lastIssuedAt < maxEstimateAgeMs
+    return isRecent && timestamp <= this.#estimateLimit(clock) ? 'valid' : this.#validateWithPd(timestamp, clock)
   }
 
   /**
@@ -122,6 +141,20 @@ export class MaxTs {
   close(): void {
     this.#isClosed = true
     this.#cancelRequest?.()
+  }
+
+  #estimateLimit(clock: Clock): Timestamp {
+    return this.#limit + composeTimestamp(Math.floor(clock.now() - this.#lastIssuedAt), 0)
+  }
+
+  async #validateWithPd(timestamp: Timestamp, clock: Clock): Promise<TimestampValidity> {
+    // The first attempt may join a request that was sent before `timestamp` was allocated.
+    for (let attempt = 0; attempt < 2; attempt++) {
+      await this.refresh()
+      if (timestamp <= this.#estimateLimit(clock)) return 'valid'
+      if (this.#retryAt !== undefined || this.#isClosed) return 'unconfirmed'
+    }
+    return 'future'
   }
 
   async #send({ clock, placementDriver }: MaxTsDeps): Promise<void> {

@@ -74,9 +74,8 @@ export class RangeDeletes {
     const order = compareBytes(start, end)
     if (order > 0) throw invalidRequestRangeError(start, end, emptyBytes, emptyBytes)
     if (order === 0) return
-    // Delete locks first, as in TiKV, so that a crash between the deletions cannot leave a lock whose data is gone.
     await this.#record(startKey, endKey, async () => {
-      for (const cf of ['lock', 'default', 'write'] as const) await this.#deps.destroyRange(cf, start, end)
+      for (const cf of dataColumnFamilies) await this.#deps.destroyRange(cf, start, end)
     })
   }
 
@@ -89,7 +88,8 @@ export class RangeDeletes {
   }
 }
 
-const dataColumnFamilies = ['default', 'lock', 'write'] as const
+/** Values are deleted last, so that neither a crash nor a reader finds a lock or a write record without its value. */
+const dataColumnFamilies = ['lock', 'write', 'default'] as const
 
 /** An empty end means the region's end. @throws KeyNotInRegionError, KV:Storage:InvalidReqRange */
 function buildRangeDeletions(region: Region, start: Uint8Array, requestedEnd: Uint8Array): readonly Modify[] {

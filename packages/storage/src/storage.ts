@@ -174,7 +174,8 @@ export class Storage {
     this.#pessimisticLocks = options.pessimisticLocks
     const commandCounter = createCommandCounter(deps.telemetry)
     const concurrency = createConcurrencyManager(deps)
-    const scheduler = new CommandScheduler({ ...deps, concurrency }, options)
+    const rawKeys = deps.apiVersion.rawVersions?.range
+    const scheduler = new CommandScheduler({ ...deps, concurrency, rawKeys }, options)
     this.#commandCounter = commandCounter
     this.#scheduler = scheduler
     this.concurrency = concurrency

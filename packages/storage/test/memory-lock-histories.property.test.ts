@@ -35,9 +35,12 @@ const kinds = {
   'on disk': { locks: noMemoryLocks, pipelined: false, inMemory: false },
 }
 
-function opened({ locks, ...options }: Omit<PessimisticLockOptions, 'maxWaitMs'> & { locks: () => MemoryLocks }) {
+type Kind = Omit<PessimisticLockOptions, 'maxWaitMs'> & { locks: () => MemoryLocks }
+
+function opened({ locks, ...options }: Kind, now: () => Timestamp) {
   const kv = memoryKv([wholeRegion], locks())
-  return storageOn([wholeRegion], { pessimisticLocks: { ...options, maxWaitMs } }, { kv }).storage
+  const placementDriver = { timestamps: async () => now() }
+  return storageOn([wholeRegion], { pessimisticLocks: { ...options, maxWaitMs } }, { kv, placementDriver }).storage
 }
 
 describe('storage responses', () => {
@@ -45,14 +48,15 @@ describe('storage responses', () => {
 
   it.each(seeds)('do not depend on where pessimistic locks are, seed %i', async (seed) => {
     const calls = callsOf(seededRandom(seed), 300)
-    const [first, ...others] = await Promise.all(Object.values(kinds).map((kind) => historyOf(opened(kind), calls)))
+    const [first, ...others] = await Promise.all(Object.values(kinds).map((kind) => historyOf(kind, calls)))
     for (const other of others) expect(other).toEqual(first)
     expect(first!.filter(([, response]) => !(response instanceof Error)).length).toBeGreaterThan(100)
   })
 })
 
-async function historyOf(storage: Storage, calls: readonly Call[]): Promise<(readonly [string, unknown])[]> {
+async function historyOf(kind: Kind, calls: readonly Call[]): Promise<(readonly [string, unknown])[]> {
   const history: (readonly [string, unknown])[] = []
+  const storage = opened(kind, () => timeOfCall(history.length + 1))
   for (const { name, run } of calls) {
     try {
       history.push([name, await run(storage)])
@@ -63,8 +67,10 @@ async function historyOf(storage: Storage, calls: readonly Call[]): Promise<(rea
   return history
 }
 
+const timeOfCall = (index: number): Timestamp => BigInt(index + 20) << 18n
+
 function callsOf(random: SeededRandom, count: number): Call[] {
-  return Array.from({ length: count }, (_, index) => callOf(random, BigInt(index + 20) << 18n))
+  return Array.from({ length: count }, (_, index) => callOf(random, timeOfCall(index)))
 }
 
 /** A request of one of the last transactions. `now` is higher in each call. */

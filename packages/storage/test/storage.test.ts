@@ -70,7 +70,7 @@ describe('a transactional delete range', () => {
 })
 
 describe('an unsafe destroy range', () => {
-  it('bypasses the Kv, deletes locks first, and requires bounds', async () => {
+  it('bypasses the Kv, deletes values last, and requires bounds', async () => {
     const destroyed: string[] = []
     const destroyRange = async (cf: ColumnFamily, start: Uint8Array, end: Uint8Array) => {
       destroyed.push(`${cf} ${text(decodeKey(start))}..${text(decodeKey(end))}`)
@@ -78,7 +78,7 @@ describe('an unsafe destroy range', () => {
     const { storage, kv } = storageOn([wholeRegion], {}, { destroyRange })
     await storage.unsafeDestroyRange({ startKey: bytes('a'), endKey: bytes('b') })
     await storage.unsafeDestroyRange({ startKey: bytes('a'), endKey: bytes('a') })
-    expect(destroyed).toEqual(['lock a..b', 'default a..b', 'write a..b'])
+    expect(destroyed).toEqual(['lock a..b', 'write a..b', 'default a..b'])
     for (const [startKey, endKey] of [
       ['', 'b'],
       ['a', ''],

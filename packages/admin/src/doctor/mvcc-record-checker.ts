@@ -92,8 +92,13 @@ export class MvccRecordChecker {
        */
       const expectedValues = new Map<bigint, string>()
       if (heldLock?.kind === 'put' && heldLock.shortValue === undefined) expectedValues.set(heldLock.startTs, 'lock')
+      const startTimestamps = new Set(
+        heldLock === undefined || heldLock.kind === 'pessimistic' ? [] : [heldLock.startTs],
+      )
       for (; hasKey(write.value, key); write = await writes.next()) {
         const { record } = write.value
+        if (startTimestamps.has(record.startTs)) this.#findings.add(duplicateRecordFinding(key, record.startTs))
+        startTimestamps.add(record.startTs)
         if (record.kind === 'put' && record.shortValue === undefined) expectedValues.set(record.startTs, 'write record')
       }
       for (; hasKey(value.value, key); value = await values.next()) {
@@ -228,6 +233,16 @@ function corruptedRecordFinding(
 ): Finding {
   const code = error.record === 'key' ? 'KEY_CORRUPTED' : cf === 'lock' ? 'LOCK_CORRUPTED' : 'WRITE_CORRUPTED'
   return { severity: 'error', code, location: locationOf(cf, key), detail: error.message, advice: restoreAdvice }
+}
+
+function duplicateRecordFinding(key: Uint8Array, startTs: bigint): Finding {
+  return {
+    severity: 'warning',
+    code: 'TXN_RECORDED_TWICE',
+    location: locationOf('write', key),
+    detail: `the transaction with start_ts ${startTs} has a write record, and also a lock or another write record`,
+    advice: 'write the key again: GC may remove its current value together with the older record',
+  }
 }
 
 function missingValueFinding(key: Uint8Array, startTs: bigint, referrer: string): Finding {

@@ -1,10 +1,12 @@
 import type { Timestamp } from '@stratakv/core'
 import { CommitTsExpiredError, TxnLockNotFoundError } from '../errors.ts'
 import { decodeKey } from '../key.ts'
+import { maxRollbackTsCount } from '../lock-record.ts'
 import type { MvccTxn } from '../mvcc-txn.ts'
 import type { MvccReader } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
 import { createWrite, withOverlappedRollback, writeKindOf } from '../write-record.ts'
+import { maxTimestampOf } from './prewrite.ts'
 
 /**
  * Commits one key: replaces its lock with a write record. Idempotent.
@@ -30,13 +32,17 @@ export function* commitKey(
     txn.unlock(key)
     return 'unlocked'
   }
-  if (commitTs < lock.minCommitTs) {
-    throw new CommitTsExpiredError(startTs, commitTs, decodeKey(key), lock.minCommitTs)
-  }
+  // At or below `forUpdateTs`, the new record could replace that of another transaction, or end up beneath it.
+  const minCommitTs = maxTimestampOf(lock.minCommitTs, lock.forUpdateTs + 1n)
+  if (commitTs < minCommitTs) throw new CommitTsExpiredError(startTs, commitTs, decodeKey(key), minCommitTs)
+  const overlapsRollback =
+    lock.rollbackTs.length < maxRollbackTsCount
+      ? lock.rollbackTs.includes(commitTs)
+      : (yield* wait(reader.seekWrite(key, commitTs)))?.commitTs === commitTs
   const write = createWrite(writeKindOf(lock.kind), startTs, lock.shortValue)
   // A GC fence guards against rewriting a record that GC has already removed. This record is new, so it needs no
   // fence.
-  txn.putWrite(key, commitTs, lock.rollbackTs.includes(commitTs) ? withOverlappedRollback(write, undefined) : write)
+  txn.putWrite(key, commitTs, overlapsRollback ? withOverlappedRollback(write, undefined) : write)
   txn.unlock(key)
   return 'committed'
 }

@@ -97,8 +97,8 @@ export function* acquirePessimisticLock(
     return { lock: locksOnlyIfExists ? undefined : newLock(properties), exists: false, value: undefined }
   }
   if (newest.commitTs > forUpdateTs) return yield* lockWithConflict(reader, properties, key, mustNotExist, newest)
-  yield* checkRollback(reader, startTs, key, newest)
-  // `checkRollback` may have moved the reader's cursor. That is harmless because `newestDataSteps` seeks again if it
+  yield* checkNotFinished(reader, properties, key, newest)
+  // `checkNotFinished` may have moved the reader's cursor. That is harmless because `newestDataSteps` seeks again if it
   // needs the cursor.
   const dataWrite = needsData ? yield* reader.newestDataSteps(key, newest) : undefined
   if (mustNotExist && dataWrite?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
@@ -118,7 +118,7 @@ function* lockWithConflict(
   const { commitTs } = newest
   // No commit timestamp could follow the highest timestamp.
   if (allowsConflict && commitTs < maxTimestamp) {
-    yield* checkRollback(reader, startTs, key, newest)
+    yield* checkNotFinished(reader, properties, key, newest)
     const dataWrite = yield* reader.newestDataSteps(key, newest)
     // Without a lock, the client must not act on a version that is newer than its for_update_ts.
     if (dataWrite?.write.kind === 'put' ? !mustNotExist : !locksOnlyIfExists) {
@@ -132,15 +132,21 @@ function* lockWithConflict(
 }
 
 /**
- * Rejects a stale lock request from a transaction that was already rolled back on this key. Otherwise the request would
- * leave a lock that remains until its TTL expires.
+ * Rejects a stale lock request from a transaction that was already committed or rolled back on this key. The lock would
+ * remain until its TTL expires, and would let a prewrite commit the key a second time.
  */
-function* checkRollback(reader: MvccReader, startTs: Timestamp, key: Uint8Array, newest: VersionedWrite): Steps<void> {
-  const recordAtStartTs = newest.commitTs > startTs ? yield* wait(reader.seekWrite(key, startTs)) : newest
-  if (recordAtStartTs?.commitTs !== startTs) return
-  if (recordAtStartTs.write.kind === 'rollback' || recordAtStartTs.write.hasOverlappedRollback) {
-    throw new PessimisticLockRolledBackError(startTs, decodeKey(key))
-  }
+function* checkNotFinished(
+  reader: MvccReader,
+  { startTs, primary }: PessimisticLockProperties,
+  key: Uint8Array,
+  newest: VersionedWrite,
+): Steps<void> {
+  if (newest.commitTs < startTs) return
+  const record = yield* reader.commitRecordSteps(key, startTs)
+  if (record.type === 'none') return
+  if (record.type === 'record' && record.write.kind !== 'rollback')
+    throw new MvccWriteConflictError(startTs, startTs, record.commitTs, decodeKey(key), primary)
+  throw new PessimisticLockRolledBackError(startTs, decodeKey(key))
 }
 
 function* buildOutcome(

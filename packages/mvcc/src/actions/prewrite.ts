@@ -117,16 +117,31 @@ export function* prewriteKey(
     if (mutation.expectedForUpdateTs !== undefined && mutation.expectedForUpdateTs !== existingLock.forUpdateTs) {
       throw new PessimisticLockNotFoundError(startTs, decodeKey(mutation.key))
     }
-  } else if (mutation.isPessimisticLock) {
-    newest = yield* amendPessimisticLock(reader, properties, mutation)
-  } else if (mode.type === 'pessimistic') {
-    yield* checkNoCommitRecord(reader, properties, mutation.key)
+  }
+  let forUpdateTs = mode.type === 'pessimistic' ? maxTimestampOf(mode.forUpdateTs, existingLock?.forUpdateTs ?? 0n) : 0n
+  // Only the conflict check of an optimistic transaction rules out all records after `startTs`. In the other modes, the
+  // transaction must still commit only once, and above those records.
+  if (mode.type === 'pessimistic' || mode.skipsConstraintCheck) {
+    const latest = yield* wait(reader.seekWrite(mutation.key, maxTimestamp))
+    const latestTs = latest?.commitTs ?? 0n
+    if (existingLock === undefined && mutation.isPessimisticLock) {
+      // The lock was lost: it was only in memory, or its write failed. The transaction may proceed if the key has not
+      // been written since it started. The lost lock's for_update_ts would be more precise, but is unknown.
+      if (latestTs >= startTs) throw new PessimisticLockNotFoundError(startTs, decodeKey(mutation.key))
+      newest = latest
+    } else if (existingLock === undefined && latestTs >= startTs) {
+      yield* checkNoCommitRecord(reader, properties, mutation.key)
+    }
+    if (latestTs > maxTimestampOf(startTs, forUpdateTs)) {
+      forUpdateTs = latestTs
+      txn.newerWriteTs = maxTimestampOf(txn.newerWriteTs, latestTs)
+    }
   }
   if (!skipsConstraintCheck(mode, mutation))
     newest = yield* checkForNewerVersion(reader, properties, mutation, mustNotExist)
   yield* checkAssertion(reader, properties, mutation, mustNotExist, newest)
   if (mutation.kind === 'check-not-exists') return minCommitTsForCheckNotExists(properties, secondaries)
-  return putLock(txn, properties, concurrencyControl, mutation, existingLock, secondaries)
+  return putLock(txn, properties, concurrencyControl, mutation, existingLock, forUpdateTs, secondaries)
 }
 
 function checkExistingLock(lock: Lock, { startTs, mode }: PrewriteProperties, mutation: KeyMutation): void {
@@ -168,26 +183,9 @@ function needsMinCommitTs(commitKind: CommitKind, secondaries: readonly Uint8Arr
 }
 
 /**
- * Checks whether a transaction may proceed although its pessimistic lock was lost (it was only in memory, or its write
- * failed). It may proceed if the key has not been written since the transaction started. Comparing with the lost lock's
- * for_update_ts instead of start_ts would be more precise, but that value is unknown.
- */
-function* amendPessimisticLock(
-  reader: MvccReader,
-  { startTs }: PrewriteProperties,
-  mutation: KeyMutation,
-): Steps<VersionedWrite | undefined> {
-  const newest = yield* wait(reader.seekWrite(mutation.key, maxTimestamp))
-  if (newest !== undefined && newest.commitTs >= startTs) {
-    throw new PessimisticLockNotFoundError(startTs, decodeKey(mutation.key))
-  }
-  return newest
-}
-
-/**
  * Rejects a late prewrite of a key without a pessimistic lock if the transaction is already committed or rolled back on
- * that key. With async commit, a new lock would commit the key a second time. `is_retry_request` cannot detect this,
- * because the first attempt may arrive last (tikv#15658).
+ * that key. A new lock could commit the key a second time. Both records would then share one value, which GC removes with
+ * the older one. `is_retry_request` cannot detect this, because the first attempt may arrive last (tikv#15658).
  */
 function* checkNoCommitRecord(
   reader: MvccReader,
@@ -271,9 +269,10 @@ function putLock(
   concurrencyControl: TxnConcurrencyControl,
   mutation: KeyMutation,
   pessimisticLock: Lock | undefined,
+  forUpdateTs: Timestamp,
   secondaries: readonly Uint8Array[] | undefined,
 ): Timestamp {
-  const { startTs, primary, mode, commitKind, txnSize } = properties
+  const { startTs, primary, commitKind, txnSize } = properties
   const kind = lockKindOf(mutation.kind)
   const isShort = mutation.value.length <= maxShortValueBytes
   if (kind === 'put' && !isShort) txn.putValue(mutation.key, startTs, mutation.value)
@@ -286,8 +285,7 @@ function putLock(
     ttlMs: Math.max(properties.lockTtlMs, pessimisticLock?.ttlMs ?? 0),
     minCommitTs: maxTimestampOf(properties.minCommitTs, pessimisticLock?.minCommitTs ?? 0n),
     shortValue: kind === 'put' && isShort ? mutation.value : undefined,
-    forUpdateTs:
-      mode.type === 'pessimistic' ? maxTimestampOf(mode.forUpdateTs, pessimisticLock?.forUpdateTs ?? 0n) : 0n,
+    forUpdateTs,
     txnSize,
   })
 

@@ -2,7 +2,7 @@ import type { Timestamp } from '@stratakv/core'
 import { CommittedError, KeyIsLockedError, TxnNotFoundError } from '../errors.ts'
 import { decodeKey, isEncodedFrom } from '../key.ts'
 import { lockInfo } from '../lock-info.ts'
-import type { Lock } from '../lock-record.ts'
+import { type Lock, maxRollbackTsCount } from '../lock-record.ts'
 import type { MvccTxn } from '../mvcc-txn.ts'
 import type { MvccReader, OverlappedWrite } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
@@ -119,12 +119,15 @@ export function putRollbackForMissingLock(
 }
 
 /**
- * Records this rollback in the lock of another transaction that uses async commit. That transaction's calculated commit
- * timestamp may equal this transaction's start timestamp, so its commit record could overwrite the rollback record.
+ * Records this rollback in the lock of another transaction, whose commit record could otherwise overwrite the rollback
+ * record. A calculated commit timestamp may equal this transaction's start timestamp, and a faulty client may choose it.
  * Listing the start timestamp in the lock's `rollbackTs` makes that commit record carry the overlapped rollback flag.
  */
 function markRollbackOnLock(txn: MvccTxn, key: Uint8Array, lock: Lock): void {
-  if (!lock.useAsyncCommit || txn.startTs < lock.minCommitTs) return
+  // The prewrite that replaces a pessimistic lock finds the rollback record itself, and so does the commit of a lock
+  // whose list is full.
+  if (lock.kind === 'pessimistic' || lock.rollbackTs.length >= maxRollbackTsCount) return
+  if (txn.startTs < lock.startTs || txn.startTs < lock.minCommitTs) return
   txn.putLock(key, { ...lock, rollbackTs: [...lock.rollbackTs, txn.startTs] })
 }
 

@@ -112,7 +112,9 @@ function* checkExistingLock(
   const canBePushed = lock.minCommitTs !== 0n && isEncodedFrom(key, lock.primary)
   if (canBePushed && callerStartTs !== maxTimestamp && callerStartTs >= lock.minCommitTs) {
     const afterCallerTs = callerStartTs + 1n
-    updatedLock = { ...lock, minCommitTs: afterCallerTs > currentTs ? afterCallerTs : currentTs }
+    // `maxTimestamp` is not a time, and no transaction could commit at it.
+    const isCurrentLater = currentTs !== maxTimestamp && currentTs > afterCallerTs
+    updatedLock = { ...lock, minCommitTs: isCurrentLater ? currentTs : afterCallerTs }
     txn.putLock(key, updatedLock)
   }
   // A caller that reads the latest version may always ignore the lock, because the commit will happen after the

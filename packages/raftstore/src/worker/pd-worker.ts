@@ -74,6 +74,8 @@ export interface PdWorkerOptions {
    * `raftstore.region-split-check-diff`: a region is not checked again until this many bytes have been written to it.
    */
   readonly splitCheckDiffBytes: number
+  /** Limits the split keys that clients and PD choose. They become part of every heartbeat. Default: no limit. */
+  readonly maxSplitKeyBytes?: number
   readonly split: SplitCheckOptions
   readonly stalePeers: StalePeerCheckerOptions
 }
@@ -268,6 +270,7 @@ export class PdWorker {
       case 'transfer-leader':
         return this.#transferLeader(replica, step.peer.id)
       case 'split': {
+        if (step.policy === 'use-keys') this.#checkSplitKeySizes(step.keys)
         const keys = step.policy === 'use-keys' ? step.keys : await this.#halfSplitKeys(region)
         await this.#split(replica, replica.region, keys)
         return
@@ -333,11 +336,12 @@ export class PdWorker {
   /**
    * Splits a region that this store leads. `region` is the caller's copy of its metadata, and `keys` are split keys in
    * any order. Returns the resulting regions in key order.
-   * @throws RegionError if nothing was split; WriteOutcomeUnknownError; errors from PD
+   * @throws RegionError or RAFTSTORE_SPLIT if nothing was split; WriteOutcomeUnknownError; errors from PD
    */
   async split(region: Region, keys: readonly Uint8Array[]): Promise<readonly Region[]> {
     const replica = this.#deps.store.replicas.get(region.id)
     if (replica === undefined) throw new RegionNotFoundError(region.id)
+    this.#checkSplitKeySizes(keys)
     for (const key of keys) {
       const isInside = keyInRange(key, region.startKey, region.endKey) && !equalBytes(key, region.startKey)
       if (!isInside) throw new KeyNotInRegionError(key, region)
@@ -349,6 +353,14 @@ export class PdWorker {
       region,
       sortedKeys.filter((key, index) => index === 0 || !equalBytes(key, sortedKeys[index - 1]!)),
     )
+  }
+
+  #checkSplitKeySizes(keys: readonly Uint8Array[]): void {
+    const { maxSplitKeyBytes: limit = Number.POSITIVE_INFINITY } = this.#options
+    for (const { length } of keys) {
+      if (length > limit)
+        throw new RaftstoreError('RAFTSTORE_SPLIT', `a split key has ${length} bytes, but the limit is ${limit}`)
+    }
   }
 
   async #split(replica: Replica, region: Region, keys: readonly Uint8Array[]): Promise<readonly Region[]> {

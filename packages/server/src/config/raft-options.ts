@@ -71,6 +71,8 @@ export function pdWorkerOptions(config: Config): PdWorkerOptions {
     heartbeatIntervalMs: config['raftstore.pd-heartbeat-tick-interval'],
     maxPeerDownMs: config['raftstore.max-peer-down-duration'],
     splitCheckIntervalMs: config['raftstore.split-region-check-tick-interval'],
+    // The factor allows for the encoding of the longest raw key.
+    maxSplitKeyBytes: 2 * config['storage.max-key-size'],
     splitCheckDiffBytes: config['raftstore.region-split-check-diff'],
     stalePeers: {
       checkIntervalMs: config['raftstore.peer-stale-state-check-interval'],

@@ -11,6 +11,7 @@ import {
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import type { RequestContext } from '../request.ts'
 import { CommandYielder } from './command-yielder.ts'
+import { distinctKeys } from './duplicate-keys.ts'
 import { resultWithReleasedLocks, txnCommand } from './txn-command.ts'
 
 export interface CommitRequest {
@@ -25,14 +26,18 @@ export interface CommitResponse {
   readonly commitTs: Timestamp
 }
 
-/** Implements KvCommit: commits all keys or none. Throws InvalidTxnTsoError, CommitTsExpiredError, TxnLockNotFoundError. */
+/**
+ * Implements KvCommit: commits all keys or none. Throws InvalidTxnTsoError, InvalidTxnRequestError, CommitTsExpiredError,
+ * TxnLockNotFoundError.
+ */
 export function commitCommand(request: CommitRequest): WriteCommand<CommitResponse> {
-  const keys = encodeKeys(request.keys)
+  const keys = encodeKeys(distinctKeys(request.keys))
   return txnCommand({
     name: 'commit',
     purpose: 'release',
     context: request.context,
     keys,
+    highestStoredTs: request.commitTs,
     processWrite: (reader, env) => commitKeys(reader, env, request, keys),
   })
 }

@@ -1,11 +1,4 @@
-import {
-  compareBytes,
-  emptyBytes,
-  type LockWaitResult,
-  type MemoryLockEntry,
-  type MemoryLocks,
-  type Timestamp,
-} from '@stratakv/core'
+import { emptyBytes, type LockWaitResult, type MemoryLockEntry, type MemoryLocks, type Timestamp } from '@stratakv/core'
 import {
   acquirePessimisticLock,
   decodeKey,
@@ -16,10 +9,10 @@ import {
   lockFromMemory,
   MvccDeadlockError,
   type MvccError,
-  MvccKeyTooLargeError,
   type MvccReader,
   MvccTxn,
   MvccWriteConflictError,
+  maxTimestampOf,
   type PessimisticLockOutcome,
   type Steps,
 } from '@stratakv/mvcc'
@@ -28,7 +21,9 @@ import { responseTooLargeError } from '../errors.ts'
 import type { RequestContext } from '../request.ts'
 import { maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
-import { checkReferencedKey, finalResult, txnCommand } from './txn-command.ts'
+import { lastOfEachKey } from './duplicate-keys.ts'
+import { checkReferencedKey, checkStoredKey } from './request-checks.ts'
+import { finalResult, txnCommand } from './txn-command.ts'
 
 /**
  * Where locks are stored and when the client gets its response. In TiKV 6.1, `pipelined` and `inMemory` default to
@@ -111,6 +106,7 @@ export function pessimisticLockCommand(
     firstKey: request.keys[0]?.key,
     context: request.context,
     keys,
+    highestStoredTs: maxTimestampOf(maxTimestampOf(request.startTs, request.forUpdateTs), request.minCommitTs ?? 0n),
     extraWriteBytes: keys.length * request.primary.length,
     processWrite: (reader, env, memoryLocks) => lockKeys(reader, env, memoryLocks, { request, options, keys }),
   })
@@ -182,7 +178,7 @@ function checkRequest(
   if (allowsConflict && keys.length !== 1)
     throw new InvalidTxnRequestError(`WakeUpModeForceLock requires exactly one key, got ${keys.length}`)
   checkReferencedKey(primary, env)
-  for (const key of keys) if (key.length > env.maxKeyBytes) throw new MvccKeyTooLargeError(key.length, env.maxKeyBytes)
+  for (const key of keys) checkStoredKey(key, env)
 }
 
 interface LockBatch {
@@ -227,14 +223,7 @@ function* acquireLocks(
     results.push(conflictTs === undefined ? { exists, value } : { exists, value, conflictTs })
     if (yielder.isPauseDue()) yield yielder.pause()
   }
-  return { locks: deduplicateLocks(locks), results }
-}
-
-/** Removes duplicates. A request may list a key twice, which produces two identical locks. */
-function deduplicateLocks(locks: readonly MemoryLockEntry[]): readonly MemoryLockEntry[] {
-  if (locks.length < 2) return locks
-  const sorted = [...locks].sort((left, right) => compareBytes(left.key, right.key))
-  return sorted.filter(({ key }, index) => index === 0 || compareBytes(key, sorted[index - 1]!.key) !== 0)
+  return { locks: lastOfEachKey(locks, ({ key }) => key), results }
 }
 
 /** How long a request may wait for locks. Negative if it must not wait. */

@@ -11,7 +11,6 @@ import {
   type KeyMutation,
   type MutationAssertion,
   type MutationKind,
-  MvccKeyTooLargeError,
   type MvccReader,
   MvccTxn,
   MvccWriteConflictError,
@@ -28,7 +27,9 @@ import type { KeyGuard } from '../concurrency-manager.ts'
 import type { RequestContext } from '../request.ts'
 import { lockInfoBytes, maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
-import { checkReferencedKey, txnCommand } from './txn-command.ts'
+import { lastOfEachKey } from './duplicate-keys.ts'
+import { checkReferencedKey, checkStoredKey } from './request-checks.ts'
+import { txnCommand } from './txn-command.ts'
 
 export interface Mutation {
   readonly kind: MutationKind
@@ -130,6 +131,7 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
     firstKey: request.mutations[0]?.key,
     context: request.context,
     keys: mutations.map(({ key }) => key),
+    highestStoredTs: requestMinCommitTs(request) - 1n,
     extraWriteBytes: mutations.reduce(
       (sum, { value }) => sum + value.length + request.primary.length,
       secondariesBytes(request),
@@ -142,7 +144,16 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
   return command
 }
 
-/** The primary's lock lists the secondaries, and is written as often as the request repeats the primary. */
+function findSuperseded(mutations: readonly KeyMutation[]): ReadonlySet<KeyMutation> | undefined {
+  const writes = mutations.filter(({ kind }) => kind !== 'check-not-exists')
+  const last = lastOfEachKey(writes, ({ key }) => key)
+  if (last === writes) return undefined
+  const superseded = new Set(writes)
+  for (const mutation of last) superseded.delete(mutation)
+  return superseded
+}
+
+/** The primary's lock lists the secondaries, and is encoded as often as the request repeats the primary. */
 function secondariesBytes({ asyncCommitSecondaries = [], mutations, primary }: PrewriteRequest): number {
   if (asyncCommitSecondaries.length === 0) return 0
   const listBytes = asyncCommitSecondaries.reduce((sum, key) => sum + key.length + 1, 0)
@@ -172,6 +183,8 @@ function isPessimistic({ forUpdateTs = 0n }: PrewriteRequest): boolean {
 class Prewriter implements TxnConcurrencyControl {
   private readonly request: PrewriteRequest
   private readonly mutations: readonly KeyMutation[]
+  /** The mutations that a later one of the same key replaces. They are checked, but not written. */
+  private readonly superseded: ReadonlySet<KeyMutation> | undefined
   private readonly env: CommandEnv
   private readonly txn: MvccTxn
   private readonly guards: KeyGuard[] = []
@@ -192,6 +205,7 @@ class Prewriter implements TxnConcurrencyControl {
   constructor(request: PrewriteRequest, mutations: readonly KeyMutation[], env: CommandEnv) {
     this.request = request
     this.mutations = mutations
+    this.superseded = findSuperseded(mutations)
     this.env = env
     this.txn = new MvccTxn(request.startTs)
     this.secondaries = request.asyncCommitSecondaries
@@ -206,9 +220,7 @@ class Prewriter implements TxnConcurrencyControl {
         'start_version and for_update_ts are too large: no commit timestamp can be above them',
       )
     }
-    for (const { key } of this.mutations) {
-      if (key.length > this.env.maxKeyBytes) throw new MvccKeyTooLargeError(key.length, this.env.maxKeyBytes)
-    }
+    for (const { key } of this.mutations) checkStoredKey(key, this.env)
     checkReferencedKey(this.request.primary, this.env)
     for (const key of this.secondaries ?? []) checkReferencedKey(key, this.env)
     const refreshed = this.refreshMaxTsBound()
@@ -286,13 +298,14 @@ class Prewriter implements TxnConcurrencyControl {
     }
     if (failedAssertion !== undefined && locked.length === 0) throw failedAssertion
     if (locked.length > 0) return this.resultWithoutChanges({ locked, minCommitTs: 0n, onePhaseCommitTs: 0n })
-    yield* this.awaitFallbackTs()
+    yield* this.awaitCommitTsBounds()
     return this.buildWriteResult()
   }
 
-  private *awaitFallbackTs(): Steps<void> {
+  /** Waits until every new timestamp from PD can commit the locks. The client does not know these two lower bounds. */
+  private *awaitCommitTsBounds(): Steps<void> {
     const { maxTsBound } = this.env.concurrency
-    const timestamp = commitWaitTs(this.request, this.minCommitTsBeforeFallback)
+    const timestamp = maxTimestampOf(commitWaitTs(this.request, this.minCommitTsBeforeFallback), this.txn.newerWriteTs)
     if (maxTsBound.isIssued(timestamp) || (yield* wait(maxTsBound.awaitIssued(timestamp)))) return
     throw new MaxTimestampNotSyncedError(this.request.context.kv.regionId)
   }
@@ -305,7 +318,8 @@ class Prewriter implements TxnConcurrencyControl {
   ): Steps<void> {
     const storedSecondaries =
       this.secondaries === undefined || equalBytes(userKey, this.request.primary) ? this.secondaries : []
-    const minCommitTs = yield* prewriteKey(reader, this.txn, properties, this, mutation, storedSecondaries)
+    const txn = this.superseded?.has(mutation) ? new MvccTxn(properties.startTs) : this.txn
+    const minCommitTs = yield* prewriteKey(reader, txn, properties, this, mutation, storedSecondaries)
     if (properties.commitKind.type === 'two-phase') return
     // A result of 0 means that an earlier attempt left a two-phase commit lock on this key, so the whole request falls
     // back to two-phase commit.

@@ -6,11 +6,15 @@ import {
   InvalidTxnRequestError,
   InvalidTxnTsoError,
   MvccTxn,
+  maxTimestampOf,
   TxnLockNotFoundError,
 } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
 import type { RequestContext } from '../request.ts'
 import { CommandYielder } from './command-yielder.ts'
+import { distinctKeys } from './duplicate-keys.ts'
+import { checkStoredTimestamp } from './request-checks.ts'
+import { rollBackKeys } from './rollback.ts'
 import { scanAndResolveLocksCommand } from './scan-and-resolve-locks.ts'
 import { resultWithReleasedLocks, txnCommand } from './txn-command.ts'
 
@@ -29,21 +33,22 @@ export interface ResolveLockLiteRequest {
  */
 export function resolveLockLiteCommand(request: ResolveLockLiteRequest): WriteCommand<void> {
   const { startTs, commitTs } = request
-  const keys = encodeKeys(request.keys)
+  const keys = encodeKeys(distinctKeys(request.keys))
   return txnCommand({
     name: 'resolve_lock_lite',
     purpose: 'release',
     context: request.context,
     keys,
     isHighPriority: true,
-    *processWrite(reader, { clock }) {
+    highestStoredTs: commitTs,
+    *processWrite(reader, env) {
       if (startTs === 0n) throw new InvalidTxnRequestError('resolve lock requires a start version')
-      if (commitTs !== 0n && commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
+      if (commitTs === 0n) return yield* rollBackKeys(reader, env, request, keys)
+      if (commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
       const txn = new MvccTxn(startTs)
-      const yielder = new CommandYielder(clock)
+      const yielder = new CommandYielder(env.clock)
       for (const key of keys) {
-        if (commitTs === 0n) yield* cleanupKey(reader, txn, key, 0n, 'collapsible')
-        else yield* commitKey(reader, txn, key, commitTs)
+        yield* commitKey(reader, txn, key, commitTs)
         if (yielder.isPauseDue()) yield yielder.pause()
       }
       return resultWithReleasedLocks(txn, commitTs, undefined)
@@ -67,10 +72,11 @@ export function resolveLockCommand(request: ResolveLockRequest): WriteCommand<vo
   return scanAndResolveLocksCommand({
     name: 'resolve_lock',
     kv: context.kv,
-    validate() {
+    validate(env) {
       for (const [startTs, commitTs] of txns) {
         if (commitTs !== 0n && commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
       }
+      return checkStoredTimestamp([...txns.values()].reduce(maxTimestampOf, 0n), context.kv, env)
     },
     accepts: ({ startTs }) => txns.has(startTs),
     commitTsOf,

@@ -1,10 +1,22 @@
-import type { Timestamp } from '@stratakv/core'
-import { CommittedError, cleanupKey, encodeKey, encodeKeys, MvccTxn, rollbackPessimisticLock } from '@stratakv/mvcc'
-import type { WriteCommand } from '../command.ts'
+import type { KeyChange, Timestamp } from '@stratakv/core'
+import {
+  CommittedError,
+  cleanupKey,
+  encodeKey,
+  encodeKeys,
+  type MvccReader,
+  MvccTxn,
+  rollbackPessimisticLock,
+  type Steps,
+  wait,
+} from '@stratakv/mvcc'
+import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import type { RequestContext } from '../request.ts'
 import { CommandYielder } from './command-yielder.ts'
+import { distinctKeys } from './duplicate-keys.ts'
+import { checkRollbackRecord, isRollbackWithoutLock, storedKeyError } from './request-checks.ts'
 import { scanAndResolveLocksCommand } from './scan-and-resolve-locks.ts'
-import { checkForeignRollback, finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.ts'
+import { finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.ts'
 
 export interface BatchRollbackRequest {
   readonly context: RequestContext
@@ -18,22 +30,36 @@ export interface BatchRollbackRequest {
  * written.
  */
 export function batchRollbackCommand(request: BatchRollbackRequest): WriteCommand<void> {
-  const keys = encodeKeys(request.keys)
+  const keys = encodeKeys(distinctKeys(request.keys))
   return txnCommand({
     name: 'rollback',
     purpose: 'release',
     context: request.context,
     keys,
-    *processWrite(reader, { clock }) {
-      const txn = new MvccTxn(request.startTs)
-      const yielder = new CommandYielder(clock)
-      for (const key of keys) {
-        yield* cleanupKey(reader, txn, key, 0n, 'collapsible')
-        if (yielder.isPauseDue()) yield yielder.pause()
-      }
-      return resultWithReleasedLocks(txn, 0n, undefined)
-    },
+    processWrite: (reader, env) => rollBackKeys(reader, env, request, keys),
   })
+}
+
+/** Rolls a transaction back on distinct, encoded keys. */
+export function* rollBackKeys(
+  reader: MvccReader,
+  env: CommandEnv,
+  { context, startTs }: Omit<BatchRollbackRequest, 'keys'>,
+  keys: readonly Uint8Array[],
+): Steps<WriteResult<void>> {
+  const changes: KeyChange[] = []
+  const yielder = new CommandYielder(env.clock)
+  for (const key of keys) {
+    if (yielder.isPauseDue()) yield yielder.pause()
+    const txn = new MvccTxn(startTs)
+    yield* cleanupKey(reader, txn, key, 0n, 'collapsible')
+    // After a prewrite has failed for an invalid key, its client rolls back all keys. That must release the others, and
+    // the invalid key needs no record, because a late prewrite of it fails too.
+    if (isRollbackWithoutLock(txn) && storedKeyError(key, env) !== undefined) continue
+    yield* wait(checkRollbackRecord(txn, key, context.kv, env))
+    changes.push(...txn.changes)
+  }
+  return resultWithReleasedLocks({ startTs, changes }, 0n, undefined)
 }
 
 export interface CleanupRequest {
@@ -72,7 +98,7 @@ export function cleanupCommand(request: CleanupRequest): WriteCommand<CleanupRes
         if (!(error instanceof CommittedError)) throw error
         return finalResult([], { commitTs: error.commitTs })
       }
-      yield* checkForeignRollback(txn, key, request.context, env)
+      yield* wait(checkRollbackRecord(txn, key, request.context.kv, env))
       return resultWithReleasedLocks(txn, 0n, { commitTs: 0n })
     },
   })

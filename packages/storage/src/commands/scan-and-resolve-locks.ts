@@ -1,4 +1,5 @@
 import {
+  chain,
   type KeyChange,
   KiB,
   type KvContext,
@@ -40,7 +41,7 @@ export interface ScanAndResolveLocksSpec {
   readonly name: string
   readonly kv: KvContext
   /** Throws when the request is invalid. */
-  validate?(): void
+  validate?(env: CommandEnv): MaybePromise<void>
   accepts(lock: Lock): boolean
   /** Adds the changes for one lock to `txn`. The lock may have changed since it was found. */
   resolve(reader: MvccReader, txn: MvccTxn, lock: ScannedLock): Steps<unknown>
@@ -81,9 +82,9 @@ class ScanAndResolveLocksCommand implements WriteCommand<void> {
     this.spec = spec
   }
 
-  process(snapshot: KvSnapshot, _env: CommandEnv): MaybePromise<WriteResult<void>> {
-    this.spec.validate?.()
-    if (this.resolvedCount === this.batch.length) return runSteps(this.scanBatch(snapshot))
+  process(snapshot: KvSnapshot, env: CommandEnv): MaybePromise<WriteResult<void>> {
+    if (this.resolvedCount === this.batch.length)
+      return chain(this.spec.validate?.(env), () => runSteps(this.scanBatch(snapshot)))
     return withReader(snapshot, snapshot.locks, (reader) => this.resolve(reader))
   }
 

@@ -1,24 +1,17 @@
 import {
+  chain,
   type KeyChange,
   type KvSnapshot,
-  MaxTimestampNotSyncedError,
   type MaybePromise,
   type MemoryLocks,
   type Timestamp,
   type WritePurpose,
 } from '@stratakv/core'
-import {
-  encodeKey,
-  MvccKeyTooLargeError,
-  type MvccReader,
-  type MvccTxn,
-  type Steps,
-  wait,
-  withReader,
-} from '@stratakv/mvcc'
+import { type MvccReader, type MvccTxn, type Steps, withReader } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import { checkKeyInRegion } from '../region-snapshot.ts'
 import type { RequestContext } from '../request.ts'
+import { checkStoredTimestamp } from './request-checks.ts'
 
 /** Describes a transaction command whose keys are known in advance. */
 export interface TxnCommandSpec<R> {
@@ -33,6 +26,11 @@ export interface TxnCommandSpec<R> {
    * {@link WriteCommand.writeBytes}.
    */
   readonly extraWriteBytes?: number
+  /**
+   * The highest timestamp of the request that a new lock or commit record would contain. The command fails if it is in
+   * the future. For rollback records, see `checkRollbackRecord`.
+   */
+  readonly highestStoredTs?: Timestamp
   readonly purpose: WritePurpose
   /** Default: false. */
   readonly isHighPriority?: boolean
@@ -56,10 +54,12 @@ export function txnCommand<R>(spec: TxnCommandSpec<R>): WriteCommand<R> {
     isHighPriority: spec.isHighPriority ?? false,
     process(snapshot: KvSnapshot, env: CommandEnv): MaybePromise<WriteResult<R>> {
       for (const key of spec.keys) checkKeyInRegion(key, snapshot.region)
-      return withReader(snapshot, snapshot.locks, (reader) => {
-        reader.expectKeys(spec.keys)
-        return spec.processWrite(reader, env, snapshot.locks)
-      })
+      return chain(checkStoredTimestamp(spec.highestStoredTs ?? 0n, spec.context.kv, env), () =>
+        withReader(snapshot, snapshot.locks, (reader) => {
+          reader.expectKeys(spec.keys)
+          return spec.processWrite(reader, env, snapshot.locks)
+        }),
+      )
     },
   }
 }
@@ -73,38 +73,9 @@ export function finalResult<R>(changes: readonly KeyChange[], response: R): Writ
  * Like {@link finalResult}, but also wakes the waiters of the locks that `txn` removes. `commitTs` is 0 for a rollback.
  */
 export function resultWithReleasedLocks<R>(
-  { startTs, changes }: MvccTxn,
+  { startTs, changes }: Pick<MvccTxn, 'startTs' | 'changes'>,
   commitTs: Timestamp,
   response: R,
 ): WriteResult<R> {
   return { changes, response, released: [{ startTs, commitTs, changes }] }
-}
-
-/**
- * Checks the rollback record that a client writes for another's transaction, on a key that it has not locked. One in the
- * future would make every write of the key conflict, and GC would never remove it.
- * @throws MvccKeyTooLargeError; MaxTimestampNotSyncedError if PD does not confirm the start timestamp
- */
-export function* checkForeignRollback(
-  { startTs, changes }: MvccTxn,
-  key: Uint8Array,
-  { kv }: RequestContext,
-  { concurrency: { maxTsBound }, maxKeyBytes }: CommandEnv,
-): Steps<void> {
-  const isUnlocking = changes.some(({ type, cf }) => type === 'delete' && cf === 'lock')
-  if (isUnlocking || !changes.some(({ cf }) => cf === 'write')) return
-  if (key.length > maxKeyBytes) throw new MvccKeyTooLargeError(key.length, maxKeyBytes)
-  if (startTs > maxTsBound.limit) yield* wait(maxTsBound.refresh())
-  if (startTs > maxTsBound.limit) throw new MaxTimestampNotSyncedError(kv.regionId)
-}
-
-/**
- * Checks an unencoded key that a lock refers to. A resolver could not roll the transaction back on one that is too large.
- * @throws MvccKeyTooLargeError
- */
-export function checkReferencedKey(key: Uint8Array, { maxKeyBytes }: CommandEnv): void {
-  // Encoding adds less than this, so most keys need not be encoded.
-  if (2 * key.length + 9 <= maxKeyBytes) return
-  const { length } = encodeKey(key)
-  if (length > maxKeyBytes) throw new MvccKeyTooLargeError(length, maxKeyBytes)
 }

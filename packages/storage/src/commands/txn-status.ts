@@ -15,7 +15,8 @@ import { responseTooLargeError } from '../errors.ts'
 import type { RequestContext } from '../request.ts'
 import { lockInfoBytes, maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
-import { checkForeignRollback, finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.ts'
+import { checkRollbackRecord } from './request-checks.ts'
+import { finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.ts'
 
 export interface CheckTxnStatusRequest {
   readonly context: RequestContext
@@ -63,7 +64,7 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
       const effectiveRequest = mayPushMinCommitTs && exceedsMaxTsLimit() ? { ...request, callerStartTs: 0n } : request
       const txn = new MvccTxn(lockTs)
       const status = yield* checkTxnStatus(reader, txn, key, effectiveRequest)
-      yield* checkForeignRollback(txn, key, request.context, env)
+      yield* wait(checkRollbackRecord(txn, key, request.context.kv, env))
       return resultWithReleasedLocks(txn, 0n, status)
     },
   })
@@ -104,7 +105,7 @@ export function checkSecondaryLocksCommand(
       for (const key of keys) {
         const status = yield* checkSecondaryLock(reader, txn, key)
         if (status.type !== 'locked') {
-          yield* checkForeignRollback(txn, key, request.context, env)
+          yield* wait(checkRollbackRecord(txn, key, request.context.kv, env))
           return resultWithReleasedLocks(txn, 0n, status)
         }
         lockBytes += lockInfoBytes(status.lock)
