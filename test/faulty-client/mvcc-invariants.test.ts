@@ -42,7 +42,7 @@ class KeyModel {
     for (const { commitTs, startTs } of this.commits)
       assert(commitTs <= safePoint || writes.some(({ write }) => write.startTs === startTs), 'a commit is lost')
     for (const startTs of this.#rolledBack)
-      assert(startTs <= safePoint || rolledBack.has(startTs), 'a rollback is lost')
+      assert(startTs < safePoint || rolledBack.has(startTs), 'a rollback is lost')
     for (const startTs of rolledBack) this.#rolledBack.add(startTs)
   }
 
@@ -194,6 +194,14 @@ describe('a faulty client cannot', () => {
       expect((await prewrite(world, last)).errors[0]?.conflict).toBeDefined()
     },
   )
+
+  it('undo a rollback whose start timestamp has become the safe point', async () => {
+    await using world = await wireNode()
+    const startVersion = await world.now()
+    await world.send('kvCleanup', { key, startVersion })
+    await world.collectGarbage(startVersion)
+    expect((await prewrite(world, startVersion)).errors[0]?.conflict).toBeDefined()
+  })
 
   it('leave a value behind by repeating a key in a prewrite', async () => {
     await using world = await wireNode()

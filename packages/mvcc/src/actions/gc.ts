@@ -2,7 +2,7 @@ import type { Timestamp } from '@stratakv/core'
 import type { MvccTxn } from '../mvcc-txn.ts'
 import type { MvccReader } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
-import type { VersionedWrite } from '../write-record.ts'
+import { isProtectedRollback, type VersionedWrite } from '../write-record.ts'
 
 export interface GcOutcome {
   /** Number of versions scanned at or below the safe point. */
@@ -24,6 +24,7 @@ export interface GcOutcome {
  * - If the newest remaining record is a put, it is kept, and all older records are removed.
  * - If it is a delete, it is removed along with the older records. It is removed last, because it must keep hiding the
  *   older versions until they are gone.
+ * - A protected rollback at exactly the safe point is kept, because a late prewrite with that start timestamp is valid.
  *
  * @param key encoded
  * @param maxWriteBytes stop when the changes in `txn` reach this size. In that case, the delete record that would be
@@ -45,7 +46,9 @@ export function* gcKey(
     if (txn.writeBytes >= maxWriteBytes) return { foundCount, deletedCount, isComplete: false }
     foundCount++
     const { commitTs, write } = version
-    if (hasFoundNewest || write.kind === 'lock' || write.kind === 'rollback') {
+    if (commitTs === safePoint && (isProtectedRollback(write) || write.hasOverlappedRollback)) {
+      hasFoundNewest = write.kind === 'put' || write.kind === 'delete'
+    } else if (hasFoundNewest || write.kind === 'lock' || write.kind === 'rollback') {
       removeVersion(txn, key, version)
       deletedCount++
     } else {
