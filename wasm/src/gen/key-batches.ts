@@ -1,4 +1,5 @@
 // Generated from assembly/ by tools/wasm-kernels.mjs. Do not edit: run `npm run generate`.
+// SHA-256 of the sources: cb83f19857412c358db098ae87651de055887b3019a2c2374d8ee57189b187ee
 
 /** The compiled kernels for batches of keys, 1464 bytes. A new array each call. */
 export const keyBatchBytes = (): Uint8Array<ArrayBuffer> => new Uint8Array([
