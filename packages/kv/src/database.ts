@@ -85,12 +85,10 @@ export async function open<Value = unknown>(
       'must not have config or client for a node or client that is already open',
     )
   }
-  // The owner of a directory maintains it for the other processes, even if it is read-only itself.
-  const maySweep = !options.readOnly || (typeof location === 'string' && !location.startsWith('tikv://'))
-  if (!maySweep && (options.onSweepError !== undefined || Number.isFinite(options.sweepIntervalMs))) {
+  if (options.readOnly && (options.onSweepError !== undefined || Number.isFinite(options.sweepIntervalMs))) {
     throw new InvalidArgumentError(
       'options',
-      'must not have sweepIntervalMs or onSweepError with readOnly, which deletes no expired keys of a cluster or node',
+      'must not have sweepIntervalMs or onSweepError with readOnly, which deletes no expired keys',
     )
   }
   const owned =
@@ -98,7 +96,7 @@ export async function open<Value = unknown>(
   const client = owned ?? (location as Backend)
   const { embedded } = owned ?? {}
   const connection = new Connection(client, options.readOnly ?? false)
-  const sweeps = maySweep && Number.isFinite(sweepIntervalMs)
+  const sweeps = !options.readOnly && Number.isFinite(sweepIntervalMs)
   const sweeper = sweeps ? new ExpirySweeper({ client, clock, embedded, onError }, sweepIntervalMs) : undefined
   const release = async () => {
     try {

@@ -11,15 +11,16 @@ import { type ExpirySweeperDeps, indexKey } from './expiry.ts'
 export interface OpenOptions<Value = unknown> {
   /**
    * Only in memory or on disk: configuration keys of the embedded node, such as `{ 'gc.life-time': '1h' }`. Keys may be
-   * nested, and sizes and durations may be numbers of bytes and milliseconds. If the directory is open already, each of
-   * these keys must have the value with which it was opened.
+   * nested, and sizes and durations may be numbers of bytes and milliseconds. If a writer has the directory open,
+   * each of these keys must have the value with which it was opened. The directory saves `gc.life-time`, `gc.enable` and
+   * `raft-engine.enable` for later openers that do not set them.
    */
   readonly config?: Readonly<Record<string, unknown>> | undefined
   /** Only for a cluster: options of `connect` in `@stratakv/client/grpc`, such as `grpc.security` for TLS. */
   readonly client?: Omit<ConnectOptions, 'pd' | 'keyspace' | 'clock' | 'openSocket'> | undefined
   /**
    * Makes writes fail with ReadOnlyError. A directory must hold a database, and may be on a read-only file system.
-   * Default: false.
+   * The handle deletes neither old versions nor expired keys, and changes no saved setting. Default: false.
    */
   readonly readOnly?: boolean | undefined
   /** Converts values to bytes. Default: {@link jsonCodec}. */

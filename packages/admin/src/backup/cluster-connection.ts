@@ -1,7 +1,15 @@
 import { createClient } from '@stratakv/client'
 import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
 import { PdHttpClient } from '@stratakv/client/pd-http'
-import { type Clock, noTelemetry, type Random, type Rpc, rpcStatus, type StoreMeta } from '@stratakv/core'
+import {
+  type Clock,
+  InvalidArgumentError,
+  noTelemetry,
+  type Random,
+  type Rpc,
+  rpcStatus,
+  type StoreMeta,
+} from '@stratakv/core'
 import { type Check, embeddedClock, is } from '@stratakv/core/internal'
 import { type ChannelSecurityOptions, type GrpcRpcDeps, grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
@@ -127,6 +135,9 @@ async function embeddedConnector(
   access: { readonly embedded: unknown } | { readonly dataDir: string },
   mayCreate: boolean,
 ): Promise<ClusterConnector> {
+  // Only a restore may create a database, and only a restore writes to one.
+  if (mayCreate && 'embedded' in access && (access.embedded as EmbeddedDatabase).role === 'reader')
+    throw new InvalidArgumentError('cluster', 'cannot be restored to, because it was opened with readOnly')
   const clock = embeddedClock()
   // A handle of its own keeps the node open, even if the application closes its database meanwhile.
   const opening =

@@ -18,6 +18,7 @@ import {
   type MarkerReadResult,
   markerFileName,
   readMarker,
+  type SavedSettings,
   writeMarker,
 } from './marker.ts'
 
@@ -99,6 +100,7 @@ export interface DataDirectory {
   readonly clusterId: ClusterId | undefined
   /** Names of the subdirectories that must exist, according to the marker. */
   readonly requiredDirectories: readonly string[]
+  readonly settings: SavedSettings | undefined
   /**
    * Checks that the directory holds data of `engine`. A directory that has no engine yet is assigned to it.
    * @throws SERVER_ENGINE_MISMATCH
@@ -107,10 +109,10 @@ export interface DataDirectory {
   /** Durably records the required subdirectories in the marker. The subdirectories must already be durable. */
   setRequiredDirectories(requiredDirectories: readonly string[]): Promise<void>
   /**
-   * Durably records the cluster id, the required subdirectories and the software version in the marker. Call it once
-   * the node is fully open.
+   * Durably records the cluster id, the required subdirectories, the settings and the software version in the marker.
+   * Call it once the node is fully open, and before GC starts.
    */
-  bindToCluster(clusterId: ClusterId, requiredDirectories: readonly string[]): Promise<void>
+  bindToCluster(clusterId: ClusterId, requiredDirectories: readonly string[], settings?: SavedSettings): Promise<void>
   readonly lock: FileLock
   release(): Promise<void>
 }
@@ -157,6 +159,9 @@ export async function openDataDirectory(fs: FileSystem, options: DataDirectoryOp
       // The marker's stored field `parts` lists the required subdirectories, not the node's parts.
       return marker.parts
     },
+    get settings() {
+      return marker.settings
+    },
     async claimEngine(engine) {
       // RocksDB may hold data even without a cluster id in the marker, if the first start crashed.
       const isNew =
@@ -167,12 +172,12 @@ export async function openDataDirectory(fs: FileSystem, options: DataDirectoryOp
       await updateMarker({ ...marker, engine })
     },
     setRequiredDirectories: (requiredDirectories) => updateMarker({ ...marker, parts: requiredDirectories }),
-    bindToCluster(clusterId, requiredDirectories) {
+    bindToCluster(clusterId, requiredDirectories, settings) {
       assert(
         marker.clusterId === undefined || marker.clusterId === clusterId,
         'the cluster id must match the one in the marker file',
       )
-      return updateMarker({ ...marker, clusterId, parts: requiredDirectories, lastOpenedBy: options.version })
+      return updateMarker({ ...marker, clusterId, parts: requiredDirectories, lastOpenedBy: options.version, settings })
     },
     lock,
     release: () => lock.release(),

@@ -16,6 +16,19 @@ export const formatVersion = 1
 /** Maximum size of a marker that any version may write. Only this much of the file is read. */
 const maxMarkerBytes = 4096
 
+/** The config keys that decide which data is kept, and in which files. Durations are in milliseconds. */
+export interface DataSettings {
+  readonly 'gc.enable'?: boolean
+  readonly 'gc.life-time'?: number
+  readonly 'raft-engine.enable'?: boolean
+}
+
+export interface SavedSettings {
+  /** An `application` has opened the directory as an embedded database. */
+  readonly savedBy: 'application' | 'server'
+  readonly values: DataSettings
+}
+
 /** Content of the marker file. */
 export interface Marker {
   /** `custom` if a part replaced the engine. */
@@ -31,6 +44,7 @@ export interface Marker {
   readonly createdBy: string | undefined
   /** Version of the software that opened the directory last. */
   readonly lastOpenedBy: string | undefined
+  readonly settings?: SavedSettings | undefined
 }
 
 export type MarkerReadResult =
@@ -51,6 +65,7 @@ export function encodeMarker(marker: Marker): string {
     parts: marker.parts,
     createdBy: marker.createdBy ?? null,
     lastOpenedBy: marker.lastOpenedBy ?? null,
+    settings: marker.settings,
   })
   const checksummedText = fields.slice(0, -1)
   return `${checksummedText},"crc32":"${checksumOf(new TextEncoder().encode(checksummedText))}"}\n`
@@ -73,7 +88,7 @@ export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
     return { kind: 'corrupted', reason: text === '' ? 'it is empty' : 'it is not JSON' }
   }
   if (fields?.product !== product) return { kind: 'foreign' }
-  const { format, engine, clusterId, parts, createdBy, lastOpenedBy } = fields
+  const { format, engine, clusterId, parts, createdBy, lastOpenedBy, settings } = fields
   if (typeof format !== 'number' || !Number.isSafeInteger(format) || format < 1) {
     return { kind: 'corrupted', reason: 'its format version is missing or invalid' }
   }
@@ -85,6 +100,8 @@ export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
   const hasClusterId = typeof clusterId === 'string' && /^\d{1,20}$/.test(clusterId)
   if (clusterId !== null && !hasClusterId) return { kind: 'corrupted', reason: 'its cluster id is not a number' }
   if (!isStringArray(parts)) return { kind: 'corrupted', reason: 'its "parts" field is not a list of directory names' }
+  if (settings !== undefined && !isSavedSettings(settings))
+    return { kind: 'corrupted', reason: 'its settings are invalid' }
   return {
     kind: 'marker',
     marker: {
@@ -93,6 +110,7 @@ export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
       parts,
       createdBy: typeof createdBy === 'string' ? createdBy : undefined,
       lastOpenedBy: lastOpenedByVersion,
+      ...(settings && { settings }),
     },
   }
 }
@@ -124,6 +142,16 @@ export async function writeMarker(fs: FileSystem, directory: string, marker: Mar
   }
   await fs.rename(tempPath, `${directory}/${markerFileName}`)
   await fs.syncDirectory(directory)
+}
+
+function isSavedSettings(value: unknown): value is SavedSettings {
+  const { savedBy, values } = Object(value)
+  if ((savedBy !== 'application' && savedBy !== 'server') || typeof values !== 'object' || values === null) return false
+  const lifeTimeMs = values['gc.life-time']
+  return (
+    (lifeTimeMs === undefined || (typeof lifeTimeMs === 'number' && lifeTimeMs > 0)) &&
+    [values['gc.enable'], values['raft-engine.enable']].every((flag) => flag === undefined || typeof flag === 'boolean')
+  )
 }
 
 function isStringArray(value: unknown): value is readonly string[] {

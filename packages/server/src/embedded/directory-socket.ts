@@ -14,8 +14,13 @@ import type { Settings } from './settings.ts'
  * Windows that file has the random name of a pipe. The first byte of a connection selects its use: see FORMAT.md.
  */
 const connectionKinds = { greeting: 'G', calls: 'C' } as const
+/** Sent after the greeting, it makes a read-only owner give up the directory. */
+const stepDownRequest = 'S'
 /** `sun_path` has 104 bytes on macOS and 108 on Linux. Node would silently truncate a longer path. */
 const maxSocketPathBytes = 100
+
+/** With `openSocket` all addresses lead to the owner, but clients need one. */
+export const ownerAddress = '127.0.0.1:2379'
 
 /** Incremented when processes of different versions can no longer share a directory. */
 export const protocolVersion = 1
@@ -30,12 +35,15 @@ export interface Greeting {
   readonly hasKeyspaces: boolean
   /** Missing if the owner is a tool, which does not know the application's settings. */
   readonly settings?: Settings | undefined
+  /** True if the owner only reads, and so steps down for a writer. */
+  readonly isReadOnly?: boolean
 }
 
 export interface SocketHandlers {
   readonly greeting: Greeting
   /** Takes over a connection for gRPC or HTTP. */
   accept(socket: Socket): void
+  onStepDownRequest(): void
 }
 
 export interface DirectoryListener {
@@ -61,7 +69,7 @@ export async function listenInDirectory(directory: string): Promise<DirectoryLis
   const dispatch = (socket: Socket, kind: string | undefined): void => {
     if (socket.destroyed) return
     if (handlers === undefined) waiting.push(() => dispatch(socket, kind))
-    else if (kind === connectionKinds.greeting) socket.resume().write(`${JSON.stringify(handlers.greeting)}\n`)
+    else if (kind === connectionKinds.greeting) greet(socket, handlers)
     else if (kind === connectionKinds.calls) handlers.accept(socket)
     else socket.destroy()
   }
@@ -115,6 +123,16 @@ export async function listenInDirectory(directory: string): Promise<DirectoryLis
       for (const socket of sockets) socket.destroy()
     },
   }
+}
+
+function greet(socket: Socket, { greeting, onStepDownRequest }: SocketHandlers): void {
+  socket.on('data', (chunk) => (chunk.toString() === stepDownRequest ? onStepDownRequest() : socket.destroy()))
+  socket.resume().write(`${JSON.stringify(greeting)}\n`)
+}
+
+/** Asks the read-only owner that has greeted on `socket` to give up the directory, and waits until the connection ends. */
+export async function requestStepDown(socket: Socket): Promise<void> {
+  if (!socket.destroyed) await new Promise((resolve) => socket.once('close', resolve).write(stepDownRequest))
 }
 
 /** @throws a system error, such as ECONNREFUSED if there is no owner */

@@ -4,5 +4,6 @@
  * @packageDocumentation
  */
 
-export { EmbeddedDatabase, ownerAddress } from './embedded-database.ts'
+export { ownerAddress } from './directory-socket.ts'
+export { EmbeddedDatabase } from './embedded-database.ts'
 export type { EmbeddedOptions } from './local-node.ts'

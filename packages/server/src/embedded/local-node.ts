@@ -1,11 +1,13 @@
 import { stat } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import type { ClientOptions, TikvClient } from '@stratakv/client'
-import { type Clock, composeTimestamp } from '@stratakv/core'
+import { type Clock, composeTimestamp, InProcessServers, inProcessRpc, type Rpc } from '@stratakv/core'
 import { type RpcServer, startRpcServer } from '@stratakv/grpc'
 import { createHttpListener } from '@stratakv/grpc/http-listener'
 import { lockFileName, socketFileName } from '../data-directory/data-directory.ts'
 import { DataDirectoryError } from '../data-directory/data-directory-error.ts'
+import type { DataSettings, SavedSettings } from '../data-directory/marker.ts'
+import { checkReaderSettings, splitSettings, toSavedSettings } from '../data-directory/saved-settings.ts'
 import { cdc } from '../modules/cdc.ts'
 import { resolvedTs } from '../modules/resolved-ts.ts'
 import { type AssembledNode, assembleNode } from '../node/assemble-node.ts'
@@ -13,8 +15,15 @@ import { createUnexpectedErrorLogger } from '../node/ports.ts'
 import { type NodeRuntime, withRuntime } from '../node/runtime.ts'
 import { productVersion } from '../node/version.ts'
 import type { Parts } from '../parts/parts.ts'
+import { clientMethods } from '../store/open-store.ts'
 import type { Store } from '../store/store.ts'
-import { type DirectoryListener, type Greeting, listenInDirectory, protocolVersion } from './directory-socket.ts'
+import {
+  type DirectoryListener,
+  type Greeting,
+  listenInDirectory,
+  ownerAddress,
+  protocolVersion,
+} from './directory-socket.ts'
 import { localCommit } from './local-commit.ts'
 import { maintenance } from './maintenance.ts'
 import { embeddedDefaults, reserveBytesOf, type Settings } from './settings.ts'
@@ -26,11 +35,16 @@ export interface EmbeddedOptions {
   readonly config?: Settings | undefined
   /** Fails instead of creating a database. */
   readonly mustExist?: boolean | undefined
-  /** The caller will not write, so a directory that cannot be written to is acceptable. Implies `mustExist`. */
+  /**
+   * The caller will not write, so a directory that cannot be written to is acceptable. As the owner, it removes no old
+   * versions, saves no settings, and steps down for a writer. Implies `mustExist`.
+   */
   readonly readOnly?: boolean | undefined
   /** For a command that works on an application's directory. It removes no old versions, and accepts any settings. */
   readonly isTool?: boolean | undefined
 }
+
+export type OpenerRole = 'writer' | 'reader' | 'tool'
 
 /** Calls in flight from other processes get this long when the owner closes. They are retried on the next owner. */
 const closeGracePeriodMs = 100
@@ -61,27 +75,33 @@ export function clientOptionsOf({ hasKeyspaces }: Greeting): ClientOptions {
   return { keyspace: hasKeyspaces ? { id: 0, name: 'DEFAULT' } : undefined, retriesDiskFull: false }
 }
 
-/** The node of an embedded database, which the openers in this thread share. It closes when the last one releases it. */
+/**
+ * The node of an embedded database, which the openers in this thread share. It closes when the last one releases it.
+ * Readers do not keep a writer's node open, because it would go on deleting data, with settings that nobody could change.
+ */
 export class LocalNode {
   readonly store: Store
   readonly client: TikvClient
   readonly greeting: Greeting
-  /** Called when the node has failed, and has closed so that any opener can take over. */
-  readonly failureListeners = new Set<() => void>()
+  /** Called when the node has failed or stepped down, and has closed so that any opener can take over. */
+  readonly closeListeners = new Set<() => void>()
   /** The number of writes that the node has applied. */
   writeCount = 0
   readonly #runtime: NodeRuntime
   readonly #node: AssembledNode
   readonly #listener: DirectoryListener | undefined
   #server: Promise<RpcServer> | undefined
-  #referenceCount = 1
+  #rpc: Rpc | undefined
+  #referenceCount = 0
+  #readerCount = 0
   #lastWrite = { count: 0, unixMs: 0 }
 
   private constructor(
     runtime: NodeRuntime,
     node: AssembledNode,
     listener: DirectoryListener | undefined,
-    settings: Settings | undefined,
+    settings: Settings,
+    role: OpenerRole,
   ) {
     const { store } = node
     this.#runtime = runtime
@@ -90,56 +110,85 @@ export class LocalNode {
     this.store = store
     const [clusterId, hasKeyspaces] = [`${store.clusterId}`, store.apiVersion.name === 'V2']
     const { pid } = process
-    this.greeting = { protocol: protocolVersion, version: productVersion, pid, clusterId, hasKeyspaces, settings }
+    this.greeting = {
+      protocol: protocolVersion,
+      version: productVersion,
+      pid,
+      clusterId,
+      hasKeyspaces,
+      settings: role === 'tool' ? undefined : settings,
+      isReadOnly: role === 'reader',
+    }
     this.client = runtime.stack.use(
       store.createClient({ ...clientOptionsOf(this.greeting), localCommit: localCommit(store) }),
     )
     store.observe({ onWrite: () => void this.writeCount++ })
-    listener?.serve({ greeting: this.greeting, accept: (socket) => this.#accept(socket) })
-    void node.failed.then(async () => {
-      await this.#close().catch(() => {})
-      for (const notify of this.failureListeners) notify()
+    listener?.serve({
+      greeting: this.greeting,
+      accept: (socket) => this.#accept(socket),
+      onStepDownRequest: () => {
+        if (role === 'reader') void this.#abandon()
+      },
     })
+    void node.failed.then(() => this.#abandon())
   }
 
-  /** Returns a new reference to the node that this thread has open in `directory`, if there is one. */
-  static async find(directory: string): Promise<LocalNode | undefined> {
-    return nodesByLock.get((await lockIdentity(directory)) ?? '')?.retain()
+  /**
+   * Returns a new reference to the node that this thread has open in `directory`, if there is one. A reader's node steps
+   * down for any other role, whose clients would not survive it if it did so later.
+   */
+  static async find(directory: string, role: OpenerRole): Promise<LocalNode | undefined> {
+    const node = nodesByLock.get((await lockIdentity(directory)) ?? '')
+    if (!node?.greeting.isReadOnly || role === 'reader') return node?.retain(role)
+    await node.#abandon()
+    return undefined
   }
 
   /**
    * @param directory `undefined` for a node in memory
-   * @param settings `undefined` for a tool
+   * @param given the opener's settings. Those that are saved in the directory apply to the keys that it does not set
    * @throws the errors of `StorageNode.open`
    */
-  static async open(directory: string | undefined, clock: Clock, settings: Settings | undefined): Promise<LocalNode> {
+  static async open(
+    directory: string | undefined,
+    clock: Clock,
+    given: Settings,
+    role: OpenerRole,
+  ): Promise<LocalNode> {
+    let settings = given
     let local: LocalNode | undefined
     const gc = maintenance({
-      mayShortenLifeTime: settings?.['gc.life-time'] === undefined,
+      mayShortenLifeTime: () => settings['gc.life-time'] === undefined,
       unixMs: () => local!.unixMs(),
       lastWriteMs: () => local!.#lastWriteMs(),
     })
     const location =
       directory === undefined ? ({ 'storage.engine': 'memory' } as const) : { 'storage.data-dir': directory }
-    const config = { ...embeddedDefaults, ...(settings ?? { 'gc.enable': false }), ...location }
+    const overrides: DataSettings = role === 'writer' ? {} : { 'gc.enable': false }
+    const config = { ...embeddedDefaults, ...given, ...overrides, ...location }
     // The event loop delay serves only to balance leaders, and measuring it wakes the application 100 times a second.
     const eventLoop: Parts['eventLoop'] = async ({ createDefault }) => ({ schedule: (await createDefault()).schedule })
     const options = { config, modules: [resolvedTs(), cdc(), gc], parts: { clock: () => clock, eventLoop } }
     return withRuntime(options, async (runtime) => {
       let listener: DirectoryListener | undefined
-      const onLocked = async () => {
+      const onLocked = async (saved: SavedSettings | undefined) => {
         const { context, stack } = runtime
+        if (role === 'reader') checkReaderSettings(context.config.schema, given, saved?.values ?? {})
+        const { data } = splitSettings({ ...saved?.values, ...given })
+        settings = { ...given, ...data }
+        context.config.resolve({ ...data, ...overrides })
         const { capacityBytes } = await context.fileSystem.diskSpace(directory!)
-        if (settings?.['storage.reserve-space'] === undefined)
+        if (settings['storage.reserve-space'] === undefined)
           context.config.resolve({ 'storage.reserve-space': reserveBytesOf(capacityBytes) })
         // Some file systems have no sockets. The database works there too, but other processes get an error.
         listener = await listenInDirectory(directory!).catch(() => undefined)
         stack.defer(() => listener?.close())
         if (listener !== undefined && process.geteuid?.() === 0) await checkSameUser(directory!)
+        return role === 'writer' ? toSavedSettings('application', data) : saved
       }
       const readPdTime = async () => composeTimestamp(pdUnixMs(runtime), 0)
       const node = await assembleNode(runtime, { onLocked, readPdTime })
-      local = new LocalNode(runtime, node, listener, settings)
+      local = new LocalNode(runtime, node, listener, settings, role).retain(role)
       const identity = directory && (await lockIdentity(directory))
       if (identity && !runtime.closing.aborted) {
         nodesByLock.set(identity, local)
@@ -158,13 +207,42 @@ export class LocalNode {
     return pdUnixMs(this.#runtime)
   }
 
-  retain(): this {
+  /** Reaches the store at `ownerAddress` without a socket. Calls fail with UNAVAILABLE when the node starts to close. */
+  get rpc(): Rpc {
+    if (this.#rpc === undefined) {
+      const servers = new InProcessServers()
+      const server = servers.serve(ownerAddress, clientMethods(this.#runtime, this.store, { isInProcess: true }))
+      this.#runtime.closing.addEventListener('abort', () => server.close())
+      this.#rpc = inProcessRpc({ clock: this.store.clock }, servers)
+    }
+    return this.#rpc
+  }
+
+  retain(role: OpenerRole): this {
     this.#referenceCount++
+    if (role === 'reader') this.#readerCount++
     return this
   }
 
-  async release(): Promise<void> {
-    if (--this.#referenceCount === 0) await this.#close()
+  async release(role: OpenerRole): Promise<void> {
+    this.#referenceCount--
+    if (role === 'reader') this.#readerCount--
+    if (this.#referenceCount === (this.greeting.isReadOnly ? 0 : this.#readerCount)) await this.#stepDown()
+  }
+
+  async #stepDown(): Promise<void> {
+    try {
+      await this.#close()
+    } finally {
+      const listeners = [...this.closeListeners]
+      this.closeListeners.clear()
+      for (const notify of listeners) notify()
+    }
+  }
+
+  /** Steps down without a caller to report an error to. The next owner recovers the files, or reports why it cannot. */
+  #abandon(): Promise<void> {
+    return this.#stepDown().catch(() => {})
   }
 
   #close(): Promise<void> {

@@ -1,5 +1,16 @@
-import { rmSync } from 'node:fs'
-import { chmod, copyFile, mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
+import { existsSync, rmSync } from 'node:fs'
+import {
+  chmod,
+  copyFile,
+  type FileHandle,
+  mkdir,
+  mkdtemp,
+  open,
+  readdir,
+  rm,
+  symlink,
+  writeFile,
+} from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { FileLockedError } from '@stratakv/core'
@@ -17,7 +28,8 @@ export interface ReadOnlyCopy {
 
 /**
  * Makes a directory that cannot be written to usable by a node, which has to write when it recovers and elects leaders.
- * The temporary copy links to the data files, and has its own logs and metadata. Writers are locked out meanwhile.
+ * The temporary copy links to the data files, and has its own logs and metadata. Writers are locked out only until
+ * those are copied and the data files are open. An open file stays readable even if a writer deletes it.
  *
  * @throws DataDirectoryInUseError, FileIoError
  */
@@ -29,16 +41,22 @@ export async function createReadOnlyCopy(directory: string): Promise<ReadOnlyCop
         throw cause instanceof FileLockedError ? new DataDirectoryInUseError(directory, cause.holder, { cause }) : cause
       })
   let path: string | undefined
+  const dataFiles = new Map<string, FileHandle>()
   const removeOnExit = () => rmSync(path!, { recursive: true, force: true })
   const remove = async () => {
     process.off('exit', removeOnExit)
     if (path !== undefined) await rm(path, { recursive: true, force: true })
-    await lock?.release()
+    await Promise.all([...dataFiles.values()].map((file) => file.close()))
   }
   try {
-    path = await mkdtemp(join(tmpdir(), 'stratakv-read-only-'))
-    process.on('exit', removeOnExit)
-    await copyTree(directory, path, (name) => ownEntries.includes(name) && name !== socketFileName)
+    try {
+      path = await mkdtemp(join(tmpdir(), 'stratakv-read-only-'))
+      process.on('exit', removeOnExit)
+      await copyTree(directory, path, dataFiles, (name) => ownEntries.includes(name) && name !== socketFileName)
+    } finally {
+      await lock?.release()
+    }
+    for (const [target, file] of dataFiles) await linkOpenFile(file, target)
     return { path, remove }
   } catch (error) {
     await remove()
@@ -46,12 +64,25 @@ export async function createReadOnlyCopy(directory: string): Promise<ReadOnlyCop
   }
 }
 
-async function copyTree(from: string, to: string, isIncluded = (_name: string) => true): Promise<void> {
+/** Only Linux has a path for an open file that has been deleted. Other systems need a copy. */
+async function linkOpenFile(file: FileHandle, target: string): Promise<void> {
+  const source = `/proc/self/fd/${file.fd}`
+  if (existsSync(source)) await symlink(source, target)
+  else await writeFile(target, file.createReadStream())
+}
+
+/** Opens the data files instead of copying them, and adds them to `dataFiles` by their paths in the copy. */
+async function copyTree(
+  from: string,
+  to: string,
+  dataFiles: Map<string, FileHandle>,
+  isIncluded = (_name: string) => true,
+): Promise<void> {
   for (const entry of await readdir(from, { withFileTypes: true })) {
     const [source, target] = [join(from, entry.name), join(to, entry.name)]
     if (!isIncluded(entry.name)) continue
-    if (entry.isDirectory()) await mkdir(target).then(() => copyTree(source, target))
-    else if (immutableFiles.test(entry.name)) await symlink(source, target)
+    if (entry.isDirectory()) await mkdir(target).then(() => copyTree(source, target, dataFiles))
+    else if (immutableFiles.test(entry.name)) dataFiles.set(target, await open(source))
     else await copyFile(source, target).then(() => chmod(target, 0o600))
   }
 }

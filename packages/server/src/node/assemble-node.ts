@@ -8,6 +8,8 @@ import {
   placementDriverDirectory,
   raftEngineDirectory,
 } from '../data-directory/data-directory.ts'
+import type { SavedSettings } from '../data-directory/marker.ts'
+import { serverSettings } from '../data-directory/saved-settings.ts'
 import { reachableAddress } from '../http/port-access.ts'
 import { openEngines } from '../parts/engines.ts'
 import { createPart } from '../parts/parts.ts'
@@ -45,8 +47,11 @@ export interface AssembledNode {
 
 /** What an embedded database adds to a node. */
 export interface Embedding {
-  /** Runs as soon as the data directory is locked. What it defers runs right before the lock is released. */
-  onLocked(): Promise<void>
+  /**
+   * Runs as soon as the data directory is locked, and returns the settings to save in it. What it defers runs right
+   * before the lock is released.
+   */
+  onLocked(saved: SavedSettings | undefined): Promise<SavedSettings | undefined>
   /** Returns PD's time without allocating a timestamp, for which an idle PD would write to the disk. */
   readPdTime(): Promise<Timestamp>
 }
@@ -58,7 +63,10 @@ export interface Embedding {
 export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding): Promise<AssembledNode> {
   const { context, modules, stack, drainStack } = runtime
   const directory = await openDirectory(runtime)
-  if (directory !== undefined) await embedding?.onLocked()
+  const { schema, current } = context.config
+  const settings =
+    directory &&
+    (embedding ? await embedding.onLocked(directory.settings) : serverSettings(schema, current, directory.settings))
   // The watchdog closes last, so that it also detects a disk that hangs during shutdown.
   const watchdogStack = new DisposalStack(context.logger)
   stack.defer(() => watchdogStack.dispose())
@@ -90,7 +98,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
       readPdTime: embedding?.readPdTime,
     })
     const pdDirectories = pd?.serve === undefined ? [] : [placementDriverDirectory]
-    await directory?.bindToCluster(opened.store.clusterId, await engines.requiredDirectories(pdDirectories))
+    await directory?.bindToCluster(opened.store.clusterId, await engines.requiredDirectories(pdDirectories), settings)
     await modules.run('onStart', opened.store)
     return opened
   })

@@ -511,7 +511,7 @@ function rangeDestroyer({ raftStore, lockTable }: { raftStore: RaftStore; lockTa
 }
 
 /** The gRPC methods that clients call, with the modules' services and interceptors. */
-function clientMethods(runtime: NodeRuntime, store: Store, { isInProcess }: { isInProcess: boolean }) {
+export function clientMethods(runtime: NodeRuntime, store: Store, { isInProcess }: { isInProcess: boolean }) {
   const { context, modules } = runtime
   const deps: TikvServiceDeps = {
     ...context,

@@ -1,0 +1,29 @@
+import { simulatedClock } from '@stratakv/testkit'
+import { expect, it } from 'vitest'
+import { openEmbedded } from '../support/embedded.ts'
+
+it.each([
+  ['a writer', {}, 1],
+  ['a reader', { readOnly: true }, 3],
+  ['a tool', { isTool: true }, 3],
+])('removes old versions only if the owner is a writer: %s', async (_, options, expectedCount) => {
+  const clock = simulatedClock({ unixMs: 1_700_000_000_000 })
+  const config = { 'gc.life-time': '10s', 'gc.run-interval': '1s' }
+  const { database, put, get } = await openEmbedded(undefined, { clock, config, ...options })
+  // It is `kv` that rejects the writes of a reader.
+  for (const value of [1, 2, 3]) await put(value)
+  const countVersionsAfter = async (seconds: number) => {
+    for (let step = 0; step < 4 * seconds; step++) {
+      await clock.advance(250)
+      await new Promise(setImmediate)
+    }
+    const cursor = database.local!.store.engine.iterate('write')
+    let count = 0
+    for (let isValid = await cursor.seekToFirst(); isValid; isValid = await cursor.next()) count++
+    cursor.close()
+    return count
+  }
+  expect(await countVersionsAfter(8)).toBe(3)
+  expect(await countVersionsAfter(12)).toBe(expectedCount)
+  expect(await get()).toBe(3)
+})

@@ -1,0 +1,55 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { physicalMs, systemClock } from '@stratakv/core'
+import { configSchema, StorageNode } from '@stratakv/server'
+import { expect, it } from 'vitest'
+import type { DataSettings, SavedSettings } from '../../src/data-directory/marker.ts'
+import { serverSettings } from '../../src/data-directory/saved-settings.ts'
+import { key, openEmbedded, temporaryDirectory } from '../support/embedded.ts'
+import { overriding } from '../support/simulated-node.ts'
+
+const hourMs = 3600_000
+const values = { 'gc.life-time': 24 * hourMs }
+
+it('keeps the history that the application has chosen, whoever opens the directory', async () => {
+  const directory = temporaryDirectory()
+  const saved = () => JSON.parse(readFileSync(join(directory, 'STRATAKV'), 'utf8')).settings
+  const application = await openEmbedded(directory, { config: { ...values, 'storage.block-cache.capacity': '9MiB' } })
+  await application.put(1)
+  const { timestamp } = await application.database.client.snapshot()
+  await application.put(2)
+  await application.close()
+
+  const error = { code: 'SERVER_CONFIG_VALUE', key: 'gc.life-time' }
+  await expect(StorageNode.open({ dataDir: directory })).rejects.toMatchObject(error)
+  await expect(openEmbedded(directory, { readOnly: true, config: { 'gc.life-time': '1m' } })).rejects.toMatchObject(
+    error,
+  )
+  await (await openEmbedded(directory, { isTool: true })).close()
+  expect(saved()).toEqual({ savedBy: 'application', values })
+
+  const script = await openEmbedded(directory, {
+    clock: overriding(systemClock(), { unixMs: () => Date.now() + hourMs }),
+  })
+  const { store } = script.database.local!
+  const hasRunGc = async () => {
+    const safePoint = await store.gcSafePoint()
+    return physicalMs(safePoint) > physicalMs(timestamp) - 23.5 * hourMs
+  }
+  await expect.poll(hasRunGc, { interval: 10, timeout: 45_000 }).toBe(true)
+  expect((await (await script.database.client.snapshot({ at: timestamp })).get(key))?.[0]).toBe(1)
+  await openEmbedded(directory, { config: values })
+  expect(saved()).toEqual({ savedBy: 'application', values })
+})
+
+it("lets a server change its own settings, and an application's only explicitly", () => {
+  const schema = configSchema()
+  const start = (config: DataSettings, saved?: SavedSettings) =>
+    serverSettings(schema, schema.complete({ ...config }), saved)
+  expect(start(values)).toEqual({ savedBy: 'server', values })
+  expect(start({}, { savedBy: 'server', values })).toBeUndefined()
+  const shorter = { 'gc.life-time': 60_000 }
+  expect(start(shorter, { savedBy: 'application', values })).toEqual({ savedBy: 'server', values: shorter })
+  expect(start({}, { savedBy: 'application', values: shorter })).toBeUndefined()
+  expect(() => start({}, { savedBy: 'application', values: { 'gc.enable': false } })).toThrow('gc.enable')
+})
