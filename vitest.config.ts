@@ -7,6 +7,8 @@ import { SlowTestReporter } from './test/slow-test-reporter.ts'
 const conditions = ['stratakv-source', 'node', 'import', 'default']
 const typescriptLoader = new URL('test/run-typescript.mjs', import.meta.url).href
 
+process.env.STRATA_INVARIANTS ??= '1' // Workers and child processes inherit it: see `checksInvariants` in core.
+
 const tags = [
   { name: 'long', description: 'takes more than about two seconds', timeout: 1_800_000 },
   { name: 'tools', description: 'needs what `node tools/run.mjs` installs' },

@@ -43,6 +43,7 @@ export async function bundleWorker(outfile: string, bug: PlantedBug | undefined)
     // These packages contain native code, which cannot be bundled.
     external: ['@datadog/pprof', 'fs-native-extensions'],
     banner: { js: "const require = (await import('node:module')).createRequire(import.meta.url);" },
+    define: { 'process.env.STRATA_INVARIANTS': '"1"' },
     plugins: [rewrite],
     logLevel: 'silent',
   })

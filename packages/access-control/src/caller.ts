@@ -1,4 +1,5 @@
-import type { Grant, Role } from './grants.ts'
+import { assert } from '@stratakv/core/internal'
+import { type Grant, isKeyspaceRole, type Role } from './grants.ts'
 import type { Owner } from './key-owner.ts'
 
 /** A greater level includes the lesser ones. */
@@ -21,6 +22,7 @@ export class Caller {
     this.grants = grants.filter(({ keyspace }) => hasKeyspaces || (keyspace?.id ?? 0) === 0)
     this.hasKeyspaces = hasKeyspaces
     for (const { role, keyspace } of this.grants) {
+      assert(isKeyspaceRole(role) === (keyspace !== undefined), 'exactly the roles read and write must have a keyspace')
       this.#roles.add(role)
       if (keyspace === undefined) continue
       this.#roles.add('read')

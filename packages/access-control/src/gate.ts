@@ -11,6 +11,7 @@ import {
   textResponse,
   type UnaryHandler,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { healthMethods, tikvMethods } from '@stratakv/proto'
 import { type HealthCheckRequest, HealthCheckResponse_ServingStatus as ServingStatus } from '@stratakv/proto/health'
 import { type BatchCommandsRequest, BatchCommandsResponse } from '@stratakv/proto/tikvpb'
@@ -104,7 +105,8 @@ export class Gate {
   onPolicyChange(): void {
     const { policy } = this.#deps
     for (const open of this.#streams) {
-      const caller = policy.caller(open.stream.identity)!
+      const caller = policy.caller(open.stream.identity)
+      assert(caller !== undefined, 'every identity must have a caller once the policy is known')
       open.isTolerated ||= !caller.covers(open.caller)
       open.caller = caller
       // Requests may be in flight, so the status must not say that they were rejected.

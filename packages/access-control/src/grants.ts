@@ -1,3 +1,5 @@
+import { assert } from '@stratakv/core/internal'
+
 export const roles = ['member', 'admin', 'tidb', 'backup', 'write', 'read'] as const
 
 /**
@@ -36,7 +38,11 @@ export function parseGrants(text: string): Grant[] | undefined {
 
 /** The inverse of {@link parseGrants}. */
 export function formatGrants(grants: readonly Grant[]): string {
-  return grants.map(({ role, keyspace }) => (keyspace ? `${role}:${keyspace.name}:${keyspace.id}` : role)).join(' ')
+  const text = grants
+    .map(({ role, keyspace }) => (keyspace ? `${role}:${keyspace.name}:${keyspace.id}` : role))
+    .join(' ')
+  assert(parseGrants(text)?.length === grants.length, 'a record of grants must parse as the grants that it was made of')
+  return text
 }
 
 /** Describes a grant to a person. */

@@ -2,7 +2,7 @@
 
 export { apiVersionNotMatchedError, malformedRawDataError, ttlNotEnabledError } from './api-version.ts'
 export { type Check, checkArgument, checkBytes, is, type Shape, type Violation, withDefaults } from './arguments.ts'
-export { assert, unreachable } from './assert.ts'
+export { assert, checksInvariants, unreachable } from './assert.ts'
 export { ByteQuota } from './byte-quota.ts'
 export { enableCompileCache } from './compile-cache.ts'
 export { maxCompressorRawBytes } from './compressor.ts'

@@ -1,7 +1,10 @@
 import { compareBytes, type EngineReader, isPromise, type MaybePromise } from '@stratakv/core'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import { scanWrites } from '@stratakv/wasm/internal'
 import type { DeletedRuns } from './deleted-runs.ts'
 import { isAtOrBelow, isVersionOf, keyOf, timestampBytes } from './key.ts'
+import { assertBatchMatches } from './packed-scan-check.ts'
+import { PackedVersions } from './packed-versions.ts'
 import { checkNoNewerVersion } from './point-get.ts'
 import { Scanner, type ScanOptions, type Version } from './scanner.ts'
 import { runSteps, type Steps } from './steps.ts'
@@ -54,6 +57,7 @@ export class ForwardScanner extends Scanner {
     const keyAt = (entry: number) =>
       bytes(offsets[2 * entry]! + keyPrefixBytes, offsets[2 * entry + 1]! - timestampBytes)
     const { readTs, isolation } = this.options
+    const earlierCount = versions.length
     const count = scanWrites(
       entries,
       { readTs, stopsAtNewer: isolation === 'rc-check-ts', maxPutCount },
@@ -73,6 +77,10 @@ export class ForwardScanner extends Scanner {
         onHidden: () => runs.end(),
       },
     )
+    assert(count <= entries.end - entries.start, 'the scan kernel must consume only the entries that it was given')
+    assert(versions.length - earlierCount <= Math.min(count, maxPutCount), 'the scan kernel must respect its limit')
+    if (checksInvariants)
+      assertBatchMatches(new PackedVersions(entries), count, this.readTsSuffix, versions.slice(earlierCount))
     if (count === 0) return 0
     this.writeCursor.skip!(count - 1)
     this.keyToSkip = keyOf(this.writeCursor.key)

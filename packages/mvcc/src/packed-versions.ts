@@ -1,4 +1,5 @@
 import type { EngineIterator, PackedEntries } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { timestampBytes } from './key.ts'
 
 /**
@@ -10,7 +11,11 @@ export class PackedVersions {
   readonly #entries: PackedEntries
   readonly #bytes: Uint8Array
 
-  private constructor(entries: PackedEntries) {
+  constructor(entries: PackedEntries) {
+    assert(
+      entries.offsets[2 * entries.end]! <= entries.buffer.byteLength,
+      'packed entries must end within their buffer',
+    )
     this.count = entries.end - entries.start
     this.#entries = entries
     this.#bytes = new Uint8Array(entries.buffer)

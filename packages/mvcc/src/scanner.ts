@@ -7,6 +7,7 @@ import {
   type KeyRange,
   type MaybePromise,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { decodeBatch, minKernelKeyCount } from '@stratakv/wasm/internal'
 import { DeletedRuns } from './deleted-runs.ts'
 import { KeyIsLockedError, type MvccError, MvccWriteConflictError } from './errors.ts'
@@ -248,6 +249,10 @@ export abstract class Scanner {
     const isLast = isAscending
       ? this.upperBound.length > 0 && compareBytes(end, this.upperBound) >= 0
       : compareBytes(start, this.lowerBound) <= 0
+    const isAhead = isAscending
+      ? compareBytes(end, this.lowerBound) > 0
+      : this.upperBound.length === 0 || compareBytes(start, this.upperBound) < 0
+    assert(isAhead, 'skipping a deleted range must move the scan forward')
     if (isAscending) this.lowerBound = end
     else this.upperBound = start
     this.followsDeletedRange = true

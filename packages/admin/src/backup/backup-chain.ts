@@ -1,4 +1,5 @@
 import { composeTimestamp, FileNotFoundError, type Timestamp } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { BackupError } from './backup-error.ts'
 import { resolveReference } from './backup-location.ts'
 import type { BackupStorage } from './backup-storage.ts'
@@ -125,10 +126,22 @@ export async function readChain(
     if (end > reached) spans.push({ directory, log, after: reached, to: end })
     reached = end
   }
+  assertContiguous(spans, full.since ?? full.ts, ts)
   const { scope } = spans.at(-1)?.log ?? full
   if (to !== undefined && !isSnapshot({ ...full, scope }))
     throw restoreTimeError(ts, 'the backup is not a snapshot at one timestamp')
   return { directory, full, spans, ts, scope, lastId: last.latest.id }
+}
+
+/** A restore would not notice the changes that a gap leaves out. */
+function assertContiguous(spans: readonly LogSpan[], start: Timestamp, end: Timestamp): void {
+  let reached = start
+  for (const { log, after, to } of spans) {
+    assert(after === reached, 'each span of a backup chain must begin where the previous one ends')
+    assert(log.since <= after && to <= log.ts, 'a span must lie within its log')
+    reached = to
+  }
+  assert(reached === end, 'a backup chain must end at the timestamp to restore')
 }
 
 /** @throws RESTORE_TIME if PD's clock was ahead, because `time` could then mean either clock */

@@ -1,4 +1,5 @@
 import { compareBytes, type FileSystem, type KeyRange, keyInRange, type Random } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { BackupChain } from './backup-chain.ts'
 import type { BackupFile, BackupStorage } from './backup-storage.ts'
 import { decodeValue, encodeValue, readChanges } from './change-log.ts'
@@ -88,11 +89,14 @@ export class BackupState implements AsyncDisposable {
       }
       return { level: 0, read, close: async () => {} }
     }
+    let lastTs = 0n
     for (const span of this.#chain.spans) {
       for await (const changes of readChanges(this.#deps, span)) {
         signal?.throwIfAborted()
         for (const change of changes) {
-          const { key, value } = change
+          const { key, value, timestamp } = change
+          assert(timestamp >= lastTs, 'changes must be replayed in commit order')
+          lastTs = timestamp
           // Replaced and dropped changes count too, because the others keep the blocks that they share in memory.
           bufferedBytes += key.length + (value?.length ?? 0) + changeOverheadBytes
           if (!ranges.some(({ start, end }) => keyInRange(key, start, end))) continue

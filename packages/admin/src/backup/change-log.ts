@@ -1,4 +1,5 @@
 import { compareBytes, type Timestamp } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import type { BackupStorage } from './backup-storage.ts'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
 import type { LoggedChange, MarkTime } from './cluster.ts'
@@ -124,6 +125,10 @@ export class ChangeLogWriter implements AsyncDisposable {
    */
   async add(changes: readonly LoggedChange[]): Promise<void> {
     if (changes.length === 0) return
+    assert(
+      changes.every(({ timestamp }) => timestamp > this.#log.ts),
+      'a change must be newer than the checkpoint of its log',
+    )
     this.#file ??= await this.#createFile()
     const pairs = changes.map(encodeChange).sort((left, right) => compareBytes(left.key, right.key))
     for (const [index, pair] of pairs.entries()) {
@@ -135,6 +140,7 @@ export class ChangeLogWriter implements AsyncDisposable {
   /** Durably declares that all changes up to `checkpoint.ts` have been added. */
   async commit(checkpoint: MarkTime & Pick<ChangeLog, 'ts' | 'keyspaces' | 'grants'>): Promise<void> {
     const { fs } = this.#deps
+    assert(checkpoint.ts >= this.#log.ts, 'the checkpoint of a log must not move back')
     let log: ChangeLog = { ...this.#log, ...checkpoint }
     if (this.#file !== undefined) {
       const entry = await this.#file.finish()

@@ -1,4 +1,5 @@
 import { compareBytes } from '@stratakv/core'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import type { Mutation } from './cluster.ts'
 
 /** Batches of mutations whose keys ascend strictly. */
@@ -10,6 +11,7 @@ export class MutationCursor implements AsyncDisposable {
   #batch: readonly Mutation[] = []
   #index = 0
   #isDone = false
+  #lastKey: Uint8Array | undefined
 
   constructor(batches: SortedMutations) {
     this.#batches = batches[Symbol.asyncIterator]()
@@ -34,6 +36,14 @@ export class MutationCursor implements AsyncDisposable {
       this.#isDone = done === true
       this.#batch = done ? [] : value
       this.#index = 0
+      if (checksInvariants) this.#assertAscending()
+    }
+  }
+
+  #assertAscending(): void {
+    for (const { key } of this.#batch) {
+      assert(this.#lastKey === undefined || compareBytes(this.#lastKey, key) < 0, 'keys to merge must ascend strictly')
+      this.#lastKey = key
     }
   }
 

@@ -1,4 +1,5 @@
 import type { Timestamp } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
@@ -71,7 +72,10 @@ export class Committer {
     const { minCommitTs } = fastCommit
     const ttlMs = lockTtlMs(this.#plan.bytes, this.#env.clock.now() - beganAt)
     const outcome = await localCommit(this.#plan, { startTs, minCommitTs, lockTtlMs: ttlMs })
-    return typeof outcome === 'bigint' ? outcome : this.#commit(scope, fastCommit, outcome === 'unknown')
+    if (typeof outcome !== 'bigint') return this.#commit(scope, fastCommit, outcome === 'unknown')
+    assert(outcome > startTs, 'a local commit must be later than the start of its transaction')
+    assert(outcome >= minCommitTs, 'a local commit must respect the minimum commit timestamp')
+    return outcome
   }
 
   async #commit(scope: CallScope, fastCommit?: FastCommitOptions, isRetry = false): Promise<Timestamp | undefined> {

@@ -3,7 +3,8 @@ import type { CommitPlan } from './commit-plan.ts'
 
 /**
  * Tries a one-phase commit of an optimistic transaction on a store in this thread, without a request or the region cache.
- * It never rejects. Unless it resolves to the commit timestamp, the client continues with an ordinary prewrite, which also
+ * It rejects only if an assertion fails.
+ * Unless it resolves to the commit timestamp, the client continues with an ordinary prewrite, which also
  * reports any error: `no-effect` means that nothing was written, and `unknown` that the keys may be locked or committed.
  */
 export type LocalCommit = (

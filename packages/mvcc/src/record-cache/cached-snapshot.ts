@@ -146,7 +146,7 @@ export class CachedSnapshot implements EngineSnapshot {
     if (!this.isOpen) throw new ClosedError('engine snapshot')
     const { lowerBound = emptyBytes, upperBound = emptyBytes } = options
     // Copy the bounds, because the engine cursor is opened lazily and the caller may have reused the buffers by then.
-    const copiedOptions = { ...options, lowerBound: lowerBound.slice(), upperBound: upperBound.slice() }
+    const copiedOptions = { ...options, lowerBound: new Uint8Array(lowerBound), upperBound: new Uint8Array(upperBound) }
     return new IndexCursor(
       {
         index,

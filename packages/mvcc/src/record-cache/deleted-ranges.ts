@@ -1,4 +1,5 @@
-import { compareBytes, type KeyChange, type KeyRange, type Timestamp } from '@stratakv/core'
+import { compareBytes, type KeyChange, type KeyRange, keyInRange, type Timestamp } from '@stratakv/core'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import { timestampBytes, versionsEnd } from '../key.ts'
 import { RecentChanges } from './recent-changes.ts'
 
@@ -60,6 +61,7 @@ export class DeletedRanges {
     this.#replace(start, end, [{ ...bounds, readTs, sequence: this.#lastSequence, usedAt: ++this.#useCount }])
     for (const key of changedKeys) this.#exclude(key)
     this.#shrink()
+    if (checksInvariants) for (const key of changedKeys) this.#assertExcluded(key)
   }
 
   /**
@@ -67,6 +69,7 @@ export class DeletedRanges {
    * @param isVersioned whether the key ends with a timestamp
    */
   applyChange({ type, key }: KeyChange, isVersioned: boolean, sequence: number): void {
+    assert(sequence >= this.#lastSequence, 'changes must reach the deleted ranges in apply order')
     this.#lastSequence = sequence
     // Removing a record never makes a key visible: GC removes a delete only after all versions below it.
     if (type === 'delete') return
@@ -81,6 +84,7 @@ export class DeletedRanges {
     if (this.#ranges.length === 0) return
     this.#exclude(changedKey)
     this.#shrink()
+    if (checksInvariants) this.#assertExcluded(changedKey)
   }
 
   /** Forgets all ranges, because the write with this sequence number may change any key. */
@@ -105,6 +109,28 @@ export class DeletedRanges {
       if (compareBytes(last.end, end) > 0) added.push({ ...last, start: new Uint8Array(end) })
     }
     this.#ranges.splice(from, to - from, ...added)
+    this.#assertSorted(from, from + added.length)
+  }
+
+  /** Checks the ranges from `first` to `last`, and that each lies after its predecessor. */
+  #assertSorted(first: number, last: number): void {
+    const ranges = this.#ranges
+    for (let index = first; index <= last && index < ranges.length; index++) {
+      const { start, end } = ranges[index]!
+      assert(compareBytes(start, end) < 0, 'a deleted range must not be empty')
+      assert(
+        index === 0 || compareBytes(ranges[index - 1]!.end, start) <= 0,
+        'deleted ranges must be sorted and disjoint',
+      )
+    }
+  }
+
+  /** Does not use the binary search, whose result it checks. */
+  #assertExcluded(key: Uint8Array): void {
+    assert(
+      !this.#ranges.some(({ start, end }) => keyInRange(key, start, end)),
+      'a deleted range must not cover a key that was written after its scan',
+    )
   }
 
   /** Merges the adjacent ranges of the older half, and then drops the least recently used. */
@@ -129,6 +155,7 @@ export class DeletedRanges {
     }
     const kept = new Set(merged.toSorted((left, right) => right.usedAt - left.usedAt).slice(0, maxRangeCount * 0.75))
     this.#ranges = merged.filter((range) => kept.has(range))
+    this.#assertSorted(0, this.#ranges.length - 1)
   }
 
   #firstEndingAfter(key: Uint8Array): number {

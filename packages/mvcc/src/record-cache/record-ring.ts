@@ -1,4 +1,5 @@
 import { KiB } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 
 /** The newest record of a key. */
 export interface NewestRecord {
@@ -82,7 +83,7 @@ export class RecordRing {
    * last `timestampBytes`.
    */
   contains(position: number, versionedKey: Uint8Array, timestampBytes = this.#timestampBytes): boolean {
-    if (position < this.#start || position < this.#end - this.#capacityBytes) return false
+    if (!this.#isLive(position)) return false
     const buffer = this.#segmentAt(position)
     const offset = position % segmentBytes
     if (((buffer[offset]! << 8) | buffer[offset + 1]!) !== versionedKey.length) return false
@@ -126,6 +127,7 @@ export class RecordRing {
    * overwritten.
    */
   read(position: number): NewestRecord | undefined {
+    assert(this.#isLive(position), 'a cached record must not be read after it was dropped or overwritten')
     const buffer = this.#segmentAt(position)
     const offset = position % segmentBytes
     const valueLength = (buffer[offset + 2]! << 8) | buffer[offset + 3]!
@@ -150,6 +152,10 @@ export class RecordRing {
     if (length <= 64) for (let at = 0; at < length; at++) copy[at] = buffer[offset + at]!
     else copy.set(buffer.subarray(offset, offset + length))
     return copy
+  }
+
+  #isLive(position: number): boolean {
+    return position >= this.#start && position >= this.#end - this.#capacityBytes
   }
 
   #entryBytesAt(position: number): number {

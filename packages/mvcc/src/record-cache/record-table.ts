@@ -1,4 +1,5 @@
 import type { KeyChange, Timestamp } from '@stratakv/core'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import { timestampBytes } from '../key.ts'
 import { hashKey } from '../key-hash.ts'
 import { type NewestRecord, RecordRing } from './record-ring.ts'
@@ -127,6 +128,14 @@ export class RecordTable {
     const replacedSlot = this.#findEntrySlot(slot, key) ?? this.#findOlderVersionSlot(slot, key)
     const replaced = replacedSlot === undefined ? 0 : this.#slots[2 * replacedSlot]!
     this.#slots[2 * (replacedSlot ?? this.#victimSlot(slot))] = this.#ring.add(key, value, replaced)
+    if (checksInvariants) this.#assertReachable(slot, key)
+  }
+
+  /** A change updates only the first entry that it finds from the key's slot, so any other would become stale. */
+  #assertReachable(slot: number, key: Uint8Array): void {
+    assert(slot === this.slotOf(key), 'a record must be cached under the slot of its key')
+    const isCachedIn = (each: number) => this.#ring.contains(this.#slots[2 * each]!, key)
+    assert(!(isCachedIn(slot) && isCachedIn(slot ^ 1)), 'a key must have at most one cached record')
   }
 
   /**
@@ -137,6 +146,7 @@ export class RecordTable {
     if (key.length < this.#timestampBytes) return
     const slot = this.slotOf(key)
     const wasEmpty = this.isUnchangedSince(this.#emptyAt, slot)
+    assert(writeSequence >= this.#slots[2 * slot + 1]!, 'changes must reach the record cache in apply order')
     this.#slots[2 * slot + 1] = writeSequence
     const isNewest = change.type === 'put' && (this.#isNewestPut(slot, key) || wasEmpty)
     const entrySlot = this.#findEntrySlot(slot, key)

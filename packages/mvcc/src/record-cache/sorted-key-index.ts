@@ -1,4 +1,5 @@
 import { compareBytes, type KeyChange } from '@stratakv/core'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import { isVersionOf, keyOf, timestampBytes } from '../key.ts'
 import { RecentChanges } from './recent-changes.ts'
 
@@ -87,13 +88,14 @@ export class SortedKeyIndex {
     const end = this.#lowerBound(last)
     const existingLast = this.#hasKeyAt(end, last) ? this.#entries[end] : undefined
     const inserted = versions.map((version) => ({
-      newest: version.slice(),
+      newest: new Uint8Array(version),
       newestSince: snapshotSequence,
       adjacentSince: snapshotSequence,
     }))
     inserted.at(-1)!.adjacentSince = existingLast?.adjacentSince ?? Number.POSITIVE_INFINITY
     const replaced = this.#entries.splice(start, end - start + (existingLast === undefined ? 0 : 1), ...inserted)
     this.#bytes += estimateBytes(inserted) - estimateBytes(replaced)
+    if (checksInvariants) assertAscending(this.#entries.slice(Math.max(0, start - 1), start + inserted.length + 1))
   }
 
   /**
@@ -118,7 +120,7 @@ export class SortedKeyIndex {
     if (type === 'delete') {
       if (order === 0) entry.newestSince = Number.POSITIVE_INFINITY
     } else if (order < 0) {
-      entry.newest = version.slice()
+      entry.newest = new Uint8Array(version)
       entry.newestSince = Math.max(entry.newestSince, writeSequence)
     }
   }
@@ -180,6 +182,12 @@ export class SortedKeyIndex {
       compareBytes(key, first) >= 0 && (compareBytes(key, last) <= 0 || isVersionOf(key, last))
     return this.#recentChanges.since(writeSequence)?.some(isInRange) ?? true
   }
+}
+
+function assertAscending(entries: readonly CachedKey[]): void {
+  const keys = entries.map(({ newest }) => keyOf(newest))
+  for (let index = 1; index < keys.length; index++)
+    assert(compareBytes(keys[index - 1]!, keys[index]!) < 0, 'indexed keys must ascend strictly')
 }
 
 function estimateBytes(entries: readonly CachedKey[]): number {

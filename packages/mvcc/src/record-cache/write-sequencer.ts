@@ -1,3 +1,5 @@
+import { assert } from '@stratakv/core/internal'
+
 /** Assigns sequence numbers to engine writes in call order, and tracks which are still in flight. */
 export class WriteSequencer {
   #lastSequence = 0
@@ -12,7 +14,9 @@ export class WriteSequencer {
   }
 
   end(sequence: number): void {
-    this.#inFlight.splice(this.#inFlight.indexOf(sequence), 1)
+    const index = this.#inFlight.indexOf(sequence)
+    assert(index >= 0, 'only a write in flight can end')
+    this.#inFlight.splice(index, 1)
   }
 
   /** All writes up to this sequence number have completed, so a snapshot taken now includes them. */

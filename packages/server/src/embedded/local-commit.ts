@@ -1,6 +1,7 @@
 import { keyspacePrefix } from '@stratakv/api-v2'
 import type { LocalCommit } from '@stratakv/client/internal'
 import {
+  AssertionError,
   concatBytes,
   keyInRange,
   type Region,
@@ -8,6 +9,7 @@ import {
   StaleCommandError,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { encodeKeys, MvccError } from '@stratakv/mvcc'
 import { prewriteCommand } from '@stratakv/storage'
 import type { Store } from '../store/store.ts'
@@ -47,8 +49,11 @@ export function localCommit(store: Store): LocalCommit {
       const request = { context, mutations, primary, startTs, lockTtlMs, txnSize, minCommitTs, tryOnePhase: true }
       const { locked, onePhaseCommitTs } = await store.storage.execute(prewriteCommand(request), context)
       hasWarned = false
+      assert(locked.length === 0 || onePhaseCommitTs === 0n, 'a local commit that meets a lock must have no effect')
       return locked.length > 0 ? 'no-effect' : onePhaseCommitTs || 'unknown'
     } catch (error) {
+      // An ordinary prewrite might succeed, and so hide the bug.
+      if (error instanceof AssertionError) throw error
       if (error instanceof MvccError) return 'no-effect'
       if (error instanceof WriteOutcomeUnknownError && error.reason === 'deadline') warnOfHang()
       regions = undefined
