@@ -43,6 +43,20 @@ const rules: readonly Rule[] = [
     // PD's protocol has no error type for a duplicate store address.
     except: ['packages/server/src/store/open-store.ts', 'packages/rocksdb-engine/src/rocksdb-errors.ts'],
   },
+  { title: 'a view of a view ends where that does', banned: /\.buffer, [\w.#]+\.byteOffset\)/, except: [] },
+  {
+    title: 'bytes are not copied with slice(), which returns a view of a Buffer',
+    banned: /\.slice\(\)/,
+    // These copy only arrays that they have allocated themselves.
+    except: [
+      'kv/src/expiry.ts',
+      'memory/src/copy-on-write-tree.ts',
+      'memory/src/paged-bytes.ts',
+      'pd-server/src/key-visualizer/heatmap-rows.ts',
+      'raft-engine/src/tools/batch-rewriter.ts',
+      'telemetry/src/prometheus-telemetry.ts',
+    ].map((path) => `packages/${path}`),
+  },
   { title: 'no object literal is spread into another', banned: /\.\.\.\{/, except: [] },
   { title: 'exports are named one by one', banned: /^export \* from/m, except: [] },
   {

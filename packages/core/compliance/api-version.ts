@@ -189,8 +189,8 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
       const version = options.create()
       for (const value of values) {
         const key = rawKey(value)
-        const keyBefore = key.slice()
-        const valueBefore = value.slice()
+        const keyBefore = new Uint8Array(key)
+        const valueBefore = new Uint8Array(value)
         version.decodeRawKey(version.encodeRawKey(key))
         version.decodeRawValue(version.encodeRawValue(value, 0), nowUnixSeconds)
         expect(key).toEqual(keyBefore)

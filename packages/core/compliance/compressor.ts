@@ -90,12 +90,12 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       for (let start = 0; start < 17; start++) {
         const backing = new Uint8Array(start + data.length + 40).fill(0xa5)
         backing.set(data, start)
-        const before = backing.slice()
+        const before = new Uint8Array(backing)
         const view = backing.subarray(start, start + data.length)
         expect(isEqual(compressor.compress(view), block)).toBe(true)
         expect(isEqual(backing, before)).toBe(true)
         backing.fill(0xa5).set(block, start)
-        const blockBefore = backing.slice()
+        const blockBefore = new Uint8Array(backing)
         const raw = compressor.decompress(backing.subarray(start, start + block.length), data.length)
         expect(isEqual(raw, data)).toBe(true)
         expect(isEqual(backing, blockBefore)).toBe(true)
@@ -106,7 +106,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       const compressor = await options.create()
       const first = generators.text!(500)
       const block = compressor.compress(first)
-      const blockBefore = block.slice()
+      const blockBefore = new Uint8Array(block)
       const raw = compressor.decompress(block, first.length)
       compressor.decompress(compressor.compress(generators.noise!(900)), 900)
       compressor.compress(generators.zeros!(900))
@@ -172,7 +172,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       const blocks = Object.values(generators).map((generate) => compressor.compress(generate(400)))
       let acceptedCount = 0
       for (let run = 0; run < 4_000; run++) {
-        const block = blocks[run % blocks.length]!.slice()
+        const block = new Uint8Array(blocks[run % blocks.length]!)
         for (let change = 0; change < 1 + (run % 3); change++) {
           block[random.uint32() % block.length] = random.uint32() & (run % 2 === 0 ? 0xff : 0x0f)
         }

@@ -106,7 +106,8 @@ export class RecordingRegionObserver implements RegionObserver {
 
 /** Deep-copies a change, because its buffers are only valid during `onWrite`. */
 function cloneChange(change: Modify): Modify {
-  if (change.type === 'delete-range') return { ...change, start: change.start.slice(), end: change.end.slice() }
-  if (change.type === 'delete') return { ...change, key: change.key.slice() }
-  return { ...change, key: change.key.slice(), value: change.value.slice() }
+  if (change.type === 'delete-range')
+    return { ...change, start: new Uint8Array(change.start), end: new Uint8Array(change.end) }
+  if (change.type === 'delete') return { ...change, key: new Uint8Array(change.key) }
+  return { ...change, key: new Uint8Array(change.key), value: new Uint8Array(change.value) }
 }

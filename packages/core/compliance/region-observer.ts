@@ -198,7 +198,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
         onWrite(_, { changes }) {
           for (const change of changes) {
             if (change.type !== 'put') continue
-            const [key, value] = [change.key.slice(), toText(change.value)!]
+            const [key, value] = [new Uint8Array(change.key), toText(change.value)!]
             engineReads.push(Promise.resolve(readEngine(key)).then((found) => [value, toText(found)]))
           }
         },

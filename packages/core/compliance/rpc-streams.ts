@@ -411,5 +411,5 @@ function numberedMessage(index: number): Uint8Array {
 }
 
 function messageIndex(message: Uint8Array): number {
-  return new DataView(message.buffer, message.byteOffset).getUint32(0)
+  return new DataView(message.buffer, message.byteOffset, message.length).getUint32(0)
 }

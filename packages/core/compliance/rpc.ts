@@ -167,10 +167,10 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
 
       it('carry empty and 8 MiB messages unchanged in both directions', () => {
         const mirror = rawMethod('Mirror', 'unary')
-        return withServer(options, [unary(mirror, (bytes) => bytes.slice())], async ({ rpc, address }) => {
+        return withServer(options, [unary(mirror, (bytes) => new Uint8Array(bytes))], async ({ rpc, address }) => {
           expect((await rpc.unary(address, mirror, new Uint8Array(0))).length).toBe(0)
           const message = Uint8Array.from({ length: 8 * 1024 ** 2 - 64 }, (_, index) => (index * 31) % 251)
-          const response = await rpc.unary(address, mirror, message.slice())
+          const response = await rpc.unary(address, mirror, new Uint8Array(message))
           expect(response.length).toBe(message.length)
           expect(response.every((byte, index) => byte === message[index])).toBe(true)
         })

@@ -75,7 +75,7 @@ export function versionOf(bytes: Uint8Array): string {
 /** Returns `undefined` for a missing value, and for any value without a valid expiry. */
 export function expiryOf(bytes: Uint8Array | undefined): number | undefined {
   if (bytes?.[0] !== headerMarker || bytes[1] !== withExpiry || bytes.length < expiryEnd) return undefined
-  const expiresAtMs = Number(new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(versionEnd))
+  const expiresAtMs = Number(new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getBigUint64(versionEnd))
   return Number.isSafeInteger(expiresAtMs) ? expiresAtMs : undefined
 }
 

@@ -7,20 +7,44 @@
  * await db.set(['users', 42], { joinedAt: new Date(), roles: new Set(['admin']), balance: 10n })
  */
 import { InvalidArgumentError } from '@stratakv/core'
-import { errorMessage, is } from '@stratakv/core/internal'
+import { errorMessage } from '@stratakv/core/internal'
 import { parse, stringify } from 'devalue'
 import { textCodec, type UniversalCodec } from './codec.ts'
 
-/** devalue would store all of the buffer behind a view, which for a small Buffer is a pool with unrelated data. */
-const reducers = {
-  Bytes: (value: unknown) => is.bytes(value) === undefined && [Buffer.from(value as Uint8Array).toString('base64')],
+/** The classes of views, other than `Uint8Array`. Stored data must not be able to name any other global. */
+const viewTags = /^(DataView|(Int8|Uint8Clamped|(Int|Uint)(16|32)|Float(16|32|64)|Big(Int|Uint)64)Array)$/
+const typedArrayPrototype = Object.getPrototypeOf(Uint8Array.prototype)
+
+/** Returns the name of the built-in class, also for a subclass or a view from another realm. */
+function tagOf(view: ArrayBufferView): string {
+  return Reflect.get(typedArrayPrototype, Symbol.toStringTag, view) ?? 'DataView'
 }
-const revivers = { Bytes: ([text]: [string]) => new Uint8Array(Buffer.from(text, 'base64')) }
+
+const toBase64 = (view: ArrayBufferView) =>
+  Buffer.from(view.buffer, view.byteOffset, view.byteLength).toString('base64')
+/** The copy takes the bytes out of Buffer's pool, and aligns them. */
+const fromBase64 = (text: string) => new Uint8Array(Buffer.from(text, 'base64'))
+
+/** devalue would store all of the buffer behind a view, which may be a pool with unrelated data. */
+const reducers = {
+  Bytes: (value: unknown) => ArrayBuffer.isView(value) && tagOf(value) === 'Uint8Array' && [toBase64(value)],
+  View: (value: unknown) => ArrayBuffer.isView(value) && [tagOf(value), toBase64(value)],
+}
+const revivers = {
+  Bytes: ([text]: [string]) => fromBase64(text),
+  View([tag, text]: [string, string]) {
+    const View = viewTags.test(tag) ? Reflect.get(globalThis, tag) : undefined
+    if (View === undefined) throw new InvalidArgumentError('bytes', `has a ${tag}, which is not a view in this runtime`)
+    return new View(fromBase64(text).buffer)
+  },
+}
 
 /**
  * Stores JSON's types and `Date`, `Map`, `Set`, `bigint`, `RegExp`, `URL`, bytes, `undefined`, `NaN` and cyclic references,
  * in the text format of [devalue](https://github.com/sveltejs/devalue). A `Buffer` is read as a `Uint8Array`. It rejects
  * functions, symbols and instances of other classes with InvalidArgumentError.
+ *
+ * Of a typed array or `DataView`, it stores only the bytes in view. Each is read with an `ArrayBuffer` of its own.
  */
 export const structuredCodec: UniversalCodec = {
   encode(value) {

@@ -192,8 +192,14 @@ export function createWaiterManager(
       for (const waiter of waitersFor(key)) if (waiter.edge.startTs === startTs) finish(waiter, timeoutResult)
       onLocked(key, lockTs)
       if (isClosed || deadline <= startedAt || signal?.aborted || waitCount >= maxWaitCount) return timeoutResult
-      const keyCopy = key.slice()
-      const edge = { startTs, waitsForTs: lockTs, key: keyCopy, keyHash: fingerprint64(keyCopy), tag: tag.slice() }
+      const keyCopy = new Uint8Array(key)
+      const edge = {
+        startTs,
+        waitsForTs: lockTs,
+        key: keyCopy,
+        keyHash: fingerprint64(keyCopy),
+        tag: new Uint8Array(tag),
+      }
       let onAbort = () => {}
       const resultPromise = new Promise<LockWaitResult>((resolve) => {
         const [hash, isRegistered] = [hashKey(keyCopy), !isFirstLock]

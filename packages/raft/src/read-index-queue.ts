@@ -42,7 +42,7 @@ export class ReadIndexQueue {
    */
   acknowledge(id: NodeId, context: Uint8Array, voters: JointVoters): readonly PendingRead[] {
     if (context.length !== 8) return []
-    const view = new DataView(context.buffer, context.byteOffset)
+    const view = new DataView(context.buffer, context.byteOffset, context.length)
     const sequence = view.getUint32(0, true) + view.getUint32(4, true) * 2 ** 32
     if (sequence <= (this.#acked.get(id) ?? 0)) return []
     this.#acked.set(id, sequence)

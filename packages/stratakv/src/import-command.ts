@@ -64,7 +64,7 @@ async function importLines(file: string | undefined, flags: ImportFlags): Promis
   const commit = (pairs: readonly KeyValue[]) =>
     client.txn((txn) => {
       for (const { key, value: prefixed } of pairs) {
-        const expiresAtMs = new DataView(prefixed.buffer, prefixed.byteOffset).getFloat64(0)
+        const expiresAtMs = new DataView(prefixed.buffer, prefixed.byteOffset, prefixed.length).getFloat64(0)
         const value = prefixed.subarray(expiryBytes)
         if (flags.hex) txn.put(key, value)
         else putRecord(txn, key, { value, expiresAtMs: Number.isNaN(expiresAtMs) ? undefined : expiresAtMs })

@@ -92,7 +92,9 @@ export function fuzz<T>(target: FuzzTarget<T>, options: FuzzOptions): FuzzReport
   let acceptedCount = 0
   for (let run = 0; run < options.runCount; run++) {
     const input =
-      run < seedCount ? corpus[run]!.slice() : mutate(random, pick(random, corpus), pick(random, corpus), maxBytes)
+      run < seedCount
+        ? new Uint8Array(corpus[run]!)
+        : mutate(random, pick(random, corpus), pick(random, corpus), maxBytes)
     options.onInput?.(input)
     const { outcome, check } = decodeOnce(target, input)
     const isNew = !outcomes.has(outcome)
@@ -102,8 +104,8 @@ export function fuzz<T>(target: FuzzTarget<T>, options: FuzzOptions): FuzzReport
     }
     if (!isNew || outcomes.size === maxOutcomeCount) continue
     outcomes.add(outcome)
-    if (corpus.length < maxCorpusSize) corpus.push(input.slice())
-    else corpus[randomBelow(random, maxCorpusSize)] = input.slice()
+    if (corpus.length < maxCorpusSize) corpus.push(new Uint8Array(input))
+    else corpus[randomBelow(random, maxCorpusSize)] = new Uint8Array(input)
   }
   return { runCount: options.runCount, acceptedCount, outcomeCount: outcomes.size }
 }

@@ -50,7 +50,7 @@ export function decodeRecord(
   offset: number,
   checksum: Checksum,
 ): { readonly record: EngineRecord; readonly end: number } | undefined {
-  const view = new DataView(bytes.buffer, bytes.byteOffset)
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   const start = offset + recordHeaderBytes
   const end = start + view.getUint32(offset)
   // If an append is lost but a later append survives, the hole reads as zeros, which would decode as an empty record

@@ -126,7 +126,7 @@ function encodeBlock(changes: readonly Change[]): Uint8Array {
 
 /** The keys and values are views of `bytes`. */
 function decodeBlock(bytes: Uint8Array): Change[] {
-  const view = new DataView(bytes.buffer)
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   const changes: Change[] = []
   for (let offset = 0; offset < bytes.length; ) {
     const keyEnd = offset + headerBytes + view.getUint32(offset + 24)

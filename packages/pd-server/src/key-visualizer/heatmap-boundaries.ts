@@ -122,7 +122,7 @@ export class HeatmapBoundaries {
     const boundaries: HeatmapBoundary[] = []
     for (let offset = 4; offset < bytes.length; ) {
       const end = offset + boundaryHeaderBytes + view.getUint16(offset + 8, true)
-      const key = bytes.slice(offset + boundaryHeaderBytes, end)
+      const key = new Uint8Array(bytes.subarray(offset + boundaryHeaderBytes, end))
       boundaries.push({
         key,
         sinceVersion: view.getUint32(offset, true),

@@ -200,7 +200,7 @@ function emptyRow(startKey: Uint8Array): HeatmapRow {
 }
 
 function truncateKey(key: Uint8Array): Uint8Array {
-  return key.length > maxKeyBytes ? key.slice(0, maxKeyBytes) : key
+  return key.length > maxKeyBytes ? new Uint8Array(key.subarray(0, maxKeyBytes)) : key
 }
 
 /** @param end empty means unbounded */

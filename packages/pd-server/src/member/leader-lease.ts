@@ -62,7 +62,7 @@ export class LeaderLease {
 
   /** Called when a quorum has confirmed the request with this context while this member was the leader in `term`. */
   confirmRenewal(context: Uint8Array, term: Term): void {
-    const sequence = new DataView(context.buffer, context.byteOffset).getFloat64(0)
+    const sequence = new DataView(context.buffer, context.byteOffset, context.length).getFloat64(0)
     const renewal = this.#renewals.find((pending) => pending.sequence === sequence)
     this.#renewals = this.#renewals.filter((pending) => pending.sequence > sequence)
     if (renewal === undefined) return

@@ -465,5 +465,8 @@ export class MemberNode {
  */
 function decodeChanges(record: Uint8Array): readonly MetadataChange[] {
   if (record.length === 0) return []
-  return decodeRecord('a Raft log entry', record).map(({ key, value }) => ({ key, value: value?.slice() }))
+  return decodeRecord('a Raft log entry', record).map(({ key, value }) => ({
+    key,
+    value: value && new Uint8Array(value),
+  }))
 }

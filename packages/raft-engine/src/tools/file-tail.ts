@@ -118,7 +118,7 @@ class BatchSearch {
   #signatureOf(footer: Uint8Array, maxEntriesBytes: number): number | undefined {
     const { signature: fileSignature, header } = this.#scan
     const end = footer.length - batchChecksumBytes
-    const storedChecksum = new DataView(footer.buffer, footer.byteOffset).getUint32(end, true)
+    const storedChecksum = new DataView(footer.buffer, footer.byteOffset, footer.length).getUint32(end, true)
     const signature = (storedChecksum ^ this.#deps.checksum.crc32(footer.subarray(0, end))) >>> 0
     const isStale = header.version === 2 && signature > 0 && signature < fileSignature
     if (signature !== fileSignature && !isStale) return undefined

@@ -167,7 +167,7 @@ export async function findSplitKeyFrom(
       expectedCount: 1,
     })
     try {
-      if (await cursor.seekToFirst()) keys.push(truncateTimestamp(originKey(cursor.key)).slice())
+      if (await cursor.seekToFirst()) keys.push(new Uint8Array(truncateTimestamp(originKey(cursor.key))))
     } finally {
       cursor.close()
     }

@@ -50,7 +50,8 @@ function encodeHistory(content: SavedHistory): Uint8Array {
 
 function decodeHistory(bytes: Uint8Array): SavedHistory | undefined {
   const body = bytes.subarray(checksumBytes)
-  const isChecksumValid = body.length > 0 && new DataView(bytes.buffer).getUint32(0, true) === crc32(body)
+  const isChecksumValid =
+    body.length > 0 && new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getUint32(0, true) === crc32(body)
   if (!isChecksumValid) return undefined
   const content = deserialize(body) as SavedHistory & { readonly format: number }
   return content.format === format ? content : undefined
