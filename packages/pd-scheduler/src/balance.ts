@@ -7,6 +7,7 @@ import { sampleRegions } from './region-sampling.ts'
 import type { RegionList } from './regions/region-list.ts'
 import { type RegionState, withMovedPeer } from './regions/region-state.ts'
 import { canAcceptReplica } from './replica-move.ts'
+import { describeReplicaExclusions, withExclusions } from './store-exclusions.ts'
 import { leaderCandidates } from './store-filters.ts'
 
 /** Maximum number of regions sampled from a store's followers, and again from its leaders, to find one to move. */
@@ -14,12 +15,40 @@ const maxRegionsSampled = 64
 const defaultToleranceRatio = 0.02
 
 /**
- * Plans to move one replica from a store with many replicas to one with fewer. Returns `undefined` if the stores are
- * balanced. A store's score is its replica count, including the influence of running operators, divided by its region
+ * Plans to move one replica from a store with many replicas to one with fewer. Returns `undefined` if there is no such
+ * move. A store's score is its replica count, including the influence of running operators, divided by its region
  * weight. After the move, the source's score must still be at least the target's, so balancing converges and no move is
  * reversed. Only the choice of region is random.
  */
 export function balanceRegions(view: ClusterView, random: Random): OperatorPlan | undefined {
+  for (const { source, targets } of imbalances(view)) {
+    for (const list of [view.regions.followersOn(source.id), view.regions.leadersOn(source.id)]) {
+      const plan = findPlanInSample(list, view, random, (state) => moveReplica(state, source, targets, view))
+      if (plan !== undefined) return plan
+    }
+  }
+  return undefined
+}
+
+/** Explains why {@link balanceRegions} has planned no move. */
+export function describeRegionBalance(view: ClusterView): string {
+  const [largest] = imbalances(view)
+  const relevant = view.stores.filter(
+    (store) => store.state !== 'Up' || largest?.targets.some(({ id }) => id === store.id),
+  )
+  const exclusions = describeReplicaExclusions(view, relevant)
+  if (largest !== undefined)
+    return withExclusions(
+      exclusions,
+      `found no replica that can move from store ${largest.source.id} to a store with fewer`,
+    )
+  return exclusions === undefined
+    ? 'the replicas are balanced'
+    : withExclusions(exclusions, 'the other stores need no moves')
+}
+
+/** The stores with too many replicas, highest score first, each with the stores that should take some of them. */
+function* imbalances(view: ClusterView): Iterable<{ source: StoreView; targets: readonly StoreView[] }> {
   const countOf = ({ id, load }: StoreView) => load.regionCount + view.influence(id).regionCount
   const scoreOf = (store: StoreView, delta = 0) => (countOf(store) + delta) / regionWeight(store)
   const stores = view.stores.filter(({ state }) => state === 'Up').sort((left, right) => scoreOf(left) - scoreOf(right))
@@ -31,13 +60,9 @@ export function balanceRegions(view: ClusterView, random: Random): OperatorPlan 
     const targets = stores.filter(
       (store) => scoreOf(source) - scoreOf(store) >= tolerance && scoreOf(source, -1) >= scoreOf(store, 1),
     )
-    if (targets.length === 0) return undefined
-    for (const list of [view.regions.followersOn(source.id), view.regions.leadersOn(source.id)]) {
-      const plan = findPlanInSample(list, view, random, (state) => moveReplica(state, source, targets, view))
-      if (plan !== undefined) return plan
-    }
+    if (targets.length === 0) return
+    yield { source, targets }
   }
-  return undefined
 }
 
 function moveReplica(

@@ -120,6 +120,11 @@ export class OperatorController {
       this.cancel(operator.partner, `the paired merge operator failed: ${failureReason}`, now)
   }
 
+  /** Makes up for a time in which PD could neither send steps nor learn that they had finished. */
+  extendTimeouts(durationMs: number, now: Instant): void {
+    for (const operator of this.#running.values()) operator.extendTimeout(durationMs, now)
+  }
+
   /** Cancels operators that have timed out or whose target store is unavailable. Returns the steps to resend. */
   poll(now: Instant, isStoreAvailable: (id: StoreId) => boolean): RegionOperator[] {
     const toResend: RegionOperator[] = []

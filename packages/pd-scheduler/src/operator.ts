@@ -139,6 +139,11 @@ export class Operator {
     return checkStep(step, this.#state)
   }
 
+  /** Gives the current step more time, but no more than a step that starts now has. */
+  extendTimeout(durationMs: number, now: Instant): void {
+    this.#stepStartedAt = Math.min(now, this.#stepStartedAt + durationMs)
+  }
+
   isTimedOut(now: Instant): boolean {
     return this.step !== undefined && now - this.#stepStartedAt >= stepTimeoutMs(this.step, this.sizeMiB)
   }

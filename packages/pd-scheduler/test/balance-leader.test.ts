@@ -125,7 +125,10 @@ describe('adaptive leader balancing', () => {
   it('does not report balance when no store can accept leaders', () => {
     const view = afterStoreRestart(60)
     for (const id of [1, 2, 3]) view.table.set(id, sampleStore(id, { isBusy: true }))
-    expect(running(view).run()).toMatchObject({ plans: [], explanation: 'no store can accept leaders now' })
+    expect(running(view).run()).toMatchObject({
+      plans: [],
+      explanation: 'store 1 is busy, store 2 is busy, store 3 is busy; no store can accept leaders now',
+    })
   })
 
   it('throttles transfers while client latency is elevated, and reports it', () => {

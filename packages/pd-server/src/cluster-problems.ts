@@ -39,7 +39,7 @@ function lostQuorum(pd: EmbeddedPlacementDriver): ClusterProblem[] {
   const ids = pd.storeRecords({ includeTombstones: true }).map(({ meta }) => meta.id)
   const reachable = new Set(ids.filter((id) => pd.isStoreReachable(id)))
   const leaderCount = ids.reduce((sum, id) => sum + pd.regions.storeLoad(id).leaderCount, 0)
-  const isOverdue = leaderCount < pd.regions.count && pd.clock.unixMs() - pd.startedAtMs > firstReportTimeoutMs
+  const isOverdue = leaderCount < pd.regions.count && pd.servingTime.elapsedMs() > firstReportTimeoutMs
   if (!isOverdue && ids.every((id) => reachable.has(id) || pd.regions.storeLoad(id).regionCount === 0)) return []
   const regions = pd.regions.scan(emptyBytes, emptyBytes, 0)
   // A region without a quorum sends no heartbeats, so its last one still lists all its peers as healthy. If it has sent

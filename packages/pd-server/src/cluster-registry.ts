@@ -30,6 +30,7 @@ import {
   metadataKeys,
   type PersistedValues,
 } from './persisted-values.ts'
+import type { ServingTime } from './serving-time.ts'
 import {
   canHoldVoters,
   defaultStoreSettings,
@@ -43,6 +44,7 @@ export interface ClusterRegistryDeps {
   readonly metadata: Metadata
   readonly values: PersistedValues
   readonly clock: Clock
+  readonly servingTime: ServingTime
   readonly etcd: EtcdKv
   readonly timestamp: () => Promise<Timestamp>
   /** The region cache. Bootstrap adds the first region to it, and store removal reads peer counts from it. */
@@ -100,7 +102,7 @@ export class ClusterRegistry {
   async bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
     if (this.#bootstrapTimeMs !== undefined) return 'already-bootstrapped'
     checkBootstrap(store, region)
-    const meta = this.stores.validatePut(store, this.#version, this.#deps.clock.unixMs())
+    const meta = this.stores.validatePut(store, this.#version, this.#deps.servingTime.elapsedMs())
     const now = this.#deps.clock.unixMs()
     const version = this.stores.lowestVersion(meta)
     await this.#deps.metadata.commit([
@@ -122,7 +124,7 @@ export class ClusterRegistry {
    */
   async putStore(store: StoreMeta): Promise<void> {
     this.checkBootstrapped()
-    const meta = this.stores.validatePut(store, this.#version, this.#deps.clock.unixMs())
+    const meta = this.stores.validatePut(store, this.#version, this.#deps.servingTime.elapsedMs())
     this.#checkLabels(meta)
     const lowest = this.stores.lowestVersion(meta)
     const isVersionRaised =

@@ -1,21 +1,14 @@
-import {
-  AssertionError,
-  type Clock,
-  ClosedError,
-  type Instant,
-  type Random,
-  StrataError,
-  type Timer,
-} from '@stratakv/core'
+import { AssertionError, ClosedError, type Random, StrataError, type Timer } from '@stratakv/core'
 import { InvalidEtcdRequestError } from './errors.ts'
 import { parseLeaseId } from './etcd-entry.ts'
 import type { PreparedChange } from './etcd-history.ts'
 import type { Metadata } from './metadata.ts'
 import { encodeJson, isNonNegativeInteger, metadataKeys, type PersistedValues } from './persisted-values.ts'
 import type { SerialQueue } from './serial-queue.ts'
+import type { ServingTime } from './serving-time.ts'
 
 export interface EtcdDeps {
-  readonly clock: Clock
+  readonly servingTime: ServingTime
   readonly random: Random
   readonly metadata: Metadata
   readonly values: PersistedValues
@@ -31,7 +24,8 @@ export interface EtcdLease {
 }
 
 interface ActiveLease extends EtcdLease {
-  expiresAt: Instant
+  /** In serving time, because a client cannot renew its lease while PD is absent. */
+  expiresAt: number
 }
 
 /** The range of TTLs, as in etcd with its default election timeout. A shorter TTL is raised to the minimum. */
@@ -74,7 +68,11 @@ export class EtcdLeases {
   get(id: bigint): (EtcdLease & { readonly remainingMs: number }) | undefined {
     const lease = this.#leases.get(id)
     if (lease === undefined) return undefined
-    return { id, ttlSeconds: lease.ttlSeconds, remainingMs: Math.max(0, lease.expiresAt - this.#deps.clock.now()) }
+    return {
+      id,
+      ttlSeconds: lease.ttlSeconds,
+      remainingMs: Math.max(0, lease.expiresAt - this.#deps.servingTime.elapsedMs()),
+    }
   }
 
   /**
@@ -124,7 +122,7 @@ export class EtcdLeases {
   /** Starts to revoke expired leases. @internal */
   start(): void {
     if (this.#isClosed || this.#leases.size === 0) return
-    this.#timer ??= this.#deps.clock.after(expiryIntervalMs, () => void this.#revokeExpired())
+    this.#timer ??= this.#deps.servingTime.after(expiryIntervalMs, () => void this.#revokeExpired())
   }
 
   /** @internal */
@@ -157,12 +155,12 @@ export class EtcdLeases {
     this.start()
   }
 
-  #expiryOf({ ttlSeconds }: EtcdLease): Instant {
-    return this.#deps.clock.now() + ttlSeconds * 1000
+  #expiryOf({ ttlSeconds }: EtcdLease): number {
+    return this.#deps.servingTime.elapsedMs() + ttlSeconds * 1000
   }
 
   #isExpired({ expiresAt }: ActiveLease): boolean {
-    return this.#deps.clock.now() >= expiresAt
+    return this.#deps.servingTime.elapsedMs() >= expiresAt
   }
 
   /** A random positive id. Clients use ids as key names, so ids should not repeat after a revocation. */

@@ -73,6 +73,7 @@ import { type ReplicationProgress, replicationProgress } from './schedule/replic
 import { RuleManager } from './schedule/rule-manager.ts'
 import { SerialQueue } from './serial-queue.ts'
 import { splitRegionsAt } from './service/region-splits.ts'
+import { ServingTime } from './serving-time.ts'
 import { isStoreReachable, type StoreHeartbeatStats, type StoreRecord, storeLimit, storeStateName } from './stores.ts'
 import { testedTidbVersion, watchTidbServers } from './tidb-servers.ts'
 import { openTso, type TsoService } from './tso-service.ts'
@@ -147,6 +148,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   readonly clock: Clock
   /** Unix ms. */
   readonly startedAtMs: number
+  /** @internal */
+  readonly servingTime: ServingTime
   /** Scheduling options, which can change at run time. */
   readonly settings: PersistOptions
   readonly regions: RegionLookup
@@ -178,13 +181,18 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /**
    * Use {@link openPlacementDriver} instead of calling this constructor.
    * `releaseStorage` closes the storage behind `metadata`; called once, at the end of `close`. A member of a PD cluster
-   * omits it, because its storage outlives its term as the leader. It sets `isFailover` if it has seen an earlier leader.
+   * omits it, because its storage outlives its term as the leader. It sets `isFailover` if it has seen an earlier leader,
+   * and reports the state of its leader lease through `holdsLease`.
    */
   constructor(
     deps: PlacementDriverDeps,
     options: PlacementDriverOptions,
     metadata: Metadata,
-    { releaseStorage, isFailover = false }: { releaseStorage?: () => Promise<void>; isFailover?: boolean } = {},
+    {
+      releaseStorage,
+      isFailover = false,
+      holdsLease,
+    }: { releaseStorage?: () => Promise<void>; isFailover?: boolean; holdsLease?: () => boolean } = {},
   ) {
     const { clock, telemetry } = deps
     this.clock = clock
@@ -194,6 +202,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.version = options.version ?? defaultVersion
     this.regions = this.#regions
     this.startedAtMs = clock.unixMs()
+    const servingTime = new ServingTime(clock, holdsLease)
+    this.servingTime = servingTime
     const values = new PersistedValues(metadata)
     this.settings = new PersistOptions({ metadata, values, queue: this.#queue, clock }, options.placement ?? {})
     this.id = values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId))
@@ -204,7 +214,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     )
     this.#tso = openTso(deps, metadata, isFailover)
     this.#regionSaver = new RegionSaver(metadata, clock)
-    this.etcd = new EtcdKv({ clock, random: deps.random, metadata, values, queue: this.#queue })
+    this.etcd = new EtcdKv({ servingTime, random: deps.random, metadata, values, queue: this.#queue })
     this.records = etcdRecords(this.etcd)
     this.gc = new GcSafePoints({
       metadata,
@@ -217,6 +227,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       metadata,
       values,
       clock,
+      servingTime,
       etcd: this.etcd,
       timestamp: () => this.#tso.allocate(1),
       regions: this.#regions,
@@ -250,6 +261,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.coordinator = new Coordinator(
       {
         ...deps,
+        servingTime,
         regions: this.#regions,
         stores: {
           all: () => this.storeRecords({ includeTombstones: false }),
@@ -466,14 +478,14 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   storeStateName(record: StoreRecord): StoreStateName {
-    return storeStateName(record, this.clock.unixMs(), this.startedAtMs, this.placement.maxStoreDownTimeMs)
+    return storeStateName(record, this.servingTime.elapsedMs(), this.placement.maxStoreDownTimeMs)
   }
 
   /** True if the store's heartbeats are on time. Unlike the state `Disconnected`, this depends on their interval. */
   isStoreReachable(id: StoreId): boolean {
     const record = this.storeRecord(id)
     if (record === undefined) return false
-    return isStoreReachable(record, this.clock.unixMs(), this.startedAtMs)
+    return isStoreReachable(record, this.servingTime.elapsedMs())
   }
 
   async storeHeartbeat(stats: StoreStats, report?: StoreReport): Promise<RecoveryPlan | undefined> {
@@ -497,7 +509,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.#checkOpen()
     this.checkBootstrapped()
     this.#cluster.liveStore(report.storeId)
-    this.#cluster.stores.recordHeartbeat(report, this.clock.unixMs())
+    this.#cluster.stores.recordHeartbeat(report, this.clock.unixMs(), this.servingTime.elapsedMs())
     // Check all offline stores on any store's heartbeat, because a dead store sends no heartbeats itself.
     if (this.#cluster.emptyOfflineStores().length + this.#cluster.unrecordedTombstones().length > 0)
       await this.#runSerialized(() => this.#cluster.tombstoneEmptyStores())

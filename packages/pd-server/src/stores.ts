@@ -32,6 +32,8 @@ export interface StoreRecord extends StoreSettings {
   readonly stats: StoreHeartbeatStats | undefined
   /** Time of the latest heartbeat, Unix ms; 0 if there was none. Not persisted. */
   readonly lastHeartbeatMs: number
+  /** For how long this PD instance had been serving at the latest heartbeat, if there was one. Timeouts use this time. */
+  readonly lastHeartbeatServingMs?: number
 }
 
 /** A store without a heartbeat for this long counts as disconnected. */
@@ -70,10 +72,10 @@ export class StoresInfo {
   }
 
   /** @returns false when the store is unknown */
-  recordHeartbeat(stats: StoreHeartbeatStats, unixMs: number): boolean {
+  recordHeartbeat(stats: StoreHeartbeatStats, unixMs: number, servingMs: number): boolean {
     const existing = this.#records.get(stats.storeId)
     if (existing === undefined) return false
-    this.#records.set(stats.storeId, { ...existing, stats, lastHeartbeatMs: unixMs })
+    this.#records.set(stats.storeId, { ...existing, stats, lastHeartbeatMs: unixMs, lastHeartbeatServingMs: servingMs })
     return true
   }
 
@@ -85,7 +87,7 @@ export class StoresInfo {
    * addresses, and neither could register first. Stores check each other's ids, so no data reaches the wrong one.
    * @throws PD_INVALID_STORE, PD_DUPLICATE_STORE_ADDRESS, PD_STORE_TOMBSTONE
    */
-  validatePut(incoming: StoreMeta, clusterVersion: string | undefined, unixMs: number): StoreMeta {
+  validatePut(incoming: StoreMeta, clusterVersion: string | undefined, servingMs: number): StoreMeta {
     if (!(incoming.id > 0)) throw invalidStoreError(incoming.id, 'the store id is zero')
     const existing = this.#records.get(incoming.id)?.meta
     if (existing?.state === 'tombstone') throw storeTombstoneError(incoming.id)
@@ -100,9 +102,9 @@ export class StoresInfo {
     const newAddresses = addressesOf(incoming).filter(
       (address) => !existing || !addressesOf(existing).includes(address),
     )
-    for (const { meta, isDestroyed, lastHeartbeatMs } of this.#records.values()) {
+    for (const { meta, isDestroyed, lastHeartbeatServingMs = Number.NEGATIVE_INFINITY } of this.#records.values()) {
       if (isDestroyed || meta.state === 'tombstone') continue
-      if (existing !== undefined && unixMs - lastHeartbeatMs > disconnectedAfterMs) continue
+      if (existing !== undefined && servingMs - lastHeartbeatServingMs > disconnectedAfterMs) continue
       const duplicateAddress = newAddresses.find((address) => addressesOf(meta).includes(address))
       if (meta.id !== incoming.id && duplicateAddress !== undefined)
         throw new PdRequestError(
@@ -147,18 +149,13 @@ export function canHoldVoters({ labels }: StoreMeta): boolean {
 }
 
 /**
- * @param startedAtMs when this PD instance started, Unix ms; missed heartbeats before that do not count
+ * @param servingMs for how long this PD instance has been serving; heartbeats that it missed at other times do not count
  * @param downMs time without a heartbeat after which a store counts as down
  */
-export function storeStateName(
-  record: StoreRecord,
-  unixMs: number,
-  startedAtMs: number,
-  downMs: number,
-): StoreStateName {
+export function storeStateName(record: StoreRecord, servingMs: number, downMs: number): StoreStateName {
   if (record.meta.state === 'tombstone') return 'Tombstone'
   if (record.meta.state === 'offline') return 'Offline'
-  const sinceHeartbeatMs = unixMs - Math.max(record.lastHeartbeatMs, startedAtMs)
+  const sinceHeartbeatMs = servingMs - (record.lastHeartbeatServingMs ?? 0)
   return sinceHeartbeatMs > downMs ? 'Down' : sinceHeartbeatMs > disconnectedAfterMs ? 'Disconnected' : 'Up'
 }
 
@@ -169,9 +166,9 @@ const minHeartbeatSlackMs = 3000
  * True until a store has missed about two heartbeats. Whether it has a region heartbeat stream says nothing, because
  * PD sees a stream only once the store has reported a region that it leads.
  */
-export function isStoreReachable(record: StoreRecord, unixMs: number, startedAtMs: number): boolean {
+export function isStoreReachable(record: StoreRecord, servingMs: number): boolean {
   const intervalMs = record.stats?.heartbeatIntervalMs ?? disconnectedAfterMs / 2
-  const silentMs = unixMs - Math.max(record.lastHeartbeatMs, startedAtMs)
+  const silentMs = servingMs - (record.lastHeartbeatServingMs ?? 0)
   return record.meta.state !== 'tombstone' && silentMs <= intervalMs + Math.max(intervalMs, minHeartbeatSlackMs)
 }
 

@@ -40,7 +40,7 @@ describe('store registry', () => {
   it('lets registered stores swap addresses, but only takes the address of one that is disconnected', () => {
     const stores = storesInfo()
     const moved = storeMeta(2, { address: 'store1:20160' })
-    stores.recordHeartbeat(stats(1), 1000)
+    stores.recordHeartbeat(stats(1), 1000, 1000)
     expect(() => stores.validatePut(moved, undefined, 2000)).toThrow(
       expect.objectContaining({ code: 'PD_DUPLICATE_STORE_ADDRESS' }),
     )
@@ -50,7 +50,7 @@ describe('store registry', () => {
       expect.objectContaining({ code: 'PD_DUPLICATE_STORE_ADDRESS' }),
     )
     stores.put(stores.validatePut(moved, undefined, later))
-    stores.recordHeartbeat(stats(2), later)
+    stores.recordHeartbeat(stats(2), later, later)
     for (const address of ['store1:20160', 'store2:20160'])
       expect(stores.validatePut(storeMeta(1, { address }), undefined, later).address).toBe(address)
   })
@@ -88,19 +88,19 @@ describe('store registry', () => {
   })
 
   it('counts missed heartbeats only from the start of PD', () => {
-    const record = (lastHeartbeatMs: number, state: 'up' | 'offline' | 'tombstone' = 'up') => ({
+    const record = (lastHeartbeatServingMs: number | undefined, state: 'up' | 'offline' | 'tombstone' = 'up') => ({
       meta: storeMeta(1, { state }),
       ...defaultStoreSettings,
       stats: undefined,
-      lastHeartbeatMs,
+      lastHeartbeatMs: 0,
+      ...(lastHeartbeatServingMs !== undefined && { lastHeartbeatServingMs }),
     })
-    const since = 1_000_000
-    expect(storeStateName(record(0), since + disconnectedAfterMs, since, downAfterMs)).toBe('Up')
-    expect(storeStateName(record(0), since + disconnectedAfterMs + 1, since, downAfterMs)).toBe('Disconnected')
-    expect(storeStateName(record(0), since + downAfterMs + 1, since, downAfterMs)).toBe('Down')
-    expect(storeStateName(record(since + downAfterMs), since + downAfterMs + 1, since, downAfterMs)).toBe('Up')
-    expect(storeStateName(record(0, 'offline'), since + downAfterMs + 1, since, downAfterMs)).toBe('Offline')
-    expect(storeStateName(record(0, 'tombstone'), since, since, downAfterMs)).toBe('Tombstone')
+    expect(storeStateName(record(undefined), disconnectedAfterMs, downAfterMs)).toBe('Up')
+    expect(storeStateName(record(undefined), disconnectedAfterMs + 1, downAfterMs)).toBe('Disconnected')
+    expect(storeStateName(record(undefined), downAfterMs + 1, downAfterMs)).toBe('Down')
+    expect(storeStateName(record(downAfterMs), downAfterMs + 1, downAfterMs)).toBe('Up')
+    expect(storeStateName(record(undefined, 'offline'), downAfterMs + 1, downAfterMs)).toBe('Offline')
+    expect(storeStateName(record(undefined, 'tombstone'), 0, downAfterMs)).toBe('Tombstone')
   })
 })
 

@@ -10,6 +10,7 @@ import type {
   SchedulerSettings,
   SchedulerType,
 } from '../scheduler.ts'
+import { describeLeaderExclusions, withExclusions } from '../store-exclusions.ts'
 import { type HotRegionSettings, hotRegionSchedulerName, hotRegionSettings } from './balance-hot-region-settings.ts'
 
 /**
@@ -82,6 +83,7 @@ class HotRegionScheduler implements SchedulerInstance {
     const minHotDegree = view.config.hotRegionCacheHitsThreshold
     const count = view.flows.hot('write', minHotDegree).length + view.flows.hot('read', minHotDegree).length
     if (count === 0) return 'there are no hot regions'
-    return `${count} ${count === 1 ? 'region is' : 'regions are'} hot, and no move would improve the balance`
+    const summary = `${count} ${count === 1 ? 'region is' : 'regions are'} hot, and no move would improve the balance`
+    return withExclusions(describeLeaderExclusions(view), summary)
   }
 }

@@ -9,6 +9,7 @@ import {
 } from '../leader-transfer-planner.ts'
 import type { OperatorPlan } from '../operator-plan.ts'
 import type { ScheduleContext, ScheduleResult } from '../scheduler.ts'
+import { describeLeaderExclusions, withExclusions } from '../store-exclusions.ts'
 import { canBeLeaderTarget } from '../store-filters.ts'
 import { type SlowStore, TransferWindow } from '../transfer-window.ts'
 
@@ -63,11 +64,11 @@ export class AdaptiveLeaderBalancer {
     }
     const pendingOperatorCount = this.#pendingOperatorCount
     this.#pendingOperatorCount = Math.max(0, pendingOperatorCount - plans.length)
-    const explanation = this.#describeStatus(view, pendingOperatorCount, plans.length)
+    const status = this.#describeStatus(view, pendingOperatorCount, plans.length)
     return {
       plans,
       pendingOperatorCount,
-      ...(explanation !== undefined && { explanation }),
+      ...(status !== undefined && { explanation: withExclusions(describeLeaderExclusions(view), status) }),
       nextRunMs: minIdleMs,
       hasScanned,
     }
@@ -141,7 +142,8 @@ export class AdaptiveLeaderBalancer {
       if (!view.stores.some(canBeLeaderTarget)) return 'no store can accept leaders now'
       // Each transfer is counted at both its source and its target.
       const runningCount = view.stores.reduce((sum, { id }) => sum + view.influence(id).leaderTransferCount, 0) / 2
-      return runningCount === 0 ? 'the leaders are balanced' : `the last ${runningCount} transfers are in flight`
+      if (runningCount > 0) return `the last ${runningCount} transfers are in flight`
+      return view.stores.every(canBeLeaderTarget) ? 'the leaders are balanced' : 'the other stores need no transfers'
     }
     const pendingMessage = `${pendingOperatorCount - startedCount} transfers pending`
     const { slowStore, size } = this.#window

@@ -8,6 +8,7 @@ import { canBecomeLeader } from '../placement/permitted-moves.ts'
 import type { RegionList } from '../regions/region-list.ts'
 import type { RegionState } from '../regions/region-state.ts'
 import type { ScheduleContext, ScheduleResult } from '../scheduler.ts'
+import { describeLeaderExclusions, withExclusions } from '../store-exclusions.ts'
 import { canBeLeaderTarget } from '../store-filters.ts'
 import type { BalanceLeaderSettings } from './balance-leader-settings.ts'
 
@@ -58,7 +59,10 @@ export class BatchedLeaderBalancer {
     const plans = planBatch(view, random, { maxCount, ranges, attemptLimits: this.#attemptLimits })
     this.#intervalMs = plans.length > 0 ? minIntervalMs : Math.min(maxIntervalMs, this.#intervalMs * idleBackoffFactor)
     const result = { plans, nextRunMs: this.#intervalMs, hasFixedInterval: true, hasScanned: true }
-    if (plans.length === 0) return { ...result, explanation: 'no two stores differ by more than the tolerance' }
+    if (plans.length === 0) {
+      const summary = 'found no leader to transfer between stores that differ by more than the tolerance'
+      return { ...result, explanation: withExclusions(describeLeaderExclusions(view), summary) }
+    }
     const pendingOperatorCount = Math.max(plans.length, countNeededTransfers(view, true))
     if (plans.length === maxWaiting && maxWaiting < batch) {
       const explanation = `scheduler-max-waiting-operator ${maxWaiting} truncates the batch of ${batch}`

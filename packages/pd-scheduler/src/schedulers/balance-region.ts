@@ -1,4 +1,4 @@
-import { balanceRegions } from '../balance.ts'
+import { balanceRegions, describeRegionBalance } from '../balance.ts'
 import type { SchedulerInstance, SchedulerType } from '../scheduler.ts'
 
 const idleIntervalMs = 500
@@ -13,7 +13,7 @@ export const balanceRegionScheduler: SchedulerType = {
     settings,
     plan(view, { random }) {
       const plan = balanceRegions(view, random)
-      if (plan === undefined) return { plans: [], explanation: 'the replicas are balanced', nextRunMs: idleIntervalMs }
+      if (plan === undefined) return { plans: [], explanation: describeRegionBalance(view), nextRunMs: idleIntervalMs }
       return { plans: [plan], nextRunMs: 0 }
     },
   }),

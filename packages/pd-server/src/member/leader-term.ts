@@ -12,10 +12,10 @@ export class LeaderTerm {
     deps: PlacementDriverDeps,
     options: PlacementDriverOptions,
     metadata: Metadata,
-    { term, isFailover }: { readonly term: Term; readonly isFailover: boolean },
+    { term, ...leadership }: { readonly term: Term; readonly isFailover: boolean; readonly holdsLease: () => boolean },
   ) {
     this.term = term
-    this.driver = new EmbeddedPlacementDriver(deps, options, metadata, { isFailover })
+    this.driver = new EmbeddedPlacementDriver(deps, options, metadata, leadership)
     // Persist the first TSO window before the first TSO request arrives. If the write fails, that request gets the
     // error.
     this.driver.timestamps(1).catch(rethrowUnexpected)

@@ -494,6 +494,7 @@ export class PlacementDriverMember {
       this.#leaderTerm = new LeaderTerm(this.#deps, options, new ReplicatedMetadata(deps, term), {
         term,
         isFailover: this.#hasSeenLeader,
+        holdsLease: () => this.#node.holdsLease(term),
       })
     } catch (error) {
       this.#fail(error as Error)
@@ -507,6 +508,7 @@ export class PlacementDriverMember {
   }
 
   #notify(): void {
+    this.#leaderTerm?.driver.servingTime.update()
     const { leader, current, members, waitingFor } = this
     const state = JSON.stringify([
       leader?.id,

@@ -34,6 +34,7 @@ import { isId, isIds } from '../argument-checks.ts'
 import type { Metadata } from '../metadata.ts'
 import type { PersistedValues } from '../persisted-values.ts'
 import type { SerialQueue } from '../serial-queue.ts'
+import type { ServingTime } from '../serving-time.ts'
 import { storeLimit } from '../stores.ts'
 import { HeartbeatStreams } from './heartbeat-streams.ts'
 import { LiveClusterView, type StoreLookup } from './live-cluster-view.ts'
@@ -44,6 +45,7 @@ import { SchedulerSet } from './scheduler-set.ts'
 
 export interface CoordinatorDeps {
   readonly clock: Clock
+  readonly servingTime: ServingTime
   readonly random: Random
   readonly telemetry: Telemetry
   readonly onSchedulerFailed?: (name: string, summary: string) => void
@@ -109,6 +111,7 @@ export class Coordinator {
   readonly #storeLimitCostCounter: Counter
   #isPrepared = false
   #lastRoundAt: Instant
+  #absentMsAtLastRound = 0
   #timer: Timer | undefined
   #isClosed = false
 
@@ -122,7 +125,7 @@ export class Coordinator {
     this.operators = new OperatorController(telemetry)
     this.checkers = new CheckerController(clock)
     this.patrol = new RegionPatrol(clock)
-    this.streams = new HeartbeatStreams(clock, () => this.#updateTimer())
+    this.streams = new HeartbeatStreams(deps.servingTime, () => this.#updateTimer())
     this.#limits = new StoreLimits((id, limitType) => {
       const record = stores.get(id)
       return record === undefined ? 0 : storeLimit(record, limitType, settings.current)
@@ -158,6 +161,7 @@ export class Coordinator {
       ...deps,
       view: this.#view,
       quotaOf: (kind, maxRunning) => this.#quotaOf(kind, maxRunning),
+      haltReason: () => this.#haltReason(),
       onPausedStoresChanged: () => this.#view.refresh(),
       // A plan that is waiting for peer ids is not yet part of the operator influence. Start no other plan meanwhile,
       // because it could correct the same imbalance a second time.
@@ -328,9 +332,9 @@ export class Coordinator {
       this.#timer = undefined
       return
     }
-    const { clock } = this.#deps
+    const { clock, servingTime } = this.#deps
     const msUntilNextRound = this.#lastRoundAt + roundIntervalMs - clock.now()
-    this.#timer ??= clock.after(Math.max(1, Math.min(msUntilNextRound, this.schedulers.dueInMs())), () => {
+    this.#timer ??= servingTime.after(Math.max(1, Math.min(msUntilNextRound, this.schedulers.dueInMs())), () => {
       this.#timer = undefined
       if (clock.now() - this.#lastRoundAt >= roundIntervalMs) this.#runRound()
       if (this.#canSchedule()) this.schedulers.run()
@@ -339,8 +343,11 @@ export class Coordinator {
   }
 
   #runRound(): void {
-    const { clock, stores } = this.#deps
+    const { clock, servingTime, stores } = this.#deps
     this.#lastRoundAt = clock.now()
+    const absentMs = servingTime.absentMs()
+    this.operators.extendTimeouts(absentMs - this.#absentMsAtLastRound, this.#lastRoundAt)
+    this.#absentMsAtLastRound = absentMs
     this.#view.refresh()
     for (const { id, state } of this.#view.stores) this.#stability.observe(id, state === 'Up', this.#lastRoundAt)
     // The observations above may have changed which stores are stable, so invalidate the cached views.
@@ -356,14 +363,19 @@ export class Coordinator {
       if (this.#checkRegion(state)) this.patrol.onOperatorNeeded()
   }
 
+  #haltReason(): string | undefined {
+    if (this.#deps.isHalted()) return 'unsafe recovery is running'
+    return this.streams.count === 0 ? 'no store has a region heartbeat stream' : undefined
+  }
+
   #canSchedule(): boolean {
-    if (this.streams.count === 0 || this.#deps.isHalted()) return false
+    if (this.#haltReason() !== undefined) return false
     this.#isPrepared ||= this.#checkPrepared()
     return this.#isPrepared
   }
 
   #checkPrepared(): boolean {
-    if (this.#deps.clock.now() - this.#startedAt >= prepareTimeoutMs) return true
+    if (this.#deps.servingTime.elapsedMs() >= prepareTimeoutMs) return true
     const leaderCount = this.#view.stores.reduce((sum, { load }) => sum + load.leaderCount, 0)
     return leaderCount >= this.#deps.regions.count * preparedRatio
   }

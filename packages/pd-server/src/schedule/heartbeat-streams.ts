@@ -1,5 +1,4 @@
 import {
-  type Clock,
   ClosedError,
   type RegionHeartbeat,
   type RegionHeartbeats,
@@ -7,6 +6,7 @@ import {
   type StoreId,
 } from '@stratakv/core'
 import { queueMicrotask } from '@stratakv/core/internal'
+import type { ServingTime } from '../serving-time.ts'
 
 /** Maximum number of queued operator steps per store. Further ones are dropped and resent later. */
 export const maxQueuedSteps = 1024
@@ -26,14 +26,14 @@ export interface HeartbeatStream {
  */
 export class HeartbeatStreams {
   readonly #streams = new Map<StoreId, { readonly deliver: (operator: RegionOperator) => boolean }>()
-  /** When the stream of a store was closed, in Unix ms. Only for stores that have no open stream. */
+  /** When a store closed its stream, in serving time. Only for stores that have no open stream. */
   readonly #closedAtMs = new Map<StoreId, number>()
-  readonly #clock: Clock
+  readonly #servingTime: ServingTime
   readonly #onChange: () => void
 
   /** @param onChange called when a stream was opened or closed */
-  constructor(clock: Clock, onChange: () => void) {
-    this.#clock = clock
+  constructor(servingTime: ServingTime, onChange: () => void) {
+    this.#servingTime = servingTime
     this.#onChange = onChange
   }
 
@@ -45,9 +45,9 @@ export class HeartbeatStreams {
     return this.#streams.has(id)
   }
 
-  /** True if the store's stream was closed after `unixMs`, which usually means that the store has stopped. */
-  wasClosedAfter(id: StoreId, unixMs: number): boolean {
-    return (this.#closedAtMs.get(id) ?? Number.NEGATIVE_INFINITY) > unixMs
+  /** True if the store has closed its stream after the serving time `servingMs`, which usually means that it has stopped. */
+  wasClosedAfter(id: StoreId, servingMs = Number.NEGATIVE_INFINITY): boolean {
+    return (this.#closedAtMs.get(id) ?? Number.NEGATIVE_INFINITY) > servingMs
   }
 
   /** @param deliver returns false if its queue is full; the step is then dropped */
@@ -65,7 +65,8 @@ export class HeartbeatStreams {
       close: () => {
         if (streams.get(id) !== stream) return
         streams.delete(id)
-        this.#closedAtMs.set(id, this.#clock.unixMs())
+        // PD ends all streams when its lease lapses, and stores give up on a PD that does not respond.
+        if (!this.#servingTime.wasRecentlyAbsent()) this.#closedAtMs.set(id, this.#servingTime.elapsedMs())
         this.#onChange()
       },
     }

@@ -172,7 +172,7 @@ export class LiveClusterView implements ClusterView {
     const state = this.#deps.stores.stateName(record)
     // The store has closed its heartbeat stream, but has not yet reached the disconnect timeout. Treat it as
     // disconnected until its next heartbeat.
-    const isDisconnected = state === 'Up' && this.#deps.streams.wasClosedAfter(meta.id, lastHeartbeatMs)
+    const isDisconnected = state === 'Up' && this.#deps.streams.wasClosedAfter(meta.id, record.lastHeartbeatServingMs)
     const isLeaderRejected = this.config.rejectLeaderLabels.some(
       ({ key, value }) => labelValue(meta.labels, key) === value,
     )

@@ -26,6 +26,8 @@ export interface SchedulerControllerDeps {
    * user has set explicitly.
    */
   quotaOf(kind: OperatorKind, maxRunning?: number): OperatorQuota
+  /** Why no scheduler runs now; `undefined` if they do. */
+  haltReason(): string | undefined
   /** Starts an operator. @returns false if a store limit prevents it, or nothing needs to change */
   start(plan: OperatorPlan): boolean
 }
@@ -116,12 +118,15 @@ export class SchedulerController {
   }
 
   get status(): SchedulerStatus {
+    // While scheduling is halted, the result of the last run may no longer be true.
+    const haltReason = this.#updatedAtMs > 0 ? this.#deps.haltReason() : undefined
+    const activity = haltReason === undefined ? this.#activity : 'pending'
     return {
       name: this.#scheduler.name,
       settings: this.#scheduler.settings,
       pausedUntilMs: this.isPaused ? this.#pausedUntilMs : 0,
-      activity: this.isPaused ? 'paused' : this.#activity,
-      summary: this.#summary,
+      activity: this.isPaused ? 'paused' : activity,
+      summary: haltReason ?? this.#summary,
       pendingOperatorCount: this.#pendingOperatorCount,
       updatedAtMs: this.#updatedAtMs,
     }
