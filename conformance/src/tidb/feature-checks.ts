@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { sleep, systemClock } from '@stratakv/core'
 import { poll } from '../poll.ts'
 import { pushedOperators } from './outcome.ts'
@@ -182,6 +183,37 @@ const blacklist: FeatureCheck = async (session) => {
   assert.deepEqual(await session.query('SELECT name, store_type FROM u'), [])
 }
 
+/** TiDB loses a condition that is blacklisted only for TiKV if an index merge reads a virtual column. */
+const indexMergeFilter: FeatureCheck = async (session) => {
+  await session.execute(
+    'CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, d DATE, j JSON, c INT, v INT AS (c * 10), KEY a (a), KEY b (b))',
+    "INSERT INTO t (id, a, b, d, j, c) VALUES (1, 5, 0, '2001-01-01', '[1]', 1), (2, 0, 5, '2002-01-01', '[2]', 2)",
+    'CREATE TABLE u (id INT PRIMARY KEY, v INT)',
+  )
+  for (const hint of ['', '/*+ USE_INDEX_MERGE(t, a, b) */']) {
+    for (const condition of ['YEAR(d) = 2001', 'id + 1 = 2', "j->'$[0]' = 1"]) {
+      const sql = `SELECT ${hint} id, v FROM t WHERE (a = 5 OR b = 5) AND ${condition}`
+      assert.deepEqual(await session.query(sql), [['1', '10']], sql)
+      await session.execute('REPLACE INTO u VALUES (1, 10), (2, 20)')
+      assert.equal(await session.execute(`DELETE FROM u WHERE (id, v) IN (${sql})`), 1, sql)
+    }
+  }
+}
+
+const mariadbResults = new URL('../../../packages/coprocessor/test/testdata/mariadb-results.txt', import.meta.url)
+
+/** Replays the statements on binary strings whose results were recorded from MariaDB. */
+const binaryStrings: FeatureCheck = async (session) => {
+  const statements = [...readFileSync(mariadbResults, 'utf8').matchAll(/^(.* bytes\b.*) -> \[(.*)\]$/gm)]
+  assert(statements.length > 0, 'no results of MariaDB were found')
+  for (const [, sql, expected] of statements) {
+    // TiDB casts the operands of this OR itself, and skips Unicode spaces when it does.
+    if (sql!.includes('s OR u')) continue
+    const values = (await session.query(sql!.replace('SELECT', 'SELECT /*+ AGG_TO_COP() */'))).flat()
+    assert.equal(values.map((value) => value ?? 'NULL').join(), expected, sql)
+  }
+}
+
 const ddlHistory: FeatureCheck = async (session) => {
   await createTable(session, 100)
   const database = await session.value('SELECT DATABASE()')
@@ -225,6 +257,8 @@ export const featureChecks: Readonly<Record<string, FeatureCheck>> = {
   'uncommitted-writes': uncommittedWrites,
   paging,
   blacklist,
+  'index-merge-filter': indexMergeFilter,
+  'binary-strings': binaryStrings,
   limits,
   'ddl-history': ddlHistory,
 }

@@ -37,7 +37,8 @@ async function disablePushdown(server: TidbServer): Promise<void> {
   const functions = (await session.query('SHOW BUILTINS')).map(([name]) => name!)
   // SHOW BUILTINS omits casts and the conversions of GBK, and the blacklist reads `div` as integer division.
   const names = [...functions, ...aggregates, 'cast', 'to_binary', 'from_binary', 'istrue_with_null', '/']
-  const rows = names.map((name) => `('${name}', 'tikv')`)
+  // With `tikv` alone, the planner can lose a condition (pingcap/tidb#58476).
+  const rows = names.map((name) => `('${name}', 'tikv,tiflash,tidb')`)
   await session.execute(
     `INSERT INTO mysql.expr_pushdown_blacklist (name, store_type) VALUES ${rows.join(', ')}`,
     'ADMIN RELOAD expr_pushdown_blacklist',

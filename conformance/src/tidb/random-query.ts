@@ -202,7 +202,13 @@ function similarColumn(random: Random, { columns }: Source, column: Column): Col
 }
 
 function likePattern(random: Random, source: Source, column: Column): string {
-  if (chance(random, 8)) return similarColumn(random, source, column).name
+  // The oracles decode binary strings as UTF-8. Their LIKE is right only if the pattern is valid UTF-8 and has no `_`.
+  const isBinary = ({ type }: Column) => type.collation === 'binary'
+  if (chance(random, 8)) {
+    const other = similarColumn(random, source, column)
+    if (!isBinary(column) && !isBinary(other)) return other.name
+  }
   const piece = () => (chance(random, 55) ? pick(random, ['%', '%', '_']) : randomText(random, column.type.collation!))
-  return `${quote(several(random, 1, 4, piece).join(''))}${chance(random, 12) ? ` ESCAPE '${pick(random, ['|', 'a', '%'])}'` : ''}`
+  const pattern = several(random, 1, 4, piece).join('')
+  return `${quote(isBinary(column) ? pattern.replaceAll('_', '%') : pattern)}${chance(random, 12) ? ` ESCAPE '${pick(random, ['|', 'a', '%'])}'` : ''}`
 }

@@ -90,7 +90,8 @@ function collationScript(collation: string): Script {
       'SELECT * FROM t USE INDEX () WHERE s < u',
       `SELECT id FROM t USE INDEX () WHERE s IN ('SS', 'ab', ${last})`,
       "SELECT id FROM t USE INDEX () WHERE s LIKE 'a_' OR s LIKE '%S'",
-      "SELECT id FROM t USE INDEX () WHERE s LIKE '_' OR s LIKE 'a|%' ESCAPE '|'",
+      // In a binary string, the oracles wrongly let `_` match a character of several bytes.
+      `SELECT id FROM t USE INDEX () WHERE s LIKE '${collation === 'binary' ? '_b' : '_'}' OR s LIKE 'a|%' ESCAPE '|'`,
       "SELECT * FROM t USE INDEX (s) WHERE s >= 'a' AND u <> 'b'",
       "SELECT * FROM t USE INDEX (p) WHERE s > 'a'",
       'SELECT id, s FROM t USE INDEX () ORDER BY s DESC, id LIMIT 7',

@@ -20,6 +20,13 @@ export const blacklistedNames: readonly string[] = [
 ]
 
 /**
+ * If any type of store may evaluate a condition, TiDB's planner moves it into the table's reader, and back into a
+ * Selection once it has chosen TiKV. An index merge that reads a virtual column can drop that Selection
+ * (pingcap/tidb#58476). A function that is blacklisted for all types never enters the reader, at the price of some plans.
+ */
+export const blacklistStoreType = 'tikv,tiflash,tidb'
+
+/**
  * True for a scan of just two columns like `name` and `store_type`, from the first row of the table on. Scans for UPDATE
  * and DELETE also have the row ID, and so never see rows that are not stored.
  */

@@ -251,7 +251,7 @@ describe('the pushdown blacklist', () => {
     const stored = ["'eq'", "'tidb'"]
     expect(await node.values(load(41))).toEqual([
       ...stored,
-      ...blacklistedNames.flatMap((name) => [`'${name}'`, "'tikv'"]),
+      ...blacklistedNames.flatMap((name) => [`'${name}'`, "'tikv,tiflash,tidb'"]),
     ])
     expect(await node.values({ ...load(41), ranges: [{ start: rowKey(41, 1), end: rowKey(41, 9) }] })).toEqual(stored)
     const columns = [char100, char100, { tp: 8, columnId: -1, pkHandle: true }]

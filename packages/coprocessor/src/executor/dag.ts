@@ -7,7 +7,7 @@ import { malformed, required, StatementError, unsupported } from '../errors.ts'
 import { Compiler } from '../expression/compiler.ts'
 import { Evaluation } from '../expression/evaluation.ts'
 import { truthGetter } from '../expression/operand.ts'
-import { blacklistedNames, looksLikeBlacklistLoad } from '../pushdown-blacklist.ts'
+import { blacklistedNames, blacklistStoreType, looksLikeBlacklistLoad } from '../pushdown-blacklist.ts'
 import { AggregationSink } from './aggregation.ts'
 import type { ScanLoop, Task, TaskResult } from './scan-loop.ts'
 import { Output, type Sink } from './sink.ts'
@@ -181,8 +181,7 @@ function narrowToHandle(range: KeyRange): KeyRange {
 
 function writeBlacklist(output: Output): void {
   for (const name of blacklistedNames) {
-    // With this store type, TiDB still uses the function to build index ranges.
-    for (const text of [name, 'tikv']) output.writer.string(Buffer.from(text))
+    for (const text of [name, blacklistStoreType]) output.writer.string(Buffer.from(text))
     output.endRow()
   }
 }

@@ -3,8 +3,10 @@ import { compareBytes } from '@stratakv/core'
 import { unsupported } from '../errors.ts'
 import { collationTables } from '../gen/collation-tables.ts'
 
-/** An order of strings, which are UTF-8 in every character set. The behavior is that of TiDB's `util/collate`. */
+/** An order of strings, which are UTF-8 in every character set but `binary`. The order is that of TiDB's index keys. */
 export interface Collation {
+  /** True for BINARY, VARBINARY and BLOB values, in which every byte is a character. */
+  readonly isBinary?: true
   compare(left: Uint8Array, right: Uint8Array): number
   /** Bytes that are equal exactly if the strings are. */
   key(text: Uint8Array): Uint8Array
@@ -12,7 +14,9 @@ export interface Collation {
   likeClass(codePoint: number): number
 }
 
-const binary: Collation = { compare: compareBytes, key: (text) => text, likeClass: (codePoint) => codePoint }
+const bytewise: Collation = { compare: compareBytes, key: (text) => text, likeClass: (codePoint) => codePoint }
+const binary: Collation = { ...bytewise, isBinary: true }
+export const binaryCollationId = 63
 
 function trimmedLength(text: Uint8Array): number {
   let { length } = text
@@ -29,7 +33,7 @@ const padding: Collation = {
     return leftLength - rightLength
   },
   key: (text) => text.subarray(0, trimmedLength(text)),
-  likeClass: binary.likeClass,
+  likeClass: bytewise.likeClass,
 }
 
 /** All characters beyond the Basic Multilingual Plane have the same weights, which the tables list at this index. */
@@ -145,17 +149,20 @@ const collations: Readonly<Record<number, () => Collation>> = {
   45: generalCi,
   46: () => padding,
   47: () => padding,
-  63: () => binary,
+  [binaryCollationId]: () => binary,
   65: () => padding,
   83: () => padding,
-  87: weighted('gbk_bin', () => binary.likeClass),
+  87: weighted('gbk_bin', () => bytewise.likeClass),
   192: unicodeCi,
   224: unicodeCi,
 }
 
-/** TiDB negates the ID if the cluster has collations enabled, as it does by default. Otherwise all strings are binary. */
+/**
+ * TiDB negates the ID if the cluster has collations enabled, as it does by default. Otherwise all strings are ordered by
+ * their bytes, but text still consists of UTF-8 characters.
+ */
 export function collationOf(id: number): Collation {
-  if (id >= 0) return binary
+  if (id >= 0) return id === binaryCollationId ? binary : bytewise
   const collation = collations[-id]
   if (collation === undefined) throw unsupported(`the collation with the ID ${-id}`)
   return collation()

@@ -63,7 +63,9 @@ export class Compiler {
   #call(expr: Expr, field: FieldType, depth: number): Operand {
     const definition = scalarFunctions.get(expr.sig)
     if (definition === undefined)
-      throw unsupported(`the function with the signature ${expr.sig}: add its name to mysql.expr_pushdown_blacklist`)
+      throw unsupported(
+        `the function with the signature ${expr.sig}: add its name to mysql.expr_pushdown_blacklist, with the default store_type`,
+      )
     const args = this.#flatten(expr).map((child) => this.compile(child, depth + 1))
     checkArity(definition.arity, args.length)
     const get = definition.compile({ args, field, evaluation: this.evaluation })

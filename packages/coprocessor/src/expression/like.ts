@@ -2,6 +2,8 @@ import { unsupported } from '../errors.ts'
 import type { Collation } from './collation.ts'
 
 const anyCharacter = -1
+/** Added to a byte that is not part of a valid character, which puts it above all code points and weights. */
+const invalidByteBase = 0x110000
 /** A match cannot be interrupted. This limit keeps a hostile pattern from blocking the store for more than about 0.1 s. */
 const maxRetriedSteps = 30_000_000
 
@@ -9,15 +11,19 @@ const maxRetriedSteps = 30_000_000
 const scratch = new Int32Array(1024)
 
 /**
- * Decodes UTF-8 as Go does: every byte that is not part of a valid character becomes U+FFFD. The result is valid until
- * the next call.
+ * Splits a binary string into bytes, and text into code points. In text, a byte that is not valid UTF-8 is a character
+ * of its own: as U+FFFD, it would match every other such byte. The result is valid until the next call.
  */
-function codePoints(text: Uint8Array): Int32Array {
+function charactersOf(text: Uint8Array, { isBinary }: Collation): Int32Array {
   const result = text.length <= scratch.length ? scratch : new Int32Array(text.length)
+  if (isBinary) {
+    result.set(text)
+    return result.subarray(0, text.length)
+  }
   let count = 0
   for (let at = 0; at < text.length; at++) {
     const first = text[at]!
-    result[count++] = first < 0x80 ? first : 0xfffd
+    result[count++] = first < 0x80 ? first : invalidByteBase + first
     if (first < 0xc2 || first > 0xf4) continue
     const rest = first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3
     let codePoint = first & (0x3f >> rest)
@@ -41,14 +47,14 @@ export class LikePattern {
 
   constructor(pattern: Uint8Array, escapeCharacter: number, collation: Collation) {
     this.#collation = collation
-    const characters = codePoints(pattern)
+    const characters = charactersOf(pattern, collation)
     for (let at = 0; at < characters.length; at++) {
       const character = characters[at]!
       const segment = this.#segments.at(-1)!
       // At the end of the pattern, the escape character stands for itself.
-      if (character === escapeCharacter) segment.push(collation.likeClass(characters[++at] ?? character))
+      if (character === escapeCharacter) segment.push(this.#classOf(characters[++at] ?? character))
       else if (character === 0x25) this.#segments.push([])
-      else if (character !== 0x5f) segment.push(collation.likeClass(character))
+      else if (character !== 0x5f) segment.push(this.#classOf(character))
       // `%_` is the same as `_%`, which is not retried at every position.
       else if (segment.length === 0 && this.#segments.length > 1) this.#hoistWildcard()
       else segment.push(anyCharacter)
@@ -61,10 +67,10 @@ export class LikePattern {
     // Most rows fail within their first bytes, so the prefix is compared before the whole text is decoded.
     for (let at = 0; at < prefix.length && text[at]! < 0x80; at++) {
       this.steps = at + 1
-      if (prefix[at] !== anyCharacter && prefix[at] !== this.#collation.likeClass(text[at]!)) return false
+      if (prefix[at] !== anyCharacter && prefix[at] !== this.#classOf(text[at]!)) return false
     }
-    const classes = codePoints(text)
-    for (let at = 0; at < classes.length; at++) classes[at] = this.#collation.likeClass(classes[at]!)
+    const classes = charactersOf(text, this.#collation)
+    for (let at = 0; at < classes.length; at++) classes[at] = this.#classOf(classes[at]!)
     this.steps = classes.length
     const suffix = segments.at(-1)!
     if (segments.length === 1) return classes.length === prefix.length && this.#matchesAt(classes, 0, prefix)
@@ -84,6 +90,10 @@ export class LikePattern {
       if (at > end) return false
     }
     return true
+  }
+
+  #classOf(character: number): number {
+    return character < invalidByteBase ? this.#collation.likeClass(character) : character
   }
 
   #hoistWildcard(): void {

@@ -7,7 +7,7 @@ import { isUnsigned, mysqlType, type ValueType, valueTypeOf } from '../codec/fie
 import { compareJson, decodeJson } from '../codec/json.ts'
 import { durationToReal, timeToReal } from '../codec/time.ts'
 import { malformed, unsupported } from '../errors.ts'
-import { collationOf } from './collation.ts'
+import { binaryCollationId, collationOf } from './collation.ts'
 import type { Evaluation } from './evaluation.ts'
 
 /** A time is packed and in the session's zone, a duration is in nanoseconds, and an ENUM is its index. */
@@ -109,14 +109,14 @@ function mapValue<From, To>(get: Getter<From>, map: (value: From) => To): Getter
 }
 
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
+/** The characters that `trim` removes, but that are not white space in text, or in a binary string. */
+const notSpaceInText = /\ufeff/g
+const notSpaceInBinary = /[^\S\t-\r ]/g
 
 /** Like MySQL, uses the longest prefix that is a number. */
-function parseReal(bytes: Uint8Array, evaluation: Evaluation): number {
+function parseReal(bytes: Uint8Array, notSpace: RegExp, evaluation: Evaluation): number {
   evaluation.work += 50 + bytes.length
-  const text = utf8
-    .decode(bytes)
-    .replace(/\ufeff/g, '\ufffd')
-    .trim()
+  const text = utf8.decode(bytes).replace(notSpace, '\ufffd').trim()
   const prefix = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/i.exec(text)?.[0] ?? ''
   const value = Number(prefix)
   if (prefix.length < text.length || !Number.isFinite(value)) evaluation.truncated(text)
@@ -130,8 +130,10 @@ export function realGetter(operand: Operand, evaluation: Evaluation): Getter<num
       return getterAs(operand, 'real')
     case 'decimal':
       return mapValue(getterAs(operand, 'decimal'), ({ unscaled, scale }) => Number(`${unscaled}e-${scale}`))
-    case 'string':
-      return mapValue(getterAs(operand, 'string'), (bytes) => parseReal(bytes, evaluation))
+    case 'string': {
+      const notSpace = Math.abs(operand.field.collate) === binaryCollationId ? notSpaceInBinary : notSpaceInText
+      return mapValue(getterAs(operand, 'string'), (bytes) => parseReal(bytes, notSpace, evaluation))
+    }
     case 'time':
       return mapValue(getterAs(operand, 'time'), (packed) => timeToReal(packed, operand.field.tp === mysqlType.date))
     case 'duration':
@@ -139,7 +141,7 @@ export function realGetter(operand: Operand, evaluation: Evaluation): Getter<num
     case 'json':
       return mapValue(getterAs(operand, 'json'), (bytes) => {
         const value = decodeJson(bytes)
-        if (value instanceof Uint8Array) return parseReal(value, evaluation)
+        if (value instanceof Uint8Array) return parseReal(value, notSpaceInText, evaluation)
         return typeof value === 'object' ? 0 : Number(value)
       })
     default:

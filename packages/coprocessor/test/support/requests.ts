@@ -23,12 +23,16 @@ const tableRange = (tableId: number): KeyRange => ({
 })
 
 /** A row of format 1, whose columns have the IDs 1, 2 and so on. */
-export function row(tableId: number, handle: number, ...values: (number | bigint | string | null)[]): Pair {
+export function row(
+  tableId: number,
+  handle: number,
+  ...values: (number | bigint | string | Uint8Array | null)[]
+): Pair {
   const writer = new DatumWriter()
   for (const [index, value] of values.entries()) {
     writer.int(index + 1)
     if (value === null) writer.null()
-    else if (typeof value === 'string') writer.string(Buffer.from(value))
+    else if (typeof value === 'string' || value instanceof Uint8Array) writer.string(Buffer.from(value))
     else writer.int(value)
   }
   return { key: rowKey(tableId, handle), value: writer.take() }
