@@ -1,7 +1,7 @@
-import { readFileSync } from 'node:fs'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { SlowTestReporter } from './test/slow-test-reporter.ts'
+import { type Tier, tags, tiers } from './test/tiers.ts'
 
 /** Tests run on the sources: every package is found through the `stratakv-source` export condition, so nothing must be built first. */
 const conditions = ['stratakv-source', 'node', 'import', 'default']
@@ -9,27 +9,28 @@ const typescriptLoader = new URL('test/run-typescript.mjs', import.meta.url).hre
 
 process.env.STRATA_INVARIANTS ??= '1' // Workers and child processes inherit it: see `checksInvariants` in core.
 
-const tags = [
-  { name: 'long', description: 'takes more than about two seconds', timeout: 1_800_000 },
-  { name: 'tools', description: 'needs what `node tools/run.mjs` installs' },
-  { name: 'native', description: 'needs `npm run build:native`' },
-]
-
-/** Leaves out the files that have a tag as a whole. Vitest would load them only to skip their tests. */
-class UntaggedFiles extends BaseSequencer {
-  override sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    return super.sort(files.filter(({ moduleId }) => !/@module-tag /.test(readFileSync(moduleId, 'utf8'))))
+function tierOptions(tier: Tier) {
+  class TierSequencer extends BaseSequencer {
+    override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+      const sorted = await super.sort(files.filter(({ moduleId }) => tier.mayRun(moduleId)))
+      // Starting V8's profiler takes longer the more code a process has loaded.
+      const rank = ({ moduleId }: TestSpecification) => (moduleId.includes('/packages/profiler/') ? 0 : 1)
+      return sorted.sort((left, right) => rank(left) - rank(right))
+    }
   }
-}
-
-/** `--mode quick`, which `npm test` uses. */
-const quick = {
-  tagsFilter: tags.map(({ name }) => `!${name}`),
-  sequence: { sequencer: UntaggedFiles },
-  passWithNoTests: true,
-  // Makes `forSeeds` of packages/testkit try a tenth of the seeds.
-  env: { STRATA_QUICK: '10' },
-  reporters: [['default', { summary: false }] as ['default', object], new SlowTestReporter()],
+  return {
+    tagsFilter: [tier.filter],
+    sequence: { sequencer: TierSequencer },
+    passWithNoTests: tier === tiers.package,
+    // Makes `forSeeds` of packages/testkit try a tenth of the seeds.
+    env: { STRATA_QUICK: '10' },
+    reporters: [new SlowTestReporter(), 'default'],
+    // The reporter lists the tests that take longer than this.
+    slowTestThreshold: 2000,
+    // People wait for these tiers, whose tests need about two seconds. A poll ends first, because its error says more.
+    ...(tier !== tiers.merge && { expect: { poll: { timeout: 50_000 } } }),
+    ...(tier === tiers.quick && { testTimeout: 60_000, hookTimeout: 60_000 }),
+  }
 }
 
 // Vitest also finds this file from the directory of a package, and then runs the tests of that package.
@@ -47,11 +48,12 @@ export default defineConfig(({ mode }) => ({
     // Node loads the modules itself. In modules that Vite loads, each use of an import is a call of a getter: tests then need a quarter
     // more CPU time. Only `vi.mock` would need Vite.
     experimental: { viteModuleRunner: false, nodeLoader: false },
-    execArgv: ['--import', typescriptLoader],
+    // A larger young generation spares the collector most of the tests' short-lived objects.
+    execArgv: ['--max-semi-space-size=64', '--import', typescriptLoader],
     // Only catches hangs. A slow or busy machine must not fail a test.
     testTimeout: 600_000,
     hookTimeout: 600_000,
     expect: { poll: { timeout: 600_000 } },
-    ...(mode === 'quick' && quick),
+    ...(mode in tiers && tierOptions(tiers[mode as keyof typeof tiers])),
   },
 }))

@@ -1,5 +1,7 @@
 # Shared by .ci/run and scripts/test-all.sh.
 export TURBO_TELEMETRY_DISABLED=1
+# Compiled crates are shared between clones, as Go modules and Maven artifacts are.
+export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/stratakv/cargo}
 results=()
 # The end of each failed step's output, which the summary repeats: a CI service may keep only the end of the log.
 excerpts=''
@@ -52,3 +54,17 @@ check_packages() {
 }
 
 check_api() { node tools/run.mjs api-report.mjs --check; }
+
+# Runs after the other tests, so that a fresh clone is tested without the native backend too.
+check_native() {
+  command -v cargo >/dev/null || return 77
+  npm run --silent build:native &&
+    cargo test --quiet --release --locked --manifest-path packages/file-io-native/native/Cargo.toml &&
+    node --input-type=module -e "await (await import('@stratakv/file-io-native')).openNativeFileSystem().close()" &&
+    npx vitest run packages/file-io-native/test packages/server/test/node-file-system.test.ts
+}
+
+# Compares with the tree at the start and not with HEAD, so that it works with uncommitted changes.
+tree_state() { git status --porcelain && git diff HEAD; }
+tree_before=$(tree_state)
+check_generated() { npm run --silent generate && diff <(echo "$tree_before") <(echo "$(tree_state)"); }

@@ -3,8 +3,6 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source scripts/steps.sh
-# Compiled crates are shared between clones, as Go modules and Maven artifacts are.
-export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/stratakv/cargo}
 
 check_lint() { npm run --silent lint && npm run --silent types; }
 check_unused() { node tools/run.mjs knip --config tools/knip.jsonc --no-progress --no-config-hints; }
@@ -25,15 +23,6 @@ check_browser() {
   node tools/run.mjs browser/check-dashboard.mjs data flow-control memory stores transactions && node tools/run.mjs browser/test.mjs
 }
 
-# Runs after `tests`, so that a fresh clone is tested without the native backend too.
-check_native() {
-  command -v cargo >/dev/null || return 0
-  npm run --silent build:native &&
-    cargo test --quiet --release --locked --manifest-path packages/file-io-native/native/Cargo.toml &&
-    node --input-type=module -e "await (await import('@stratakv/file-io-native')).openNativeFileSystem().close()" &&
-    npx vitest run packages/file-io-native/test packages/server/test/node-file-system.test.ts
-}
-
 check_workflows() {
   command -v micromamba >/dev/null || return 0
   node tools/runtimes.mjs shellcheck --version >/dev/null &&
@@ -51,10 +40,6 @@ check_benchmarks() {
   for name in $names; do node bench/dist/main.js "$name" --quick || return; done
 }
 
-# Compares with the tree at the start and not with HEAD, so that it works with uncommitted changes.
-tree_state() { git status --porcelain && git diff HEAD; }
-check_generated() { npm run --silent generate && diff <(echo "$tree_before") <(echo "$(tree_state)"); }
-
 steps=(lint unused tests packages applications api workflows native release raft-scenarios sim fuzz chaos power clients tidb docs browser benchmarks generated)
 [ $# -gt 0 ] || set -- "${steps[@]}"
 for name in "$@"; do
@@ -62,7 +47,6 @@ for name in "$@"; do
 done
 
 require_tools go cargo mvn cc strace ip chromium micromamba
-tree_before=$(tree_state)
 node tools/run.mjs
 npm run --silent build
 for name in "$@"; do step "$name" "check_$name"; done

@@ -1,3 +1,5 @@
+// @module-tag long
+// @module-tag low-risk
 import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -34,9 +36,7 @@ describe.each([
     return (await promisify(execFile)(process.execPath, [outfile], { cwd })).stdout
   }
 
-  it('runs an in-memory node without any package, and names an addon that a node on disk needs', {
-    tags: 'long',
-  }, async () => {
+  it('runs an in-memory node without any package, and names an addon that a node on disk needs', async () => {
     const contents = `
       import { StorageNode } from '@stratakv/server'
       StorageNode.open({ config: { 'storage.engine': 'memory' } })
@@ -46,7 +46,7 @@ describe.each([
     expect(await run(outsideTree, { stdin })).toContain('cannot load the package fs-native-extensions: install it')
   })
 
-  it('serves from disk with all modules, if only the native addons are external', { tags: ['long'] }, async () => {
+  it('serves from disk with all modules, if only the native addons are external', async () => {
     const entryPoints = [join(import.meta.dirname, 'bundled-app.mjs')]
     const output = await run(insideTree, {
       entryPoints,

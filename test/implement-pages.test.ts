@@ -1,3 +1,4 @@
+// @module-tag low-risk
 // @module-tag long
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,23 +1,21 @@
-import { availableParallelism, loadavg } from 'node:os'
 import type { Reporter, TestCase } from 'vitest/node'
 
-/** Ten times the limit of CONTRIBUTING.md, so that a slow machine does not reach it. */
-const maxDurationMs = 20_000
+/** Five times the limit of CONTRIBUTING.md, so that a slow machine rarely reaches it. */
+const maxDurationMs = 10_000
 
-/** Fails a run in which a test took so long that it must be made faster or get the tag `long`. */
+/** Lists the tests that should be made faster or get the tag `long`. It only warns, because the machine may be the cause. */
 export class SlowTestReporter implements Reporter {
   readonly #findings: string[] = []
 
-  onTestCaseResult(test: Pick<TestCase, 'fullName' | 'module' | 'diagnostic'>): void {
+  onTestCaseResult(test: Pick<TestCase, 'fullName' | 'module' | 'diagnostic' | 'tags'>): void {
     const durationMs = test.diagnostic()?.duration ?? 0
-    const overload = Math.max(1, loadavg()[0]! / availableParallelism())
-    if (durationMs > maxDurationMs * overload)
+    if (durationMs > maxDurationMs && !test.tags.includes('long'))
       this.#findings.push(`${test.module.relativeModuleId}: "${test.fullName}" took ${Math.round(durationMs / 1000)} s`)
   }
 
   onTestRunEnd(): void {
     if (this.#findings.length === 0) return
-    console.error(`Make these tests faster, or give them the tag "long":\n${this.#findings.join('\n')}`)
-    process.exitCode = 1
+    const advice = 'Unless this machine is slow or busy, make these tests faster, or give them the tag "long"'
+    console.warn(`${advice}:\n${this.#findings.join('\n')}`)
   }
 }

@@ -1,3 +1,4 @@
+// @module-tag low-risk
 // @module-tag long
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -24,14 +25,16 @@ function repositoryWith(testBody: string) {
   write('.gitignore', 'node_modules\n.turbo\n')
   write('packages/only/package.json', { name: 'only', scripts: readJson('packages/core/package.json').scripts })
   write('packages/only/test/only.test.ts', testOf(testBody))
-  for (const path of ['vitest.config.ts', 'test/run-typescript.mjs', 'test/slow-test-reporter.ts'])
+  for (const path of ['vitest.config.ts', 'test/run-typescript.mjs', 'test/slow-test-reporter.ts', 'test/tiers.ts'])
     cpSync(join(root, path), join(directory, path))
   mkdirSync(join(directory, 'node_modules/.bin'), { recursive: true })
   for (const name of ['vitest', 'esbuild', '.bin/vitest', '.bin/turbo'])
     symlinkSync(realpathSync(join(root, 'node_modules', name)), join(directory, 'node_modules', name))
   const env = { PATH: process.env.PATH, HOME: process.env.HOME, TURBO_TELEMETRY_DISABLED: '1' }
   const run = () => spawnSync('node_modules/.bin/turbo', ['run', 'test'], { cwd: directory, env, encoding: 'utf8' })
-  return { run, write }
+  const vitest = (...args: string[]) =>
+    spawnSync('node_modules/.bin/vitest', args, { cwd: directory, env, encoding: 'utf8' })
+  return { run, write, vitest }
 }
 
 const outcome = (status: number, text: string) => ({ status, stdout: expect.stringContaining(text) })
@@ -53,9 +56,27 @@ it.each([
   for (const _ of [1, 2]) expect(run()).toMatchObject(outcome(1, 'cache miss'))
 })
 
-it('fails a slow test without the tag "long"', () => {
+it('only warns of a slow test without the tag "long"', () => {
   const { run, write } = repositoryWith('await new Promise((resolve) => setTimeout(resolve, 100))')
   const reporter = readFileSync(join(root, 'test/slow-test-reporter.ts'), 'utf8')
-  write('test/slow-test-reporter.ts', reporter.replace('20_000', '0'))
-  expect(run()).toMatchObject(outcome(1, 'give them the tag "long"'))
+  write('test/slow-test-reporter.ts', reporter.replace('10_000', '0'))
+  expect(run()).toMatchObject(outcome(0, 'give them the tag "long"'))
+})
+
+it.each([
+  ['quick', ['none', 'low-risk']],
+  ['package', ['none', 'low-risk', 'slow', 'slow+low-risk']],
+  ['merge', ['slow', 'slow+low-risk', 'long', 'slow+long', 'tools']],
+])('runs the tests of the tier %s, whether a test or its file has the tags', (mode, expected) => {
+  const { write, vitest } = repositoryWith('')
+  const combinations = 'none low-risk slow slow+low-risk long slow+long slow+long+low-risk tools native native+long'
+  for (const name of combinations.split(' ')) {
+    const names = name === 'none' ? [] : name.split('+')
+    const source = testOf(`console.log('ran ${name}.')`)
+    // In one piece, the comment would tag this file.
+    write(`${name}.file.test.ts`, names.map((each) => `// @module${'-tag'} ${each}\n`).join('') + source)
+    write(`${name}.test.ts`, source.replace('async', `${JSON.stringify({ tags: names })}, async`))
+  }
+  const ran = [...vitest('run', '--mode', mode).stdout.matchAll(/ran (\S+)\./g)].map(([, name]) => name)
+  expect(ran.sort()).toEqual([...expected, ...expected].sort())
 })

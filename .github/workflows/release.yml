@@ -49,6 +49,8 @@ jobs:
     permissions:
       contents: read
     uses: ./.github/workflows/test.yml
+    with:
+      all-tests: true
 
   prebuilds:
     needs: version

@@ -8,6 +8,11 @@ on:
     - cron: "17 3 * * 1"
   workflow_dispatch:
   workflow_call:
+    inputs:
+      all-tests:
+        description: Also run every tagged test, with all its seeds
+        type: boolean
+        default: false
 
 permissions:
   contents: read
@@ -16,7 +21,7 @@ jobs:
   ci:
     name: .ci/run
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
         with:
@@ -37,7 +42,7 @@ jobs:
   suite:
     name: Release rehearsal, or weekly the full suite
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     env:
       FULL: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
     steps:
@@ -61,6 +66,8 @@ jobs:
       # The runner's image has Rust, Java 17, Maven, a C compiler and Chromium.
       - run: sudo apt-get update && sudo apt-get install -y strace
       - run: npm ci
+      - if: env.FULL == 'false' && inputs.all-tests
+        run: npm run test:all -- tests native
       - if: env.FULL == 'false'
         run: npm run test:all -- unused workflows release
       - if: env.FULL == 'true'

@@ -1,3 +1,4 @@
+// @module-tag low-risk
 // @module-tag long
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,5 @@
+// @module-tag low-risk
+// @module-tag slow
 import { type RaftLogEngine, sleep, systemClock } from '@stratakv/core'
 import { createMemoryDisk, createMemoryRaftLog } from '@stratakv/memory'
 import { openRaftEngine } from '@stratakv/raft-engine'

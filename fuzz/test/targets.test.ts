@@ -1,3 +1,4 @@
+// @module-tag low-risk
 // @module-tag long
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,9 +1,10 @@
+// @module-tag long
 import { GiB, seededRandom, silentLogger } from '@stratakv/core'
 import { expect, it } from 'vitest'
 import { SimulatedCluster } from '../src/world/simulated-cluster.ts'
 
 // Seeds inject faults only once all stores are up, so they never interrupt the creation of a data directory.
-it('a store starts after a power failure at any moment of its first start', { tags: 'long' }, async () => {
+it('a store starts after a power failure at any moment of its first start', async () => {
   let wasUp = false
   for (let step = 1; !wasUp; step++) {
     const cluster = new SimulatedCluster(seededRandom(step), {

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { seededRandom } from '@stratakv/core'
 import { kvEngineCompliance } from '@stratakv/core/compliance'
 import { createMemoryDisk } from '@stratakv/memory'

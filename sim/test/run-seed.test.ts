@@ -1,3 +1,5 @@
+// @module-tag long
+// @module-tag low-risk
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { detectPlantedBugs } from '../src/bugs/detect-bugs.ts'
 import type { PlantedBug } from '../src/bugs/planted-bugs.ts'
@@ -23,7 +25,7 @@ function atStartup(code: string): PlantedBug {
   }
 }
 
-describe('a seed', { tags: 'long' }, () => {
+describe('a seed', () => {
   it('replays message for message, whichever seed ran before', async () => {
     const runner = openRunner()
     const first = await runner.run(7, { roundCount: 1 })
@@ -43,7 +45,7 @@ describe('a seed', { tags: 'long' }, () => {
   })
 })
 
-describe('detection of planted bugs', { tags: 'long' }, () => {
+describe('detection of planted bugs', () => {
   it('reports bugs that survive or whose file has moved', async () => {
     const bugs = [
       { ...atStartup('throw new Error("planted")'), name: 'caught' },

@@ -41,8 +41,7 @@ class KeyModel {
     }
     for (const { commitTs, startTs } of this.commits)
       assert(commitTs <= safePoint || writes.some(({ write }) => write.startTs === startTs), 'a commit is lost')
-    for (const startTs of this.#rolledBack)
-      assert(startTs < safePoint || rolledBack.has(startTs), 'a rollback is lost')
+    for (const startTs of this.#rolledBack) assert(startTs < safePoint || rolledBack.has(startTs), 'a rollback is lost')
     for (const startTs of rolledBack) this.#rolledBack.add(startTs)
   }
 

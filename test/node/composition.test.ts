@@ -1,3 +1,4 @@
+// @module-tag slow
 import { noTelemetry, unlimitedAdmission } from '@stratakv/core'
 import { dashboard } from '@stratakv/dashboard'
 import { faultInjection } from '@stratakv/fault-injection'

@@ -1,3 +1,4 @@
+// @module-tag long
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile, rm, writeFile } from 'node:fs/promises'
@@ -47,7 +48,6 @@ async function contentOf(pd: string): Promise<{ txn: Content; raw: Content }[]> 
 }
 
 it('restores to random timestamps equal the source, despite splits, merges and kills', {
-  tags: 'long',
   timeout: 900_000,
 }, async () => {
   const seed = systemRandom().uint32()

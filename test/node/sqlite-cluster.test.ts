@@ -1,3 +1,4 @@
+// @module-tag low-risk
 // @module-tag long
 import { type ChildProcess, fork } from 'node:child_process'
 import { randomInt } from 'node:crypto'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { checksumCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
 import { createChecksum, createKernels, createReferenceChecksum, loadKernels } from '../src/index.ts'

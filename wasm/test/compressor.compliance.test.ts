@@ -1,3 +1,4 @@
+// @module-tag slow
 import type { Compressor } from '@stratakv/core'
 import { compressorCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'

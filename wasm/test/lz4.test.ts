@@ -1,3 +1,4 @@
+// @module-tag slow
 import { AssertionError, CompressedBlockError, type Compressor, seededRandom } from '@stratakv/core'
 import { maxCompressorRawBytes, toHex } from '@stratakv/core/internal'
 import fc from 'fast-check'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { seededRandom, systemClock } from '@stratakv/core'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag low-risk
 // @module-tag long
 import { PdHttpClient, type PdRegions } from '@stratakv/client/pd-http'
 import { type ConfigInput, StorageNode, type StorageNodeOptions } from '@stratakv/server'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { systemRandom } from '@stratakv/core'
 import { fileSystemCompliance } from '@stratakv/core/compliance'
 import { createMemoryDisk } from '@stratakv/memory'

@@ -1,3 +1,4 @@
+// @module-tag low-risk
 // @module-tag long
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

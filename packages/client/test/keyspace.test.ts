@@ -1,3 +1,4 @@
+// @module-tag slow
 import { keyspaceKey, keyspacePrefix, maxKeyspaceId } from '@stratakv/api-v2'
 import { type KeyspaceInfo, noTelemetry, type PlacementDriver } from '@stratakv/core'
 import { APIVersion, KvPair } from '@stratakv/proto/kvrpcpb'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { noTelemetry, RpcStatusError, randomBelow, rpcStatus, type Telemetry } from '@stratakv/core'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { forSeeds, type SeededRandom, seededRandom, simulatedClock } from '@stratakv/testkit'

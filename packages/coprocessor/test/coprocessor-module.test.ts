@@ -1,3 +1,4 @@
+// @module-tag slow
 import { concatBytes, type Logger, MiB, silentLogger } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import type { Request, Response } from '@stratakv/proto/coprocessor'

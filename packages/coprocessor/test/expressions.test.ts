@@ -1,3 +1,4 @@
+// @module-tag slow
 import { Executor, Expr, FieldType, SelectResponse } from '@stratakv/proto/tipb'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { dashboard } from '@stratakv/dashboard'
 import { PlacementDriverNode, productVersion } from '@stratakv/server'
 import { profiler, statusServer } from '@stratakv/status-server'

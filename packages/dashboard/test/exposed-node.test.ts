@@ -1,3 +1,4 @@
+// @module-tag slow
 import { request } from 'node:http'
 import { dashboard } from '@stratakv/dashboard'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

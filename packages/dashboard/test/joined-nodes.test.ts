@@ -1,3 +1,4 @@
+// @module-tag low-risk
 // @module-tag long
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'

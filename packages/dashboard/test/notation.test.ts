@@ -1,3 +1,4 @@
+// @module-tag slow
 import { fromHex, toHex } from '@stratakv/core/internal'
 import { encodeKey, encodeRecord } from '@stratakv/kv/internal/format'
 import fc from 'fast-check'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { dashboard } from '@stratakv/dashboard'
 import { statusServer } from '@stratakv/status-server'
 import { afterAll, beforeAll, expect, it } from 'vitest'

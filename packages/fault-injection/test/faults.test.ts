@@ -1,3 +1,4 @@
+// @module-tag slow
 import { status } from '@grpc/grpc-js'
 import type { MethodDefinition } from '@stratakv/core'
 import { FaultRuleError, FaultsExposedError, faultInjection } from '@stratakv/fault-injection'

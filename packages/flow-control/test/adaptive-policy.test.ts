@@ -1,3 +1,4 @@
+// @module-tag slow
 import { columnFamilies, MiB } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { SimulatedLsmTree } from '@stratakv/testkit/internal'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { createServer } from 'node:net'
 import { type MethodBinding, systemClock, systemRandom } from '@stratakv/core'
 import { type RpcFixture, rpcCompliance } from '@stratakv/core/compliance'

@@ -1,3 +1,5 @@
+// @module-tag low-risk
+// @module-tag slow
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { gzipSync } from 'node:zlib'
 import { KiB, MiB, rpcStatus, streaming, unary } from '@stratakv/core'

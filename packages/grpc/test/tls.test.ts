@@ -1,3 +1,4 @@
+// @module-tag slow
 import { X509Certificate } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { connect as connectHttp2 } from 'node:http2'

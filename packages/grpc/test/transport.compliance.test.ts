@@ -1,3 +1,4 @@
+// @module-tag slow
 import { systemRandom } from '@stratakv/core'
 import { transportCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'

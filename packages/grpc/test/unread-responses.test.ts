@@ -1,3 +1,4 @@
+// @module-tag slow
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2'
 import type { Socket } from 'node:net'
 import { KiB, type MethodDefinition, MiB, streaming, systemClock, unary } from '@stratakv/core'

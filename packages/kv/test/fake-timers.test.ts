@@ -1,3 +1,4 @@
+// @module-tag slow
 import { open } from '@stratakv/kv'
 import { afterEach, expect, it, vi } from 'vitest'
 import { temporaryDirectory } from './support/opener.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { type Job, Queue } from '@stratakv/kv/queue'
 import { expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'

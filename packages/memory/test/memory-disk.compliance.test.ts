@@ -1,3 +1,4 @@
+// @module-tag slow
 import { fileSystemCompliance } from '@stratakv/core/compliance'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'

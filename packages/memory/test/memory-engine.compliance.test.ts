@@ -1,3 +1,4 @@
+// @module-tag slow
 import { kvEngineCompliance } from '@stratakv/core/compliance'
 import { createMemoryEngine } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'

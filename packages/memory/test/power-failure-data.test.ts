@@ -1,3 +1,4 @@
+// @module-tag slow
 import { randomBelow } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import fc from 'fast-check'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { type EngineReader, maxTimestamp } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import { expect, it } from 'vitest'

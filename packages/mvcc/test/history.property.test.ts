@@ -1,3 +1,4 @@
+// @module-tag slow
 import type { Timestamp } from '@stratakv/core'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'

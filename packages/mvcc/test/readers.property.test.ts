@@ -1,3 +1,4 @@
+// @module-tag slow
 import { type EngineReader, type KeyChange, maxTimestamp } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { noTelemetry } from '@stratakv/core'
 import { kvEngineCompliance } from '@stratakv/core/compliance'
 import { createMemoryEngine, scriptedFlowControlFactors } from '@stratakv/memory'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { KiB } from '@stratakv/core'
 import { appendTs, encodeKey } from '@stratakv/mvcc'
 import { describe, expect, it } from 'vitest'

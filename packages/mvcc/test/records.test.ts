@@ -1,3 +1,4 @@
+// @module-tag slow
 import { maxTimestamp } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'

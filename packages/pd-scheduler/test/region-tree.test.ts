@@ -1,3 +1,4 @@
+// @module-tag low-risk
 import { compareBytes, type Region } from '@stratakv/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

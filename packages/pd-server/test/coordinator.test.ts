@@ -1,3 +1,4 @@
+// @module-tag slow
 import { ClosedError, noTelemetry, type RegionOperator } from '@stratakv/core'
 import { InvalidPdConfigError, type PdConfig } from '@stratakv/pd-scheduler'
 import { openPlacementDriver } from '@stratakv/pd-server'

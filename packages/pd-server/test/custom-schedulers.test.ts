@@ -1,3 +1,4 @@
+// @module-tag slow
 import { checkArgument } from '@stratakv/core/internal'
 import {
   createMovePeerPlan,

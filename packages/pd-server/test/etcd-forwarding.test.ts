@@ -1,3 +1,4 @@
+// @module-tag slow
 import { inProcessRpc, type MethodDefinition, type RpcStatusError, rpcStatus } from '@stratakv/core'
 import { PdNotLeaderError } from '@stratakv/pd-server'
 import { etcdKvMethods, etcdLeaseMethods, etcdWatchMethods } from '@stratakv/proto'

@@ -1,3 +1,4 @@
+// @module-tag low-risk
 import { KiB, noTelemetry } from '@stratakv/core'
 import { pdServices } from '@stratakv/pd-server/service'
 import { etcdWatchMethods } from '@stratakv/proto'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { compareBytes } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { pdHttp } from '@stratakv/pd-server/service'

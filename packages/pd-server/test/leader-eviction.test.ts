@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { bootstrap, region, report, sampleDriver, stats, storeMeta } from './sample-driver.ts'
 

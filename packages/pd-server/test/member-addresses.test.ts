@@ -1,3 +1,4 @@
+// @module-tag slow
 import { readSurvivingMetadata, rebuildMetadata } from '@stratakv/pd-server'
 import { describe, expect, it } from 'vitest'
 import { GroupMachine, MemberGroup } from './member-group.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { randomBelow, type Timestamp } from '@stratakv/core'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { findTimestampViolation, type TimestampAllocation } from '@stratakv/testkit/internal'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { randomBelow, type Timestamp } from '@stratakv/core'
 import type { MemoryDisk } from '@stratakv/memory'
 import { faultyFileSystem, type SeededRandom, seededRandom } from '@stratakv/testkit'

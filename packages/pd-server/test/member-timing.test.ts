@@ -1,3 +1,4 @@
+// @module-tag slow
 import { InvalidArgumentError } from '@stratakv/core'
 import { expect, it } from 'vitest'
 import { MemberGroup } from './member-group.ts'

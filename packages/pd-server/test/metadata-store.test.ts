@@ -1,3 +1,4 @@
+// @module-tag slow
 import { ClosedError, type File, FileIoError, type FileSystem } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { seededRandom } from '@stratakv/testkit'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { inProcessRpc, noTelemetry } from '@stratakv/core'
 import { PdClient, type PdClientOptions, PdClusterMismatchError, PdUnavailableError } from '@stratakv/grpc/pd-client'
 import { pdServices } from '@stratakv/pd-server/service'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { inProcessRpc, type MethodDefinition, noTelemetry, rpcStatus } from '@stratakv/core'
 import { openPlacementDriver, PdNotLeaderError } from '@stratakv/pd-server'
 import { memberServices } from '@stratakv/pd-server/service'

@@ -1,3 +1,5 @@
+// @module-tag low-risk
+// @module-tag slow
 import { noTelemetry, randomBelow, type StoreId, type Telemetry } from '@stratakv/core'
 import { randomFraction } from '@stratakv/core/internal'
 import type { PdConfig } from '@stratakv/pd-scheduler'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import type { Timestamp } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'

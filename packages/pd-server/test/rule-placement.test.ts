@@ -1,3 +1,4 @@
+// @module-tag slow
 import { type Peer, type Random, randomBelow, type StoreLabel } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import type { StoreStats } from '@stratakv/core'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { keyInRange, type LockRemoval, NotLeaderError, noMemoryLocks, type Region, RegionError } from '@stratakv/core'
 import { createLock, decodeLock, encodeLock } from '@stratakv/mvcc'
 import { flushPromises } from '@stratakv/testkit'

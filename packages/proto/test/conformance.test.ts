@@ -1,3 +1,5 @@
+// @module-tag tools
+// @module-tag low-risk
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import * as proto from '@stratakv/proto'
@@ -110,7 +112,7 @@ const leftOut: Readonly<Record<string, readonly string[]>> = {
   'grpc.health.v1.Health': ['List'],
 }
 
-describe('our .proto files compared with the descriptors of kvproto, etcd and gRPC', { tags: 'tools' }, () => {
+describe('our .proto files compared with the descriptors of kvproto, etcd and gRPC', () => {
   let ours: Facts
   let theirs: Facts
 

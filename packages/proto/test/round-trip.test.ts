@@ -1,3 +1,4 @@
+// @module-tag low-risk
 /** @module-tag tools */
 import { readdirSync } from 'node:fs'
 import { type MessageDefinition, ProtoDecodeError } from '@stratakv/proto'

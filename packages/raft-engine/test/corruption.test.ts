@@ -1,3 +1,4 @@
+// @module-tag slow
 import { FileLockedError, KiB, RaftLogCorruptionError, type Random, randomBelow } from '@stratakv/core'
 import { describeRaftLog } from '@stratakv/core/internal/compliance'
 import type { MemoryDisk } from '@stratakv/memory'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { type Checksum, seededRandom, systemClock } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { createReferenceChecksum, createReferenceCompressor } from '@stratakv/wasm'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { KiB, MiB, type RaftLogChange, seededRandom } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { simulatedClock } from '@stratakv/testkit'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { KiB, seededRandom, systemClock } from '@stratakv/core'
 import { raftLogEngineCompliance } from '@stratakv/core/compliance'
 import { createMemoryDisk } from '@stratakv/memory'

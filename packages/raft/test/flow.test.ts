@@ -1,3 +1,4 @@
+// @module-tag slow
 import { randomBelow } from '@stratakv/core'
 import { Inflights, Progress } from '@stratakv/raft'
 import { forSeeds } from '@stratakv/testkit'

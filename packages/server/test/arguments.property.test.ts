@@ -1,3 +1,5 @@
+// @module-tag low-risk
+// @module-tag slow
 import type {
   BaseTransaction,
   Bytes,

@@ -204,7 +204,7 @@ describe('limits', () => {
       { forUpdateTs: max, tryOnePc: true },
     ]) {
       const { errors } = await prewrite({ key }, fields)
-      expect(errors[0]?.abort).toMatch(/requires a start version|no commit timestamp can be above them/)
+      expect(errors[0]?.abort).toMatch(/requires a start version|is in the future/)
     }
     const request = kvrpcpb.MvccGetByKeyRequest.create({ context: served.route.context, key })
     const { info } = await served.store.call(tikvMethods.mvccGetByKey, request)

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { createClient } from '@stratakv/client'
 import { txnClientCases } from '@stratakv/client/compliance'
 import { noTelemetry, systemClock, systemRandom } from '@stratakv/core'

@@ -1,10 +1,11 @@
+// @module-tag long
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 import { temporaryDirectory } from './support/composition.ts'
 
-it('encodes and decodes the keys of a prewrite, a batch get and a scan in WebAssembly', { tags: 'long' }, async () => {
+it('encodes and decodes the keys of a prewrite, a batch get and a scan in WebAssembly', async () => {
   await using directory = await temporaryDirectory()
   const loader = new URL('../../../test/run-typescript.mjs', import.meta.url).href
   const args = ['--conditions=stratakv-source', '--import', loader, join(import.meta.dirname, 'child/key-kernel.ts')]

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
 import { rawClientCases } from '@stratakv/client/compliance'
 import { connect } from '@stratakv/client/grpc'

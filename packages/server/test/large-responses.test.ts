@@ -1,3 +1,5 @@
+// @module-tag long
+// @module-tag low-risk
 import { MiB } from '@stratakv/core'
 import { StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
@@ -12,9 +14,7 @@ async function count(pairs: AsyncIterable<unknown>): Promise<number> {
   return found
 }
 
-it('values that exceed one response are read in several, raw and transactional', {
-  tags: 'long',
-}, async () => {
+it('values that exceed one response are read in several, raw and transactional', async () => {
   await using node = await StorageNode.open({ config: { 'storage.engine': 'memory' } })
   for (const key of keys) await node.raw.put(`raw ${key}`, value)
   expect(await count(node.raw.scan({ prefix: 'raw' }))).toBe(keys.length)

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { setTimeout as sleep } from 'node:timers/promises'
 import { KiB } from '@stratakv/core'
 import { StorageNode, type StorageNodeOptions } from '@stratakv/server'

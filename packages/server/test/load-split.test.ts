@@ -1,3 +1,4 @@
+// @module-tag slow
 import { sleep } from '@stratakv/core'
 import { decodeKey } from '@stratakv/mvcc'
 import type { ConfigInput, StorageNode } from '@stratakv/server'

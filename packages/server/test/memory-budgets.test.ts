@@ -1,3 +1,4 @@
+// @module-tag slow
 import { GiB, MiB, noTelemetry, StoreDiskFullError } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { openPlacementDriver } from '@stratakv/pd-server'

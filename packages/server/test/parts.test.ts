@@ -1,3 +1,4 @@
+// @module-tag low-risk
 // @module-tag long
 import { readdir } from 'node:fs/promises'
 import { v1 } from '@stratakv/api-v2'

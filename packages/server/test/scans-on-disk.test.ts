@@ -1,3 +1,4 @@
+// @module-tag slow
 // Only a node on disk has the record cache and the packed entries, with which scans skip keys and versions.
 import { keyInRange, type Region, randomBelow, seededRandom } from '@stratakv/core'
 import { encodeKey } from '@stratakv/mvcc'

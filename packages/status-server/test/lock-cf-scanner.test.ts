@@ -1,4 +1,4 @@
-import { composeTimestamp, emptyBytes, type Region, systemClock } from '@stratakv/core'
+import { emptyBytes, type Region, systemClock } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import { createLock, encodeKey, encodeLock } from '@stratakv/mvcc'
 import { tikvMethods } from '@stratakv/proto'
@@ -61,7 +61,7 @@ it('keeps the oldest of very many locks', async () => {
 
 it('lists the lock that a crashed client left on disk', async () => {
   await using served = await serveStatusNode()
-  const startVersion = composeTimestamp(1_800_000_000_000, 0)
+  const startVersion = await served.node.placementDriver.timestamps(1)
   await served.store.call(
     tikvMethods.kvPrewrite,
     kvrpcpb.PrewriteRequest.create({

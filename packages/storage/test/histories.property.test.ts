@@ -1,3 +1,4 @@
+// @module-tag slow
 import { randomBelow } from '@stratakv/core'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'

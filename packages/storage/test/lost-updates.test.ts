@@ -1,3 +1,4 @@
+// @module-tag slow
 import { randomBelow } from '@stratakv/core'
 import { KeyIsLockedError, MvccWriteConflictError } from '@stratakv/mvcc'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'

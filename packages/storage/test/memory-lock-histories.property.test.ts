@@ -1,3 +1,4 @@
+// @module-tag slow
 import { type MemoryLocks, maxTimestamp, noMemoryLocks, randomBelow, type Timestamp } from '@stratakv/core'
 import type { MutationAssertion } from '@stratakv/mvcc'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { type MemoryLocks, noMemoryLocks, randomBelow, type Timestamp } from '@stratakv/core'
 import { KeyIsLockedError, MvccWriteConflictError, PessimisticLockNotFoundError } from '@stratakv/mvcc'
 import { type SeededRandom, seededRandom, simulatedClock } from '@stratakv/testkit'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { v2 } from '@stratakv/api-v2'
 import {
   type Kv,

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { v1, v1Ttl, v2 } from '@stratakv/api-v2'
 import { emptyBytes, type KeyChange, type KvSnapshot, MiB, noTelemetry } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'

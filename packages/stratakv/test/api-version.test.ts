@@ -1,3 +1,4 @@
+// @module-tag long
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -36,7 +37,7 @@ async function withNode<T>(storage: string, body: (store: RpcClient, pd: RpcClie
   return result
 }
 
-describe('the API version of a store with data', { tags: 'long' }, () => {
+describe('the API version of a store with data', () => {
   it('cannot be changed, and the data is left intact', async () => {
     await withNode('api-version = 1', async (store, pd) => rawPut(store, await findRoute(pd), 'city', 'Ulm'))
     const rejections = [
@@ -52,7 +53,7 @@ describe('the API version of a store with data', { tags: 'long' }, () => {
   })
 })
 
-describe('without a configured API version', { tags: 'long' }, () => {
+describe('without a configured API version', () => {
   it('the server creates API V1 data, which an embedded node then keeps', async () => {
     await withNode('', async (store, pd) => rawPut(store, await findRoute(pd), 'city', 'Ulm'))
     await using node = await StorageNode.open({ dataDir: join(directory, 'data') })

@@ -1,3 +1,4 @@
+// @module-tag long
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,7 +12,7 @@ import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 const text = new TextDecoder()
 
-it('the change feed continues after a client crashes between prewrite and commit', { tags: 'long' }, async () => {
+it('the change feed continues after a client crashes between prewrite and commit', async () => {
   const command = await bundleCli()
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-changes-'))
   onTestFinished(() => rm(directory, { recursive: true }))

@@ -1,10 +1,11 @@
+// @module-tag long
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
-it('`stratakv dashboard token` prints and rotates the access token', { tags: 'long' }, async () => {
+it('`stratakv dashboard token` prints and rotates the access token', async () => {
   const command = await bundleCli()
   await using node = await NodeProcess.start({
     command,

@@ -1,3 +1,4 @@
+// @module-tag long
 import { createHash } from 'node:crypto'
 import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -43,7 +44,7 @@ const raisePdFormat = (directory: string) =>
     bytes.writeUInt32LE(crc32(bytes.subarray(0, 24)), 24)
   })
 
-describe('data in a newer format', { tags: 'long' }, () => {
+describe('data in a newer format', () => {
   let command: string
   let original: string
   beforeAll(async () => {

@@ -1,3 +1,4 @@
+// @module-tag long
 import { cp, rename, rm } from 'node:fs/promises'
 import { connect } from '@stratakv/client/grpc'
 import { PdHttpClient, type PdRegion, type PdRegions } from '@stratakv/client/pd-http'
@@ -18,7 +19,7 @@ async function putBack(copy: string, path: string): Promise<void> {
   await rename(copy, path)
 }
 
-describe('a start from an old copy of a directory', { tags: 'long' }, () => {
+describe('a start from an old copy of a directory', () => {
   it.each([
     ['store-1', 'this store'],
     ['pd', 'this PD member'],

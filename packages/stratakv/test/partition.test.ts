@@ -1,3 +1,4 @@
+// @module-tag long
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -26,7 +27,7 @@ const text = (value: Uint8Array | undefined) => new TextDecoder().decode(value)
 const clock = systemClock()
 
 describe('a leader isolated by a partition', () => {
-  it.skipIf(skipReason)(`serves no stale reads and rejoins cleanly${skipped}`, { tags: 'long' }, async () => {
+  it.skipIf(skipReason)(`serves no stale reads and rejoins cleanly${skipped}`, async () => {
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-partition-'))
     const command = await bundleCli()
     using network = new PartitionedNetwork(storeCount, 77)

@@ -1,9 +1,10 @@
+// @module-tag long
 import { expect, it } from 'vitest'
 import { serveTestNode } from '../../server/test/support/test-node.ts'
 import { bundleCli } from './support/command-bundle.ts'
 import { NodeProcess } from './support/node-process.ts'
 
-it('doctor reports the safe point of a departed TiDB until built-in GC is resumed', { tags: 'long' }, async () => {
+it('doctor reports the safe point of a departed TiDB until built-in GC is resumed', async () => {
   const command = await bundleCli()
   const warnings: string[] = []
   const ignore = () => {}

@@ -1,3 +1,5 @@
+// @module-tag low-risk
+// @module-tag slow
 import { existsSync } from 'node:fs'
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

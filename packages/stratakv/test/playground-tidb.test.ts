@@ -1,3 +1,5 @@
+// @module-tag low-risk
+// @module-tag slow
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'

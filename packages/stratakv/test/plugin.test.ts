@@ -1,3 +1,5 @@
+// @module-tag long
+// @module-tag low-risk
 import { spawnSync } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -19,7 +21,7 @@ const run = (...args: string[]) =>
   spawnSync(process.execPath, [command, ...args], { encoding: 'utf8', cwd: directory, timeout: 20_000 })
 const getJson = async (url: string | URL) => (await fetch(url)).json()
 
-describe('--plugin', { tags: 'long' }, () => {
+describe('--plugin', () => {
   beforeAll(async () => {
     command = await bundleCli()
     directory = await mkdtemp(join(tmpdir(), 'stratakv-plugin-'))

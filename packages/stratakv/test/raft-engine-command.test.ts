@@ -1,3 +1,4 @@
+// @module-tag low-risk
 // These tests run the commands as processes. The underlying logic is tested in packages/raft-engine. @module-tag long
 import { spawnSync } from 'node:child_process'
 import { cp, mkdtemp, open, readdir, readFile, rm, truncate } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// @module-tag long
 import { cp } from 'node:fs/promises'
 import { connect } from '@stratakv/client/grpc'
 import { expect, it } from 'vitest'
@@ -6,9 +7,7 @@ import { NodeProcess } from './support/node-process.ts'
 import { freeAddresses, Runbook, testDirectory } from './support/runbook.ts'
 import { quickConfigFlags, startNode, waitForReplicas, withPd } from './support/test-cluster.ts'
 
-it('the runbook "All addresses have changed" restarts a cluster, and copies are refused', {
-  tags: 'long',
-}, async () => {
+it('the runbook "All addresses have changed" restarts a cluster, and copies are refused', async () => {
   const command = await bundleCli()
   const runbook = new Runbook(command, 'All addresses have changed')
   const root = await testDirectory()

@@ -1,3 +1,4 @@
+// @module-tag long
 import { connect } from '@stratakv/client/grpc'
 import { expect, it } from 'vitest'
 import { bundleCli } from './support/command-bundle.ts'
@@ -7,7 +8,7 @@ import { quickConfigFlags, startNode, waitForReplicas } from './support/test-clu
 
 const text = (value: Uint8Array | undefined) => value && new TextDecoder().decode(value)
 
-it('the runbook "Export a stopped store" saves every write from a killed store', { tags: 'long' }, async () => {
+it('the runbook "Export a stopped store" saves every write from a killed store', async () => {
   const command = await bundleCli()
   const runbook = new Runbook(command, 'Export a stopped store')
   const root = await testDirectory()

@@ -1,3 +1,4 @@
+// @module-tag long
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { connect } from '@stratakv/client/grpc'
@@ -33,7 +34,7 @@ async function expectRecovered(pd: readonly string[], last: { id: number; timest
   expect(next.timestamp).toBeGreaterThan(last.timestamp)
 }
 
-describe('the runbook "PD is lost"', { tags: 'long' }, () => {
+describe('the runbook "PD is lost"', () => {
   it('rebuilds three embedded members from one, which the others join', async () => {
     const runbook = new Runbook(command, 'PD is lost')
     const root = await testDirectory()

@@ -1,3 +1,4 @@
+// @module-tag long
 import { execFile } from 'node:child_process'
 import { rm } from 'node:fs/promises'
 import { connect } from '@stratakv/client/grpc'
@@ -61,7 +62,7 @@ async function storeIdsOf(endpoints: string[], nodes: readonly NodeProcess[]): P
 
 const issue = (pd: readonly string[]) => withPd(pd, (it) => Promise.all([it.allocateIds(1), it.timestamps(1)]))
 
-describe(`the runbook "${heading}"`, { tags: 'long' }, () => {
+describe(`the runbook "${heading}"`, () => {
   it('is named by every health check, restores all keys, and keeps the lost stores out', async () => {
     const command = await bundleCli()
     const runbook = new Runbook(command, heading)
@@ -154,9 +155,7 @@ describe(`the runbook "${heading}"`, { tags: 'long' }, () => {
   })
 })
 
-it('a stalled resolved timestamp and blocked GC are reported until their runbooks end them', {
-  tags: 'long',
-}, async () => {
+it('a stalled resolved timestamp and blocked GC are reported until their runbooks end them', async () => {
   const command = await bundleCli()
   const root = await testDirectory()
   const config = `[resolved-ts]\nadvance-ts-interval = "200ms"\nstall-threshold = "2s"\n`

@@ -1,3 +1,4 @@
+// @module-tag long
 import { readFileSync } from 'node:fs'
 import { connect } from '@stratakv/client/grpc'
 import { PdHttpClient } from '@stratakv/client/pd-http'
@@ -49,9 +50,7 @@ class Load {
   }
 }
 
-it(`a rolling upgrade from ${oldestCommit} under load fails no request and loses no write`, {
-  tags: 'long',
-}, async (test) => {
+it(`a rolling upgrade from ${oldestCommit} under load fails no request and loses no write`, async (test) => {
   test.skip(!process.env.CI && !hasCommit(oldestCommit), 'the git history is missing')
   const root = await testDirectory()
   const [older, newer] = await Promise.all([bundleCommit(oldestCommit, await testDirectory()), bundleCli()])

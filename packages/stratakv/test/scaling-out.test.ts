@@ -1,3 +1,4 @@
+// @module-tag low-risk
 // @module-tag long
 import { type Database, open } from '@stratakv/kv'
 import { expect, it } from 'vitest'

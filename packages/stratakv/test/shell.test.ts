@@ -1,3 +1,5 @@
+// @module-tag slow
+// @module-tag low-risk
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

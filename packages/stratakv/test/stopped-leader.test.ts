@@ -1,3 +1,4 @@
+// @module-tag long
 import { createClient, type TikvClient } from '@stratakv/client'
 import { noTelemetry, sleep, systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
@@ -18,7 +19,7 @@ const bytes = (text: string) => new TextEncoder().encode(text)
 const text = (value: Uint8Array) => new TextDecoder().decode(value)
 
 describe('a leader that was suspended past its lease', () => {
-  it('serves no stale reads when it resumes', { tags: 'long' }, async () => {
+  it('serves no stale reads when it resumes', async () => {
     await using cluster = await NodeProcess.start({
       command,
       subcommand: 'playground',

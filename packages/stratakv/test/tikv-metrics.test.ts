@@ -1,3 +1,5 @@
+// @module-tag long
+// @module-tag low-risk
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -41,7 +43,7 @@ function byName(samples: readonly Sample[]): Map<string, Sample[]> {
   return new Map(samples.map(({ name }) => [name, samples.filter((sample) => sample.name === name)]))
 }
 
-it("a cluster that loses a node has the series of TiKV's and PD's alerts", { tags: 'long' }, async (test) => {
+it("a cluster that loses a node has the series of TiKV's and PD's alerts", async (test) => {
   const [command, ports] = [await bundleCli(), await freePorts(3)]
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-tikv-metrics-'))
   test.onTestFinished(() => rm(directory, { recursive: true, force: true }))

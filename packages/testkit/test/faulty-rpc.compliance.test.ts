@@ -1,3 +1,4 @@
+// @module-tag slow
 import { InProcessServers, inProcessRpc, systemClock } from '@stratakv/core'
 import { rpcCompliance } from '@stratakv/core/compliance'
 import { faultyRpc } from '@stratakv/testkit'

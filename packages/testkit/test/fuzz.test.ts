@@ -1,3 +1,4 @@
+// @module-tag slow
 import { StrataError } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { type FuzzFindingError, type FuzzTarget, fuzz, tryInput } from '../src/fuzz.ts'

@@ -1,3 +1,4 @@
+// @module-tag low-risk
 import { randomBelow } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { seededRandom } from '../src/index.ts'

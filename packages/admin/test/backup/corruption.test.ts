@@ -1,3 +1,4 @@
+// @module-tag slow
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { BackupCorruptedError } from '../../src/backup/errors.ts'

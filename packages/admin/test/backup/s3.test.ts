@@ -1,3 +1,4 @@
+// @module-tag long
 import { randomBytes } from 'node:crypto'
 import { FileLockedError } from '@stratakv/core'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -7,7 +8,7 @@ import { canRunS3Server, credentials, type S3Server, startS3Server } from '../su
 
 const Bucket = 'backups'
 
-describe.skipIf(!canRunS3Server)('backups in S3 (skipped without micromamba)', { tags: 'long' }, () => {
+describe.skipIf(!canRunS3Server)('backups in S3 (skipped without micromamba)', () => {
   let s3: S3Server
   beforeAll(async () => {
     vi.stubEnv('AWS_ACCESS_KEY_ID', credentials.accessKeyId)

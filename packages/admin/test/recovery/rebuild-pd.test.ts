@@ -1,3 +1,4 @@
+// @module-tag slow
 import { existsSync } from 'node:fs'
 import { cp, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { composeTimestamp, physicalMs } from '@stratakv/core'

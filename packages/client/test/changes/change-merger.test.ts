@@ -1,3 +1,4 @@
+// @module-tag slow
 import fs from 'node:fs'
 import { seededRandom } from '@stratakv/core'
 import { expect, it, vi } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { timesOf } from '@stratakv/profiler/internal'
 import { decodeProfile } from '@stratakv/profiler/stacks'
 import { profiler } from '@stratakv/status-server'

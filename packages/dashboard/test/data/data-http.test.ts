@@ -1,3 +1,4 @@
+// @module-tag slow
 import { toHex } from '@stratakv/core/internal'
 import { decodeRecord, encodeKey } from '@stratakv/kv/internal/format'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

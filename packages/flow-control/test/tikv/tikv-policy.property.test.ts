@@ -1,3 +1,4 @@
+// @module-tag slow
 import { GiB } from '@stratakv/core'
 import { type FlowDecision, noLimits, tikvPolicy } from '@stratakv/flow-control'
 import fc from 'fast-check'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { GiB, KiB, MiB, NoSpaceError } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'

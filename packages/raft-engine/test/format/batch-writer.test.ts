@@ -1,3 +1,4 @@
+// @module-tag slow
 import { equalBytes } from '@stratakv/core'
 import { createKernels, type Kernels } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'

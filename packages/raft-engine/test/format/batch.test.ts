@@ -1,3 +1,4 @@
+// @module-tag slow
 import { createKernels } from '@stratakv/wasm'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { countingFileSystem } from '@stratakv/testkit'
 import { createReferenceCompressor } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { equalBytes, type FileSystem, RaftLogCorruptionError, seededRandom, systemClock } from '@stratakv/core'
 import { countingFileSystem, faultyFileSystem, forSeeds } from '@stratakv/testkit'
 import { fileOperations } from '@stratakv/testkit/internal'

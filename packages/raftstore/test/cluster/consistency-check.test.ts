@@ -1,3 +1,4 @@
+// @module-tag slow
 import { seededRandom } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import { SimulatedCluster } from './simulated-cluster.ts'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { noTelemetry, type StoreId, type StoreMeta, seededRandom } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { openPlacementDriver, type PdConfig } from '@stratakv/pd-server'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { type Peer, RegionNotFoundError, type RegionWithLeader } from '@stratakv/core'
 import { newMessage } from '@stratakv/raft/internal'
 import { describe, expect, it } from 'vitest'

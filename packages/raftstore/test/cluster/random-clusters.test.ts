@@ -1,3 +1,4 @@
+// @module-tag long
 import { randomBelow } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -12,7 +13,7 @@ const electionMs = 2 * electionTicks * baseTickMs
 const keys = ['a', 'c', 'e', 'g', 'i'].map((key) => new TextEncoder().encode(key))
 
 describe('clusters under random faults', () => {
-  it('lose no writes, serve no stale reads, and converge', { tags: 'long' }, async () => {
+  it('lose no writes, serve no stale reads, and converge', async () => {
     await forSeeds(seedCount, async (_seed, random) => {
       const optionsRandom = random.fork('options')
       // With three stores all regions share the same stores and merge often. With four, their peers move.

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { type Peer, seededRandom } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
 import type { CommandBody } from '../../src/index.ts'

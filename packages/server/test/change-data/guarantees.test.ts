@@ -1,3 +1,4 @@
+// @module-tag slow
 import { keyspaceKey } from '@stratakv/api-v2'
 import { SafeTimestamps } from '@stratakv/change-feed'
 import { CallRejectedError, type ChangeBatch, ChangesExpiredError, type ChangesOptions } from '@stratakv/client'

@@ -1,3 +1,4 @@
+// @module-tag long
 import { randomBytes } from 'node:crypto'
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -33,9 +34,7 @@ async function corruptLargestTable(node: StorageNode, parent: string): Promise<s
 }
 
 /** Follows "Replace a store with corrupt data" in docs/guides/operations.md. */
-it('a store with a corrupt block stops, the others keep serving, and an empty store replaces it', {
-  tags: 'long',
-}, async () => {
+it('a store with a corrupt block stops, the others keep serving, and an empty store replaces it', async () => {
   await using directory = await temporaryDirectory()
   await using pd = await PlacementDriverNode.open({ config: { ...inMemory, 'schedule.leader-schedule-limit': 0 } })
   const { address } = await pd.serve()
@@ -77,7 +76,7 @@ it('a store with a corrupt block stops, the others keep serving, and an empty st
   expect(await stored('written')).toBeDefined()
 })
 
-it('a store does not send corrupt data in a snapshot', { tags: 'long' }, async () => {
+it('a store does not send corrupt data in a snapshot', async () => {
   await using directory = await temporaryDirectory()
   const config = { ...anyPorts, ...fastReplication }
   await using first = await StorageNode.open({ dataDir: directory.path, config })

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { createServer } from 'node:net'
 import { silentLogger } from '@stratakv/core'
 import { StorageNode } from '@stratakv/server'

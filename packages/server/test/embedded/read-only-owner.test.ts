@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, it } from 'vitest'
 import { key, openEmbedded, separateOpeners, temporaryDirectory } from '../support/embedded.ts'
 

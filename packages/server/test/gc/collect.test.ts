@@ -1,3 +1,4 @@
+// @module-tag slow
 import { keyspaceKey } from '@stratakv/api-v2'
 import { SnapshotTooOldError } from '@stratakv/client'
 import { type KvEngine, noTelemetry } from '@stratakv/core'

@@ -1,3 +1,5 @@
+// @module-tag long
+// @module-tag low-risk
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { profiler } from '@stratakv/status-server'
@@ -7,7 +9,7 @@ import { serveStatusNode } from '../status-node.ts'
 
 const run = promisify(execFile)
 
-it('go tool pprof reads the profiles of a running node', { tags: 'long' }, async ({ skip }) => {
+it('go tool pprof reads the profiles of a running node', async ({ skip }) => {
   const go = await run('go', ['version']).catch(() => undefined)
   if (go === undefined) return skip('Go is not installed')
   await using served = await serveStatusNode({}, { modules: [profiler()] })

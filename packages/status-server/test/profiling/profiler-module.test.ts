@@ -1,3 +1,4 @@
+// @module-tag slow
 import { silentLogger } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
 import { type ConfigInput, StorageNode } from '@stratakv/server'

@@ -1,4 +1,4 @@
-import { equalBytes, MaxTimestampNotSyncedError, maxTimestamp, type Timestamp } from '@stratakv/core'
+import { equalBytes, MaxTimestampNotSyncedError, type Timestamp } from '@stratakv/core'
 import {
   AssertionFailedError,
   type AssertionLevel,
@@ -215,11 +215,6 @@ class Prewriter implements TxnConcurrencyControl {
   *processWrite(reader: MvccReader): Steps<WriteResult<PrewriteResponse>> {
     // ResolveLock rejects start_ts 0, so the locks could never be removed.
     if (this.request.startTs === 0n) throw new InvalidTxnRequestError('a prewrite requires a start version')
-    if (requestMinCommitTs(this.request) > maxTimestamp) {
-      throw new InvalidTxnRequestError(
-        'start_version and for_update_ts are too large: no commit timestamp can be above them',
-      )
-    }
     for (const { key } of this.mutations) checkStoredKey(key, this.env)
     checkReferencedKey(this.request.primary, this.env)
     for (const key of this.secondaries ?? []) checkReferencedKey(key, this.env)

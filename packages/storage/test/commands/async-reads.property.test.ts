@@ -1,3 +1,4 @@
+// @module-tag slow
 import type { KvSnapshot } from '@stratakv/core'
 import { MvccError } from '@stratakv/mvcc'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'

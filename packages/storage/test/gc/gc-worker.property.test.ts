@@ -1,3 +1,4 @@
+// @module-tag slow
 import { type Kv, noTelemetry, randomBelow, type Timestamp } from '@stratakv/core'
 import { encodeKey, keyHistory } from '@stratakv/mvcc'
 import { type SeededRandom, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'

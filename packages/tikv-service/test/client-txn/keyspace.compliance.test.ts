@@ -1,3 +1,4 @@
+// @module-tag slow
 import { keyspaceKey, v2 } from '@stratakv/api-v2'
 import { createClient } from '@stratakv/client'
 import { txnClientCases } from '@stratakv/client/compliance'

@@ -1,3 +1,4 @@
+// @module-tag long
 import { describe, expect, it } from 'vitest'
 import { violationsOf } from './check-run.ts'
 import { plantedBugs, plantedLockBugs } from './planted-bugs.ts'
@@ -21,7 +22,7 @@ describe('the history checkers detect', () => {
     [plantedLockBugs, 1],
   ] as const) {
     for (const [name, plant] of Object.entries(bugs)) {
-      it(name, { tags: 'long' }, async () => {
+      it(name, async () => {
         const found: string[] = []
         for (let seed = 1; seed <= maxSeedCount && found.length === 0; seed++) {
           found.push(...violationsOf(await simulate(seed, { ...hostile, pessimisticProbability, plant })))
