@@ -22,7 +22,7 @@ it('`npm test` has tests of every package', () => {
 
 it.each([
   ['flow control', 'packages/storage/test/command-admission.test.ts'],
-  ['asynchronous Raft log I/O', 'packages/raftstore/test/cluster/replication.test.ts'],
+  ['asynchronous Raft log I/O', 'packages/raftstore/test/async-log-io.test.ts'],
   ['Raft Engine', 'packages/raft-engine/test/crash/power-cut.test.ts'],
   ['continuous profiling', 'packages/profiler/test/continuous-profiler.test.ts'],
   ['leader balancing', 'packages/pd-scheduler/test/balance-leader.test.ts'],

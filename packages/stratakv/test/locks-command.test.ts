@@ -80,12 +80,13 @@ it('`stratakv locks` queries all stores of a running cluster', async () => {
   using store = new RpcClient(node.store)
   using pd = new RpcClient(node.pd)
   const { context } = await findRoute(pd)
+  const timestamp = composeTimestamp(Date.now(), 0)
   const request = kvrpcpb.PessimisticLockRequest.create({
     context,
     mutations: [kvrpcpb.Mutation.create({ op: kvrpcpb.Op.PessimisticLock, key: bytes('account 7') })],
     primaryLock: bytes('account 7'),
-    startVersion: composeTimestamp(now, 0),
-    forUpdateTs: composeTimestamp(now, 0),
+    startVersion: timestamp,
+    forUpdateTs: timestamp,
     lockTtl: 3000,
   })
   await store.call(tikvMethods.kvPessimisticLock, request)
