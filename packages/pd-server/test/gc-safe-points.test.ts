@@ -76,6 +76,24 @@ describe('service safe points', () => {
     await fixture.pd.close()
   })
 
+  it.each(['updateServiceSafePoint', 'setBarrier'] as const)(
+    'are extended by %s at the same timestamp',
+    async (renew) => {
+      const fixture = await sample()
+      const advance = async () => (await fixture.pd.gc.advanceTxnSafePoint(80n)).newTxnSafePoint
+      await fixture.pd.gc[renew]('backup', 50n, 10n)
+      await fixture.clock.advance(8000)
+      await fixture.pd.gc[renew]('backup', 50n, 10n)
+      await fixture.clock.advance(5000)
+      expect(await advance()).toBe(50n)
+      await fixture.reopen()
+      expect(await advance()).toBe(50n)
+      await fixture.clock.advance(10_000)
+      expect(await advance()).toBe(80n)
+      await fixture.pd.close()
+    },
+  )
+
   it('are removed by a TTL of zero', async () => {
     const { pd } = await sample()
     await pd.gc.updateServiceSafePoint('a', 10n, 100n)

@@ -52,6 +52,28 @@ describe('member Raft log', () => {
     expect((await MemberRaftLog.open(engine, progressAt(1, 1), unexpectedSnapshot)).storage.lastIndex()).toBe(1)
   })
 
+  it.each(['before', 'after'])(
+    'makes entries and a vote durable if a compaction is queued just %s them',
+    async (order) => {
+      const disk = createMemoryDisk({ random: seededRandom(1) })
+      const engine = await openEngine(disk)
+      await MemberRaftLog.create(engine, bootstrapApplyState([7]))
+      const log = await MemberRaftLog.open(engine, progressAt(1, 1), unexpectedSnapshot)
+      await log.write(written(2, 2, 5))
+      const write = () => log.write(written(3, 6, 7))
+      await Promise.all(order === 'before' ? [log.compact(3), write()] : [write(), log.compact(3)])
+      // Unsynced bytes may survive a power failure by chance.
+      for (let seed = 1; seed <= 5; seed++) {
+        const reopened = await openEngine(disk.cloneAfterPowerFailure(seededRandom(seed)))
+        const { storage } = await MemberRaftLog.open(reopened, progressAt(3, 2), unexpectedSnapshot)
+        expect(storage.lastIndex()).toBe(7)
+        expect(storage.initialState().hardState).toMatchObject({ term: 3, vote: 7 })
+        await reopened.close()
+      }
+      await engine.close()
+    },
+  )
+
   it('recovers to the old log or the snapshot after a crash during a snapshot restore', async () => {
     const faultRandom = seededRandom(1)
     const disk = createMemoryDisk({ random: seededRandom(2) })

@@ -94,6 +94,7 @@ function overriding<T extends object>(target: T, members: Partial<T>): T {
       const member = Reflect.get(inner, name) as unknown
       return typeof member === 'function' ? member.bind(inner) : member
     },
+    set: (_, name, member) => Reflect.set(members, name, member),
   })
 }
 

@@ -1,6 +1,7 @@
 import { silentLogger } from '@stratakv/core'
-import { StorageNode } from '@stratakv/server'
+import { configSchema, StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
+import { portAccessPolicy } from '../../src/http/port-access.ts'
 import { statusRoute } from '../support/status-route.ts'
 import { anyPorts } from '../support/test-node.ts'
 
@@ -21,3 +22,19 @@ it.each([
   expect(logged.map(({ key }) => key)).toEqual(keys)
   for (const { text } of logged) expect(text).toMatch(/this address allows unauthenticated .*security\.\*/)
 })
+
+it.each([
+  ['127.0.0.1:1', '', true],
+  ['127.0.0.1:1', '127.0.0.1:2', true],
+  ['0.0.0.0:1', '127.0.0.1:2', false],
+  ['127.0.0.1:1', '10.0.0.1:2', false],
+  ['10.0.0.1:1', '', false],
+])(
+  'waives the token only if all addresses of a port are loopback: %j advertised as %j',
+  (listen, advertise, isOpen) => {
+    const status = configSchema().complete({ 'server.status-addr': listen, 'server.advertise-status-addr': advertise })
+    expect(portAccessPolicy(status, 'status').allowsAnonymous).toBe(isOpen)
+    const pd = configSchema().complete({ 'embedded-pd.addr': listen, 'embedded-pd.advertise-addr': advertise })
+    expect(portAccessPolicy(pd, 'pd').allowsAnonymous).toBe(isOpen)
+  },
+)

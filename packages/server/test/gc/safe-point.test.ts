@@ -96,6 +96,18 @@ describe('a store', () => {
   })
 })
 
+describe('built-in GC', () => {
+  it('keeps history for gc.life-time, however often it runs', async () => {
+    const hourMs = 3_600_000
+    await using world = await simulatedNode({ 'gc.life-time': 24 * hourMs, 'gc.run-interval': 5000 })
+    const { pd, clock } = world
+    // A run takes 100 s, because clients learn of a safe point before stores do.
+    await clock.advance(110_000)
+    const historyMs = clock.unixMs() - Number((await pd.gcSafePoint()) >> 18n)
+    expect(Math.floor(historyMs / hourMs)).toBe(24)
+  })
+})
+
 describe('an application that manages the safe point', () => {
   it('keeps more history than gc.life-time', async () => {
     await using world = await simulatedNode({ 'gc.life-time': 1000, 'gc.run-interval': 5000 })
