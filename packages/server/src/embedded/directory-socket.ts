@@ -14,7 +14,7 @@ import type { Settings } from './settings.ts'
  * Windows that file has the random name of a pipe. The first byte of a connection selects its use: see FORMAT.md.
  */
 const connectionKinds = { greeting: 'G', calls: 'C' } as const
-/** Sent after the greeting, it makes a read-only owner give up the directory. */
+/** Sent after the greeting, it makes an owner with `yieldsToWriters` give up the directory. */
 const stepDownRequest = 'S'
 /** `sun_path` has 104 bytes on macOS and 108 on Linux. Node would silently truncate a longer path. */
 const maxSocketPathBytes = 100
@@ -35,8 +35,8 @@ export interface Greeting {
   readonly hasKeyspaces: boolean
   /** Missing if the owner is a tool, which does not know the application's settings. */
   readonly settings?: Settings | undefined
-  /** True if the owner only reads, and so steps down for a writer. */
-  readonly isReadOnly?: boolean
+  /** True if the owner is a reader or a tool, and so steps down for a writer. */
+  readonly yieldsToWriters?: boolean
 }
 
 export interface SocketHandlers {
@@ -130,7 +130,7 @@ function greet(socket: Socket, { greeting, onStepDownRequest }: SocketHandlers):
   socket.resume().write(`${JSON.stringify(greeting)}\n`)
 }
 
-/** Asks the read-only owner that has greeted on `socket` to give up the directory, and waits until the connection ends. */
+/** Asks the owner that has greeted on `socket` to give up the directory, and waits until the connection ends. */
 export async function requestStepDown(socket: Socket): Promise<void> {
   if (!socket.destroyed) await new Promise((resolve) => socket.once('close', resolve).write(stepDownRequest))
 }

@@ -40,7 +40,7 @@ export interface EmbeddedOptions {
    * versions, saves no settings, and steps down for a writer. Implies `mustExist`.
    */
   readonly readOnly?: boolean | undefined
-  /** For a command that works on an application's directory. It removes no old versions, and accepts any settings. */
+  /** For a command that works on an application's directory. It removes no old versions, and steps down for a writer. */
   readonly isTool?: boolean | undefined
 }
 
@@ -117,7 +117,7 @@ export class LocalNode {
       clusterId,
       hasKeyspaces,
       settings: role === 'tool' ? undefined : settings,
-      isReadOnly: role === 'reader',
+      yieldsToWriters: role !== 'writer',
     }
     this.client = runtime.stack.use(
       store.createClient({ ...clientOptionsOf(this.greeting), localCommit: localCommit(store) }),
@@ -127,19 +127,19 @@ export class LocalNode {
       greeting: this.greeting,
       accept: (socket) => this.#accept(socket),
       onStepDownRequest: () => {
-        if (role === 'reader') void this.#abandon()
+        if (role !== 'writer') void this.#abandon()
       },
     })
     void node.failed.then(() => this.#abandon())
   }
 
   /**
-   * Returns a new reference to the node that this thread has open in `directory`, if there is one. A reader's node steps
-   * down for any other role, whose clients would not survive it if it did so later.
+   * Returns a new reference to the node that this thread has open in `directory`, if there is one. For a writer, the
+   * node of a reader or a tool steps down instead.
    */
   static async find(directory: string, role: OpenerRole): Promise<LocalNode | undefined> {
     const node = nodesByLock.get((await lockIdentity(directory)) ?? '')
-    if (!node?.greeting.isReadOnly || role === 'reader') return node?.retain(role)
+    if (!node?.greeting.yieldsToWriters || role !== 'writer') return node?.retain(role)
     await node.#abandon()
     return undefined
   }
@@ -227,7 +227,7 @@ export class LocalNode {
   async release(role: OpenerRole): Promise<void> {
     this.#referenceCount--
     if (role === 'reader') this.#readerCount--
-    if (this.#referenceCount === (this.greeting.isReadOnly ? 0 : this.#readerCount)) await this.#stepDown()
+    if (this.#referenceCount === (this.greeting.yieldsToWriters ? 0 : this.#readerCount)) await this.#stepDown()
   }
 
   async #stepDown(): Promise<void> {

@@ -38,7 +38,7 @@ export class OwnerClients {
     return this.#remote
   }
 
-  /** For a reader, whose node may step down at any time. It uses the socket only while this thread has no node. */
+  /** For a reader or a tool, whose node may step down at any time. It uses the socket only while this thread has no node. */
   get localFirst(): TikvClient {
     this.#localFirst ??= this.#create(this.#localFirstRpc(), this.#localFirstPd())
     return this.#localFirst
@@ -60,7 +60,7 @@ export class OwnerClients {
     }
   }
 
-  /** All calls of a reader to PD are asynchronous, and can be repeated. */
+  /** All calls of a client to PD are asynchronous, and can be repeated. */
   #localFirstPd(): PlacementDriver {
     const call = async (name: string | symbol, args: unknown[]) => {
       const node = this.#localNode()

@@ -5,7 +5,7 @@ import { configSchema, StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
 import type { DataSettings, SavedSettings } from '../../src/data-directory/marker.ts'
 import { serverSettings } from '../../src/data-directory/saved-settings.ts'
-import { key, openEmbedded, temporaryDirectory } from '../support/embedded.ts'
+import { key, openEmbedded, separateOpeners, temporaryDirectory } from '../support/embedded.ts'
 import { overriding } from '../support/simulated-node.ts'
 
 const hourMs = 3600_000
@@ -40,6 +40,17 @@ it('keeps the history that the application has chosen, whoever opens the directo
   expect((await (await script.database.client.snapshot({ at: timestamp })).get(key))?.[0]).toBe(1)
   await openEmbedded(directory, { config: values })
   expect(saved()).toEqual({ savedBy: 'application', values })
+})
+
+it('saves the settings of an application that opens beside a tool, whose client continues', async () => {
+  separateOpeners()
+  const directory = temporaryDirectory()
+  const { client } = (await openEmbedded(directory, { isTool: true })).database
+  const application = await openEmbedded(directory, { config: { 'gc.life-time': hourMs } })
+  const { settings } = JSON.parse(readFileSync(join(directory, 'STRATAKV'), 'utf8'))
+  expect(settings.values).toEqual({ 'gc.life-time': hourMs })
+  await client.txn((txn) => txn.put(key, Uint8Array.of(7)))
+  expect(await application.get()).toBe(7)
 })
 
 it("lets a server change its own settings, and an application's only explicitly", () => {
