@@ -182,7 +182,9 @@ describe('a tenant cannot', () => {
     await commit('admin', again!, first.startVersion)
     await prewrite('admin', [again!], { ...first, primaryLock: a, skipConstraintCheck: true })
     const range = { start: 'stuck', end: 'stucl' }
-    await expect(admin.resolveLocksBefore(await admin.timestamp(), range)).rejects.toThrow(`start ts ${startVersion}`)
+    await expect(admin.resolveLocksBefore(await admin.timestamp(), range)).rejects.toThrow(
+      new RegExp(`start ts ${startVersion} on key 737475636B2D6.* --abort`),
+    )
     await admin.resolveLocksBefore(await admin.timestamp(), range, { force: true })
     expect(await admin.resolveLocksBefore(await admin.timestamp(), range)).toMatchObject({
       resolvedCount: 0,

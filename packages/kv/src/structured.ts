@@ -44,7 +44,8 @@ const revivers = {
  * in the text format of [devalue](https://github.com/sveltejs/devalue). A `Buffer` is read as a `Uint8Array`. It rejects
  * functions, symbols and instances of other classes with InvalidArgumentError.
  *
- * Of a typed array or `DataView`, it stores only the bytes in view. Each is read with an `ArrayBuffer` of its own.
+ * Of a typed array or `DataView`, it stores only the bytes in view. Each is read with an `ArrayBuffer` of its own. As in
+ * JSON, only the elements of an array are stored, and not its named properties.
  */
 export const structuredCodec: UniversalCodec = {
   encode(value) {

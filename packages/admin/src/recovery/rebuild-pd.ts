@@ -256,7 +256,10 @@ function findClusterTime(nowMs: number, surveys: readonly Survey[], options: PdR
   const latest = surveys
     .flatMap(({ origin, clockMs, stores }) => [
       { source: `The clock or a file of ${origin}`, timeMs: clockMs },
-      ...stores.map((store) => ({ source: `A record in store ${store.storeId}`, timeMs: store.highestTimestampMs })),
+      ...stores.map((store) => ({
+        source: `A record of key ${store.highestTimestampKey} in store ${store.storeId}`,
+        timeMs: store.highestTimestampMs,
+      })),
     ])
     .reduce((left, right) => (right.timeMs > left.timeMs ? right : left), { source: '--min-timestamp', timeMs: minMs })
   const describe = (timeMs: number) =>

@@ -7,6 +7,7 @@ import { keyModeOf, keyspaceRange, splitKeyspaceKey } from '@stratakv/api-v2'
 import {
   type ApiVersionName,
   compareBytes,
+  emptyBytes,
   type FileLock,
   FileLockedError,
   type FileSystem,
@@ -14,6 +15,7 @@ import {
   type Region,
   type Timestamp,
 } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import { decodeKey, decodeLock, decodeWrite, encodeKey, keyOf, MvccCorruptionError, tsOf } from '@stratakv/mvcc'
 import { readSurvivingMetadata, type SurvivingMetadata } from '@stratakv/pd-server'
 import { dataMaxKey, dataMinKey, originKey, type StoreIdentity } from '@stratakv/raftstore'
@@ -36,6 +38,8 @@ interface StoreSurvey extends StoreIdentity {
   readonly highestId: number
   /** The physical part of the highest timestamp in the store's data, in Unix ms. */
   readonly highestTimestampMs: number
+  /** The key that has this timestamp, in hex. */
+  readonly highestTimestampKey: string
   /** The keyspaces that have data or a region of their own. */
   readonly keyspaceIds: readonly number[]
 }
@@ -128,6 +132,7 @@ async function surveyStore(store: StoppedStore): Promise<StoreSurvey> {
   const { engine, clusterId, storeId, apiVersion, committedRegions: regions } = store
   const keyspaceIds = new Set(apiVersion === 'V2' ? regions.flatMap(keyspaceOfRegion) : [])
   let highest = 0n
+  let highestKey = emptyBytes
   // Before API V2, the default column family has no timestamp that a lock or write record does not have too.
   for (const cf of apiVersion === 'V2' ? (['lock', 'write', 'default'] as const) : (['lock', 'write'] as const)) {
     const cursor = engine.iterate(cf, { lowerBound: dataMinKey, upperBound: dataMaxKey, keysOnly: cf === 'default' })
@@ -138,7 +143,11 @@ async function surveyStore(store: StoppedStore): Promise<StoreSurvey> {
           if (cf === 'default' && keyModeOf(key) !== 'raw') continue
           const userKey = decodeKey(cf === 'lock' ? key : keyOf(key))
           const timestamps = cf === 'default' ? [tsOf(key)] : timestampsOf(cf, key, cursor.value)
-          for (const each of timestamps) if (each > highest && each < firstSpecialTimestamp) highest = each
+          for (const each of timestamps) {
+            if (each <= highest || each >= firstSpecialTimestamp) continue
+            highest = each
+            highestKey = userKey
+          }
           const keyspace = apiVersion === 'V2' ? splitKeyspaceKey(userKey) : undefined
           if (keyspace !== undefined) keyspaceIds.add(keyspace.keyspaceId)
         } catch (error) {
@@ -155,7 +164,16 @@ async function surveyStore(store: StoppedStore): Promise<StoreSurvey> {
     Math.max(storeId, store.replay?.highestId ?? 0),
   )
   const highestTimestampMs = physicalMs(highest)
-  return { clusterId, storeId, apiVersion, regions, highestId, highestTimestampMs, keyspaceIds: [...keyspaceIds] }
+  return {
+    clusterId,
+    storeId,
+    apiVersion,
+    regions,
+    highestId,
+    highestTimestampMs,
+    highestTimestampKey: toHex(highestKey),
+    keyspaceIds: [...keyspaceIds],
+  }
 }
 
 /** PD splits regions at the boundaries of every keyspace, so an empty keyspace leaves a region that lies within it. */

@@ -60,7 +60,9 @@ describe('a rebuild of PD', () => {
     const key = dataKey(appendTs(encodeKey(Buffer.from('x\0\0\0key')), future))
     await stopped.writeToEngine([{ type: 'put', cf: 'write', key, value: encodeWrite(createRollback(future, false)) }])
     await losePd(stopped)
-    await expect(rebuild(stopped.dataDir)).rejects.toThrow(/A record in store \d+ has the time .* --future-timestamps/)
+    await expect(rebuild(stopped.dataDir)).rejects.toThrow(
+      /A record of key 780000006B6579 in store \d+ has the time .* --future-timestamps/,
+    )
     expect(existsSync(`${stopped.dataDir}/pd`)).toBe(false)
     const { warnings } = await rebuild(stopped.dataDir, { futureTimestamps: 'ignore' })
     expect(warnings).toEqual([expect.stringContaining('It is ignored')])

@@ -1,4 +1,5 @@
 import type { StrataError, Timestamp } from '@stratakv/core'
+import { toHex } from '@stratakv/core/internal'
 import type { KeyError } from '@stratakv/proto/kvrpcpb'
 import { apiVersionMismatch } from '../errors.ts'
 import {
@@ -40,6 +41,13 @@ export function extractKeyError(error: KeyError, startTs: Timestamp): StrataErro
   const safePoint = /is below the GC safe point (\d+)/.exec(abort)?.[1]
   if (safePoint !== undefined) return new SnapshotTooOldError(startTs, BigInt(safePoint))
   if (abort !== '') return apiVersionMismatch(abort) ?? new KeyRejectedError(abort)
+  const stuckKey = (error.primaryMismatch?.lockInfo ?? error.commitTsExpired)?.key
+  if (stuckKey !== undefined) {
+    const kind = error.primaryMismatch === undefined ? 'commitTsExpired' : 'primaryMismatch'
+    return new KeyRejectedError(
+      `the lock with start ts ${startTs} on key ${toHex(stuckKey)} contradicts its transaction (${kind}): remove it with \`stratakv locks --abort\``,
+    )
+  }
   const field = Object.entries(error).find(([, value]) => value !== undefined && value !== '')?.[0]
   return new KeyRejectedError(`unexpected key error of kind ${field ?? 'unknown'} for start ts ${startTs}`)
 }
