@@ -145,7 +145,7 @@ export class Consumer {
     const timeout = 120_000
     const test = {
       include: files,
-      tags: [{ name: 'long' }],
+      strictTags: false,
       // The tests mostly wait for elections and heartbeats.
       maxWorkers: files.length,
       testTimeout: timeout,
