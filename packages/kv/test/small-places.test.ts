@@ -4,7 +4,7 @@
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { readdirSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs'
+import { readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { bytesCodec, DiskFullError, open, SnapshotTooOldError } from '@stratakv/kv'
@@ -91,16 +91,16 @@ it('fails a write on a full disk without retries, and accepts writes again after
   const directory = mountSmallDisk(context, '64m')
   await using db = await open(directory, { codec: bytesCodec })
   const write = (index: number) => db.set(['files', 'long name '.repeat(20), index], randomBytes(100_000))
-  const isFull = async () => {
-    const { bavail, bsize } = statfsSync(directory)
-    return bavail * bsize < 20 * 2 ** 20
-  }
-  for (let index = 0, failureCount = 0; failureCount < 20 || !(await isFull()); index++) {
-    await write(index).catch(async (error) => {
-      expect(error).toBeInstanceOf(DiskFullError)
-      failureCount++
-      await sleep(100)
-    })
+  // Failures in a row, because space comes back when the logs are truncated.
+  for (let index = 0, failureCount = 0; failureCount < 50; index++) {
+    const error = await write(index).then(
+      () => undefined,
+      (error) => error,
+    )
+    failureCount = error === undefined ? 0 : failureCount + 1
+    if (error === undefined) continue
+    expect(error).toBeInstanceOf(DiskFullError)
+    await sleep(100)
   }
   await db.clear(['files'])
   for (let index = 0; index < 100; index++)

@@ -12,6 +12,7 @@ import {
   systemClock,
 } from '@stratakv/core'
 import { type Binding, loadBinding, type NativeColumnFamily } from './binding.ts'
+import { removeUnfinishedBlobFiles } from './blob-files.ts'
 import { EntryBatch, maxSlabEntryBytes, Slab } from './entry-batch.ts'
 import type { Settings } from './rocksdb-engine-options.ts'
 import { SyncedWritesLostError } from './rocksdb-errors.ts'
@@ -46,7 +47,10 @@ const maxRecoveryWaitMs = 6000
 export async function closeUnflushedDatabase(path: string): Promise<void> {
   for (let waitedMs = 0; ; waitedMs += 100) {
     try {
-      return unflushedDatabases.get(realpathSync(path))?.close()
+      const database = unflushedDatabases.get(realpathSync(path))
+      if (database === undefined) return
+      removeUnfinishedBlobFiles(database)
+      return database.close()
     } catch (error) {
       if (Object(error).code !== 'ERR_BUSY' || waitedMs >= maxRecoveryWaitMs) throw error
       await sleep(systemClock(), 100)

@@ -1,3 +1,4 @@
+import { statfs } from 'node:fs/promises'
 import { resolve as resolvePath } from 'node:path'
 import {
   ClosedError,
@@ -9,6 +10,7 @@ import {
   type EngineSnapshot,
   type EngineStats,
   type EngineWriteOptions,
+  emptyBytes,
   FileIoError,
   FileLockedError,
   type FlowControlFactors,
@@ -23,6 +25,7 @@ import {
 import { checkArgument, checkBytes, engineWriteOptionsCheck, is, keyChangeCheck } from '@stratakv/core/internal'
 import { rocksdbSignals } from '@stratakv/flow-control/rocksdb'
 import { loadBinding } from './binding.ts'
+import { removeUnfinishedBlobFiles } from './blob-files.ts'
 import { closeUnflushedDatabase, Database, type ScanRequest } from './database.ts'
 import type { EntryBatch } from './entry-batch.ts'
 import { ReadPool } from './read-pool.ts'
@@ -59,8 +62,17 @@ export function openRocksdbEngine(options: RocksdbEngineOptions): Promise<KvEngi
   return openEngine(options)
 }
 
-/** @param onClosed runs at the end of `close`, if RocksDB has let go of the directory */
-export async function openEngine(options: RocksdbEngineOptions, onClosed = async () => {}): Promise<KvEngine> {
+interface OpenContext {
+  /** True if the caller holds a lock that keeps other processes out. */
+  readonly isLocked?: boolean
+  /** Runs at the end of `close`, if RocksDB has let go of the directory. */
+  readonly onClosed?: () => Promise<void>
+}
+
+export async function openEngine(
+  options: RocksdbEngineOptions,
+  { isLocked, onClosed = async () => {} }: OpenContext = {},
+): Promise<KvEngine> {
   checkArgument('options', options, rocksdbEngineOptionsCheck)
   const settings = withDefaults(options)
   loadBinding()
@@ -78,11 +90,14 @@ export async function openEngine(options: RocksdbEngineOptions, onClosed = async
       const trial = new Database({ ...settings, readOnly: true })
       try {
         trial.checkCommitNumber(syncedNumber)
+        // The writable open may need their space.
+        if (isLocked) removeUnfinishedBlobFiles(trial)
       } finally {
         trial.close()
       }
     }
     database = new Database(settings)
+    if (!settings.readOnly) removeUnfinishedBlobFiles(database)
     return new RocksdbEngine(database, syncMarker, database.checkCommitNumber(syncedNumber), settings, onClosed)
   } catch (cause) {
     await syncMarker?.close()
@@ -205,14 +220,21 @@ class RocksdbEngine implements KvEngine {
     this.#checkWritable()
     if (isEmptyRange(start, end)) return
     const [from, to] = [toNativeBound(start), toNativeBound(end)]
+    const compact = (includesBottommost: boolean) =>
+      new Promise<void>((resolve, reject) => {
+        this.#checkOpen()
+        this.#database.handles[cf].compact(resolve, reject, from, to, includesBottommost)
+      })
     // RocksDB runs one manual compaction at a time, and each waiting one would occupy a thread of libuv's pool.
     const done = this.#lastCompaction.then(async () => {
       try {
         this.#checkOpen()
-        // Only compacting the bottommost level as well frees the blob files of deleted values.
-        await new Promise<void>((resolve, reject) =>
-          this.#database.handles[cf].compact(resolve, reject, from, to, true),
-        )
+        removeUnfinishedBlobFiles(this.#database)
+        // Only compacting the bottommost level as well frees partly deleted blob files, but it copies all their values.
+        if (await this.#hasSpaceToCopyBlobs(cf, start, end)) return await compact(true)
+        // This frees wholly deleted blob files, and counts the garbage in the others.
+        await compact(false)
+        if (await this.#hasSpaceToCopyBlobs(cf, start, end)) await compact(true)
       } catch (cause) {
         this.#checkOpen()
         throw this.#toError('compaction', cause)
@@ -220,6 +242,20 @@ class RocksdbEngine implements KvEngine {
     })
     this.#lastCompaction = done.catch(() => {})
     return done
+  }
+
+  async #hasSpaceToCopyBlobs(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<boolean> {
+    const database = this.#database
+    const { bavail, bsize } = await statfs(database.path)
+    this.#checkOpen()
+    // A quarter is left for the writes that continue meanwhile.
+    const usableBytes = 0.75 * bavail * bsize
+    const blobBytes =
+      database.property(cf, 'live-blob-file-size') - database.property(cf, 'live-blob-file-garbage-size')
+    if (blobBytes <= usableBytes) return true
+    const share =
+      this.approximateKeyCount(cf, start, end) / Math.max(1, this.approximateKeyCount(cf, emptyBytes, emptyBytes))
+    return Math.max(share * blobBytes, await this.approximateSizeBytes(cf, start, end)) <= usableBytes
   }
 
   /** The binding estimates only the key count of a range, so this multiplies it by the mean size of a few entries. */

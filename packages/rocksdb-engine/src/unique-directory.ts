@@ -31,7 +31,7 @@ export async function findDatabaseDirectory(parent: string): Promise<string> {
  */
 export async function openInUniqueDirectory(options: RocksdbEngineOptions): Promise<KvEngine> {
   const found = await findDatabaseDirectory(options.path)
-  if (found === options.path) return openEngine(options)
+  if (found === options.path) return openEngine(options, { isLocked: true })
   const closedPath = join(options.path, closedName)
   // A database that was not closed keeps its name: after an error, RocksDB may still have it open.
   let path = found === closedPath ? `${closedPath}-${randomBytes(4).toString('hex')}` : found
@@ -41,5 +41,5 @@ export async function openInUniqueDirectory(options: RocksdbEngineOptions): Prom
       if (error.code === 'EXDEV') path = found
       else if (error.code !== 'ENOENT') throw fromRocksdbError(found, 'rename', error)
     })
-  return openEngine({ ...options, path }, () => rename(path, closedPath).catch(() => {}))
+  return openEngine({ ...options, path }, { isLocked: true, onClosed: () => rename(path, closedPath).catch(() => {}) })
 }
