@@ -8,6 +8,8 @@ excerpts=''
 failed=0
 skipped=0
 
+excerpt() { sed 's/\x1b\[[0-9;]*m//g' "$1" | { grep -Ev '^ *(✓|↓|ok |$)' || true; } | tail -n 60 | cut -c 1-200; }
+
 # step NAME COMMAND...: runs a command and records its result. Later steps run even if it fails. Exit code 77 means skipped.
 # The caller sets `pipefail`.
 step() {
@@ -16,7 +18,7 @@ step() {
   log=$(mktemp)
   printf '\n== %s\n' "$name"
   "$@" 2>&1 | tee "$log" || if [ $? -eq 77 ]; then result=SKIPPED skipped=$((skipped + 1)); else result=FAILED failed=$((failed + 1)); fi
-  [ "$result" != FAILED ] || excerpts+=$'\n'"== $name FAILED"$'\n'$(tail -n 90 "$log" | cut -c 1-200)$'\n'
+  [ "$result" != FAILED ] || excerpts+=$'\n'"== $name FAILED"$'\n'$(excerpt "$log")$'\n'
   rm "$log"
   results+=("$name: $result, $((SECONDS - started)) s")
 }

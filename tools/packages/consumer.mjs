@@ -8,6 +8,9 @@ import { basename, dirname, join } from 'node:path'
 import { root, run } from './archives.mjs'
 import { installedClosure } from './installed-closure.mjs'
 
+/** Only catches hangs. A dozen processes share the machine, which may be slow. */
+const hangTimeoutMs = 1_200_000
+
 const compilers = {
   /** The version that compiles the repository. */
   7: join(root, 'node_modules', '.bin', 'tsc'),
@@ -89,7 +92,7 @@ export class Consumer {
       return
     }
     // A script that fails may leave a server behind, so it gets its own process group.
-    const script = spawn('sh', ['-e', '-c', code], { cwd: this.#directory, detached: true, timeout: 300_000 })
+    const script = spawn('sh', ['-e', '-c', code], { cwd: this.#directory, detached: true, timeout: hangTimeoutMs })
     let output = ''
     for (const stream of [script.stdout, script.stderr]) {
       stream.on('data', (chunk) => {
@@ -142,7 +145,7 @@ export class Consumer {
     const files = examples.map(({ directory }) => join('tests', basename(directory), `${basename(directory)}.test.ts`))
     for (const [index, { directory }] of examples.entries())
       await cp(join(directory, 'test'), join(this.#directory, dirname(files[index])), { recursive: true })
-    const timeout = 120_000
+    const timeout = hangTimeoutMs / 2
     const test = {
       include: files,
       strictTags: false,
@@ -181,7 +184,7 @@ export class Consumer {
   /** Starts a command, passes its output to `use` as soon as that includes `readyText`, and then kills it. */
   async whileRunning(name, args, readyText, use) {
     const command = join(this.#directory, 'node_modules', '.bin', name)
-    const child = spawn(command, args, { cwd: this.#directory, timeout: 300_000 })
+    const child = spawn(command, args, { cwd: this.#directory, timeout: hangTimeoutMs })
     const closed = once(child, 'close')
     let output = ''
     try {
@@ -220,9 +223,11 @@ export class Consumer {
   /** Runs a command. @throws an error with all output of a command that failed */
   async #run(command, args) {
     try {
-      return await run(command, args, { cwd: this.#directory, maxBuffer: 16 * 1024 * 1024, timeout: 300_000 })
+      return await run(command, args, { cwd: this.#directory, maxBuffer: 16 * 1024 * 1024, timeout: hangTimeoutMs })
     } catch (error) {
-      throw new Error(`${[error.stdout, error.stderr].join('').trim() || error.message}`, { cause: error })
+      const output = [error.stdout, error.stderr].join('').trim() || error.message
+      const ending = error.signal ? `\n${error.killed ? 'timed out' : `killed by ${error.signal}`}` : ''
+      throw new Error(output + ending, { cause: error })
     }
   }
 }
