@@ -59,12 +59,16 @@ it('does not fill the disk by compacting more values than fit on it', async (con
   mountSmallDisk(context)
   const engine = await open()
   await fill(engine, 150)
-  await engine.deleteRange('default', key(140), emptyBytes, { sync: true })
+  await engine.write(
+    [0, 149].map((index) => ({ type: 'delete', cf: 'default', key: key(index) })),
+    { sync: true },
+  )
   await compact(engine)
   await engine.deleteRange('default', key(10), emptyBytes, { sync: true })
   await compact(engine)
   await expect.poll(freeBytes).toBeGreaterThan(MiB(48))
   await engine.close()
+  expect(readFileSync(join(path, 'db', 'LOG'), 'utf8')).not.toContain('No space')
 })
 
 it('reopens in the same process after a compaction has filled the disk', { tags: 'long' }, async (context) => {
