@@ -1,5 +1,6 @@
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import { canLoadRocksdb, RocksdbSkipReporter } from './test/rocksdb-availability.ts'
 import { SlowTestReporter } from './test/slow-test-reporter.ts'
 import { type Tier, tags, tiers } from './test/tiers.ts'
 
@@ -8,6 +9,10 @@ const conditions = ['stratakv-source', 'node', 'import', 'default']
 const typescriptLoader = new URL('test/run-typescript.mjs', import.meta.url).href
 
 process.env.STRATA_INVARIANTS ??= '1' // Workers and child processes inherit it: see `checksInvariants` in core.
+
+const hasRocksdb = canLoadRocksdb()
+// Otherwise a broken install would make the merge gate skip the default engine.
+if (!hasRocksdb && process.env.STRATA_REQUIRE_ROCKSDB) throw new Error("RocksDB's binary does not load")
 
 function tierOptions(tier: Tier) {
   class TierSequencer extends BaseSequencer {
@@ -24,7 +29,7 @@ function tierOptions(tier: Tier) {
     passWithNoTests: tier === tiers.package,
     // Makes `forSeeds` of packages/testkit try a tenth of the seeds.
     env: { STRATA_QUICK: '10' },
-    reporters: [new SlowTestReporter(), 'default'],
+    reporters: [new SlowTestReporter(), ...(hasRocksdb ? [] : [new RocksdbSkipReporter()]), 'default'],
     // The reporter lists the tests that take longer than this.
     slowTestThreshold: 2000,
     // People wait for these tiers, whose tests need about two seconds. A poll ends first, because its error says more.
@@ -40,7 +45,10 @@ export default defineConfig(({ mode }) => ({
   test: {
     include: ['**/*.test.ts'],
     exclude: ['**/node_modules/**', '**/dist/**', '**/target/**'],
-    tags,
+    tags: [
+      ...tags,
+      { name: 'rocksdb', description: 'is skipped where RocksDB does not load', ...(!hasRocksdb && { skip: true }) },
+    ],
     // Turborepo tests two packages at a time.
     maxWorkers: process.env.TURBO_HASH === undefined ? '100%' : '50%',
     // Files share a process and the modules in it, which are loaded once instead of once per file.

@@ -10,9 +10,14 @@ check_tests() { npx vitest run --tags-filter '!native'; }
 check_raft-scenarios() { node conformance/dist/raft-scenarios/main.js; }
 check_sim() { node sim/dist/main.js --kept && node sim/dist/main.js --seed 1 --seeds 30; }
 check_fuzz() { npm run --silent fuzz -- --runs 2000 --seed 1; }
-check_chaos() { ! command -v go >/dev/null || npm run --silent chaos -- --seconds 60 --access-control 1; }
+check_chaos() { ! command -v go >/dev/null || npm run --silent chaos -- --seconds 60 --access-control 1 "$@"; }
 # Exit code 77 means that the privileges or tools are missing. The program says which.
-check_power() { node conformance/dist/power-failure/main.js --rounds "${POWER_FAILURES:-6}"; }
+check_power() { node conformance/dist/power-failure/main.js --rounds "${POWER_FAILURES:-6}" "$@"; }
+# Applications and clusters on the portable engine.
+check_portable() {
+  NODE_OPTIONS="--require \"$PWD/test/without-rocksdb.cjs\"" npx vitest run packages/kv/ packages/server/test/embedded &&
+    check_chaos --sqlite 1 && check_power --sqlite 1
+}
 check_clients() { node conformance/dist/main.js --fast; }
 # Exits with 77 without TIDB_SERVER.
 check_tidb() { node conformance/dist/tidb/main.js; }
@@ -40,7 +45,7 @@ check_benchmarks() {
   for name in $names; do node bench/dist/main.js "$name" --quick || return; done
 }
 
-steps=(lint unused tests packages applications api workflows native release raft-scenarios sim fuzz chaos power clients tidb docs browser benchmarks generated)
+steps=(lint unused tests packages applications api workflows native release raft-scenarios sim fuzz chaos power portable clients tidb docs browser benchmarks generated)
 [ $# -gt 0 ] || set -- "${steps[@]}"
 for name in "$@"; do
   declare -F "check_$name" >/dev/null || { echo "unknown step $name; the steps are: ${steps[*]}" >&2; exit 2; }

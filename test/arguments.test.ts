@@ -27,6 +27,7 @@ async function expectRejected(argument: string, target: object, method: string, 
 
 const engines: Record<string, (path: string) => Promise<KvEngine>> = {
   memory: async () => createMemoryEngine(),
+  sqlite: async (path) => (await import('@stratakv/sqlite-engine')).openSqliteEngine({ path }),
   rocksdb: async (path) => (await import('@stratakv/rocksdb-engine')).openRocksdbEngine({ path }),
 }
 for (const [name, open] of Object.entries(engines)) {

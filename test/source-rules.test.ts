@@ -75,6 +75,7 @@ const rules: readonly Rule[] = [
       'profiler',
       'rocksdb-engine',
       'server',
+      'sqlite-engine',
       'status-server',
       'stratakv',
       'telemetry',

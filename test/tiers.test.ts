@@ -35,7 +35,16 @@ it.each([
 })
 
 it('exempts no test of the packages that guard data or access from `.ci/run`', () => {
-  const packages = ['access-control', 'mvcc', 'raft', 'raft-engine', 'raftstore', 'rocksdb-engine', 'storage']
+  const packages = [
+    'access-control',
+    'mvcc',
+    'raft',
+    'raft-engine',
+    'raftstore',
+    'rocksdb-engine',
+    'sqlite-engine',
+    'storage',
+  ]
   const paths = [
     ...packages.map((name) => `packages/${name}/test`),
     'test/access',

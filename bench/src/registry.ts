@@ -4,7 +4,7 @@ import { backupBench } from './backup/backup.ts'
 import type { Bench } from './bench.ts'
 import { changesBench } from './changes/changes.ts'
 import { clientBench } from './client/client.ts'
-import { embeddedBench } from './embedded/embedded.ts'
+import { embeddedBench, embeddedEnginesBench } from './embedded/embedded.ts'
 import { fileIoBench } from './file-io/file-io.ts'
 import { firstMinuteBench } from './first-minute/first-minute.ts'
 import { flowControlBench } from './flow-control/flow-control.ts'
@@ -46,6 +46,7 @@ export const benches: readonly Bench[] = [
   startBench,
   clientBench,
   embeddedBench,
+  embeddedEnginesBench,
   applicationBench,
   changesBench,
   backupBench,

@@ -286,7 +286,7 @@ const acceleratedPdConfig = {
  * after few entries.
  */
 const acceleratedStoreConfig = {
-  'storage.engine': 'rocksdb',
+  'storage.engine': 'auto',
   // Cache sizes are derived from this limit. The default limit depends on the host, which would make seeds
   // irreproducible.
   'memory-usage-limit': GiB(1),

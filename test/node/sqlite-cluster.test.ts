@@ -9,11 +9,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect } from '@stratakv/client/grpc'
 import { PdHttpClient, type PdRegions } from '@stratakv/client/pd-http'
-import { createNodeFileSystem } from '@stratakv/file-io'
 import { PeerState, RegionLocalState } from '@stratakv/proto/raft-serverpb'
 import { dataMaxKey, dataMinKey, regionStateKey } from '@stratakv/raftstore'
+import { openSqliteEngine } from '@stratakv/sqlite-engine'
 import type { SqliteNodeOptions } from '@stratakv-examples/sqlite-cluster'
-import { openSqliteEngine } from '@stratakv-examples/sqlite-engine'
 import { expect, it, onTestFinished } from 'vitest'
 
 interface RaftState {
@@ -76,7 +75,7 @@ async function freeAddresses(count: number): Promise<string[]> {
 
 /** Reads the SQLite file of a node that is not running. */
 async function inspect({ dataDir }: SqliteNodeOptions, regionId: number) {
-  const engine = await openSqliteEngine({ fs: createNodeFileSystem() }, join(dataDir, 'engine'))
+  const engine = await openSqliteEngine({ path: join(dataDir, 'engine') })
   try {
     const { state } = RegionLocalState.decode((await engine.get('raft', regionStateKey(regionId)))!)
     return { state, dataBytes: await engine.approximateSizeBytes('default', dataMinKey, dataMaxKey) }

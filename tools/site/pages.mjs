@@ -63,7 +63,16 @@ const howToGuides = {
     'tidb',
   ],
   'Deploy a cluster': ['three-machines', 'deploy', 'cores', 'pd', 'tls', 'share-a-cluster', 'access'],
-  'Operate a cluster': ['operations', 'backup', 'recovery', 'upgrades', 'profiling', 'api-v2-migration', 'scale'],
+  'Operate a cluster': [
+    'operations',
+    'engines',
+    'backup',
+    'recovery',
+    'upgrades',
+    'profiling',
+    'api-v2-migration',
+    'scale',
+  ],
   'Extend a node': ['compose'],
 }
 const concepts = [

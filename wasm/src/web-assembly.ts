@@ -9,6 +9,7 @@ export interface WebAssemblyApi {
   readonly Memory: new (descriptor: {
     readonly initial: number
   }) => WasmMemory
+  validate(bytes: Uint8Array<ArrayBuffer>): boolean
   compile(bytes: Uint8Array<ArrayBuffer>): Promise<WasmModule>
 }
 

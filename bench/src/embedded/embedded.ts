@@ -21,7 +21,19 @@ export const embeddedBench: Bench = {
   summary: '@stratakv/kv on disk against the bare client, lmdb, better-sqlite3 and Deno KV, with every commit synced',
   hasSelectableCases: true,
   comparesBuilds: true,
-  run,
+  run: (context) =>
+    run(
+      context,
+      100_000,
+      Object.keys(stores).filter((name) => name !== 'stratakv-sqlite'),
+    ),
+}
+
+export const embeddedEnginesBench: Bench = {
+  name: 'embedded-engines',
+  summary: 'the cases of embedded with a million rows: the portable SQLite engine against RocksDB',
+  hasSelectableCases: true,
+  run: (context) => run(context, 1_000_000, ['stratakv-sqlite', 'stratakv']),
 }
 
 const operations: readonly Operation[] = ['get', 'list', 'set', 'transaction']
@@ -29,8 +41,12 @@ const callerCounts = [1, 32]
 const tracedCommitCount = 50
 const script = fileURLToPath(new URL('./store-process.js', import.meta.url))
 
-async function run({ report, quick, seed, against, isSelected }: BenchContext): Promise<void> {
-  const [keyCount, roundCount, durationMs, warmupMs] = quick ? [2000, 1, 50, 50] : [100_000, 5, 1000, 1000]
+async function run(
+  { report, quick, seed, against, isSelected }: BenchContext,
+  fullKeyCount: number,
+  storeNames: readonly string[],
+): Promise<void> {
+  const [keyCount, roundCount, durationMs, warmupMs] = quick ? [2000, 1, 50, 50] : [fullKeyCount, 5, 1000, 1000]
   const [importCount, coldCount, warmupCount] = quick ? [2000, 20, 20] : [1_000_000, 500, 10_000]
   const hasCompiler = await hasCommand('c++', '--version')
   const [peers, deno] = [await installPeers(hasCompiler), await installDeno()]
@@ -51,7 +67,7 @@ async function run({ report, quick, seed, against, isSelected }: BenchContext): 
     deno: (await runCommand(deno, ['-V'], '.')).trim(),
   })
   if (!hasCompiler) report.note('No better-sqlite3: it is compiled with a C++ compiler, which is not installed.')
-  const names = Object.keys(stores).filter((name) => hasCompiler || name !== 'better-sqlite3')
+  const names = storeNames.filter((name) => hasCompiler || name !== 'better-sqlite3')
   using clone = against === undefined ? undefined : await Clone.createAndBuild(against)
   const cloneScript = clone?.adopt(script)
   if (against !== undefined) names.splice(1, 0, against)
@@ -92,6 +108,14 @@ async function run({ report, quick, seed, against, isSelected }: BenchContext): 
         await measure(report, `${operation}/${callerCount}`, processes, command, roundCount)
       }
     }
+    for (const each of processes)
+      report.measure({
+        case: 'peak-memory',
+        impl: each.name,
+        value: await each.send<number>({ type: 'memory' }),
+        unit: 'MiB',
+        better: 'lower',
+      })
     await Promise.all(
       processes.map(async (each) => {
         const versions = await each.finish<number[]>({ type: 'versions' })
@@ -120,7 +144,9 @@ async function run({ report, quick, seed, against, isSelected }: BenchContext): 
   report.note('A new process has read every key of each store, and found exactly the acknowledged writes.')
   report.note('first-get: the first read of each key after the store was opened. The files are in the page cache.')
   report.note('cpu: the time of all threads per operation, including background work while the other stores run.')
-  report.note('better-sqlite3 blocks the event loop, so its callers run one after another and share no sync.')
+  report.note("peak-memory: includes the benchmark's own copy of all values.")
+  if (names.includes('better-sqlite3'))
+    report.note('better-sqlite3 blocks the event loop, so its callers run one after another and share no sync.')
 }
 
 /** Fails unless a sync precedes the acknowledgement of each of a series of sets. */

@@ -8,7 +8,7 @@ import { type StoreName, stores, type User } from './stores.ts'
 export type Operation = keyof typeof operations
 /** `run`, `repeat`, `first-gets` and `import` respond with a {@link Trial}, and `versions` with the expected version of each key. */
 export type Command =
-  | { readonly type: 'load' | 'import' | 'set-one' | 'versions' | 'cpu' }
+  | { readonly type: 'load' | 'import' | 'set-one' | 'versions' | 'cpu' | 'memory' }
   | { readonly type: 'run'; readonly operation: Operation; readonly callerCount: number; readonly durationMs: number }
   | { readonly type: 'repeat'; readonly operation: Operation; readonly count: number }
   | { readonly type: 'first-gets'; readonly count: number }
@@ -144,12 +144,15 @@ function cpu(): number {
   return user + system
 }
 
+/** The peak resident size so far, in MiB. */
+const memory = () => process.resourceUsage().maxRSS / 1024
+
 function execute(command: Command): unknown {
   if (command.type === 'run') return run(operations[command.operation], command.callerCount, command.durationMs)
   if (command.type === 'repeat') return repeat(operations[command.operation], command.count)
   if (command.type === 'first-gets') return firstGets(command.count)
   if (command.type === 'verify') return verify(command.versions)
-  return { load, import: importAll, 'set-one': operations.set, versions: () => versions, cpu }[command.type]()
+  return { load, import: importAll, 'set-one': operations.set, versions: () => versions, cpu, memory }[command.type]()
 }
 
 for await (const line of createInterface({ input: process.stdin }))

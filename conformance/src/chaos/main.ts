@@ -42,11 +42,13 @@ const {
   seconds,
   seed,
   stores,
+  sqlite,
   'access-control': hasAccessControl,
 } = readIntegerOptions('chaos', {
   seconds: { default: 60 },
   seed: { default: randomBelow(systemRandom(), 2 ** 31) },
   stores: { default: 2, min: 1, max: 8 },
+  sqlite: { default: 0, max: 1 },
   'access-control': { default: 0, max: 1 },
 })
 const go = await findGo()
@@ -58,7 +60,7 @@ const porcupine = await buildPorcupine()
 const clock = systemClock()
 const random = seededRandom(seed)
 const cluster = await MachineCluster.create(
-  config,
+  sqlite ? `${config}engine = "sqlite"\n` : config,
   clock,
   stores,
   hasAccessControl ? ['admin', 'app', 'backup'] : undefined,

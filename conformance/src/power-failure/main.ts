@@ -27,24 +27,23 @@ const maxRecoveryMs = 120_000
 const maxDoctorMs = 600_000
 /** For each writer. On a slow machine, a round is longer. */
 const minWritesPerRound = 50
+const { rounds, seed, sqlite } = readIntegerOptions('test:power', {
+  rounds: { default: 6, min: 2 },
+  seed: { default: randomBelow(systemRandom(), 2 ** 31) },
+  sqlite: { default: 0, max: 1 },
+})
 /** Small files and memtables, so that a few seconds of writes include rotations, purges and flushes. */
 const config = `${fastElectionConfig}raft-engine-purge-interval = "1s"
 raft-log-gc-tick-interval = "1s"
 [raft-engine]
 target-file-size = "1MiB"
 purge-threshold = "4MiB"
-[rocksdb.defaultcf]
-write-buffer-size = "4MiB"
 [schedule]
 split-merge-interval = "5s"
 [continuous-profiling]
 enable = false
-${serverConfig({ version: 'v2' })}`
+${serverConfig({ version: 'v2' })}${sqlite ? 'engine = "sqlite"' : '[rocksdb.defaultcf]\nwrite-buffer-size = "4MiB"'}`
 
-const { rounds, seed } = readIntegerOptions('test:power', {
-  rounds: { default: 6, min: 2 },
-  seed: { default: randomBelow(systemRandom(), 2 ** 31) },
-})
 const reporter = new TestReporter(console.log)
 runInMountNamespace()
 const [clock, random] = [systemClock(), seededRandom(seed)]

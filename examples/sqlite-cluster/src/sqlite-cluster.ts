@@ -1,5 +1,5 @@
 import type { StorageNodeOptions } from '@stratakv/server'
-import { openSqliteEngine } from '@stratakv-examples/sqlite-engine'
+import { openSqliteEngine } from '@stratakv/sqlite-engine'
 
 /** Where one node of the cluster runs. Addresses are `host:port`. */
 export interface SqliteNodeOptions {
@@ -15,6 +15,6 @@ export function sqliteNode({ dataDir, storeAddress, pdAddress, join }: SqliteNod
   return {
     dataDir,
     config: { 'server.addr': storeAddress, 'embedded-pd.addr': pdAddress, 'embedded-pd.join': join },
-    parts: { engine: ({ fileSystem, directory }) => openSqliteEngine({ fs: fileSystem }, directory) },
+    parts: { engine: ({ directory }) => openSqliteEngine({ path: directory }) },
   } satisfies StorageNodeOptions
 }

@@ -78,6 +78,7 @@ export {
   type KvEngine,
   type KvEngineSupports,
   type PackedEntries,
+  SyncedWritesLostError,
 } from './kv-engine.ts'
 export { type LogFields, type Logger, type LogLevel, silentLogger } from './logger.ts'
 export type { LoopDelayMonitor } from './loop-delay.ts'

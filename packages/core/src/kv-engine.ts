@@ -1,4 +1,4 @@
-import { is } from './arguments.ts'
+import { checkArgument, checkBytes, is } from './arguments.ts'
 import type { KeyRange } from './byte-order.ts'
 import type { ColumnFamily } from './column-family.ts'
 import { StrataError } from './errors.ts'
@@ -226,6 +226,21 @@ export class EngineCorruptionError extends StrataError {
   }
 }
 
+const corruptionAdvice =
+  'replace this store with an empty one, or restore a backup if its regions have no other replicas'
+
+/** The database can be opened, but lacks writes that were synced, or may lack them. See the engine's `resetSyncMarker`. */
+export class SyncedWritesLostError extends EngineCorruptionError {
+  constructor(path: string, detail: string) {
+    super(path, `${detail}; ${corruptionAdvice}`)
+  }
+}
+
+/** Creates an EngineCorruptionError whose message includes recovery steps. */
+export function createCorruptionError(path: string, detail: string, cause?: unknown): EngineCorruptionError {
+  return new EngineCorruptionError(path, `${detail}; ${corruptionAdvice}`, cause === undefined ? undefined : { cause })
+}
+
 /**
  * An earlier write failed partway, so the engine rejects all writes until it is reopened. A batch that is rejected
  * with this error was not written.
@@ -241,3 +256,10 @@ export const keyChangeCheck = is.variant<KeyChange['type']>('type', {
 })
 /** Run-time check for arguments of type {@link EngineWriteOptions}. */
 export const engineWriteOptionsCheck = is.object<EngineWriteOptions>({ sync: is.boolean })
+
+/** Checks the arguments of a {@link KvEngine} method that takes a range. */
+export function checkEngineRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): void {
+  checkArgument('cf', cf, is.columnFamily)
+  checkBytes('start', start)
+  checkBytes('end', end)
+}

@@ -8,34 +8,20 @@ import {
   FileLockedError,
   KiB,
   MiB,
+  SyncedWritesLostError,
   sleep,
   systemClock,
 } from '@stratakv/core'
+import { EntryBatch, maxSlabEntryBytes, type ScanRequest, Slab } from '@stratakv/core/internal'
 import { type Binding, loadBinding, type NativeColumnFamily } from './binding.ts'
 import { removeUnfinishedBlobFiles } from './blob-files.ts'
-import { EntryBatch, maxSlabEntryBytes, Slab } from './entry-batch.ts'
 import type { Settings } from './rocksdb-engine-options.ts'
-import { SyncedWritesLostError } from './rocksdb-errors.ts'
 
 /** The key, in the column family `meta`, of the number of the last commit. */
 export const commitNumberKey = new TextEncoder().encode('commit')
 
 /** The clock is read a few times for each block of 4 KiB, and not for each entry. */
 const bytesPerStopCheck = KiB(1)
-
-/** A range to read in one batch. */
-export interface ScanRequest {
-  readonly cf: ColumnFamily
-  /** Inclusive; empty is unbounded. */
-  readonly lower: Uint8Array
-  /** Exclusive; empty is unbounded. */
-  readonly upper: Uint8Array
-  readonly isReverse: boolean
-  readonly keysOnly: boolean
-  readonly maxCount: number
-  /** The entry that exceeds this size is still read. */
-  readonly maxBytes: number
-}
 
 /** The result of a cache-only read that would need the disk. */
 export const notCached = Symbol('not cached')
@@ -244,18 +230,13 @@ export class Database {
 
   /** Adds a key or a value. `source` is one of the shared buffers, or else a new array that has just that. */
   #append(batch: EntryBatch, source: Uint8Array, length: number): void {
-    const { offsets } = batch
     if (length > maxSlabEntryBytes) {
       const isShared = source === this.#keyBuffer || source === this.#valueBuffer
-      batch.separate ??= new Map()
-      batch.separate.set(offsets.length - 1, isShared ? source.slice(0, length) : plainView(source))
+      batch.appendSeparate(isShared ? source.slice(0, length) : plainView(source))
     } else {
-      const shift = this.#slab.reserve(length, offsets[0]!)
-      if (shift > 0) for (let index = 0; index < offsets.length; index++) offsets[index]! -= shift
+      batch.appendSpace(this.#slab, length)
       this.#copyToSlab(source, length)
     }
-    offsets.push(this.#slab.usedBytes)
-    batch.bytes += length
   }
 
   #copyToSlab(source: Uint8Array, length: number): void {

@@ -5,5 +5,5 @@
  */
 export { openRocksdbEngine } from './rocksdb-engine.ts'
 export type { RocksdbEngineOptions } from './rocksdb-engine-options.ts'
-export { RocksdbUnavailableError, SyncedWritesLostError } from './rocksdb-errors.ts'
+export { RocksdbUnavailableError } from './rocksdb-errors.ts'
 export { resetSyncMarker } from './sync-marker.ts'

@@ -1,5 +1,5 @@
+import type { ScanRequest } from '@stratakv/core/internal'
 import type { Binding, NativeColumnFamily } from './binding.ts'
-import type { ScanRequest } from './database.ts'
 
 /** What a read pool thread loads into the block cache: a batch of a scan, or the values of some keys. */
 export type PrefetchRequest = ScanRequest | { readonly cf: ScanRequest['cf']; readonly keys: readonly Uint8Array[] }

@@ -1,7 +1,6 @@
 import { ClosedError, type ColumnFamily, type MaybePromise, type StrataError, systemClock } from '@stratakv/core'
-import { nextIteration, setImmediate } from '@stratakv/core/internal'
-import { type Database, notCached, type ScanRequest } from './database.ts'
-import type { EntryBatch } from './entry-batch.ts'
+import { type EntryBatch, nextIteration, type ScanRequest, setImmediate } from '@stratakv/core/internal'
+import { type Database, notCached } from './database.ts'
 import type { ReadPool } from './read-pool.ts'
 import type { SharedSnapshot, SharedSnapshots } from './shared-snapshots.ts'
 

@@ -22,12 +22,22 @@ import {
   type MemoryUsage,
   type StrataError,
 } from '@stratakv/core'
-import { checkArgument, checkBytes, engineWriteOptionsCheck, is, keyChangeCheck } from '@stratakv/core/internal'
+import {
+  BatchIterator,
+  checkArgument,
+  checkBytes,
+  checkEngineRange,
+  type EntryBatch,
+  engineWriteOptionsCheck,
+  type IteratorSource,
+  is,
+  keyChangeCheck,
+  type ScanRequest,
+} from '@stratakv/core/internal'
 import { rocksdbSignals } from '@stratakv/flow-control/rocksdb'
 import { loadBinding } from './binding.ts'
 import { removeUnfinishedBlobFiles } from './blob-files.ts'
-import { closeUnflushedDatabase, Database, type ScanRequest } from './database.ts'
-import type { EntryBatch } from './entry-batch.ts'
+import { closeUnflushedDatabase, Database } from './database.ts'
 import { ReadPool } from './read-pool.ts'
 import { Reader } from './reader.ts'
 import {
@@ -37,7 +47,6 @@ import {
   withDefaults,
 } from './rocksdb-engine-options.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
-import { type IteratorSource, RocksdbIterator } from './rocksdb-iterator.ts'
 import { readFileBytes, readMemoryUsage, readStats } from './rocksdb-stats.ts'
 import { type SharedSnapshot, SharedSnapshots } from './shared-snapshots.ts'
 import { readSyncMarker, SyncMarker } from './sync-marker.ts'
@@ -209,14 +218,14 @@ class RocksdbEngine implements KvEngine {
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
     return this.#runWrite(() => {
-      checkRange(cf, start, end)
+      checkEngineRange(cf, start, end)
       checkArgument('options', options, engineWriteOptionsCheck)
       return this.#queue.deleteRange(cf, start, end, options)
     })
   }
 
   async compactRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void> {
-    checkRange(cf, start, end)
+    checkEngineRange(cf, start, end)
     this.#checkWritable()
     if (isEmptyRange(start, end)) return
     const [from, to] = [toNativeBound(start), toNativeBound(end)]
@@ -260,7 +269,7 @@ class RocksdbEngine implements KvEngine {
 
   /** The binding estimates only the key count of a range, so this multiplies it by the mean size of a few entries. */
   async approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number> {
-    checkRange(cf, start, end)
+    checkEngineRange(cf, start, end)
     this.#checkOpen()
     if (isEmptyRange(start, end)) return 0
     if (start.length === 0 && end.length === 0) return readFileBytes(this.#database, cf)
@@ -275,7 +284,7 @@ class RocksdbEngine implements KvEngine {
   }
 
   approximateKeyCount(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): number {
-    checkRange(cf, start, end)
+    checkEngineRange(cf, start, end)
     this.#checkOpen()
     try {
       return this.#database.handles[cf].estimateCount(toNativeBound(start), toNativeBound(end)).count
@@ -363,7 +372,7 @@ class RocksdbEngine implements KvEngine {
 class RocksdbSnapshot implements EngineSnapshot, IteratorSource {
   readonly #context: ReadContext
   #shared: SharedSnapshot | undefined
-  readonly #iterators: RocksdbIterator[] = []
+  readonly #iterators: BatchIterator[] = []
   #isOwnedByIterator = false
 
   constructor(context: ReadContext) {
@@ -381,7 +390,7 @@ class RocksdbSnapshot implements EngineSnapshot, IteratorSource {
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
     this.#requireOpen()
-    const iterator = new RocksdbIterator(this, cf, options)
+    const iterator = new BatchIterator(this, cf, options)
     this.#iterators.push(iterator)
     this.#context.open.add(this)
     return iterator
@@ -397,7 +406,7 @@ class RocksdbSnapshot implements EngineSnapshot, IteratorSource {
     return this.#context.reader.scan(this.#requireOpen(), request, mayYield)
   }
 
-  onClose(iterator: RocksdbIterator): void {
+  onClose(iterator: BatchIterator): void {
     const index = this.#iterators.lastIndexOf(iterator)
     if (index >= 0) this.#iterators.splice(index, 1)
     if (this.#isOwnedByIterator) this.release()
@@ -415,12 +424,6 @@ class RocksdbSnapshot implements EngineSnapshot, IteratorSource {
     if (this.#shared === undefined || this.#context.isClosed) throw new ClosedError('engine snapshot')
     return this.#shared
   }
-}
-
-function checkRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): void {
-  checkArgument('cf', cf, is.columnFamily)
-  checkBytes('start', start)
-  checkBytes('end', end)
 }
 
 function isEmptyRange(start: Uint8Array, end: Uint8Array): boolean {

@@ -1,5 +1,5 @@
-import { EngineCorruptionError, FileIoError, FileLockedError, NoSpaceError, StrataError } from '@stratakv/core'
-import { errorMessage } from '@stratakv/core/internal'
+import { FileIoError, FileLockedError, NoSpaceError, StrataError } from '@stratakv/core'
+import { createCorruptionError, errorMessage } from '@stratakv/core/internal'
 
 /** The version of `@harperfast/rocksdb-js` in `package.json`. */
 export const bindingVersion = '2.15.0'
@@ -16,6 +16,7 @@ export class RocksdbUnavailableError extends StrataError {
   readonly code = 'ROCKSDB_UNAVAILABLE'
   /** The OS and CPU architecture, as Node names them, e.g. `linux-x64`. */
   readonly platform: string
+  readonly reason: string
   constructor(cause: unknown) {
     const platform = `${process.platform}-${process.arch}`
     const detail = errorMessage(cause).split('\n')[0]
@@ -26,16 +27,7 @@ export class RocksdbUnavailableError extends StrataError {
       { cause },
     )
     this.platform = platform
-  }
-}
-
-const corruptionAdvice =
-  'replace this store with an empty one, or restore a backup if its regions have no other replicas'
-
-/** The database can be opened, but lacks writes that were synced, or may lack them. See `resetSyncMarker`. */
-export class SyncedWritesLostError extends EngineCorruptionError {
-  constructor(path: string, detail: string) {
-    super(path, `${detail}; ${corruptionAdvice}`)
+    this.reason = detail!
   }
 }
 
@@ -58,9 +50,4 @@ export function fromRocksdbError(path: string, operation: string, cause: unknown
   if (isFileMissing || /Corruption/.test(message))
     return createCorruptionError(file === undefined ? path : `${path}/${file}`, message, cause)
   return new FileIoError(path, operation, `EIO (${message})`, { cause })
-}
-
-/** Creates an EngineCorruptionError whose message includes recovery steps. */
-export function createCorruptionError(path: string, detail: string, cause?: unknown): EngineCorruptionError {
-  return new EngineCorruptionError(path, `${detail}; ${corruptionAdvice}`, cause === undefined ? undefined : { cause })
 }

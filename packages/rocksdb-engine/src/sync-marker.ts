@@ -1,9 +1,8 @@
 import { constants, type FileHandle, mkdir, open, readdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { EngineCorruptionError } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
-import { createCorruptionError, SyncedWritesLostError } from './rocksdb-errors.ts'
+import { EngineCorruptionError, SyncedWritesLostError } from '@stratakv/core'
+import { checkArgument, createCorruptionError, is } from '@stratakv/core/internal'
 
 const syncMarkerName = 'STRATAKV-SYNCED'
 const magic = 'SKVROCKS'

@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { spawnSync } from 'node:child_process'
 import { statSync } from 'node:fs'
 import { cp, mkdtemp, readdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises'
@@ -15,9 +16,10 @@ import {
   type KvEngine,
   MiB,
   NoSpaceError,
+  SyncedWritesLostError,
   seededRandom,
 } from '@stratakv/core'
-import { openRocksdbEngine, resetSyncMarker, SyncedWritesLostError } from '@stratakv/rocksdb-engine'
+import { openRocksdbEngine, resetSyncMarker } from '@stratakv/rocksdb-engine'
 import { ClassicLevel } from 'classic-level'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { fromRocksdbError } from '../src/rocksdb-errors.ts'

@@ -4,12 +4,11 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { emptyBytes, isPromise, type KeyChange, type KvEngine, MiB, seededRandom, silentLogger } from '@stratakv/core'
+import { BatchIterator, EntryBatch } from '@stratakv/core/internal'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { EntryBatch } from '../src/entry-batch.ts'
 import { ReadPool } from '../src/read-pool.ts'
 import { bindingVersion } from '../src/rocksdb-errors.ts'
-import { RocksdbIterator } from '../src/rocksdb-iterator.ts'
 
 let path: string
 let engine: KvEngine
@@ -147,7 +146,7 @@ describe('the read pool', () => {
       readCount += count
       return Object.assign(new EntryBatch(), { count, isComplete: readCount >= 1000 })
     }
-    const iterator = new RocksdbIterator({ scan, onClose() {} }, 'default', {})
+    const iterator = new BatchIterator({ scan, onClose() {} }, 'default', {})
     for (let found = iterator.seekToFirst(); found; found = iterator.next());
     expect(requestedCount).toBeLessThan(3 * readCount)
   })

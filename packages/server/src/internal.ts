@@ -20,6 +20,7 @@ export {
   customEngineDirectory,
   customLogDirectory,
   engineDirectory,
+  engineOfFiles,
   isEmptyOrMissing,
   lockDirectory,
   normalizeDirectoryPath,
@@ -28,9 +29,14 @@ export {
   type RaftLogDirectory,
   raftDbDirectory,
   raftEngineDirectory,
+  sqliteDirectory,
   validateMarker,
 } from './data-directory/data-directory.ts'
-export { dataDirectoryIncompleteError, foreignDataDirectoryError } from './data-directory/errors.ts'
+export {
+  dataDirectoryIncompleteError,
+  engineUnavailableError,
+  foreignDataDirectoryError,
+} from './data-directory/errors.ts'
 export {
   formatVersion,
   type Marker,
@@ -40,4 +46,6 @@ export {
   writeMarker,
 } from './data-directory/marker.ts'
 export { redactKeys } from './node/log-redaction.ts'
+export { findRocksdbFailure } from './parts/default-engine.ts'
+export { openNodeFileSystem } from './parts/node-file-system.ts'
 export { openRaftLogAt, type RaftLogDeps } from './parts/open-raft-log.ts'

@@ -1,10 +1,12 @@
 import { type DoctorReport, type Finding, inspectCluster, inspectDataDirectory } from '@stratakv/admin'
-import { InvalidArgumentError, StrataError, systemClock } from '@stratakv/core'
+import { InvalidArgumentError, StrataError, silentLogger, systemClock } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import { configSchema } from '@stratakv/server'
-import { isEmptyOrMissing, lockDirectory } from '@stratakv/server/internal'
+import { configSchema, type Implementations } from '@stratakv/server'
+import { findRocksdbFailure, isEmptyOrMissing, lockDirectory, openNodeFileSystem } from '@stratakv/server/internal'
+import { kernelVariant } from '@stratakv/wasm'
 import { Command } from 'commander'
 import { parseEndpoints } from './backup-flags.ts'
+import { formatImplementation } from './implementation-lines.ts'
 import { ProgressLine } from './progress-line.ts'
 import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 import { listStores, readMachineState } from './supervisor/machine-directory.ts'
@@ -59,6 +61,9 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
       process.exitCode = exitCodeOf(findings)
       return
     }
+    const platform = await probePlatform()
+    // This is printed first, because it also helps if there is no directory that can be checked.
+    if (!flags.json) process.stdout.write(formatPlatform(platform))
     const inspect = async (path: string, pdDirectory?: string): Promise<DoctorReport> => {
       const inspected = await inspectDataDirectory(path, {
         pdDirectory,
@@ -76,7 +81,7 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
       return { ...inspected, findings: [...inspected.findings, ...clusterFindings] }
     }
     const report = (await inspectMachine(directory, inspect)) ?? (await inspect(directory))
-    process.stdout.write(`${flags.json ? formatDoctorJson(report) : formatDoctorReport(report)}\n`)
+    process.stdout.write(`${flags.json ? formatDoctorJson({ ...report, platform }) : formatDoctorReport(report)}\n`)
     process.exitCode = exitCodeOf(report.findings)
   } catch (error) {
     progressLine.end()
@@ -88,6 +93,29 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
     process.stderr.write(`error: ${text}\n`)
     process.exitCode = doctorExitCodes.failed
   }
+}
+
+/** What a new node with the default config would use on this machine. */
+async function probePlatform(): Promise<Implementations> {
+  const failure = await findRocksdbFailure()
+  const fileSystem = await openNodeFileSystem('auto', { logger: silentLogger() })
+  await fileSystem.close()
+  return {
+    engine: failure
+      ? { name: 'sqlite', fallbackReason: `RocksDB cannot load: ${failure.reason}` }
+      : { name: 'rocksdb' },
+    fileIo: fileSystem.implementation,
+    kernels: kernelVariant(),
+  }
+}
+
+function formatPlatform({ engine, fileIo, kernels }: Implementations): string {
+  return `defaults on ${process.platform}-${process.arch} with Node.js ${process.versions.node}
+  engine    ${formatImplementation(engine)}
+  file I/O  ${formatImplementation(fileIo)}
+  kernels   ${formatImplementation(kernels)}
+
+`
 }
 
 interface MachineReport {
@@ -144,7 +172,7 @@ function uncheckedCluster({ facts }: DoctorReport): Finding[] {
 }
 
 /** Formats the report as JSON. 64-bit IDs become decimal strings. */
-function formatDoctorJson(report: DoctorReport | MachineReport): string {
+function formatDoctorJson(report: object): string {
   return JSON.stringify(report, (_, value) => (typeof value === 'bigint' ? value.toString() : value))
 }
 
@@ -159,6 +187,7 @@ function formatStore({ directory, repairs, facts }: DoctorReport): string[] {
   return [
     `${directory}`,
     `  format    ${facts.format ?? 'unknown'}${facts.lastOpenedBy === undefined ? '' : `, last opened by ${facts.lastOpenedBy}`}`,
+    `  engine    ${facts.engine ?? 'unknown'}`,
     `  cluster   ${clusterIds.kv ?? clusterIds.pd ?? clusterIds.marker ?? 'unknown'}`,
     `  store     ${facts.storeId ?? 'unknown'}, ${facts.regionCount ?? 'unknown'} regions`,
     `  records   ${records === undefined ? 'not checked' : `${records.locks} locks, ${records.writes} write records, ${records.values} values`}`,

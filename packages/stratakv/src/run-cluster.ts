@@ -5,12 +5,14 @@ import {
   type CheckedConfig,
   type Config,
   configSchema,
+  type Implementations,
   PlacementDriverNode,
   StorageNode,
   type StorageNodeOptions,
   StoreRemovedError,
 } from '@stratakv/server'
 import { toFaultArguments } from './fault-flags.ts'
+import { formatImplementations } from './implementation-lines.ts'
 import { standardModules } from './node-modules.ts'
 import type { PlaygroundTidb } from './playground-tidb.ts'
 import { ProgressLine } from './progress-line.ts'
@@ -49,6 +51,7 @@ export interface ClusterStoreOptions {
 
 /** A running store, in this process or in a child process. */
 interface RunningStore {
+  readonly implementations: Implementations
   readonly address: string
   readonly statusAddress: string | undefined
   /** Undefined if the store runs in this process. */
@@ -137,7 +140,14 @@ async function startInProcess(
   const node = await StorageNode.open({ ...options, modules, defaultApiVersion: 1 })
   try {
     const { store, status: statusAddress } = await node.serve()
-    return { address: store, statusAddress, processId: undefined, node, close: () => node.close() }
+    return {
+      address: store,
+      statusAddress,
+      implementations: node.implementations,
+      processId: undefined,
+      node,
+      close: () => node.close(),
+    }
   } catch (error) {
     await node.close()
     throw error
@@ -162,9 +172,9 @@ async function startInChildProcess(
   )
   const started = await store.ready
   if ('replicaCount' in started) throw new StoreRemovedError(started.storeId, started.replicaCount)
-  const { address, statusAddress } = started
+  const { address, statusAddress, implementations } = started
   void store.lost.then((error) => logger.warn(error.message))
-  return { address, statusAddress, processId: store.pid, node: undefined, close: () => store.stop() }
+  return { address, statusAddress, implementations, processId: store.pid, node: undefined, close: () => store.stop() }
 }
 
 /** How often the replication status is polled. */
@@ -222,6 +232,7 @@ StrataKV is ready (cluster ${pd.placementDriver!.id}, ${stores.length} stores)
   placement driver   ${pdAddress}      connect TiKV clients here
 ${lines.join('\n')}
   dashboard          ${dashboard}${hasFaults ? '\n  faults             /faults on the status port of each store' : ''}
+${formatImplementations(stores)}
   data               ${dataLocation}${howToConnect ? `\n\n${howToConnect}` : ''}
 
 Press Ctrl-C to stop.

@@ -13,6 +13,7 @@ import {
 import { memberEndpoints, redactKeys } from '@stratakv/server/internal'
 import type { Profiler } from '@stratakv/status-server'
 import { pinoLogger } from '@stratakv/telemetry'
+import { formatImplementations } from './implementation-lines.ts'
 import type { Plugin } from './node-modules.ts'
 import type { PlaygroundTidb } from './playground-tidb.ts'
 import type { StoreReady, StoreRemoved } from './supervisor/supervised-store.ts'
@@ -94,6 +95,7 @@ export async function runNode({
     const storeReady: StoreReady = {
       storeId: node.store.storeId,
       clusterId: `${node.clusterId}`,
+      implementations: node.implementations,
       address: endpoints.store,
       statusAddress: endpoints.status,
     }
@@ -280,6 +282,7 @@ StrataKV is ready (cluster ${node.clusterId}${isTlsEnabled ? ', TLS' : ''})
   store              ${store}
   status             ${status === undefined ? 'off' : `${scheme}://${status}/metrics`}
   dashboard          ${dashboard ?? 'off'}
+${formatImplementations([node])}
   data               ${dataLocation}${faults}
 
 ${howToConnect ?? (isTlsEnabled ? '  Clients must connect with TLS.' : rawClients)}

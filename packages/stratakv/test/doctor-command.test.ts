@@ -36,7 +36,9 @@ describe('stratakv doctor', { tags: 'long' }, () => {
   it('exits with 0 for a healthy directory', () => {
     const { status, stdout, stderr } = doctor()
     expect([status, stderr]).toEqual([0, ''])
-    expect(stdout).toMatch(/format {4}1, last opened by \S+\n {2}cluster {3}\d+\n {2}store {5}1, 1 regions\n/)
+    expect(stdout).toMatch(
+      /format {4}1, last opened by \S+\n {2}engine {4}\w+\n {2}cluster {3}\d+\n {2}store {5}1, 1 regions\n/,
+    )
     expect(stdout).toMatch(/\nhealthy\n$/)
   })
 

@@ -8,14 +8,14 @@ import {
   type FileSystem,
   type KvEngine,
   StrataError,
+  SyncedWritesLostError,
 } from '@stratakv/core'
 import { type PlacementDriverRecords, readPlacementDriverRecords } from '@stratakv/pd-server'
-import { openRocksdbEngine, SyncedWritesLostError } from '@stratakv/rocksdb-engine'
-import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { productVersion } from '@stratakv/server'
 import {
   customEngineDirectory,
   engineDirectory,
+  engineOfFiles,
   formatVersion,
   isEmptyOrMissing,
   type Marker,
@@ -24,11 +24,11 @@ import {
   readMarker,
   validateMarker,
 } from '@stratakv/server/internal'
+import { findEngineFiles, readAllEntries } from './engine-files.ts'
 import { type Finding, FindingList } from './finding.ts'
 import { checkLostLogs } from './lost-log-check.ts'
 import { MvccRecordChecker, type RecordCounts } from './mvcc-record-checker.ts'
 import { checkRaftLog } from './raft-log-check.ts'
-import { readAllEntries } from './rocksdb-files.ts'
 import { checkStoreRecords, compareStoreWithPd, type StoreRecords } from './store-check.ts'
 
 export interface DoctorDeps {
@@ -58,6 +58,7 @@ export interface DoctorReport {
 /** Metadata and statistics of the directory. Fields that could not be read are `undefined`. */
 export interface DirectoryInfo {
   readonly format: number | undefined
+  readonly engine: 'rocksdb' | 'sqlite' | 'custom' | undefined
   readonly createdBy: string | undefined
   readonly lastOpenedBy: string | undefined
   /** The cluster id according to the marker file, `pd/` and `kv/`. All three should agree. */
@@ -121,6 +122,7 @@ export class DirectoryInspection {
       repairs: [],
       facts: {
         format: marker && formatVersion,
+        engine: isCustom ? 'custom' : await engineOfFiles(this.#deps.fs, `${this.#path}/${engineDirectory}`),
         createdBy: marker?.createdBy,
         lastOpenedBy: marker?.lastOpenedBy,
         clusterIds,
@@ -241,7 +243,8 @@ export class DirectoryInspection {
     const tempPath = await mkdtemp(join(this.#tempDirectory, 'stratakv-doctor-'))
     let engine: KvEngine | undefined
     try {
-      engine = await openRocksdbEngine({ path: await findDatabaseDirectory(location), readOnly: true })
+      const files = await findEngineFiles(this.#deps.fs, this.#path)
+      engine = await files.open({ path: files.path, readOnly: true })
       await readAllEntries(engine, (done, total) => this.#deps.onProgress?.({ phase: 'files', done, total }))
       return await this.#checkRecords(engine, tempPath)
     } catch (error) {
@@ -290,7 +293,7 @@ const restorePdAdvice =
   'if a majority of PD members has survived, start this node with an empty pd/. Otherwise rebuild PD with `stratakv recover pd`: see "PD is lost" in docs/guides/recovery.md'
 const replaceStoreAdvice =
   'in a cluster, remove this store from PD and start it with an empty data directory. Otherwise restore a backup into a new data directory'
-const acceptLossAdvice = `${replaceStoreAdvice}. Without one, --repair saves a copy and lets RocksDB continue from its last intact state. The node then applies its Raft log again, and refuses to start if that no longer reaches back far enough`
+const acceptLossAdvice = `${replaceStoreAdvice}. Without one, --repair saves a copy and lets the engine continue from its last intact state. The node then applies its Raft log again, and refuses to start if that no longer reaches back far enough`
 
 /**
  * True if the operating system failed to read a file. This aborts the inspection, because an I/O error does not show

@@ -9,8 +9,6 @@ import {
   StrataError,
 } from '@stratakv/core'
 import { findLostLogs, resetLostLog } from '@stratakv/raftstore'
-import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
-import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { configSchema } from '@stratakv/server'
 import {
   engineDirectory,
@@ -20,9 +18,9 @@ import {
   raftDbDirectory,
   raftEngineDirectory,
 } from '@stratakv/server/internal'
+import { copyEngineFiles, findEngineFiles } from './engine-files.ts'
 import type { FindingList } from './finding.ts'
 import { restoreLogAdvice } from './raft-log-check.ts'
-import { copyRocksdb } from './rocksdb-files.ts'
 
 export interface LostLogDeps {
   readonly fs: FileSystem
@@ -91,12 +89,12 @@ export async function skipLostLogs(
     `${enginePath}.before-${backupSuffix}`,
     `${logPath}.before-${backupSuffix}`,
   ]
-  const databasePath = await findDatabaseDirectory(enginePath)
+  const files = await findEngineFiles(deps.fs, directory)
   // If this `--repair` run has also repaired the engine, that step already made the backup.
-  if ((await deps.fs.stat(engineBackupPath)) === undefined) await copyRocksdb(databasePath, engineBackupPath)
+  if ((await deps.fs.stat(engineBackupPath)) === undefined) await copyEngineFiles(files, engineBackupPath)
   await copyDirectory(logPath, logBackupPath)
   await deps.fs.syncDirectory(engineBackupPath)
-  const engine = await openRocksdbEngine({ path: databasePath })
+  const engine = await files.open({ path: files.path })
   try {
     const logEngine = await openLog(deps, logPath, logDirectory)
     try {

@@ -9,8 +9,8 @@ import {
   raftDbDirectory,
   raftEngineDirectory,
 } from '@stratakv/server/internal'
+import { readAllEntries } from './engine-files.ts'
 import type { FindingList } from './finding.ts'
-import { readAllEntries } from './rocksdb-files.ts'
 
 export const restoreLogAdvice =
   'restore the Raft log from a copy taken after the last clean shutdown. Without one, restore a backup into a new data directory or, if there are other replicas, start the store empty and let it replicate from them'

@@ -1,5 +1,3 @@
-import { resetSyncMarker } from '@stratakv/rocksdb-engine'
-import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { productVersion } from '@stratakv/server'
 import {
   customLogDirectory,
@@ -14,8 +12,8 @@ import {
   writeMarker,
 } from '@stratakv/server/internal'
 import type { DoctorDeps, DoctorReport } from './directory-inspection.ts'
+import { copyEngineFiles, findEngineFiles } from './engine-files.ts'
 import { skipLostLogs } from './lost-log-check.ts'
-import { copyRocksdb } from './rocksdb-files.ts'
 
 /**
  * Applies the repairs proposed in `report`, backing up what it changes first. The caller must hold the directory lock.
@@ -31,10 +29,10 @@ export async function repairDirectory(
   const actions: string[] = []
   const [enginePath, backupPath] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${backupSuffix}`]
   if (kinds.has('accept-lost-writes')) {
-    const databasePath = await findDatabaseDirectory(enginePath)
-    await copyRocksdb(databasePath, backupPath)
+    const files = await findEngineFiles(deps.fs, path)
+    await copyEngineFiles(files, backupPath)
     await deps.fs.syncDirectory(backupPath)
-    await resetSyncMarker(databasePath)
+    await files.resetSyncMarker(files.path)
     actions.push(`${enginePath} continues from its last intact state; the old files are in ${backupPath}`)
   }
   if (kinds.has('skip-lost-log')) actions.push(...(await skipLostLogs(deps, path, backupSuffix)))
@@ -69,7 +67,7 @@ async function rebuildMarker(deps: DoctorDeps, path: string, report: DoctorRepor
     if (!(await isEmptyOrMissing(deps.fs, `${path}/${directory}`))) parts.push(directory)
   }
   return {
-    engine: 'rocksdb',
+    engine: report.facts.engine ?? 'rocksdb',
     clusterId,
     parts,
     createdBy: undefined,

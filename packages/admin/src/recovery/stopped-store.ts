@@ -1,7 +1,7 @@
 import { copyFile, mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { type ApiVersionName, type KvEngine, type Region, StrataError } from '@stratakv/core'
+import { type ApiVersionName, type KvEngine, type Region, StrataError, SyncedWritesLostError } from '@stratakv/core'
 import { is } from '@stratakv/core/internal'
 import {
   decodeStoreApiVersion,
@@ -12,8 +12,6 @@ import {
   type StoreIdentity,
   storeIdentKey,
 } from '@stratakv/raftstore'
-import { openRocksdbEngine, resetSyncMarker, SyncedWritesLostError } from '@stratakv/rocksdb-engine'
-import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import {
   engineDirectory,
   isEmptyOrMissing,
@@ -23,13 +21,14 @@ import {
   validateMarker,
 } from '@stratakv/server/internal'
 import { AdminError } from '../admin-error.ts'
+import { findEngineFiles } from '../doctor/engine-files.ts'
 import { copyDirectory, type LostLogDeps, openLog } from '../doctor/lost-log-check.ts'
 
 /** Where the recovery functions find a store's files, and where they put temporary copies. */
 export interface StoppedStoreOptions {
   /** `raft-engine.dir`, if the node was started with it. */
   readonly raftEngineDirectory?: string | undefined
-  /** Directory for temporary copies of the write-ahead log and the Raft log. Default: the system's temporary directory. */
+  /** Directory for temporary copies of the write-ahead log and the Raft log, and with SQLite of the data. Default: the system's temporary directory. */
   readonly tempDirectory?: string | undefined
 }
 
@@ -79,11 +78,13 @@ export async function withStoppedStore<T>(
   return withTempDirectory(options, async (tempPath) => {
     const warnings: string[] = []
     const copyPath = `${tempPath}/kv`
-    const engine = await openRocksdbCopy(await findDatabaseDirectory(enginePath), copyPath).catch(async (error) => {
+    const files = await findEngineFiles(deps.fs, directory)
+    await createWorkingCopy(files.path, copyPath)
+    const engine = await files.open({ path: copyPath }).catch(async (error) => {
       if (!(error instanceof SyncedWritesLostError)) throw error
       warnings.push(`${enginePath} has lost synced writes. Only those that are still in the Raft log were seen.`)
-      await resetSyncMarker(copyPath)
-      return openRocksdbEngine({ path: copyPath })
+      await files.resetSyncMarker(copyPath)
+      return files.open({ path: copyPath })
     })
     try {
       const ident = await engine.get('default', storeIdentKey)
@@ -121,7 +122,7 @@ export function describeDamage(error: unknown): string {
 }
 
 /** SST and blob files never change, so the copy only links to them. */
-async function openRocksdbCopy(path: string, copyPath: string): Promise<KvEngine> {
+async function createWorkingCopy(path: string, copyPath: string): Promise<void> {
   await mkdir(copyPath)
   for (const entry of await readdir(path, { withFileTypes: true })) {
     const [from, to] = [resolve(path, entry.name), join(copyPath, entry.name)]
@@ -129,5 +130,4 @@ async function openRocksdbCopy(path: string, copyPath: string): Promise<KvEngine
     if (/\.(sst|blob)$/.test(entry.name)) await symlink(from, to).catch(() => copyFile(from, to))
     else await copyFile(from, to)
   }
-  return openRocksdbEngine({ path: copyPath })
 }

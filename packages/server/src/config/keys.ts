@@ -144,9 +144,9 @@ export const configKeys = {
 
   'storage.data-dir': path('./stratakv-data', 'The data directory, which holds all persistent state of the node.'),
   'storage.engine': oneOf(
-    'rocksdb',
-    ['rocksdb', 'memory'],
-    'The storage engine. memory: data is lost when the process exits. TiKV does not have this key.',
+    'auto',
+    ['auto', 'rocksdb', 'sqlite', 'memory'],
+    'The storage engine. A data directory keeps the one that created it. auto: that engine, or else RocksDB; where RocksDB cannot load, a node outside a cluster uses SQLite. sqlite: slower, but runs wherever Node.js does. memory: data is lost when the process exits. TiKV does not have this key.',
   ),
   'storage.io-backend': oneOf<IoBackend>(
     'auto',
@@ -184,7 +184,7 @@ export const configKeys = {
   'storage.block-cache.capacity': size(
     '0B',
     { min: '0B' },
-    "Size of the engine's cache for uncompressed blocks. 0 = 45% of memory-usage-limit beyond its first GiB, and at least 32MiB.",
+    "Size of the engine's cache for uncompressed blocks. 0 = 45% of memory-usage-limit beyond its first GiB, and at least 32MiB. With SQLite, the default is at most 128MiB and the maximum is 1GiB.",
   ),
   'storage.record-cache.capacity': size(
     '0B',

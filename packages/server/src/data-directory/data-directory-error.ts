@@ -12,8 +12,10 @@ export class DataDirectoryError extends CodedError<
   | 'SERVER_FOREIGN_DATA_DIRECTORY'
   /** The marker file of the data directory cannot be read. The other files were not checked. */
   | 'SERVER_MARKER_CORRUPTION'
-  /** The directory was created with RocksDB and the node has a custom engine part, or the reverse. */
+  /** The directory was created with another engine than the one that `storage.engine` or a part names. */
   | 'SERVER_ENGINE_MISMATCH'
+  /** RocksDB cannot load here, and the directory, `storage.engine` or the node's role in a cluster calls for it. */
+  | 'SERVER_ENGINE_UNAVAILABLE'
   /**
    * A required subdirectory is missing. The node refuses to start, because starting would recreate the subdirectory
    * without its data.

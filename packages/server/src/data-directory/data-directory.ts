@@ -12,6 +12,7 @@ import {
   foreignDataDirectoryError,
 } from './errors.ts'
 import {
+  type DiskEngine,
   encodeMarker,
   formatVersion,
   type Marker,
@@ -39,6 +40,8 @@ import {
 export const lockFileName = 'LOCK'
 export const socketFileName = 'SOCKET'
 export const engineDirectory = 'kv'
+/** Inside `kv/`. */
+export const sqliteDirectory = 'sqlite'
 export const placementDriverDirectory = 'pd'
 export const raftEngineDirectory = 'raft-engine'
 export const raftDbDirectory = 'raft'
@@ -163,12 +166,8 @@ export async function openDataDirectory(fs: FileSystem, options: DataDirectoryOp
       return marker.settings
     },
     async claimEngine(engine) {
-      // RocksDB may hold data even without a cluster id in the marker, if the first start crashed.
-      const isNew =
-        marker.clusterId === undefined &&
-        marker.engine === 'rocksdb' &&
-        (await isEmptyOrMissing(fs, `${path}/${engineDirectory}`))
-      if (!isNew && engine !== marker.engine) throw engineMismatchError(path, marker.engine)
+      const recorded = await recordedEngine(fs, path)
+      if (recorded !== undefined && engine !== recorded) throw engineMismatchError(path, recorded, engine)
       await updateMarker({ ...marker, engine })
     },
     setRequiredDirectories: (requiredDirectories) => updateMarker({ ...marker, parts: requiredDirectories }),
@@ -182,6 +181,21 @@ export async function openDataDirectory(fs: FileSystem, options: DataDirectoryOp
     lock,
     release: () => lock.release(),
   }
+}
+
+/** Returns the engine of the data directory at `path`, or `undefined` if it has none yet. Needs no lock. */
+export async function recordedEngine(fs: FileSystem, path: string): Promise<Marker['engine'] | undefined> {
+  const result = (await fs.stat(path))?.kind === 'directory' ? await readMarker(fs, path) : undefined
+  if (result?.kind !== 'marker') return undefined
+  const { engine, clusterId } = result.marker
+  // An engine may hold data even without a cluster id in the marker, if the first start crashed.
+  return clusterId !== undefined || engine === 'custom' ? engine : engineOfFiles(fs, `${path}/${engineDirectory}`)
+}
+
+/** Recognizes the engine by the contents of `kv/`. Returns `undefined` if there are none. */
+export async function engineOfFiles(fs: FileSystem, enginePath: string): Promise<DiskEngine | undefined> {
+  if (await isEmptyOrMissing(fs, enginePath)) return undefined
+  return (await fs.stat(`${enginePath}/${sqliteDirectory}`)) === undefined ? 'rocksdb' : 'sqlite'
 }
 
 function raftEnginePath(path: string, options: DataDirectoryOptions): string {
@@ -242,7 +256,7 @@ async function loadOrCreateMarker(
     return marker
   }
   const marker = validateMarker(path, readResult, options.version)
-  if (marker.engine === 'custom' && !options.hasCustomEngine) throw engineMismatchError(path, marker.engine)
+  if (marker.engine === 'custom' && !options.hasCustomEngine) throw engineMismatchError(path, marker.engine, undefined)
   if (marker.clusterId !== undefined)
     await checkRequiredDirectories(fs, path, options, { ...marker, clusterId: marker.clusterId })
   return marker
@@ -270,6 +284,8 @@ async function checkRequiredDirectories(
     if (isEmpty) throw dataDirectoryIncompleteError(path, directory, clusterId)
     if (name === raftEngineDirectory)
       await (await import('@stratakv/raft-engine/internal')).checkLogFormat(fs, directory)
+    if (name === engineDirectory && engine === 'sqlite')
+      await (await import('@stratakv/sqlite-engine/internal')).checkEngineFormat(`${directory}/${sqliteDirectory}`)
     if (name === engineDirectory && engine === 'rocksdb') {
       const { checkEngineFormat, findDatabaseDirectory } = await import('@stratakv/rocksdb-engine/internal')
       await checkEngineFormat(await findDatabaseDirectory(directory))

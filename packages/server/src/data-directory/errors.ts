@@ -1,5 +1,6 @@
 import { type ClusterId, StrataError } from '@stratakv/core'
 import { DataDirectoryError } from './data-directory-error.ts'
+import type { Marker } from './marker.ts'
 
 const lostPdAdvice = 'If PD has lost its data, see "PD is lost" in docs/guides/recovery.md'
 
@@ -45,12 +46,28 @@ export function foreignDataDirectoryError(
   )
 }
 
-export function engineMismatchError(directory: string, found: 'rocksdb' | 'custom'): DataDirectoryError {
-  const [rocksdb, custom] = ['RocksDB', 'a custom engine part']
-  const [before, now] = found === 'custom' ? [custom, rocksdb] : [rocksdb, custom]
+const engineNames = { rocksdb: 'RocksDB', sqlite: 'SQLite', custom: 'a custom engine part' }
+const migrationAdvice = 'and restore the backup into a new directory: see "Change the engine" in docs/guides/engines.md'
+
+/** @param wanted `undefined` for any built-in engine */
+export function engineMismatchError(
+  directory: string,
+  found: Marker['engine'],
+  wanted: Marker['engine'] | undefined,
+): DataDirectoryError {
   return new DataDirectoryError(
     'SERVER_ENGINE_MISMATCH',
-    `data directory ${directory} was created with ${before}, but the node uses ${now}`,
+    `data directory ${directory} was created with ${engineNames[found]}, but the node uses ${wanted ? engineNames[wanted] : 'a built-in engine'}. ` +
+      `To change the engine, back the data up ${migrationAdvice}`,
+  )
+}
+
+export function engineUnavailableError(directory: string, cause: Error): DataDirectoryError {
+  return new DataDirectoryError(
+    'SERVER_ENGINE_UNAVAILABLE',
+    `data directory ${directory} was created with RocksDB, but this process ${cause.message}. Nothing was changed. ` +
+      `To use the data without RocksDB, back it up on a machine where RocksDB loads, ${migrationAdvice}`,
+    { cause },
   )
 }
 

@@ -29,10 +29,13 @@ export interface SavedSettings {
   readonly values: DataSettings
 }
 
+/** The built-in engines that keep their data in the directory. */
+export type DiskEngine = 'rocksdb' | 'sqlite'
+
 /** Content of the marker file. */
 export interface Marker {
   /** `custom` if a part replaced the engine. */
-  readonly engine: 'rocksdb' | 'custom'
+  readonly engine: DiskEngine | 'custom'
   /** `undefined` until the first start has created or joined the cluster. */
   readonly clusterId: ClusterId | undefined
   /**
@@ -95,7 +98,7 @@ export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
   if (trailer === null) return { kind: 'corrupted', reason: 'its checksum is missing' }
   const lastOpenedByVersion = typeof lastOpenedBy === 'string' ? lastOpenedBy : undefined
   if (format > formatVersion) return { kind: 'too-new', format, lastOpenedBy: lastOpenedByVersion }
-  if (engine !== 'rocksdb' && engine !== 'custom')
+  if (engine !== 'rocksdb' && engine !== 'sqlite' && engine !== 'custom')
     return { kind: 'corrupted', reason: 'its engine is missing or invalid' }
   const hasClusterId = typeof clusterId === 'string' && /^\d{1,20}$/.test(clusterId)
   if (clusterId !== null && !hasClusterId) return { kind: 'corrupted', reason: 'its cluster id is not a number' }

@@ -116,7 +116,7 @@ export class LocalNode {
       pid,
       clusterId,
       hasKeyspaces,
-      settings: role === 'tool' ? undefined : settings,
+      settings: role === 'tool' ? undefined : { ...settings, 'storage.engine': node.engineImplementation.name },
       yieldsToWriters: role !== 'writer',
     }
     this.client = runtime.stack.use(

@@ -23,7 +23,7 @@ export const embeddedDefaults: Settings = {
 const inapplicableKeys = [
   /^(pd|embedded-pd|security|dashboard|log)\./,
   /^server\.(advertise-)?(status-)?addr$/,
-  /^storage\.(data-dir|engine|ttl-check-poll-interval)$/,
+  /^storage\.(data-dir|ttl-check-poll-interval)$/,
   /^(raft-engine\.dir|gc\.blocked-threshold)$/,
 ]
 
@@ -31,7 +31,7 @@ const inapplicableKeys = [
  * Accepts keys as dotted names or nested tables, and values as in a config file or in bytes and milliseconds.
  * @throws ConfigValueError
  */
-export function parseSettings(schema: ConfigSchema, config: Settings): Settings {
+export function parseSettings(schema: ConfigSchema, config: Settings, directory: string | undefined): Settings {
   const values = new Map<string, unknown>()
   const add = (key: string, value: unknown): void => {
     const definition = schema.keys.get(key)
@@ -44,6 +44,14 @@ export function parseSettings(schema: ConfigSchema, config: Settings): Settings 
     else values.set(key, definition !== undefined && typeof value === 'string' ? definition.parse(key, value) : value)
   }
   for (const [key, value] of Object.entries(config)) add(key, value)
+  if (values.get('storage.engine') === 'auto') values.delete('storage.engine')
+  const engine = values.get('storage.engine')
+  if (engine === 'memory' || (engine !== undefined && directory === undefined))
+    throw new ConfigValueError(
+      'storage.engine',
+      engine,
+      'this key to be unset for a database in memory, whose location is ":memory:"',
+    )
   const completed: Settings = schema.complete({ ...embeddedDefaults, ...Object.fromEntries(values) })
   return Object.fromEntries([...values.keys()].map((key) => [key, completed[key]]))
 }

@@ -7,10 +7,12 @@ import {
   openDataDirectory,
   placementDriverDirectory,
   raftEngineDirectory,
+  recordedEngine,
 } from '../data-directory/data-directory.ts'
 import type { SavedSettings } from '../data-directory/marker.ts'
 import { serverSettings } from '../data-directory/saved-settings.ts'
 import { reachableAddress } from '../http/port-access.ts'
+import { selectEngine } from '../parts/default-engine.ts'
 import { openEngines } from '../parts/engines.ts'
 import { createPart } from '../parts/parts.ts'
 import { type NodePd, openEmbeddedPd, remotePd, transferPdLeadership } from '../pd/node-pd.ts'
@@ -19,6 +21,7 @@ import type { Store } from '../store/store.ts'
 import { watchAccessMode } from './access-mode.ts'
 import { DisposalStack } from './disposal-stack.ts'
 import { CompositionError } from './errors.ts'
+import type { Implementations } from './implementations.ts'
 import { Ports } from './ports.ts'
 import { type NodeRuntime, setUpModules } from './runtime.ts'
 import { productVersion } from './version.ts'
@@ -36,6 +39,7 @@ export interface Endpoints {
 
 export interface AssembledNode {
   readonly store: Store
+  readonly engineImplementation: Implementations['engine']
   readonly failed: Promise<Error>
   /** The gRPC methods of the store. */
   readonly methods: readonly MethodBinding[]
@@ -118,6 +122,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   })
   return {
     store: opened.store,
+    engineImplementation: engines.engineImplementation,
     methods: opened.methods,
     portStack,
     failed: Promise.race(
@@ -137,6 +142,9 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
 async function openDirectory({ parts, context, stack }: NodeRuntime): Promise<DataDirectory | undefined> {
   const config = context.config.current
   if (config['storage.engine'] === 'memory') return undefined
+  // An engine that cannot be used must fail the start before anything is written.
+  if (parts.engine === undefined)
+    await selectEngine(config, await recordedEngine(context.fileSystem, config['storage.data-dir']))
   const directory = await openDataDirectory(context.fileSystem, {
     path: config['storage.data-dir'],
     hasCustomEngine: parts.engine !== undefined,

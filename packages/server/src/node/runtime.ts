@@ -31,6 +31,7 @@ import { openNodeFileSystem } from '../parts/node-file-system.ts'
 import { type BaseContext, createPart, type Parts } from '../parts/parts.ts'
 import { DisposalStack } from './disposal-stack.ts'
 import { CompositionError, startupError } from './errors.ts'
+import type { Implementation } from './implementations.ts'
 import { redactingLogger } from './log-redaction.ts'
 import { samplingLogger } from './log-sampling.ts'
 
@@ -96,6 +97,7 @@ export interface NodeRuntime {
   readonly budgets: MemoryBudgets
   /** Memory quota for the responses of all ports. */
   readonly responseQuota: ByteQuota
+  readonly fileIo: Implementation
   /** Logs the file I/O backend. It is called last, so that the log of a failed startup contains only the cause. */
   logBackend(): void
   /** Releases everything. Idempotent. */
@@ -137,10 +139,13 @@ export async function withRuntime<T>(
     memory.track(() => [{ owner: 'wasm', space: 'native', bytes: linearMemoryBytes() }])
     const shared = { ...base, logger: samplingLogger(logger, clock), clock, random, telemetry, memory }
     const isMemory = values['storage.engine'] === 'memory'
+    let fileIo: Implementation = { name: 'custom' }
     let logBackend = () => {}
     const fileSystem = await createPart(parts, 'fileSystem', shared, async () => {
+      fileIo = { name: 'memory' }
       if (isMemory) return createMemoryDisk({ random })
       const backend = stack.use(await openNodeFileSystem(values['storage.io-backend'], { logger }))
+      fileIo = backend.implementation
       logBackend = backend.logBackend
       return backend.fs
     })
@@ -173,6 +178,7 @@ export async function withRuntime<T>(
       pd,
       token,
       budgets,
+      fileIo,
       logBackend,
       close,
       modules: new ModuleHost(modules, { clock, config, logger, startupSignal }),

@@ -12,11 +12,13 @@ import type {
 import { ClosedError, InvalidArgumentError, type PlacementDriver } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import type { Storage } from '@stratakv/storage'
+import { kernelVariant } from '@stratakv/wasm'
 import type { Config } from '../config/keys.ts'
 import type { Module } from '../modules/module.ts'
 import { type Parts, partsCheck } from '../parts/parts.ts'
 import type { EmbeddedClientApi, Store } from '../store/store.ts'
 import { type AssembledNode, assembleNode, type Endpoints } from './assemble-node.ts'
+import type { Implementations } from './implementations.ts'
 import { type NodeOptions, type NodeRuntime, nodeOptionChecks, withRuntime } from './runtime.ts'
 
 /** Options of a storage node. */
@@ -84,7 +86,7 @@ export class StorageNode implements AsyncDisposable {
    * @throws InvalidArgumentError, ConfigValueError, CompositionError, SERVER_JOIN_ADDRESS, SERVER_JOIN_MISSING,
    * SERVER_IO_BACKEND_UNAVAILABLE, DataDirectoryInUseError, SERVER_DATA_DIRECTORY_TOO_NEW, SERVER_FOREIGN_DATA_DIRECTORY,
    * SERVER_MARKER_CORRUPTION, SERVER_ENGINE_MISMATCH, SERVER_DATA_DIRECTORY_INCOMPLETE, SERVER_DATA_DIRECTORY_CLUSTER,
-   * SERVER_CLUSTER_API_VERSION, RAFTSTORE_API_VERSION_SWITCH, a typed error of PD, a part or a module, or the reason of
+   * SERVER_ENGINE_UNAVAILABLE, SERVER_CLUSTER_API_VERSION, RAFTSTORE_API_VERSION_SWITCH, a typed error of PD, a part or a module, or the reason of
    * `options.signal`. On failure, everything is closed and the directory is unlocked.
    */
   static async open(options: StorageNodeOptions = {}): Promise<StorageNode> {
@@ -97,6 +99,11 @@ export class StorageNode implements AsyncDisposable {
     }
     const config = { ...options.config, ...(dataDir !== undefined && { 'storage.data-dir': dataDir }) }
     return withRuntime({ ...options, config }, async (runtime) => new StorageNode(runtime, await assembleNode(runtime)))
+  }
+
+  /** The engine, file I/O backend and kernels in use, with the reason for any fallback. */
+  get implementations(): Implementations {
+    return { engine: this.#node.engineImplementation, fileIo: this.#runtime.fileIo, kernels: kernelVariant() }
   }
 
   /** The in-process raw (non-transactional) client. */

@@ -13,16 +13,19 @@ import {
   raftDbDirectory,
   raftEngineDirectory,
   raftLogDirectory,
+  recordedEngine,
 } from '../data-directory/data-directory.ts'
 import { CompositionError } from '../node/errors.ts'
+import type { Implementations } from '../node/implementations.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
-import { openDefaultEngine } from './default-engine.ts'
+import { openDefaultEngine, selectEngine } from './default-engine.ts'
 import { diskShare } from './disk-share.ts'
 import { blamePart, createPart, type DirectoryContext } from './parts.ts'
 
 /** Where a store keeps its data and its Raft log. */
 export interface Engines {
   readonly engine: KvEngine
+  readonly engineImplementation: Implementations['engine']
   readonly raftLog: RaftLogEngine
   readonly checksum: Checksum
   /** Returns the subdirectories of the data directory that must exist when the node restarts. */
@@ -41,7 +44,8 @@ export async function openEngines(runtime: NodeRuntime, directory: DataDirectory
   for (const [name, codec] of Object.entries(codecs)) {
     await blamePart(name, () => verifyCodecs({ [name]: codec }))
   }
-  const { engine, engineDirectoryName } = await openEngine(runtime, directory)
+  const { engine, implementation } = await openEngine(runtime, directory)
+  const engineDirectoryName = implementation.name === 'custom' ? customEngineDirectory : engineDirectory
   const { raftLog, name } = await openRaftLog(runtime, directory, codecs)
   const requiredDirectories = async (pdDirectories: readonly string[]) => {
     const isUsed = async (subdirectory: string) =>
@@ -54,21 +58,24 @@ export async function openEngines(runtime: NodeRuntime, directory: DataDirectory
       ...(hasLog ? [name] : []),
     ]
   }
-  return { engine, raftLog, checksum, requiredDirectories }
+  return { engine, engineImplementation: implementation, raftLog, checksum, requiredDirectories }
 }
 
 async function openEngine(runtime: NodeRuntime, directory: DataDirectory | undefined) {
   const { fileSystem } = runtime.context
   const config = runtime.context.config.current
-  let engineDirectoryName: string = customEngineDirectory
-  const context = await directoryContext(runtime, 'engine', directory && `${directory.path}/${engineDirectoryName}`)
+  let implementation = { name: 'custom' } as Implementations['engine']
+  const context = await directoryContext(runtime, 'engine', directory && `${directory.path}/${customEngineDirectory}`)
   const engine = await createPart(runtime.parts, 'engine', context, async () => {
-    engineDirectoryName = engineDirectory
+    implementation = { name: 'memory' }
     if (directory === undefined) return createMemoryEngine()
-    await directory.claimEngine('rocksdb')
+    const selected = await selectEngine(config, await recordedEngine(fileSystem, directory.path))
+    implementation = selected
+    await directory.claimEngine(selected.name)
+    if (selected.fallbackReason !== undefined) reportFallback(runtime, directory, selected.fallbackReason)
     const { capacityBytes: diskCapacityBytes } = await diskShare(fileSystem, directory.path, config)
     const logger = withComponent(runtime.context.logger, 'engine')
-    return openDefaultEngine({
+    return openDefaultEngine(selected.name, {
       path: directory.enginePath,
       config,
       budgets: runtime.budgets,
@@ -78,17 +85,23 @@ async function openEngine(runtime: NodeRuntime, directory: DataDirectory | undef
   })
   const invalid = (reason: string) => new CompositionError('part engine', reason)
   if (directory === undefined) {
-    if (!engine.supports.durable) return { engine, engineDirectoryName }
+    if (!engine.supports.durable) return { engine, implementation }
     throw invalid('it is durable, but storage.engine = "memory" keeps the Raft log and snapshots in memory')
   }
   if (!engine.supports.durable)
     throw invalid('it is not durable, but the node has a data directory: set storage.engine = "memory"')
-  if (engineDirectoryName === customEngineDirectory) await directory.claimEngine('custom')
+  if (implementation.name === 'custom') await directory.claimEngine('custom')
   if (directory.clusterId === undefined || (await engine.get('default', storeIdentKey)) !== undefined)
-    return { engine, engineDirectoryName }
+    return { engine, implementation }
   if (runtime.parts.engine === undefined)
     throw new EngineCorruptionError(directory.enginePath, 'the store identity is missing: run "stratakv doctor"')
   throw invalid(`it is empty, but ${directory.path} holds a store: use the engine that the store was created with`)
+}
+
+function reportFallback({ options, context }: NodeRuntime, { path }: DataDirectory, reason: string): void {
+  const message = `${path} is created with the slower, portable SQLite engine, and keeps it. ${reason}`
+  if (options.logger === undefined) process.emitWarning(message, { code: 'KV_PORTABLE_ENGINE' })
+  else context.logger.warn(message)
 }
 
 async function openRaftLog(runtime: NodeRuntime, directory: DataDirectory | undefined, codecs: Codecs) {

@@ -3,10 +3,12 @@ import { isError } from '@stratakv/core/internal'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { ConfigError } from '../config/config-error.ts'
 import type { IoBackend } from '../config/keys.ts'
+import type { Implementation } from '../node/implementations.ts'
 
 /** The local file system, accessed through the backend that `storage.io-backend` selects. */
 export interface NodeFileSystem {
   readonly fs: FileSystem
+  readonly implementation: Implementation
   /**
    * Logs the backend in use. Call it only after the node has started serving, so that the log of a failed startup
    * contains only the cause of the failure.
@@ -44,7 +46,7 @@ export async function openNodeFileSystem(
   deps: { readonly logger: Logger; readonly loadNativeBackend?: NativeBackendLoader },
 ): Promise<NodeFileSystem> {
   const { logger, loadNativeBackend = loadInstalledBackend } = deps
-  if (backend === 'node') return openDefaultBackend(logger, 'configured explicitly')
+  if (backend === 'node') return openDefaultBackend(logger, undefined)
   const loadResult = await loadNativeBackend(backend === 'auto' ? 'native' : backend)
   if ('unavailableReason' in loadResult) {
     if (backend !== 'auto')
@@ -60,13 +62,15 @@ export async function openNodeFileSystem(
     if (fallbackReason === undefined) logger.info('file I/O backend', { backend: loadResult.backend })
     else logger.warn('file I/O backend', { backend: loadResult.backend, reason: fallbackReason })
   }
-  return { fs, logBackend, close: () => fs.close() }
+  return { fs, implementation: { name: loadResult.backend, fallbackReason }, logBackend, close: () => fs.close() }
 }
 
-function openDefaultBackend(logger: Logger, reason: string): NodeFileSystem {
+function openDefaultBackend(logger: Logger, fallbackReason: string | undefined): NodeFileSystem {
   return {
     fs: createNodeFileSystem(),
-    logBackend: () => logger.info('file I/O backend', { backend: 'node', reason }),
+    logBackend: () =>
+      logger.info('file I/O backend', { backend: 'node', reason: fallbackReason ?? 'configured explicitly' }),
+    implementation: { name: 'node', fallbackReason },
     close: async () => {},
   }
 }

@@ -4,6 +4,7 @@ import type { Dashboard } from '@stratakv/dashboard'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { type CheckedConfig, type Config, ConfigValueError, configSchema, PlacementDriverNode } from '@stratakv/server'
 import { applyJoinList, clientTlsOptions, isEmptyOrMissing, memberEndpoints } from '@stratakv/server/internal'
+import { formatImplementations } from '../implementation-lines.ts'
 import type { Plugin } from '../node-modules.ts'
 import { openLog, printBanner, waitForStopSignal } from '../run-node.ts'
 import { warnAboutUnknownKeys } from '../unused-keys.ts'
@@ -250,6 +251,7 @@ StrataKV is ready (${stores[0] === undefined ? '' : `cluster ${stores[0].cluster
   placement driver   ${endpoints.join(',')}      connect TiKV clients here
 ${lines.join('\n')}
   dashboard          ${this.#pd?.module<Dashboard | undefined>('dashboard')?.url ?? 'off'}
+${formatImplementations(stores)}
   data               ${this.#directory?.path ?? 'in memory'}
 
 Press Ctrl-C to stop.

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Clock, Logger } from '@stratakv/core'
+import type { Implementations } from '@stratakv/server'
 import { CommandError } from '../command-error.ts'
 import { abortableSleep } from './abortable-sleep.ts'
 
@@ -8,6 +9,7 @@ export interface StoreReady {
   readonly storeId: number
   /** In decimal. */
   readonly clusterId: string
+  readonly implementations: Implementations
   readonly address: string
   readonly statusAddress: string | undefined
 }

@@ -1,4 +1,6 @@
-import { emptyBytes, KiB, type PackedEntries } from '@stratakv/core'
+import { KiB } from './byte-count.ts'
+import { emptyBytes } from './byte-order.ts'
+import type { PackedEntries } from './kv-engine.ts'
 
 /** Small keys and values are copied into shared slabs, because allocating an ArrayBuffer costs more than a cached read. */
 const slabBytes = KiB(32)
@@ -20,6 +22,12 @@ export class Slab {
     this.usedBytes = kept.length
     return keptStart
   }
+
+  /** Call `reserve` first. */
+  append(source: Uint8Array): void {
+    this.bytes.set(source, this.usedBytes)
+    this.usedBytes += source.length
+  }
 }
 
 /** The entries that one scan has read, in scan order. A key or value gets an object only when it is accessed. */
@@ -34,6 +42,32 @@ export class EntryBatch {
   readonly offsets: number[] = []
   /** The keys and values that are too large for a slab, by their index in `offsets`. They take no space in `buffer`. */
   separate: Map<number, Uint8Array> | undefined
+
+  /** Adds a key or a value. */
+  appendCopy(slab: Slab, field: Uint8Array): void {
+    if (field.length > maxSlabEntryBytes) this.appendSeparate(new Uint8Array(field))
+    else {
+      this.appendSpace(slab, field.length)
+      slab.append(field)
+    }
+  }
+
+  /** Adds a key or a value that the caller then appends to `slab`. */
+  appendSpace(slab: Slab, length: number): void {
+    const { offsets } = this
+    const shift = slab.reserve(length, offsets[0]!)
+    if (shift > 0) for (let index = 0; index < offsets.length; index++) offsets[index]! -= shift
+    offsets.push(slab.usedBytes + length)
+    this.bytes += length
+  }
+
+  /** Adds a key or a value without copying it. */
+  appendSeparate(field: Uint8Array): void {
+    this.separate ??= new Map()
+    this.separate.set(this.offsets.length - 1, field)
+    this.offsets.push(this.offsets.at(-1)!)
+    this.bytes += field.length
+  }
 
   keyAt(index: number): Uint8Array {
     return this.#field(2 * index)

@@ -5,19 +5,19 @@ import { join } from 'node:path'
 import { kvEngineCompliance } from '@stratakv/core/compliance'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { describe, expect, it } from 'vitest'
-import { openSqliteEngine } from '../src/sqlite-engine.ts'
+import { openLoggedEngine } from '../src/logged-engine.ts'
 
 kvEngineCompliance(
   { describe, it, expect },
   {
     async create() {
-      const directory = await mkdtemp(join(tmpdir(), 'sqlite-engine-'))
-      const deps = { fs: createNodeFileSystem() }
-      let engine = await openSqliteEngine(deps, directory)
+      const directory = await mkdtemp(join(tmpdir(), 'logged-engine-'))
+      const fs = createNodeFileSystem()
+      let engine = await openLoggedEngine(fs, directory)
       return {
         engine,
         async reopen() {
-          engine = await openSqliteEngine(deps, directory)
+          engine = await openLoggedEngine(fs, directory)
           return engine
         },
         async dispose() {

@@ -1,18 +1,11 @@
-import {
-  ClosedError,
-  type ColumnFamily,
-  compareBytes,
-  type EngineIterator,
-  emptyBytes,
-  type IterateOptions,
-  isPromise,
-  KiB,
-  type MaybePromise,
-  type PackedEntries,
-} from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
-import type { ScanRequest } from './database.ts'
+import { assert } from './assert.ts'
+import { KiB } from './byte-count.ts'
+import { compareBytes, emptyBytes } from './byte-order.ts'
+import type { ColumnFamily } from './column-family.ts'
 import { EntryBatch } from './entry-batch.ts'
+import { ClosedError } from './errors.ts'
+import type { EngineIterator, IterateOptions, PackedEntries } from './kv-engine.ts'
+import { isPromise, type MaybePromise } from './maybe-promise.ts'
 
 /** Batches grow by this factor, so that a short scan reads little more than it needs and a long one rarely seeks. */
 const batchGrowth = 4
@@ -22,16 +15,27 @@ const maxBatchBytes = KiB(256)
 
 const emptyBatch = new EntryBatch()
 
-export interface IteratorSource {
-  scan(request: ScanRequest, mayYield: boolean): MaybePromise<EntryBatch>
-  onClose(iterator: RocksdbIterator): void
+/** A range to read in one batch. */
+export interface ScanRequest {
+  readonly cf: ColumnFamily
+  /** Inclusive; empty is unbounded. */
+  readonly lower: Uint8Array
+  /** Exclusive; empty is unbounded. */
+  readonly upper: Uint8Array
+  readonly isReverse: boolean
+  readonly keysOnly: boolean
+  readonly maxCount: number
+  /** The entry that exceeds this size is still read. */
+  readonly maxBytes: number
 }
 
-/**
- * An iterator that reads in batches. The binding's iterators cannot seek or change direction, so each batch uses a new
- * one on the same snapshot.
- */
-export class RocksdbIterator implements EngineIterator {
+export interface IteratorSource {
+  scan(request: ScanRequest, mayYield: boolean): MaybePromise<EntryBatch>
+  onClose(iterator: BatchIterator): void
+}
+
+/** An iterator for an engine whose own cursors cannot seek or change direction. Each batch is a new scan of the same snapshot. */
+export class BatchIterator implements EngineIterator {
   readonly #source: IteratorSource
   readonly #cf: ColumnFamily
   readonly #lower: Uint8Array
