@@ -66,6 +66,8 @@ const batchCheck = is.arrayOf(keyChangeCheck)
 /** Range deletions and compactions proceed in steps of a few milliseconds. */
 const deletionStep = { isReverse: false, keysOnly: true, maxCount: 512, maxBytes: KiB(256) }
 const vacuumStepPageCount = 128
+/** Relative to `checkpointBytes`. */
+const maxKeptWalFactor = 4
 
 /**
  * Opens the engine in `options.path`, creating the database if it does not exist. SQLite runs on the calling thread, so a
@@ -90,6 +92,8 @@ class SqliteEngine implements KvEngine {
   readonly #context: ReadContext
   /** Commits and checkpoints run one at a time, in call order. */
   #lastTask: Promise<unknown> = Promise.resolve()
+  /** Writes settle in call order, although a commit does not wait for the syncs before it. */
+  #lastWrite = Promise.resolve()
   /** The calls that `close` waits for. */
   readonly #inFlight = new Set<Promise<void>>()
   #failure: Error | undefined
@@ -140,8 +144,11 @@ class SqliteEngine implements KvEngine {
       checkArgument('options', options, engineWriteOptionsCheck)
       for (const { key } of batch) assert(key.length > 0, 'key must not be empty')
       const [changes, { sync }] = [[...batch], options]
-      await this.#enqueue((tables) => changes.length > 0 && tables.commit(changes))
-      if (sync) await this.#sync()
+      const committed = this.#enqueue((tables) => changes.length > 0 && tables.commit(changes))
+      const done = sync ? committed.then(() => this.#sync()) : committed
+      this.#lastWrite = Promise.allSettled([this.#lastWrite, done]).then(() => {})
+      await this.#lastWrite
+      await done
     })
   }
 
@@ -229,7 +236,10 @@ class SqliteEngine implements KvEngine {
     const done = this.#lastTask.then(async () => {
       this.#checkNotPoisoned()
       try {
-        if (this.#database.walBytes >= this.#settings.checkpointBytes) await this.#database.checkpoint()
+        const fullness = this.#database.walBytes / this.#settings.checkpointBytes
+        // Overwriting the WAL is faster than extending it, but a huge batch must not keep its disk space.
+        if (fullness >= 1)
+          await (fullness < maxKeptWalFactor ? this.#database.checkpoint() : this.#database.truncateWal())
         return await task(this.#database.tables)
       } catch (cause) {
         throw this.#poison('write', cause)

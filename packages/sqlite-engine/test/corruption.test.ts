@@ -125,7 +125,8 @@ it('continues without the end of its WAL only after the loss has been accepted',
 
 it('does not mix the pages of an interrupted checkpoint with a damaged WAL', async () => {
   const { files, closedFiles, expected } = await crashedDatabase()
-  closedFiles['pages.db']!.copy(files['pages.db']!, 0, 0, 10 * pageBytes)
+  const [before, after] = [files['pages.db']!, closedFiles['pages.db']!]
+  files['pages.db'] = Buffer.concat([after.subarray(0, 10 * pageBytes), before.subarray(10 * pageBytes)], after.length)
   files[syncMarkerName] = encodeSyncMarker({ syncedNumber: 4, checkpointNumber: 4, isCheckpointing: true })
   expect(await isDetected(writeFiles(files), expected)).toBe(false)
   for (const bit of [0, 8 * files['pages.wal']!.length - 100]) {

@@ -40,9 +40,9 @@ it('tells an application once that it gets SQLite, and why', async () => {
 
 it('names what runs in the banner and in doctor', async () => {
   await using server = await NodeProcess.start({ command, flags: [...anyPorts, '--data-dir', dataDir] })
-  await server.stop('SIGTERM')
+  const { stdout } = await server.stop('SIGTERM')
   const lines = /engine +sqlite \(RocksDB cannot load: .*disabled for a test.*\n +file I\/O +n.*\n +kernels +s/
-  expect(server.output).toMatch(lines)
+  expect(stdout).toMatch(lines)
   expect(run('doctor')).toMatchObject({ status: 0, stdout: expect.stringMatching(lines) })
 })
 
