@@ -31,7 +31,7 @@ const engines: Record<string, (path: string) => Promise<KvEngine>> = {
   rocksdb: async (path) => (await import('@stratakv/rocksdb-engine')).openRocksdbEngine({ path }),
 }
 for (const [name, open] of Object.entries(engines)) {
-  it(`invalid calls leave the ${name} engine unchanged`, async () => {
+  it(`invalid calls leave the ${name} engine unchanged`, { tags: name === 'rocksdb' ? [name] : [] }, async () => {
     const engine = await open(await temporaryDirectory())
     const put = { type: 'put', cf: 'default', key, value: key } as const
     const remove = { type: 'delete', cf: 'default', key }

@@ -209,7 +209,8 @@ describe('with other threads and processes', { tags: 'long' }, () => {
     const directory = temporaryDirectory()
     const source = `import { open } from '${await bundledKv()}'; process.umask(2); await (await open('${directory}')).close()`
     await promisify(execFile)(process.execPath, ['--input-type=module', '-e', source])
-    for (const name of ['LOCK', 'kv/db', 'kv/db/LOCK', 'kv/db/STRATAKV-SYNCED', 'pd/LOCK'])
+    const engine = `kv/${readdirSync(join(directory, 'kv'))[0]}`
+    for (const name of ['LOCK', engine, `${engine}/LOCK`, `${engine}/STRATAKV-SYNCED`, 'pd/LOCK'])
       expect(statSync(join(directory, name)).mode & 0o020, name).toBe(0o020)
   })
 

@@ -1,6 +1,12 @@
 import { closeSync, fstatSync, openSync, readdirSync, readSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Database } from './database.ts'
+import type { NativeColumnFamily } from './binding.ts'
+
+interface Database {
+  readonly path: string
+  readonly handles: Readonly<Record<string, NativeColumnFamily>>
+  property(cf: 'meta', name: string): number
+}
 
 /** See db/blob/blob_log_format.h in RocksDB. The footer begins with the magic number. */
 const footerBytes = 32

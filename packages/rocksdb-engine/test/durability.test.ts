@@ -1,3 +1,4 @@
+// @module-tag rocksdb
 import { execFile, spawn, spawnSync } from 'node:child_process'
 import { cp, mkdtemp, readdir, readFile, rm, stat, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

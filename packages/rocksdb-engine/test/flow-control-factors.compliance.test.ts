@@ -1,3 +1,4 @@
+// @module-tag rocksdb
 // @module-tag slow
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// @module-tag rocksdb
 // @module-tag slow
 import fs from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'

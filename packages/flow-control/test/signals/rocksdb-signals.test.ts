@@ -1,13 +1,14 @@
+// @module-tag rocksdb
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { RocksDatabase } from '@harperfast/rocksdb-js'
 import { WriteThrottle } from '@stratakv/flow-control'
 import { rocksdbSignals } from '@stratakv/flow-control/rocksdb'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it, onTestFinished } from 'vitest'
 
 async function openFamilies(options: { maxWriteBufferNumber?: number } = {}) {
+  const { RocksDatabase } = await import('@harperfast/rocksdb-js')
   const path = await mkdtemp(join(tmpdir(), 'rocksdb-signals-'))
   const [main, users] = [RocksDatabase.open(path, options), RocksDatabase.open(path, { ...options, name: 'users' })]
   onTestFinished(async () => {

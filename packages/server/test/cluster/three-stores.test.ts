@@ -8,12 +8,14 @@ import { peerToMessage } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { dataKey } from '@stratakv/raftstore'
 import { type Config, StorageNode } from '@stratakv/server'
+import { findRocksdbFailure } from '@stratakv/server/internal'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from '../support/rpc-client.ts'
 import { bytes } from '../support/test-node.ts'
 
 /** Short intervals, so that what takes minutes in production takes seconds. */
 const fastConfig: Partial<Config> = {
+  'storage.engine': (await findRocksdbFailure()) ? 'sqlite' : 'rocksdb',
   'server.addr': '127.0.0.1:0',
   'server.status-addr': '',
   'embedded-pd.addr': '127.0.0.1:0',
