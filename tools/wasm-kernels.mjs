@@ -18,6 +18,13 @@ export const modules = [
     what: 'checksums and keys',
     flags: ['--enable', 'simd'],
   },
+  {
+    name: 'scalar-kernels',
+    entry: 'assembly/index.ts',
+    bytes: 'scalarKernelBytes',
+    what: 'checksums and keys, without SIMD',
+    flags: ['--disable', 'simd'],
+  },
   { name: 'lz4', entry: 'assembly/lz4.ts', bytes: 'lz4Bytes', what: 'LZ4', flags: ['--importMemory'] },
   { name: 'key-batches', entry: 'assembly/key-batches.ts', bytes: 'keyBatchBytes', what: 'batches of keys', flags: [] },
 ]

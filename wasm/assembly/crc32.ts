@@ -158,7 +158,9 @@ function flips(base: usize): v128 {
  * multiple with a smallest distance of 47 is slower for all lengths. A multiple with degree 159 and a smallest distance
  * of 85 is 10% faster at 64 KiB and above, but slower at 512 bytes.
  */
-export function crc32c(pointer: usize, length: u32, seed: u32): u32 {
+// @ts-ignore: a decorator of AssemblyScript.
+@inline
+function foldCrc32c(pointer: usize, length: u32, seed: u32): u32 {
   const end = pointer + length
   let register = ~seed
   while (pointer + minCrc32cFoldBytes <= end) {
@@ -183,4 +185,10 @@ export function crc32c(pointer: usize, length: u32, seed: u32): u32 {
     pointer += take + foldTailBytes
   }
   return ~slice32c(pointer, end, register)
+}
+
+/** The condition is a compile-time constant, so the scalar module has no SIMD instruction. */
+export function crc32c(pointer: usize, length: u32, seed: u32): u32 {
+  if (ASC_FEATURE_SIMD) return foldCrc32c(pointer, length, seed)
+  return ~slice32c(pointer, pointer + length, ~seed)
 }

@@ -1,4 +1,5 @@
 import { kernelBytes } from './gen/kernels.ts'
+import { scalarKernelBytes } from './gen/scalar-kernels.ts'
 import { webAssembly } from './web-assembly.ts'
 
 /** A build of the kernels. All builds give the same results, and differ only in the speed of CRC-32C. */
@@ -12,4 +13,8 @@ export interface KernelVariant {
 export function kernelVariant(): KernelVariant {
   if (webAssembly().validate(kernelBytes())) return { name: 'simd', fallbackReason: undefined }
   return { name: 'scalar', fallbackReason: 'this CPU or runtime has no WebAssembly SIMD, which needs SSE4.1 on x64' }
+}
+
+export function supportedKernelBytes(): Uint8Array<ArrayBuffer> {
+  return kernelVariant().name === 'simd' ? kernelBytes() : scalarKernelBytes()
 }

@@ -1,7 +1,7 @@
 import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import { KernelMemoryError, MemcomparableError } from './errors.ts'
-import { kernelBytes } from './gen/kernels.ts'
 import { lz4Bytes } from './gen/lz4.ts'
+import { supportedKernelBytes } from './kernel-variant.ts'
 import { trackLinearMemory } from './linear-memories.ts'
 import { assertAcceleration, checkPlausibleLength, lz4CompressBound } from './lz4-block.ts'
 import { decompressOrThrow, instantiateLz4, type Lz4Kernels } from './lz4-kernels.ts'
@@ -118,14 +118,14 @@ const kernelsOptionsCheck = is.options<KernelsOptions>({ maxMemoryBytes: is.nonN
 export function createKernels(options: KernelsOptions = {}): Kernels {
   checkArgument('options', options, kernelsOptionsCheck)
   const { Module } = webAssembly()
-  return instantiate(new Module(kernelBytes()), () => new Module(lz4Bytes()), options)
+  return instantiate(new Module(supportedKernelBytes()), () => new Module(lz4Bytes()), options)
 }
 
 /** Same as {@link createKernels}, but compiles off the main thread. */
 export async function loadKernels(options: KernelsOptions = {}): Promise<Kernels> {
   checkArgument('options', options, kernelsOptionsCheck)
   const [module, lz4Module] = await Promise.all([
-    webAssembly().compile(kernelBytes()),
+    webAssembly().compile(supportedKernelBytes()),
     webAssembly().compile(lz4Bytes()),
   ])
   return instantiate(module, () => lz4Module, options)

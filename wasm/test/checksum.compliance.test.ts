@@ -1,7 +1,8 @@
 // @module-tag slow
 import { checksumCompliance } from '@stratakv/core/compliance'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { createChecksum, createKernels, createReferenceChecksum, loadKernels } from '../src/index.ts'
+import { webAssembly } from '../src/web-assembly.ts'
 
 describe('reference implementation', () =>
   checksumCompliance({ describe, it, expect }, { create: createReferenceChecksum }))
@@ -10,6 +11,13 @@ describe('kernels', () => checksumCompliance({ describe, it, expect }, { create:
 
 describe('kernels compiled off the main thread', () =>
   checksumCompliance({ describe, it, expect }, { create: () => loadKernels() }))
+
+function createScalarKernels() {
+  using _validate = vi.spyOn(webAssembly(), 'validate').mockReturnValue(false)
+  return createKernels()
+}
+
+describe('scalar kernels', () => checksumCompliance({ describe, it, expect }, { create: createScalarKernels }))
 
 describe('createChecksum', () => checksumCompliance({ describe, it, expect }, { create: createChecksum }))
 
