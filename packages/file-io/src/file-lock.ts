@@ -1,12 +1,10 @@
 import { close, constants, fstat, ftruncate, open, write } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
-import { createRequire } from 'node:module'
 import { dirname, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { FileIoError, type FileLock, FileLockedError } from '@stratakv/core'
-import '../addon-files.cjs'
-import { tryLockOnDeno } from './deno-lock.ts'
 import { getErrno, toFileError } from './errno.ts'
+import { loadTryLock } from './lock-addon.ts'
 
 // Uses raw file descriptors instead of FileHandles, because Node closes a FileHandle when it is garbage collected,
 // which would release the lock.
@@ -26,12 +24,12 @@ const fdOps = {
  * new file of the same name. The file contains the holder's process id, which is used only in error messages.
  */
 export async function lockFile(path: string): Promise<Required<FileLock>> {
-  const { tryLock } = loadAddon(path)
+  const tryLock = loadTryLock(path)
   const fd = await fdOps.open(path, constants.O_RDWR | constants.O_CREAT)
   const absolutePath = resolve(path)
   let inode: bigint
   try {
-    if (!tryLock(fd)) throw new FileLockedError(path, await readHolder(path))
+    if (!tryLock(fd, 'exclusive')) throw new FileLockedError(path, await readHolder(path))
     inode = (await fdOps.stat(fd, { bigint: true })).ino
     await fdOps.truncate(fd, 0)
     // A full disk must not keep out those who only read, or who would free space.
@@ -40,8 +38,7 @@ export async function lockFile(path: string): Promise<Required<FileLock>> {
     })
   } catch (error) {
     await fdOps.close(fd)
-    // Windows reports a held lock as an error.
-    throw getErrno(error) === 'EBUSY' ? new FileLockedError(path, undefined, { cause: error }) : error
+    throw error
   }
   let releasing: Promise<void> | undefined
   return {
@@ -64,36 +61,18 @@ export async function lockFile(path: string): Promise<Required<FileLock>> {
 
 /** Keeps {@link lockFile} out until it is released, without writing to the file. @throws FileLockedError, FileIoError */
 export async function lockFileShared(path: string): Promise<FileLock> {
-  const { tryLock } = loadAddon(path)
+  const tryLock = loadTryLock(path)
   const fd = await fdOps
     .open(path, constants.O_RDONLY)
     .catch((error) => Promise.reject(toFileError(error, path, 'lock')))
   let releasing: Promise<void> | undefined
   const release = () => (releasing ??= fdOps.close(fd))
   try {
-    if (tryLock(fd, { shared: true })) return { release }
+    if (tryLock(fd, 'shared')) return { release }
     throw new FileLockedError(path, await readHolder(path))
   } catch (error) {
     await release()
     throw toFileError(error, path, 'lock')
-  }
-}
-
-/**
- * Loads the addon on first use, so that bundlers leave it out and applications that never lock a file run without it.
- */
-function loadAddon(path: string): { tryLock(fd: number, options?: { shared: boolean }): boolean } {
-  if (process.versions.deno !== undefined) return { tryLock: (fd, options) => tryLockOnDeno(path, fd, options?.shared) }
-  try {
-    // The version is pinned because 1.6.0 crashes on Node 20.
-    // A bundle in CommonJS format has `__filename` instead of `import.meta`.
-    const require = createRequire(import.meta.url ?? __filename)
-    return require('fs-native-extensions')
-  } catch (cause) {
-    const error = new FileIoError(path, 'lock', 'ENOTSUP', { cause })
-    error.message +=
-      '; cannot load the package fs-native-extensions: install it, and run on Linux with glibc, macOS or Windows'
-    throw error
   }
 }
 

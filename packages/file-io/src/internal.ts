@@ -3,4 +3,5 @@
 export { watchDisks } from './disk-watchdog.ts'
 export { getErrno, toFileError } from './errno.ts'
 export { lockFileShared } from './file-lock.ts'
+export { renameWithRetry } from './rename.ts'
 export { verifyFileSystem } from './verify-file-system.ts'

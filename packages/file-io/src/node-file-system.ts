@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { constants, type Dirent } from 'node:fs'
-import { link, mkdir, open, readdir, rename, rm, stat, statfs, unlink } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { link, mkdir, open, readdir, rm, stat, statfs, unlink } from 'node:fs/promises'
+import { dirname, join, sep } from 'node:path'
 import {
   type DirectoryEntry,
   type DiskSpace,
@@ -17,6 +17,7 @@ import { checkArgument, is, openModeCheck } from '@stratakv/core/internal'
 import { getErrno, toFileError } from './errno.ts'
 import { lockFile } from './file-lock.ts'
 import { NodeFile } from './node-file.ts'
+import { renameWithRetry } from './rename.ts'
 
 const openFlags: Readonly<Record<OpenMode, number>> = {
   read: constants.O_RDONLY,
@@ -86,7 +87,9 @@ class NodeFileSystem implements FileSystem {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    return withFileErrors(from, 'rename', () => this.#withErrorPath('rename', from, to, () => rename(from, to)))
+    return withFileErrors(from, 'rename', () =>
+      this.#withErrorPath('rename', from, to, () => renameWithRetry(from, to)),
+    )
   }
 
   async link(existing: string, path: string): Promise<void> {
@@ -141,7 +144,7 @@ class NodeFileSystem implements FileSystem {
 
   async lock(path: string): Promise<FileLock> {
     const lock = await withFileErrors(path, 'lock', () => lockFile(path))
-    this.#locks.set(lock, `${dirname(path)}/`)
+    this.#locks.set(lock, toPrefix(dirname(path)))
     const release = () => {
       this.#locks.delete(lock)
       return lock.release()
@@ -150,7 +153,7 @@ class NodeFileSystem implements FileSystem {
   }
 
   async #verifyLocks(path: string): Promise<void> {
-    for (const [lock, directory] of this.#locks) if (`${path}/`.startsWith(directory)) await lock.verify()
+    for (const [lock, directory] of this.#locks) if (toPrefix(path).startsWith(directory)) await lock.verify()
   }
 
   async diskSpace(path: string): Promise<DiskSpace> {
@@ -160,6 +163,11 @@ class NodeFileSystem implements FileSystem {
       return { capacityBytes: stats.blocks * stats.bsize, availableBytes: stats.bavail * stats.bsize }
     })
   }
+}
+
+/** On Windows, a path may have either separator. */
+function toPrefix(path: string): string {
+  return `${path}/`.replaceAll(sep, '/')
 }
 
 async function withFileErrors<T>(path: string, operation: string, body: () => Promise<T>): Promise<T> {

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -36,7 +36,7 @@ function startHolder(path: string, what: 'stay' | 'leave', wrapper: readonly str
 }
 
 async function untilLocked(child: ChildProcess): Promise<void> {
-  const [said] = await once(child.stdout!, 'data')
+  const [said] = await Promise.race([once(child.stdout!, 'data'), once(child, 'close')])
   expect(String(said)).toBe('locked\n')
 }
 
@@ -64,6 +64,20 @@ describe('the lock between processes', () => {
     await untilLocked(startHolder(path, 'stay', ['unshare', '-rn']))
     await expect(createNodeFileSystem().lock(path)).rejects.toBeInstanceOf(FileLockedError)
   })
+
+  it.runIf(process.platform === 'linux')(
+    'excludes a process on Alpine, where the addon’s loader finds no binary',
+    async () => {
+      const [path, preload] = [join(directory, 'LOCK'), join(directory, 'alpine.cjs')]
+      await writeFile(
+        preload,
+        `const fs = require('node:fs'), { existsSync } = fs
+      fs.existsSync = (path) => path === '/etc/alpine-release' || existsSync(path)`,
+      )
+      await untilLocked(startHolder(path, 'stay', ['env', `NODE_OPTIONS=--require "${preload}"`]))
+      await expect(createNodeFileSystem().lock(path)).rejects.toBeInstanceOf(FileLockedError)
+    },
+  )
 
   it('does not keep its process alive', async () => {
     const child = startHolder(join(directory, 'LOCK'), 'leave')
