@@ -1,6 +1,7 @@
-import { open, readFile, rename, stat } from 'node:fs/promises'
+import { open, readFile, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { errorMessage } from '@stratakv/core/internal'
+import { createNodeFileSystem } from '@stratakv/file-io'
 import { ConfigError } from './config-error.ts'
 import { type ConfigSchema, nestTables, readToml } from './config-schema.ts'
 import { configFileError } from './errors.ts'
@@ -44,11 +45,7 @@ async function replaceFile(path: string, text: string): Promise<void> {
   } finally {
     await file.close()
   }
-  await rename(tempPath, path)
-  const directory = await open(dirname(path))
-  try {
-    await directory.sync()
-  } finally {
-    await directory.close()
-  }
+  const fs = createNodeFileSystem()
+  await fs.rename(tempPath, path)
+  await fs.syncDirectory(dirname(path))
 }

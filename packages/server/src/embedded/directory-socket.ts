@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { lstatSync, rmSync } from 'node:fs'
-import { lstat, mkdtemp, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
+import { lstatSync, unlinkSync } from 'node:fs'
+import { lstat, mkdtemp, readFile, rm, symlink, unlink, writeFile } from 'node:fs/promises'
 import { connect, createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Clock } from '@stratakv/core'
+import { renameWithRetry } from '@stratakv/file-io/internal'
 import { socketFileName } from '../data-directory/data-directory.ts'
 import type { Settings } from './settings.ts'
 
@@ -82,11 +83,13 @@ export async function listenInDirectory(directory: string): Promise<DirectoryLis
   // Closing a server deletes the path on which it listened, even if that has since become another owner's.
   const newName = `${socketFileName}.new`
   const newFile = join(directory, newName)
-  await rm(newFile, { force: true })
+  await unlink(newFile).catch((error) => {
+    if (error.code !== 'ENOENT') throw error
+  })
   if (process.platform === 'win32') await writeFile(newFile, `\\\\.\\pipe\\stratakv-${randomUUID()}`)
   // Without `exclusive`, a worker of node:cluster would ask the primary process to listen.
   await withSocketPath(directory, newName, (path) => once(server.listen({ path, exclusive: true }), 'listening'))
-  const { ino } = await rename(newFile, file)
+  const { ino } = await renameWithRetry(newFile, file)
     .then(() => lstat(file, { bigint: true }))
     .catch((error) => {
       server.close()
@@ -95,7 +98,9 @@ export async function listenInDirectory(directory: string): Promise<DirectoryLis
   const removeFile = () => {
     removers.delete(removeFile)
     try {
-      if (lstatSync(file, { bigint: true }).ino === ino) rmSync(file)
+      // Not `rmSync`, and with `bigint`: Node's `realpathSync` stops following symbolic links if the last plain `stat`
+      // of the process found a socket, which breaks the application's next import in pnpm's layout.
+      if (lstatSync(file, { bigint: true }).ino === ino) unlinkSync(file)
     } catch {
       // The next owner replaces it.
     }
@@ -141,13 +146,18 @@ export function connectToOwner(directory: string, kind: keyof typeof connectionK
     const socket = connect(path)
     if (clock.keepAlive !== undefined) socket.unref()
     await once(socket, 'connect')
-    socket.on('error', () => socket.destroy()).write(connectionKinds[kind])
+    socket.on('error', () => socket.destroy())
+    // Node aborts if HTTP/2 takes over a socket with a write in flight, and a named pipe never completes one at once.
+    await new Promise<void>((resolve, reject) =>
+      socket.write(connectionKinds[kind], (error) => (error ? reject(error) : resolve())),
+    )
     return socket
   })
 }
 
 /** Resolves to `undefined` if the connection closes first. @throws SyntaxError */
 export async function readGreeting(socket: Socket): Promise<Greeting | undefined> {
+  if (socket.destroyed) return undefined
   const line = await new Promise<string | undefined>((resolve) => {
     let text = ''
     socket.setEncoding('utf8').once('close', () => resolve(undefined))
