@@ -1,6 +1,6 @@
 // Maps each line of a bundle to its source line, so that profiles can show source locations. A full source map has an
 // entry per token and takes about 100 ms and a lot of memory to load, which is too expensive for a running node.
-import { join, relative } from 'node:path'
+import { join, relative, sep } from 'node:path'
 
 const digits = new Map(
   [...'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'].map((digit, value) => [digit, value]),
@@ -30,7 +30,7 @@ export function buildLineTable(mapText, directory) {
       if (segmentIndex <= 1 && line < 0xffff) table[bundleLine] = source * 0x10000 + line + 1
     }
   }
-  const names = sources.map((name) => relative('.', join(directory, name)))
+  const names = sources.map((name) => relative('.', join(directory, name)).replaceAll(sep, '/'))
   return Buffer.concat([Buffer.from(`${JSON.stringify(names)}\n`), Buffer.from(table.buffer)])
 }
 

@@ -230,6 +230,9 @@ export function fileError(errno: string, path: string, operation: string, option
 
 /** Returns the directory that contains `path`, for use with `syncDirectory`. Returns `.` for a bare file name. */
 export function parentDirectory(path: string): string {
-  const slash = path.lastIndexOf('/')
+  const isWindows = globalThis.process?.platform === 'win32'
+  const slash = Math.max(path.lastIndexOf('/'), isWindows ? path.lastIndexOf('\\') : -1)
+  // Without its separator, `C:` would mean the current directory of that drive.
+  if (isWindows && slash === 2 && path[1] === ':') return path.slice(0, 3)
   return slash < 0 ? '.' : slash === 0 ? '/' : path.slice(0, slash)
 }

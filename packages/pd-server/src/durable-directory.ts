@@ -7,7 +7,11 @@ import { parentDirectory } from '@stratakv/core/internal'
  */
 export async function createDurableDirectory(fs: FileSystem, directory: string): Promise<void> {
   const missing: string[] = []
-  for (let path = directory; path !== '.' && (await fs.stat(path)) === undefined; path = parentDirectory(path))
+  for (
+    let path = directory;
+    path !== parentDirectory(path) && (await fs.stat(path)) === undefined;
+    path = parentDirectory(path)
+  )
     missing.push(path)
   await fs.createDirectory(directory)
   for (const path of missing.reverse()) await fs.syncDirectory(parentDirectory(path))

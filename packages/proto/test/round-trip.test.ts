@@ -1,6 +1,8 @@
 // @module-tag low-risk
 /** @module-tag tools */
+
 import { readdirSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { type MessageDefinition, ProtoDecodeError } from '@stratakv/proto'
 import fc from 'fast-check'
 import Long from 'long'
@@ -47,7 +49,7 @@ describe('every message', () => {
     // Without it protobufjs reads 64-bit integers as doubles.
     protobuf.util.Long = Long
     protobuf.configure()
-    const protoDirectory = new URL('../proto/', import.meta.url).pathname
+    const protoDirectory = fileURLToPath(new URL('../proto/', import.meta.url))
     peer = new protobuf.Root()
     peer.resolvePath = (_origin, target) => (target.startsWith('/') ? target : protoDirectory + target)
     await peer.load(readdirSync(protoDirectory), { keepCase: true })

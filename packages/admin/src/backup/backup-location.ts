@@ -1,4 +1,4 @@
-import { isAbsolute, join, posix, relative, resolve } from 'node:path'
+import { isAbsolute, join, posix, relative, resolve, sep } from 'node:path'
 import { type Clock, type FileSystem, InvalidArgumentError, type Random } from '@stratakv/core'
 import { isS3, type ObjectStorage, writeWholeFile } from './backup-storage.ts'
 import { type S3Options, S3Storage } from './s3-storage.ts'
@@ -70,7 +70,7 @@ function toS3Options(parameters: ReadonlyMap<string, string>): S3Options {
 
 /** How the backup in `directory` refers to `target`: by a relative path if possible, so that both can move together. */
 export function referenceTo(directory: string, target: string): string {
-  if (!isS3(directory) && !isS3(target)) return relative(directory, target)
+  if (!isS3(directory) && !isS3(target)) return relative(directory, target).replaceAll(sep, '/')
   if (!isS3(target)) return resolve(target)
   const isSameBucket = isS3(directory) && directory.split('/')[2] === target.split('/')[2]
   return isSameBucket ? posix.relative(withoutScheme(directory), withoutScheme(target)) : target

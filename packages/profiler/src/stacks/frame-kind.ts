@@ -48,8 +48,9 @@ export function toFunctionInfo(frame: Pick<Frame, 'name' | 'file'>): FunctionInf
   }
   if (file === '') return { name: nativeNames[name] ?? name, file, kind: 'native' }
   if (file.startsWith('node:')) return { name, file, kind: 'node' }
-  const packagesOffset = file.lastIndexOf(packagesDirectory)
+  const path = file.replaceAll('\\', '/')
+  const packagesOffset = path.lastIndexOf(packagesDirectory)
   // The installation path is irrelevant and differs between nodes.
-  if (packagesOffset >= 0) return { name, file: file.slice(packagesOffset + packagesDirectory.length), kind: 'package' }
+  if (packagesOffset >= 0) return { name, file: path.slice(packagesOffset + packagesDirectory.length), kind: 'package' }
   return { name, file, kind: 'source' }
 }

@@ -1,5 +1,5 @@
 import { FileExistsError, FileIoError, type FileLock, RaftLogCorruptionError } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, is, parentDirectory } from '@stratakv/core/internal'
 import { batchSignature } from '../format/batch-writer.ts'
 import { encodeFileHeader, type FormatVersion, formatVersionCheck } from '../format/file-header.ts'
 import { logFileName } from '../format/file-name.ts'
@@ -10,7 +10,7 @@ import { decodeGroupMarkerItem, ItemList } from './item-list.ts'
 import { LogDigest, unwrapEntries } from './log-digest.ts'
 import { LogFileScan } from './log-file-scan.ts'
 import { LogFileWriter } from './log-file-writer.ts'
-import { dirName, type LogFile, listLog } from './log-listing.ts'
+import { type LogFile, listLog } from './log-listing.ts'
 import {
   createToolContext,
   type LogToolContext,
@@ -69,7 +69,7 @@ export async function convertLog(deps: LogToolDeps, options: ConvertOptions): Pr
   const locks: FileLock[] = []
   try {
     const { files } = await listLog(context.fs, options.paths)
-    for (const directory of new Set(files.map(({ path }) => dirName(path)))) {
+    for (const directory of new Set(files.map(({ path }) => parentDirectory(path)))) {
       try {
         // An engine creates the lock file, so a directory without one is not in use.
         if ((await context.fs.stat(`${directory}/LOCK`)) !== undefined)
@@ -119,7 +119,7 @@ async function convertLocked(context: LogToolContext, options: ConvertOptions): 
     await converter.verify(file, { ...file, path }, verifyProgress)
   }
   await fs.rename(tempDirectory, target)
-  await fs.syncDirectory(dirName(target))
+  await fs.syncDirectory(parentDirectory(target))
   return { fileCount: files.length, batchCount, bytes, skippedCount }
 }
 

@@ -58,13 +58,7 @@ async function findLogFiles(fs: FileSystem, path: string): Promise<LogFile[]> {
 
 /** The name of a file without its directory. */
 function baseName(path: string): string {
-  return path.slice(path.lastIndexOf('/') + 1)
-}
-
-/** The directory that holds a file. */
-export function dirName(path: string): string {
-  const end = path.lastIndexOf('/')
-  return end < 0 ? '.' : path.slice(0, Math.max(end, 1))
+  return path.split(/[/\\]/).at(-1)!
 }
 
 /**

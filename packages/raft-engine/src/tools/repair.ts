@@ -1,5 +1,5 @@
 import type { FileLock, FileSystem, LogIndex } from '@stratakv/core'
-import { assert, checkArgument, is } from '@stratakv/core/internal'
+import { assert, checkArgument, is, parentDirectory } from '@stratakv/core/internal'
 import { encodeFileHeader } from '../format/file-header.ts'
 import { RaftEngineError } from '../raft-engine-error.ts'
 import { BatchRewriter } from './batch-rewriter.ts'
@@ -7,7 +7,6 @@ import { ItemList, type LogItem } from './item-list.ts'
 import { unwrapEntries } from './log-digest.ts'
 import { LogFileScan, type ScannedBatch } from './log-file-scan.ts'
 import { LogFileWriter } from './log-file-writer.ts'
-import { dirName } from './log-listing.ts'
 import { type FileRepair, type RepairAction, type RepairPlan, repairPlanCheck } from './repair-plan.ts'
 import {
   createToolContext,
@@ -60,7 +59,7 @@ export async function applyRepair(
   const context = createToolContext(deps)
   const { fs } = context
   const affectedFiles = [...plan.files.map(({ file }) => file), ...plan.quarantined]
-  const directories = [...new Set(affectedFiles.map(({ path }) => dirName(path)))]
+  const directories = [...new Set(affectedFiles.map(({ path }) => parentDirectory(path)))]
   const locks: FileLock[] = []
   try {
     for (const directory of directories) locks.push(await fs.lock(`${directory}/LOCK`))
@@ -188,22 +187,22 @@ async function swapFiles(fs: FileSystem, { files, quarantined }: RepairPlan): Pr
       const { path } = file
       const backup = await findUnusedName(fs, `${path}.bak`)
       await backUp(fs, path, backup)
-      await fs.syncDirectory(dirName(path))
+      await fs.syncDirectory(parentDirectory(path))
       await fs.rename(tempPath(path), path)
       changed.push({ path, backup })
-      await fs.syncDirectory(dirName(path))
+      await fs.syncDirectory(parentDirectory(path))
     }
     for (const { path } of quarantined) {
       const backup = await findUnusedName(fs, `${path}.bak`)
       await fs.rename(path, backup)
       changed.push({ path, backup })
-      await fs.syncDirectory(dirName(path))
+      await fs.syncDirectory(parentDirectory(path))
     }
     return changed
   } catch (error) {
     for (const { path, backup } of changed.toReversed()) {
       await fs.rename(backup, path)
-      await fs.syncDirectory(dirName(path))
+      await fs.syncDirectory(parentDirectory(path))
     }
     throw error
   }
