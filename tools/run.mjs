@@ -10,7 +10,10 @@ const isWindows = process.platform === 'win32'
 
 /** Ends this process with the exit code of the command, unless that is 0. */
 function run(command, args, cwd) {
-  const { status, error } = spawnSync(command, args, { cwd, stdio: 'inherit', shell: isWindows })
+  // On Windows the commands of packages are batch files, which need a shell, and Node does not quote for it.
+  const shell = isWindows && command !== process.execPath
+  const quote = (word) => (shell && /[\s&()^]/.test(word) ? `"${word}"` : word)
+  const { status, error } = spawnSync(quote(command), args.map(quote), { cwd, stdio: 'inherit', shell })
   if (error) throw error
   if (status !== 0) process.exit(status ?? 1)
 }

@@ -1,8 +1,9 @@
-import { mkdir, open, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises'
+import { mkdir, open, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { resolve, sep } from 'node:path'
 import { type FileLock, type Logger, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
+import { renameWithRetry } from '@stratakv/file-io/internal'
 import { type Config, productVersion } from '@stratakv/server'
 import {
   dataDirectoryIncompleteError,
@@ -141,7 +142,7 @@ export class MachineDirectory {
     this.#state = { ...this.#state, ...changes }
     const path = `${this.path}/${stateFileName}`
     await writeFile(`${path}.new`, `${JSON.stringify(this.#state)}\n`, { flush: true })
-    await rename(`${path}.new`, path)
+    await renameWithRetry(`${path}.new`, path)
     await syncDirectory(this.path)
   }
 
@@ -151,7 +152,7 @@ export class MachineDirectory {
    */
   async discard(number: number, store: { readonly storeId: number; readonly replicaCount: number }): Promise<void> {
     const path = storeDirectory(this.path, number)
-    await rename(path, store.replicaCount === 0 ? `${path}.deleting` : `${path}.removing-${store.storeId}`)
+    await renameWithRetry(path, store.replicaCount === 0 ? `${path}.deleting` : `${path}.removing-${store.storeId}`)
     await syncDirectory(this.path)
     await this.#finishDiscards()
   }
@@ -224,7 +225,7 @@ export class MachineDirectory {
     const move = async (from: string, names: readonly string[], to: string) => {
       if (names.length === 0) return
       await mkdir(to, { recursive: true })
-      for (const name of names) await rename(`${from}/${name}`, `${to}/${name}`)
+      for (const name of names) await renameWithRetry(`${from}/${name}`, `${to}/${name}`)
       for (const path of [to, from]) await syncDirectory(path)
     }
     const target = `${this.path}/${newFirstStore}`
@@ -245,7 +246,7 @@ export class MachineDirectory {
       const logFiles = (await list(this.#logPath)).filter((name) => /\.(raftlog|rewrite)/.test(name))
       await move(this.#logPath, logFiles, storeDirectory(this.#logPath, 1))
     }
-    await rename(target, storeDirectory(this.path, 1))
+    await renameWithRetry(target, storeDirectory(this.path, 1))
     await syncDirectory(this.path)
   }
 
@@ -259,7 +260,7 @@ export class MachineDirectory {
       for (let copy = 2; taken.includes(keptName); copy++) keptName = `${store}.removed-${keptId}.${copy}`
       const discard = async (parent: string, entry: string) => {
         if (keptId === undefined) await rm(`${parent}/${entry}`, { recursive: true })
-        else await rename(`${parent}/${entry}`, `${parent}/${keptName}`)
+        else await renameWithRetry(`${parent}/${entry}`, `${parent}/${keptName}`)
         await syncDirectory(parent)
       }
       if (this.#logPath !== '' && (await list(this.#logPath)).includes(store)) await discard(this.#logPath, store)

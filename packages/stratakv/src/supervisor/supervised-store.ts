@@ -97,7 +97,7 @@ export class SupervisedStore {
   async stop(): Promise<Error | undefined> {
     const child = this.#child
     // A second SIGTERM would end the shutdown at once.
-    if (!this.#stopping.signal.aborted) child?.kill('SIGTERM')
+    if (!this.#stopping.signal.aborted && child !== undefined) requestStop(child)
     this.#stopping.abort()
     const timer = this.#deps.clock.after(this.#options.maxStopMs, () => {
       this.#deps.logger.error('killing a store process that does not shut down', { store: this.name })
@@ -142,7 +142,11 @@ export class SupervisedStore {
     // `detached` puts the child in its own process group, so that Ctrl-C reaches only this process, which then stops
     // the child. If this process dies, the `ipc` channel closes and the child exits.
     const args = [...nodeArgs, process.argv[1]!, 'server', '--supervised', '--config', '-', ...flags]
-    const child = spawn(process.execPath, args, { stdio: ['pipe', 'inherit', 'inherit', 'ipc'], detached: true })
+    // On Windows, a detached process cannot write to its parent's console.
+    const output = process.platform === 'win32' ? 'pipe' : 'inherit'
+    const child = spawn(process.execPath, args, { stdio: ['pipe', output, output, 'ipc'], detached: true })
+    child.stdout?.on('data', (chunk) => process.stdout.write(chunk))
+    child.stderr?.on('data', (chunk) => process.stderr.write(chunk))
     this.#child = child
     // A hung process would not notice that the channel has closed.
     const kill = () => child.kill('SIGKILL')
@@ -172,11 +176,23 @@ export class SupervisedStore {
   }
 }
 
+const stopMessage = 'stop'
+
+/** On Windows, every signal kills a process at once, so a message stands in for SIGTERM. */
+function requestStop(child: ChildProcess): void {
+  if (process.platform === 'win32') child.send(stopMessage, (error) => error && child.kill('SIGTERM'))
+  else child.kill('SIGTERM')
+}
+
 /** Makes a store process exit with its supervisor. An abrupt exit loses no data, and frees the locks for a restart. */
 export function exitWithSupervisor(): void {
   const exit = () => process.kill(process.pid, 'SIGKILL')
   if (process.connected === false) exit()
   process.once('disconnect', exit)
+  process.on('message', (message) => {
+    // A process without a handler has opened nothing yet.
+    if (message === stopMessage && !process.emit('SIGTERM', 'SIGTERM')) process.exit(0)
+  })
   // Do not let the IPC channel keep the process alive.
   process.channel?.unref()
 }
