@@ -4,9 +4,7 @@ exports.resolve = () => {
     require.resolve('@harperfast/rocksdb-js-darwin-arm64')
     require.resolve('@harperfast/rocksdb-js-darwin-x64')
     require.resolve('@harperfast/rocksdb-js-linux-arm64-glibc')
-    require.resolve('@harperfast/rocksdb-js-linux-arm64-musl')
     require.resolve('@harperfast/rocksdb-js-linux-x64-glibc')
-    require.resolve('@harperfast/rocksdb-js-linux-x64-musl')
     require.resolve('@harperfast/rocksdb-js-win32-arm64')
     require.resolve('@harperfast/rocksdb-js-win32-x64')
   } catch {}

@@ -2,6 +2,7 @@ import { createRequire } from 'node:module'
 import { isMainThread } from 'node:worker_threads'
 import type { Store } from '@harperfast/rocksdb-js'
 import '../addon-files.cjs'
+import { binaryPackage } from './binary-support.ts'
 import { RocksdbUnavailableError } from './rocksdb-errors.ts'
 
 /*
@@ -60,36 +61,22 @@ let closesOnExit = false
 /**
  * Loads the addon on first use, so that this package can be imported on platforms without a binary.
  *
- * The package's JavaScript layer is not loaded. Its CommonJS and ES modules both patch the native classes, so the second
- * one throws, and the application may import either.
+ * Only the binaries are dependencies. The package with the JavaScript layer would make yarn fail on Node 20, and pnpm
+ * over an install script.
  *
  * @throws RocksdbUnavailableError
  */
 export function loadBinding(): LoadedBinding {
-  let cause: unknown
-  for (const libc of process.platform === 'linux' ? ['-glibc', '-musl'] : ['']) {
-    try {
-      const { native, path } = loadAddon(`@harperfast/rocksdb-js-${process.platform}-${process.arch}${libc}`)
-      // RocksDB's threads must end before the process destroys its static objects.
-      if (isMainThread && !closesOnExit) process.prependListener('exit', () => native.shutdownOnExit())
-      closesOnExit = true
-      return { native, path }
-    } catch (error) {
-      cause ??= error
-    }
-  }
-  throw new RocksdbUnavailableError(cause)
-}
-
-function loadAddon(name: string): LoadedBinding {
-  // A bundle in CommonJS format has `__filename` instead of `import.meta`.
-  const require = createRequire(import.meta.url ?? __filename)
-  let path: string
   try {
-    // The binaries are dependencies of this package, which a traced build lacks.
-    path = createRequire(require.resolve('@harperfast/rocksdb-js')).resolve(name)
-  } catch {
-    path = require.resolve(name)
+    // A bundle in CommonJS format has `__filename` instead of `import.meta`.
+    const require = createRequire(import.meta.url ?? __filename)
+    const path = require.resolve(binaryPackage(process))
+    const native: Binding = require(path)
+    // RocksDB's threads must end before the process destroys its static objects.
+    if (isMainThread && !closesOnExit) process.prependListener('exit', () => native.shutdownOnExit())
+    closesOnExit = true
+    return { native, path }
+  } catch (cause) {
+    throw new RocksdbUnavailableError(cause)
   }
-  return { path, native: require(path) }
 }

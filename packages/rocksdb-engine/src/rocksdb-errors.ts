@@ -1,33 +1,20 @@
 import { FileIoError, FileLockedError, NoSpaceError, StrataError } from '@stratakv/core'
-import { createCorruptionError, errorMessage } from '@stratakv/core/internal'
-
-/** The version of `@harperfast/rocksdb-js` in `package.json`. */
-export const bindingVersion = '2.15.0'
-
-/** Says how to get the binary that npm skips on older versions of Node.js. */
-function installAdvice(): string {
-  const { platform, arch } = process
-  const binary = `@harperfast/rocksdb-js-${platform}-${arch}${platform === 'linux' ? '-glibc' : ''}@${bindingVersion}`
-  return `npm skips RocksDB's binary below Node.js 22.18: upgrade Node.js, or run "npm install ${binary}"`
-}
+import { createCorruptionError } from '@stratakv/core/internal'
+import { currentHost, explainLoadFailure } from './binary-support.ts'
 
 /** There is no RocksDB binary for this platform, or it failed to load. */
 export class RocksdbUnavailableError extends StrataError {
   readonly code = 'ROCKSDB_UNAVAILABLE'
   /** The OS and CPU architecture, as Node names them, e.g. `linux-x64`. */
   readonly platform: string
+  /** Why RocksDB cannot run, and the remedy if there is one, in one line. */
   readonly reason: string
   constructor(cause: unknown) {
     const platform = `${process.platform}-${process.arch}`
-    const detail = errorMessage(cause).split('\n')[0]
-    super(
-      `cannot load RocksDB on ${platform} with Node.js ${process.versions.node} (${detail}). ` +
-        `${installAdvice()}. ` +
-        'Linux needs glibc 2.34, or musl and the -musl package. A bundle needs @harperfast/rocksdb-js installed next to it',
-      { cause },
-    )
+    const reason = explainLoadFailure(cause, currentHost())
+    super(`cannot load RocksDB on ${platform} with Node.js ${process.versions.node}: ${reason}`, { cause })
+    this.reason = reason
     this.platform = platform
-    this.reason = detail!
   }
 }
 

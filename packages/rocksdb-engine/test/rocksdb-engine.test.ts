@@ -8,8 +8,8 @@ import { emptyBytes, isPromise, type KeyChange, type KvEngine, MiB, seededRandom
 import { BatchIterator, EntryBatch } from '@stratakv/core/internal'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { bindingVersion } from '../src/binary-support.ts'
 import { ReadPool } from '../src/read-pool.ts'
-import { bindingVersion } from '../src/rocksdb-errors.ts'
 
 let path: string
 let engine: KvEngine
@@ -174,7 +174,8 @@ describe('the read pool', () => {
 
 it('names the pinned version of the binding in its error', async () => {
   const { default: manifest } = await import('../package.json', { with: { type: 'json' } })
-  expect(manifest.dependencies['@harperfast/rocksdb-js']).toBe(bindingVersion)
+  const versions = [manifest.devDependencies['@harperfast/rocksdb-js'], ...Object.values(manifest.optionalDependencies)]
+  expect(new Set(versions)).toEqual(new Set([bindingVersion]))
 })
 
 it('applies a huge batch atomically, although the event loop runs meanwhile', async () => {

@@ -16,7 +16,7 @@ it('reports the platform and the install command if RocksDB has no binary for it
   const path = await mkdtemp(join(tmpdir(), 'rocksdb-unavailable-'))
   const loader = Module as unknown as Loader
   const load = loader._load
-  const cause = new Error('Cannot find addon')
+  const cause = Object.assign(new Error('Cannot find addon'), { code: 'MODULE_NOT_FOUND' })
   loader._load = (request, ...rest) => {
     if (request.endsWith('rocksdb-js.node')) throw cause
     return load.call(loader, request, ...rest)

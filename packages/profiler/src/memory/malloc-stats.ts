@@ -9,6 +9,12 @@ export interface MallocStats {
   readonly freeChunkCount: number
 }
 
+/** Koffi's binary is used without the package `koffi`, whose install script makes `pnpm add` fail. */
+interface Koffi {
+  struct(fields: Record<string, string>): object
+  load(library: string): { func<Result>(name: string, result: object, parameters: []): () => Result }
+}
+
 /** The fields of `struct mallinfo2`, in order. See mallinfo(3). */
 const fields = [
   'arena',
@@ -25,14 +31,14 @@ const fields = [
 
 /**
  * Returns a function that calls `mallinfo2`, for which Node has no API. Returns `undefined` without glibc 2.33 or
- * later, or without the optional package `koffi`. Loading that package takes about 10 ms.
+ * later, or without Koffi's optional binary. Loading that takes about 10 ms.
  */
 export function openMallocStats(): (() => MallocStats) | undefined {
   if (process.platform !== 'linux') return undefined
   let mallinfo: () => Record<(typeof fields)[number], number>
   try {
     // A bundle in CommonJS format has `__filename` instead of `import.meta`.
-    const koffi: typeof import('koffi') = createRequire(import.meta.url ?? __filename)('koffi')
+    const koffi: Koffi = createRequire(import.meta.url ?? __filename)(`@koromix/koffi-linux-${process.arch}`)
     const result = koffi.struct(Object.fromEntries(fields.map((name) => [name, 'size_t'])))
     mallinfo = koffi.load('libc.so.6').func('mallinfo2', result, [])
   } catch {

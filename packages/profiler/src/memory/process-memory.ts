@@ -13,7 +13,7 @@ export interface ProcessMemory {
   readonly heapUsedBytes: number
   /** The ArrayBuffers of the calling thread, including garbage. */
   readonly arrayBufferBytes: number
-  /** Known only with glibc and the optional package `koffi`. */
+  /** Known only with glibc and Koffi's optional binary. */
   readonly malloc: { readonly usedBytes: number; readonly freeBytes: number } | undefined
 }
 
