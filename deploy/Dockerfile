@@ -1,8 +1,15 @@
 # In the root of the repository: docker build -f deploy/Dockerfile -t stratakv:local .
+FROM rust:1.95-slim-bookworm AS native
+WORKDIR /src
+COPY packages/file-io-native/native .
+RUN cargo build --release --locked
+
 FROM node:22-bookworm-slim AS build
 WORKDIR /src
 COPY . .
 RUN npm ci --ignore-scripts
+COPY --from=native /src/target/release/libstratakv_file_io.so .
+RUN mv libstratakv_file_io.so "packages/file-io-native/stratakv-file-io.linux-$(node -p process.arch)-gnu.node"
 RUN node deploy/install.mjs /opt/stratakv
 
 FROM node:22-bookworm-slim

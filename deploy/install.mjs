@@ -1,6 +1,6 @@
 // node deploy/install.mjs DIRECTORY: builds the stratakv command from this clone, and copies it to a new directory
 // together with the packages that it loads at run time. Run `npm ci` first. The command is DIRECTORY/bin/stratakv.
-import { cp, mkdir, readFile, symlink } from 'node:fs/promises'
+import { cp, mkdir, readdir, readFile, symlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { bundleCli } from '../packages/stratakv/bundle.mjs'
 import { installedClosure } from '../tools/packages/installed-closure.mjs'
@@ -28,6 +28,13 @@ const { packages } = await readJson(root, 'node_modules', '.package-lock.json')
 const names = Object.keys({ ...dependencies, ...optionalDependencies }).filter((name) => !name.startsWith('@stratakv/'))
 for (const path of installedClosure(packages, names))
   await cp(join(root, path), join(target, path), { recursive: true, verbatimSymlinks: true })
+
+// The bundle looks for the native file I/O backend in its own directory.
+const native = join(root, 'packages', 'file-io-native')
+const binaries = (await readdir(native)).filter((name) => name.endsWith('.node'))
+for (const name of binaries) await cp(join(native, name), join(target, 'dist', name))
+if (binaries.length === 0)
+  console.log('installing without the native file I/O backend, which npm run build:native builds')
 
 await mkdir(join(target, 'bin'))
 await symlink('../dist/main.js', join(target, 'bin', 'stratakv'))
