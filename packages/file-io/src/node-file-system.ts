@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer'
 import { constants, type Dirent } from 'node:fs'
-import { link, mkdir, open, readdir, rm, stat, statfs, unlink } from 'node:fs/promises'
+import { link, mkdir, readdir, rm, stat, statfs, unlink } from 'node:fs/promises'
 import { dirname, join, sep } from 'node:path'
 import {
   type DirectoryEntry,
@@ -15,6 +15,7 @@ import {
 } from '@stratakv/core'
 import { checkArgument, is, openModeCheck } from '@stratakv/core/internal'
 import { getErrno, toFileError } from './errno.ts'
+import { openHandle } from './file-handle.ts'
 import { lockFile } from './file-lock.ts'
 import { NodeFile } from './node-file.ts'
 import { renameWithRetry } from './rename.ts'
@@ -49,9 +50,9 @@ class NodeFileSystem implements FileSystem {
     checkArgument('mode', mode, openModeCheck)
     return withFileErrors(path, 'open', async () => {
       if (mode !== 'read') await this.#verifyLocks(path)
-      const handle = await open(path, openFlags[mode])
-      // Linux can open a directory for reading; only a read would fail.
-      if (mode === 'read' && (await handle.stat()).isDirectory()) {
+      const handle = await openHandle(path, openFlags[mode])
+      // Linux can open a directory for reading, and Windows also for writing; only the I/O would fail.
+      if ((mode === 'read' || process.platform === 'win32') && (await handle.stat()).isDirectory()) {
         await handle.close()
         throw new FileIoError(path, 'open', 'EISDIR')
       }
@@ -132,8 +133,8 @@ class NodeFileSystem implements FileSystem {
   async syncDirectory(path: string): Promise<void> {
     return withFileErrors(path, 'syncDirectory', async () => {
       // Windows cannot fsync a directory. NTFS journals directory changes instead.
-      if (process.platform === 'win32') return
-      const handle = await open(path, constants.O_RDONLY | constants.O_DIRECTORY)
+      if (process.platform === 'win32') return void (await stat(path))
+      const handle = await openHandle(path, constants.O_RDONLY | constants.O_DIRECTORY)
       try {
         await handle.sync()
       } finally {

@@ -1,5 +1,7 @@
+import { fsync } from 'node:fs'
 import { constants, type FileHandle, mkdir, open, readdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { promisify } from 'node:util'
 import { crc32 } from 'node:zlib'
 import { EngineCorruptionError, SyncedWritesLostError } from '@stratakv/core'
 import { checkArgument, createCorruptionError, is } from '@stratakv/core/internal'
@@ -39,7 +41,7 @@ export class SyncMarker {
       // RocksDB would create its lock file without write permission for the group, whatever the umask.
       await writeFile(join(directory, 'LOCK'), '', { flag: 'wx' }).catch(() => {})
       await marker.update(0)
-      await marker.#file.sync()
+      await syncFile(marker.#file)
       await syncDirectory(directory)
       return marker
     } catch (error) {
@@ -161,5 +163,10 @@ async function createDirectory(path: string): Promise<void> {
 async function syncDirectory(directory: string): Promise<void> {
   if (process.platform === 'win32') return
   const handle = await open(directory, 'r')
-  await handle.sync().finally(() => handle.close())
+  await syncFile(handle).finally(() => handle.close())
+}
+
+/** Yarn's Plug'n'Play does not implement `FileHandle.sync`. */
+function syncFile({ fd }: FileHandle): Promise<void> {
+  return promisify(fsync)(fd)
 }

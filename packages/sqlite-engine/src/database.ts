@@ -1,9 +1,9 @@
-import { type FileHandle, open, readdir, rename, writeFile } from 'node:fs/promises'
+import { type FileHandle, readdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { type FileSystem, InvalidArgumentError, KiB, SyncedWritesLostError } from '@stratakv/core'
 import { createCorruptionError } from '@stratakv/core/internal'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import { lockFileShared, toFileError } from '@stratakv/file-io/internal'
+import { lockFileShared, openHandle, toFileError } from '@stratakv/file-io/internal'
 import { Connection } from './connection.ts'
 import { DatabaseFile, WalFile } from './page-files.ts'
 import { encodeSyncMarker, initialMarker, readSyncMarker, type SyncMarker, syncMarkerName } from './sync-marker.ts'
@@ -60,7 +60,7 @@ export class Database {
       for (const closer of closers.splice(0).reverse()) await closer().catch(() => {})
     }
     const openFile = async (name: string) => {
-      const handle = await open(join(path, name), readOnly ? 'r' : 'r+').catch((error) => {
+      const handle = await openHandle(join(path, name), readOnly ? 'r' : 'r+').catch((error) => {
         throw error.code === 'ENOENT' ? createCorruptionError(join(path, name), 'the file is missing') : error
       })
       closers.push(() => handle.close())
@@ -161,13 +161,13 @@ async function create(fs: FileSystem, path: string): Promise<void> {
   const [newPath, walPath] = [join(path, `${databaseName}.new`), join(path, walName)]
   await writeFile(join(path, syncMarkerName), encodeSyncMarker(initialMarker), { flush: true })
   {
-    await using database = await open(newPath, 'w+')
-    await using wal = await open(walPath, 'w+')
+    await using database = await openHandle(newPath, 'w+')
+    await using wal = await openHandle(walPath, 'w+')
     new Connection({ database: new DatabaseFile(newPath, database), wal: new WalFile(walPath, wal) }).create(schema)
     await database.sync()
   }
   await fs.syncDirectory(path)
-  await rename(newPath, join(path, databaseName))
+  await fs.rename(newPath, join(path, databaseName))
   await fs.syncDirectory(path)
 }
 

@@ -1,5 +1,5 @@
-import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { openHandle } from '@stratakv/file-io/internal'
 import { CommandError } from './command-error.ts'
 
 /**
@@ -8,11 +8,11 @@ import { CommandError } from './command-error.ts'
  */
 export async function createPrivateFile(path: string, text: string, mode = 0o600): Promise<void> {
   try {
-    await using file = await open(path, 'wx', mode)
+    await using file = await openHandle(path, 'wx', mode)
     await file.writeFile(text)
     await file.sync()
     if (process.platform === 'win32') return
-    await using directory = await open(dirname(path))
+    await using directory = await openHandle(dirname(path))
     await directory.sync()
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException

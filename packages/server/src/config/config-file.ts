@@ -1,7 +1,8 @@
-import { open, readFile, stat } from 'node:fs/promises'
+import { readFile, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { errorMessage } from '@stratakv/core/internal'
 import { createNodeFileSystem } from '@stratakv/file-io'
+import { openHandle } from '@stratakv/file-io/internal'
 import { ConfigError } from './config-error.ts'
 import { type ConfigSchema, nestTables, readToml } from './config-schema.ts'
 import { configFileError } from './errors.ts'
@@ -38,7 +39,7 @@ export async function applyTomlChanges(path: string, source: string, changes: Co
 async function replaceFile(path: string, text: string): Promise<void> {
   const tempPath = `${path}.new`
   const { mode } = await stat(path)
-  const file = await open(tempPath, 'w', mode)
+  const file = await openHandle(tempPath, 'w', mode)
   try {
     await file.writeFile(text)
     await file.sync()

@@ -1,9 +1,9 @@
-import { mkdir, open, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { resolve, sep } from 'node:path'
 import { type FileLock, type Logger, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import { renameWithRetry } from '@stratakv/file-io/internal'
+import { openHandle, renameWithRetry } from '@stratakv/file-io/internal'
 import { type Config, productVersion } from '@stratakv/server'
 import {
   dataDirectoryIncompleteError,
@@ -277,6 +277,6 @@ export class MachineDirectory {
 
 async function syncDirectory(path: string): Promise<void> {
   if (process.platform === 'win32') return
-  const handle = await open(path, 'r')
+  const handle = await openHandle(path, 'r')
   await handle.sync().finally(() => handle.close())
 }
