@@ -35,7 +35,7 @@ import {
   type ScanRequest,
 } from '@stratakv/core/internal'
 import { rocksdbSignals } from '@stratakv/flow-control/rocksdb'
-import { loadBinding } from './binding.ts'
+import { checkRocksdbAvailable } from './availability.ts'
 import { removeUnfinishedBlobFiles } from './blob-files.ts'
 import { closeUnflushedDatabase, Database } from './database.ts'
 import { ReadPool } from './read-pool.ts'
@@ -84,7 +84,7 @@ export async function openEngine(
 ): Promise<KvEngine> {
   checkArgument('options', options, rocksdbEngineOptionsCheck)
   const settings = withDefaults(options)
-  loadBinding()
+  checkRocksdbAvailable(options.path)
   const absolutePath = resolvePath(settings.path)
   if (openingPaths.has(absolutePath)) throw new FileLockedError(absolutePath, 'this process')
   openingPaths.add(absolutePath)

@@ -2,7 +2,7 @@ import { FileIoError, FileLockedError, NoSpaceError, StrataError } from '@strata
 import { createCorruptionError } from '@stratakv/core/internal'
 import { currentHost, explainLoadFailure } from './binary-support.ts'
 
-/** There is no RocksDB binary for this platform, or it failed to load. */
+/** There is no RocksDB binary for this platform, it failed to load, or it cannot use the path. */
 export class RocksdbUnavailableError extends StrataError {
   readonly code = 'ROCKSDB_UNAVAILABLE'
   /** The OS and CPU architecture, as Node names them, e.g. `linux-x64`. */

@@ -1,4 +1,5 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { checkRocksdbAvailable } from '../src/availability.ts'
 import { explainLoadFailure, type Host } from '../src/binary-support.ts'
 
 const debian: Host = { platform: 'linux', arch: 'x64', nodeVersion: '22.18.0', isMusl: false }
@@ -17,4 +18,9 @@ it.each<[string, Partial<Host>, Error, RegExp]>([
   ['anything else', {}, new Error('file too short\n'), /^file too short$/],
 ])('gives the reason for %s', (_name, host, cause, reason) => {
   expect(explainLoadFailure(cause, { ...debian, ...host })).toMatch(reason)
+})
+
+it('rejects a path on Windows that RocksDB would misread', () => {
+  using _platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('win32')
+  expect(() => checkRocksdbAvailable('José/data')).toThrow(/only ASCII paths, not .*José/)
 })

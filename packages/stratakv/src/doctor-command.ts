@@ -61,7 +61,7 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
       process.exitCode = exitCodeOf(findings)
       return
     }
-    const platform = await probePlatform()
+    const platform = await probePlatform(directory)
     // This is printed first, because it also helps if there is no directory that can be checked.
     if (!flags.json) process.stdout.write(formatPlatform(platform))
     const inspect = async (path: string, pdDirectory?: string): Promise<DoctorReport> => {
@@ -96,8 +96,8 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
 }
 
 /** What a new node with the default config would use on this machine. */
-async function probePlatform(): Promise<Implementations> {
-  const failure = await findRocksdbFailure()
+async function probePlatform(directory: string): Promise<Implementations> {
+  const failure = await findRocksdbFailure(directory)
   const fileSystem = await openNodeFileSystem('auto', { logger: silentLogger() })
   await fileSystem.close()
   return {

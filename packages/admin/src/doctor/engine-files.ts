@@ -27,7 +27,7 @@ export async function findEngineFiles(fs: FileSystem, directory: string): Promis
     const { openSqliteEngine: open, resetSyncMarker } = await import('@stratakv/sqlite-engine')
     return { path: join(enginePath, sqliteDirectory), subdirectory: sqliteDirectory, open, resetSyncMarker }
   }
-  const failure = await findRocksdbFailure()
+  const failure = await findRocksdbFailure(directory)
   if (failure !== undefined) throw engineUnavailableError(directory, failure)
   return { path: await findDatabaseDirectory(enginePath), subdirectory: '', open: openRocksdbEngine, resetSyncMarker }
 }

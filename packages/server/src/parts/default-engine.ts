@@ -16,11 +16,11 @@ import type { Implementation } from '../node/implementations.ts'
 /** Beyond this, the OS page cache serves SQLite almost as well, and can give the memory back. */
 const defaultSqliteCacheBytes = MiB(128)
 
-/** Returns the reason if RocksDB cannot load in this process. */
-export async function findRocksdbFailure(): Promise<(Error & { readonly reason: string }) | undefined> {
-  const { loadBinding, RocksdbUnavailableError } = await import('@stratakv/rocksdb-engine/internal')
+/** Returns the reason if RocksDB cannot load in this process, or cannot use the directory `path`. */
+export async function findRocksdbFailure(path: string): Promise<(Error & { readonly reason: string }) | undefined> {
+  const { checkRocksdbAvailable, RocksdbUnavailableError } = await import('@stratakv/rocksdb-engine/internal')
   try {
-    return void loadBinding()
+    return void checkRocksdbAvailable(path)
   } catch (error) {
     if (error instanceof RocksdbUnavailableError) return error
     throw error
@@ -42,7 +42,7 @@ export async function selectEngine(
   if (recorded === 'custom' || (recorded && configured && recorded !== configured))
     throw engineMismatchError(path, recorded, configured)
   if ((recorded ?? configured) === 'sqlite') return selectSqlite(config, undefined)
-  const cause = await findRocksdbFailure()
+  const cause = await findRocksdbFailure(path)
   if (cause === undefined) return { name: 'rocksdb' }
   if (recorded !== undefined) throw engineUnavailableError(path, cause)
   // One slow store slows down every region that it leads, so an operator has to decide that.
