@@ -22,6 +22,8 @@ check_clients() { node conformance/dist/main.js --fast; }
 # Exits with 77 without TIDB_SERVER.
 check_tidb() { node conformance/dist/tidb/main.js; }
 check_applications() { node tools/run.mjs applications/check.mjs; }
+# Exits with 77 if it had to skip an environment, which it names.
+check_platforms() { node tools/platforms/check.mjs; }
 check_docs() { DOCS_BASE=/stratakv/ npm run --silent docs && npm run --silent docs:check; }
 
 check_browser() {
@@ -45,7 +47,7 @@ check_benchmarks() {
   for name in $names; do node bench/dist/main.js "$name" --quick || return; done
 }
 
-steps=(lint unused tests packages applications api workflows native release raft-scenarios sim fuzz chaos power portable clients tidb docs browser benchmarks generated)
+steps=(lint unused tests packages applications platforms api workflows native release raft-scenarios sim fuzz chaos power portable clients tidb docs browser benchmarks generated)
 [ $# -gt 0 ] || set -- "${steps[@]}"
 for name in "$@"; do
   declare -F "check_$name" >/dev/null || { echo "unknown step $name; the steps are: ${steps[*]}" >&2; exit 2; }

@@ -75,4 +75,5 @@ jobs:
         run: |
           # Chromium's sandbox needs user namespaces, which Ubuntu restricts.
           sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+          sudo apt-get install -y qemu-user wine
           npm run test:all

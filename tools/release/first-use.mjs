@@ -100,8 +100,8 @@ export async function firstUseChecks({ directory, env, published }) {
       const node = await StorageNode.open({ dataDir: './data', config: { 'storage.io-backend': 'native' } })
       await node.close()
     `
-    await withRocksdb(project, major, () => project.runProgram(program))
-    assert.equal((await project.readJson('data/STRATAKV')).engine, 'rocksdb')
+    await project.runProgram(program)
+    assert.equal((await project.readJson('data/STRATAKV')).engine, major === '20' ? 'sqlite' : 'rocksdb')
   }
 
   /** Installing takes most of the time, and npm's result depends on the version of Node only through `engines`. */
