@@ -222,11 +222,10 @@ export class MetadataStore implements Metadata {
   }
 
   async #rewrite(state: ReadonlyMap<string, Uint8Array>): Promise<void> {
-    const written = await writeSnapshot(this.#fs, this.#options.directory, this.path, state)
-    // After the rename the old handle refers to an unlinked file.
-    const file = await this.#fs.open(this.path, 'write')
+    // Windows cannot replace an open file. After a failure the store is poisoned, and only closes the file again.
     await this.#file.close()
-    this.#file = file
+    const written = await writeSnapshot(this.#fs, this.#options.directory, this.path, state)
+    this.#file = await this.#fs.open(this.path, 'write')
     this.#sequence = written.sequence
     this.#snapshotBytes = written.snapshotBytes
     this.#sizeBytes = headerBytes + written.snapshotBytes

@@ -2,7 +2,7 @@
 import { ClosedError, type File, FileIoError, type FileSystem } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { seededRandom } from '@stratakv/testkit'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { encodeHeader, encodeRecord, headerBytes, maxRecordBytes } from '../src/metadata-format.ts'
 import { MetadataStore } from '../src/metadata-store.ts'
 
@@ -344,3 +344,16 @@ function failingSync(fs: FileSystem, failing: () => boolean): FileSystem {
     },
   })
 }
+
+it('closes the file before a rewrite replaces it, as Windows requires', async () => {
+  const fs = disk()
+  const [opens, rename] = [vi.spyOn(fs, 'open'), fs.rename.bind(fs)]
+  const store = await open(fs)
+  const renames = vi.spyOn(fs, 'rename').mockImplementation(async (from, to) => {
+    for (const { value } of opens.mock.settledResults) await expect(value.sizeBytes()).rejects.toThrow(ClosedError)
+    await rename(from, to)
+  })
+  await store.replace(new Map())
+  await store.close()
+  expect(renames).toHaveBeenCalledOnce()
+})
