@@ -68,6 +68,11 @@ async function deploy(directory, output) {
   return copy
 }
 
+/** Without RocksDB's binary in the output, the application could still run, on the portable engine. */
+async function checkEngine(copy) {
+  assert.equal(JSON.parse(await readFile(join(copy, 'data', 'STRATAKV'), 'utf8')).engine, 'rocksdb')
+}
+
 async function checkNextBuild(name, ...flags) {
   const directory = await project(name, 'examples/frameworks/next/.')
   await exec(directory, ['npx', 'next', 'build', ...flags])
@@ -80,6 +85,7 @@ async function checkNextBuild(name, ...flags) {
       previous = visits
     })
   }
+  await checkEngine(copy)
 }
 
 const checks = {
@@ -107,6 +113,7 @@ const checks = {
       { visits: 2, previous: { visits: 1 } },
     ])
       await serve(copy, ['server/index.mjs'], async (visit) => assert.deepEqual(await visit(), expected))
+    await checkEngine(copy)
   },
   async jest() {
     const directory = await project('jest', 'tools/applications/jest/.', 'tools/applications/suite.cjs')
