@@ -66,11 +66,8 @@ describe('open', () => {
     await expect(open('tikv://h:1', { config: {} })).rejects.toMatchObject(invalid('options.config'))
     await expect(open(':memory:', { client: {} })).rejects.toMatchObject(invalid('options.client'))
     await expect(open('tikv://h:1', { readOnly: true, sweepIntervalMs: 5 })).rejects.toMatchObject(invalid('options'))
-    const configs = [
-      { 'storage.engine': 'rocksdb' },
-      { 'gc.blocked-threshold': '1h' },
-      { 'storage.ttl-check-poll-interval': '1h' },
-    ]
+    await expect(open(':memory:', { config: { 'storage.engine': 'rocksdb' } })).rejects.toThrow('a database in memory')
+    const configs = [{ 'gc.blocked-threshold': '1h' }, { 'storage.ttl-check-poll-interval': '1h' }]
     for (const config of configs)
       await expect(open(':memory:', { config })).rejects.toThrow('does not apply to an embedded database')
   })

@@ -98,7 +98,7 @@ describe('openDataDirectory', () => {
     'of another engine': [
       sealed('{"product":"stratakv","format":1,"engine":"custom","clusterId":null,"parts":[]'),
       DataDirectoryError,
-      /created with a custom engine part, but the node uses RocksDB/,
+      /created with a custom engine part, but the node uses a built-in engine/,
     ],
     'of another product': ['{"product":"tikv","format":1}', DataDirectoryError, /not written by StrataKV/],
     'that is null': ['null', DataDirectoryError, /not written by StrataKV/],

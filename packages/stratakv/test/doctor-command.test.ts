@@ -105,7 +105,8 @@ describe('stratakv doctor', { tags: 'long' }, () => {
     const missing = spawnSync(process.execPath, [command, 'doctor', '-s', join(directory, 'none')], {
       encoding: 'utf8',
     })
-    expect([missing.status, missing.stdout]).toEqual([2, ''])
+    expect(missing.status).toBe(2)
+    expect(missing.stdout).toMatch(/^defaults on .*\n( {2}.*\n){3}\n$/)
     expect(missing.stderr).toMatch(/^error: .*does not exist/)
     await using node = await NodeProcess.start({ command, flags: [...anyPorts, '--data-dir', dataDir] })
     const inUse = doctor('--json', '--repair')

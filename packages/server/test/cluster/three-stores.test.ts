@@ -15,7 +15,7 @@ import { bytes } from '../support/test-node.ts'
 
 /** Short intervals, so that what takes minutes in production takes seconds. */
 const fastConfig: Partial<Config> = {
-  'storage.engine': (await findRocksdbFailure()) ? 'sqlite' : 'rocksdb',
+  'storage.engine': (await findRocksdbFailure(tmpdir())) ? 'sqlite' : 'rocksdb',
   'server.addr': '127.0.0.1:0',
   'server.status-addr': '',
   'embedded-pd.addr': '127.0.0.1:0',
