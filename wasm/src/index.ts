@@ -7,7 +7,6 @@
 export { createChecksum } from './checksum.ts'
 export { type CompressorOptions, createCompressor } from './compressor.ts'
 export { KernelMemoryError, MemcomparableError } from './errors.ts'
-export { type KernelVariant, kernelVariant } from './kernel-variant.ts'
 export { createKernels, type Kernels, type KernelsOptions, loadKernels } from './kernels.ts'
 export { lz4CompressBound } from './lz4-block.ts'
 export { type DecodedBytes, decodeBytes, encodeBytes } from './memcomparable.ts'

@@ -3,7 +3,7 @@ import { scalarKernelBytes } from './gen/scalar-kernels.ts'
 import { webAssembly } from './web-assembly.ts'
 
 /** A build of the kernels. All builds give the same results, and differ only in the speed of CRC-32C. */
-export interface KernelVariant {
+interface KernelVariant {
   readonly name: 'simd' | 'scalar'
   /** Why the SIMD kernels are not in use, in one line. */
   readonly fallbackReason: string | undefined

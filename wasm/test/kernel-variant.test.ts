@@ -6,7 +6,8 @@ import { createReferenceChecksum, createReferenceCompressor } from '../src/index
 it.runIf(process.arch === 'x64')('gives the same results on a CPU without SSE4.1, and says why it is slower', () => {
   const data = Buffer.alloc(5000, 'stratakv!')
   const program = `
-    import { createChecksum, createCompressor, kernelVariant, loadKernels } from '@stratakv/wasm'
+    import { createChecksum, createCompressor, loadKernels } from '@stratakv/wasm'
+    import { kernelVariant } from '@stratakv/wasm/internal'
     const data = Buffer.alloc(5000, 'stratakv!')
     const checksums = [createChecksum(), await loadKernels()].map(({ crc32c }) => crc32c(data))
     console.log(JSON.stringify({ ...kernelVariant(), checksums, block: [...createCompressor().compress(data)] }))`

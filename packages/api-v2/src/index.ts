@@ -15,7 +15,6 @@ export {
   keyspaceKey,
   keyspacePrefix,
   keyspaceRange,
-  maxKeyspaceId,
   splitKeyspaceKey,
 } from './keyspace.ts'
 export { v1 } from './v1.ts'

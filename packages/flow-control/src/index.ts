@@ -20,11 +20,6 @@ export {
   type FlowPolicy,
   noLimits,
 } from './flow-policy.ts'
-export {
-  FlowThresholdError,
-  type FlowThresholds,
-  type LoweredThresholds,
-  thresholdsBelowWriteStall,
-} from './thresholds.ts'
+export { FlowThresholdError, type FlowThresholds } from './thresholds.ts'
 export { type TikvPolicy, tikvPolicy } from './tikv/tikv-policy.ts'
 export { WriteThrottle, WriteThrottledError, type WriteThrottleOptions } from './write-throttle.ts'

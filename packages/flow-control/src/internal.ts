@@ -1,2 +1,3 @@
 // For StrataKV's other packages. This is not a public API.
 export { ThrottleLogger } from './controller/throttle-logger.ts'
+export { thresholdsBelowWriteStall } from './thresholds.ts'

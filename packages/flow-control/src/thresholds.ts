@@ -80,7 +80,7 @@ export function flowThresholds(options: Partial<FlowThresholds> = {}): FlowThres
   return thresholds
 }
 
-export interface LoweredThresholds {
+interface LoweredThresholds {
   readonly thresholds: FlowThresholds
   /** One log line for each lowered threshold, with the reason. */
   readonly notes: readonly string[]

@@ -1,5 +1,6 @@
 import { GiB } from '@stratakv/core'
-import { FlowThresholdError, thresholdsBelowWriteStall } from '@stratakv/flow-control'
+import { FlowThresholdError } from '@stratakv/flow-control'
+import { thresholdsBelowWriteStall } from '@stratakv/flow-control/internal'
 import { describe, expect, it } from 'vitest'
 import { defaultFlowThresholds, flowThresholds } from '../src/thresholds.ts'
 

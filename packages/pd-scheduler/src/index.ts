@@ -9,7 +9,7 @@ export type { Flow, FlowKind, FlowRole, FlowStats, HotRegion } from './flow/regi
 export { createTransferPlan, leaderTargets } from './leader-eviction.ts'
 export type { OperatorKind, OperatorPlan } from './operator-plan.ts'
 export type { OperatorStep, StepPeer } from './operator-step.ts'
-export { defaultPdConfig, InvalidPdConfigError, type PdConfig, type PdOptionName } from './pd-config.ts'
+export { InvalidPdConfigError, type PdConfig, type PdOptionName } from './pd-config.ts'
 export type { PdOption } from './pd-option.ts'
 export {
   type LabelConstraint,

@@ -16,7 +16,14 @@ export type { OperatorMove } from './operator-brief.ts'
 export { OperatorController } from './operator-controller.ts'
 export { buildSteps, storesNeedingPeers } from './operator-plan.ts'
 export { isVoter } from './operator-step.ts'
-export { checkRelatedOptions, hasOnlyKnownOptions, pdOptionNames, pdOptions, resolvePdConfig } from './pd-config.ts'
+export {
+  checkRelatedOptions,
+  defaultPdConfig,
+  hasOnlyKnownOptions,
+  pdOptionNames,
+  pdOptions,
+  resolvePdConfig,
+} from './pd-config.ts'
 export { isLabelKey, isLabelValue } from './pd-option.ts'
 export { defaultRule, matchesLabelConstraints } from './placement/placement-rule.ts'
 export { RangeIndex } from './placement/range-index.ts'

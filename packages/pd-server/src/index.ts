@@ -8,7 +8,6 @@
  */
 
 export {
-  defaultPdConfig,
   InvalidPdConfigError,
   type PdConfig,
   type PdOption,
@@ -22,6 +21,7 @@ export {
   type StoreWeights,
 } from '@stratakv/pd-scheduler'
 export {
+  defaultPdConfig,
   InvalidSchedulerError,
   invalidPlacementRuleError,
   pdOptions,

@@ -47,7 +47,7 @@ export {
 export { type ResolvedTs, resolvedTs } from './modules/resolved-ts.ts'
 export type { Endpoints } from './node/assemble-node.ts'
 export { CompositionError } from './node/errors.ts'
-export type { Implementation, Implementations } from './node/implementations.ts'
+export type { Implementation } from './node/implementations.ts'
 export type { NodeOptions } from './node/runtime.ts'
 export { StorageNode, type StorageNodeOptions } from './node/storage-node.ts'
 export { productVersion } from './node/version.ts'

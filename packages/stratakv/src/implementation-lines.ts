@@ -1,4 +1,6 @@
-import type { Implementation, Implementations } from '@stratakv/server'
+import type { Implementation, StorageNode } from '@stratakv/server'
+
+export type Implementations = StorageNode['implementations']
 
 export function formatImplementation({ name, fallbackReason }: Implementation): string {
   return fallbackReason === undefined ? name : `${name} (${fallbackReason})`

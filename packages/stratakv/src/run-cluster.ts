@@ -5,14 +5,13 @@ import {
   type CheckedConfig,
   type Config,
   configSchema,
-  type Implementations,
   PlacementDriverNode,
   StorageNode,
   type StorageNodeOptions,
   StoreRemovedError,
 } from '@stratakv/server'
 import { toFaultArguments } from './fault-flags.ts'
-import { formatImplementations } from './implementation-lines.ts'
+import { formatImplementations, type Implementations } from './implementation-lines.ts'
 import { standardModules } from './node-modules.ts'
 import type { PlaygroundTidb } from './playground-tidb.ts'
 import { ProgressLine } from './progress-line.ts'

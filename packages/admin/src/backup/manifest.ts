@@ -1,4 +1,5 @@
-import { keyModeOf, maxKeyspaceId } from '@stratakv/api-v2'
+import { keyModeOf } from '@stratakv/api-v2'
+import { maxKeyspaceId } from '@stratakv/api-v2/internal'
 import type { ApiVersionName, ClusterId, Random, StoreId, Timestamp } from '@stratakv/core'
 import { fromHex, grantsPrefix, toHex } from '@stratakv/core/internal'
 import type { BackupStorage } from './backup-storage.ts'

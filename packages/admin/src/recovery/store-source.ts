@@ -1,13 +1,5 @@
-import {
-  keyModeOf,
-  keyspacePrefix,
-  keyspaceRange,
-  maxKeyspaceId,
-  splitKeyspaceKey,
-  v1,
-  v1Ttl,
-  v2,
-} from '@stratakv/api-v2'
+import { keyModeOf, keyspacePrefix, keyspaceRange, splitKeyspaceKey, v1, v1Ttl, v2 } from '@stratakv/api-v2'
+import { maxKeyspaceId } from '@stratakv/api-v2/internal'
 import {
   type ColumnFamily,
   compareBytes,

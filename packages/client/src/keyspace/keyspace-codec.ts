@@ -1,4 +1,5 @@
-import { type KeyspaceMode, keyspacePrefix, keyspaceRange, maxKeyspaceId } from '@stratakv/api-v2'
+import { type KeyspaceMode, keyspacePrefix, keyspaceRange } from '@stratakv/api-v2'
+import { maxKeyspaceId } from '@stratakv/api-v2/internal'
 import { compareBytes, emptyBytes, type Region } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import { decodeBytes, encodeBytes } from '@stratakv/wasm'

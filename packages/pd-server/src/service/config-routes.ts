@@ -1,12 +1,11 @@
 import {
-  defaultPdConfig,
   InvalidPdConfigError,
   labelValue,
   type PdConfig,
   type PdOption,
   type PdOptionName,
 } from '@stratakv/pd-scheduler'
-import { pdOptionNames, pdOptions, ruleKey } from '@stratakv/pd-scheduler/internal'
+import { defaultPdConfig, pdOptionNames, pdOptions, ruleKey } from '@stratakv/pd-scheduler/internal'
 import * as v from 'valibot'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { integerQueryParameter, withHttpErrors } from './http-parameters.ts'

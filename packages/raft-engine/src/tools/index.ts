@@ -25,5 +25,5 @@ export {
   type RepairPlan,
   type RepairPlanOptions,
 } from './repair-plan.ts'
-export { parseRepairRule, type RepairCondition, type RepairRule, type RepairRuleAction } from './repair-rule.ts'
+export type { RepairCondition, RepairRule, RepairRuleAction } from './repair-rule.ts'
 export type { LogToolDeps, LogToolOptions, LogToolProgress } from './tool-deps.ts'

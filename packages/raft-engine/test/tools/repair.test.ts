@@ -4,7 +4,8 @@ import { countingFileSystem, faultyFileSystem, forSeeds } from '@stratakv/testki
 import { fileOperations } from '@stratakv/testkit/internal'
 import { describe, expect, it } from 'vitest'
 import { openRaftEngine } from '../../src/index.ts'
-import { applyRepair, checkLog, parseRepairRule, planRepair, type RepairPlanOptions } from '../../src/tools/index.ts'
+import { applyRepair, checkLog, planRepair, type RepairPlanOptions } from '../../src/tools/index.ts'
+import { parseRepairRule } from '../../src/tools/repair-rule.ts'
 import type { Item } from '../format/batch-items.ts'
 import {
   batchOffsets,

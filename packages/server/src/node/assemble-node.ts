@@ -21,7 +21,7 @@ import type { Store } from '../store/store.ts'
 import { watchAccessMode } from './access-mode.ts'
 import { DisposalStack } from './disposal-stack.ts'
 import { CompositionError } from './errors.ts'
-import type { Implementations } from './implementations.ts'
+import type { EngineImplementation } from './implementations.ts'
 import { Ports } from './ports.ts'
 import { type NodeRuntime, setUpModules } from './runtime.ts'
 import { productVersion } from './version.ts'
@@ -39,7 +39,7 @@ export interface Endpoints {
 
 export interface AssembledNode {
   readonly store: Store
-  readonly engineImplementation: Implementations['engine']
+  readonly engineImplementation: EngineImplementation
   readonly failed: Promise<Error>
   /** The gRPC methods of the store. */
   readonly methods: readonly MethodBinding[]

@@ -6,12 +6,4 @@ export interface Implementation<Name extends string = string> {
   readonly fallbackReason?: string | undefined
 }
 
-/** The components of a node that depend on the platform. */
-export interface Implementations {
-  /** Only the start that creates the data directory can fall back. Later ones use the directory's engine. */
-  readonly engine: Implementation<'rocksdb' | 'sqlite' | 'memory' | 'custom'>
-  /** A value of `storage.io-backend`, or `memory`. */
-  readonly fileIo: Implementation
-  /** The build of the WebAssembly kernels for checksums, compression and key encoding. */
-  readonly kernels: Implementation<'simd' | 'scalar'>
-}
+export type EngineImplementation = Implementation<'rocksdb' | 'sqlite' | 'memory' | 'custom'>

@@ -12,13 +12,13 @@ import type {
 import { ClosedError, InvalidArgumentError, type PlacementDriver } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import type { Storage } from '@stratakv/storage'
-import { kernelVariant } from '@stratakv/wasm'
+import { kernelVariant } from '@stratakv/wasm/internal'
 import type { Config } from '../config/keys.ts'
 import type { Module } from '../modules/module.ts'
 import { type Parts, partsCheck } from '../parts/parts.ts'
 import type { EmbeddedClientApi, Store } from '../store/store.ts'
 import { type AssembledNode, assembleNode, type Endpoints } from './assemble-node.ts'
-import type { Implementations } from './implementations.ts'
+import type { Implementation } from './implementations.ts'
 import { type NodeOptions, type NodeRuntime, nodeOptionChecks, withRuntime } from './runtime.ts'
 
 /** Options of a storage node. */
@@ -102,7 +102,14 @@ export class StorageNode implements AsyncDisposable {
   }
 
   /** The engine, file I/O backend and kernels in use, with the reason for any fallback. */
-  get implementations(): Implementations {
+  get implementations(): {
+    /** Only the start that creates the data directory can fall back. Later ones use the directory's engine. */
+    readonly engine: Implementation<'rocksdb' | 'sqlite' | 'memory' | 'custom'>
+    /** A value of `storage.io-backend`, or `memory`. */
+    readonly fileIo: Implementation
+    /** The build of the WebAssembly kernels for checksums, compression and key encoding. */
+    readonly kernels: Implementation<'simd' | 'scalar'>
+  } {
     return { engine: this.#node.engineImplementation, fileIo: this.#runtime.fileIo, kernels: kernelVariant() }
   }
 

@@ -16,7 +16,7 @@ import {
   recordedEngine,
 } from '../data-directory/data-directory.ts'
 import { CompositionError } from '../node/errors.ts'
-import type { Implementations } from '../node/implementations.ts'
+import type { EngineImplementation } from '../node/implementations.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
 import { openDefaultEngine, selectEngine } from './default-engine.ts'
 import { diskShare } from './disk-share.ts'
@@ -25,7 +25,7 @@ import { blamePart, createPart, type DirectoryContext } from './parts.ts'
 /** Where a store keeps its data and its Raft log. */
 export interface Engines {
   readonly engine: KvEngine
-  readonly engineImplementation: Implementations['engine']
+  readonly engineImplementation: EngineImplementation
   readonly raftLog: RaftLogEngine
   readonly checksum: Checksum
   /** Returns the subdirectories of the data directory that must exist when the node restarts. */
@@ -64,7 +64,7 @@ export async function openEngines(runtime: NodeRuntime, directory: DataDirectory
 async function openEngine(runtime: NodeRuntime, directory: DataDirectory | undefined) {
   const { fileSystem } = runtime.context
   const config = runtime.context.config.current
-  let implementation = { name: 'custom' } as Implementations['engine']
+  let implementation = { name: 'custom' } as EngineImplementation
   const context = await directoryContext(runtime, 'engine', directory && `${directory.path}/${customEngineDirectory}`)
   const engine = await createPart(runtime.parts, 'engine', context, async () => {
     implementation = { name: 'memory' }

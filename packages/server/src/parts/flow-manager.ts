@@ -5,10 +5,9 @@ import {
   FlowController,
   type FlowPolicy,
   type FlowThresholds,
-  thresholdsBelowWriteStall,
   tikvPolicy,
 } from '@stratakv/flow-control'
-import { ThrottleLogger } from '@stratakv/flow-control/internal'
+import { ThrottleLogger, thresholdsBelowWriteStall } from '@stratakv/flow-control/internal'
 import type { Config } from '../config/keys.ts'
 import type { LiveConfig } from '../config/live-config.ts'
 

@@ -1,7 +1,7 @@
+import { parseRepairRule } from '@stratakv/raft-engine/internal'
 import {
   applyRepair,
   type LogHole,
-  parseRepairRule,
   planRepair,
   type RepairAction,
   type RepairPlan,
