@@ -19,6 +19,7 @@ export class Connection {
   readonly files: Files
   readonly #api = this.sqlite.api
   readonly #pointer: number
+  #walStatus: Statement | undefined
   #scratch = 0
   #scratchBytes = 0
   #fileError: Error | undefined
@@ -75,6 +76,12 @@ export class Connection {
   /** The number of rows that the last statement has changed. */
   get changeCount(): number {
     return this.#api.sqlite3_changes(this.#pointer)
+  }
+
+  /** The number of committed frames in the WAL. After a crash, torn frames may follow them. */
+  walFrameCount(): number {
+    this.#walStatus ??= this.prepare('pragma wal_checkpoint(noop)')
+    return this.#walStatus.queryNumber(1)!
   }
 
   get lastRowId(): number {
@@ -151,9 +158,9 @@ export class Statement {
   }
 
   /** Runs a query for one number. */
-  queryNumber(): number | undefined {
+  queryNumber(column = 0): number | undefined {
     if (!this.step()) return undefined
-    const value = this.number(0)
+    const value = this.number(column)
     this.reset()
     return value
   }

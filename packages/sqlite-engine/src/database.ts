@@ -1,4 +1,5 @@
 import { type FileHandle, readdir, writeFile } from 'node:fs/promises'
+import { devNull } from 'node:os'
 import { dirname, join } from 'node:path'
 import { type FileSystem, InvalidArgumentError, KiB, SyncedWritesLostError } from '@stratakv/core'
 import { createCorruptionError } from '@stratakv/core/internal'
@@ -51,7 +52,7 @@ export class Database {
     if (wal.pageReadCount === 0) wal.usedBytes = 0
   }
 
-  /** Writes nothing to an existing database, so it also works on a full disk. */
+  /** Writes no data to an existing database, so it also works on a full disk. */
   static async open({ path, cacheBytes, readOnly }: DatabaseOptions): Promise<Database> {
     const fs = createNodeFileSystem()
     const closers: (() => Promise<void>)[] = []
@@ -59,9 +60,9 @@ export class Database {
       // All data that was promised to be durable has been synced, so an error must not keep the lock from being released.
       for (const closer of closers.splice(0).reverse()) await closer().catch(() => {})
     }
-    const openFile = async (name: string) => {
-      const handle = await openHandle(join(path, name), readOnly ? 'r' : 'r+').catch((error) => {
-        throw error.code === 'ENOENT' ? createCorruptionError(join(path, name), 'the file is missing') : error
+    const openFile = async (file: string) => {
+      const handle = await openHandle(file, readOnly ? 'r' : 'r+').catch((error) => {
+        throw error.code === 'ENOENT' ? createCorruptionError(file, 'the file is missing') : error
       })
       closers.push(() => handle.close())
       return handle
@@ -74,8 +75,14 @@ export class Database {
       }
       if (!readOnly && (await isNew(fs, path))) await create(fs, path)
       const marker = await readSyncMarker(path)
-      const database = new DatabaseFile(join(path, databaseName), await openFile(databaseName))
-      const wal = new WalFile(join(path, walName), await openFile(walName))
+      const database = new DatabaseFile(join(path, databaseName), await openFile(join(path, databaseName)))
+      // Some tools do not copy empty files. If the WAL had commits, the marker reveals their loss.
+      const hasWal = (await fs.stat(join(path, walName))) !== undefined
+      if (!hasWal && !readOnly) {
+        await writeFile(join(path, walName), '', { flush: true })
+        await fs.syncDirectory(path)
+      }
+      const wal = new WalFile(join(path, walName), await openFile(hasWal || !readOnly ? join(path, walName) : devNull))
       if (database.sizeBytes === 0) throw createCorruptionError(database.path, 'the file is empty')
       if (marker === undefined)
         throw new SyncedWritesLostError(
@@ -86,7 +93,7 @@ export class Database {
       if (!readOnly) await wal.handle.datasync()
       const connection = new Connection({ database, wal })
       connection.execute(`pragma cache_size = -${Math.floor(cacheBytes / KiB(1))}`)
-      return new Database(connection, await openFile(syncMarkerName), marker, close)
+      return new Database(connection, await openFile(join(path, syncMarkerName)), marker, close)
     } catch (error) {
       await close()
       throw toFileError(error, path, 'open')
@@ -122,6 +129,8 @@ export class Database {
     const { database, wal } = this.#connection.files
     if (wal.usedBytes === 0) return
     await this.sync()
+    // If the checkpoint stopped at a damaged frame, the database file would be inconsistent for good.
+    await wal.verify(this.#connection.walFrameCount())
     await this.#updateMarker({ checkpointNumber: this.tables.commitNumber, isCheckpointing: true })
     try {
       this.#connection.execute('pragma wal_checkpoint')

@@ -10,8 +10,10 @@ export const checksumBytes = 4
 const contentBytes = pageBytes - checksumBytes
 /** See https://sqlite.org/fileformat2.html. */
 const databaseHeaderBytes = 100
+const walHeaderBytes = 32
 const frameHeaderBytes = 24
 const writeBufferBytes = KiB(256)
+const framesPerRead = 256
 
 /**
  * A file that SQLite reads and writes through the VFS. Every page gets a checksum on its way to the disk, and is
@@ -21,7 +23,7 @@ export abstract class PageFile {
   readonly path: string
   readonly handle: FileHandle
   sizeBytes: number
-  /** The number of pages that SQLite has read. */
+  /** The number of pages that have been read. */
   pageReadCount = 0
   readonly #checksum = createChecksum()
   /** Collects consecutive writes, which saves most system calls. */
@@ -43,8 +45,7 @@ export abstract class PageFile {
       count = readSync(this.handle.fd, target, length, target.length - length, offset + length)
     target.fill(0, length)
     if (target.length !== pageBytes) this.onOtherRead(target, offset)
-    else if (this.stripChecksum(target, offset)) this.pageReadCount++
-    else throw createCorruptionError(this.path, `the checksum of the page at byte ${offset} does not match`)
+    else this.verifyPage(target, offset)
     return length === target.length
   }
 
@@ -84,6 +85,12 @@ export abstract class PageFile {
   /** Checks a read of something other than one page. */
   protected abstract onOtherRead(bytes: Uint8Array, offset: number): void
 
+  protected verifyPage(page: Uint8Array, offset: number): void {
+    if (!this.stripChecksum(page, offset))
+      throw createCorruptionError(this.path, `the checksum of the page at byte ${offset} does not match`)
+    this.pageReadCount++
+  }
+
   /** Zeroes the page's checksum, and returns whether it was right. */
   protected stripChecksum(page: Uint8Array, offset: number): boolean {
     const stored = new DataView(page.buffer, page.byteOffset, pageBytes).getUint32(contentBytes, true)
@@ -119,6 +126,20 @@ export class WalFile extends PageFile {
     // apply the rest on top of newer pages. This is the only sync that blocks the thread, once per checkpoint.
     this.flush()
     fdatasyncSync(this.handle.fd)
+  }
+
+  /** Verifies the pages of the first `frameCount` frames. */
+  async verify(frameCount: number): Promise<void> {
+    const frameBytes = frameHeaderBytes + pageBytes
+    const buffer = Buffer.allocUnsafe(Math.min(frameCount, framesPerRead) * frameBytes)
+    for (let first = 0; first < frameCount; first += framesPerRead) {
+      const offset = walHeaderBytes + first * frameBytes
+      const length = Math.min(frameCount - first, framesPerRead) * frameBytes
+      const { bytesRead } = await this.handle.read(buffer, 0, length, offset)
+      buffer.fill(0, bytesRead)
+      for (let at = frameHeaderBytes; at < length; at += frameBytes)
+        this.verifyPage(buffer.subarray(at, at + pageBytes), offset + at)
+    }
   }
 
   /** Recovery reads whole frames, and stops at the first whose own checksum is wrong. A torn page must have that effect too. */

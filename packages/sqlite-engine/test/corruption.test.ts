@@ -123,6 +123,26 @@ it('continues without the end of its WAL only after the loss has been accepted',
   deepStrictEqual(await readAll(await open(path)), expected)
 })
 
+it('leaves the database file intact if the WAL is damaged while it is open', async () => {
+  const { files, expected } = await crashedDatabase()
+  const path = writeFiles(files)
+  const engine = await open(path)
+  writeFiles(withFlippedBit(files, 'pages.wal', 8 * (files['pages.wal']!.length - 100)), path)
+  await engine.close()
+  await engine.corrupted
+  await resetSyncMarker(path)
+  expected.delete(700)
+  deepStrictEqual(await readAll(await open(path)), expected)
+})
+
+it('does not need the empty WAL of a clean close', async () => {
+  const { closedFiles, expected } = await crashedDatabase()
+  const { 'pages.wal': _, ...others } = closedFiles
+  const path = writeFiles(others)
+  expect(await isDetected(path, expected)).toBe(false)
+  deepStrictEqual(await readAll(await open(path)), expected)
+})
+
 it('does not mix the pages of an interrupted checkpoint with a damaged WAL', async () => {
   const { files, closedFiles, expected } = await crashedDatabase()
   const [before, after] = [files['pages.db']!, closedFiles['pages.db']!]
