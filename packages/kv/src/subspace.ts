@@ -1,7 +1,13 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import { CallAbortedError, type Snapshot as ClientSnapshot, type ImportOptions, type KeyValue } from '@stratakv/client'
+import {
+  CallAbortedError,
+  type Snapshot as ClientSnapshot,
+  DiskFullError,
+  type ImportOptions,
+  type KeyValue,
+} from '@stratakv/client'
 import { iterableCheck } from '@stratakv/client/internal'
-import { InvalidArgumentError, type Timestamp } from '@stratakv/core'
+import { InvalidArgumentError, sleep, type Timestamp } from '@stratakv/core'
 import { checkArgument, is, type Shape } from '@stratakv/core/internal'
 import { clock } from './clock.ts'
 import { type Codec, codecCheck, type UniversalCodec } from './codec.ts'
@@ -44,6 +50,7 @@ export interface WriteOptions extends CallOptions {
 const maxTtlMs = 2 ** 52
 /** Keys per transaction of `clear`. */
 const clearBatchSize = 256
+const diskFullRetry = { count: 300, delayMs: 100 }
 
 const setShape: Shape<SetOptions> = { ttlMs: is.integer(1, maxTtlMs) }
 const setOptionsCheck = is.options<SetOptions>(setShape)
@@ -165,6 +172,7 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
   /**
    * Deletes all keys that start with `prefix`; pass `[]` for the whole subspace. It uses one transaction per 256 keys, so
    * it is not atomic, and keys that other processes write meanwhile may remain. After an error, call it again.
+   * On a full disk, it pauses whenever the space of the keys deleted so far has to be freed first.
    */
   async clear(prefix: KeyPrefix<K>, options?: CallOptions): Promise<void> {
     checkArgument('prefix', prefix, is.array)
@@ -181,7 +189,7 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
     await this.#connection.write({ start, end }, signal, async (transact) => {
       for (let position: Buffer | undefined = start; position !== undefined; ) {
         const from: Buffer = position
-        position = await transact((attempt) => deleteBatch(attempt, from))
+        position = await retryWhileDiskFull(() => transact((attempt) => deleteBatch(attempt, from)))
       }
     })
   }
@@ -390,5 +398,16 @@ export class Snapshot<Value = unknown, K extends Key = Key> extends Reader<Value
   /** Returns this snapshot with the keys and values of another subspace of the same database. */
   in<OtherValue, OtherKey extends Key>(subspace: Subspace<OtherValue, OtherKey>): Snapshot<OtherValue, OtherKey> {
     return new Snapshot(this.#connection, layoutOf(subspace, this.#connection), this.#source)
+  }
+}
+
+async function retryWhileDiskFull<T>(run: () => Promise<T>): Promise<T> {
+  for (let count = 0; ; count++) {
+    try {
+      return await run()
+    } catch (error) {
+      if (!(error instanceof DiskFullError) || count === diskFullRetry.count) throw error
+    }
+    await sleep(clock, diskFullRetry.delayMs)
   }
 }

@@ -114,6 +114,23 @@ it('fails a write on a full disk without retries, and accepts writes again after
       .toBe(true)
 })
 
+it('clears more keys than the reserve has room for, with SQLite', async (context) => {
+  await using db = await open(mountSmallDisk(context, '32m'), { config: { 'storage.engine': 'sqlite' } })
+  const write = () =>
+    db
+      .transaction((tx) => {
+        for (let count = 0; count < 200; count++) tx.set(['keys', randomBytes(150).toString('hex')], 1)
+      })
+      .then(
+        () => true,
+        (error) => (error instanceof DiskFullError ? sleep(100, false) : Promise.reject(error)),
+      )
+  for (let failureCount = 0; failureCount < 30; ) failureCount = (await write()) ? 0 : failureCount + 1
+  await db.clear(['keys'])
+  expect(await db.count()).toBe(0)
+  await expect.poll(write).toBe(true)
+})
+
 it('continues after another program has filled the disk completely', async (context) => {
   const directory = mountSmallDisk(context, '64m')
   await using db = await open(join(directory, 'data'), { codec: bytesCodec })

@@ -1,4 +1,5 @@
 import { type RegionId, type StoreId, StrataError, type Timestamp } from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 import { MetadataError } from './metadata-error.ts'
 import { PdRequestError } from './pd-request-error.ts'
 
@@ -26,7 +27,11 @@ export function invalidMetadataError(key: string, reason: string, options?: Erro
 }
 
 export function metadataPoisonedError(path: string, options: ErrorOptions): MetadataError {
-  return new MetadataError('PD_METADATA_POISONED', `a write to ${path} failed; PD must be restarted`, options)
+  return new MetadataError(
+    'PD_METADATA_POISONED',
+    `a write to ${path} failed (${errorMessage(options.cause)}); PD must be restarted`,
+    options,
+  )
 }
 
 export function pdBusyError(requestKind: string, limit: number): PdRequestError {
