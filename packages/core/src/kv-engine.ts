@@ -232,7 +232,10 @@ const corruptionAdvice =
 /** The database can be opened, but lacks writes that were synced, or may lack them. See the engine's `resetSyncMarker`. */
 export class SyncedWritesLostError extends EngineCorruptionError {
   constructor(path: string, detail: string) {
-    super(path, `${detail}; ${corruptionAdvice}`)
+    super(
+      path,
+      `${detail}; run \`stratakv doctor --repair\` to replay the writes from the Raft log, or else ${corruptionAdvice}`,
+    )
   }
 }
 

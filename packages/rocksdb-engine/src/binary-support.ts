@@ -54,5 +54,5 @@ function explainMissingBinary(host: Host): string {
   // The binaries declare the engines ^22.18.0 || >=24.0.0.
   return major >= 24 || (major === 22 && minor >= 18)
     ? `RocksDB's binary, an optional dependency, is not installed or not next to the bundle: ${install}`
-    : `npm skips RocksDB's binary on Node.js ${major}.${minor}: reinstall with Node.js 22.18 or 24, or ${install}`
+    : `RocksDB's binary is not installed, and npm skips it on Node.js ${major}.${minor}: reinstall with Node.js 22.18 or 24, or ${install}`
 }

@@ -7,8 +7,8 @@ const missing = Object.assign(new Error('Cannot find module'), { code: 'MODULE_N
 const lacking = (version: string) => new Error(`version \`${version}' not found (required by rocksdb-js.node)`)
 
 it.each<[string, Partial<Host>, Error, RegExp]>([
-  ['Node 20', { nodeVersion: '20.20.2' }, missing, /^npm skips .*npm install \S+linux-x64-glibc@/],
-  ['Node 23', { nodeVersion: '23.19.0' }, missing, /^npm skips/],
+  ['Node 20', { nodeVersion: '20.20.2' }, missing, /not installed, and npm skips .*npm install \S+linux-x64-glibc@/],
+  ['Node 23', { nodeVersion: '23.19.0' }, missing, /not installed, and npm skips/],
   ['omitted optional dependencies', { platform: 'win32' }, missing, /not installed.*win32-x64@/],
   ['musl, even on Node 20', { isMusl: true, nodeVersion: '20.20.2' }, missing, /has musl$/],
   ['an old libstdc++', {}, lacking('GLIBCXX_3.4.30'), /libstdc\+\+ of GCC 12/],

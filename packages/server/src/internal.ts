@@ -29,6 +29,7 @@ export {
   type RaftLogDirectory,
   raftDbDirectory,
   raftEngineDirectory,
+  recordedEngine,
   sqliteDirectory,
   validateMarker,
 } from './data-directory/data-directory.ts'
@@ -46,6 +47,6 @@ export {
   writeMarker,
 } from './data-directory/marker.ts'
 export { redactKeys } from './node/log-redaction.ts'
-export { findRocksdbFailure } from './parts/default-engine.ts'
+export { findRocksdbFailure, selectEngine } from './parts/default-engine.ts'
 export { openNodeFileSystem } from './parts/node-file-system.ts'
 export { openRaftLogAt, type RaftLogDeps } from './parts/open-raft-log.ts'

@@ -1,5 +1,6 @@
 import { type Config, configSchema, type Module } from '@stratakv/server'
 import type { ConfigKeyName } from '@stratakv/server/internal'
+import { selectEngine } from '@stratakv/server/internal'
 import { Command, Option } from 'commander'
 import { addFaultFlags, type FaultFlags, parseFaultFlags, toFaultArguments } from './fault-flags.ts'
 import { addFlagAliases, appendToList, checkDataDirFlag, checkMetricsAddrFlag, parseLabelsFlag } from './flag-value.ts'
@@ -154,6 +155,7 @@ function runServer(flags: ServerFlags): Promise<void> {
     const configFile = flags.config === '-' ? flags.onlineConfig : flags.config
     const { config } = checkedConfig
     checkDataDirFlag(flags, config['storage.engine'])
+    if (flags.configCheck && config['storage.engine'] === 'sqlite') await selectEngine(config, undefined)
     if (flags.configCheck) return printConfigCheck(checkedConfig.unknownKeys)
     const isMemory = config['storage.engine'] === 'memory'
     const [dataLocation, faults] = [isMemory ? 'in memory' : config['storage.data-dir'], parseFaultFlags(flags)]

@@ -48,7 +48,19 @@ it('names what runs in the banner and in doctor', async () => {
 
 it('does not fall back in a cluster', () => {
   expect(run('server', '--pd-endpoints', '127.0.0.1:1').stderr).toContain('set storage.engine = "sqlite"')
+  expect(run('server', '--stores', '2').stderr).toContain('set storage.engine = "sqlite"')
   expect(existsSync(dataDir)).toBe(false)
+})
+
+it('leaves a single node as it is when it refuses to add stores', async () => {
+  await runApplication()
+  expect(run('server', '--stores', '2').stderr).toContain('set storage.engine = "sqlite"')
+  expect(await runApplication()).toMatchObject({ status: 0, stderr: '' })
+})
+
+it('rejects the keys of RocksDB in --config-check', () => {
+  writeFileSync(`${dataDir}.toml`, 'storage.engine = "sqlite"\nrocksdb.max-background-jobs = 3')
+  expect(run('server', '-C', `${dataDir}.toml`, '--config-check').stderr).toContain('because the engine is SQLite')
 })
 
 it('changes nothing in a directory of RocksDB, and explains the way out', { tags: 'rocksdb' }, async () => {
@@ -82,4 +94,5 @@ it('repairs and recovers a directory of SQLite, and finds a damaged page', async
   const path = join(dataDir, 'kv/sqlite/pages.db')
   writeFileSync(path, readFileSync(path, 'latin1').replaceAll('Danube', 'Neckar'), 'latin1')
   expect(run('doctor').stdout).toContain(`ENGINE_FILE_CORRUPTED ${path}`)
+  expect(run('recover', 'export', `${dataDir}-export`).stderr).toContain(`${path} is corrupted`)
 })

@@ -1,7 +1,14 @@
 import { copyFile, mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { type ApiVersionName, type KvEngine, type Region, StrataError, SyncedWritesLostError } from '@stratakv/core'
+import {
+  type ApiVersionName,
+  EngineCorruptionError,
+  type KvEngine,
+  type Region,
+  StrataError,
+  SyncedWritesLostError,
+} from '@stratakv/core'
 import { is } from '@stratakv/core/internal'
 import {
   decodeStoreApiVersion,
@@ -80,12 +87,20 @@ export async function withStoppedStore<T>(
     const copyPath = `${tempPath}/kv`
     const files = await findEngineFiles(deps.fs, directory)
     await createWorkingCopy(files.path, copyPath)
-    const engine = await files.open({ path: copyPath }).catch(async (error) => {
-      if (!(error instanceof SyncedWritesLostError)) throw error
-      warnings.push(`${enginePath} has lost synced writes. Only those that are still in the Raft log were seen.`)
-      await files.resetSyncMarker(copyPath)
-      return files.open({ path: copyPath })
-    })
+    const blameOriginal = (error: unknown): never => {
+      if (!(error instanceof EngineCorruptionError)) throw error
+      const [path, message] = [error.path, error.message].map((text) => text.replaceAll(resolve(copyPath), files.path))
+      throw Object.assign(error, { path, message })
+    }
+    const engine = await files
+      .open({ path: copyPath })
+      .catch(async (error) => {
+        if (!(error instanceof SyncedWritesLostError)) throw error
+        warnings.push(`${enginePath} has lost synced writes. Only those that are still in the Raft log were seen.`)
+        await files.resetSyncMarker(copyPath)
+        return files.open({ path: copyPath })
+      })
+      .catch(blameOriginal)
     try {
       const ident = await engine.get('default', storeIdentKey)
       if (ident === undefined) return undefined
@@ -109,6 +124,8 @@ export async function withStoppedStore<T>(
       const apiVersion = decodeStoreApiVersion(storeIdentKey, ident)
       const identity = decodeStoreIdent(storeIdentKey, ident)
       return await use({ ...identity, engine, apiVersion, committedRegions, replay, warnings })
+    } catch (error) {
+      return blameOriginal(error)
     } finally {
       await engine.close()
     }

@@ -225,6 +225,11 @@ async function checkNotForeign(fs: FileSystem, path: string): Promise<void> {
     // Ours has at most a process id, and is left by a first start that crashed.
     if (name === lockFileName && ((await fs.stat(`${path}/${name}`))?.sizeBytes ?? 0) <= 'process 4294967295\n'.length)
       continue
+    if (name === 'STORES' && (await fs.stat(`${path}/store-1`)) !== undefined)
+      throw new DataDirectoryError(
+        'SERVER_FOREIGN_DATA_DIRECTORY',
+        `${path} has the stores of \`stratakv server --stores\`: start that server, and connect to it`,
+      )
     // Many file systems ignore the case of names.
     const isTaken = ownEntries.some((own) => own.toLowerCase() === name.toLowerCase()) && name !== markerFileName
     if ((isTaken || conflictingEntries.test(name)) && !(await hasMarker()))

@@ -36,6 +36,7 @@ export async function findRocksdbFailure(path: string): Promise<(Error & { reado
 export async function selectEngine(
   config: Config,
   recorded: Marker['engine'] | undefined,
+  isMember = config['pd.endpoints'].length > 0 || config['embedded-pd.join'].length > 0,
 ): Promise<Implementation<DiskEngine>> {
   const { 'storage.engine': setting, 'storage.data-dir': path } = config
   const configured = setting === 'rocksdb' || setting === 'sqlite' ? setting : undefined
@@ -46,7 +47,6 @@ export async function selectEngine(
   if (cause === undefined) return { name: 'rocksdb' }
   if (recorded !== undefined) throw engineUnavailableError(path, cause)
   // One slow store slows down every region that it leads, so an operator has to decide that.
-  const isMember = config['pd.endpoints'].length > 0 || config['embedded-pd.join'].length > 0
   if (configured === undefined && !isMember) return selectSqlite(config, `RocksDB cannot load: ${cause.reason}`)
   const advice = `To use the slower portable engine${isMember ? ' in a cluster' : ''}, set storage.engine = "sqlite"`
   throw new DataDirectoryError('SERVER_ENGINE_UNAVAILABLE', `${cause.message}. ${advice}`, { cause })

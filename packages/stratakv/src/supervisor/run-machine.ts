@@ -3,7 +3,14 @@ import { type Logger, type StrataError, systemClock } from '@stratakv/core'
 import type { Dashboard } from '@stratakv/dashboard'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { type CheckedConfig, type Config, ConfigValueError, configSchema, PlacementDriverNode } from '@stratakv/server'
-import { applyJoinList, clientTlsOptions, isEmptyOrMissing, memberEndpoints } from '@stratakv/server/internal'
+import {
+  applyJoinList,
+  clientTlsOptions,
+  isEmptyOrMissing,
+  memberEndpoints,
+  recordedEngine,
+  selectEngine,
+} from '@stratakv/server/internal'
 import { formatImplementations } from '../implementation-lines.ts'
 import type { Plugin } from '../node-modules.ts'
 import { openLog, printBanner, waitForStopSignal } from '../run-node.ts'
@@ -79,7 +86,7 @@ class Supervisor {
     const { storeCount } = this.#options
     const wanted = Array.from({ length: storeCount }, (_, index) => index + 1)
     // Report a wrong configuration before anything is written.
-    storeConfigs(this.#config, { host: 'host', storeNumbers: wanted })
+    await this.#checkEngines(storeConfigs(this.#config, { host: 'host', storeNumbers: wanted }))
     if (this.#config['storage.engine'] !== 'memory')
       this.#directory = await MachineDirectory.open(this.#config, this.#options.configFile, this.#deps.logger)
     await this.#directory?.checkSurplusExists(storeCount)
@@ -112,6 +119,17 @@ class Supervisor {
       return this.#aborted()
     }
     throw await Promise.race([...failed, removeSurplus()])
+  }
+
+  async #checkEngines(configs: readonly Config[]): Promise<void> {
+    if (this.#config['storage.engine'] === 'memory' || this.#options.composition.parts.engine !== undefined) return
+    const fs = createNodeFileSystem()
+    // A single node becomes the first store.
+    const adopted = await recordedEngine(fs, this.#config['storage.data-dir'])
+    for (const [index, config] of configs.entries()) {
+      const recorded = await recordedEngine(fs, config['storage.data-dir'])
+      await selectEngine(config, recorded ?? (index === 0 ? adopted : undefined), true)
+    }
   }
 
   /** Stops all stores together, so that each transfers its leaders while PD is still up. */
