@@ -34,7 +34,11 @@ export async function installProject(cwd, { archives, names, node, install: [com
     JSON.stringify({ private: true, dependencies, overrides, resolutions: overrides }),
   )
   await writeFile(join(cwd, 'pnpm-workspace.yaml'), JSON.stringify({ overrides }))
-  await writeFile(join(cwd, '.yarnrc'), `registry "${registry}"\ndisable-self-update-check true\n`)
+  // Yarn 1 would take an archive of the same name from its cache, and so test an earlier build.
+  await writeFile(
+    join(cwd, '.yarnrc'),
+    `registry "${registry}"\ndisable-self-update-check true\ncache-folder "./.yarn-cache"\n`,
+  )
   await run(command, args, { cwd, env: userEnvironment(node) })
   for (const name of ['scenario.mjs', 'files.mjs']) await cp(join(import.meta.dirname, name), join(cwd, name))
   await cp(join(root, 'README.md'), join(cwd, 'README.md'))
