@@ -25,7 +25,13 @@ function repositoryWith(testBody: string) {
   write('.gitignore', 'node_modules\n.turbo\n')
   write('packages/only/package.json', { name: 'only', scripts: readJson('packages/core/package.json').scripts })
   write('packages/only/test/only.test.ts', testOf(testBody))
-  for (const path of ['vitest.config.ts', 'test/run-typescript.mjs', 'test/slow-test-reporter.ts', 'test/tiers.ts'])
+  for (const path of [
+    'vitest.config.ts',
+    'test/rocksdb-availability.ts',
+    'test/run-typescript.mjs',
+    'test/slow-test-reporter.ts',
+    'test/tiers.ts',
+  ])
     cpSync(join(root, path), join(directory, path))
   mkdirSync(join(directory, 'node_modules/.bin'), { recursive: true })
   for (const name of ['vitest', 'esbuild', '.bin/vitest', '.bin/turbo'])
