@@ -36,14 +36,14 @@ describe.each([
     return (await promisify(execFile)(process.execPath, [outfile], { cwd })).stdout
   }
 
-  it('runs an in-memory node without any package, and names an addon that a node on disk needs', async () => {
+  it('runs an in-memory node without any package, and names one that a node on disk needs', async () => {
     const contents = `
       import { StorageNode } from '@stratakv/server'
       StorageNode.open({ config: { 'storage.engine': 'memory' } })
         .then((node) => node.raw.put('city', 'Ulm').then(() => node.close()))
         .then(() => StorageNode.open({ dataDir: 'data' }).catch((error) => console.log(error.message)))`
     const stdin = { contents, resolveDir: root }
-    expect(await run(outsideTree, { stdin })).toContain('cannot load the package fs-native-extensions: install it')
+    expect(await run(outsideTree, { stdin })).toContain('A bundle needs @stratakv/sqlite-engine installed')
   })
 
   it('serves from disk with all modules, if only the native addons are external', async () => {
