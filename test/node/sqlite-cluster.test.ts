@@ -1,4 +1,3 @@
-// @module-tag low-risk
 // @module-tag long
 import { type ChildProcess, fork } from 'node:child_process'
 import { randomInt } from 'node:crypto'

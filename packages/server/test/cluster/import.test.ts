@@ -1,5 +1,4 @@
 // @module-tag slow
-// @module-tag low-risk
 import { connect } from '@stratakv/client/grpc'
 import { emptyBytes, KiB } from '@stratakv/core'
 import { PlacementDriverNode, StorageNode } from '@stratakv/server'
