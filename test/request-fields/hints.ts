@@ -113,9 +113,8 @@ export const hints: readonly (readonly [type: string, names: string, reason: str
     'region leader',
     'A fallback for a region that PD does not know. Such a request fails here.',
   ],
-  ['pdpb.ScatterRegionRequest', 'retry_limit skip_store_limit', bestEffort],
+  ['pdpb.ScatterRegionRequest', 'skip_store_limit', bestEffort],
   ['pdpb.SplitRegionsRequest', 'retry_limit', bestEffort],
-  ['pdpb.SplitAndScatterRegionsRequest', 'retry_limit', bestEffort],
 
   [
     'meta_storagepb.GetRequest',

@@ -29,6 +29,7 @@ export {
   grantsPrefix,
   rangeDeletionsPrefix,
   removedStoresPrefix,
+  scatterRetryLimit,
   tidbGcMarker,
   tidbServersPrefix,
 } from './placement-driver.ts'

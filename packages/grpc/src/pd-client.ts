@@ -7,6 +7,7 @@
  * const timestamp = await pd.timestamps(1)
  * pd.close()
  */
+
 import {
   type BootstrapOutcome,
   type Clock,
@@ -36,7 +37,7 @@ import {
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
-import { is } from '@stratakv/core/internal'
+import { is, scatterRetryLimit } from '@stratakv/core/internal'
 import {
   keyspaceMethods,
   pdMethods,
@@ -326,7 +327,8 @@ export class PdClient implements PlacementDriver {
   }
 
   async splitAndScatterRegions(keys: readonly Uint8Array[]): Promise<void> {
-    await this.#call(pdMethods.splitAndScatterRegions, SplitAndScatterRegionsRequest.create({ splitKeys: [...keys] }))
+    const request = SplitAndScatterRegionsRequest.create({ splitKeys: [...keys], retryLimit: scatterRetryLimit })
+    await this.#call(pdMethods.splitAndScatterRegions, request)
   }
 
   async regionByKey(key: Uint8Array, options?: PdCallOptions): Promise<RegionWithLeader | undefined> {

@@ -27,7 +27,7 @@ import {
   type Telemetry,
   type Timestamp,
 } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, is, scatterRetryLimit } from '@stratakv/core/internal'
 import type {
   PdConfig,
   RegionBuckets,
@@ -72,7 +72,7 @@ import { RegionLabeler } from './schedule/region-labeler.ts'
 import { type ReplicationProgress, replicationProgress } from './schedule/replication.ts'
 import { RuleManager } from './schedule/rule-manager.ts'
 import { SerialQueue } from './serial-queue.ts'
-import { splitRegionsAt } from './service/region-splits.ts'
+import { scatterWithRetries, splitRegionsAt } from './service/region-splits.ts'
 import { ServingTime } from './serving-time.ts'
 import { isStoreReachable, type StoreHeartbeatStats, type StoreRecord, storeLimit, storeStateName } from './stores.ts'
 import { testedTidbVersion, watchTidbServers } from './tidb-servers.ts'
@@ -601,7 +601,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   async splitAndScatterRegions(keys: readonly Uint8Array[]): Promise<void> {
-    this.coordinator.scatter((await splitRegionsAt(this, this.clock, keys)).ids, '')
+    const { ids } = await splitRegionsAt(this, this.clock, keys)
+    await scatterWithRetries(this, this.clock, ids, { group: '', retryLimit: scatterRetryLimit })
   }
 
   async regionByKey(key: Uint8Array): Promise<RegionWithLeader | undefined> {

@@ -175,6 +175,20 @@ describe('operators requested by clients', () => {
     await pd.close()
   })
 
+  it('retry scattering a region whose followers have not caught up yet', async () => {
+    const { pd, clock, header, call, stream, beat, whole } = await sample()
+    const healthy = beat(whole)
+    stream.send({ ...healthy, pendingPeers: healthy.region!.peers.slice(1) })
+    const scatter = (retryLimit: number) =>
+      call(pdMethods.scatterRegion, ScatterRegionRequest.create({ header, regionsId: [whole.id], retryLimit }))
+    expect((await clock.settle(scatter(2), 1000)).failedRegionsId).toEqual([whole.id])
+    const retried = scatter(5)
+    await clock.advance(500)
+    stream.send(healthy)
+    expect((await clock.settle(retried, 1000)).failedRegionsId).toEqual([])
+    await pd.close()
+  })
+
   it('split regions at keys and wait for completion', async () => {
     const { pd, clock, header, call, stream, beat, whole } = await sample()
     const splitKeys = [key('m'), key('d')]

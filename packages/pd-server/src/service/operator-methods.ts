@@ -10,9 +10,7 @@ import {
 } from '@stratakv/proto/pdpb'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { bindCall, HeaderError } from './pd-call.ts'
-import { percentage, splitRegionsAt } from './region-splits.ts'
-
-const defaultScatterGroup = ''
+import { percentage, scatterWithRetries, splitRegionsAt } from './region-splits.ts'
 
 const statuses = {
   running: OperatorStatus.RUNNING,
@@ -35,10 +33,10 @@ export function operatorBindings(pd: EmbeddedPlacementDriver, clock: Clock): Met
         status: statuses[record.status],
       }
     }),
-    bindCall(pd, pdMethods.scatterRegion, ScatterRegionResponse, 'bootstrapped', (request) => {
+    bindCall(pd, pdMethods.scatterRegion, ScatterRegionResponse, 'bootstrapped', async (request) => {
       const ids = request.regionsId.length > 0 ? request.regionsId : [request.regionId]
       for (const id of ids) checkRegionExists(pd, id)
-      const failed = pd.coordinator.scatter(ids, request.group || defaultScatterGroup)
+      const failed = await scatterWithRetries(pd, clock, ids, request)
       return { finishedPercentage: percentage(ids.length - failed.length, ids.length), failedRegionsId: failed }
     }),
     bindCall(pd, pdMethods.splitRegions, SplitRegionsResponse, 'bootstrapped', async ({ splitKeys }) => {
@@ -50,9 +48,9 @@ export function operatorBindings(pd: EmbeddedPlacementDriver, clock: Clock): Met
       pdMethods.splitAndScatterRegions,
       SplitAndScatterRegionsResponse,
       'bootstrapped',
-      async ({ splitKeys, group }) => {
+      async ({ splitKeys, group, retryLimit }) => {
         const { ids, finishedPercentage } = await splitRegionsAt(pd, clock, splitKeys)
-        const failed = pd.coordinator.scatter(ids, group || defaultScatterGroup)
+        const failed = await scatterWithRetries(pd, clock, ids, { group, retryLimit })
         return {
           regionsId: ids,
           splitFinishedPercentage: finishedPercentage,

@@ -10,6 +10,9 @@ interface SplittingPd {
 /** Poll interval and timeout for requested splits (pd v6.1.0, server/schedule/region_splitter.go). */
 const splitPollIntervalMs = 100
 const splitTimeoutMs = 60_000
+const firstScatterBackoffMs = 100
+/** The backoffs add up to 51 s. */
+const maxScatterRetries = 9
 
 /**
  * Splits regions at `keys` and waits until the splits complete or time out. The returned `ids` are those of the regions
@@ -39,6 +42,28 @@ export async function splitRegionsAt(
     for (const [id, regionKeys] of keysByRegion) pd.coordinator.split(id, 'use-keys', regionKeys)
     await sleep(clock, splitPollIntervalMs)
   }
+}
+
+/**
+ * Scatters regions, and retries with exponential backoff while one has a pending peer or another operator, as a region
+ * often has right after its split (pd v6.1.0, server/schedule/region_scatterer.go).
+ *
+ * @returns the regions that were not scattered
+ */
+export async function scatterWithRetries(
+  pd: SplittingPd,
+  clock: Clock,
+  ids: readonly RegionId[],
+  { group, retryLimit }: { readonly group: string; readonly retryLimit: number },
+): Promise<RegionId[]> {
+  const mayBecomeEligible = (id: RegionId) =>
+    pd.coordinator.record(id)?.status === 'running' || (pd.regions.byId(id)?.pendingPeers.length ?? 0) > 0
+  let failed = pd.coordinator.scatter(ids, group)
+  for (let retry = 0; retry < Math.min(retryLimit, maxScatterRetries) && failed.some(mayBecomeEligible); retry++) {
+    await sleep(clock, firstScatterBackoffMs * 2 ** retry)
+    failed = pd.coordinator.scatter(failed, group)
+  }
+  return failed
 }
 
 function regionStartingAt(pd: SplittingPd, key: Uint8Array): RegionId | undefined {
