@@ -102,7 +102,10 @@ export async function listenShared(
     },
     connectionOf: (clientAddress) =>
       [...sockets].find(({ remoteAddress, remotePort }) => `${remoteAddress}:${remotePort}` === clientAddress),
-    accept: (socket) => void server.emit('connection', socket),
+    accept(socket) {
+      // Such a socket may have emitted `close` already, for which `destroyConnections` would wait forever.
+      if (!socket.destroyed) server.emit('connection', socket)
+    },
     stopListening: () =>
       new Promise((resolve) => {
         // Not awaited: the `close` callback only runs once all open connections have ended.
