@@ -51,8 +51,8 @@ require_tools() {
 
 check_packages() {
   node tools/run.mjs && npm run --silent lint:packages || return
-  # The release pull request changes every package and removes the changesets.
-  [[ ${GITHUB_HEAD_REF:-} == changeset-release/* ]] || npm run --silent changeset -- status
+  # A release changes packages and removes their changesets, which have become changelogs.
+  [[ -n $(git diff --name-only main -- '*CHANGELOG.md') ]] || npm run --silent changeset -- status
 }
 
 check_api() { node tools/run.mjs api-report.mjs --check; }

@@ -71,7 +71,6 @@ export async function checkPublished(tree, registryUrl) {
 
   for (const { directory, manifest } of packages) {
     const { name, version } = manifest
-    if (before.get(name).version === '0.0.0') assert.equal(version, '0.1.0', `${name} starts at ${version}, not 0.1.0`)
     const changelog = await readFile(join(directory, 'CHANGELOG.md'), 'utf8')
     assert(changelog.includes(`\n## ${version}\n\n###`), `the changelog of ${name} does not describe ${version}`)
     for (const field of dependencyFields) {

@@ -2,6 +2,8 @@
 import { execFileSync } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import readChangesets from '@changesets/read'
+import { bundledPackages, commandChangeset } from './bundled.mjs'
 import { dependencyFields, isOurs, readPublished, root } from './workspace.mjs'
 
 const run = (command, ...args) => execFileSync(command, args, { cwd: root, stdio: 'inherit' })
@@ -34,6 +36,12 @@ async function applyChangesets() {
   }
 }
 
+async function addCommandChangeset() {
+  const bundled = bundledPackages((await readPublished()).map(({ manifest }) => manifest))
+  const text = commandChangeset(await readChangesets(root), bundled)
+  if (text !== undefined) await writeFile(join(root, '.changeset', 'bundled-packages.md'), text)
+}
+
 async function updateProductVersion() {
   const server = join(root, 'packages', 'server')
   const path = join(server, 'src', 'node', 'version.ts')
@@ -41,6 +49,7 @@ async function updateProductVersion() {
   await writeFile(path, (await readFile(path, 'utf8')).replace(/(?<=productVersion: string = ')[^']+/, version))
 }
 
+await addCommandChangeset()
 await applyChangesets()
 await updateProductVersion()
 run('npm', 'run', '--silent', 'version:native', '--workspace', 'packages/file-io-native')
