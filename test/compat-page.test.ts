@@ -1,9 +1,11 @@
 // @module-tag slow
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { coprocessor } from '@stratakv/coprocessor'
 import { dashboard } from '@stratakv/dashboard'
 import * as proto from '@stratakv/proto'
+import { tiflashMethods } from '@stratakv/proto/internal'
 import * as tikvpb from '@stratakv/proto/tikvpb'
 import { defaultModules, StorageNode } from '@stratakv/server'
 import { statusServer } from '@stratakv/status-server'
@@ -17,7 +19,7 @@ const rpcRows = tableRows(page, '## RPCs').map(([path, status, notes]) => ({ pat
 const tables = Object.entries(proto).flatMap(([name, table]) =>
   name.endsWith('Methods') && !Array.isArray(table) ? Object.values(table) : [],
 )
-const knownPaths = [...tables, ...proto.tiflashMethods].map(({ path }) => path)
+const knownPaths = [...tables, ...tiflashMethods].map(({ path }) => path)
 
 /** Which ports the page puts a service on. */
 function portsOf(path: string): GrpcProbe[] {

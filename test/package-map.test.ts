@@ -26,6 +26,8 @@ const mayImportProto = [
   'raft/src/wire',
   'raftstore/src/state-records.ts',
   'raftstore/src/wire',
+  'server/src/modules',
+  'server/src/store/custom-commands.ts',
   'stratakv/src/access-cluster.ts',
   'tikv-service/src',
   'proto',

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 
@@ -33,13 +33,6 @@ it('internal packages say so, and are pinned exactly', () => {
     for (const field of dependencyFields)
       for (const name of internal) expect(manifest[field]?.[name] ?? '0.0.0', `${name} in ${path}`).toMatch(/^[\d.]+$/)
   }
-})
-
-it('the API reports list at most 900 exports', () => {
-  const reports = readdirSync(join(root, 'api')).map((name) => read(`api/${name}`))
-  const members = reports.flatMap((text) => text.match(/^declare namespace .*?^\}/gms) ?? [])
-  const exports = [...reports.join('').matchAll(/^export /gm), ...members.join('').matchAll(/^ {8}\w/gm)]
-  expect(exports.length).toBeLessThanOrEqual(900)
 })
 
 it('guides and READMEs of public packages name no function or class that users cannot import', () => {

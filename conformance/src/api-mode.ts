@@ -1,6 +1,6 @@
 import { keyspaceKey } from '@stratakv/api-v2'
 import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
-import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
+import type { ChannelSecurityOptions } from '@stratakv/core'
 import { encodeBytes } from '@stratakv/wasm'
 
 /** The API version that a client uses: V1TTL, or V2 with a keyspace. */

@@ -1,5 +1,5 @@
-import { type Clock, type Rpc, sleep, systemRandom, type Timestamp } from '@stratakv/core'
-import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
+import { type ChannelSecurityOptions, type Clock, type Rpc, sleep, systemRandom, type Timestamp } from '@stratakv/core'
+import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient, PdUnavailableError } from '@stratakv/grpc/pd-client'
 
 const clientCount = 4

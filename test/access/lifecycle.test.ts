@@ -1,6 +1,5 @@
 import { readdirSync, statSync } from 'node:fs'
-import { type Rpc, RpcStatusError, rpcStatus } from '@stratakv/core'
-import { accessModeRecord } from '@stratakv/core/internal'
+import { accessModeRecord, type Rpc, RpcStatusError, rpcStatus } from '@stratakv/core'
 import { etcdKvMethods, pdMethods, tikvMethods as tikv } from '@stratakv/proto'
 import { RawGetRequest } from '@stratakv/proto/kvrpcpb'
 import { PlacementDriverNode, StorageNode } from '@stratakv/server'

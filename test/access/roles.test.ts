@@ -10,14 +10,14 @@ import {
 } from '@stratakv/core'
 import { dashboard } from '@stratakv/dashboard'
 import { faultInjection } from '@stratakv/fault-injection'
-import { tikvMethods } from '@stratakv/proto'
+import { commandNames, tikvMethods } from '@stratakv/proto'
+import { batchedName } from '@stratakv/proto/internal'
 import { defineModule } from '@stratakv/server'
 import { profiler, statusServer } from '@stratakv/status-server'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { AccessControl } from '../../packages/access-control/src/index.ts'
 import { findMethodRule } from '../../packages/access-control/src/rules/method-rules.ts'
 import { findRouteRule } from '../../packages/access-control/src/rules/route-rules.ts'
-import { batchedPaths } from '../../packages/access-control/src/rules/store-rules.ts'
 import { memberMethods } from '../../packages/pd-server/src/member/member-methods.ts'
 import { pdRoutes } from '../../packages/pd-server/src/service/http.ts'
 import { bytes, modules, rawKey, SharedCluster, txnKey } from './shared-cluster.ts'
@@ -28,6 +28,7 @@ const identities = ['member', 'admin', 'tidb', 'backup', 'write', 'read', 'bank'
 const pluginMethod = (name: string) => ({ ...tikvMethods.rawGet, path: `/acme.Plugin/${name}` })
 const methods = new Map<string, MethodBinding['method']>()
 const routes = new Map<string, Pick<HttpRoute, 'method' | 'path'>>()
+const commandPaths = [...commandNames, 'batchCommands' as const].map((name) => tikvMethods[name].path)
 let isStubbed = false
 
 /** Records what the ports serve. Once the cluster is set up, no request that passes has an effect. */
@@ -48,12 +49,14 @@ const recorder = defineModule({
       portMethod(next) {
         const { method } = next
         methods.set(method.path, method)
+        if (commandPaths.includes(method.path)) return next
         if (next.style === 'unary')
           return unary(method, (request, call) => (isStubbed ? Promise.reject(passed()) : next.handle(request, call)))
         return streaming(method, (stream) =>
           isStubbed ? stream.onMessage(() => stream.fail(passed())) : next.handle(stream),
         )
       },
+      portCommand: (next) => (request, call) => (isStubbed ? Promise.reject(passed()) : next(request, call)),
       portRoute(next) {
         routes.set(`${next.method} ${next.path}`, next)
         return { ...next, handle: () => textResponse(200, '') }
@@ -92,6 +95,7 @@ function requestOf(method: MethodBinding['method']): object {
     pairs: [item],
     name: 'shop',
     target: 1n,
+    ...(method === tikvMethods.batchCommands && { requests: [{ cmd: undefined }], requestIds: [1] }),
     ...(method.path.endsWith('ByID') && { keyspace: { case: 'id', value: 2 } }),
   }
   const empty = method.request.decode(emptyBytes) as object
@@ -168,22 +172,23 @@ it('admits the roles in roles.txt', { tags: ['long'] }, async () => {
 it('treats a command in BatchCommands as it treats the unary call', async () => {
   const { batchCommands } = tikvMethods
   let count = 0
-  for (const method of Object.values(tikvMethods) as MethodBinding['method'][]) {
-    const name = [...batchedPaths].find(([, path]) => path === method.path)?.[0]
+  for (const command of commandNames) {
+    const method: MethodBinding['method'] = tikvMethods[command]
+    const name = batchedName(command)
     const batchOf = (value: object) => ({
       ...batchCommands.request.decode(emptyBytes),
       requests: [{ cmd: { case: name, value } }],
       requestIds: [1],
     })
-    if (name === undefined || method.kind !== 'unary') continue
     const batch = batchOf(requestOf(method))
     const isBatched =
       batchCommands.request.decode(batchCommands.request.encode(batch as never)).requests[0]?.cmd !== undefined
     if (!isBatched) continue
     count++
+    // Everyone who may open the stream learns that no module implements a command.
     const expected = methods.has(method.path)
       ? await allowedOf((identity) => isAllowed(identity, method, requestOf(method)))
-      : 'member admin'
+      : await allowedOf((identity) => isAllowed(identity, batchCommands, requestOf(batchCommands)))
     expect(await allowedOf((identity) => isAllowed(identity, batchCommands as never, batch)), method.path).toBe(
       expected,
     )

@@ -6,8 +6,16 @@ import { keyspaceKey } from '@stratakv/api-v2'
 import { connect } from '@stratakv/client/grpc'
 import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
 import { coprocessor } from '@stratakv/coprocessor'
-import { emptyBytes, type MethodDefinition, type Rpc, sleep, systemClock, systemRandom } from '@stratakv/core'
-import { accessModeRecord, grantsPrefix } from '@stratakv/core/internal'
+import {
+  accessModeRecord,
+  emptyBytes,
+  grantsPrefix,
+  type MethodDefinition,
+  type Rpc,
+  sleep,
+  systemClock,
+  systemRandom,
+} from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { healthMethods } from '@stratakv/proto'
 import { Context } from '@stratakv/proto/kvrpcpb'

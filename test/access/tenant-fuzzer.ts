@@ -19,10 +19,10 @@ import {
   pdMethods,
   tikvMethods,
 } from '@stratakv/proto'
+import { batchedName } from '@stratakv/proto/internal'
 import { KvPair, Mutation } from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsRequest } from '@stratakv/proto/tikvpb'
 import { encodeBytes } from '@stratakv/wasm'
-import { batchedPaths } from '../../packages/access-control/src/rules/store-rules.ts'
 import { bytes, rawKey, type SharedCluster, text, txnKey } from './shared-cluster.ts'
 
 /*
@@ -48,7 +48,7 @@ const otherMethods = [
   changeDataMethods,
 ].flatMap((table): Method[] => Object.values(table))
 const storeMethods: Method[] = [...Object.values(tikvMethods), changeDataMethods.eventFeed]
-const batchedNames = new Map([...batchedPaths].map(([name, path]) => [path, name]))
+const batchedNames = new Map(Object.entries(tikvMethods).map(([name, { path }]) => [path, batchedName(name)]))
 
 /** Fills in the fields of any request by their names. */
 class RequestGenerator {

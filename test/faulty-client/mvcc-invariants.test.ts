@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { composeTimestamp, emptyBytes, type Random, type Timestamp } from '@stratakv/core'
 import { isProtectedRollback, type KeyHistory } from '@stratakv/mvcc'
 import { IsolationLevel, Mutation, Op } from '@stratakv/proto/kvrpcpb'
+import { internalsOf } from '@stratakv/server/internal'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { FindingList } from '../../packages/admin/src/doctor/finding.ts'
@@ -97,7 +98,7 @@ async function runFaultyClient(random: Random): Promise<number> {
   let lockHolders: Timestamp[] = []
   let commitCount = 0
   const check = async () => {
-    await world.settle(world.node.storage.awaitWritesInFlight())
+    await world.settle(internalsOf(world.node.store).storage.awaitWritesInFlight())
     const limit = composeTimestamp(world.clock.unixMs() + 1000, 0)
     lockHolders = []
     for (const [key, model] of models) {

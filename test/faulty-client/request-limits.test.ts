@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { composeTimestamp, KiB, maxTimestamp, type Timestamp } from '@stratakv/core'
 import { encodeKey } from '@stratakv/mvcc'
 import { Mutation, Op, TxnInfo } from '@stratakv/proto/kvrpcpb'
+import { internalsOf } from '@stratakv/server/internal'
 import { describe, expect, it } from 'vitest'
 import { tableRows } from '../markdown-table.ts'
 import { type Request, storedTimestamps, type WireNode, wireNode } from './wire-node.ts'
@@ -112,7 +113,7 @@ describe.each([
       await world.send('kvPessimisticLock', { ...pessimistic, primaryLock: invalidKey }),
     ])
       expect(errors[0]?.abort).toMatch(/KeyTooLarge|raw API/)
-    expect(world.node.storage.writtenBytes()).toBe(0)
+    expect(internalsOf(world.node.store).storage.writtenBytes()).toBe(0)
   })
 
   it('does not keep a rollback from releasing the other keys', async () => {

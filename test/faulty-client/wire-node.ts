@@ -3,6 +3,7 @@ import type { KeyHistory } from '@stratakv/mvcc'
 import { tikvMethods } from '@stratakv/proto'
 import { Context } from '@stratakv/proto/kvrpcpb'
 import type { ConfigInput } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { collectBatch, defaultGcWorkerOptions, GarbageCollector } from '@stratakv/storage'
 import { simulatedNode } from '../../packages/server/test/support/simulated-node.ts'
 import { createTxnCommands } from '../../packages/tikv-service/src/txn-commands.ts'
@@ -17,7 +18,8 @@ export type WireNode = Awaited<ReturnType<typeof wireNode>>
 export async function wireNode(config: ConfigInput = {}) {
   const world = await simulatedNode({ 'gc.enable': false, ...config })
   const { node, pd, settle } = world
-  const { store, storage } = node
+  const store = internalsOf(node.store)
+  const { storage } = store
   const commands = createTxnCommands(storage, (error) => {
     throw error
   })

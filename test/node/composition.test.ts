@@ -4,11 +4,10 @@ import { dashboard } from '@stratakv/dashboard'
 import { faultInjection } from '@stratakv/fault-injection'
 import { createMemoryEngine } from '@stratakv/memory'
 import { createLockTable } from '@stratakv/pessimistic-lock'
-import { configSchema, defaultModules, defineModule, keyTypes, StorageNode } from '@stratakv/server'
-import { configKeys } from '@stratakv/server/internal'
+import { defaultModules, defineModule, keyTypes, StorageNode } from '@stratakv/server'
 import { profiler, statusServer } from '@stratakv/status-server'
 import { describe, expect, it } from 'vitest'
-import { moduleKeyPatterns } from '../../packages/server/src/config/config-schema.ts'
+
 import {
   becomesVoter,
   blames,
@@ -21,23 +20,6 @@ import {
 const allModules = () => [faultInjection(), ...defaultModules(), profiler(), statusServer(), dashboard()]
 const config = { ...inMemory, 'server.status-addr': '127.0.0.1:0' }
 const getJson = async (url: string) => (await fetch(url)).json()
-
-describe('moduleKeyPatterns', () => {
-  const declared = allModules().flatMap(({ name, config = {} }) => Object.keys(config).map((key) => ({ name, key })))
-  const owners = (key: string) => Object.keys(moduleKeyPatterns).filter((name) => moduleKeyPatterns[name]!.test(key))
-
-  it('attributes each key of our modules to its module', () => {
-    for (const { name, key } of declared) {
-      expect(owners(key), key).toEqual([name])
-      expect(() => configSchema([]).check(new Map([[key, 0]]))).toThrow(blames(`module ${name}`, key))
-    }
-  })
-
-  it('matches no key of the kernel, and names no module without keys', () => {
-    expect(Object.keys(configKeys).flatMap(owners)).toEqual([])
-    expect(new Set(Object.keys(moduleKeyPatterns))).toEqual(new Set(declared.map(({ name }) => name)))
-  })
-})
 
 describe('a node with custom parts and the optional modules', () => {
   it('shows the config keys and metrics of a custom module, and hides its secrets', async () => {

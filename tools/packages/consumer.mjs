@@ -137,6 +137,16 @@ export class Consumer {
     return JSON.parse(await readFile(join(this.#directory, 'failures.json'), 'utf8'))
   }
 
+  /** Adds `main` to the TypeScript sources in a subdirectory, compiles them all, and runs it. */
+  async runProject(name, main) {
+    await this.#write(join(name, 'main.ts'), main)
+    const output = { rootDir: name, outDir: `${name}-compiled`, rewriteRelativeImportExtensions: true }
+    const compilerOptions = { ...strict, ...resolutions.NodeNext, ...output }
+    await this.#write(`${name}.json`, JSON.stringify({ compilerOptions, include: [name] }))
+    await this.#compile(this.#tsc, `${name}.json`)
+    await this.#run(process.execPath, [join(output.outDir, 'main.js')])
+  }
+
   /**
    * Runs the test of each example, `test/NAME.test.ts`, against the installed packages. Only the test runner comes from the repository:
    * installing it would take longer than the tests.

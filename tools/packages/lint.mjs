@@ -13,6 +13,7 @@ import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { packExamples, packPublished, readGuides, root } from './archives.mjs'
 import { Consumer, programsOf } from './consumer.mjs'
+import { checkOutsideModules, outsideModules } from './outside-modules.mjs'
 import { importedPackages, installLineProblems, packageName, readmeExample } from './readme-example.mjs'
 
 /** Our packages have ES modules only. So it does not matter what CommonJS, or the resolution before Node 16, makes of their types. */
@@ -206,6 +207,12 @@ try {
       consumer.runPrograms([importing(entries), ...programs]),
     ),
     check(`the tests of ${composingExamples.join(', ')}`, () => consumer.runExampleTests(tested).then(() => [])),
+    check(`the sources of ${outsideModules.join(' and ')}, built outside against public entry points`, async () => {
+      const directory = join(into, 'outsider')
+      const outsider = new Consumer(directory)
+      await outsider.installFrom(consumer, ['@stratakv/server', 'stratakv', '@types/node'])
+      return checkOutsideModules(outsider, directory, archives)
+    }),
     check('an application, bundled with esbuild', () =>
       consumer.runBundled(join(root, 'test', 'bundled-app.mjs'), ['@datadog/pprof']).then(() => []),
     ),

@@ -16,11 +16,11 @@ import {
   MiB,
   type Random,
   randomBelow,
+  randomFraction,
   type SeededRandom,
   sleep,
   type Timestamp,
 } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
 import {
   type ChaosHistory,
   type FinalState,

@@ -3,17 +3,14 @@
  * pairs that it could read and the rows that it returned, before it sends the response.
  */
 import { appendFileSync } from 'node:fs'
-import { tikvMethods } from '@stratakv/proto'
 import type { Request, Response } from '@stratakv/proto/coprocessor'
 import { ScanRequest, type ScanResponse } from '@stratakv/proto/kvrpcpb'
 import { SelectResponse } from '@stratakv/proto/tipb'
-import { defineModule } from '@stratakv/server'
+import { type CommandHandler, defineModule } from '@stratakv/server'
 import type { RecordedRequest } from './recording.ts'
 
 const dagRequestType = 103
 const maxPairCount = 100_000
-
-type Handler<Req, Res> = (request: Req, call: never) => Res | Promise<Res>
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
@@ -42,16 +39,16 @@ async function record(request: Request, response: Response, scan: (request: Scan
 const recorder = defineModule({
   name: 'request-recorder',
   setup({ intercept }) {
-    let kvScan: Handler<ScanRequest, ScanResponse>
+    let kvScan: CommandHandler<ScanRequest, ScanResponse>
     intercept({
-      command(next, { path }) {
-        if (path === tikvMethods.kvScan.path) kvScan = next as unknown as typeof kvScan
-        if (path !== tikvMethods.coprocessor.path) return next
-        return async (request, call) => {
-          const response = await next(request, call)
-          await record(request as unknown as Request, response as Response, async (scan) => kvScan(scan, call as never))
-          return response
-        }
+      kvScan(next) {
+        kvScan = next
+        return next
+      },
+      coprocessor: (next) => async (request, call) => {
+        const response = await next(request, call)
+        await record(request, response, async (scan) => kvScan(scan, call))
+        return response
       },
     })
   },

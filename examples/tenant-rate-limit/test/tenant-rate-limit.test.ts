@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type AdmissionRequest, ServerIsBusyError, unlimitedAdmission, type WriteAdmission } from '@stratakv/core'
+import { type AdmissionRequest, unlimitedAdmission, type WriteAdmission } from '@stratakv/core'
 import { StorageNode } from '@stratakv/server'
 import { tenantRateLimit } from '@stratakv-examples/tenant-rate-limit'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -15,20 +15,19 @@ it('rejects the writes of a tenant above its limit, and leaves other tenants to 
   const flowControl = tenantRateLimit({ 'free/': 1, 'paid/': 1e9 })
   await using node = await StorageNode.open({ dataDir, parts: { flowControl } })
   const admit = vi.spyOn(node.store.flowController!, 'admit')
-  // Unlike `node.raw`, the storage API does not retry.
-  const context = { kv: { regionId: node.store.regions[0]!.id }, apiVersion: 2 }
-  const put = (key: string) =>
-    node.storage.raw.put({ context, key: bytes(`r\0\0\0${key}`), value: new Uint8Array(10_000) })
+  // Unlike `node.raw`, this client does not retry.
+  await using client = node.store.createClient({ keyspace: { id: 0, name: 'DEFAULT' }, raw: { maxBackoffMs: 0 } })
+  const put = (key: string) => client.raw.put(key, new Uint8Array(10_000))
 
   await put('free/1')
-  await expect(put('free/2')).rejects.toThrow(ServerIsBusyError)
+  await expect(put('free/2')).rejects.toThrow('server_is_busy')
   for (const key of ['paid/1', 'paid/2', 'other']) await put(key)
   expect(admit).toHaveBeenCalledTimes(4)
   expect(await node.raw.get('free/1')).toHaveLength(10_000)
   expect(await node.raw.get('free/2')).toBeUndefined()
 
   admit.mockReturnValue({ retryAfterMs: 0 })
-  await expect(put('paid/3')).rejects.toThrow(ServerIsBusyError)
+  await expect(put('paid/3')).rejects.toThrow('server_is_busy')
 })
 
 it('admits a tenant again at the time that it has announced, and does not count rejected writes', async () => {

@@ -1,4 +1,4 @@
-import { assert } from '@stratakv/core/internal'
+import assert from 'node:assert'
 import { type Grant, isKeyspaceRole, type Role } from './grants.ts'
 import type { Owner } from './key-owner.ts'
 

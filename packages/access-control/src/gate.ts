@@ -1,7 +1,9 @@
+import assert from 'node:assert'
 import {
   type Counter,
   chain,
   type HttpRoute,
+  type MaybePromise,
   type MethodBinding,
   type RpcCall,
   RpcStatusError,
@@ -11,10 +13,9 @@ import {
   textResponse,
   type UnaryHandler,
 } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
-import { healthMethods, tikvMethods } from '@stratakv/proto'
+import { commandNames, healthMethods, tikvMethods } from '@stratakv/proto'
 import { type HealthCheckRequest, HealthCheckResponse_ServingStatus as ServingStatus } from '@stratakv/proto/health'
-import { type BatchCommandsRequest, BatchCommandsResponse } from '@stratakv/proto/tikvpb'
+import type { CommandHandler, CommandRequest } from '@stratakv/server'
 import type { AuditLog } from './audit-log.ts'
 import { Caller } from './caller.ts'
 import { guardStream, type StreamGuard } from './guarded-stream.ts'
@@ -23,7 +24,6 @@ import type { RegionOwners } from './region-owners.ts'
 import { findMethodRule } from './rules/method-rules.ts'
 import { findRouteRule } from './rules/route-rules.ts'
 import { judge, type Rule, roleDenial, type Verdict } from './rules/rule.ts'
-import { batchedPaths } from './rules/store-rules.ts'
 
 /**
  * An administrator's gRPC health check of this service succeeds once the node has read the latest policy. A node without
@@ -37,7 +37,7 @@ export interface GateDeps {
   readonly audit: AuditLog
   readonly regions: RegionOwners
   readonly denials: Counter
-  /** The rules that other modules have added, by gRPC path or by `METHOD PATH`. */
+  /** The rules that other modules have added, by gRPC path, by `METHOD PATH` or by `command NAME`. */
   readonly addedRules: ReadonlyMap<string, Rule>
 }
 
@@ -53,8 +53,7 @@ interface OpenStream {
 
 /** The holder of the cluster token. */
 const tokenHolder = new Caller([{ role: 'admin' }], true)
-/** The store's own limit, which applies only to the commands that pass. */
-const maxBatchCommands = 16_384
+const commandPaths = new Set(commandNames.map((name) => tikvMethods[name].path))
 const notReady = 'this node has not read the grants from PD yet'
 
 /** Applies the rules to everything that arrives at a port. */
@@ -70,8 +69,21 @@ export class Gate {
     const { path } = binding.method
     if (binding.style === 'stream')
       return { ...binding, handle: (stream: Stream) => binding.handle(this.#open(path, stream)) }
+    if (commandPaths.has(path)) return binding
     const handle = path === healthMethods.check.path ? this.#withProbe(binding.handle) : binding.handle
-    return { ...binding, handle: (request, call) => this.#call(path, request, call, handle) }
+    return { ...binding, handle: (request, call) => this.#call(path, request, call, handle, failCall) }
+  }
+
+  /** Guards a command, be it a unary call or part of BatchCommands. */
+  guardCommand<Req extends CommandRequest, Res>(
+    next: CommandHandler<Req, Res>,
+    path: string,
+  ): CommandHandler<Req, Res> {
+    return (request, call) => {
+      const custom = 'coprName' in request && `command ${request.coprName}`
+      const operation = custom && this.#deps.addedRules.has(custom) ? custom : path
+      return this.#call(operation, request, call, next, call.reject)
+    }
   }
 
   guardRoute(route: HttpRoute): HttpRoute {
@@ -116,7 +128,7 @@ export class Gate {
   }
 
   #rule(path: string): Rule | undefined {
-    return findMethodRule(path) ?? this.#deps.addedRules.get(path)
+    return this.#deps.addedRules.get(path) ?? findMethodRule(path)
   }
 
   /** @throws RpcStatusError UNAVAILABLE, because the caller may turn out to have access */
@@ -160,20 +172,21 @@ export class Gate {
       : response
   }
 
-  #call(path: string, request: unknown, call: RpcCall, handle: UnaryHandler<unknown, unknown>) {
-    const rule = this.#rule(path)
+  #call<Req, Res, Call extends RpcCall>(
+    operation: string,
+    request: Req,
+    call: Call,
+    handle: (request: Req, call: Call) => MaybePromise<Res>,
+    reject: (message: string) => never,
+  ): MaybePromise<Res> {
+    const rule = this.#rule(operation)
     if (rule?.roles === 'anyone') return handle(request, call)
     const caller = this.#caller(call)
-    const verdict = this.#decide(path, rule, request, call, caller)
+    const verdict = this.#decide(operation, rule, request, call, caller) as Verdict<Req, Res>
     if (verdict !== undefined && 'response' in verdict) return verdict.response
-    if (verdict !== undefined && 'denial' in verdict) {
-      const message = denialMessage(call, path, verdict.denial)
-      const response = rule?.reject?.(request, message)
-      if (response === undefined) throw new RpcStatusError(rpcStatus.permissionDenied, message)
-      return response
-    }
+    if (verdict !== undefined && 'denial' in verdict) return reject(denialMessage(call, operation, verdict.denial))
     const response = handle(verdict === undefined ? request : verdict.request, call)
-    return caller.isConfined ? chain(response, (value) => this.#mask(rule, value, caller)) : response
+    return caller.isConfined ? chain(response, (value) => this.#mask(rule, value, caller) as Res) : response
   }
 
   /** Returns the stream for the handler. @throws RpcStatusError */
@@ -187,9 +200,9 @@ export class Gate {
     const open: OpenStream = { stream, caller, isTolerated: denial !== undefined }
     this.#streams.add(open)
     stream.signal.addEventListener('abort', () => this.#streams.delete(open))
-    if (caller.has('member')) return stream
-    const isBatch = path === tikvMethods.batchCommands.path
-    return guardStream(stream, isBatch ? this.#batchGuard(open) : this.#messageGuard(path, rule, open))
+    // The commands of a batch pass `guardCommand`.
+    if (caller.has('member') || path === tikvMethods.batchCommands.path) return stream
+    return guardStream(stream, this.#messageGuard(path, rule, open))
   }
 
   #messageGuard(path: string, rule: Rule | undefined, open: OpenStream): StreamGuard {
@@ -204,64 +217,6 @@ export class Gate {
       },
       send: (message) => this.#mask(rule, message, open.caller),
     }
-  }
-
-  #batchGuard(open: OpenStream): StreamGuard {
-    return {
-      receive: (message, respond) => this.#filterBatch(message as BatchCommandsRequest, open, respond),
-      send: (message) => {
-        const batch = message as BatchCommandsResponse
-        if (!open.caller.isConfined || !batch.responses.some(hasRegionError)) return batch
-        const responses = batch.responses.map(({ cmd }) => {
-          const value = this.#mask(this.#rule(batchedPaths.get(cmd?.case) ?? ''), cmd?.value, open.caller)
-          return { cmd: cmd && { ...cmd, value } }
-        })
-        return { ...batch, responses }
-      },
-    }
-  }
-
-  /** Responds to the commands that must not run, and returns a message with the others. */
-  #filterBatch(
-    batch: BatchCommandsRequest,
-    open: OpenStream,
-    respond: (response: BatchCommandsResponse) => void,
-  ): BatchCommandsRequest | undefined {
-    const { requests, requestIds } = batch
-    if (requests.length > maxBatchCommands)
-      throw new RpcStatusError(rpcStatus.resourceExhausted, `send at most ${maxBatchCommands} commands per message`)
-    let verdicts: Map<number, NonNullable<Verdict>> | undefined
-    for (let index = 0; index < requests.length; index++) {
-      const { cmd } = requests[index]!
-      const path = batchedPaths.get(cmd?.case) ?? `BatchCommands ${cmd?.case}`
-      const rule = this.#rule(path)
-      let verdict = this.#decide(path, rule, cmd?.value, open.stream, open.caller, open)
-      if (verdict === undefined) continue
-      if ('denial' in verdict) {
-        const message = denialMessage(open.stream, path, verdict.denial)
-        const response = rule?.reject?.(cmd?.value, message)
-        // Other commands may be in flight, so the status must not say that they were rejected.
-        if (response === undefined) throw new RpcStatusError(rpcStatus.unavailable, message)
-        verdict = { response }
-      }
-      verdicts ??= new Map()
-      verdicts.set(index, verdict)
-    }
-    if (verdicts === undefined) return batch
-    if (requests.length !== requestIds.length)
-      throw new RpcStatusError(rpcStatus.invalidArgument, 'the numbers of requests and request ids differ')
-    const passed: BatchCommandsRequest = { ...batch, requests: [], requestIds: [] }
-    const answered = BatchCommandsResponse.create({ responses: [], requestIds: [] })
-    for (const [index, request] of requests.entries()) {
-      const verdict = verdicts.get(index)
-      const withValue = (value: unknown) => ({ cmd: { case: request.cmd!.case, value } }) as never
-      const isAnswered = verdict !== undefined && 'response' in verdict
-      if (isAnswered) answered.responses.push(withValue(verdict.response))
-      else passed.requests.push(verdict !== undefined && 'request' in verdict ? withValue(verdict.request) : request)
-      ;(isAnswered ? answered : passed).requestIds.push(requestIds[index]!)
-    }
-    if (answered.responses.length > 0) respond(answered)
-    return passed.requests.length > 0 ? passed : undefined
   }
 
   #withProbe(checkHealth: UnaryHandler<unknown, unknown>): UnaryHandler<unknown, unknown> {
@@ -284,8 +239,8 @@ export class Gate {
   }
 }
 
-function hasRegionError({ cmd }: BatchCommandsResponse['responses'][number]): boolean {
-  return (cmd?.value as { regionError?: unknown } | undefined)?.regionError !== undefined
+function failCall(message: string): never {
+  throw new RpcStatusError(rpcStatus.permissionDenied, message)
 }
 
 /** The token cannot be verified while PD is unreachable. */

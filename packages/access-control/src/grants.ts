@@ -1,4 +1,4 @@
-import { assert } from '@stratakv/core/internal'
+import assert from 'node:assert'
 
 export const roles = ['member', 'admin', 'tidb', 'backup', 'write', 'read'] as const
 

@@ -1,5 +1,5 @@
 import type { Clock, ClusterRecords, Logger, Timer } from '@stratakv/core'
-import { accessModeRecord, accessRecordsPrefix, apiVersionRecord, grantsPrefix } from '@stratakv/core/internal'
+import { accessModeRecord, accessRecordsPrefix, apiVersionRecord, grantsPrefix } from '@stratakv/core'
 import { Caller } from './caller.ts'
 import { parseGrants } from './grants.ts'
 

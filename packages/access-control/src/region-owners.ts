@@ -1,5 +1,4 @@
 import type { Region, RegionId } from '@stratakv/core'
-import { queueMicrotask } from '@stratakv/core/internal'
 import type { Store } from '@stratakv/server'
 import { type Owner, ownerOfRegion } from './key-owner.ts'
 
@@ -36,7 +35,7 @@ export class RegionOwners {
   #forgetRemoved(store: Pick<Store, 'regions'>): void {
     if (this.#byId.size < 2 * this.#sizeAfterCleanup + 1024) return
     // The store lists the new replica only after it has reported it.
-    queueMicrotask(() => {
+    void Promise.resolve().then(() => {
       const present = new Set(store.regions.map(({ id }) => id))
       for (const id of this.#byId.keys()) if (!present.has(id)) this.#byId.delete(id)
       this.#sizeAfterCleanup = this.#byId.size

@@ -1,4 +1,5 @@
 // @module-tag long
+
 import { chmod, cp, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,6 +9,7 @@ import { dataKey, regionStateKey } from '@stratakv/raftstore'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { DataDirectoryInUseError, type Parts, StorageNode } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { anyPorts, bytes } from '../../server/test/support/test-node.ts'
 import type { DoctorProgress } from '../src/doctor/directory-inspection.ts'
@@ -38,7 +40,7 @@ async function createHealthy(path: string): Promise<void> {
       key: bytes(`raw ${String(index).padStart(6, '0')}`),
       value: bytes(`value ${index} `.repeat(20)),
     }))
-    await node.storage.raw.batchPut({ context, pairs })
+    await internalsOf(node.store).storage.raw.batchPut({ context, pairs })
   }
   const engine = await openRocksdbEngine({ path: await findDatabaseDirectory(join(path, 'kv')) })
   const put = (cf: 'lock' | 'write' | 'default', key: Uint8Array, value: Uint8Array) =>
@@ -226,7 +228,7 @@ describe('a Raft log that ends before the data', () => {
   beforeEach(async () => {
     await using node = await openNode()
     for (let count = 0; count < 10; count++) {
-      await node.storage.raw.put({ context, key: bytes(`last ${count}`), value: large })
+      await internalsOf(node.store).storage.raw.put({ context, key: bytes(`last ${count}`), value: large })
     }
   })
 
@@ -248,9 +250,9 @@ describe('a Raft log that ends before the data', () => {
     expect((await readdir(dataDir)).filter((name) => name.includes('.before-'))).toHaveLength(2)
     for (const round of ['first', 'second']) {
       await using node = await openNode()
-      const value = await node.storage.raw.get({ context, key: bytes('last 9') })
+      const value = await internalsOf(node.store).storage.raw.get({ context, key: bytes('last 9') })
       expect(Uint8Array.from(value!)).toEqual(large)
-      await node.storage.raw.put({ context, key: bytes(`${round} start`), value: large })
+      await internalsOf(node.store).storage.raw.put({ context, key: bytes(`${round} start`), value: large })
     }
   })
 })

@@ -1,5 +1,5 @@
-import { compareBytes, type EngineIterator, type KeyRange, type MaybePromise } from '@stratakv/core'
-import { isVersionOf, keyOf, PackedVersions, type Steps, versionsEnd, wait } from '@stratakv/mvcc'
+import { compareBytes, type EngineIterator, type KeyRange, type MaybePromise, type Steps, wait } from '@stratakv/core'
+import { isVersionOf, keyOf, PackedVersions, versionsEnd } from '@stratakv/mvcc'
 import type { ChangeRow } from './change-row.ts'
 
 /** An incremental scan: reads, page by page, a region's changes between a subscription's checkpoint and its start. */

@@ -5,10 +5,13 @@ import {
   type KeyRange,
   type KvSnapshot,
   type MaybePromise,
+  runSteps,
+  type Steps,
   type Timestamp,
+  wait,
 } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
-import { awaitPromise, runSteps, type Steps, timestampSuffix, wait } from '@stratakv/mvcc'
+import { assert, awaitPromise } from '@stratakv/core/internal'
+import { timestampSuffix } from '@stratakv/mvcc'
 import { type ChangeRow, rowBytes } from './change-row.ts'
 import { type ChangeScan, maxPageBytes, maxPageRecords, skipOldVersions } from './change-scan.ts'
 import { rawRow } from './raw-rows.ts'

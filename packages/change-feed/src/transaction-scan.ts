@@ -6,22 +6,13 @@ import {
   type KeyRange,
   type KvSnapshot,
   type MaybePromise,
-  type Timestamp,
-} from '@stratakv/core'
-import {
-  appendTs,
-  awaitPromise,
-  decodeLock,
-  decodeWrite,
-  keyOf,
-  MvccReader,
   runSteps,
   type Steps,
-  timestampSuffix,
-  tsOf,
-  type Write,
+  type Timestamp,
   wait,
-} from '@stratakv/mvcc'
+} from '@stratakv/core'
+import { awaitPromise } from '@stratakv/core/internal'
+import { appendTs, decodeLock, decodeWrite, keyOf, MvccReader, timestampSuffix, tsOf, type Write } from '@stratakv/mvcc'
 import { type ChangeRow, rowBytes } from './change-row.ts'
 import { type ChangeScan, maxPageBytes, maxPageRecords, skipOldVersions } from './change-scan.ts'
 import { RowArena } from './row-arena.ts'

@@ -1,4 +1,14 @@
-import type { Clock, ClusterId, KeyspaceInfo, PlacementDriver, Random, Rpc, Telemetry, Timestamp } from '@stratakv/core'
+import type {
+  Clock,
+  ClusterId,
+  CustomCommand,
+  KeyspaceInfo,
+  PlacementDriver,
+  Random,
+  Rpc,
+  Telemetry,
+  Timestamp,
+} from '@stratakv/core'
 import { checkArgument, is, type Shape, withDefaults } from '@stratakv/core/internal'
 import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import { type BatchTransportOptions, batchTransport, defaultBatchTransportOptions } from './batch-transport.ts'
@@ -7,12 +17,14 @@ import { CallRunner } from './call-runner.ts'
 import { CallScopeFactory } from './call-scope.ts'
 import type { Changes, ChangesOptions } from './changes/change.ts'
 import { ChangesClient } from './changes/changes-client.ts'
+import { withOrigin } from './client-origin.ts'
 import { directTransport } from './command-transport.ts'
+import { createCustomCaller } from './custom-call.ts'
 import { KeyspaceCodec } from './keyspace/keyspace-codec.ts'
 import { KeyspaceDispatcher } from './keyspace/keyspace-dispatcher.ts'
 import { validRawClientOptions } from './raw-arguments.ts'
 import { RawClient } from './raw-client.ts'
-import type { RawClientOptions } from './raw-options.ts'
+import { defaultRawClientOptions, type RawClientOptions } from './raw-options.ts'
 import { defaultRegionCacheOptions, type RegionCacheOptions } from './region-cache.ts'
 import { RegionDispatcher } from './region-dispatcher.ts'
 import type { ContextDefaults } from './region-route.ts'
@@ -174,6 +186,19 @@ export interface TikvClient extends AsyncDisposable {
    * in the future.
    */
   changes(options?: ChangesOptions): Changes
+  /**
+   * Runs a custom command of a module on the store that leads `key`, and resolves to its output. It has the timeout and the
+   * backoff budget of raw calls, and is not ordered with other calls.
+   *
+   * @throws ServerError with the message of an error of the handler, UndeterminedError if the call has failed but may have
+   * been executed, the errors of the command's codecs, and those of {@link RawClient}
+   */
+  call<Input, Output>(
+    command: CustomCommand<Input, Output>,
+    key: Bytes,
+    input: NoInfer<Input>,
+    options?: TxnCallOptions,
+  ): Promise<Output>
   /** Fetches a timestamp from PD. It is greater than all timestamps allocated before, to any client. */
   timestamp(options?: TxnCallOptions): Promise<Timestamp>
   /**
@@ -218,11 +243,12 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
   const keyspaceId = keyspace === '*' ? keyspace : keyspace?.id
   const dispatcherFor = (mode: 'raw' | 'txn') =>
     keyspaceId === undefined ? dispatcher : new KeyspaceDispatcher(dispatcher, new KeyspaceCodec(mode, keyspaceId))
+  const requests = { raw: dispatcherFor('raw'), txn: dispatcherFor('txn') }
   const sharesMessages = !rpc.supports.prefersBatching
   const txn = new TxnClient(
     {
       ...deps,
-      regions: dispatcherFor('txn'),
+      regions: requests.txn,
       scopes,
       sharesMessages,
       spansKeyspaces: keyspace === '*',
@@ -246,10 +272,11 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
     dispatcher.close()
     transport.close()
   }
-  return {
+  const client: TikvClient = {
+    call: createCustomCaller(callRunner, requests, withDefaults(defaultRawClientOptions, options.raw)),
     raw: new RawClient(
       {
-        requests: dispatcherFor('raw'),
+        requests: requests.raw,
         calls: callRunner,
         telemetry,
         sharesMessages,
@@ -295,6 +322,10 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
     close,
     [Symbol.asyncDispose]: close,
   }
+  return withOrigin(client, () => ({
+    cluster: { clientDeps: deps },
+    keyspace: keyspace === '*' ? undefined : keyspace?.name,
+  }))
 }
 
 function contextDefaults({ requestSource = '', keyspace }: ClientOptions): ContextDefaults {

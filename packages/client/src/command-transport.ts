@@ -16,6 +16,8 @@ export interface TransportCommand<Req, Res> {
   readonly batchName?: BatchCommandsRequest_Request_Cmd['case']
   /** Timeout for one attempt. */
   readonly timeoutMs: number
+  /** If true, the command is not retried after an attempt that may have been executed. */
+  readonly isAtMostOnce?: boolean
 }
 
 /**

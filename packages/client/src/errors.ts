@@ -1,5 +1,5 @@
 import { type RegionId, type RpcStatusError, StrataError } from '@stratakv/core'
-import { errorMessage, isError, toHex } from '@stratakv/core/internal'
+import { errorMessage, isError, parseRejection, toHex } from '@stratakv/core/internal'
 import type { BackoffKind } from './backoff-config.ts'
 
 export { InvalidArgumentError } from '@stratakv/core'
@@ -75,6 +75,30 @@ export class CallRejectedError extends ClientError {
     this.address = address
     this.method = method
   }
+}
+
+/**
+ * A module of the store, such as access control, has rejected a request, which wrote nothing. A transaction then has no
+ * effect. A raw batch or range deletion may consist of several requests, and the others may have been executed.
+ */
+export class RequestRejectedError extends ClientError {
+  readonly code = 'CLIENT_REQUEST_REJECTED'
+  /** The name of the module. */
+  readonly module: string
+  /** The reason that the module gave. */
+  readonly reason: string
+
+  constructor(module: string, reason: string) {
+    super(`${reason} (rejected by module ${module})`)
+    this.module = module
+    this.reason = reason
+  }
+}
+
+/** Returns the error for a store's error text, if that reports a rejection. */
+export function requestRejected(text: string): RequestRejectedError | undefined {
+  const rejection = parseRejection(text)
+  return rejection && new RequestRejectedError(rejection.module, rejection.reason)
 }
 
 /** The region rejected the request with a non-retryable error. */
@@ -223,9 +247,9 @@ export function apiVersionMismatch(text: string): ApiVersionMismatchError | unde
 }
 
 /** Converts the message in a response's `error` field to an error. */
-export function serverError(command: string, text: string): ServerError | ApiVersionMismatchError {
-  const mismatch = apiVersionMismatch(text)
-  if (mismatch !== undefined) return mismatch
+export function serverError(command: string, text: string): ClientError {
+  const specific = requestRejected(text) ?? apiVersionMismatch(text)
+  if (specific !== undefined) return specific
   const match = keyTooLargePattern.exec(text)
   if (match === null) return new ServerError(command, text)
   return new KeyTooLargeError(command, text, Number(match[1]), Number(match[2]))

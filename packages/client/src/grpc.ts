@@ -20,6 +20,7 @@ import { checkArgument, is } from '@stratakv/core/internal'
 import { type GrpcRpcDeps, type GrpcRpcOptions, grpcRpc, validGrpcRpcOptions } from '@stratakv/grpc/channel'
 import { PdClient, validEndpoints } from '@stratakv/grpc/pd-client'
 import { type ClientOptions, clientOptionsShape, createClient, type TikvClient } from './client.ts'
+import { withOrigin } from './client-origin.ts'
 import { findKeyspace } from './keyspace/find-keyspace.ts'
 
 export interface ConnectOptions extends Omit<ClientOptions, 'keyspace'> {
@@ -94,7 +95,8 @@ export async function connect(options: ConnectOptions): Promise<TikvClient> {
     closing ??= client.close().finally(disconnect)
     return closing
   }
-  return { ...client, close, [Symbol.asyncDispose]: close }
+  const origin = { cluster: { endpoints: [...pd], security: grpc?.security }, keyspace: keyspaceName }
+  return withOrigin({ ...client, close, [Symbol.asyncDispose]: close }, () => origin)
 }
 
 function checkEndpoints(endpoints: readonly string[], usesTls: boolean): void {

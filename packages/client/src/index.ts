@@ -32,6 +32,7 @@ export {
   KeyTooLargeError,
   MixedDataError,
   RegionRejectedError,
+  RequestRejectedError,
   ServerError,
   UndeterminedError,
   WriteTooLargeError,

@@ -1,6 +1,7 @@
 // The order of writes, for `@stratakv/kv`. It is not a public API and may change in any version.
 
 export { ByteSlab } from './bytes.ts'
+export { type Origin, originOf, withOrigin } from './client-origin.ts'
 export { findKeyspace } from './keyspace/find-keyspace.ts'
 export { PageIterator, pagesOf } from './page-iterator.ts'
 export { maxScanPageSize } from './raw-options.ts'

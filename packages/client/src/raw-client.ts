@@ -89,8 +89,8 @@ function checkOptions(kind: RawCallKind, options: unknown): void {
  * wait. The exception is an attempt that got no response: a store may still execute it after a later write.
  *
  * **Errors.** Any call may fail with InvalidArgumentError, BackoffExhaustedError, CallAbortedError, CallRejectedError,
- * RegionRejectedError, ServerError or ClosedError, and a write or checksum with MixedDataError. A failed write that may
- * have been executed rejects with UndeterminedError instead, regardless of the cause.
+ * RegionRejectedError, RequestRejectedError, ServerError or ClosedError, and a write or checksum with MixedDataError. A failed
+ * write that may have been executed rejects with UndeterminedError instead, regardless of the cause.
  */
 export class RawClient {
   readonly #deps: RawClientDeps

@@ -7,9 +7,10 @@ import {
   type Random,
   type Region,
   type RegionId,
+  randomFraction,
   type Telemetry,
 } from '@stratakv/core'
-import { assert, randomFraction, toHex } from '@stratakv/core/internal'
+import { assert, toHex } from '@stratakv/core/internal'
 import { type CallScope, throwIfFinal } from './call-scope.ts'
 import { CallAbortedError, RouteUnknownError } from './errors.ts'
 import type { RegionRoute } from './region-route.ts'

@@ -18,7 +18,7 @@ import { regionFromMessage } from '@stratakv/proto'
 import type * as errorpb from '@stratakv/proto/errorpb'
 import type { CallScope } from './call-scope.ts'
 import { type CommandTransport, NotSentError } from './command-transport.ts'
-import { CallRejectedError, DiskFullError, markUndetermined, RouteUnknownError } from './errors.ts'
+import { CallRejectedError, DiskFullError, markUndetermined, RouteUnknownError, requestRejected } from './errors.ts'
 import { FollowerReader, isFollowerRead, toLeaderRead } from './follower-reader.ts'
 import { RegionCache, type RegionCacheOptions } from './region-cache.ts'
 import { classifyRegionError, toRegionRejectedError, toRetryableRegionError } from './region-error-policy.ts'
@@ -287,6 +287,8 @@ export class RegionDispatcher implements RegionRequests {
                   retryState,
                 )
               : await this.#onSendError(scope, command, route, lastOutcome.store, lastOutcome.error, retryState)
+          if (command.isAtMostOnce && retryState.isUndetermined)
+            throw 'error' in lastOutcome ? lastOutcome.error : new Error(lastOutcome.response.regionError?.message)
           if (next === 'stale-route' || !route.isCurrent) return 'stale-route'
         }
         const address = route.store.address ?? (await this.#stores.load(scope, route.store))
@@ -334,6 +336,8 @@ export class RegionDispatcher implements RegionRequests {
     retryState: RetryState,
   ): Promise<RetryTarget> {
     const policy = classifyRegionError(error)
+    const rejected = policy.isUndetermined ? undefined : requestRejected(error.message)
+    if (rejected !== undefined) throw rejected
     this.#regionErrors.add(1, policy.label)
     if (policy.isUndetermined) this.#recordUndetermined(scope, retryState)
     if (error.diskFull !== undefined && !this.#retriesDiskFull)
@@ -413,7 +417,10 @@ export class RegionDispatcher implements RegionRequests {
     if (!(error instanceof RpcStatusError)) throw error
     this.#rpcErrors.add(1, statusName(error.status))
     if (nonRetryableStatuses.has(error.status)) {
-      throw new CallRejectedError(store.address ?? `store ${store.id}`, command.method.path, error)
+      throw (
+        requestRejected(error.message) ??
+        new CallRejectedError(store.address ?? `store ${store.id}`, command.method.path, error)
+      )
     }
     this.#recordUndetermined(scope, retryState)
     retryState.hadNoResponse = true

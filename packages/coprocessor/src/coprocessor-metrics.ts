@@ -1,5 +1,4 @@
-import { RegionError, ServerIsBusyError, type Telemetry } from '@stratakv/core'
-import { KeyIsLockedError } from '@stratakv/mvcc'
+import { RegionError, ServerIsBusyError, StrataError, type Telemetry } from '@stratakv/core'
 import type { Task } from './executor/scan-loop.ts'
 
 /** What one request has cost. */
@@ -50,5 +49,5 @@ export function coprocessorMetrics(telemetry: Telemetry) {
 function reasonOf(error: unknown): string {
   if (error instanceof ServerIsBusyError) return 'server_is_busy'
   if (error instanceof RegionError) return 'region'
-  return error instanceof KeyIsLockedError ? 'meet_lock' : 'other'
+  return error instanceof StrataError && error.code === 'MVCC_KEY_IS_LOCKED' ? 'meet_lock' : 'other'
 }

@@ -1,5 +1,4 @@
-import { type RpcCall, ServerIsBusyError } from '@stratakv/core'
-import { runSteps } from '@stratakv/mvcc'
+import { type RpcCall, runSteps, ServerIsBusyError } from '@stratakv/core'
 import { type Request, Response } from '@stratakv/proto/coprocessor'
 import { ExecDetailsV2, ScanDetailV2, TimeDetail } from '@stratakv/proto/kvrpcpb'
 import { defineModule, keyTypes, type Module, type Store } from '@stratakv/server'

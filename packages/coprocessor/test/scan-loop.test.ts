@@ -1,5 +1,5 @@
 import type { Instant } from '@stratakv/core'
-import { runSteps } from '@stratakv/mvcc'
+import { runSteps } from '@stratakv/core'
 import { expect, it } from 'vitest'
 import { ScanLoop } from '../src/executor/scan-loop.ts'
 

@@ -23,6 +23,7 @@ export { type Clock, type Instant, sleep, type Timer } from './clock.ts'
 export type { ClusterRecord, ClusterRecords } from './cluster-records.ts'
 export { type ColumnFamily, columnFamilies } from './column-family.ts'
 export { CompressedBlockError, type Compressor } from './compressor.ts'
+export { type CustomCommand, jsonMessage } from './custom-command.ts'
 export { AssertionError, ClosedError, CodedError, StrataError } from './errors.ts'
 export { FieldBudget } from './field-budget.ts'
 export {
@@ -80,7 +81,7 @@ export {
   type PackedEntries,
   SyncedWritesLostError,
 } from './kv-engine.ts'
-export { type LogFields, type Logger, type LogLevel, silentLogger } from './logger.ts'
+export { type LogFields, type LogFileOptions, type Logger, type LogLevel, silentLogger } from './logger.ts'
 export type { LoopDelayMonitor } from './loop-delay.ts'
 export { chain, isPromise, type MaybePromise } from './maybe-promise.ts'
 export type { MemoryLockTable, RegionLock } from './memory-lock-table.ts'
@@ -111,6 +112,13 @@ export type {
   StoreStats,
 } from './placement-driver.ts'
 export {
+  accessModeRecord,
+  accessRecordsPrefix,
+  apiVersionRecord,
+  builtInGcServiceId,
+  grantsPrefix,
+} from './placement-driver.ts'
+export {
   type RaftLogChange,
   RaftLogCorruptionError,
   type RaftLogEngine,
@@ -121,7 +129,8 @@ export {
   type RaftLogWriteOptions,
 } from './raft-log-engine.ts'
 export { RaftLogError } from './raft-log-error.ts'
-export { type Random, randomBelow } from './random.ts'
+export { type Random, randomBelow, randomFraction } from './random.ts'
+export type { RangeScan } from './range-scan.ts'
 export type {
   ClusterId,
   LogIndex,
@@ -157,7 +166,7 @@ export {
 export type { AppliedWrite, RegionChange, RegionObserver, WriteBeforeHandover } from './region-observer.ts'
 export type { PeerChange, RegionOperator, RegionOperatorStep } from './region-operator.ts'
 export type { ReplicaRead } from './replica-read.ts'
-export type { Rpc, RpcCallOptions, RpcCallStream, RpcSupports } from './rpc.ts'
+export type { ChannelSecurityOptions, Rpc, RpcCallOptions, RpcCallStream, RpcSupports } from './rpc.ts'
 export {
   type MessageCodec,
   type MethodBinding,
@@ -174,6 +183,7 @@ export {
   unary,
 } from './rpc-service.ts'
 export { type SeededRandom, seededRandom } from './seeded-random.ts'
+export { runSteps, type Steps, wait } from './steps.ts'
 export { systemClock } from './system-clock.ts'
 export { systemRandom } from './system-random.ts'
 export {
@@ -182,7 +192,9 @@ export {
   type Histogram,
   type HistogramDefinition,
   type MetricDefinition,
+  type MetricDistribution,
   noTelemetry,
+  type PrometheusTelemetry,
   type Span,
   type Telemetry,
 } from './telemetry.ts'

@@ -7,6 +7,7 @@ export { BatchIterator, type IteratorSource, type ScanRequest } from './batch-it
 export { ByteQuota } from './byte-quota.ts'
 export { enableCompileCache } from './compile-cache.ts'
 export { maxCompressorRawBytes } from './compressor.ts'
+export { customCommandCheck } from './custom-command.ts'
 export { EntryBatch, maxSlabEntryBytes, Slab } from './entry-batch.ts'
 export { errorMessage, isError } from './errors.ts'
 export { fromEscapedText, toEscapedText } from './escaped-text.ts'
@@ -20,13 +21,8 @@ export { loggerCheck, logLevels, withComponent } from './logger.ts'
 export { withCatch, withFinally } from './maybe-promise.ts'
 export { ParseError } from './parse-error.ts'
 export {
-  accessModeRecord,
-  accessRecordsPrefix,
-  apiVersionRecord,
   builtInGcCaller,
-  builtInGcServiceId,
   externalGcMarkerKey,
-  grantsPrefix,
   rangeDeletionsPrefix,
   removedStoresPrefix,
   scatterRetryLimit,
@@ -42,10 +38,11 @@ export {
   raftLogUnavailableError,
   raftLogWriteOptionsCheck,
 } from './raft-log-engine.ts'
-export { randomFraction } from './random.ts'
 export type { RawWritesInFlight } from './raw-writes-in-flight.ts'
 export { formatEpoch, formsQuorum, regionCheck } from './region.ts'
+export { formatRejection, parseRejection } from './rejection.ts'
 export type { ReplicaReadGuard } from './replica-read.ts'
+export { awaitPromise } from './steps.ts'
 export { embeddedClock } from './system-clock.ts'
 export { nextIteration, queueMicrotask, setImmediate } from './timers.ts'
 export { logicalBits, logicalCount } from './timestamp.ts'

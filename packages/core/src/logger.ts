@@ -40,3 +40,15 @@ export function withComponent(logger: Logger, component: string): Logger {
   const levels = { debug: logAt('debug'), info: logAt('info'), warn: logAt('warn'), error: logAt('error') }
   return logger.setLevel === undefined ? levels : { ...levels, setLevel: logger.setLevel.bind(logger) }
 }
+
+/** The location and rotation of a log file. */
+export interface LogFileOptions {
+  /** The log file. Its directory is created if missing. */
+  readonly path: string
+  /** The file is rotated before it exceeds this size. 0 = no limit. */
+  readonly maxSizeBytes: number
+  /** Rotated log files are removed after this many days. 0 = never. */
+  readonly maxDays: number
+  /** Maximum number of rotated files. The oldest are deleted first. 0 = no limit. */
+  readonly maxBackupCount: number
+}

@@ -176,8 +176,8 @@ export const accessModeRecord = '/stratakv/access/mode'
 /** Prefix of the cluster records with the grants of each identity, which follows it. */
 export const grantsPrefix = '/stratakv/access/grants/'
 
-/** How often `splitAndScatterRegions` retries a region that cannot be scattered yet. It is the default of PD's HTTP API. */
-export const scatterRetryLimit = 5
+/** How often `splitAndScatterRegions` retries a region that cannot be scattered yet. That takes half the timeout of a PD call. */
+export const scatterRetryLimit = 4
 
 /** A request by a service, e.g. a backup, to retain all versions needed by reads at `safePoint` or later. */
 export interface ServiceSafePoint {

@@ -79,3 +79,21 @@ export interface Rpc {
   /** Cancels in-flight calls with CANCELLED and closes all connections. Idempotent. */
   close(): Promise<void>
 }
+
+/**
+ * Client-side TLS settings, each as a PEM file or as a PEM string. Files are read for each new connection, so replaced
+ * files take effect on the next connection.
+ */
+export interface ChannelSecurityOptions {
+  /** CA certificates for verifying the server. Default: Node's bundled CAs. */
+  readonly caPath?: string
+  readonly ca?: string
+  /** Client certificate, for mutual TLS. */
+  readonly certPath?: string
+  readonly cert?: string
+  /** The private key of the client certificate. */
+  readonly keyPath?: string
+  readonly key?: string
+  /** The name that the server's certificate must match. Default: the host of the address. */
+  readonly serverName?: string
+}

@@ -54,3 +54,23 @@ export function noTelemetry(): Telemetry {
   const span: Span = { end() {} }
   return { counter: () => counter, gauge: () => gauge, histogram: () => histogram, span: () => span }
 }
+
+/** A {@link Telemetry} that keeps its metrics, for Prometheus and the dashboard. */
+export interface PrometheusTelemetry extends Telemetry {
+  /** All metrics in Prometheus' text format, version 0.0.4. */
+  exposition(): Promise<string>
+  /** Returns a histogram's distributions, keyed by comma-joined label values. Empty if there is no such metric. */
+  distributions(name: string): ReadonlyMap<string, MetricDistribution>
+  /** Returns a counter's or gauge's values, keyed by comma-joined label values. Empty if there is no such metric. */
+  scalarValues(name: string): ReadonlyMap<string, number>
+}
+
+/** A snapshot of a histogram for one combination of label values. */
+export interface MetricDistribution {
+  /** Upper bounds of the buckets, ascending. */
+  readonly bounds: readonly number[]
+  /** Number of observations in each bucket. The last entry counts those above the highest bound. */
+  readonly counts: Float64Array
+  /** Sum of all observations. */
+  readonly sum: number
+}

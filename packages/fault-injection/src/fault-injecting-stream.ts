@@ -48,6 +48,10 @@ export class FaultInjectingStream<Req, Res> implements RpcStream<Req, Res> {
     this.#rules = deps.rules
   }
 
+  get identity(): string | undefined {
+    return this.#stream.identity
+  }
+
   get peer(): string {
     return this.#stream.peer
   }

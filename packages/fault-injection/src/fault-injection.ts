@@ -1,7 +1,7 @@
 import { randomBelow } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { defineModule, type Module, type Store } from '@stratakv/server'
-import { isLoopback } from '@stratakv/server/internal'
+import { internalsOf, isLoopback } from '@stratakv/server/internal'
 import { FaultsExposedError } from './errors.ts'
 import type { FaultRule } from './fault-rule.ts'
 import { faultRoutes } from './faults-http.ts'
@@ -56,7 +56,7 @@ export function faultInjection(options: FaultOptions = {}): Module<Faults> {
             return store!.storeId
           },
           raftEntryMaxBytes: config['raftstore.raft-entry-max-size'],
-          regionById: (id) => store?.raftStore.view(id)?.region,
+          regionById: (id) => store && internalsOf(store).raftStore.view(id)?.region,
         },
       })
       node.intercept({

@@ -1,5 +1,4 @@
-import { type SeededRandom, seededRandom } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { randomFraction, type SeededRandom, seededRandom } from '@stratakv/core'
 import { distance } from 'fastest-levenshtein'
 import { FaultRuleError } from './errors.ts'
 import {

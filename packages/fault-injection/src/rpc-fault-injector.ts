@@ -13,7 +13,6 @@ import {
 } from '@stratakv/core'
 import { pdMethods, tikvMethods } from '@stratakv/proto'
 import type { Context } from '@stratakv/proto/kvrpcpb'
-import type { Command } from '@stratakv/tikv-service'
 import { burnCpu } from './cpu-burn.ts'
 import { FaultInjectingStream } from './fault-injecting-stream.ts'
 import type { CallFaultAction, FaultableMethod } from './fault-table.ts'
@@ -59,7 +58,10 @@ export class RpcFaultInjector {
    * Wraps a command so that the rules for `method` apply to it. The wrapped command is used for both unary calls and
    * BatchCommands.
    */
-  wrapCommand<Req, Res>(method: MethodDefinition<Req, Res>, run: Command<Req, Res>): Command<Req, Res> {
+  wrapCommand<Req, Res, Call>(
+    method: MethodDefinition<Req, Res>,
+    run: (request: Req, call: Call) => MaybePromise<Res>,
+  ): typeof run {
     const path = method.path.slice(1)
     return (request, call) => {
       const context = contextOf(request)

@@ -2,16 +2,17 @@ import { lookup } from 'node:dns/promises'
 import type { ClientHttp2Session } from 'node:http2'
 import { connect as connectTcp, isIP, type Socket } from 'node:net'
 import {
+  type ChannelSecurityOptions,
   type Clock,
   type Instant,
   type Random,
   type RpcCallOptions,
   RpcStatusError,
+  randomFraction,
   rpcStatus,
   type Timer,
 } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
-import { type ChannelSecurityOptions, tlsConnectOptions } from './channel-security.ts'
+import { tlsConnectOptions } from './channel-security.ts'
 import { deferSessionDestroy } from './defer-session-destroy.ts'
 import { nodeHttp2, nodeTls } from './node-modules.ts'
 import { connectionWindowBytes, streamWindowBytes } from './receive-windows.ts'

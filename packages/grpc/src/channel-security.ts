@@ -1,24 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import type { ConnectionOptions } from 'node:tls'
+import type { ChannelSecurityOptions } from '@stratakv/core'
 import { type Check, is } from '@stratakv/core/internal'
-
-/**
- * Client-side TLS settings, each as a PEM file or as a PEM string. Files are read for each new connection, so replaced
- * files take effect on the next connection.
- */
-export interface ChannelSecurityOptions {
-  /** CA certificates for verifying the server. Default: Node's bundled CAs. */
-  readonly caPath?: string
-  readonly ca?: string
-  /** Client certificate, for mutual TLS. */
-  readonly certPath?: string
-  readonly cert?: string
-  /** The private key of the client certificate. */
-  readonly keyPath?: string
-  readonly key?: string
-  /** The name that the server's certificate must match. Default: the host of the address. */
-  readonly serverName?: string
-}
 
 // A value may be a private key, so these errors do not show it, and it is never used as a path, which an error would.
 const hasPem = (value: unknown) => typeof value === 'string' && value.includes('-----BEGIN ')

@@ -10,6 +10,7 @@
  */
 import type { Socket } from 'node:net'
 import {
+  type ChannelSecurityOptions,
   type Clock,
   ClosedError,
   type MaybePromise,
@@ -25,11 +26,11 @@ import {
 import { is, withDefaults } from '@stratakv/core/internal'
 import type { ChannelCall, ChannelContext } from './channel-call.ts'
 import { ChannelConnection, type ConnectionDeps } from './channel-connection.ts'
-import { type ChannelSecurityOptions, validChannelSecurity } from './channel-security.ts'
+import { validChannelSecurity } from './channel-security.ts'
 import { ChannelStream } from './channel-stream.ts'
 import { ChannelUnary } from './channel-unary.ts'
 
-export { type ChannelSecurityOptions, validChannelSecurity } from './channel-security.ts'
+export { validChannelSecurity } from './channel-security.ts'
 
 export interface GrpcRpcDeps {
   readonly clock: Clock

@@ -42,14 +42,12 @@ import {
   keyspaceMethods,
   pdMethods,
   peerFromMessage,
-  recoveryPlanFromMessage,
   regionFromMessage,
   regionToMessage,
   storeFromMessage,
-  storeReportToMessage,
-  storeStatsToMessage,
   storeToMessage,
 } from '@stratakv/proto'
+import { recoveryPlanFromMessage, storeReportToMessage, storeStatsToMessage } from '@stratakv/proto/internal'
 import { KeyspaceState, LoadKeyspaceRequest } from '@stratakv/proto/keyspacepb'
 import type { Peer as PeerMessage, Region as RegionMessage } from '@stratakv/proto/metapb'
 import {

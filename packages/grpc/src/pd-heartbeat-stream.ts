@@ -8,7 +8,8 @@ import {
   type RpcCallStream,
   type Timer,
 } from '@stratakv/core'
-import { operatorFromMessage, pdMethods, peerToMessage, regionToMessage } from '@stratakv/proto'
+import { pdMethods, peerToMessage, regionToMessage } from '@stratakv/proto'
+import { operatorFromMessage } from '@stratakv/proto/internal'
 import { QueryStats, RegionHeartbeatRequest, type RegionHeartbeatResponse, RequestHeader } from '@stratakv/proto/pdpb'
 import type { PdLeader, PdMembers } from './pd-members.ts'
 

@@ -1,5 +1,4 @@
-import { type Clock, type Instant, type Random, RpcStatusError, rpcStatus } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { type Clock, type Instant, type Random, RpcStatusError, randomFraction, rpcStatus } from '@stratakv/core'
 import { NoPdLeaderError, PdUnavailableError } from './pd-errors.ts'
 
 const minWaitMs = 50

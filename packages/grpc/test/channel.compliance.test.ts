@@ -1,9 +1,9 @@
 // @module-tag slow
 import { createServer } from 'node:net'
-import { type MethodBinding, systemClock, systemRandom } from '@stratakv/core'
+import { type ChannelSecurityOptions, type MethodBinding, systemClock, systemRandom } from '@stratakv/core'
 import { type RpcFixture, rpcCompliance } from '@stratakv/core/compliance'
 import { ServerSecurity, startRpcServer } from '@stratakv/grpc'
-import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
+import { grpcRpc } from '@stratakv/grpc/channel'
 import { describe, expect, it } from 'vitest'
 import { certificateDirectory, createAuthority } from './certificates.ts'
 

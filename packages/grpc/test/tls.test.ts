@@ -5,14 +5,22 @@ import { connect as connectHttp2 } from 'node:http2'
 import { Agent, request as httpsRequest } from 'node:https'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
 import { Client, credentials } from '@grpc/grpc-js'
-import { type RpcStatusError, rpcStatus, streaming, systemClock, systemRandom, unary } from '@stratakv/core'
+import {
+  type ChannelSecurityOptions,
+  type RpcStatusError,
+  rpcStatus,
+  streaming,
+  systemClock,
+  systemRandom,
+  unary,
+} from '@stratakv/core'
 import {
   type SecurityFilesError,
   ServerSecurity,
   startRpcServer,
   SecurityFilesError as UnusableFiles,
 } from '@stratakv/grpc'
-import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
+import { grpcRpc } from '@stratakv/grpc/channel'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { type Authority, type CertificateDirectory, certificateDirectory, createAuthority } from './certificates.ts'
 

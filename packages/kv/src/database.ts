@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url'
+import { originOf, withOrigin } from '@stratakv/client/internal'
 import { InvalidArgumentError } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { clock } from './clock.ts'
@@ -6,7 +7,7 @@ import { type Codec, codecCheck, jsonCodec } from './codec.ts'
 import { type Backend, Connection } from './connection.ts'
 import { ExpirySweeper } from './expiry.ts'
 import { Layout } from './layout.ts'
-import { type OpenOptions, openLocation } from './location.ts'
+import { type OpenOptions, openLocation, rejectNodeOptions } from './location.ts'
 import { Subspace } from './subspace.ts'
 
 const locationCheck = is.anyOf(
@@ -18,6 +19,8 @@ const locationCheck = is.anyOf(
 )
 const optionsCheck = is.options<OpenOptions>({
   config: is.record,
+  modules: is.array,
+  parts: is.record,
   client: is.record,
   readOnly: is.boolean,
   codec: codecCheck,
@@ -30,15 +33,12 @@ const optionsCheck = is.options<OpenOptions>({
  * waiting, so a script ends without `close`, after its writes.
  */
 export class Database<Value = unknown> extends Subspace<Value> implements AsyncDisposable {
-  /** For `@stratakv/admin`. `undefined` unless the database is in memory or in a directory. @internal */
-  readonly embedded: unknown
   readonly #release: () => Promise<void>
   #closing: Promise<void> | undefined
 
   /** @internal */
-  constructor(connection: Connection, codec: Codec<Value>, release: () => Promise<void>, embedded: unknown) {
+  constructor(connection: Connection, codec: Codec<Value>, release: () => Promise<void>) {
     super(connection, new Layout(Buffer.alloc(0), codec, undefined))
-    this.embedded = embedded
     this.#release = release
   }
 
@@ -85,6 +85,7 @@ export async function open<Value = unknown>(
       'must not have config or client for a node or client that is already open',
     )
   }
+  if (typeof location !== 'string') rejectNodeOptions(options, 'a node or client that is already open')
   if (options.readOnly && (options.onSweepError !== undefined || Number.isFinite(options.sweepIntervalMs))) {
     throw new InvalidArgumentError(
       'options',
@@ -105,7 +106,11 @@ export async function open<Value = unknown>(
       await owned?.close()
     }
   }
-  return new Database(connection, codec, release, embedded)
+  return withOrigin(new Database(connection, codec, release), () => {
+    connection.checkOpen()
+    const origin = embedded === undefined ? originOf(client) : { cluster: { embedded } }
+    return origin && { ...origin, isReadOnly: options.readOnly }
+  })
 }
 
 function warn(error: Error): void {

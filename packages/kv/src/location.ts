@@ -2,6 +2,9 @@ import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
 import type { ConnectOptions } from '@stratakv/client/grpc'
 import { InvalidArgumentError } from '@stratakv/core'
 import { enableCompileCache } from '@stratakv/core/internal'
+// biome-ignore lint/suspicious/noTsIgnore: this comment is meant for the declaration file, where the import may fail
+/** @ts-ignore: an application that only uses a cluster does not install this package. */
+import type { Module, Parts } from '@stratakv/server'
 import { clock } from './clock.ts'
 import type { Codec } from './codec.ts'
 import type { Backend } from './connection.ts'
@@ -16,6 +19,16 @@ export interface OpenOptions<Value = unknown> {
    * `raft-engine.enable` for later openers that do not set them.
    */
   readonly config?: Readonly<Record<string, unknown>> | undefined
+  /**
+   * Only in memory or on disk: modules of the embedded node. Each starts after the default modules, or replaces the one of its
+   * name. They run in the process that owns the directory, so all its openers must list the same names in the same order.
+   */
+  readonly modules?: readonly Module[] | undefined
+  /**
+   * Only in memory or on disk: parts of the embedded node, such as its `fileSystem`. All openers of a directory must replace
+   * the same parts. `listener`, `placementDriver`, `rpc` and `transport` do not apply.
+   */
+  readonly parts?: Parts | undefined
   /** Only for a cluster: options of `connect` in `@stratakv/client/grpc`, such as `grpc.security` for TLS. */
   readonly client?: Omit<ConnectOptions, 'pd' | 'keyspace' | 'clock' | 'openSocket'> | undefined
   /**
@@ -38,12 +51,10 @@ type OwnedBackend = Backend & Pick<ExpirySweeperDeps, 'embedded'> & { close(): P
 
 const expectedLocation = "must be a directory, ':memory:', or a URL such as 'tikv://pd1:2379,pd2:2379'"
 
-export async function openLocation(
-  location: string,
-  { config, client, readOnly }: Omit<OpenOptions, 'codec'>,
-): Promise<OwnedBackend> {
+export async function openLocation(location: string, options: Omit<OpenOptions, 'codec'>): Promise<OwnedBackend> {
+  const { config, modules, parts, client, readOnly } = options
   if (location.startsWith('tikv://')) {
-    if (config !== undefined) throw new InvalidArgumentError('options.config', 'does not apply to a cluster')
+    rejectNodeOptions(options, 'a cluster')
     return connectToCluster(location, client)
   }
   // A mistyped URL or address must not create a directory and an empty database.
@@ -60,6 +71,8 @@ export async function openLocation(
   const embedded = await EmbeddedDatabase.open(location === ':memory:' ? undefined : location, {
     clock,
     config,
+    modules,
+    parts,
     readOnly,
   })
   return {
@@ -70,6 +83,12 @@ export async function openLocation(
     changes: (options) => embedded.client.changes(options),
     close: () => embedded.close(),
   }
+}
+
+/** @throws InvalidArgumentError if there is an option of the embedded node */
+export function rejectNodeOptions(options: Omit<OpenOptions, 'codec'>, subject: string): void {
+  for (const name of ['config', 'modules', 'parts'] as const)
+    if (options[name] !== undefined) throw new InvalidArgumentError(`options.${name}`, `does not apply to ${subject}`)
 }
 
 async function connectToCluster(url: string, options: OpenOptions['client']): Promise<TikvClient> {

@@ -1,8 +1,16 @@
-import { compareBytes, type EngineReader, isPromise, type MaybePromise, maxTimestamp } from '@stratakv/core'
+import {
+  compareBytes,
+  type EngineReader,
+  isPromise,
+  type MaybePromise,
+  maxTimestamp,
+  runSteps,
+  type Steps,
+} from '@stratakv/core'
+import { awaitPromise } from '@stratakv/core/internal'
 import { isAtOrBelow, isVersionOf } from './key.ts'
 import { checkNoNewerVersion } from './point-get.ts'
 import { Scanner, type ScanOptions } from './scanner.ts'
-import { awaitPromise, runSteps, type Steps } from './steps.ts'
 import type { ValueLocator } from './value.ts'
 import { findVisiblePut, seekVersion, skipNewerVersions, timestampSuffix } from './version-cursor.ts'
 import { decodeWrite, isFenced } from './write-record.ts'

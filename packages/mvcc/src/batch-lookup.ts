@@ -5,10 +5,13 @@ import {
   type EngineReader,
   isPromise,
   type MaybePromise,
+  runSteps,
+  type Steps,
   type Timestamp,
+  wait,
 } from '@stratakv/core'
+import { awaitPromise } from '@stratakv/core/internal'
 import { timestampBytes, versionsEnd } from './key.ts'
-import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 import { seekVersion, skipNewerVersions, stepsBeforeSeek, timestampSuffix } from './version-cursor.ts'
 
 /** Fewer keys are sought one by one, which the record cache can serve. */

@@ -1,4 +1,4 @@
-import { compareBytes, type EngineReader, isPromise, type MaybePromise } from '@stratakv/core'
+import { compareBytes, type EngineReader, isPromise, type MaybePromise, runSteps, type Steps } from '@stratakv/core'
 import { assert, checksInvariants } from '@stratakv/core/internal'
 import { scanWrites } from '@stratakv/wasm/internal'
 import type { DeletedRuns } from './deleted-runs.ts'
@@ -7,7 +7,6 @@ import { assertBatchMatches } from './packed-scan-check.ts'
 import { PackedVersions } from './packed-versions.ts'
 import { checkNoNewerVersion } from './point-get.ts'
 import { Scanner, type ScanOptions, type Version } from './scanner.ts'
-import { runSteps, type Steps } from './steps.ts'
 import type { ValueLocator } from './value.ts'
 import {
   findVisiblePut,

@@ -5,11 +5,14 @@ import {
   type EngineReader,
   isPromise,
   type MaybePromise,
+  runSteps,
+  type Steps,
   type Timestamp,
+  wait,
 } from '@stratakv/core'
+import { awaitPromise } from '@stratakv/core/internal'
 import { isVersionOf, keyOf } from './key.ts'
 import { PackedVersions } from './packed-versions.ts'
-import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 import { skipNewerVersions, skipRemainingVersions, timestampSuffix } from './version-cursor.ts'
 import { decodeWrite } from './write-record.ts'
 

@@ -6,7 +6,7 @@
  * write nothing to the engine, and do not depend on regions, clocks or wire formats.
  *
  * Reads return a promise only if the engine does. Transaction actions such as {@link prewriteKey} are generators of
- * type {@link Steps}: run them with {@link withReader} or {@link runSteps}, or `yield*` them inside another such
+ * type `Steps`: run them with {@link withReader} or `runSteps`, or `yield*` them inside another such
  * generator.
  *
  * @packageDocumentation
@@ -117,7 +117,6 @@ export {
 } from './record-cache/record-cache.ts'
 export { openScanner } from './scan.ts'
 export type { ScanEntry, ScanLimits, Scanner, ScanOptions } from './scanner.ts'
-export { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 export { isExpired } from './time-to-live.ts'
 export type { ValueLocator } from './value.ts'
 export { timestampSuffix } from './version-cursor.ts'

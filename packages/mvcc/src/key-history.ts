@@ -1,8 +1,17 @@
-import { type EngineReader, isPromise, type MaybePromise, type MemoryLocks, type Timestamp } from '@stratakv/core'
+import {
+  type EngineReader,
+  isPromise,
+  type MaybePromise,
+  type MemoryLocks,
+  runSteps,
+  type Steps,
+  type Timestamp,
+  wait,
+} from '@stratakv/core'
+import { awaitPromise } from '@stratakv/core/internal'
 import { keyOf, tsOf, versionsEnd } from './key.ts'
 import type { Lock } from './lock-record.ts'
 import { MvccReader } from './reader.ts'
-import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 import { decodeWrite, type VersionedWrite } from './write-record.ts'
 
 /** Everything stored for one key: the response to the MvccGetByKey debug request. */

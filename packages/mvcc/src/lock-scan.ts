@@ -5,10 +5,13 @@ import {
   isPromise,
   type MaybePromise,
   type MemoryLocks,
+  runSteps,
+  type Steps,
   type Timestamp,
+  wait,
 } from '@stratakv/core'
+import { awaitPromise } from '@stratakv/core/internal'
 import { decodeLock, type Lock, lockFromMemory } from './lock-record.ts'
-import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 
 export interface LockScanOptions {
   /** Encoded key, inclusive; empty is unbounded. */

@@ -4,7 +4,10 @@ import {
   type EngineReader,
   type MaybePromise,
   maxTimestamp,
+  runSteps,
+  type Steps,
   type Timestamp,
+  wait,
 } from '@stratakv/core'
 import { withFinally } from '@stratakv/core/internal'
 import { visitVersions } from './batch-lookup.ts'
@@ -12,7 +15,6 @@ import { DefaultNotFoundError, MvccError, MvccWriteConflictError } from './error
 import { checkLockConflict, type ReadView } from './isolation.ts'
 import { appendTs, decodeKey, timestampBytes, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
-import { runSteps, type Steps, wait } from './steps.ts'
 import { loadValue, type ValueLocator } from './value.ts'
 import { findVisiblePut, peekUnfencedPut, seekVersion, versionAt } from './version-cursor.ts'
 import type { Write } from './write-record.ts'

@@ -6,12 +6,14 @@ import {
   type MaybePromise,
   type MemoryLocks,
   maxTimestamp,
+  runSteps,
+  type Steps,
   type Timestamp,
 } from '@stratakv/core'
+import { awaitPromise } from '@stratakv/core/internal'
 import { PagedLookup, visitVersions } from './batch-lookup.ts'
 import { timestampBytes } from './key.ts'
 import { decodeLock, type Lock, lockFromMemory } from './lock-record.ts'
-import { awaitPromise, runSteps, type Steps } from './steps.ts'
 import { loadValue, type ValueLocator } from './value.ts'
 import { findDataWrite, seekVersion, versionAt } from './version-cursor.ts'
 import { isFenced, type VersionedWrite, type Write } from './write-record.ts'

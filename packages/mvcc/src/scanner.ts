@@ -6,15 +6,17 @@ import {
   isPromise,
   type KeyRange,
   type MaybePromise,
+  runSteps,
+  type Steps,
+  wait,
 } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, awaitPromise } from '@stratakv/core/internal'
 import { decodeBatch, minKernelKeyCount } from '@stratakv/wasm/internal'
 import { DeletedRuns } from './deleted-runs.ts'
 import { KeyIsLockedError, type MvccError, MvccWriteConflictError } from './errors.ts'
 import { checkLockConflict, type ReadView } from './isolation.ts'
 import { appendTs, decodeKey, encodeKey, keyOf, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
-import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 import { loadValue, type ValueLocator } from './value.ts'
 import { stepsBeforeSeek } from './version-cursor.ts'
 

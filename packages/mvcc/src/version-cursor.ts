@@ -1,6 +1,6 @@
-import { type EngineIterator, isPromise, type MaybePromise, type Timestamp } from '@stratakv/core'
+import { type EngineIterator, isPromise, type MaybePromise, type Steps, type Timestamp } from '@stratakv/core'
+import { awaitPromise } from '@stratakv/core/internal'
 import { appendTs, isAtOrBelow, isVersionOf, timestampBytes, tsOf, versionsEnd } from './key.ts'
-import { awaitPromise, type Steps } from './steps.ts'
 import { decodeWrite, isFenced, type VersionedWrite, type Write } from './write-record.ts'
 
 /**

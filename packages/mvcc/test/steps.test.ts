@@ -1,6 +1,6 @@
-import { isPromise } from '@stratakv/core'
+import { isPromise, runSteps, type Steps, wait } from '@stratakv/core'
+import { awaitPromise } from '@stratakv/core/internal'
 import { describe, expect, it } from 'vitest'
-import { awaitPromise, runSteps, type Steps, wait } from '../src/index.ts'
 
 function* sum(...values: (number | Promise<number>)[]): Steps<number> {
   let total = 0

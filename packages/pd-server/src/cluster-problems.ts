@@ -1,5 +1,5 @@
-import { emptyBytes, physicalMs, type StoreId } from '@stratakv/core'
-import { builtInGcServiceId, formsQuorum } from '@stratakv/core/internal'
+import { builtInGcServiceId, emptyBytes, physicalMs, type StoreId } from '@stratakv/core'
+import { formsQuorum } from '@stratakv/core/internal'
 import { formatGoDuration } from '@stratakv/pd-scheduler/internal'
 import type { EmbeddedPlacementDriver } from './placement-driver.ts'
 import { tidbServers } from './tidb-servers.ts'

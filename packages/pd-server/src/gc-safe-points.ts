@@ -1,5 +1,5 @@
-import { composeTimestamp, emptyBytes, physicalMs, type Timestamp } from '@stratakv/core'
-import { builtInGcCaller, builtInGcServiceId, externalGcMarkerKey, tidbGcMarker } from '@stratakv/core/internal'
+import { builtInGcServiceId, composeTimestamp, emptyBytes, physicalMs, type Timestamp } from '@stratakv/core'
+import { builtInGcCaller, externalGcMarkerKey, tidbGcMarker } from '@stratakv/core/internal'
 import { invalidSafePointError, invalidServiceError, pdLimitError, tidbRegisteredError } from './errors.ts'
 import type { EtcdKv } from './etcd-kv.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'

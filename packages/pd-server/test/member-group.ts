@@ -10,11 +10,11 @@ import {
   type Rpc,
   type RpcCallOptions,
   RpcStatusError,
+  randomFraction,
   rpcStatus,
   sleep,
   type Timer,
 } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { type MemberTimingOptions, PlacementDriverMember, type PlacementDriverMemberOptions } from '@stratakv/pd-server'
 import { memberServices } from '@stratakv/pd-server/service'

@@ -1,7 +1,6 @@
 // @module-tag low-risk
 // @module-tag slow
-import { noTelemetry, randomBelow, type StoreId, type Telemetry } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { noTelemetry, randomBelow, randomFraction, type StoreId, type Telemetry } from '@stratakv/core'
 import type { PdConfig } from '@stratakv/pd-scheduler'
 import { forSeeds, type SeededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'

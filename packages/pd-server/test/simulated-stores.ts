@@ -8,8 +8,7 @@ import type {
   StoreLabel,
   StoreStats,
 } from '@stratakv/core'
-import { compareBytes, randomBelow } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { compareBytes, randomBelow, randomFraction } from '@stratakv/core'
 import type { SeededRandom } from '@stratakv/testkit'
 import { bootstrap, region as regionAt, type SampleDriver, stats, storeMeta } from './sample-driver.ts'
 

@@ -7,6 +7,8 @@
  * import { GetRequest } from '@stratakv/proto/kvrpcpb'
  * const bytes = GetRequest.encode(GetRequest.create({ key, version: 5n }))
  */
+
+export { type CommandName, commandNames, type RequestOf, type ResponseOf, readCommandNames } from './commands.ts'
 export {
   type DecodeErrorReason,
   maxNestingDepth,
@@ -28,18 +30,7 @@ export {
   tikvMethods,
   versionedKvMethods,
 } from './gen/methods.ts'
-export { encodeWith } from './message-codec.ts'
 export type { MessageDefinition } from './message-definition.ts'
-export { operatorFromMessage, operatorToMessage } from './operator-message.ts'
 export { ProtoError } from './proto-error.ts'
-export {
-  recoveryPlanFromMessage,
-  recoveryPlanToMessage,
-  storeReportFromMessage,
-  storeReportToMessage,
-} from './recovery-message.ts'
 export { peerFromMessage, peerToMessage, regionFromMessage, regionToMessage } from './region-message.ts'
 export { storeFromMessage, storeToMessage } from './store-message.ts'
-export { storeStatsFromMessage, storeStatsToMessage } from './store-stats-message.ts'
-export { type TiflashMethod, tiflashMethods } from './tiflash-methods.ts'
-export type { WireWriter } from './wire-writer.ts'

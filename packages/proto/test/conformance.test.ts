@@ -1,8 +1,10 @@
 // @module-tag tools
 // @module-tag low-risk
+
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import * as proto from '@stratakv/proto'
+import { tiflashMethods } from '@stratakv/proto/internal'
 import { beforeAll, describe, expect, it } from 'vitest'
 
 /**
@@ -175,7 +177,7 @@ describe('our .proto files compared with the descriptors of kvproto, etcd and gR
       const known = theirs.services[service]!
       for (const [method, signature] of Object.entries(methods))
         expect(`${method} ${signature}`).toBe(`${method} ${known[method]}`)
-      const undefinedHere = proto.tiflashMethods
+      const undefinedHere = tiflashMethods
         .filter(({ path }) => path.startsWith(`/${service}/`))
         .map(({ path }) => path.split('/')[2]!)
       const accounted = [...Object.keys(methods), ...undefinedHere, ...(leftOut[service] ?? [])]
@@ -184,7 +186,7 @@ describe('our .proto files compared with the descriptors of kvproto, etcd and gR
   })
 
   it('the known but undefined methods have the right kinds', () => {
-    for (const { path, kind } of proto.tiflashMethods) {
+    for (const { path, kind } of tiflashMethods) {
       const [, service, method] = path.split('/') as [string, string, string]
       const [input, output] = theirs.services[service]![method]!.split(' -> ') as [string, string]
       const streams = [input.startsWith('stream '), output.startsWith('stream ')].join()

@@ -1,5 +1,5 @@
 import type { StoreStats } from '@stratakv/core'
-import { storeStatsFromMessage, storeStatsToMessage } from '@stratakv/proto'
+import { storeStatsFromMessage, storeStatsToMessage } from '@stratakv/proto/internal'
 import { StoreStats as StoreStatsMessage } from '@stratakv/proto/pdpb'
 import { expect, it } from 'vitest'
 

@@ -14,7 +14,6 @@
 export { InvalidArgumentError } from '@stratakv/core'
 export { DiskHangError } from '@stratakv/file-io'
 export { RaftstoreError, StoreRemovedError } from '@stratakv/raftstore'
-export type { RangeScan } from '@stratakv/storage'
 export { ConfigError } from './config/config-error.ts'
 export type { CheckedConfig, ConfigSchema, KeyDescription, UnknownKey } from './config/config-schema.ts'
 export { ConfigValueError, ConfigValuesError } from './config/errors.ts'
@@ -28,6 +27,17 @@ export { DataDirectoryError } from './data-directory/data-directory-error.ts'
 export { DataDirectoryInUseError } from './data-directory/errors.ts'
 export type { HttpPort } from './http/port-access.ts'
 export { cdc } from './modules/cdc.ts'
+export type {
+  CommandCall,
+  CommandHandler,
+  CommandInterceptor,
+  CommandInterceptors,
+  CommandRequest,
+  CustomCommandCall,
+  CustomCommandHandler,
+  OptionalCommandName,
+  OptionalCommands,
+} from './modules/commands.ts'
 export { configSchema, defaultModules } from './modules/default-modules.ts'
 export { drainWatcher } from './modules/drain-watcher.ts'
 export { gc } from './modules/gc.ts'
@@ -44,7 +54,7 @@ export {
   type SafeTsLookup,
   type StoreStatsSource,
 } from './modules/module.ts'
-export { type ResolvedTs, resolvedTs } from './modules/resolved-ts.ts'
+export { resolvedTs } from './modules/resolved-ts.ts'
 export type { Endpoints } from './node/assemble-node.ts'
 export { CompositionError } from './node/errors.ts'
 export type { Implementation } from './node/implementations.ts'
@@ -53,4 +63,5 @@ export { StorageNode, type StorageNodeOptions } from './node/storage-node.ts'
 export { productVersion } from './node/version.ts'
 export type { BaseContext, DirectoryContext, EventLoop, PartFactory, Parts } from './parts/parts.ts'
 export { PlacementDriverNode, type PlacementDriverNodeOptions } from './pd/placement-driver-node.ts'
+export type { DataChange, KeyWrite, RangeDeletion } from './store/data-changes.ts'
 export type { EmbeddedClientApi, RangeScanOptions, Store } from './store/store.ts'

@@ -1,5 +1,6 @@
 // @module-tag low-risk
 // @module-tag slow
+import { devNull } from 'node:os'
 import type {
   BaseTransaction,
   Bytes,
@@ -12,7 +13,7 @@ import type {
   TikvClient,
 } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
-import { InvalidArgumentError, StrataError, textResponse, unary } from '@stratakv/core'
+import { InvalidArgumentError, jsonMessage, StrataError, textResponse, unary } from '@stratakv/core'
 import { healthMethods } from '@stratakv/proto'
 import { keyTypes, type Module, type ModuleContext, StorageNode } from '@stratakv/server'
 import { optionalCommandNames } from '@stratakv/tikv-service'
@@ -409,6 +410,13 @@ const contextMethods: Record<string, ArgumentType> = {
       callback(() => ({})),
     ),
   ),
+  command: parameters(
+    oneOf({ name: 'custom', input: jsonMessage(), output: jsonMessage() }),
+    callback(() => {}),
+  ),
+  openLogFile: parameters(
+    oneOf({ path: devNull, configKey: 'custom.log', maxSizeBytes: 0, maxDays: 0, maxBackupCount: 0 }),
+  ),
   intercept: parameters(
     allOf(
       interceptorNames,
@@ -472,6 +480,8 @@ describe('with an arbitrary composition, a node works or throws a typed error', 
   it('covers every method of ModuleContext that has parameters', async () => {
     await using node = await StorageNode.open({ config, modules: [{ name: 'custom', setup: (context) => context }] })
     const methods = methodsOf(node.module<ModuleContext>('custom'))
-    expect(new Set(methods)).toEqual(new Set([...Object.keys(contextMethods), 'pdLeader', 'pdRecords']))
+    expect(new Set(methods)).toEqual(
+      new Set([...Object.keys(contextMethods), 'pdLeader', 'pdRecords', 'enforceAccess']),
+    )
   })
 })

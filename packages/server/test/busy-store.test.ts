@@ -3,6 +3,7 @@ import { createMemoryDisk } from '@stratakv/memory'
 import { openPlacementDriver } from '@stratakv/pd-server'
 import { peerToMessage } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
+import { internalsOf } from '@stratakv/server/internal'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { createRawCommands } from '../../tikv-service/src/raw-commands.ts'
@@ -70,8 +71,8 @@ it('a busy store accepts high-priority requests, and returns a backoff to the ot
   const plain = kvrpcpb.Context.create({ regionId: region.id, regionEpoch: region.epoch, peer })
   const urgent = { ...plain, priority: kvrpcpb.CommandPri.High }
   const report = (error: unknown) => expect(error).toBeUndefined()
-  const raw = createRawCommands(node.storage.raw, report)
-  const txn = createTxnCommands(node.storage, report)
+  const raw = createRawCommands(internalsOf(node.store).storage.raw, report)
+  const txn = createTxnCommands(internalsOf(node.store).storage, report)
   const put = (context: kvrpcpb.Context) =>
     raw.rawPut(kvrpcpb.RawPutRequest.create({ context, key: bytes('raw'), value: bytes('v') }))
   const prewrite = (context: kvrpcpb.Context) => {

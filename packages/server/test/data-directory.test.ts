@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { mkdir, mkdtemp, open, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -9,6 +10,7 @@ import { MetadataError } from '@stratakv/pd-server'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { DataDirectoryError, DataDirectoryInUseError, StorageNode } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { seededRandom } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type DataDirectory, openDataDirectory, validateMarker } from '../src/data-directory/data-directory.ts'
@@ -161,15 +163,15 @@ describe('a node on a real directory', () => {
 
   function contextOf() {
     // The only region: bootstrap allocates the first id to the store and the next to the region.
-    return { kv: { regionId: 2 } } satisfies Parameters<StorageNode['storage']['raw']['get']>[0]['context']
+    return { kv: { regionId: 2 } }
   }
 
   async function put(node: StorageNode, value: string): Promise<void> {
-    await node.storage.raw.put({ context: contextOf(), key, value: bytes(value) })
+    await internalsOf(node.store).storage.raw.put({ context: contextOf(), key, value: bytes(value) })
   }
 
   async function get(node: StorageNode): Promise<string> {
-    const value = await node.storage.raw.get({ context: contextOf(), key })
+    const value = await internalsOf(node.store).storage.raw.get({ context: contextOf(), key })
     return new TextDecoder().decode(value)
   }
 
@@ -288,7 +290,7 @@ describe('a node on a real directory', () => {
     }))
     {
       await using node = await StorageNode.open({ dataDir })
-      await node.storage.raw.batchPut({ context: contextOf(), pairs })
+      await internalsOf(node.store).storage.raw.batchPut({ context: contextOf(), pairs })
     }
     const logged: string[] = []
     const logger: Logger = {

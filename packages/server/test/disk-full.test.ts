@@ -8,6 +8,7 @@ import { openPlacementDriver } from '@stratakv/pd-server'
 import { peerToMessage } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { StorageNode } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { createRawCommands } from '../../tikv-service/src/raw-commands.ts'
@@ -175,8 +176,8 @@ describe('a nearly full disk', () => {
       { clock, random: seededRandom(1), logger, config: { 'storage.reserve-space': MiB(64) } },
       { placementDriver: () => placementDriver, diskSpace: () => async () => space },
     )
-    const txn = createTxnCommands(node.storage, expectNoInternalError)
-    const raw = createRawCommands(node.storage.raw, expectNoInternalError)
+    const txn = createTxnCommands(internalsOf(node.store).storage, expectNoInternalError)
+    const raw = createRawCommands(internalsOf(node.store).storage.raw, expectNoInternalError)
     const { region } = (await placementDriver.regionByKey(bytes('')))!
     const [peer] = region.peers
     const context = kvrpcpb.Context.create({

@@ -1,9 +1,11 @@
 // @module-tag slow
+
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClosedError } from '@stratakv/core'
 import { StorageNode } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { describe, expect, it } from 'vitest'
 import { bytes, rawGet, rawPut, serveTestNode } from './support/test-node.ts'
 
@@ -59,7 +61,7 @@ describe('the embedded client', () => {
       for await (const { value } of (await second.snapshot()).scan()) if (text(value) === 'kept') count++
       expect(count).toBe(250)
       const region = await second.placementDriver.regionByKey(bytes(''))
-      const locks = await second.storage.scanLock({
+      const locks = await internalsOf(second.store).storage.scanLock({
         context: { kv: { regionId: region!.region.id } },
         startKey: bytes(''),
         endKey: bytes(''),

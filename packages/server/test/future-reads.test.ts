@@ -1,4 +1,5 @@
 import { composeTimestamp, emptyBytes, type Timestamp, WriteOutcomeUnknownError } from '@stratakv/core'
+import { internalsOf } from '@stratakv/server/internal'
 import { checkTxnStatusCommand, commitCommand, type PrewriteRequest, prewriteCommand } from '@stratakv/storage'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { simulatedNode } from './support/simulated-node.ts'
@@ -14,31 +15,31 @@ afterEach(() => world[Symbol.asyncDispose]())
 
 const now = () => world.settle(world.pd.timestamps(1))
 const ahead = async (ms: number) => (await now()) + composeTimestamp(ms, 0)
-const get = (version: Timestamp) => world.node.storage.get({ context: world.context, key, version })
+const get = (version: Timestamp) => internalsOf(world.node.store).storage.get({ context: world.context, key, version })
 
 function prewrite(startTs: Timestamp, fields: Partial<PrewriteRequest> = { tryOnePhase: true }) {
   const { node, context, settle } = world
   const mutations = [{ kind: 'put' as const, key, value: key }]
   const request = { context, mutations, primary: key, startTs, lockTtlMs: 3000, ...fields }
-  return settle(node.storage.execute(prewriteCommand(request)))
+  return settle(internalsOf(node.store).storage.execute(prewriteCommand(request)))
 }
 
 function commit(startTs: Timestamp, commitTs: Timestamp) {
   const { node, context, settle } = world
-  return settle(node.storage.execute(commitCommand({ context, keys: [key], startTs, commitTs })))
+  return settle(internalsOf(node.store).storage.execute(commitCommand({ context, keys: [key], startTs, commitTs })))
 }
 
 const readers: Record<string, (version: Timestamp) => unknown> = {
   get,
   'lock scan': (maxVersion) =>
-    world.node.storage.scanLock({
+    internalsOf(world.node.store).storage.scanLock({
       context: world.context,
       maxVersion,
       startKey: key,
       endKey: emptyBytes,
       limit: 1,
     }),
-  'replica read': (readTs) => world.node.storage.replicaReadGuard.check({ readTs, ranges: [] }),
+  'replica read': (readTs) => internalsOf(world.node.store).storage.replicaReadGuard.check({ readTs, ranges: [] }),
 }
 
 describe.each(Object.entries(readers))('a %s in the future', (_, read) => {
@@ -116,7 +117,7 @@ it('does not push the commit of a locked transaction into the future', async () 
   const flags = { rollbackIfNotExist: false, forceSyncCommit: false, resolvingPessimisticLock: false }
   const check = async (callerStartTs: Timestamp) => {
     const request = { context, primary: key, lockTs, callerStartTs, currentTs: await now(), ...flags }
-    return settle(node.storage.execute(checkTxnStatusCommand(request)))
+    return settle(internalsOf(node.store).storage.execute(checkTxnStatusCommand(request)))
   }
   await world.clock.advance(900)
   expect(await check(await now())).toMatchObject({ minCommitTs: 'pushed' })
@@ -141,7 +142,7 @@ it('writes no lock above a future read when a one-phase commit falls back, becau
   world.link.responseDelayMs = 5
   await get(await ahead(400))
   const request = { context: world.context, mutations, primary, startTs, lockTtlMs: 3000, tryOnePhase: true }
-  const lostResponse = world.node.storage.execute(prewriteCommand(request))
+  const lostResponse = internalsOf(world.node.store).storage.execute(prewriteCommand(request))
   await prewrite(startTs, { primary })
   await commit(startTs, await now())
   expect(await get(await now())).toEqual(key)

@@ -1,7 +1,9 @@
 // @module-tag slow
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { KiB } from '@stratakv/core'
 import { StorageNode, type StorageNodeOptions } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { prewriteCommand } from '@stratakv/storage'
 import { expect, it, onTestFinished } from 'vitest'
 import { overriding } from './support/simulated-node.ts'
@@ -65,10 +67,10 @@ it('does not fall back to two phases for a valid read that arrives during a long
     key: Buffer.from(`${index}`),
     value: Buffer.of(1),
   }))
-  const prewritten = node.storage.execute(
+  const prewritten = internalsOf(node.store).storage.execute(
     prewriteCommand({ context, mutations, primary: mutations[0]!.key, startTs, lockTtlMs: 3000, tryOnePhase: true }),
   )
   await sleep(0)
-  await node.storage.get({ context, key: Buffer.from('other'), version: readTs })
+  await internalsOf(node.store).storage.get({ context, key: Buffer.from('other'), version: readTs })
   expect((await prewritten).onePhaseCommitTs).not.toBe(0n)
 })

@@ -2,6 +2,7 @@ import { UndeterminedCommitError, WriteConflictError } from '@stratakv/client'
 import type { LocalCommit } from '@stratakv/client/internal'
 import { encodeKey } from '@stratakv/mvcc'
 import { StorageNode } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { localCommit } from '../src/embedded/local-commit.ts'
@@ -11,7 +12,7 @@ const bytes = (text: string) => new TextEncoder().encode(text)
 describe.each([1, 2] as const)('a local commit in API V%i', (apiVersion) => {
   async function openClient(wrap = (commit: LocalCommit) => commit) {
     const node = await StorageNode.open({ config: { 'storage.engine': 'memory', 'storage.api-version': apiVersion } })
-    const commit = wrap(localCommit(node.store))
+    const commit = wrap(localCommit(internalsOf(node.store)))
     const outcomes: string[] = []
     const client = node.store.createClient({
       keyspace: apiVersion === 2 ? { id: 0, name: 'DEFAULT' } : undefined,
@@ -88,7 +89,7 @@ it('warns once while the Raft log hangs, and commits afterwards', async () => {
       },
     },
   })
-  await using client = node.store.createClient({ localCommit: localCommit(node.store) })
+  await using client = node.store.createClient({ localCommit: localCommit(internalsOf(node.store)) })
   await client.txn((txn) => txn.put('a', 'old'))
   hang = new Promise((resolve) => {
     resume = resolve

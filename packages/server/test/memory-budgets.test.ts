@@ -1,8 +1,10 @@
 // @module-tag slow
+
 import { GiB, MiB, noTelemetry, StoreDiskFullError } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { openPlacementDriver } from '@stratakv/pd-server'
 import { type Config, ConfigValueError, configSchema } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { memoryBudgets } from '../src/config/memory-budgets.ts'
@@ -79,11 +81,11 @@ describe('a memory engine', () => {
     const { region } = (await placementDriver.regionByKey(Uint8Array.of(1)))!
     const context = { kv: { regionId: region.id } }
     const value = new Uint8Array(MiB(30))
-    const put = (key: number) => node.storage.raw.put({ context, key: Uint8Array.of(1, key), value })
+    const put = (key: number) => internalsOf(node.store).storage.raw.put({ context, key: Uint8Array.of(1, key), value })
     // The engine has 136 of the 500 MiB, and 64 of them are reserved.
     for (let key = 0; key < 3; key++) await put(key)
     await expect(put(3)).rejects.toThrow(StoreDiskFullError)
-    await node.storage.raw.delete({ context, key: Uint8Array.of(1, 0) })
+    await internalsOf(node.store).storage.raw.delete({ context, key: Uint8Array.of(1, 0) })
     await node.close()
     await placementDriver.close()
   })

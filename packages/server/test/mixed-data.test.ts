@@ -4,6 +4,7 @@ import { concatBytes } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import { appendTs, encodeKey } from '@stratakv/mvcc'
 import { defineModule, StorageNode } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { prewriteCommand } from '@stratakv/storage'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { inMemory, text } from './support/composition.ts'
@@ -83,7 +84,9 @@ describe.each(['embedded', 'remote'])('the %s client of an API V1 store with bot
     const context = { kv: { regionId: node.store.regions[0]!.id } }
     const mutations = [{ kind: 'put' as const, key, value: bytes(longValue) }]
     const startTs = await node.placementDriver.timestamps(1)
-    await node.storage.execute(prewriteCommand({ context, mutations, primary: key, startTs, lockTtlMs: 3000 }))
+    await internalsOf(node.store).storage.execute(
+      prewriteCommand({ context, mutations, primary: key, startTs, lockTtlMs: 3000 }),
+    )
     expect(await keysOf(raw.scan({ prefix: 'job/' }))).toEqual([])
     await expect(raw.deleteRange({ prefix: 'job/' })).rejects.toThrow(toHex(encodeKey(key)))
   })

@@ -568,11 +568,12 @@ describe('an invalid composition fails at open, names the module and releases ev
     expect(await failedRestart({ modules })).toEqual(blames(`module ${name}`, reason))
   })
 
-  it.each([
-    ['gc', { 'gc.enable': false }],
-    ['status-server', withStatusPort],
-  ])('config for the absent module %s', async (name, config) => {
-    expect(await failedRestart({ config, modules: [] })).toEqual(blames(`module ${name}`, Object.keys(config)[0]!))
+  it('config for an absent module', async () => {
+    const failure = await failedRestart({ config: { 'gc.enable': false }, modules: [] })
+    expect(failure.message).toMatch(/gc\.enable.*add the module that declares it/)
+    expect(await failedRestart({ config: withStatusPort, modules: [] })).toEqual(
+      blames('modules', 'server.status-addr'),
+    )
   })
 })
 
@@ -611,7 +612,7 @@ describe('mistakes in an extension', () => {
 
   it('reserves the paths of PD, and no others', async () => {
     await using pd = await StorageNode.open({ config: inMemory, modules: [named('context', (node) => node)] })
-    const paths = pdRoutes(pd.module<ModuleContext>('context').pdLeader()!).map(({ path }) => path)
+    const paths = pdRoutes(pd.module<ModuleContext>('context').pdLeader() as never).map(({ path }) => path)
     const more = ['/pd/api/v1/admin/log', '/pd/api/v1/leader/resign', '/pd/api/*', '/pd/api/v1/:name']
     expect([...paths, ...more].filter((path) => !shadowsPdApi(path))).toEqual([])
     expect(['/pd/api/v1/debug/pprof/*', '/pd/api/v1/mine/:id', '/*'].filter(shadowsPdApi)).toEqual([])

@@ -1,8 +1,10 @@
 // @module-tag slow
 // Only a node on disk has the record cache and the packed entries, with which scans skip keys and versions.
+
 import { keyInRange, type Region, randomBelow, seededRandom } from '@stratakv/core'
 import { encodeKey } from '@stratakv/mvcc'
 import { StorageNode } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { expect, it } from 'vitest'
 import { temporaryDirectory } from './support/composition.ts'
 
@@ -23,7 +25,7 @@ it.each([false, true])(
       for (const { id, epoch, peers } of store.regions) {
         const context = { kv: { regionId: id, epoch, peer: peers[0]! } }
         const request = { context, startKey: bytes(''), endKey: bytes(''), version, limit: 1, reverse }
-        expect(await store.storage.scan(request)).toEqual([])
+        expect(await internalsOf(store).storage.scan(request)).toEqual([])
       }
     }
     // The first scan only makes the cache track writes.

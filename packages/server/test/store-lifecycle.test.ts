@@ -15,6 +15,7 @@ import { type EmbeddedPlacementDriver, openPlacementDriver } from '@stratakv/pd-
 import { peerToMessage } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { type Parts, StorageNode } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { prometheusTelemetry } from '@stratakv/telemetry'
 import { flushPromises, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { createReferenceChecksum } from '@stratakv/wasm'
@@ -101,7 +102,7 @@ describe('a store with custom parts', () => {
         },
       })
     const apiVersion: ApiVersion = v1()
-    const { storage } = await open({
+    const node = await open({
       engine: () => watched('engine', createMemoryEngine()),
       telemetry: () => watched('telemetry', prometheusTelemetry({ clock }, { processMetrics: false })),
       apiVersion: () => watched('apiVersion', apiVersion),
@@ -112,6 +113,7 @@ describe('a store with custom parts', () => {
         return { capacityBytes: 1e9, availableBytes: 1e9 }
       },
     })
+    const { storage } = internalsOf(node.store)
     const kv = { regionId: context.regionId }
     await storage.raw.put({ context: { kv }, key: bytes('k'), value: bytes('v') })
     await storage.raw.checksum({ context: { kv }, ranges: [{ start: bytes('a'), end: bytes('z') }] })
@@ -199,7 +201,7 @@ describe('a store with custom parts', () => {
   it('finishes accepted commands before closing, and fails later ones with the message that clients retry on', async () => {
     const { raftLog, hold } = heldLog()
     const opened = await open({ raftLog: () => raftLog })
-    const raw = createRawCommands(opened.storage.raw, expectNoInternalError)
+    const raw = createRawCommands(internalsOf(opened.store).storage.raw, expectNoInternalError)
     const letGo = hold()
     const put = kvrpcpb.RawPutRequest.create({ context, key: bytes('k'), value: bytes('v') })
     const running = raw.rawPut(put)
@@ -216,7 +218,10 @@ describe('a store with custom parts', () => {
 describe('max_execution_duration_ms', () => {
   it('fails a command that waits too long for its latches with server_is_busy, without affecting the earlier one', async () => {
     const { raftLog, hold } = heldLog()
-    const txn = createTxnCommands((await open({ raftLog: () => raftLog })).storage, expectNoInternalError)
+    const txn = createTxnCommands(
+      internalsOf((await open({ raftLog: () => raftLog })).store).storage,
+      expectNoInternalError,
+    )
     const letGo = hold()
     const first = txn.kvPrewrite(prewriteRequest('k'))
     await flushPromises()

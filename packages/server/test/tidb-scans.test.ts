@@ -1,5 +1,6 @@
 import { emptyBytes } from '@stratakv/core'
 import { encodeKey } from '@stratakv/mvcc'
+import { internalsOf } from '@stratakv/server/internal'
 import { expect, it } from 'vitest'
 import { simulatedNode } from './support/simulated-node.ts'
 import { bytes } from './support/test-node.ts'
@@ -7,7 +8,8 @@ import { bytes } from './support/test-node.ts'
 it("on API V2, an open V1 scan from one of TiDB's prefixes stays in that prefix", async () => {
   await using world = await simulatedNode({ 'storage.api-version': 2, 'storage.enable-ttl': true })
   const { node, pd, settle } = world
-  const { store, storage } = node
+  const store = internalsOf(node.store)
+  const { storage } = store
   const tidb = store.createClient()
   for (const key of ['m1', 'm2', 'm3', 't1', 't2']) await settle(tidb.txn((txn) => txn.put(key, 'value')))
   await settle(node.txn((txn) => txn.put('other', 'value')))

@@ -1,13 +1,13 @@
 import { type Clock, type HttpRoute, jsonResponse, physicalMs, type WaitForEdge } from '@stratakv/core'
 import { toEscapedText } from '@stratakv/core/internal'
 import { decodeKey, lockFromMemory } from '@stratakv/mvcc'
-import type { Store } from '@stratakv/server'
+import type { InternalStore } from '@stratakv/server/internal'
 import { LockCfScanner, type LockScanResult } from './lock-cf-scanner.ts'
 import type { LockReport, LocksReport, WaitReport } from './locks-report.ts'
 import { type ListedLock, oldestLocks } from './oldest-locks.ts'
 
 /** Serves a store's locks and lock waiters at `GET /locks`. */
-export function locksRoute(clock: Clock, store: Store): HttpRoute {
+export function locksRoute(clock: Clock, store: InternalStore): HttpRoute {
   const scanner = new LockCfScanner({ engine: store.engine, clock, regions: () => store.raftStore.views() })
   const handle = async () => jsonResponse(200, toLocksReport(clock, store, await scanner.list()))
   return { method: 'GET', path: '/locks', handle }
@@ -15,7 +15,7 @@ export function locksRoute(clock: Clock, store: Store): HttpRoute {
 
 function toLocksReport(
   clock: Clock,
-  { lockTable, lockManager: { waiterManager, recentDeadlocks } }: Store,
+  { lockTable, lockManager: { waiterManager, recentDeadlocks } }: InternalStore,
   { locks: onDisk, foundCount, isComplete }: LockScanResult,
 ): LocksReport {
   const now = clock.unixMs()

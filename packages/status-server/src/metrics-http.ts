@@ -1,4 +1,5 @@
 import type { HttpResponse } from '@stratakv/core'
+import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import { updateClusterMetrics } from '@stratakv/pd-server/service'
 import type { ModuleContext, ModuleRoute } from '@stratakv/server'
 import { prometheusTelemetry } from '@stratakv/telemetry'
@@ -18,7 +19,7 @@ export function metricsRoute(
 ): ModuleRoute {
   const render = async (): Promise<HttpResponse> => {
     updateMetrics()
-    const pd = pdLeader()
+    const pd = pdLeader() as EmbeddedPlacementDriver | undefined
     const clusterTelemetry = prometheusTelemetry({ clock }, { processMetrics: false })
     // PD's alerts on the cluster metrics apply only where this is 1.
     const isLeader = { name: 'etcd_server_is_leader', help: '1 if the PD member in this process is the leader' }

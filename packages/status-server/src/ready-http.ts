@@ -1,6 +1,7 @@
 import { fetchClusterProblems, pdLostRunbook } from '@stratakv/client/internal/pd-http'
 import { StrataError, textResponse } from '@stratakv/core'
-import type { ModuleContext, ModuleRoute, Store } from '@stratakv/server'
+import type { ModuleContext, ModuleRoute } from '@stratakv/server'
+import type { InternalStore } from '@stratakv/server/internal'
 
 /** Probes usually time out after a few seconds, and should still get the reason. */
 const pdTimeoutMs = 2000
@@ -12,7 +13,7 @@ const pdTimeoutMs = 2000
  */
 export function readyRoute(
   { pdHttp, closing, clock }: Pick<ModuleContext, 'pdHttp' | 'closing' | 'clock'>,
-  { raftStore, storeId }: Pick<Store, 'raftStore' | 'storeId'>,
+  { raftStore, storeId }: Pick<InternalStore, 'raftStore' | 'storeId'>,
 ): ModuleRoute {
   async function findReasons(): Promise<string[]> {
     if (closing.aborted) return ['error: the node is shutting down']

@@ -1,12 +1,12 @@
 import { type HttpRoute, jsonResponse, type Peer, type RoutedRequest, textResponse } from '@stratakv/core'
 import { type PeerProgressStatus, type ReplicaStatus, replicaStatus } from '@stratakv/raftstore'
-import type { Store } from '@stratakv/server'
+import type { InternalStore } from '@stratakv/server/internal'
 
 /**
  * Serves a region's metadata and Raft status at `GET /region/{id}`, in TiKV's format. Keys are returned as byte arrays,
  * in the encoded form that PD uses for region boundaries.
  */
-export function regionRoute({ raftStore }: Store): HttpRoute {
+export function regionRoute({ raftStore }: InternalStore): HttpRoute {
   const handle = ({ params: { id } }: RoutedRequest) => {
     if (!Number.isSafeInteger(Number(id))) return textResponse(400, `invalid region id: ${id}\n`)
     const status = replicaStatus(raftStore, Number(id))

@@ -1,6 +1,7 @@
 import { type HttpResponse, jsonResponse, type Logger, type LogLevel, StrataError, textResponse } from '@stratakv/core'
 import { logLevels } from '@stratakv/core/internal'
 import { ConfigError, defineModule, keyTypes, type LiveConfig, type Module, type ModuleRoute } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import * as v from 'valibot'
 import { flowReport } from './flow-http.ts'
 import { startHistory } from './history/open-history.ts'
@@ -47,7 +48,8 @@ export function statusServer(): Module<void> {
         ...pprofRoutes(profiling),
         ...profilesRoutes(profiling.profiler),
       )
-      node.onStart(async (store) => {
+      node.onStart(async (started) => {
+        const store = internalsOf(started)
         if (config.current['server.status-addr'] === '') return
         const stalls = new LoopStallMonitor(clock, () => config.current['dashboard.loop-stall-threshold'])
         node.defer(() => stalls.close())

@@ -1,6 +1,7 @@
 import { type Logger, ServerIsBusyError } from '@stratakv/core'
 import { createMemoryEngine, type ScriptedFlowControlFactors, scriptedFlowControlFactors } from '@stratakv/memory'
 import { StorageNode } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { simulatedParts } from '../../server/test/support/simulated-node.ts'
@@ -30,7 +31,10 @@ const report = () => flowReport(node.store.flowController)
 
 async function put(value: number): Promise<void> {
   const context = { kv: { regionId: node.store.regions[0]!.id } }
-  await clock.settle(node.storage.raw.put({ context, key: bytes('k'), value: new Uint8Array(value) }), 60_000)
+  await clock.settle(
+    internalsOf(node.store).storage.raw.put({ context, key: bytes('k'), value: new Uint8Array(value) }),
+    60_000,
+  )
 }
 
 describe('flow control of a node', () => {

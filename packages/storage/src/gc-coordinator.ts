@@ -1,4 +1,5 @@
 import {
+  builtInGcServiceId,
   type Clock,
   type ClusterRecords,
   type Counter,
@@ -13,13 +14,7 @@ import {
   type Timer,
   type Timestamp,
 } from '@stratakv/core'
-import {
-  builtInGcCaller,
-  builtInGcServiceId,
-  externalGcMarkerKey,
-  tidbGcMarker,
-  tidbServersPrefix,
-} from '@stratakv/core/internal'
+import { builtInGcCaller, externalGcMarkerKey, tidbGcMarker, tidbServersPrefix } from '@stratakv/core/internal'
 
 /** Result of resolving the locks up to a timestamp. */
 export interface ResolvedLocks {
@@ -150,7 +145,7 @@ export class GcCoordinator {
   }
 
   /** Runs GC once. Runs must not overlap. @throws errors of the PD client and of `resolveLocksBefore` */
-  async run(): Promise<GcRunResult> {
+  async run(lifeTimeMs = this.#options.lifeTimeMs): Promise<GcRunResult> {
     const { placementDriver } = this.#deps
     const current = await placementDriver.gcSafePoint()
     // Upstream PD does not record that an application manages the safe point. The only sign of external GC is then
@@ -160,7 +155,7 @@ export class GcCoordinator {
     const manager = await this.#manager()
     if (manager === 'tidb') return this.#limitTidb(current)
     if (isAdvancedExternally || manager === 'application') return { type: 'external', safePoint: current }
-    const target = safePointAt(await placementDriver.timestamps(1), this.#options.lifeTimeMs)
+    const target = safePointAt(await placementDriver.timestamps(1), lifeTimeMs)
     if (target <= current) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
     const { resolvedCount, oldestAliveStartTs } = await this.#resolveLocks(target)
     const candidate: bigint = belowTransaction(target, oldestAliveStartTs)

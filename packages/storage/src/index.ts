@@ -90,7 +90,6 @@ export {
   type StartingStore,
   type StoreRangeDeletions,
 } from './range-deletion-log.ts'
-export type { RangeScan } from './range-scan.ts'
 export { RawStore, type RawStoreDeps, type RawStoreOptions } from './raw.ts'
 export type {
   RawBatchDeleteRequest,

@@ -1,3 +1,4 @@
+import type { RangeScan } from '@stratakv/core'
 import {
   type ApiVersion,
   type Checksum,
@@ -35,7 +36,7 @@ import { MaxTsSync } from './max-ts-sync.ts'
 import { withSnapshotMetrics } from './raft-metrics.ts'
 import { RangeDeletes } from './range-deletes.ts'
 import type { RangeDeletionLog } from './range-deletion-log.ts'
-import type { RangeScan, RangeScanRequest } from './range-scan.ts'
+import type { RangeScanRequest } from './range-scan.ts'
 import { RawStore } from './raw.ts'
 import { RawVersionWriter } from './raw-version-writer.ts'
 import { RawWriteTracker } from './raw-write-tracker.ts'

@@ -9,6 +9,7 @@ import {
   type Kv,
   type KvSnapshot,
   type MaybePromise,
+  type RangeScan,
   type ReplicaRead,
   type Timestamp,
 } from '@stratakv/core'
@@ -36,7 +37,7 @@ import {
 import type { CommandCounter } from './command-counter.ts'
 import type { ConcurrencyManager } from './concurrency-manager.ts'
 import { invalidRequestRangeError } from './errors.ts'
-import { type RangeScan, type RangeScanRequest, SnapshotRangeScan } from './range-scan.ts'
+import { type RangeScanRequest, SnapshotRangeScan } from './range-scan.ts'
 import type { ReadPool } from './read-pool.ts'
 import { checkKeyInRegion, readSnapshot } from './region-snapshot.ts'
 import type {

@@ -1,8 +1,16 @@
 import { formatGrants, type Grant, parseGrants, probeService, readPolicy } from '@stratakv/access-control/internal'
 import { PdHttpClient } from '@stratakv/client/pd-http'
-import { RpcStatusError, rpcStatus, systemClock, systemRandom } from '@stratakv/core'
-import { accessModeRecord, errorMessage, grantsPrefix } from '@stratakv/core/internal'
-import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
+import {
+  accessModeRecord,
+  type ChannelSecurityOptions,
+  grantsPrefix,
+  RpcStatusError,
+  rpcStatus,
+  systemClock,
+  systemRandom,
+} from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
+import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { healthMethods } from '@stratakv/proto'
 import { HealthCheckResponse_ServingStatus as ServingStatus } from '@stratakv/proto/health'

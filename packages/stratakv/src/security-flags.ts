@@ -1,4 +1,4 @@
-import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
+import type { ChannelSecurityOptions } from '@stratakv/core'
 
 /** TLS flags of the commands that connect to a cluster, named as in TiKV's tools. */
 export interface SecurityFlags {

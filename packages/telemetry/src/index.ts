@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { createRotatingOutput, LogFileError, type LogFileOptions } from './log-file.ts'
+export { createRotatingOutput, LogFileError } from './log-file.ts'
 export { createLoopDelayMonitor } from './loop-delay.ts'
 export { type LogOptions, pinoLogger } from './pino-logger.ts'
-export { type MetricDistribution, type PrometheusTelemetry, prometheusTelemetry } from './prometheus-telemetry.ts'
+export { prometheusTelemetry } from './prometheus-telemetry.ts'

@@ -1,20 +1,10 @@
 import { readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { basename, dirname, extname, join } from 'node:path'
+import type { LogFileOptions } from '@stratakv/core'
 import { type Clock, StrataError } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
 import type pino from 'pino'
 import { loadPino } from '../commonjs.cjs'
-
-export interface LogFileOptions {
-  /** The log file. Its directory is created if missing. */
-  readonly path: string
-  /** The file is rotated before it exceeds this size. 0 = no limit. */
-  readonly maxSizeBytes: number
-  /** Rotated log files are removed after this many days. 0 = never. */
-  readonly maxDays: number
-  /** Maximum number of rotated files. The oldest are deleted first. 0 = no limit. */
-  readonly maxBackupCount: number
-}
 
 /** The log file cannot be opened. */
 export class LogFileError extends StrataError {

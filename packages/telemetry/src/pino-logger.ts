@@ -1,7 +1,7 @@
-import type { Clock, LogFields, Logger, LogLevel } from '@stratakv/core'
+import type { Clock, LogFields, LogFileOptions, Logger, LogLevel } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { loadPino } from '../commonjs.cjs'
-import { createFdOutput, createRotatingOutput, type LogFileOptions, type LogOutput } from './log-file.ts'
+import { createFdOutput, createRotatingOutput, type LogOutput } from './log-file.ts'
 import { formatLogTime, formatTextLine } from './log-line.ts'
 
 export interface LogOptions {

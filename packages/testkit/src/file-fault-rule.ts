@@ -1,5 +1,5 @@
-import { type Random, randomBelow } from '@stratakv/core'
-import { assert, is, randomFraction } from '@stratakv/core/internal'
+import { type Random, randomBelow, randomFraction } from '@stratakv/core'
+import { assert, is } from '@stratakv/core/internal'
 import type { FileCall, FileOperation } from './intercepted-file-system.ts'
 
 /** A fault to inject into a file system call. */

@@ -1,4 +1,5 @@
 import type { MaybePromise, RpcCall } from '@stratakv/core'
+import type { Context } from '@stratakv/proto/kvrpcpb'
 import type { BatchCommandsRequest_Request_Cmd } from '@stratakv/proto/tikvpb'
 
 /**
@@ -6,6 +7,14 @@ import type { BatchCommandsRequest_Request_Cmd } from '@stratakv/proto/tikvpb'
  * BatchCommands, many commands share it.
  */
 export type Command<Req, Res> = (request: Req, call: RpcCall) => MaybePromise<Res>
+
+/** The request of any TiKV command. */
+export interface CommandRequest {
+  readonly context: Context | undefined
+}
+
+/** The handler of a command whose name is known only at run time. */
+export type AnyCommand = Command<CommandRequest, object>
 
 /**
  * Handler of one command in a BatchCommands stream. The type of `request` depends on the command's case in the protobuf

@@ -10,7 +10,7 @@ export {
   type CdcServiceOptions,
   openCdcService,
 } from './change-data/cdc-service.ts'
-export type { Command } from './commands.ts'
+export type { AnyCommand, Command } from './commands.ts'
 export {
   type LockManager,
   type LockManagerDeps,
@@ -18,17 +18,15 @@ export {
   openLockManager,
   type RecentDeadlock,
 } from './lock-manager.ts'
-export { type OptionalCommands, optionalCommandNames } from './optional-commands.ts'
+export { optionalCommandNames } from './optional-commands.ts'
 export type { ReadIndex } from './read-index.ts'
-export { readContext } from './request-context.ts'
+export { readContext, requestContext } from './request-context.ts'
 export { RequestError } from './request-error.ts'
 export { RequestForwarder, type RequestForwarderDeps } from './request-forwarder.ts'
 export { ResolvedTsManager, type ResolvedTsManagerDeps } from './resolved-ts-manager.ts'
 export { type SlowCommand, SlowCommandLog } from './slow-command-log.ts'
 export type { SplitRegion } from './split-region.ts'
 export {
-  type CommandInterceptor,
-  type CommandRequest,
   type TikvServiceDeps,
   type TikvServiceOptions,
   tikvService,

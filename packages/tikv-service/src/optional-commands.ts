@@ -1,7 +1,7 @@
 import { emptyBytes } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
 import { KeyIsLockedError, MvccWriteConflictError } from '@stratakv/mvcc'
-import { tikvMethods } from '@stratakv/proto'
+import { type RequestOf, type ResponseOf, tikvMethods } from '@stratakv/proto'
 import * as coprocessor from '@stratakv/proto/coprocessor'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { Command } from './commands.ts'
@@ -57,18 +57,15 @@ const optionalCommands = {
   },
   rawCoprocessor: {
     fail: (error) => kvrpcpb.RawCoprocessorResponse.create({ error: messageOf(error) }),
-    alternative: 'read with RawScan',
+    alternative: 'add the module that has the command',
   },
 } satisfies { readonly [Name in keyof typeof tikvMethods]?: OptionalCommand<unknown> }
 
 type OptionalCommandName = keyof typeof optionalCommands
-type Decoded<Name extends OptionalCommandName, Side extends 'request' | 'response'> = ReturnType<
-  (typeof tikvMethods)[Name][Side]['decode']
->
 
 /** Handlers of the TiKV commands that a store leaves to modules. */
 export type OptionalCommands = {
-  readonly [Name in OptionalCommandName]?: Command<Decoded<Name, 'request'>, Decoded<Name, 'response'>>
+  readonly [Name in OptionalCommandName]?: Command<RequestOf<Name>, ResponseOf<Name>>
 }
 
 export const optionalCommandNames = Object.keys(optionalCommands) as readonly OptionalCommandName[]

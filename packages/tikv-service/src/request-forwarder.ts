@@ -8,11 +8,9 @@ import {
   type Rpc,
   type RpcCall,
   RpcStatusError,
-  type RpcStream,
   rpcStatus,
   type Telemetry,
 } from '@stratakv/core'
-import { tikvMethods } from '@stratakv/proto'
 
 const forwardedHostHeader = 'tikv-forwarded-host'
 /** The list of stores is read again after this long, or after the shorter time if it lacks the requested address. */
@@ -48,27 +46,22 @@ export class RequestForwarder {
     })
   }
 
-  /** Adds forwarding to a unary method of `tikvpb.Tikv` or to BatchCommands. Returns other methods unchanged. */
+  /**
+   * Forwards a request, or returns `undefined` if it is meant for this store. The commands of BatchCommands are forwarded
+   * one by one, so that each passes the interceptors of this store's port, which alone knows the client's identity.
+   */
+  forward<Req, Res>(method: MethodDefinition<Req, Res>, request: Req, call: RpcCall): Promise<Res> | undefined {
+    const address = call.metadata(forwardedHostHeader)
+    return address ? this.#forwardUnary(address, method, request, call) : undefined
+  }
+
+  /** Adds forwarding to a unary method of `tikvpb.Tikv` that is not a command. Returns other methods unchanged. */
   wrap(binding: MethodBinding): MethodBinding {
     const { method } = binding
-    if (binding.style === 'unary') {
-      if (!method.path.startsWith('/tikvpb.Tikv/')) return binding
-      return {
-        ...binding,
-        handle: (request, call) => {
-          const address = call.metadata(forwardedHostHeader)
-          return address ? this.#forwardUnary(address, method, request, call) : binding.handle(request, call)
-        },
-      }
-    }
-    if (method.path !== tikvMethods.batchCommands.path) return binding
+    if (binding.style !== 'unary' || !method.path.startsWith('/tikvpb.Tikv/')) return binding
     return {
       ...binding,
-      handle: (stream: RpcStream<unknown, unknown>) => {
-        const address = stream.metadata(forwardedHostHeader)
-        if (address) this.#forwardStream(address, method, stream)
-        else binding.handle(stream)
-      },
+      handle: (request, call) => this.forward(method, request, call) ?? binding.handle(request, call),
     }
   }
 
@@ -89,44 +82,6 @@ export class RequestForwarder {
     }
   }
 
-  /** Connects the stream to the target, with backpressure in both directions. */
-  #forwardStream<Req, Res>(address: string, method: MethodDefinition<Req, Res>, client: RpcStream<Req, Res>): void {
-    // Messages that the server has already read may arrive despite the pause.
-    const early: Req[] = []
-    let isHalfClosed = false
-    let send = (request: Req) => void early.push(request)
-    let halfClose = () => {
-      isHalfClosed = true
-    }
-    client.onMessage((request) => send(request))
-    client.onHalfClose(() => halfClose())
-    client.pause()
-    const end = (error: RpcStatusError | undefined) => {
-      this.#count(method.path, error === undefined || client.signal.aborted)
-      if (error === undefined) client.end()
-      else client.fail(error)
-    }
-    const connect = () => {
-      const target = this.#deps.rpc.stream(address, method, { signal: client.signal })
-      send = (request) => {
-        if (!target.write(request)) client.pause()
-      }
-      halfClose = () => target.halfClose()
-      target.onDrain(() => client.resume())
-      target.onMessage((response) => {
-        if (!client.write(response)) target.pause()
-      })
-      client.onDrain(() => target.resume())
-      target.onEnd(end)
-      for (const request of early.splice(0)) target.write(request)
-      if (isHalfClosed) halfClose()
-      client.resume()
-    }
-    this.#checkAddress(address)
-      .then(connect)
-      .catch((cause) => end(cause instanceof RpcStatusError ? cause : unavailable(String(cause), cause)))
-  }
-
   /** @throws RpcStatusError UNAVAILABLE, so that a client with an outdated address looks it up again */
   async #checkAddress(address: string): Promise<void> {
     const { clock, placementDriver } = this.#deps
@@ -143,14 +98,13 @@ export class RequestForwarder {
       this.#stores = { addresses, readAt: clock.now() }
     }
     if (!isKnown && !(await this.#stores.addresses).has(address))
-      throw unavailable(`cannot forward to ${address}: it is not known as a store of this cluster`)
+      throw new RpcStatusError(
+        rpcStatus.unavailable,
+        `cannot forward to ${address}: it is not known as a store of this cluster`,
+      )
   }
 
   #count(path: string, isSuccess: boolean): void {
     this.#counter.add(1, path.slice(path.lastIndexOf('/') + 1), isSuccess ? 'success' : 'fail')
   }
-}
-
-function unavailable(message: string, cause?: unknown): RpcStatusError {
-  return new RpcStatusError(rpcStatus.unavailable, message, { cause })
 }

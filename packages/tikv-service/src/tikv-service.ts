@@ -1,25 +1,22 @@
 import {
   type Clock,
   type ClusterId,
-  emptyBytes,
   isPromise,
   type Logger,
   type MethodBinding,
   type MethodDefinition,
   type QueryKind,
-  RegionError,
   type RegionId,
   streaming,
   type Telemetry,
   unary,
 } from '@stratakv/core'
-import { withCatch } from '@stratakv/core/internal'
-import { tikvMethods } from '@stratakv/proto'
-import type { Context } from '@stratakv/proto/kvrpcpb'
+import { type CommandName, tikvMethods } from '@stratakv/proto'
+import { batchedName } from '@stratakv/proto/internal'
 import { BatchCommandsEmptyResponse } from '@stratakv/proto/tikvpb'
 import type { Storage } from '@stratakv/storage'
 import { createBatchCommandsHandler } from './batch-commands.ts'
-import type { BatchedCommand, Command } from './commands.ts'
+import type { AnyCommand, BatchedCommand, Command, CommandRequest } from './commands.ts'
 import { GrpcMetrics } from './grpc-metrics.ts'
 import {
   type OptionalCommands,
@@ -29,22 +26,12 @@ import {
 } from './optional-commands.ts'
 import { createRawCommands } from './raw-commands.ts'
 import { type ReadIndex, readIndexCommand } from './read-index.ts'
-import { regionErrorToMessage } from './region-error-message.ts'
+import { withRejections } from './rejections.ts'
 import { checkClusterId } from './request-context.ts'
+import type { RequestForwarder } from './request-forwarder.ts'
 import type { SlowCommandLog } from './slow-command-log.ts'
 import { type SplitRegion, splitRegionCommand } from './split-region.ts'
 import { createTxnCommands } from './txn-commands.ts'
-
-/** The request of any TiKV command. */
-export interface CommandRequest {
-  readonly context: Context | undefined
-}
-
-/** Wraps the handler of one TiKV command. Returning `next` itself leaves the command untouched, at no cost. */
-export type CommandInterceptor = <Req extends CommandRequest, Res>(
-  next: Command<Req, Res>,
-  method: MethodDefinition<Req, Res>,
-) => Command<Req, Res>
 
 /** The components of a store that the RPC handlers use. */
 export interface TikvServiceDeps {
@@ -58,11 +45,11 @@ export interface TikvServiceDeps {
   readonly readIndex: ReadIndex
   /** The commands that modules implement. */
   readonly optionalCommands?: OptionalCommands
-  /**
-   * Wraps the handlers of unary calls and of the commands of BatchCommands. If the resulting handler throws a
-   * `RegionError`, the client receives it as the response's region error.
-   */
-  readonly intercept?: CommandInterceptor
+  /** Wraps the handler of a command. The result may throw a `RegionError` or a rejection: see {@link withRejections}. */
+  readonly intercept?: (next: AnyCommand, name: CommandName) => AnyCommand
+  /** Like `intercept`, but runs first, and also for the commands that are forwarded. */
+  readonly interceptPort?: ((next: AnyCommand, name: CommandName) => AnyCommand) | undefined
+  readonly forwarder?: RequestForwarder | undefined
   /** Called for each read or write request, for the statistics that PD and load-based splitting use. */
   readonly recordQuery?: (regionId: RegionId, kind: QueryKind) => void
   /** The slow log. If omitted, slow commands are not recorded. */
@@ -86,18 +73,22 @@ export interface TikvServiceOptions {
 export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions): readonly MethodBinding[] {
   const { clock, telemetry, logger, storage, clusterId, splitRegion, readIndex } = deps
   const metrics = new GrpcMetrics(deps)
-  const withChecks = <Req extends CommandRequest, Res>(
-    method: MethodDefinition<Req, Res>,
-    command: Command<Req, Res>,
-    queryKind: QueryKind | undefined,
-  ): Command<Req, Res> => {
-    const intercepted = deps.intercept?.(command, method) ?? command
-    const run = intercepted === command ? command : withRegionErrors(method, intercepted)
-    return (request, call) => {
+  /** Returns the handlers of a command for unary calls and for BatchCommands. */
+  const createHandlers = (name: CommandName, command: AnyCommand) => {
+    const method = tikvMethods[name] as MethodDefinition<CommandRequest, object>
+    const queryKind = queryKinds[name]
+    const intercepted = deps.intercept?.(command, name) ?? command
+    const { forwarder } = deps
+    const route: AnyCommand = (request, call) => {
       checkClusterId(request.context, clusterId)
+      const forwarded = forwarder?.forward(method, request, call)
+      if (forwarded !== undefined) return forwarded
       if (queryKind !== undefined) deps.recordQuery?.(request.context?.regionId ?? 0, queryKind)
-      return run(request, call)
+      return intercepted(request, call)
     }
+    const run = deps.interceptPort?.(route, name) ?? route
+    if (intercepted === command && run === route) return { method, unary: run, batch: run }
+    return { method, unary: withRejections(method, run, 'unary'), batch: withRejections(method, run, 'batch') }
   }
   const withMetrics = <Req, Res>(name: string, command: Command<Req, Res>): Command<Req, Res> => {
     return (request, call) => {
@@ -127,27 +118,22 @@ export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions):
     ...raw,
     splitRegion: splitRegionCommand(splitRegion, storage.apiVersion, onInternalError),
     readIndex: readIndexCommand(readIndex, onInternalError),
-  } satisfies { readonly [Name in keyof typeof tikvMethods]?: unknown }
+  } satisfies Record<Exclude<CommandName, keyof OptionalCommands>, unknown>
   const batched: Record<string, BatchedCommand> = {
     empty: { run: ({ testId }: { testId: number }) => BatchCommandsEmptyResponse.create({ testId }) },
   }
-  const implemented: [string, unknown][] = Object.entries(commands)
+  const unaryMethods: MethodBinding[] = []
+  const serve = (name: CommandName, command: unknown) => {
+    const handlers = createHandlers(name, command as AnyCommand)
+    batched[batchedName(name)] = { run: handlers.batch }
+    return unary(handlers.method, options.isInProcess ? handlers.unary : withMetrics(batchedName(name), handlers.unary))
+  }
+  for (const [name, command] of Object.entries(commands)) unaryMethods.push(serve(name as CommandName, command))
   for (const name of optionalCommandNames) {
     const handle = deps.optionalCommands?.[name]
     if (handle === undefined) batched[batchedName(name)] = { run: () => unsupportedResponse(name) }
-    else implemented.push([name, withErrorResponses(name, handle, onInternalError)])
+    else unaryMethods.push(serve(name, withErrorResponses(name, handle, onInternalError)))
   }
-  const unaryMethods = implemented.map(([methodName, command]) => {
-    const method = tikvMethods[methodName as keyof typeof commands] as MethodDefinition<CommandRequest, unknown>
-    const run = withChecks(
-      method,
-      command as Command<CommandRequest, unknown>,
-      queryKinds[methodName as keyof typeof commands],
-    )
-    const name = batchedName(methodName)
-    batched[name] = { run }
-    return unary(method, options.isInProcess ? run : withMetrics(name, run))
-  })
   const batchSizeHistogram = (name: string, help: string) => telemetry.histogram({ name, help, buckets: batchBuckets })
   return [
     ...unaryMethods,
@@ -174,11 +160,6 @@ export function tikvService(deps: TikvServiceDeps, options: TikvServiceOptions):
   ]
 }
 
-/** BatchCommands names the transactional commands without their prefix: `get` for `kvGet`, and `gc` for `kvGC`. */
-function batchedName(methodName: string): string {
-  return methodName.replace(/^kv([A-Z]+)/, (_, capitals: string) => capitals.toLowerCase())
-}
-
 const queryKinds: { readonly [Name in keyof typeof tikvMethods]?: QueryKind } = {
   kvGet: 'get',
   kvBatchGet: 'get',
@@ -203,12 +184,3 @@ const queryKinds: { readonly [Name in keyof typeof tikvMethods]?: QueryKind } = 
 }
 
 const batchBuckets = Array.from({ length: 10 }, (_, power) => 2 ** power)
-
-function withRegionErrors<Req, Res>(method: MethodDefinition<Req, Res>, command: Command<Req, Res>): Command<Req, Res> {
-  const onError = (error: unknown): Res => {
-    if (!(error instanceof RegionError)) throw error
-    // Decoding an empty buffer yields a response with no fields set.
-    return { ...method.response.decode(emptyBytes), regionError: regionErrorToMessage(error) }
-  }
-  return (request, call) => withCatch(() => command(request, call), onError)
-}

@@ -1,3 +1,4 @@
+import { internalsOf } from '@stratakv/server/internal'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 
 /**
@@ -6,7 +7,7 @@ import type { SimulatedCluster } from '../world/simulated-cluster.ts'
  */
 export async function findStuckCommands(cluster: SimulatedCluster): Promise<string | undefined> {
   for (const { host, running } of cluster.machines) {
-    const bytes = running?.node.storage.pendingWriteBytes() ?? 0
+    const bytes = running ? internalsOf(running.node.store).storage.pendingWriteBytes() : 0
     if (bytes > 0) return `${host} has ${bytes} bytes of unfinished write commands`
   }
   return undefined

@@ -1,4 +1,5 @@
 import { noLimits } from '@stratakv/flow-control'
+import { internalsOf } from '@stratakv/server/internal'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 
 /**
@@ -11,7 +12,7 @@ export async function findFlowControlProblem({ clock, machines }: SimulatedClust
   for (const { host, running } of machines) {
     const controller = running?.node.store.flowController
     if (running === undefined || controller === undefined) continue
-    const writtenBytes = running.node.storage.writtenBytes()
+    const writtenBytes = internalsOf(running.node.store).storage.writtenBytes()
     if (controller.writtenBytes !== writtenBytes) {
       return `${host} has written ${writtenBytes} bytes, but flow control has charged ${controller.writtenBytes}`
     }

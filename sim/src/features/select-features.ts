@@ -1,5 +1,5 @@
 import type { SeededRandom } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { randomFraction } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import type { Feature } from './feature.ts'
 

@@ -1,5 +1,4 @@
-import { KiB, randomBelow } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { KiB, randomBelow, randomFraction } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { transferLeadership } from '../world/leadership.ts'
 import type { StoreMachine } from '../world/simulated-store.ts'

@@ -6,10 +6,10 @@ import {
   MiB,
   NoSpaceError,
   randomBelow,
+  randomFraction,
   type SeededRandom,
   sleep,
 } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import type { FileOperation } from '@stratakv/testkit'
 import { type FileCall, InterceptedFileSystem } from '@stratakv/testkit/internal'

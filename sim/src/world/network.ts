@@ -1,5 +1,4 @@
-import { type Clock, randomBelow, type SeededRandom } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { type Clock, randomBelow, randomFraction, type SeededRandom } from '@stratakv/core'
 
 /** A machine on the network: `store-1`, `client-2`, `pd`. */
 export type Host = string

@@ -4,10 +4,10 @@ import {
   type Checksum,
   type Logger,
   noTelemetry,
+  randomFraction,
   type SeededRandom,
   type StoreId,
 } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
 import type { PdClient } from '@stratakv/grpc/pd-client'
 import type { EmbeddedPlacementDriver, PdConfig } from '@stratakv/pd-server'
 import type { ConfigInput } from '@stratakv/server'

@@ -3,11 +3,11 @@ import {
   type Clock,
   type KvEngine,
   type Logger,
+  randomFraction,
   type SeededRandom,
   type StoreId,
   sleep,
 } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
 import { PdUnavailableError } from '@stratakv/grpc/pd-client'
 import { openRaftEngine, type RaftEngineOptions } from '@stratakv/raft-engine'
 import { type ConfigInput, cdc, gc, type Parts, resolvedTs, StorageNode } from '@stratakv/server'

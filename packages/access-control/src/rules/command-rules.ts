@@ -1,8 +1,9 @@
 import { emptyBytes, type MethodDefinition } from '@stratakv/core'
 import { regionToMessage, tikvMethods as tikv } from '@stratakv/proto'
 import * as errorpb from '@stratakv/proto/errorpb'
-import { APIVersion, type Context, KeyError, KvPair, ResolveLockResponse } from '@stratakv/proto/kvrpcpb'
+import { APIVersion, type Context, type RawCoprocessorRequest, ResolveLockResponse } from '@stratakv/proto/kvrpcpb'
 import { type Caller, type Level, level } from '../caller.ts'
+import { isKeyspaceRole, type Role } from '../grants.ts'
 import {
   commonOwner,
   noKeys,
@@ -17,7 +18,7 @@ import {
 } from '../key-owner.ts'
 import { maskRegion, maskRegionError } from '../region-mask.ts'
 import type { OwnedRegion } from '../region-owners.ts'
-import { auditOthers, everyRole, type MethodRule, type Rule, rule, type Verdict } from './rule.ts'
+import { auditOthers, everyRole, type MethodRule, type Rule, rule, rules, type Verdict } from './rule.ts'
 
 interface Request {
   readonly context: Context | undefined
@@ -26,7 +27,7 @@ interface Response {
   readonly regionError?: errorpb.Error | undefined
 }
 
-interface CommandOptions<Req, Res> extends Partial<Pick<Rule<Req, Res>, 'roles' | 'audit' | 'reject'>> {
+interface CommandOptions<Req, Res> extends Partial<Pick<Rule<Req, Res>, 'roles' | 'audit'>> {
   /** TiDB's GC resolves the locks of the whole cluster. */
   readonly isUsedByGc?: boolean
   /**
@@ -97,34 +98,14 @@ function command<Req extends Request, Res extends Response>(
       response.regionError === undefined
         ? response
         : { ...response, regionError: maskRegionError(response.regionError, caller) },
-    // The first attempt may have succeeded, but a client would take an error in the response for a definite failure.
-    reject: (request, message) => (request.context?.isRetryRequest ? undefined : errorResponse(method, message)),
     ...overrides,
   })
-}
-
-/**
- * Clients retry a gRPC status until their backoff budget is spent, but report an error in the response at once. Returns
- * `undefined` for the raw scans and batch gets, whose errors client-go would take for data.
- */
-function errorResponse<Res>(
-  method: Pick<MethodDefinition<unknown, Res>, 'response'>,
-  message: string,
-): Res | undefined {
-  const empty = method.response.decode(emptyBytes) as Res & object
-  const error = KeyError.create({ abort: message })
-  if ('otherError' in empty) return { ...empty, otherError: message }
-  if ('errors' in empty) return { ...empty, errors: [error] }
-  if (!('error' in empty)) return undefined
-  if (typeof empty.error === 'string') return { ...empty, error: message }
-  return { ...empty, error, ...('pairs' in empty && { pairs: [KvPair.create({ error })] }) }
 }
 
 const key = (request: { readonly key: Uint8Array }) => ownerOfKey(request.key)
 const keys = (request: { readonly keys: readonly Uint8Array[] }) => ownerOfKeys(request.keys)
 const ranges = (request: { readonly ranges: Parameters<typeof ownerOfRanges>[0] }) => ownerOfRanges(request.ranges)
 const auditAdmins = (_: unknown, caller: Caller) => (caller.has('admin') ? '' : undefined)
-const withStatus = { reject: () => undefined }
 
 /** Commands that concern a store or its regions, which tenants share. */
 function tidbCommand<Req>(method: MethodDefinition<Req, unknown>, ownerOf: (request: Req) => Owner): MethodRule {
@@ -137,9 +118,30 @@ function tidbCommand<Req>(method: MethodDefinition<Req, unknown>, ownerOf: (requ
   })
 }
 
-function adminCommand(method: MethodDefinition<unknown, unknown>): MethodRule {
-  const reject = (_: unknown, message: string) => errorResponse(method, message)
-  return [method.path, { roles: ['admin'], audit: auditOthers, reject }]
+/** The commands that only a module can implement, and whose effect is therefore unknown. */
+export const moduleCommands = [
+  tikv.kvGC,
+  tikv.kvImport,
+  tikv.kvFlush,
+  tikv.kvBufferBatchGet,
+  tikv.kvPrepareFlashbackToVersion,
+  tikv.kvFlashbackToVersion,
+  tikv.rawCoprocessor,
+]
+
+/**
+ * The rule of a RawCoprocessor request that `allow` has opened to these roles. A custom command works in the keyspace of
+ * its key, so a tenant needs its role on that keyspace.
+ */
+export function customCommandRule(roles: readonly Role[]): Rule {
+  const [, keyRule] = command(tikv.rawCoprocessor, roles.includes('read') ? 'read' : 'write', ranges, { roles })
+  return {
+    ...keyRule,
+    check(request: RawCoprocessorRequest, caller, regions) {
+      const hasClusterRole = roles.some((role) => !isKeyspaceRole(role) && caller.has(role))
+      return hasClusterRole || request.ranges.length === 0 ? undefined : keyRule.check?.(request, caller, regions)
+    },
+  }
 }
 
 /** The commands that a client sends as unary calls or in BatchCommands. */
@@ -174,7 +176,7 @@ export const commandRules: readonly MethodRule[] = [
     // It evaluates the caller's expressions, and only on TiDB's rows, so tenants have no use for it.
     { roles: ['admin', 'tidb', 'backup'] },
   ),
-  command(tikv.readIndex, 'read', ranges, withStatus),
+  command(tikv.readIndex, 'read', ranges),
   command(tikv.mvccGetByKey, 'read', key),
   command(tikv.kvPrewrite, 'write', ({ mutations, primaryLock, secondaries }) =>
     commonOwner(commonOwner(ownerOfItems(mutations), ownerOfKey(primaryLock)), ownerOfKeys(secondaries)),
@@ -182,8 +184,7 @@ export const commandRules: readonly MethodRule[] = [
   command(tikv.kvPessimisticLock, 'write', ({ mutations, primaryLock }) =>
     commonOwner(ownerOfItems(mutations), ownerOfKey(primaryLock)),
   ),
-  // A commit is denied only after a revocation, and not every client marks its retries.
-  command(tikv.kvCommit, 'write', keys, withStatus),
+  command(tikv.kvCommit, 'write', keys),
   command(tikv.kvBatchRollback, 'write', keys),
   command(tikv.kvTxnHeartBeat, 'write', ({ primaryLock }) => ownerOfKey(primaryLock)),
   command(tikv.kvDeleteRange, 'write', ownerOfRange, { audit: auditAdmins }),
@@ -209,14 +210,5 @@ export const commandRules: readonly MethodRule[] = [
   tidbCommand(tikv.splitRegion, ({ splitKey, splitKeys }) =>
     ownerOfKeys(splitKeys.length > 0 ? splitKeys : [splitKey]),
   ),
-  ...[
-    tikv.mvccGetByStartTs,
-    tikv.kvGC,
-    tikv.kvImport,
-    tikv.kvFlush,
-    tikv.kvBufferBatchGet,
-    tikv.kvPrepareFlashbackToVersion,
-    tikv.kvFlashbackToVersion,
-    tikv.rawCoprocessor,
-  ].map(adminCommand),
+  ...rules({ roles: ['admin'], audit: auditOthers }, tikv.mvccGetByStartTs, ...moduleCommands),
 ]

@@ -1,4 +1,4 @@
-import { accessRecordsPrefix } from '@stratakv/core/internal'
+import { accessRecordsPrefix } from '@stratakv/core'
 import { etcdClusterMethods, etcdLeaseMethods, etcdWatchMethods, etcdKvMethods as kv } from '@stratakv/proto'
 import type { RequestOp, TxnRequest } from '@stratakv/proto/etcdserverpb'
 import type { Caller } from '../caller.ts'

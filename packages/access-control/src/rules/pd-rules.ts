@@ -1,5 +1,4 @@
-import { compareBytes } from '@stratakv/core'
-import { builtInGcServiceId } from '@stratakv/core/internal'
+import { builtInGcServiceId, compareBytes } from '@stratakv/core'
 import { keyspaceMethods as keyspaces, metaStorageMethods, pdMethods as pd } from '@stratakv/proto'
 import type { GetRegionRequest, GetRegionResponse } from '@stratakv/proto/pdpb'
 import { type Caller, level } from '../caller.ts'

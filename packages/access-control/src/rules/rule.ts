@@ -22,8 +22,6 @@ export interface Rule<Req = unknown, Res = unknown> {
   mask?(response: Res, caller: Caller): Res
   /** Returns the detail of the audit log entry, or `undefined` if the request needs none. */
   audit?(request: Req, caller: Caller): string | undefined
-  /** Returns the response that reports a denial. If there is none, the call fails with a gRPC status. */
-  reject?(request: Req, message: string): Res | undefined
 }
 
 export type MethodRule = readonly [path: string, rule: Rule]

@@ -15,7 +15,7 @@ import { readChain, readLink } from './backup-chain.ts'
 import { openStorage } from './backup-location.ts'
 import type { BackupProgress } from './backup-progress.ts'
 import { type BackupSummary, summarizeChain, summarizeLink } from './backup-summary.ts'
-import { type ClusterAccess, clusterAccessCheck, connectCluster } from './cluster-connection.ts'
+import { type ClusterAccess, clusterAccessCheck, connectCluster, resolveAccess } from './cluster-connection.ts'
 import { keysCheck, parseIdentities, parseRecipients } from './encryption.ts'
 import { takeIncrementalBackup } from './incremental-backup.ts'
 import { allKeys, contains } from './key-ranges.ts'
@@ -180,11 +180,13 @@ export async function backUpCluster(
   const path = storage.pathOf('directory', directory)
   const since = parent === undefined ? undefined : await readLink(storage.fs, storage.pathOf('options.since', parent))
   const waitsForPd = () => follow && !signal?.aborted
-  await using connection = await connectCluster({ ...system, waitsForPd }, cluster)
+  const origin = resolveAccess(cluster)
+  await using connection = await connectCluster({ ...system, waitsForPd }, origin.cluster)
   const { apiVersion } = connection.cluster
   const keyspaces = await connection.cluster.keyspaces()
   const source = since ? { name: parent!, ...since.latest } : { name: 'the cluster', apiVersion, scope: wholeCluster }
-  const scope = selectScope({ ...source, keyspaces }, options)
+  const keyspace = options.tidb ? undefined : (options.keyspace ?? origin.keyspace)
+  const scope = selectScope({ ...source, keyspaces }, { ...options, keyspace })
   checkRawOptions(options, apiVersion, scope)
   if (recipients !== undefined && !contains(scope.range, allKeys))
     throw new InvalidArgumentError('options.recipients', 'cannot hide the bounds of a backup of a key range')
@@ -251,7 +253,10 @@ export async function restoreCluster(
   const system = systemDeps()
   using storage = openStorage(system)
   const directories = [directory].flat().map((each) => storage.pathOf('directory', each))
-  await using connection = await connectCluster({ ...system, mayCreate: true }, cluster)
+  const origin = resolveAccess(cluster)
+  if (origin.isReadOnly)
+    throw new InvalidArgumentError('cluster', 'cannot be restored to, because it was opened with readOnly')
+  await using connection = await connectCluster({ ...system, mayCreate: true }, origin.cluster)
   const temporary = { fs: system.fs, directory: tmpdir() }
   return await restoreBackup(
     { ...system, fs: storage.fs, temporary, cluster: connection.cluster, identities, onProgress },
@@ -259,6 +264,7 @@ export async function restoreCluster(
       ...withDefaults(defaultRestoreOptions, options as object),
       directories,
       selection: options,
+      into: options.tidb ? options.into : (options.into ?? origin.keyspace),
       policy: replace ? 'replace' : overwrite ? 'overwrite' : 'keep',
     },
   )

@@ -1,7 +1,9 @@
-import { createClient } from '@stratakv/client'
+import { type ClientDeps, createClient } from '@stratakv/client'
+import { type Origin, originOf } from '@stratakv/client/internal'
 import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
 import { PdHttpClient } from '@stratakv/client/pd-http'
 import {
+  type ChannelSecurityOptions,
   type Clock,
   InvalidArgumentError,
   noTelemetry,
@@ -11,9 +13,10 @@ import {
   type StoreMeta,
 } from '@stratakv/core'
 import { type Check, embeddedClock, is } from '@stratakv/core/internal'
-import { type ChannelSecurityOptions, type GrpcRpcDeps, grpcRpc } from '@stratakv/grpc/channel'
+import { type GrpcRpcDeps, grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import type { Store } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { EmbeddedDatabase, ownerAddress } from '@stratakv/server/internal/embedded'
 import { advanceGenerationMethod } from '@stratakv/storage'
 import { ClientCluster, maxRawBatchBytes } from './client-cluster.ts'
@@ -35,16 +38,32 @@ export interface RemoteCluster {
  * One of:
  * - a remote cluster;
  * - a `StorageNode` of this process, which gives access to its whole cluster;
- * - a `Database` of `@stratakv/kv` in memory or on disk;
- * - `{ dataDir }`, the directory of such a database, which an application may have open. A restore creates it.
+ * - a `Database` of `@stratakv/kv`. On a node or a cluster with API V2, its keyspace is the default of a backup's `keyspace`
+ *   and of a restore's `into`, so that other tenants are left alone;
+ * - `{ dataDir }`, the directory of a database, which an application may have open. A restore creates it.
  *
  * A node or database is not closed afterwards.
  */
 export type ClusterAccess =
   | RemoteCluster
   | { readonly store: Store }
-  | { readonly embedded: unknown }
+  | { readonly transaction: unknown; readonly subspace: unknown; close(): Promise<void> }
   | { readonly dataDir: string }
+
+type EmbeddedAccess = { readonly embedded: EmbeddedDatabase } | { readonly dataDir: string }
+type ResolvedAccess = RemoteCluster | { readonly store: Store } | { readonly clientDeps: ClientDeps } | EmbeddedAccess
+
+/** Finds the cluster behind a database. @throws ClosedError, InvalidArgumentError */
+export function resolveAccess(access: ClusterAccess): Origin & { readonly cluster: ResolvedAccess } {
+  if (!('subspace' in access)) return { cluster: access }
+  const origin = originOf(access)
+  if (origin === undefined)
+    throw new InvalidArgumentError(
+      'cluster',
+      'must be a database and not a subspace, opened on a location, a node or an unwrapped client',
+    )
+  return { ...origin, cluster: origin.cluster as ResolvedAccess }
+}
 
 const nodeCheck = is.having({ store: is.implementing('Store', 'createClient') })
 const remoteCheck = is.object<RemoteCluster>({
@@ -54,7 +73,7 @@ const remoteCheck = is.object<RemoteCluster>({
 export const clusterAccessCheck: Check = is.anyOf(
   remoteCheck,
   nodeCheck,
-  is.having({ embedded: is.implementing('EmbeddedDatabase', 'openSocket') }),
+  is.implementing('Database', 'transaction', 'subspace'),
   is.object({ dataDir: is.nonEmptyString }),
 )
 
@@ -78,16 +97,11 @@ interface ConnectionDeps {
 /** @throws PdUnavailableError if no endpoint responds, or an error of the client */
 export async function connectCluster(
   { clock, random, waitsForPd = () => false, mayCreate = false }: ConnectionDeps,
-  access: ClusterAccess,
+  access: ResolvedAccess,
 ): Promise<ClusterConnection> {
   let isConnected = false
   const deps = { clock, random, keepRetrying: () => isConnected && waitsForPd() }
-  const connector =
-    'store' in access
-      ? localConnector(access.store)
-      : 'endpoints' in access
-        ? remoteConnector(deps, access)
-        : await embeddedConnector(deps, access, mayCreate)
+  const connector = await openConnector(deps, access, mayCreate)
   const options = { requestSource: 'stratakv-backup', raw: { maxBatchBytes: maxRawBatchBytes } }
   const clients = { v1: connector.createClient(options), v2: connector.createClient({ ...options, keyspace: '*' }) }
   const close = async () => {
@@ -116,6 +130,31 @@ interface ClusterConnector
   close(): Promise<void>
 }
 
+function openConnector(deps: Parameters<typeof remoteConnector>[0], access: ResolvedAccess, mayCreate: boolean) {
+  if ('store' in access) return localConnector(access.store)
+  if ('endpoints' in access) return remoteConnector(deps, access)
+  if ('clientDeps' in access) return clientConnector(access.clientDeps)
+  return embeddedConnector(deps, access, mayCreate)
+}
+
+/** Uses the connections of a client, and leaves them open. */
+function clientConnector(
+  deps: ClientDeps & { readonly placementDriver: Partial<Pick<Store, 'records'>> },
+): ClusterConnector {
+  const { placementDriver, rpc } = deps
+  let disconnectCount = 0
+  const clientDeps = { ...deps, rpc: onDisconnect(rpc, () => disconnectCount++) }
+  return {
+    placementDriver,
+    records: placementDriver.records,
+    pdHttp: undefined,
+    createClient: (options) => createClient(clientDeps, options),
+    advanceGeneration: (meta) => advanceGeneration(rpc, meta),
+    disconnectCount: () => disconnectCount,
+    close: async () => {},
+  }
+}
+
 function localConnector(store: Store): ClusterConnector {
   return {
     placementDriver: store.placementDriver,
@@ -123,7 +162,7 @@ function localConnector(store: Store): ClusterConnector {
     pdHttp: store.records && store.pdHttp,
     createClient: (options) => store.createClient(options),
     advanceGeneration: async (meta) =>
-      meta.id === store.storeId ? store.generation?.advance() : advanceGeneration(store.rpc, meta),
+      meta.id === store.storeId ? internalsOf(store).generation?.advance() : advanceGeneration(store.rpc, meta),
     // The whole cluster cannot be rolled back while this node runs, and other stores report their own rollbacks.
     disconnectCount: () => 0,
     close: async () => {},
@@ -132,18 +171,15 @@ function localConnector(store: Store): ClusterConnector {
 
 async function embeddedConnector(
   deps: Parameters<typeof remoteConnector>[0],
-  access: { readonly embedded: unknown } | { readonly dataDir: string },
+  access: EmbeddedAccess,
   mayCreate: boolean,
 ): Promise<ClusterConnector> {
-  // Only a restore may create a database, and only a restore writes to one.
-  if (mayCreate && 'embedded' in access && (access.embedded as EmbeddedDatabase).role === 'reader')
-    throw new InvalidArgumentError('cluster', 'cannot be restored to, because it was opened with readOnly')
   const clock = embeddedClock()
   // A handle of its own keeps the node open, even if the application closes its database meanwhile.
   const opening =
     'dataDir' in access
       ? EmbeddedDatabase.open(access.dataDir, { clock, isTool: true, mustExist: !mayCreate })
-      : (access.embedded as EmbeddedDatabase).reopen()
+      : access.embedded.reopen()
   const database = await opening.finally(clock.keepAlive())
   const { local, openSocket } = database
   const connector = local
@@ -160,22 +196,11 @@ function remoteConnector(
   const rpc = grpcRpc(deps, security === undefined ? {} : { security })
   const placementDriver = new PdClient({ ...deps, rpc, keepRetrying }, { endpoints, failFast: true })
   const { openSocket } = deps
-  let disconnectCount = 0
-  const clientDeps = {
-    ...deps,
-    placementDriver,
-    telemetry: noTelemetry(),
-    rpc: onDisconnect(rpc, () => disconnectCount++),
-  }
   return {
-    placementDriver,
-    records: placementDriver.records,
+    ...clientConnector({ ...deps, placementDriver, rpc, telemetry: noTelemetry() }),
     pdHttp: new PdHttpClient({ endpoints, security }, async (call) =>
       sendHttpRequest({ ...call, socket: await openSocket?.() }),
     ),
-    createClient: (options) => createClient(clientDeps, options),
-    advanceGeneration: (meta) => advanceGeneration(rpc, meta),
-    disconnectCount: () => disconnectCount,
     async close() {
       placementDriver.close()
       await rpc.close()

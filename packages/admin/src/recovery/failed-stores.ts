@@ -1,7 +1,7 @@
 import { PdHttpClient, PdHttpStatusError } from '@stratakv/client/pd-http'
+import type { ChannelSecurityOptions } from '@stratakv/core'
 import { type StoreId, sleep, systemClock } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
-import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import { AdminError } from '../admin-error.ts'
 
 /** What {@link removeFailedStores} is about to do. Each item is a sentence. */

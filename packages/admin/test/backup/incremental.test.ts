@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,6 +8,7 @@ import { FileLockedError, maxTimestamp, physicalMs, systemClock, WriteOutcomeUnk
 import { encodeKey } from '@stratakv/mvcc'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import { StorageNode } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { RangeDeletionLog, readRangeDeletions } from '@stratakv/storage'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ClientCluster } from '../../src/backup/client-cluster.ts'
@@ -209,14 +211,14 @@ describe('an operation that the change feed cannot see', () => {
       'txn',
       async () => {
         const { id: regionId } = (await source.store.placementDriver.regionByKey(range.startKey))!.region
-        await source.store.storage.deleteRange({
+        await internalsOf(source.store).storage.deleteRange({
           context: { kv: { regionId }, apiVersion: 2 },
           ...range,
           notifyOnly: false,
         })
       },
     ],
-    UnsafeDestroyRange: ['txn', () => source.store.storage.unsafeDestroyRange(range)],
+    UnsafeDestroyRange: ['txn', () => internalsOf(source.store).storage.unsafeDestroyRange(range)],
   } as const
   for (const [name, [mode, deleteRange]] of Object.entries(deletions)) {
     it(`${name} ends a chain, whether or not it is being followed`, async () => {
@@ -238,9 +240,9 @@ describe('an operation that the change feed cannot see', () => {
 
   it('fails a full backup whose snapshot it has altered, unless it is in another keyspace', async () => {
     const past = { at: await now(source), keyspace: 'DEFAULT', mode: 'txn' } as const
-    await source.store.storage.unsafeDestroyRange({ startKey: txnKey('a', 1), endKey: txnKey('b', 1) })
+    await internalsOf(source.store).storage.unsafeDestroyRange({ startKey: txnKey('a', 1), endKey: txnKey('b', 1) })
     await backUp('intact', past)
-    await source.store.storage.unsafeDestroyRange(range)
+    await internalsOf(source.store).storage.unsafeDestroyRange(range)
     await expect(backUp('altered', past)).rejects.toHaveProperty('code', 'BACKUP_RANGE_DELETED')
     await backUp('altered', { ...past, consistent: false })
     await expect(backUp('changes', { since: at('altered') })).rejects.toThrow(/is not a snapshot/)
@@ -304,7 +306,7 @@ describe('an operation that the change feed cannot see', () => {
   it.each(['raw', 'txn'] as const)(
     'is possible for as long as a %s deletion that missed its deadline is in flight',
     async (mode) => {
-      const { storage, raftKv, placementDriver } = source.store
+      const { storage, raftKv, placementDriver } = internalsOf(source.store)
       const key = (text: string) => keyspaceKey(mode, 0, Buffer.from(text))
       const { id: regionId } = (await placementDriver.regionByKey(encodeKey(key('a'))))!.region
       const { write } = raftKv

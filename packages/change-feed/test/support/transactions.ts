@@ -1,4 +1,5 @@
 import type { RegionId, Timestamp } from '@stratakv/core'
+import { type Steps, wait } from '@stratakv/core'
 import {
   commitKey,
   createLock,
@@ -8,9 +9,7 @@ import {
   MvccTxn,
   prewriteKey,
   rollbackLock,
-  type Steps,
   type TxnConcurrencyControl,
-  wait,
   withReader,
 } from '@stratakv/mvcc'
 import type { LocalRegions } from '@stratakv/testkit'

@@ -64,6 +64,13 @@ const codecsByMethod = new Map<Method, CommandCodec<unknown, unknown>>([
       ranges: request.ranges.map((range) => prefixBounds(range, codec)),
     }),
   }),
+  entry(tikvMethods.rawCoprocessor, {
+    encodeRequest: (request, codec) => ({
+      ...request,
+      ranges: request.ranges.map((range) => prefixBounds(range, codec)),
+    }),
+    keyOf: ({ ranges }) => ranges[0]!.startKey,
+  }),
 
   entry(tikvMethods.kvGet, { encodeRequest: prefixKey, keyOf, decodeResponse: stripError }),
   entry(tikvMethods.kvBatchGet, { encodeRequest: prefixKeys, decodeResponse: stripPairsAndError }),

@@ -1,7 +1,8 @@
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
+import type { ChannelSecurityOptions } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
-import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
+import { validChannelSecurity } from '@stratakv/grpc/channel'
 import { tlsConnectOptions } from '@stratakv/grpc/internal'
 
 /** An HTTP request to a node of the cluster. */

@@ -1,6 +1,6 @@
-import { InvalidArgumentError, StrataError } from '@stratakv/core'
+import { type ChannelSecurityOptions, InvalidArgumentError, StrataError } from '@stratakv/core'
 import { checkArgument, errorMessage, is } from '@stratakv/core/internal'
-import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
+import { validChannelSecurity } from '@stratakv/grpc/channel'
 import { type HttpClientResponse, type HttpRequestOptions, sendHttpRequest } from './http-request.ts'
 
 /** No PD endpoint responds over HTTP. */

@@ -1,7 +1,7 @@
 import type { StrataError, Timestamp } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import type { KeyError } from '@stratakv/proto/kvrpcpb'
-import { apiVersionMismatch } from '../errors.ts'
+import { apiVersionMismatch, requestRejected } from '../errors.ts'
 import {
   DeadlockError,
   KeyExistsError,
@@ -37,6 +37,8 @@ export function extractKeyError(error: KeyError, startTs: Timestamp): StrataErro
     return new DeadlockError(startTs, deadlock.lockKey, deadlock.lockTs, waitChain)
   }
   if (retryable !== '') return new TransactionRolledBackError(startTs, retryable)
+  const rejected = requestRejected(abort)
+  if (rejected !== undefined) return rejected
   if (lostLockPattern.test(abort)) return new TransactionRolledBackError(startTs, abort)
   const safePoint = /is below the GC safe point (\d+)/.exec(abort)?.[1]
   if (safePoint !== undefined) return new SnapshotTooOldError(startTs, BigInt(safePoint))

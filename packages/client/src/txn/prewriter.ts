@@ -2,7 +2,7 @@ import type { Region, Timestamp } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
-import { WriteTooLargeError } from '../errors.ts'
+import { RequestRejectedError, WriteTooLargeError } from '../errors.ts'
 import { txnCommands } from './commands.ts'
 import { type CommitPlan, lockTtlMs, splitBatches } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
@@ -170,7 +170,12 @@ export class Prewriter {
         const failure = response.errors[0]?.abort ? extractKeyError(response.errors[0], this.#txn.startTs) : undefined
         // The store rejected the request without reading its keys, so this response does not settle the outcome of an
         // earlier attempt.
-        if (failure instanceof KeyRejectedError || failure instanceof SnapshotTooOldError) throw failure
+        if (
+          failure instanceof KeyRejectedError ||
+          failure instanceof RequestRejectedError ||
+          failure instanceof SnapshotTooOldError
+        )
+          throw failure
         tracker.onResponse()
         for (const index of batch.indexes) this.#undetermined.delete(index)
         if (response.errors.length === 0) {

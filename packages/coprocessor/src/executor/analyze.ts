@@ -1,6 +1,5 @@
-import { FieldBudget, KiB, type Random } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
-import type { Steps } from '@stratakv/mvcc'
+import type { Steps } from '@stratakv/core'
+import { FieldBudget, KiB, type Random, randomFraction } from '@stratakv/core'
 import type { Request } from '@stratakv/proto/coprocessor'
 import {
   type AnalyzeColumnsReq,

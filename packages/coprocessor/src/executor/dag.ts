@@ -1,5 +1,4 @@
-import { concatBytes, FieldBudget, type KeyRange } from '@stratakv/core'
-import { type Steps, wait } from '@stratakv/mvcc'
+import { concatBytes, FieldBudget, type KeyRange, type Steps, wait } from '@stratakv/core'
 import type { Request } from '@stratakv/proto/coprocessor'
 import { DAGRequest, type Executor, SelectResponse, type TableScan } from '@stratakv/proto/tipb'
 import { handleOffset, IndexRow, TableRow } from '../codec/row.ts'

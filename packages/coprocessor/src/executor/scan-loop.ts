@@ -1,6 +1,5 @@
-import { type Clock, type KeyRange, KiB } from '@stratakv/core'
-import { type Steps, wait } from '@stratakv/mvcc'
-import type { RangeScan } from '@stratakv/server'
+import type { RangeScan } from '@stratakv/core'
+import { type Clock, type KeyRange, KiB, type Steps, wait } from '@stratakv/core'
 
 /** How a request reads its region, and what it does with the pairs. */
 export interface Task {

@@ -1,6 +1,6 @@
+import type { RangeScan } from '@stratakv/core'
 import { KiB } from '@stratakv/core'
 import type { Chunk } from '@stratakv/proto/tipb'
-import type { RangeScan } from '@stratakv/server'
 import { DatumWriter } from '../codec/datum-writer.ts'
 
 /** The last executor of a request. It receives the rows that pass the filters, and writes the result. */

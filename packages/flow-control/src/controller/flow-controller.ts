@@ -8,12 +8,13 @@ import {
   type MaybePromise,
   noTelemetry,
   type Random,
+  randomFraction,
   type Telemetry,
   type Timer,
   type WriteAdmission,
   type WritePurpose,
 } from '@stratakv/core'
-import { checkArgument, is, randomFraction } from '@stratakv/core/internal'
+import { checkArgument, is } from '@stratakv/core/internal'
 import {
   type FlowAction,
   type FlowLimits,

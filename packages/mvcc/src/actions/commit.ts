@@ -1,10 +1,10 @@
 import type { Timestamp } from '@stratakv/core'
+import { type Steps, wait } from '@stratakv/core'
 import { CommitTsExpiredError, TxnLockNotFoundError } from '../errors.ts'
 import { decodeKey } from '../key.ts'
 import { maxRollbackTsCount } from '../lock-record.ts'
 import type { MvccTxn } from '../mvcc-txn.ts'
 import type { MvccReader } from '../reader.ts'
-import { type Steps, wait } from '../steps.ts'
 import { createWrite, withOverlappedRollback, writeKindOf } from '../write-record.ts'
 import { maxTimestampOf } from './prewrite.ts'
 

@@ -1,7 +1,7 @@
 import type { Timestamp } from '@stratakv/core'
+import { type Steps, wait } from '@stratakv/core'
 import type { MvccTxn } from '../mvcc-txn.ts'
 import type { MvccReader } from '../reader.ts'
-import { type Steps, wait } from '../steps.ts'
 import { isProtectedRollback, type VersionedWrite } from '../write-record.ts'
 
 export interface GcOutcome {

@@ -1,4 +1,4 @@
-import { type MemoryLock, maxTimestamp, type Timestamp } from '@stratakv/core'
+import { type MemoryLock, maxTimestamp, type Steps, type Timestamp, wait } from '@stratakv/core'
 import {
   AlreadyExistError,
   KeyIsLockedError,
@@ -10,7 +10,6 @@ import { decodeKey } from '../key.ts'
 import { lockInfo } from '../lock-info.ts'
 import type { Lock } from '../lock-record.ts'
 import type { MvccReader } from '../reader.ts'
-import { type Steps, wait } from '../steps.ts'
 import type { VersionedWrite } from '../write-record.ts'
 import { maxTimestampOf, type TxnConcurrencyControl } from './prewrite.ts'
 

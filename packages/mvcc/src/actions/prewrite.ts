@@ -1,4 +1,4 @@
-import { maxTimestamp, type Timestamp } from '@stratakv/core'
+import { maxTimestamp, type Steps, type Timestamp, wait } from '@stratakv/core'
 import {
   AlreadyExistError,
   AssertionFailedError,
@@ -15,7 +15,6 @@ import { lockInfo } from '../lock-info.ts'
 import { createLock, type Lock, type LockKind, maxShortValueBytes } from '../lock-record.ts'
 import type { MvccTxn } from '../mvcc-txn.ts'
 import type { MvccReader } from '../reader.ts'
-import { type Steps, wait } from '../steps.ts'
 import type { VersionedWrite } from '../write-record.ts'
 
 /** `insert` is a put of a key that must not exist; `check-not-exists` makes the same check without writing. */

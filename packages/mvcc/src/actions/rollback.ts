@@ -1,11 +1,11 @@
 import type { Timestamp } from '@stratakv/core'
+import { type Steps, wait } from '@stratakv/core'
 import { CommittedError, KeyIsLockedError, TxnNotFoundError } from '../errors.ts'
 import { decodeKey, isEncodedFrom } from '../key.ts'
 import { lockInfo } from '../lock-info.ts'
 import { type Lock, maxRollbackTsCount } from '../lock-record.ts'
 import type { MvccTxn } from '../mvcc-txn.ts'
 import type { MvccReader, OverlappedWrite } from '../reader.ts'
-import { type Steps, wait } from '../steps.ts'
 import { isExpired } from '../time-to-live.ts'
 import { createRollback, isProtectedRollback, type Write, withOverlappedRollback } from '../write-record.ts'
 

@@ -1,11 +1,10 @@
-import { maxTimestamp, type Timestamp } from '@stratakv/core'
+import { maxTimestamp, type Steps, type Timestamp, wait } from '@stratakv/core'
 import { PrimaryMismatchError, TxnNotFoundError } from '../errors.ts'
 import { decodeKey, isEncodedFrom } from '../key.ts'
 import { type LockInfo, lockInfo } from '../lock-info.ts'
 import type { Lock } from '../lock-record.ts'
 import type { MvccTxn } from '../mvcc-txn.ts'
 import type { MvccReader } from '../reader.ts'
-import { type Steps, wait } from '../steps.ts'
 import { isExpired } from '../time-to-live.ts'
 import {
   checkMissingLock,

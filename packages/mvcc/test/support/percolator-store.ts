@@ -1,4 +1,4 @@
-import type { EngineReader, KvEngine, Timestamp } from '@stratakv/core'
+import type { EngineReader, KvEngine, Steps, Timestamp } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import {
   appendTs,
@@ -15,7 +15,6 @@ import {
   MvccTxn,
   type PrewriteProperties,
   prewriteKey,
-  type Steps,
   type TxnConcurrencyControl,
   type Write,
   withReader,

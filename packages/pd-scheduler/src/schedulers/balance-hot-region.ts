@@ -1,5 +1,5 @@
 import type { Instant, RegionId } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { randomFraction } from '@stratakv/core'
 import type { ClusterView } from '../cluster-view.ts'
 import { balanceFlow, type HotMove } from '../flow/flow-balance.ts'
 import type { FlowKind, FlowRole } from '../flow/region-flows.ts'

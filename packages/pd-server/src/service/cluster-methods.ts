@@ -1,14 +1,12 @@
 import { compareBytes, type MethodBinding, RpcStatusError, rpcStatus, type SplitIds } from '@stratakv/core'
 import { StaleRegionError, storeNotFoundError } from '@stratakv/pd-scheduler/internal'
+import { pdMethods, regionFromMessage, storeFromMessage } from '@stratakv/proto'
 import {
-  pdMethods,
   recoveryPlanToMessage,
-  regionFromMessage,
-  storeFromMessage,
   storeReportFromMessage,
   storeStatsFromMessage,
   storeStatsToMessage,
-} from '@stratakv/proto'
+} from '@stratakv/proto/internal'
 import type { Region as RegionMessage } from '@stratakv/proto/metapb'
 import {
   AllocIDResponse,

@@ -1,7 +1,8 @@
 import { type MethodBinding, RpcStatusError, rpcStatus, type StoreId, streaming } from '@stratakv/core'
 import { SchedulingError } from '@stratakv/pd-scheduler'
 import { StaleRegionError } from '@stratakv/pd-scheduler/internal'
-import { operatorToMessage, pdMethods } from '@stratakv/proto'
+import { pdMethods } from '@stratakv/proto'
+import { operatorToMessage } from '@stratakv/proto/internal'
 import {
   ErrorType,
   type RegionHeartbeatRequest,

@@ -1,5 +1,4 @@
-import { randomBelow, seededRandom } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { randomBelow, randomFraction, seededRandom } from '@stratakv/core'
 import {
   collapsedStacks,
   functionTotals,

@@ -1,5 +1,5 @@
 import type { KeyChange, Modify, RegionEpoch } from '@stratakv/core'
-import { encodeWith } from '@stratakv/proto'
+import { encodeWith } from '@stratakv/proto/internal'
 import { maxEntryHeaderBytes } from '@stratakv/raft/internal'
 import type { RegionCommand } from '../command/region-command.ts'
 

@@ -1,5 +1,4 @@
-import { compareBytes, type Random } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { compareBytes, type Random, randomFraction } from '@stratakv/core'
 
 /** The lowest and the highest key that one request accessed. */
 export class KeySample {

@@ -1,5 +1,4 @@
-import { type Clock, randomBelow, type SeededRandom, type StoreId, sleep } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { type Clock, randomBelow, randomFraction, type SeededRandom, type StoreId, sleep } from '@stratakv/core'
 import type { PeerMessage, PeerTransport } from '../../src/peer-message.ts'
 import { decodePeerMessage, encodePeerMessage } from '../../src/wire/peer-message-codec.ts'
 

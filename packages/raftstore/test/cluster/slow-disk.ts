@@ -1,5 +1,4 @@
-import { type Clock, randomBelow, type SeededRandom, sleep } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { type Clock, randomBelow, randomFraction, type SeededRandom, sleep } from '@stratakv/core'
 
 interface DiskWork {
   readonly run: () => Promise<unknown>

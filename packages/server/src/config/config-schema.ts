@@ -31,16 +31,6 @@ export interface KeyDescription {
 /** Keys that only older versions of TiKV had. They have no effect, and cause no warning. */
 const legacyKeys: ReadonlySet<string> = new Set(['pessimistic-txn.enabled'])
 
-/** Key patterns of the built-in modules, so that an error can name the missing module that a key belongs to. */
-export const moduleKeyPatterns: Readonly<Record<string, RegExp>> = {
-  gc: /^(gc\.(enable|run-interval|blocked-threshold)|storage\.ttl-check-poll-interval)$/,
-  cdc: /^cdc\./,
-  'resolved-ts': /^(resolved-ts\.|raftstore\.report-min-resolved-ts-interval$)/,
-  'status-server': /^dashboard\.loop-stall-threshold$/,
-  profiler: /^continuous-profiling\./,
-  dashboard: /^dashboard\.data-changes$/,
-}
-
 /**
  * Matches security settings, including those placed in the wrong section. A misplaced setting would otherwise cause
  * only an unknown-key warning, and the node would run without TLS.
@@ -66,7 +56,6 @@ const maxSuggestionDistance = 6
 export class ConfigSchema {
   /** All keys by dotted name. */
   readonly keys: ReadonlyMap<string, ConfigKey>
-  readonly #moduleNames: readonly string[]
 
   /** @throws CompositionError if a module declares a key that already exists */
   constructor(modules: readonly { readonly name: string; readonly config?: ConfigKeys }[]) {
@@ -81,15 +70,13 @@ export class ConfigSchema {
       }
     }
     this.keys = keys
-    this.#moduleNames = modules.map(({ name }) => name)
   }
 
   /**
    * Validates the values of a config file, keyed by dotted name such as `storage.data-dir`, and fills in the defaults.
    * Unknown keys are returned and not rejected, because TiKV's files contain many keys that StrataKV does not need.
    *
-   * @throws ConfigValueError for one invalid value or unimplemented `security.*` key, ConfigValuesError for several,
-   * CompositionError for a key of an absent module
+   * @throws ConfigValueError for one invalid value or unimplemented `security.*` key, ConfigValuesError for several
    */
   check(values: ReadonlyMap<string, unknown>): CheckedConfig {
     checkArgument('values', values, is.implementing('Map', 'has', 'get'))
@@ -116,7 +103,7 @@ export class ConfigSchema {
    * Validates values set programmatically, in the units of {@link Config} (bytes, milliseconds), and fills in the
    * defaults.
    *
-   * @throws ConfigValueError for the first invalid value or unknown key, CompositionError for a key of an absent module
+   * @throws ConfigValueError for the first invalid value or unknown key
    */
   complete(overrides: ConfigInput = {}): Config {
     checkArgument('config', overrides, is.record)
@@ -126,7 +113,7 @@ export class ConfigSchema {
       if (definition === undefined) {
         this.#checkUnknownKey(key)
         const nearest = this.#nearestKey(key)
-        const advice = nearest === undefined ? 'add the module that declares it' : `did you mean ${nearest}?`
+        const advice = `${nearest === undefined ? '' : `did you mean ${nearest}? Otherwise, `}add the module that declares it`
         throw new ConfigValueError(key, value, `this key to be unset, because it is unknown: ${advice}`)
       }
       if (value === undefined) continue
@@ -181,7 +168,7 @@ export class ConfigSchema {
     return resolved
   }
 
-  /** Rejects the unknown keys that must not be ignored: security settings and the keys of absent modules. */
+  /** Rejects an unknown security setting, which must not be ignored. */
   #checkUnknownKey(key: string): void {
     if (securityKeyPattern.test(key)) {
       const intended = `security.${key.split('.').at(-1)!.replace('cacert', 'ca')}`
@@ -193,10 +180,6 @@ export class ConfigSchema {
         '******',
         `this key to be unset, because this security setting is not implemented: ${advice}`,
       )
-    }
-    for (const [name, pattern] of Object.entries(moduleKeyPatterns)) {
-      if (pattern.test(key) && !this.#moduleNames.includes(name))
-        throw new CompositionError(`module ${name}`, `the config sets ${key}, but the node does not have this module`)
     }
   }
 

@@ -1,7 +1,6 @@
 import { X509Certificate } from 'node:crypto'
-import type { Logger, Telemetry } from '@stratakv/core'
+import type { ChannelSecurityOptions, Logger, Telemetry } from '@stratakv/core'
 import { ServerSecurity } from '@stratakv/grpc'
-import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import { isLoopback } from './addresses.ts'
 import { ConfigValueError } from './errors.ts'
 import type { Config } from './keys.ts'

@@ -36,6 +36,8 @@ export interface Greeting {
   readonly hasKeyspaces: boolean
   /** Missing if the owner is a tool, which does not know the application's settings. */
   readonly settings?: Settings | undefined
+  /** The owner's custom modules and parts. */
+  readonly components: readonly string[]
   /** True if the owner is a reader or a tool, and so steps down for a writer. */
   readonly yieldsToWriters?: boolean
 }

@@ -12,13 +12,13 @@ import {
 import { assert } from '@stratakv/core/internal'
 import { encodeKeys, MvccError } from '@stratakv/mvcc'
 import { prewriteCommand } from '@stratakv/storage'
-import type { Store } from '../store/store.ts'
+import type { InternalStore } from '../store/internal-store.ts'
 
 /** As for a request. After it, the client retries and finally reports that the outcome is undetermined. */
 const timeoutMs = 30_000
 
 /** Commits directly in the scheduler of a store that has all regions, and no module that intercepts commands. */
-export function localCommit(store: Store): LocalCommit {
+export function localCommit(store: InternalStore): LocalCommit {
   const prefix = store.apiVersion.name === 'V2' ? keyspacePrefix('txn', 0) : undefined
   let regions: readonly Region[] | undefined
   let hasWarned = false

@@ -1,22 +1,20 @@
 import { stat } from 'node:fs/promises'
 import type { Socket } from 'node:net'
+import { inspect } from 'node:util'
 import type { ClientOptions, TikvClient } from '@stratakv/client'
-import { type Clock, composeTimestamp, InProcessServers, inProcessRpc, type Rpc } from '@stratakv/core'
-import { type RpcServer, startRpcServer } from '@stratakv/grpc'
-import { createHttpListener } from '@stratakv/grpc/http-listener'
+import { type Clock, InProcessServers, inProcessRpc, type Logger, type Rpc, silentLogger } from '@stratakv/core'
 import { lockFileName, socketFileName } from '../data-directory/data-directory.ts'
 import { DataDirectoryError } from '../data-directory/data-directory-error.ts'
 import type { DataSettings, SavedSettings } from '../data-directory/marker.ts'
 import { checkReaderSettings, splitSettings, toSavedSettings } from '../data-directory/saved-settings.ts'
-import { cdc } from '../modules/cdc.ts'
-import { resolvedTs } from '../modules/resolved-ts.ts'
+import type { Module } from '../modules/module.ts'
 import { type AssembledNode, assembleNode } from '../node/assemble-node.ts'
-import { createUnexpectedErrorLogger } from '../node/ports.ts'
 import { type NodeRuntime, withRuntime } from '../node/runtime.ts'
 import { productVersion } from '../node/version.ts'
 import type { Parts } from '../parts/parts.ts'
+import type { InternalStore } from '../store/internal-store.ts'
 import { clientMethods } from '../store/open-store.ts'
-import type { Store } from '../store/store.ts'
+import type { Composition } from './composition.ts'
 import {
   type DirectoryListener,
   type Greeting,
@@ -25,7 +23,6 @@ import {
   protocolVersion,
 } from './directory-socket.ts'
 import { localCommit } from './local-commit.ts'
-import { maintenance } from './maintenance.ts'
 import { embeddedDefaults, reserveBytesOf, type Settings } from './settings.ts'
 
 export interface EmbeddedOptions {
@@ -33,6 +30,9 @@ export interface EmbeddedOptions {
   readonly clock: Clock
   /** Config keys in any form that the reference documents. */
   readonly config?: Settings | undefined
+  /** In addition to the default modules. */
+  readonly modules?: readonly Module[] | undefined
+  readonly parts?: Parts | undefined
   /** Fails instead of creating a database. */
   readonly mustExist?: boolean | undefined
   /**
@@ -46,8 +46,12 @@ export interface EmbeddedOptions {
 
 export type OpenerRole = 'writer' | 'reader' | 'tool'
 
-/** Calls in flight from other processes get this long when the owner closes. They are retried on the next owner. */
-const closeGracePeriodMs = 100
+interface Opener {
+  readonly role: OpenerRole
+  /** The settings that are saved in the directory apply to the keys that these lack. */
+  readonly settings: Settings
+  readonly composition: Composition
+}
 
 /** The nodes of this thread, by the identity of their lock file. A path would not notice a replaced directory. */
 const nodesByLock = new Map<string, LocalNode>()
@@ -80,7 +84,7 @@ export function clientOptionsOf({ hasKeyspaces }: Greeting): ClientOptions {
  * Readers do not keep a writer's node open, because it would go on deleting data, with settings that nobody could change.
  */
 export class LocalNode {
-  readonly store: Store
+  readonly store: InternalStore
   readonly client: TikvClient
   readonly greeting: Greeting
   /** Called when the node has failed or stepped down, and has closed so that any opener can take over. */
@@ -90,18 +94,16 @@ export class LocalNode {
   readonly #runtime: NodeRuntime
   readonly #node: AssembledNode
   readonly #listener: DirectoryListener | undefined
-  #server: Promise<RpcServer> | undefined
+  #server: ReturnType<AssembledNode['serveSockets']> | undefined
   #rpc: Rpc | undefined
   #referenceCount = 0
   #readerCount = 0
-  #lastWrite = { count: 0, unixMs: 0 }
 
   private constructor(
     runtime: NodeRuntime,
     node: AssembledNode,
     listener: DirectoryListener | undefined,
-    settings: Settings,
-    role: OpenerRole,
+    { settings, role, composition }: Opener,
   ) {
     const { store } = node
     this.#runtime = runtime
@@ -110,17 +112,24 @@ export class LocalNode {
     this.store = store
     const [clusterId, hasKeyspaces] = [`${store.clusterId}`, store.apiVersion.name === 'V2']
     const { pid } = process
+    const engine = node.engineImplementation.name
     this.greeting = {
       protocol: protocolVersion,
       version: productVersion,
       pid,
       clusterId,
       hasKeyspaces,
-      settings: role === 'tool' ? undefined : { ...settings, 'storage.engine': node.engineImplementation.name },
+      settings: role === 'tool' ? undefined : { ...settings, ...(engine !== 'custom' && { 'storage.engine': engine }) },
+      components: composition.components,
       yieldsToWriters: role !== 'writer',
     }
+    // A local commit is not a request, so interceptors would not see it.
+    const isIntercepted = runtime.modules.hasInterceptors('storeMethod', 'command', 'kvPrewrite')
     this.client = runtime.stack.use(
-      store.createClient({ ...clientOptionsOf(this.greeting), localCommit: localCommit(store) }),
+      store.createClient({
+        ...clientOptionsOf(this.greeting),
+        localCommit: isIntercepted ? undefined : localCommit(store),
+      }),
     )
     store.observe({ onWrite: () => void this.writeCount++ })
     listener?.serve({
@@ -146,29 +155,25 @@ export class LocalNode {
 
   /**
    * @param directory `undefined` for a node in memory
-   * @param given the opener's settings. Those that are saved in the directory apply to the keys that it does not set
    * @throws the errors of `StorageNode.open`
    */
-  static async open(
-    directory: string | undefined,
-    clock: Clock,
-    given: Settings,
-    role: OpenerRole,
-  ): Promise<LocalNode> {
+  static async open(directory: string | undefined, clock: Clock, opener: Opener): Promise<LocalNode> {
+    const { settings: given, role, composition } = opener
     let settings = given
     let local: LocalNode | undefined
-    const gc = maintenance({
-      mayShortenLifeTime: () => settings['gc.life-time'] === undefined,
-      unixMs: () => local!.unixMs(),
-      lastWriteMs: () => local!.#lastWriteMs(),
-    })
     const location =
       directory === undefined ? ({ 'storage.engine': 'memory' } as const) : { 'storage.data-dir': directory }
     const overrides: DataSettings = role === 'writer' ? {} : { 'gc.enable': false }
     const config = { ...embeddedDefaults, ...given, ...overrides, ...location }
     // The event loop delay serves only to balance leaders, and measuring it wakes the application 100 times a second.
     const eventLoop: Parts['eventLoop'] = async ({ createDefault }) => ({ schedule: (await createDefault()).schedule })
-    const options = { config, modules: [resolvedTs(), cdc(), gc], parts: { clock: () => clock, eventLoop } }
+    const parts = { clock: () => clock, eventLoop, ...composition.parts }
+    const options = {
+      config,
+      modules: composition.modules,
+      parts,
+      ...(composition.components.length > 0 && { logger: warningLogger() }),
+    }
     return withRuntime(options, async (runtime) => {
       let listener: DirectoryListener | undefined
       const onLocked = async (saved: SavedSettings | undefined) => {
@@ -186,9 +191,13 @@ export class LocalNode {
         if (listener !== undefined && process.geteuid?.() === 0) await checkSameUser(directory!)
         return role === 'writer' ? toSavedSettings('application', data) : saved
       }
-      const readPdTime = async () => composeTimestamp(pdUnixMs(runtime), 0)
-      const node = await assembleNode(runtime, { onLocked, readPdTime })
-      local = new LocalNode(runtime, node, listener, settings, role).retain(role)
+      const node = await assembleNode(runtime, {
+        onLocked,
+        unixMs: () => pdUnixMs(runtime),
+        writeCount: () => local?.writeCount ?? 0,
+        isSet: (key) => settings[key] !== undefined,
+      })
+      local = new LocalNode(runtime, node, listener, { ...opener, settings }).retain(role)
       const identity = directory && (await lockIdentity(directory))
       if (identity && !runtime.closing.aborted) {
         nodesByLock.set(identity, local)
@@ -250,43 +259,21 @@ export class LocalNode {
     return this.#runtime.close()
   }
 
-  /** Reading the time for each write would be too expensive, so this is the first call that has seen the write. */
-  #lastWriteMs(): number {
-    if (this.#lastWrite.count !== this.writeCount) this.#lastWrite = { count: this.writeCount, unixMs: this.unixMs() }
-    return this.#lastWrite.unixMs
-  }
-
   /** The gRPC server starts with the first connection, which most databases never get. */
   #accept(socket: Socket): void {
-    this.#server ??= this.#startServer()
+    this.#server ??= this.#node.serveSockets()
     this.#server.then(
       (server) => server.accept(socket),
       () => socket.destroy(),
     )
   }
+}
 
-  async #startServer(): Promise<RpcServer> {
-    const { context, modules, pd, responseQuota } = this.#runtime
-    const config = context.config.current
-    const { pdServices } = await import('@stratakv/pd-server/service')
-    const methods = [...this.#node.methods, ...pdServices(pd.leader!()!, context)]
-    const onUnexpectedError = createUnexpectedErrorLogger(context.logger)
-    // Whoever can connect could also write to the files.
-    const authorize = async () => undefined
-    const http1 = createHttpListener({ router: () => modules.router('pd'), authorize, onUnexpectedError })
-    const server = await startRpcServer(
-      { clock: context.clock, methods, http1, onUnexpectedError },
-      {
-        host: '',
-        port: undefined,
-        unreadResponses: { total: responseQuota, maxConnectionBytes: responseQuota.limitBytes / 4 },
-        maxReceiveBytes: config['server.grpc-receive-size-max'],
-        maxConcurrentStreams: config['server.grpc-concurrent-stream'],
-      },
-    )
-    this.#node.portStack.defer(() => server.close(closeGracePeriodMs))
-    return server
-  }
+/** An embedded database has no log, but the author of a module or a part has to learn of its failures. */
+function warningLogger(): Logger {
+  const error: Logger['error'] = (message, fields) =>
+    process.emitWarning(message, { code: 'KV_NODE_ERROR', ...(fields && { detail: inspect(fields) }) })
+  return { ...silentLogger(), error }
 }
 
 function pdUnixMs({ pd }: NodeRuntime): number {

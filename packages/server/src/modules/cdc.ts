@@ -1,5 +1,6 @@
 import { openCdcService } from '@stratakv/tikv-service'
 import { duration, integer, size } from '../config/key-types.ts'
+import { internalsOf } from '../store/internal-store.ts'
 import { defineModule, type Module } from './module.ts'
 import type { ResolvedTs } from './resolved-ts.ts'
 
@@ -39,7 +40,8 @@ export function cdc(): Module<void> {
     config: cdcKeys,
     setup(node) {
       const config = node.config.current
-      node.beforeStart((store) => {
+      node.beforeStart((opened) => {
+        const store = internalsOf(opened)
         const manager = node.module<ResolvedTs>('resolved-ts')!.manager!
         const { clusterId, placementDriver, pdLog } = store
         const service = openCdcService(

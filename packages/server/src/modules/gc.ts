@@ -2,33 +2,11 @@ import type { TikvClient } from '@stratakv/client'
 import { type Logger, physicalMs } from '@stratakv/core'
 import type { PdErrorLog } from '@stratakv/grpc'
 import { GcCoordinator, type GcEvent, GcWorker, TtlChecker } from '@stratakv/storage'
-import { duration, flag, online } from '../config/key-types.ts'
-import type { Store } from '../store/store.ts'
+import { DeletionLimiter } from '../embedded/deletion-limiter.ts'
+import { EmbeddedGcSchedule } from '../embedded/gc-schedule.ts'
+import { type InternalStore, internalsOf } from '../store/internal-store.ts'
+import { gcKeys } from './gc-keys.ts'
 import { defineModule, type Module, type ModuleContext } from './module.ts'
-
-export const gcKeys = {
-  'gc.enable': flag(
-    true,
-    'Lets this node advance the GC safe point, so that stores delete old versions. The node leaves the safe point alone once TiDB or another application manages it. Corresponds to tidb_gc_enable in TiDB.',
-  ),
-  'gc.run-interval': duration(
-    '10m',
-    '1s',
-    'Interval at which the GC safe point is advanced. Corresponds to tidb_gc_run_interval in TiDB.',
-  ),
-  'gc.blocked-threshold': duration(
-    '1h',
-    '1s',
-    'The health checks report GC as blocked if a transaction, a service safe point or failures hold the safe point this far behind `gc.life-time`.',
-  ),
-  'storage.ttl-check-poll-interval': online(
-    duration(
-      '12h',
-      '1s',
-      'Interval between scans that delete expired data. Until it is deleted, expired data uses disk space but cannot be read.',
-    ),
-  ),
-} as const
 
 /**
  * The module `gc` advances the GC safe point, and deletes old versions and expired raw values. Without it, they are
@@ -46,11 +24,29 @@ export function gc(): Module<void> {
           return { ...next(), ...(lagMs > node.config.current['gc.blocked-threshold'] && { gcBlockedMs: lagMs }) }
         },
       })
-      node.onStart((store) => {
-        startWorker(node, store)
+      let store: InternalStore | undefined
+      const limiter = new DeletionLimiter({
+        unixMs: () => store!.embedded!.unixMs(),
+        scarceBytes() {
+          const availableBytes = store?.diskSpace.availableBytes ?? Number.POSITIVE_INFINITY
+          return availableBytes < node.config.current['storage.reserve-space'] ? availableBytes : undefined
+        },
+      })
+      if (node.isEmbedded && node.dataDir !== undefined)
+        node.intercept({ kv: (next, storeId) => limiter.wrap(next, storeId) })
+      node.onStart((started) => {
+        store = internalsOf(started)
+        const { embedded } = store
+        const worker = createWorker(node, store)
+        coordinator = createCoordinator(node, store)
+        if (embedded !== undefined) {
+          const schedule = new EmbeddedGcSchedule({ node, store, embedded, coordinator, worker, limiter })
+          return node.defer(() => schedule.close())
+        }
+        worker.start()
         // With versioned raw keys (API V2), the GC worker deletes expired values.
         if (store.apiVersion.hasTtl && store.apiVersion.rawVersions === undefined) startTtlChecker(node, store)
-        if (node.config.current['gc.enable']) coordinator = startCoordinator(node, store)
+        if (node.config.current['gc.enable']) coordinator.start()
       })
     },
   })
@@ -59,12 +55,12 @@ export function gc(): Module<void> {
 type GcContext = ModuleContext<typeof gcKeys>
 
 /** What the GC worker and the TTL checker need from the store. */
-function collectorDeps(store: Store) {
+function collectorDeps(store: InternalStore) {
   const { clock, storage, kv, apiVersion } = store
   return { clock, storage, kv, apiVersion, leaderRegions: () => store.leaderRegions }
 }
 
-function startWorker({ telemetry, logger, defer }: GcContext, store: Store): void {
+function createWorker({ telemetry, logger, defer }: GcContext, store: InternalStore): GcWorker {
   const worker = new GcWorker({
     ...collectorDeps(store),
     telemetry,
@@ -72,10 +68,10 @@ function startWorker({ telemetry, logger, defer }: GcContext, store: Store): voi
     onEvent: (event) => logGcEvent({ logger, pdLog: store.pdLog }, event),
   })
   defer(() => worker.close())
-  worker.start()
+  return worker
 }
 
-function startTtlChecker({ telemetry, logger, config, defer }: GcContext, store: Store): void {
+function startTtlChecker({ telemetry, logger, config, defer }: GcContext, store: InternalStore): void {
   const checker = new TtlChecker(
     {
       ...collectorDeps(store),
@@ -94,7 +90,10 @@ function startTtlChecker({ telemetry, logger, config, defer }: GcContext, store:
   checker.start()
 }
 
-function startCoordinator({ clock, telemetry, logger, config, defer }: GcContext, store: Store): GcCoordinator {
+function createCoordinator(
+  { clock, telemetry, logger, config, defer }: GcContext,
+  store: InternalStore,
+): GcCoordinator {
   // The client is created on first use, so that an idle node does not export client metrics.
   let client: TikvClient | undefined
   defer(() => client?.close())
@@ -112,10 +111,14 @@ function startCoordinator({ clock, telemetry, logger, config, defer }: GcContext
         return client.resolveLocksBefore(safePoint, {}, options)
       },
     },
-    { lifeTimeMs: config.current['gc.life-time'], runIntervalMs: config.current['gc.run-interval'] },
+    {
+      lifeTimeMs: config.current['gc.life-time'],
+      runIntervalMs: config.current['gc.run-interval'],
+      // The only store of an embedded database rejects reads below the safe point as soon as it has read it.
+      ...(store.embedded && { noticeMs: 0 }),
+    },
   )
   defer(() => coordinator.close())
-  coordinator.start()
   return coordinator
 }
 

@@ -1,14 +1,19 @@
 import type { HttpRoute, MethodBinding, Timer } from '@stratakv/core'
 import { isPromise } from '@stratakv/core'
-import { checkArgument, errorMessage, is, withComponent } from '@stratakv/core/internal'
+import type { Check } from '@stratakv/core/internal'
+import { checkArgument, customCommandCheck, errorMessage, is, withComponent } from '@stratakv/core/internal'
 import { HttpRouter } from '@stratakv/grpc/http-router'
-import { type OptionalCommands, optionalCommandNames } from '@stratakv/tikv-service'
+import { type CommandName, commandNames, tikvMethods } from '@stratakv/proto'
+import { createRotatingOutput } from '@stratakv/telemetry'
+import { type AnyCommand, optionalCommandNames } from '@stratakv/tikv-service'
 import type { ConfigKey } from '../config/key-types.ts'
 import type { HttpPort } from '../http/port-access.ts'
 import { CompositionError, runComponent } from '../node/errors.ts'
 import { shadowsPdApi } from '../pd/reserved-paths.ts'
+import type { BoundCommand } from '../store/custom-commands.ts'
 import type { Store } from '../store/store.ts'
-import { guardCommand, type Handler } from './command-guard.ts'
+import { guardCommand } from './command-guard.ts'
+import type { OptionalCommands } from './commands.ts'
 import type { Interceptors, Module, ModuleContext, ModuleRoute, NodeContext, PortUrls } from './module.ts'
 
 const keyCheck = is.having<Pick<ConfigKey, 'doc' | 'parse' | 'format'>>({
@@ -40,6 +45,8 @@ const commandsCheck = is.options<Record<string, unknown>>(
   Object.fromEntries(optionalCommandNames.map((name) => [name, is.function])),
 )
 const interceptorsCheck = is.options<Interceptors>({
+  ...(Object.fromEntries(commandNames.map((name) => [name, is.function])) as Record<CommandName, Check>),
+  portCommand: is.function,
   portMethod: is.function,
   portRoute: is.function,
   command: is.function,
@@ -50,6 +57,13 @@ const interceptorsCheck = is.options<Interceptors>({
   safeTs: is.function,
   destroyRange: is.function,
   storeStats: is.function,
+})
+const logFileCheck = is.object<Parameters<ModuleContext['openLogFile']>[0]>({
+  path: is.nonEmptyString,
+  configKey: is.nonEmptyString,
+  maxSizeBytes: is.integer(0),
+  maxDays: is.integer(0),
+  maxBackupCount: is.integer(0),
 })
 
 /** Validates a list of modules and their dependencies. @throws InvalidArgumentError, CompositionError */
@@ -81,7 +95,17 @@ interface HookArguments {
   readonly onServe: PortUrls
 }
 type HookName = keyof HookArguments
-type Contributions = 'module' | 'route' | 'service' | 'commands' | 'intercept' | HookName
+type Contributions =
+  | 'module'
+  | 'route'
+  | 'service'
+  | 'commands'
+  | 'command'
+  | 'enforceAccess'
+  | 'openLogFile'
+  | 'intercept'
+  | HookName
+type CommandInterceptorName = 'portCommand' | 'command' | CommandName
 type Intercepted<Name extends keyof Interceptors> = Parameters<NonNullable<Interceptors[Name]>>
 type HostDeps = Pick<NodeContext, 'clock' | 'config' | 'logger'> & { readonly startupSignal: AbortSignal }
 
@@ -93,7 +117,7 @@ export class ModuleHost {
   readonly #modules: readonly Module[]
   readonly #deps: HostDeps
   readonly #apis = new Map<string, unknown>()
-  readonly #interceptors: { readonly owner: string; readonly interceptors: Interceptors }[] = []
+  readonly #interceptors: { readonly module: string; readonly interceptors: Interceptors }[] = []
   /** The hooks that have not run yet. An entry is deleted when its hooks have run. */
   readonly #hooks = new Map<HookName, { readonly owner: string; readonly hook: (argument: never) => unknown }[]>([
     ['beforeStart', []],
@@ -107,6 +131,9 @@ export class ModuleHost {
   readonly #methods: MethodBinding[] = []
   /** The TiKV commands of the modules. */
   readonly commands: OptionalCommands = {}
+  readonly customCommands = new Map<string, BoundCommand>()
+  /** True if a module has called `enforceAccess`. */
+  enforcesAccess = false
   #isSetUp = false
 
   constructor(modules: readonly Module[], deps: HostDeps) {
@@ -119,7 +146,7 @@ export class ModuleHost {
     return this.#methods
   }
 
-  has(name: string): boolean {
+  #has(name: string): boolean {
     return this.#modules.some((module) => module.name === name)
   }
 
@@ -127,7 +154,7 @@ export class ModuleHost {
   api<Api>(module: Module<Api> | string): Api {
     checkArgument('module', module, is.anyOf(is.string, moduleCheck))
     const name = typeof module === 'string' ? module : module.name
-    if (!this.has(name)) throw new CompositionError(`module ${name}`, 'the node was opened without it')
+    if (!this.#has(name)) throw new CompositionError(`module ${name}`, 'the node was opened without it')
     return this.#apis.get(name) as Api
   }
 
@@ -139,7 +166,7 @@ export class ModuleHost {
         shared.defer(() => this.#release(owner, dispose))
       }
       const logger = withComponent(shared.logger, module.name)
-      const context = { ...shared, logger, defer, ...this.#contributions(owner) }
+      const context = { ...shared, logger, defer, ...this.#contributions(module.name, defer) }
       this.#apis.set(module.name, await this.#runHook(owner, 'setup', () => module.setup(context)))
     }
     this.#isSetUp = true
@@ -190,28 +217,47 @@ export class ModuleHost {
   }
 
   /** Wraps `base` in all interceptors of one kind. @throws CompositionError */
-  intercept<Name extends keyof Interceptors, Base extends Intercepted<Name>[0]>(
+  intercept<Name extends Exclude<keyof Interceptors, CommandInterceptorName>, Base extends Intercepted<Name>[0]>(
     name: Name,
     base: Base,
     detail?: Intercepted<Name>[1],
   ): Base {
-    return this.#interceptors.reduceRight((next, { owner, interceptors }) => {
-      const interceptor = interceptors[name] as ((next: unknown, detail: unknown) => unknown) | undefined
-      if (interceptor === undefined) return next
-      const wrap = <T>(inner: T): T => {
-        let wrapped: unknown
-        try {
-          wrapped = interceptor.call(interceptors, inner, detail)
-        } catch (cause) {
-          throw new CompositionError(owner, `its ${name} interceptor failed: ${String(cause)}`, { cause })
-        }
-        if (typeof wrapped === typeof inner && wrapped !== null && !isPromise(wrapped)) return wrapped as T
-        throw new CompositionError(owner, `its ${name} interceptor must return \`next\` or a replacement for it`)
-      }
-      if (name !== 'command') return wrap(next)
-      const subject = `${owner}: its command interceptor for ${(detail as Intercepted<'command'>[1]).path}`
-      return guardCommand(this.#deps.logger, subject, next as Handler, wrap) as Base
-    }, base)
+    return this.#wrappers([name], detail).reduceRight((next, { wrap }) => wrap(next), base)
+  }
+
+  /** Wraps the handler of the command `name` in the interceptors of these kinds. @throws CompositionError */
+  interceptCommand(kinds: readonly CommandInterceptorName[], base: AnyCommand, name: CommandName): AnyCommand {
+    const { logger } = this.#deps
+    return this.#wrappers(kinds, tikvMethods[name]).reduceRight(
+      (next, { module, wrap }) => guardCommand({ logger, module, name }, next, wrap),
+      base,
+    )
+  }
+
+  hasInterceptors(...kinds: readonly (keyof Interceptors)[]): boolean {
+    return this.#wrappers(kinds, undefined).length > 0
+  }
+
+  /** The interceptors of these kinds, outermost first. */
+  #wrappers(kinds: readonly (keyof Interceptors)[], detail: unknown) {
+    return this.#interceptors.flatMap(({ module, interceptors }) =>
+      kinds
+        .filter((kind) => interceptors[kind] !== undefined)
+        .map((kind) => {
+          const owner = `module ${module}`
+          const wrap = <T>(inner: T): T => {
+            let wrapped: unknown
+            try {
+              wrapped = Reflect.apply(interceptors[kind]!, interceptors, [inner, detail])
+            } catch (cause) {
+              throw new CompositionError(owner, `its ${kind} interceptor failed: ${String(cause)}`, { cause })
+            }
+            if (typeof wrapped === typeof inner && wrapped !== null && !isPromise(wrapped)) return wrapped as T
+            throw new CompositionError(owner, `its ${kind} interceptor must return \`next\` or a replacement for it`)
+          }
+          return { module, wrap }
+        }),
+    )
   }
 
   /** Records the owner of gRPC methods. @throws CompositionError if one of them already has an owner */
@@ -267,7 +313,11 @@ export class ModuleHost {
     this.#owners.set(resource, owner)
   }
 
-  #contributions(owner: string): Pick<ModuleContext, Contributions> {
+  #contributions(module: string, defer: ModuleContext['defer']): Pick<ModuleContext, Contributions> {
+    const owner = `module ${module}`
+    const checkInSetup = (name: string) => {
+      if (this.#isSetUp) throw new CompositionError(owner, `it must call ${name}() in setup()`)
+    }
     const addHook = (name: HookName) => (hook: (argument: never) => unknown) => {
       checkArgument(`${owner}: ${name} hook`, hook, is.function)
       const hooks = this.#hooks.get(name)
@@ -287,24 +337,46 @@ export class ModuleHost {
         checkArgument(`${owner}: methods`, methods, methodsCheck)
         if (!this.#hooks.has('beforeStart'))
           throw new CompositionError(owner, 'it must call service() in setup() or in a beforeStart hook')
+        // As a plain method, a command would bypass its interceptors, and with them access control.
+        const command = optionalCommandNames.find((name) =>
+          methods.some(({ method }) => method.path === tikvMethods[name].path),
+        )
+        if (command !== undefined) throw new CompositionError(owner, `it must implement ${command} with commands()`)
         this.claimMethods(owner, methods)
         this.#methods.push(...methods)
       },
       commands: (handlers) => {
         checkArgument(`${owner}: commands`, handlers, is.plainObject)
         checkArgument(`${owner}: commands`, handlers, commandsCheck)
-        if (this.#isSetUp) throw new CompositionError(owner, 'it must call commands() in setup()')
+        checkInSetup('commands')
         for (const [name, handle] of Object.entries(handlers)) {
           if (handle === undefined) continue
           this.#claim(owner, `command ${name}`)
           Object.assign(this.commands, { [name]: handle })
         }
       },
+      command: (command, handle) => {
+        checkArgument(`${owner}: command`, command, customCommandCheck)
+        checkArgument(`${owner}: handle`, handle, is.function)
+        checkInSetup('command')
+        this.#claim(owner, `custom command ${command.name}`)
+        this.customCommands.set(command.name, { command, handle } as BoundCommand)
+      },
+      enforceAccess: () => {
+        checkInSetup('enforceAccess')
+        this.enforcesAccess = true
+      },
+      openLogFile: (options) => {
+        checkArgument(`${owner}: options`, options, logFileCheck)
+        const output = createRotatingOutput(this.#deps, options)
+        defer(() => output.close())
+        return (text) => output.write(text)
+      },
       intercept: (interceptors) => {
         checkArgument(`${owner}: interceptors`, interceptors, is.record)
         checkArgument(`${owner}: interceptors`, interceptors, interceptorsCheck)
-        if (this.#isSetUp) throw new CompositionError(owner, 'it must call intercept() in setup()')
-        this.#interceptors.push({ owner, interceptors })
+        checkInSetup('intercept')
+        this.#interceptors.push({ module, interceptors })
       },
       beforeStart: addHook('beforeStart'),
       onStart: addHook('onStart'),

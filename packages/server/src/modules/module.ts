@@ -1,17 +1,22 @@
 import type { PdHttpClient } from '@stratakv/client/pd-http'
 import type {
+  ChannelSecurityOptions,
   Clock,
   ClusterRecords,
   ColumnFamily,
+  CustomCommand,
   FileSystem,
   HttpHandler,
   HttpRoute,
   Kv,
+  LogFileOptions,
   Logger,
   LogIndex,
   MaybePromise,
   MemoryTracker,
   MethodBinding,
+  PlacementDriver,
+  PrometheusTelemetry,
   Random,
   RegionId,
   StoreId,
@@ -19,15 +24,12 @@ import type {
   Timestamp,
 } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
-import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
-import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
-import type { PrometheusTelemetry } from '@stratakv/telemetry'
-import type { CommandInterceptor, OptionalCommands } from '@stratakv/tikv-service'
 import type { ConfigKeys, ConfigValues } from '../config/key-types.ts'
 import type { Config } from '../config/keys.ts'
 import type { LiveConfig } from '../config/live-config.ts'
 import type { HttpPort } from '../http/port-access.ts'
 import type { Store } from '../store/store.ts'
+import type { CommandInterceptor, CommandInterceptors, CustomCommandHandler, OptionalCommands } from './commands.ts'
 
 /**
  * An optional feature of a node. A module keeps its state inside `setup`, so one module object can be used by several
@@ -68,7 +70,7 @@ export interface ModuleRoute extends HttpRoute {
  * called when handlers are created and not for each request, but possibly more than once. The interceptor of the first
  * module in the list is the outermost.
  */
-export interface Interceptors {
+export interface Interceptors extends CommandInterceptors {
   /**
    * Wraps each gRPC method of each port, including those that only stores and PD members call. It runs before all other
    * interceptors and before forwarding, and does not see calls from the same process.
@@ -76,9 +78,17 @@ export interface Interceptors {
   readonly portMethod?: (next: MethodBinding) => MethodBinding
   /** Wraps each HTTP route of each port. It sees the requests that have passed the route's `access`. */
   readonly portRoute?: (next: HttpRoute) => HttpRoute
-  /** Wraps each TiKV command, whether it arrives as a unary call, in BatchCommands or from the embedded client. */
+  /**
+   * Wraps each TiKV command that arrives at the store's port. It runs before the other interceptors of commands and before
+   * forwarding, so this is where to check the caller's identity. It does not see calls from the same process.
+   */
+  readonly portCommand?: CommandInterceptor
+  /**
+   * Wraps each TiKV command that this store executes, whether it arrives as a unary call, in BatchCommands or from the
+   * same process. The interceptors of single commands run right after it.
+   */
   readonly command?: CommandInterceptor
-  /** Wraps each gRPC method that clients call on the store, including streams. */
+  /** Wraps each gRPC method that clients call on the store, including streams. It runs before `portCommand`. */
   readonly storeMethod?: (next: MethodBinding) => MethodBinding
   /** Wraps each gRPC method of the embedded PD. */
   readonly pdMethod?: (next: MethodBinding) => MethodBinding
@@ -148,12 +158,14 @@ export interface ModuleContext<Keys extends ConfigKeys = ConfigKeys> extends Nod
   readonly dataDir: string | undefined
   /** False for a standalone PD. */
   readonly hasStore: boolean
+  /** True for a database of `@stratakv/kv`. It opens no ports, so routes are not served and `onServe` does not run. */
+  readonly isEmbedded: boolean
   /** Aborted as soon as the node starts to close, before any deferred function runs. */
   readonly closing: AbortSignal
   /** PD's HTTP API, whether PD is embedded or external. Usable after `setup`. */
   readonly pdHttp: PdHttpClient
   /** Returns the embedded PD, or `undefined` if PD is external or this PD member is not the leader. */
-  pdLeader(): EmbeddedPlacementDriver | undefined
+  pdLeader(): PlacementDriver | undefined
   /** Returns the records that the nodes share through PD. `undefined` until PD is open, or if a custom PD has none. */
   pdRecords(): ClusterRecords | undefined
   readonly auth: ClusterAuth
@@ -169,6 +181,22 @@ export interface ModuleContext<Keys extends ConfigKeys = ConfigKeys> extends Nod
    * handler throws is returned in the response. @throws CompositionError if a command already has a handler
    */
   commands(handlers: OptionalCommands): void
+  /** Implements a command that `TikvClient.call` can run, in `setup`. @throws CompositionError if its name is taken */
+  command<Input, Output>(
+    command: CustomCommand<Input, Output>,
+    handle: NoInfer<CustomCommandHandler<Input, Output>>,
+  ): void
+  /**
+   * Declares that this module checks what clients may do, in `setup`. A cluster whose record `accessModeRecord` enforces
+   * access control admits only nodes with such a module. @throws CompositionError
+   */
+  enforceAccess(): void
+  /**
+   * Opens a log file with rotation on the operating system's file system. The node closes it.
+   * @returns a function that appends text synchronously, and drops what it cannot write
+   * @throws SERVER_LOG_FILE, whose message starts with `configKey`
+   */
+  openLogFile(options: LogFileOptions & { readonly configKey: string }): (text: string) => void
   /** Adds interceptors, in `setup`. @throws CompositionError */
   intercept(interceptors: Interceptors): void
   /** Runs when the store is open, before it serves any request. Register region observers and services here. */

@@ -2,6 +2,7 @@ import type { TikvClient } from '@stratakv/client'
 import { firstKeyFrom } from '@stratakv/client/internal'
 import { ResolvedTsManager } from '@stratakv/tikv-service'
 import { duration, flag } from '../config/key-types.ts'
+import { internalsOf } from '../store/internal-store.ts'
 import { defineModule, type Module } from './module.ts'
 
 const resolvedTsKeys = {
@@ -26,14 +27,14 @@ const resolvedTsKeys = {
   ),
 } as const
 
-/** The API of the `resolved-ts` module. */
+/** What the `resolved-ts` module shares with `cdc`. */
 export interface ResolvedTs {
   /** `undefined` before the module's `beforeStart` hook has run. */
   readonly manager: ResolvedTsManager | undefined
 }
 
 /** The module `resolved-ts` tracks the resolved timestamp of each region. Without it, stale reads are rejected. */
-export function resolvedTs(): Module<ResolvedTs> {
+export function resolvedTs(): Module {
   return defineModule({
     name: 'resolved-ts',
     config: resolvedTsKeys,
@@ -52,7 +53,8 @@ export function resolvedTs(): Module<ResolvedTs> {
           if (cf === 'lock') api.manager?.timestamps.onLocksDestroyed(start, end)
         },
       })
-      node.beforeStart((store) => {
+      node.beforeStart((opened) => {
+        const store = internalsOf(opened)
         const { clock, storage, placementDriver, storeId, rpc } = store
         // The client is created on first use, because most nodes never have an abandoned lock.
         let client: TikvClient | undefined

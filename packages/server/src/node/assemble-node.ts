@@ -1,5 +1,6 @@
-import { InvalidArgumentError, type MethodBinding, type Timer, type Timestamp } from '@stratakv/core'
+import { InvalidArgumentError, type Timer } from '@stratakv/core'
 import { verifyFileSystem, watchDisks } from '@stratakv/file-io/internal'
+import type { RpcServer } from '@stratakv/grpc'
 import { MemberError } from '@stratakv/pd-server'
 import { configKeys } from '../config/keys.ts'
 import {
@@ -16,8 +17,8 @@ import { selectEngine } from '../parts/default-engine.ts'
 import { openEngines } from '../parts/engines.ts'
 import { createPart } from '../parts/parts.ts'
 import { type NodePd, openEmbeddedPd, remotePd, transferPdLeadership } from '../pd/node-pd.ts'
+import type { EmbeddedState, InternalStore } from '../store/internal-store.ts'
 import { type OpenStore, openStore } from '../store/open-store.ts'
-import type { Store } from '../store/store.ts'
 import { watchAccessMode } from './access-mode.ts'
 import { DisposalStack } from './disposal-stack.ts'
 import { CompositionError } from './errors.ts'
@@ -38,26 +39,22 @@ export interface Endpoints {
 }
 
 export interface AssembledNode {
-  readonly store: Store
+  readonly store: InternalStore
   readonly engineImplementation: EngineImplementation
   readonly failed: Promise<Error>
-  /** The gRPC methods of the store. */
-  readonly methods: readonly MethodBinding[]
-  /** Is disposed when the ports have to close. */
-  readonly portStack: DisposalStack
+  /** Serves the store and PD on sockets that the caller accepts. Call it at most once. */
+  serveSockets(): Promise<Pick<RpcServer, 'accept'>>
   /** Idempotent. */
   serve(): Promise<Endpoints>
 }
 
 /** What an embedded database adds to a node. */
-export interface Embedding {
+export interface Embedding extends EmbeddedState {
   /**
    * Runs as soon as the data directory is locked, and returns the settings to save in it. What it defers runs right
    * before the lock is released.
    */
   onLocked(saved: SavedSettings | undefined): Promise<SavedSettings | undefined>
-  /** Returns PD's time without allocating a timestamp, for which an idle PD would write to the disk. */
-  readPdTime(): Promise<Timestamp>
 }
 
 /**
@@ -74,7 +71,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   // The watchdog closes last, so that it also detects a disk that hangs during shutdown.
   const watchdogStack = new DisposalStack(context.logger)
   stack.defer(() => watchdogStack.dispose())
-  await setUpModules(runtime, { dataDir: directory?.path, hasStore: true })
+  await setUpModules(runtime, { dataDir: directory?.path, hasStore: true, isEmbedded: embedding !== undefined })
 
   const ports = new Ports(runtime)
   const pdOpening = openPd(runtime, ports, directory)
@@ -99,7 +96,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
       ...cluster,
       directory,
       closePorts,
-      readPdTime: embedding?.readPdTime,
+      embedded: embedding,
     })
     const pdDirectories = pd?.serve === undefined ? [] : [placementDriverDirectory]
     await directory?.bindToCluster(opened.store.clusterId, await engines.requiredDirectories(pdDirectories), settings)
@@ -123,8 +120,13 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   return {
     store: opened.store,
     engineImplementation: engines.engineImplementation,
-    methods: opened.methods,
-    portStack,
+    async serveSockets() {
+      const { pdServices } = await import('@stratakv/pd-server/service')
+      const pdMethods = pdServices(runtime.pd.leader!()!, context).map((method) =>
+        modules.intercept('pdMethod', method),
+      )
+      return ports.serveSockets(ports.intercept([...opened.methods, ...pdMethods]), portStack)
+    },
     failed: Promise.race(
       [opened.failed, memberFailed, diskFailed, access?.failed].filter((cause) => cause !== undefined),
     ),
@@ -219,8 +221,8 @@ function checkStatusPort({ options, modules }: NodeRuntime): void {
   for (const key of ['server.status-addr', 'server.advertise-status-addr'] as const) {
     const address = options.config?.[key]
     if (!address || address === configKeys[key].default) continue
-    const reason = `the config sets ${key}, but the node has neither this module nor any other with a status route`
-    throw new CompositionError('module status-server', reason)
+    const reason = `the config sets ${key}, but no module of the node has a route on the status port`
+    throw new CompositionError('modules', reason)
   }
 }
 

@@ -1,6 +1,12 @@
 import type { Logger, MethodBinding } from '@stratakv/core'
 import { isError } from '@stratakv/core/internal'
-import { GrpcSetupError, type ServerSecurity, startRpcServer, type UnexpectedErrorHandler } from '@stratakv/grpc'
+import {
+  GrpcSetupError,
+  type RpcServer,
+  type ServerSecurity,
+  startRpcServer,
+  type UnexpectedErrorHandler,
+} from '@stratakv/grpc'
 import { createHttpListener } from '@stratakv/grpc/http-listener'
 import { HttpAuthorizer } from '@stratakv/grpc/internal'
 import { parseAddress } from '../config/addresses.ts'
@@ -29,6 +35,8 @@ const listenKeys = {
 
 /** Grace period for in-flight requests when a port closes. Idle connections and streams are closed immediately. */
 const closeGracePeriodMs = 500
+/** The same for an embedded database, whose calls are retried on the next owner. */
+const socketGracePeriodMs = 100
 
 /** Opens the ports of a node, with its TLS settings, limits and HTTP routes. */
 export class Ports {
@@ -55,7 +63,7 @@ export class Ports {
     methods: readonly MethodBinding[],
     stack: DisposalStack,
   ): Promise<string> {
-    const { context, modules, token, responseQuota } = this.#runtime
+    const { context, modules, token } = this.#runtime
     const { clock, logger } = context
     const config = context.config.current
     const key = listenKeys[port]
@@ -78,9 +86,7 @@ export class Ports {
       { clock, methods, security, onUnexpectedError, ...http },
       {
         ...parseAddress(config[key])!,
-        unreadResponses: { total: responseQuota, maxConnectionBytes: responseQuota.limitBytes / 4 },
-        maxReceiveBytes: config['server.grpc-receive-size-max'],
-        maxConcurrentStreams: config['server.grpc-concurrent-stream'],
+        ...this.#limits(),
         // A node has up to three ports, and each gets a quarter of the file descriptor limit. The rest is reserved for
         // files, because a store that cannot open its Raft log must stop.
         maxConnectionCount: Math.floor(fileDescriptorLimit() / 4),
@@ -98,6 +104,28 @@ export class Ports {
     stack.defer(context.memory.track(() => server.memoryUsage()))
     warnIfUnprotected(config, key, logger)
     return `${config[key].slice(0, config[key].lastIndexOf(':'))}:${server.port}`
+  }
+
+  /** Starts the server for the other processes of an embedded database. It runs until `stack` is disposed. */
+  async serveSockets(methods: readonly MethodBinding[], stack: DisposalStack): Promise<RpcServer> {
+    const { context, modules } = this.#runtime
+    const onUnexpectedError = createUnexpectedErrorLogger(context.logger)
+    // Whoever can connect could also write to the files.
+    const authorize = async () => undefined
+    const http1 = createHttpListener({ router: () => modules.router('pd'), authorize, onUnexpectedError })
+    const deps = { clock: context.clock, methods, http1, onUnexpectedError }
+    const server = await startRpcServer(deps, { host: '', port: undefined, ...this.#limits() })
+    stack.defer(() => server.close(socketGracePeriodMs))
+    return server
+  }
+
+  #limits() {
+    const { context, responseQuota } = this.#runtime
+    return {
+      unreadResponses: { total: responseQuota, maxConnectionBytes: responseQuota.limitBytes / 4 },
+      maxReceiveBytes: context.config.current['server.grpc-receive-size-max'],
+      maxConcurrentStreams: context.config.current['server.grpc-concurrent-stream'],
+    }
   }
 
   /** The base URL at which clients reach an HTTP port. @param address what `listen` returned */

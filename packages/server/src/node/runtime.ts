@@ -15,7 +15,8 @@ import { ByteQuota, is, loggerCheck } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { ClusterToken, constantTimeEqual, sessionCookie } from '@stratakv/grpc/internal'
 import { createMemoryClusterRecords, createMemoryDisk } from '@stratakv/memory'
-import { type EmbeddedPlacementDriver, type Scheduler, schedulersCheck } from '@stratakv/pd-server'
+import type { Scheduler } from '@stratakv/pd-scheduler'
+import { type EmbeddedPlacementDriver, schedulersCheck } from '@stratakv/pd-server'
 import { prometheusTelemetry } from '@stratakv/telemetry'
 import { linearMemoryBytes } from '@stratakv/wasm/internal'
 import { applyJoinList } from '../config/join-list.ts'
@@ -213,7 +214,10 @@ async function createTelemetry(parts: Parts, base: BaseContext & { clock: Clock 
 }
 
 /** Runs the `setup` of every module. */
-export function setUpModules(runtime: NodeRuntime, node: Pick<ModuleContext, 'dataDir' | 'hasStore'>): Promise<void> {
+export function setUpModules(
+  runtime: NodeRuntime,
+  node: Pick<ModuleContext, 'dataDir' | 'hasStore' | 'isEmbedded'>,
+): Promise<void> {
   const { context, pd, token, closing } = runtime
   const config = context.config.current
   const { security } = clientTlsOptions(config)

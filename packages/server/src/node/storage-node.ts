@@ -1,4 +1,5 @@
 import type {
+  Bytes,
   Changes,
   ChangesOptions,
   ImportOptions,
@@ -8,10 +9,12 @@ import type {
   SnapshotAtOptions,
   TransactionByMode,
   TransactionMode,
+  TxnCallOptions,
 } from '@stratakv/client'
+import { originOf, withOrigin } from '@stratakv/client/internal'
+import type { CustomCommand } from '@stratakv/core'
 import { ClosedError, InvalidArgumentError, type PlacementDriver } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
-import type { Storage } from '@stratakv/storage'
 import { kernelVariant } from '@stratakv/wasm/internal'
 import type { Config } from '../config/keys.ts'
 import type { Module } from '../modules/module.ts'
@@ -77,6 +80,7 @@ export class StorageNode implements AsyncDisposable {
     this.#node = node
     this.store = node.store
     this.failed = node.failed
+    withOrigin(this, () => originOf(this.store.client))
   }
 
   /**
@@ -135,6 +139,16 @@ export class StorageNode implements AsyncDisposable {
     return this.store.client.import(pairs, options)
   }
 
+  /** Runs a custom command of a module. See `TikvClient.call`. */
+  call<Input, Output>(
+    command: CustomCommand<Input, Output>,
+    key: Bytes,
+    input: NoInfer<Input>,
+    options?: TxnCallOptions,
+  ): Promise<Output> {
+    return this.store.client.call(command, key, input, options)
+  }
+
   /** Begins a transaction that the caller commits or rolls back. */
   begin<Mode extends TransactionMode = 'optimistic'>(options?: RunOptions<Mode>): Promise<TransactionByMode[Mode]> {
     return this.store.client.begin(options)
@@ -156,7 +170,7 @@ export class StorageNode implements AsyncDisposable {
   }
 
   /**
-   * Returns a client (`raw`, `txn`, `begin`, `snapshot`, `import` and `changes`) that is scoped to the keyspace `name`. With API
+   * Returns a client (`raw`, `txn`, `begin`, `snapshot`, `import`, `call` and `changes`) that is scoped to the keyspace `name`. With API
    * V2, the node's own methods use the keyspace `DEFAULT`. Repeated calls with the same name return the same object,
    * which is closed with the node.
    *
@@ -174,11 +188,6 @@ export class StorageNode implements AsyncDisposable {
    */
   module<Api>(module: Module<Api> | string): Api {
     return this.#runtime.modules.api(module)
-  }
-
-  /** The low-level storage API beneath `txn` and `raw`. It does not retry, and the caller specifies the region. @internal */
-  get storage(): Storage {
-    return this.store.storage
   }
 
   /** The cluster's PD: the embedded one, or a client for `pd.endpoints`. */

@@ -13,6 +13,7 @@ import type {
   MemoryLockTable,
   MethodBinding,
   PlacementDriver,
+  PrometheusTelemetry,
   RaftLogEngine,
   Random,
   Rpc,
@@ -22,7 +23,6 @@ import type {
   WriteAdmission,
 } from '@stratakv/core'
 import { type Check, checkArgument, errorMessage, is } from '@stratakv/core/internal'
-import type { PrometheusTelemetry } from '@stratakv/telemetry'
 import type { NodeContext } from '../modules/module.ts'
 import { CompositionError, runComponent } from '../node/errors.ts'
 import { watchDefaultKeys } from './default-keys.ts'
@@ -75,7 +75,7 @@ export interface Parts {
    * default engine does its own I/O, and must see the same paths.
    */
   readonly fileSystem?: PartFactory<FileSystem, Omit<NodeContext, 'fileSystem'>>
-  /** Checksums of snapshots, the Raft log and RawChecksum. Default: WebAssembly, or native code where it is faster. */
+  /** Checksums of snapshots, the Raft log and RawChecksum. Default: WebAssembly. */
   readonly checksum?: PartFactory<Checksum>
   /** LZ4 compression of the Raft log. Default: WebAssembly. */
   readonly compressor?: PartFactory<Compressor>

@@ -1,6 +1,5 @@
 import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
-import type { HttpRequest, HttpResponse } from '@stratakv/core'
-import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
+import type { ChannelSecurityOptions, HttpRequest, HttpResponse } from '@stratakv/core'
 import type { GroupMember } from '@stratakv/pd-server'
 
 export interface LeaderForwardingOptions {

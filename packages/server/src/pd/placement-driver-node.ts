@@ -67,7 +67,7 @@ export class PlacementDriverNode implements AsyncDisposable {
         throw new InvalidArgumentError('options.directory', 'must be omitted with storage.engine = "memory"')
       const dataDir = options.directory
       await fileSystem.createDirectory(dataDir ?? '/pd')
-      await setUpModules(runtime, { dataDir, hasStore: false })
+      await setUpModules(runtime, { dataDir, hasStore: false, isEmbedded: false })
       const ports = new Ports(runtime)
       return new PlacementDriverNode(runtime, ports, await openEmbeddedPd(runtime, ports, dataDir ?? '/pd'))
     })

@@ -1,5 +1,5 @@
 import type { ApiVersionName, ClusterRecords, KvEngine, PlacementDriver } from '@stratakv/core'
-import { apiVersionRecord } from '@stratakv/core/internal'
+import { apiVersionRecord } from '@stratakv/core'
 import { decodeStoreApiVersion, decodeStoreIdent, storeIdentKey } from '@stratakv/raftstore'
 import { ConfigError } from '../config/config-error.ts'
 import { ConfigValueError } from '../config/errors.ts'

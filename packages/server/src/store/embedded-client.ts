@@ -1,9 +1,10 @@
 import { type ClientKeyspace, type ClientOptions, createClient, type TikvClient } from '@stratakv/client'
-import { findKeyspace } from '@stratakv/client/internal'
+import { findKeyspace, originOf, withOrigin } from '@stratakv/client/internal'
 import {
   type ApiVersionName,
   type Clock,
   InProcessServers,
+  InvalidArgumentError,
   inProcessRpc,
   type MethodBinding,
   type PlacementDriver,
@@ -14,6 +15,7 @@ import {
 import { checkArgument, is } from '@stratakv/core/internal'
 import { ConfigError } from '../config/config-error.ts'
 import { CompositionError } from '../node/errors.ts'
+import type { Store } from './store.ts'
 
 export interface EmbeddedClientDeps {
   readonly clock: Clock
@@ -27,6 +29,7 @@ export interface EmbeddedClientDeps {
   readonly remoteRpc: Rpc
   /** This store's address as registered in PD. */
   readonly ownAddress: () => string
+  readonly store: () => Store
 }
 
 /** The address of this store for the in-process transport. No socket listens there. */
@@ -73,12 +76,21 @@ export class EmbeddedClient {
     return this.#getClient(await findKeyspace(this.#deps.placementDriver, name))
   }
 
+  /** See `InternalStore.keyspaceById`. */
+  async keyspaceById({ id, name }: ClientKeyspace): Promise<TikvClient> {
+    const client = id === defaultKeyspace.id ? this.get() : (this.#clients.get(id) ?? (await this.keyspace(name)))
+    if (client === this.#clients.get(id)) return client
+    throw new InvalidArgumentError('keyspace_name', `is not the name of keyspace ${id}`)
+  }
+
   /** Creates a client that the caller closes. */
   create(options: ClientOptions = {}): TikvClient {
     checkArgument('options', options, is.record)
     const { placementDriver, clock, random, telemetry } = this.#deps
     const deps = { rpc: this.#createRpc(), placementDriver, clock, random, telemetry }
-    return createClient(deps, { requestSource: 'embedded', ...options })
+    const client = createClient(deps, { requestSource: 'embedded', ...options })
+    const origin = originOf(client)
+    return withOrigin(client, () => ({ ...origin, cluster: { store: this.#deps.store() } }))
   }
 
   /** Aborts in-flight calls, and waits for commits whose second phase has begun. Idempotent. */

@@ -1,6 +1,7 @@
 import {
   type ClusterRecords,
   columnFamilies,
+  composeTimestamp,
   type DiskSpace,
   EnginePoisonedError,
   emptyBytes,
@@ -10,7 +11,6 @@ import {
   type MethodBinding,
   type PlacementDriver,
   sleep,
-  type Timestamp,
   unlimitedAdmission,
 } from '@stratakv/core'
 import { checkArgument, is, setImmediate, withComponent } from '@stratakv/core/internal'
@@ -72,7 +72,10 @@ import {
   existingApiVersion,
   publishClusterApiVersion,
 } from './cluster-api-version.ts'
+import { serveCustomCommands } from './custom-commands.ts'
+import { decodeDataChanges } from './data-changes.ts'
 import { EmbeddedClient } from './embedded-client.ts'
+import type { EmbeddedState, InternalStore } from './internal-store.ts'
 import { regionObserverCheck } from './observer-check.ts'
 import type { Store } from './store.ts'
 
@@ -82,20 +85,21 @@ const maxHandoverWriteBytes = KiB(512)
 /** How long applied writes are buffered before they go to the engine. The Raft log has made them durable already. */
 const writeBackDelayMs = 200
 
+const appliedWriteCheck = is.having({ changes: is.array })
+
 export interface StoreDeps extends Engines {
   readonly placementDriver: PlacementDriver
   readonly records: ClusterRecords | undefined
   /** `undefined` for an in-memory node. */
   readonly directory: DataDirectory | undefined
-  /** Replaces a TSO request where only PD's time is needed. */
-  readonly readPdTime?: (() => Promise<Timestamp>) | undefined
+  readonly embedded: EmbeddedState | undefined
   /** Runs at shutdown, after the last command and before replication stops. */
   closePorts(): Promise<void>
 }
 
 /** A store that has joined its cluster, sends heartbeats and serves in-process calls. */
 export interface OpenStore {
-  readonly store: Store
+  readonly store: InternalStore
   /** The gRPC methods of the store's port. */
   readonly methods: readonly MethodBinding[]
   /** Resolves with the cause if the store fails, usually because of a disk error. */
@@ -149,10 +153,11 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
       apiVersion: joined.apiVersion.name,
       remoteRpc: rpc,
       ownAddress: () => address,
+      store: () => store,
       methods: () => clientMethods(runtime, store, { isInProcess: true }),
     }),
   )
-  const store: Store = {
+  const store: InternalStore = {
     ...joined.identity,
     ...commands,
     async scanRanges({ context, version, ranges, reverse = false, timeoutMs = 0, signal }, consume) {
@@ -186,6 +191,12 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
       return client.get()
     },
     keyspace: (name) => client.keyspace(name),
+    keyspaceById: (keyspace) => client.keyspaceById(keyspace),
+    embedded: deps.embedded,
+    decodeWrite(write) {
+      checkArgument('write', write, appliedWriteCheck)
+      return decodeDataChanges(joined.apiVersion, write)
+    },
     createClient: (options) => client.create(options),
     observe(observer) {
       checkArgument('observer', observer, regionObserverCheck)
@@ -450,8 +461,8 @@ async function openCommands(
 ) {
   const { parts, context, modules, stack, responseQuota, rpc } = runtime
   const { telemetry, config } = context
-  const { placementDriver, checksum } = deps
-  const timeSource = deps.readPdTime ? { timestamps: deps.readPdTime } : placementDriver
+  const { placementDriver, checksum, embedded } = deps
+  const timeSource = embedded ? { timestamps: async () => composeTimestamp(embedded.unixMs(), 0) } : placementDriver
   const clock = stack.use(new ClusterClock({ clock: context.clock, placementDriver: timeSource }))
   await clock.start()
   // `storage.close` does not cancel the commands that wait for a lock or for flow control, so the lock manager and
@@ -511,15 +522,24 @@ function rangeDestroyer({ raftStore, lockTable }: { raftStore: RaftStore; lockTa
 }
 
 /** The gRPC methods that clients call, with the modules' services and interceptors. */
-export function clientMethods(runtime: NodeRuntime, store: Store, { isInProcess }: { isInProcess: boolean }) {
+export function clientMethods(runtime: NodeRuntime, store: InternalStore, { isInProcess }: { isInProcess: boolean }) {
   const { context, modules } = runtime
+  const { commands, customCommands } = modules
+  const forwarder = isInProcess ? undefined : createForwarder(runtime, store)
   const deps: TikvServiceDeps = {
     ...context,
     clusterId: store.clusterId,
     storage: store.storage,
     slowCommands: store.slowCommands,
-    optionalCommands: modules.commands,
-    intercept: (next, method) => modules.intercept('command', next as never, method as never),
+    forwarder,
+    optionalCommands: {
+      ...commands,
+      ...(customCommands.size > 0 && {
+        rawCoprocessor: serveCustomCommands(store, customCommands, commands.rawCoprocessor),
+      }),
+    },
+    intercept: (next, name) => modules.interceptCommand(['command', name], next, name),
+    interceptPort: isInProcess ? undefined : (next, name) => modules.interceptCommand(['portCommand'], next, name),
     onUnexpectedError: createUnexpectedErrorLogger(context.logger),
     recordQuery: (regionId, kind) => store.raftKv.recordQuery(regionId, kind),
     readIndex: (kvContext, read) => store.raftKv.readIndex(kvContext, read),
@@ -530,16 +550,11 @@ export function clientMethods(runtime: NodeRuntime, store: Store, { isInProcess 
     },
   }
   const maxBatchInFlight = context.config.current['server.batch-in-flight-max']
-  const builtInMethods = [
-    ...tikvService(deps, { maxBatchInFlight, isInProcess }),
-    ...healthService(),
-    ...store.lockManager.methods,
-  ]
-  if (!isInProcess) modules.claimMethods('the store', builtInMethods)
-  const forwarder = isInProcess ? undefined : createForwarder(runtime, store)
-  return [...builtInMethods, ...modules.methods].map((method) =>
-    modules.intercept('storeMethod', forwarder?.wrap(method) ?? method),
-  )
+  const commandMethods = tikvService(deps, { maxBatchInFlight, isInProcess })
+  const otherMethods = [...healthService(), ...store.lockManager.methods]
+  if (!isInProcess) modules.claimMethods('the store', [...commandMethods, ...otherMethods])
+  const forwarded = [...otherMethods, ...modules.methods].map((method) => forwarder?.wrap(method) ?? method)
+  return [...commandMethods, ...forwarded].map((method) => modules.intercept('storeMethod', method))
 }
 
 function createForwarder({ context, parts, stack, rpc }: NodeRuntime, { placementDriver }: Store): RequestForwarder {

@@ -2,6 +2,7 @@ import type { ClientOptions, TikvClient } from '@stratakv/client'
 import type { PdHttpClient } from '@stratakv/client/pd-http'
 import type {
   ApiVersion,
+  AppliedWrite,
   Checksum,
   Clock,
   ClusterId,
@@ -13,21 +14,20 @@ import type {
   MaybePromise,
   MemoryLockTable,
   PlacementDriver,
+  RangeScan,
   Region,
   RegionObserver,
   Rpc,
   StoreId,
 } from '@stratakv/core'
 import type { FlowController } from '@stratakv/flow-control'
-import type { PdErrorLog } from '@stratakv/grpc'
-import type { RaftKv, RaftStore } from '@stratakv/raftstore'
-import type { RangeScan, Storage, StoreGeneration } from '@stratakv/storage'
-import type { CommandRequest, LockManager, SlowCommandLog } from '@stratakv/tikv-service'
+import type { CommandRequest } from '../modules/commands.ts'
+import type { DataChange } from './data-changes.ts'
 
 /** The in-process RawKV and transaction API. After the node has closed, calls fail with ClosedError. */
 export type EmbeddedClientApi = Pick<
   TikvClient,
-  'raw' | 'txn' | 'begin' | 'snapshot' | 'changes' | 'versions' | 'import'
+  'raw' | 'txn' | 'begin' | 'snapshot' | 'changes' | 'versions' | 'import' | 'call'
 >
 
 /** What `Store.scanRanges` reads. */
@@ -71,6 +71,11 @@ export interface Store {
   createClient(options?: ClientOptions): TikvClient
   /** Notifies `observer` of role changes, applied writes, splits and merges. Returns a function that unregisters it. */
   observe(observer: RegionObserver): () => void
+  /**
+   * Decodes the argument of an observer's `onWrite` into raw writes, commits and range deletions, which the caller owns. It
+   * leaves out locks, rollbacks, the GC of old versions, and raw writes to other column families than `default`.
+   */
+  decodeWrite(write: AppliedWrite): DataChange[]
   /** Splits a region that this store leads at encoded keys, and resolves to the new regions. @throws RegionError */
   split(region: Region, keys: readonly Uint8Array[]): Promise<readonly Region[]>
   /**
@@ -97,20 +102,4 @@ export interface Store {
   readonly pdHttp: PdHttpClient
   /** Calls other stores. */
   readonly rpc: Rpc
-
-  // Our own modules also use the following components, whose types belong to internal packages.
-  /** The low-level storage API beneath `client`. It does not retry, and the caller specifies the region. @internal */
-  readonly storage: Storage
-  /** Like `kv`, without interceptors and with access to the Raft state. @internal */
-  readonly raftKv: RaftKv
-  /** @internal */
-  readonly raftStore: RaftStore
-  /** @internal */
-  readonly lockManager: LockManager
-  /** @internal */
-  readonly slowCommands: SlowCommandLog
-  /** Shows backups that the data directory was replaced with an earlier copy. `undefined` if `records` is. @internal */
-  readonly generation: Pick<StoreGeneration, 'advance'> | undefined
-  /** Logs failed PD requests, once per outage. @internal */
-  readonly pdLog: PdErrorLog
 }

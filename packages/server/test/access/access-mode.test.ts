@@ -1,5 +1,4 @@
-import { noTelemetry } from '@stratakv/core'
-import { accessModeRecord } from '@stratakv/core/internal'
+import { accessModeRecord, noTelemetry } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { openPlacementDriver } from '@stratakv/pd-server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'

@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import { keyspaceKey } from '@stratakv/api-v2'
 import { SafeTimestamps } from '@stratakv/change-feed'
 import { CallRejectedError, type ChangeBatch, ChangesExpiredError, type ChangesOptions } from '@stratakv/client'
@@ -7,7 +8,8 @@ import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stra
 import { appendTs, encodeKey } from '@stratakv/mvcc'
 import { openPlacementDriver } from '@stratakv/pd-server'
 import { dataKey } from '@stratakv/raftstore'
-import { type ConfigInput, resolvedTs } from '@stratakv/server'
+import type { ConfigInput } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import {
   type CommitRequest,
   cleanupCommand,
@@ -18,6 +20,7 @@ import {
 } from '@stratakv/storage'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import type { ResolvedTs } from '../../src/modules/resolved-ts.ts'
 import { openSimulatedOnDisk } from '../support/simulated-node.ts'
 import { bytes } from '../support/test-node.ts'
 
@@ -52,13 +55,13 @@ async function openNode(config: ConfigInput = {}) {
     const primary = keys[0]!
     const mutations = keys.map((key) => ({ kind: 'put' as const, key, value: key }))
     const request = { context: await contextOf(primary), mutations, primary, startTs: await now(), lockTtlMs, ...more }
-    await node.storage.execute(prewriteCommand(request))
+    await internalsOf(node.store).storage.execute(prewriteCommand(request))
     return { ...request, keys }
   }
 
   async function staleRead(key: Uint8Array, version: Timestamp) {
     const kv = { ...(await contextOf(key)).kv, staleReadTs: version }
-    return node.storage.get({ context: { kv, isolation: 'rc' }, key, version })
+    return internalsOf(node.store).storage.get({ context: { kv, isolation: 'rc' }, key, version })
   }
 
   /** Consumes a feed in the background, and gives it 100 ms to start. */
@@ -100,7 +103,7 @@ describe('an abandoned lock', () => {
     const { clock, node, now, prewrite, staleRead } = await openNode()
     const [a, b, c] = [bytes('a'), bytes('b'), bytes('c')]
     const committed = await prewrite([a, b])
-    await node.storage.execute(commitOf({ ...committed, keys: [a] }, await now()))
+    await internalsOf(node.store).storage.execute(commitOf({ ...committed, keys: [a] }, await now()))
     await prewrite([c])
     for (let count = 0; count < 20; count++) await prewrite([bytes(`more/${count}`)])
     await node.store.split(node.store.regions[0]!, [encodeKey(b)])
@@ -117,7 +120,7 @@ describe('an abandoned lock', () => {
     const txn = await prewrite([key, bytes('b')], {
       mutations: [key, bytes('b')].map((key) => ({ kind: 'put', key, value })),
     })
-    await node.storage.execute(
+    await internalsOf(node.store).storage.execute(
       txnHeartbeatCommand({
         context: txn.context,
         primary: txn.primary,
@@ -126,7 +129,7 @@ describe('an abandoned lock', () => {
       }),
     )
     await clock.advance(50_000)
-    await node.storage.execute(commitOf(txn, await now()))
+    await internalsOf(node.store).storage.execute(commitOf(txn, await now()))
     await clock.advance(100)
     expect(feed.batches.flatMap(({ changes }) => changes.map((change) => change.value))).toEqual([value, value])
   })
@@ -134,7 +137,7 @@ describe('an abandoned lock', () => {
 
 it('a follower must apply a one-phase commit before it serves a safe timestamp above it', async () => {
   const { node, prewrite } = await openNode()
-  const { timestamps } = node.module(resolvedTs()).manager!
+  const { timestamps } = node.module<ResolvedTs>('resolved-ts').manager!
   await timestamps.advance()
   const [before] = timestamps.states()
   await prewrite([bytes('a')], { tryOnePhase: true })
@@ -170,7 +173,7 @@ describe('a feed', () => {
     const commitTs = await now()
     await follow({ prefix: 'a' })
     const feed = await follow({ prefix: 'b', from: txn.startTs })
-    await node.storage.execute(commitOf(txn, commitTs))
+    await internalsOf(node.store).storage.execute(commitOf(txn, commitTs))
     await clock.advance(100)
     expect(feed.keys).toEqual(['b'])
   })
@@ -204,10 +207,10 @@ describe('a feed', () => {
     const txn = await prewrite([bytes('a')], { asyncCommitSecondaries: [] })
     await now()
     const commitTs = await now()
-    await node.storage.execute(
+    await internalsOf(node.store).storage.execute(
       cleanupCommand({ context: txn.context, key: txn.primary, startTs: commitTs, currentTs: 0n }),
     )
-    await node.storage.execute(commitOf(txn, commitTs))
+    await internalsOf(node.store).storage.execute(commitOf(txn, commitTs))
     await put('a')
     await clock.advance(100)
     expect(feed.keys).toEqual(['a', 'a'])

@@ -1,10 +1,12 @@
 // @module-tag long
+
 import { randomBytes } from 'node:crypto'
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { EngineCorruptionError } from '@stratakv/core'
 import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { PlacementDriverNode, StorageNode } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { expect, it } from 'vitest'
 import { becomesVoter, fastReplication, inMemory, temporaryDirectory } from '../support/composition.ts'
 import { anyPorts } from '../support/test-node.ts'
@@ -13,7 +15,7 @@ const pairs = Array.from({ length: 1000 }, (_, index) => ({ key: `key ${1000 + i
 
 async function corruptLargestTable(node: StorageNode, parent: string): Promise<string> {
   const enginePath = await findDatabaseDirectory(parent)
-  await node.store.raftStore.awaitApplied()
+  await internalsOf(node.store).raftStore.awaitApplied()
   // A table keeps its sequence numbers while an older snapshot is open. RocksDB then rewrites it by itself, and could
   // replace the damaged file with an intact one.
   const compact = async () => {

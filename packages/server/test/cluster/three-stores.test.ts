@@ -8,7 +8,7 @@ import { peerToMessage } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { dataKey } from '@stratakv/raftstore'
 import { type Config, StorageNode } from '@stratakv/server'
-import { findRocksdbFailure } from '@stratakv/server/internal'
+import { findRocksdbFailure, internalsOf } from '@stratakv/server/internal'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from '../support/rpc-client.ts'
 import { bytes } from '../support/test-node.ts'
@@ -87,7 +87,7 @@ describe('three stores', () => {
     const txn = await first.begin({ mode: 'pessimistic' })
     for (let at = 0; at < 100; at++) await txn.getForUpdate(`key ${at}`)
     expect(first.store.lockTable.locks()).toHaveLength(100)
-    await first.store.raftStore.evictLeaders(60_000)
+    await internalsOf(first.store).raftStore.evictLeaders(60_000)
     expect(first.store.leaderRegions).toEqual([])
     const lastKey = dataKey(encodeKey(bytes('key 99')))
     for (const { store } of [second, third])

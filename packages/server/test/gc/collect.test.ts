@@ -1,10 +1,12 @@
 // @module-tag slow
+
 import { keyspaceKey } from '@stratakv/api-v2'
 import { SnapshotTooOldError } from '@stratakv/client'
 import { type KvEngine, noTelemetry } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
 import { openPlacementDriver } from '@stratakv/pd-server'
 import type { ConfigInput, StorageNode } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { commitCommand, type PrewriteRequest, prewriteCommand } from '@stratakv/storage'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -33,13 +35,8 @@ async function openNode(config: ConfigInput = {}) {
   return { clock, placementDriver, engine, node }
 }
 
-async function write(
-  { store: { storage, regions } }: StorageNode,
-  key: string,
-  value: string,
-  startTs: bigint,
-  commitTs: bigint,
-) {
+async function write({ store }: StorageNode, key: string, value: string, startTs: bigint, commitTs: bigint) {
+  const { storage, regions } = internalsOf(store)
   const context = { kv: { regionId: regions[0]!.id } }
   const primary = bytes(key)
   const mutations = [{ kind: 'put' as const, key: primary, value: bytes(value) }]
@@ -66,7 +63,7 @@ describe('a node whose safe point advances', () => {
     await clock.advance(10_000)
     expect([await countOf(engine, 'write'), await countOf(engine, 'default')]).toEqual([2, 1])
     const context = { kv: { regionId: node.store.regions[0]!.id } }
-    const got = await node.storage.get({ context, key: bytes('short'), version: 1_000_000n })
+    const got = await internalsOf(node.store).storage.get({ context, key: bytes('short'), version: 1_000_000n })
     expect(got).toEqual(bytes(`${versionCount}`))
     await node.close()
     await placementDriver.close()
@@ -77,7 +74,7 @@ describe('a node whose safe point advances', () => {
 describe('a node with built-in GC', () => {
   it('resolves the locks of crashed clients by their transaction status before deleting anything', async () => {
     const { clock, placementDriver, engine, node } = await openNode()
-    const { storage } = node
+    const { storage } = internalsOf(node.store)
     const context = { kv: { regionId: node.store.regions[0]!.id } }
     const timestamp = () => placementDriver.timestamps(1)
     const prewrite = async (keys: string[], more: Partial<PrewriteRequest> = {}) => {
@@ -130,7 +127,9 @@ describe('a node with built-in GC', () => {
       const context = { kv: { regionId: node.store.regions[0]!.id }, apiVersion }
       const mutations = [{ kind: 'put' as const, key, value: bytes('new') }]
       const startTs = await placementDriver.timestamps(1)
-      await node.storage.execute(prewriteCommand({ context, mutations, primary: key, startTs, lockTtlMs: 3000 }))
+      await internalsOf(node.store).storage.execute(
+        prewriteCommand({ context, mutations, primary: key, startTs, lockTtlMs: 3000 }),
+      )
     }
     for (let minutes = 0; minutes < 25; minutes++) await clock.advance(60_000)
     const lock = engine.iterate('lock')

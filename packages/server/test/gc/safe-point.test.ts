@@ -15,6 +15,7 @@ import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { encodeKey } from '@stratakv/mvcc'
 import { AdvanceGCSafePointRequest, AdvanceTxnSafePointRequest, RequestHeader } from '@stratakv/proto/pdpb'
+import { internalsOf } from '@stratakv/server/internal'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { gcKeysCommand } from '../../../storage/src/commands/gc-keys.ts'
 import { pdMethods } from '../support/rpc-client.ts'
@@ -32,7 +33,7 @@ describe('a store', () => {
     await node.txn((txn) => txn.put(key, 'new'))
     const safePoint = await pd.updateGcSafePoint(await pd.timestamps(1))
     await clock.advance(30_000)
-    const { storage } = node
+    const { storage } = internalsOf(node.store)
     for (const read of [
       async (version: bigint) => storage.get({ context, key, version }),
       async (version: bigint) => (await storage.batchGet({ context, keys: [key], version }))[0]?.value,
@@ -62,11 +63,11 @@ describe('a store', () => {
     async (name) => {
       await using world = await simulatedNode()
       const { node, pd, clock, context, settle } = world
-      const execute = node.storage.execute.bind(node.storage)
-      node.storage.execute = async (command, options) => {
+      const execute = internalsOf(node.store).storage.execute.bind(internalsOf(node.store).storage)
+      internalsOf(node.store).storage.execute = async (command, options) => {
         const response = await execute(command, options)
         if (command.name !== name) return response
-        node.storage.execute = execute
+        internalsOf(node.store).storage.execute = execute
         await node.txn((txn) => txn.put(key, 'newer'))
         const safePoint = await pd.updateGcSafePoint(await pd.timestamps(1))
         await sleep(clock, 5001)
@@ -84,7 +85,7 @@ describe('a store', () => {
   it('serves only recent timestamps while it cannot read the safe point', async () => {
     await using world = await simulatedNode({ 'gc.enable': false, 'gc.life-time': 5000 })
     const { node, pd, clock, context, link } = world
-    const read = async (version: bigint) => node.storage.get({ context, key, version })
+    const read = async (version: bigint) => internalsOf(node.store).storage.get({ context, key, version })
     const old = await pd.timestamps(1)
     link.isDown = true
     await clock.advance(10_000)

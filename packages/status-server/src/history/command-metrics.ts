@@ -1,4 +1,4 @@
-import type { MetricDistribution } from '@stratakv/telemetry'
+import type { MetricDistribution } from '@stratakv/core'
 import type { MetricValues } from './metric-ring.ts'
 
 /** Cumulative counters since startup, by command type such as `kv_get`. */

@@ -1,5 +1,4 @@
-import type { Clock, DiskSpace, LoopDelayMonitor, Timer } from '@stratakv/core'
-import type { PrometheusTelemetry } from '@stratakv/telemetry'
+import type { Clock, DiskSpace, LoopDelayMonitor, PrometheusTelemetry, Timer } from '@stratakv/core'
 import { type CommandCounts, commandMetrics } from './command-metrics.ts'
 import { type MetricHistory, shortIntervalMs } from './metric-history.ts'
 import type { MetricValues } from './metric-ring.ts'

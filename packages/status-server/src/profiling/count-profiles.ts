@@ -1,6 +1,6 @@
+import type { PrometheusTelemetry } from '@stratakv/core'
 import { ProfileBuilder, type SampleType } from '@stratakv/profiler/internal'
 import type { Profile } from '@stratakv/profiler/stacks'
-import type { PrometheusTelemetry } from '@stratakv/telemetry'
 
 /** Histograms of wait times, each with the resource that is waited for. Some are labeled by command. */
 const waitMetrics: readonly (readonly [metric: string, cause: string])[] = [

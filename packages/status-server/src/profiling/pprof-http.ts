@@ -1,5 +1,6 @@
 import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
+import type { PrometheusTelemetry } from '@stratakv/core'
 import {
   type Clock,
   type HttpRequest,
@@ -10,7 +11,6 @@ import {
 } from '@stratakv/core'
 import type { ContinuousProfiler } from '@stratakv/profiler'
 import type { ModuleRoute } from '@stratakv/server'
-import type { PrometheusTelemetry } from '@stratakv/telemetry'
 import { negotiateProfileFormat, type ProfileFormat } from './profile-format.ts'
 import type { Profiler } from './profiler-module.ts'
 

@@ -2,7 +2,8 @@ import { ClosedError, type MemoryUsage, MiB, type StoreId } from '@stratakv/core
 import { checkArgument, is } from '@stratakv/core/internal'
 import { createMemoryDisk } from '@stratakv/memory'
 import type { AdjustableOptions, AdjustableProfiler, ContinuousProfiler } from '@stratakv/profiler'
-import { defineModule, type Module, type ModuleContext, StorageNode, type Store } from '@stratakv/server'
+import { defineModule, type Module, type ModuleContext, StorageNode } from '@stratakv/server'
+import { type InternalStore, internalsOf } from '@stratakv/server/internal'
 import { loadBundleSourceMap } from './bundle-source-map.ts'
 import { profilingKeys } from './profiling-keys.ts'
 
@@ -70,7 +71,7 @@ export function profiler(options: ProfilerOptions = {}): Module<Profiler> {
 function startLazily(node: ProfilerContext): Profiler['get'] {
   const { clock, logger, config, closing } = node
   const options = () => profilerOptions(config.current, node.dataDir === undefined)
-  let store: Store | undefined
+  let store: InternalStore | undefined
   let starting: Promise<AdjustableProfiler> | undefined
   /** The options as of the last config change, as JSON. */
   let appliedOptions = JSON.stringify(options())
@@ -88,7 +89,7 @@ function startLazily(node: ProfilerContext): Profiler['get'] {
     timer ??= clock.after(startDelayMs, startIfEnabled)
   })
   node.onStart((started) => {
-    store = started
+    store = internalsOf(started)
     timer = clock.after(startDelayMs, startIfEnabled)
   })
   config.onChange(() => {
@@ -151,7 +152,7 @@ function profilerOptions(config: ProfilerContext['config']['current'], isInMemor
 }
 
 /** Formats the node's section of an `activity` profile, a text report of what the process is doing. */
-function formatActivity({ regions, lockManager }: Store, usages: readonly MemoryUsage[]): string {
+function formatActivity({ regions, lockManager }: InternalStore, usages: readonly MemoryUsage[]): string {
   const owners = new Map<string, number>()
   for (const { owner, bytes } of usages) owners.set(owner, (owners.get(owner) ?? 0) + bytes)
   const memory = [...owners].map(([owner, bytes]) => `  ${owner} ${Math.round(bytes)}\n`).join('')

@@ -1,11 +1,10 @@
-import type { Timestamp } from '@stratakv/core'
+import type { Steps, Timestamp } from '@stratakv/core'
 import {
   commitKey,
   encodeKeys,
   InvalidTxnTsoError,
   type MvccReader,
   MvccTxn,
-  type Steps,
   TxnLockNotFoundError,
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'

@@ -1,4 +1,11 @@
-import { emptyBytes, type LockWaitResult, type MemoryLockEntry, type MemoryLocks, type Timestamp } from '@stratakv/core'
+import {
+  emptyBytes,
+  type LockWaitResult,
+  type MemoryLockEntry,
+  type MemoryLocks,
+  type Steps,
+  type Timestamp,
+} from '@stratakv/core'
 import {
   acquirePessimisticLock,
   decodeKey,
@@ -14,7 +21,6 @@ import {
   MvccWriteConflictError,
   maxTimestampOf,
   type PessimisticLockOutcome,
-  type Steps,
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import { responseTooLargeError } from '../errors.ts'

@@ -1,4 +1,4 @@
-import { equalBytes, MaxTimestampNotSyncedError, type Timestamp } from '@stratakv/core'
+import { equalBytes, MaxTimestampNotSyncedError, type Steps, type Timestamp, wait } from '@stratakv/core'
 import {
   AssertionFailedError,
   type AssertionLevel,
@@ -18,9 +18,7 @@ import {
   PessimisticLockNotFoundError,
   type PrewriteProperties,
   prewriteKey,
-  type Steps,
   type TxnConcurrencyControl,
-  wait,
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import type { KeyGuard } from '../concurrency-manager.ts'

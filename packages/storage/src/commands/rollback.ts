@@ -1,4 +1,5 @@
 import type { KeyChange, Timestamp } from '@stratakv/core'
+import { type Steps, wait } from '@stratakv/core'
 import {
   CommittedError,
   cleanupKey,
@@ -7,8 +8,6 @@ import {
   type MvccReader,
   MvccTxn,
   rollbackPessimisticLock,
-  type Steps,
-  wait,
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import type { RequestContext } from '../request.ts'

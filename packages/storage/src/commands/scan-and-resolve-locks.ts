@@ -6,18 +6,11 @@ import {
   type KvSnapshot,
   type MaybePromise,
   maxTimestamp,
-  type Timestamp,
-} from '@stratakv/core'
-import {
-  type Lock,
-  type LockKind,
-  lockScanSteps,
-  type MvccReader,
-  MvccTxn,
   runSteps,
   type Steps,
-  withReader,
-} from '@stratakv/mvcc'
+  type Timestamp,
+} from '@stratakv/core'
+import { type Lock, type LockKind, lockScanSteps, type MvccReader, MvccTxn, withReader } from '@stratakv/mvcc'
 import type { CommandEnv, ReleasedLocks, WriteCommand, WriteResult } from '../command.ts'
 import { finalResult } from './txn-command.ts'
 

@@ -4,10 +4,11 @@ import {
   type KvSnapshot,
   type MaybePromise,
   type MemoryLocks,
+  type Steps,
   type Timestamp,
   type WritePurpose,
 } from '@stratakv/core'
-import { type MvccReader, type MvccTxn, type Steps, withReader } from '@stratakv/mvcc'
+import { type MvccReader, type MvccTxn, withReader } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import { checkKeyInRegion } from '../region-snapshot.ts'
 import type { RequestContext } from '../request.ts'

@@ -1,4 +1,4 @@
-import { maxTimestamp, type Timestamp } from '@stratakv/core'
+import { maxTimestamp, type Timestamp, wait } from '@stratakv/core'
 import {
   checkSecondaryLock,
   checkTxnStatus,
@@ -8,7 +8,6 @@ import {
   type LockInfo,
   MvccTxn,
   type TxnStatus,
-  wait,
 } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
 import { responseTooLargeError } from '../errors.ts'

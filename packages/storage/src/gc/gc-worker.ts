@@ -114,6 +114,24 @@ export class GcWorker {
   }
 
   /**
+   * Runs one round at PD's current safe point, from the encoded key `start` on. It replaces polling where this store is the
+   * only one, so that no other store can still serve reads below that safe point.
+   *
+   * @param onProgress is awaited after each batch, with the key at which the round continues
+   * @throws errors of PD and of the store, and the reason of an abort
+   */
+  async runRound(
+    start: Uint8Array,
+    onProgress: (position: Uint8Array) => Promise<void>,
+  ): Promise<{ readonly safePoint: Timestamp; readonly deletedCount: number }> {
+    assert(!this.#isStarted, 'a polling GC worker schedules its own rounds')
+    const round = new GcRound(await this.#deps.placementDriver.gcSafePoint())
+    round.moveTo(start)
+    this.#scanned = new ScannedRanges()
+    return { deletedCount: await this.#complete(round, onProgress), safePoint: round.safePoint }
+  }
+
+  /**
    * Stops the worker and resolves when its last write has finished. Does not wait for a pending PD request,
    * which can take many seconds to fail. Idempotent.
    */
@@ -163,19 +181,11 @@ export class GcWorker {
   async #run(round: GcRound): Promise<void> {
     const { clock, onEvent } = this.#deps
     const startedAt = clock.now()
-    let deletedCount = 0
     this.#reportState('working')
     onEvent({ type: 'begun', safePoint: round.safePoint })
     try {
-      while (!round.isDone) {
-        // Switch the safe point only between batches. Otherwise a batch that ran with the old safe point would be
-        // treated as having run with the new safe point.
-        if (this.#targetSafePoint !== undefined && this.#targetSafePoint > round.safePoint)
-          round.advanceSafePoint(this.#targetSafePoint)
-        deletedCount += await this.#step(round)
-      }
+      const deletedCount = await this.#complete(round)
       this.#round = undefined
-      this.#safePointGauge.set(Number(round.safePoint))
       onEvent({ type: 'finished', safePoint: round.safePoint, deletedCount, durationMs: clock.now() - startedAt })
     } catch (error) {
       if (!this.#abortController.signal.aborted) onEvent({ type: 'interrupted', safePoint: round.safePoint, error })
@@ -183,6 +193,21 @@ export class GcWorker {
       this.#runningRound = undefined
       this.#reportState('idle')
     }
+  }
+
+  /** Returns the number of versions that were removed. */
+  async #complete(round: GcRound, onProgress?: (position: Uint8Array) => Promise<void>): Promise<number> {
+    let deletedCount = 0
+    while (!round.isDone) {
+      // Switch the safe point only between batches. Otherwise a batch that ran with the old safe point would be
+      // treated as having run with the new safe point.
+      if (this.#targetSafePoint !== undefined && this.#targetSafePoint > round.safePoint)
+        round.advanceSafePoint(this.#targetSafePoint)
+      deletedCount += await this.#step(round)
+      if (onProgress !== undefined && !round.isDone) await onProgress(round.remaining.start)
+    }
+    this.#safePointGauge.set(Number(round.safePoint))
+    return deletedCount
   }
 
   /**

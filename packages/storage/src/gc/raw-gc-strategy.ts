@@ -1,5 +1,15 @@
-import { type ApiVersion, type Clock, isPromise, type KeyChange, type KvSnapshot, type Timestamp } from '@stratakv/core'
-import { appendTs, awaitPromise, isVersionOf, runSteps, type Steps, scanGarbage, versionsEnd } from '@stratakv/mvcc'
+import {
+  type ApiVersion,
+  type Clock,
+  isPromise,
+  type KeyChange,
+  type KvSnapshot,
+  runSteps,
+  type Steps,
+  type Timestamp,
+} from '@stratakv/core'
+import { awaitPromise } from '@stratakv/core/internal'
+import { appendTs, isVersionOf, scanGarbage, versionsEnd } from '@stratakv/mvcc'
 import type { WriteResult } from '../command.ts'
 import { finalResult } from '../commands/txn-command.ts'
 import { checkKeyInRegion } from '../region-snapshot.ts'

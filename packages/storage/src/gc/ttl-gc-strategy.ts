@@ -5,8 +5,12 @@ import {
   type EngineReader,
   isPromise,
   type KeyChange,
+  runSteps,
+  type Steps,
+  wait,
 } from '@stratakv/core'
-import { awaitPromise, type GarbagePage, runSteps, type Steps, wait } from '@stratakv/mvcc'
+import { awaitPromise } from '@stratakv/core/internal'
+import type { GarbagePage } from '@stratakv/mvcc'
 import type { WriteResult } from '../command.ts'
 import { finalResult } from '../commands/txn-command.ts'
 import { checkKeyInRegion } from '../region-snapshot.ts'

@@ -1,7 +1,6 @@
 import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
 import type { PdHttpClient, PdStores } from '@stratakv/client/pd-http'
-import type { Clock, Instant } from '@stratakv/core'
-import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
+import type { ChannelSecurityOptions, Clock, Instant } from '@stratakv/core'
 import { parseMetrics, type Sample } from './metrics-text.ts'
 
 /** One sample of the cluster's state and counters. Rates are computed from the difference between two samples. */

@@ -1,5 +1,4 @@
-import { type Clock, type Random, type Region, type Rpc, randomBelow } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { type Clock, type Random, type Region, type Rpc, randomBelow, randomFraction } from '@stratakv/core'
 import { regionToMessage } from '@stratakv/proto'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { type FaultyRpc, faultyRpc, type RpcCallInfo, type RpcFault } from '@stratakv/testkit'

@@ -6,8 +6,7 @@ import {
   type Transaction,
   UndeterminedCommitError,
 } from '@stratakv/client'
-import { type Clock, type Rpc, randomBelow, systemClock, type Timestamp } from '@stratakv/core'
-import { randomFraction } from '@stratakv/core/internal'
+import { type Clock, type Rpc, randomBelow, randomFraction, systemClock, type Timestamp } from '@stratakv/core'
 import { type SeededRandom, seededRandom, simulatedClock } from '@stratakv/testkit'
 import type { History, HistoryTxn } from '@stratakv/testkit/internal'
 import { encodeBytes } from '@stratakv/wasm'

@@ -1,9 +1,9 @@
-import { isPromise, type MaybePromise } from '@stratakv/core'
+import { isPromise, type MaybePromise } from './maybe-promise.ts'
 
 /**
  * A computation that may have to wait for the engine, written as a generator: it yields each promise and is resumed
  * with its value. If the engine returns values instead of promises, the generator runs to completion synchronously, as
- * fast as a plain function. For one or two reads, use `chain` from `@stratakv/core`; for branches and loops, a
+ * fast as a plain function. For one or two reads, use `chain`; for branches and loops, a
  * generator is easier to follow.
  */
 export type Steps<T> = Generator<Promise<unknown>, T, unknown>
