@@ -8,6 +8,9 @@ export class CoprocessorError extends CodedError<
   | 'COPROCESSOR_UNSUPPORTED'
 > {}
 
+/** MySQL's error numbers. */
+export const mysqlError = { truncatedWrongValue: 1292, divisionByZero: 1365, dataOutOfRange: 1690 } as const
+
 /** An error of the SQL statement, which TiDB reports to its client under the same number. */
 export class StatementError extends StrataError {
   readonly code = 'COPROCESSOR_STATEMENT_FAILED'

@@ -2,6 +2,7 @@ import { compareBytes, concatBytes, type KeyRange } from '@stratakv/core'
 import type { TableScan } from '@stratakv/proto/tipb'
 import type { EmbeddedClientApi } from '@stratakv/server'
 import { encodeBytes } from '@stratakv/wasm'
+import { mysqlType } from './codec/field-type.ts'
 import { aggregateFunctions } from './executor/aggregate-functions.ts'
 import { scalarFunctions } from './expression/functions.ts'
 import { pushdownSignatures } from './pushdown-signatures.ts'
@@ -26,13 +27,17 @@ export const blacklistedNames: readonly string[] = [
  */
 export const blacklistStoreType = 'tikv,tiflash,tidb'
 
+/** `name` and `store_type` are CHAR(100). */
+const blacklistColumnLength = 100
+
 /**
  * True for a scan of just two columns like `name` and `store_type`, from the first row of the table on. Scans for UPDATE
  * and DELETE also have the row ID, and so never see rows that are not stored.
  */
 export function looksLikeBlacklistLoad({ tableId, columns, desc }: TableScan, ranges: readonly KeyRange[]): boolean {
   const hasColumns = columns.every(
-    ({ columnId, tp, columnLen }, at) => columnId === at + 1 && tp === 254 && columnLen === 100,
+    ({ columnId, tp, columnLen }, at) =>
+      columnId === at + 1 && tp === mysqlType.string && columnLen === blacklistColumnLength,
   )
   if (columns.length !== 2 || !hasColumns || desc || ranges.length !== 1) return false
   const firstRow = Buffer.from('t........_r\0\0\0\0\0\0\0\0')

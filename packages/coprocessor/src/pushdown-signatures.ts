@@ -1,5 +1,5 @@
 /** The functions that TiDB v6.1.0 can push down to TiKV, with the `ScalarFuncSig` numbers that each name stands for. */
-export const pushdownSignatures: Readonly<Record<string, readonly number[]>> = {
+export const pushdownSignatures = {
   and: [3101],
   or: [3102],
   xor: [3103],
@@ -120,4 +120,4 @@ export const pushdownSignatures: Readonly<Record<string, readonly number[]>> = {
   rand: [2136],
   to_binary: [7071],
   from_binary: [7072],
-}
+} as const

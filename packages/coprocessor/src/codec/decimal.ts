@@ -1,4 +1,4 @@
-import { malformed, StatementError } from '../errors.ts'
+import { malformed, mysqlError, StatementError } from '../errors.ts'
 
 /** The number `unscaled / 10^scale`. */
 export interface Decimal {
@@ -55,7 +55,8 @@ export function encodeDecimal(value: Decimal, minScale = 0): Uint8Array {
   const digits = (isNegative ? -value.unscaled : value.unscaled).toString().padStart(value.scale + 1, '0')
   const integerDigits = digits.length - value.scale
   const maxScale = (maxGroups - Math.ceil(integerDigits / groupDigits)) * groupDigits
-  if (value.scale > maxScale) throw new StatementError(1690, "DECIMAL value is out of range in 'sum'")
+  if (value.scale > maxScale)
+    throw new StatementError(mysqlError.dataOutOfRange, "DECIMAL value is out of range in 'sum'")
   const scale = Math.max(value.scale, Math.min(minScale, maxScale))
   const precision = integerDigits + scale
   const padded = digits.padEnd(precision, '0')

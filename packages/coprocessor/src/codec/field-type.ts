@@ -2,25 +2,71 @@ import type { ColumnInfo, FieldType } from '@stratakv/proto/tipb'
 import { unsupported } from '../errors.ts'
 
 /** MySQL's column types, by their numbers in its client protocol. */
-export const mysqlType = { float: 4, timestamp: 7, date: 10, year: 13, varchar: 15, bit: 16, varString: 253 } as const
+export const mysqlType = {
+  tiny: 1,
+  short: 2,
+  long: 3,
+  float: 4,
+  double: 5,
+  null: 6,
+  timestamp: 7,
+  longLong: 8,
+  int24: 9,
+  date: 10,
+  duration: 11,
+  datetime: 12,
+  year: 13,
+  varchar: 15,
+  bit: 16,
+  json: 245,
+  newDecimal: 246,
+  enum: 247,
+  set: 248,
+  tinyBlob: 249,
+  mediumBlob: 250,
+  longBlob: 251,
+  blob: 252,
+  varString: 253,
+  string: 254,
+  geometry: 255,
+} as const
+
+/** MySQL's IDs of the collations that TiDB 6.1 implements. */
+export const collationId = {
+  gbkChineseCi: 28,
+  utf8GeneralCi: 33,
+  utf8mb4GeneralCi: 45,
+  utf8mb4Bin: 46,
+  latin1Bin: 47,
+  binary: 63,
+  asciiBin: 65,
+  utf8Bin: 83,
+  gbkBin: 87,
+  utf8UnicodeCi: 192,
+  utf8mb4UnicodeCi: 224,
+} as const
+
+const unsignedFlag = 32
 
 /** How the values of a column type are represented and compared. */
 export type ValueType = 'null' | 'int' | 'real' | 'decimal' | 'string' | 'time' | 'duration' | 'json' | 'enum' | 'set'
 
-const typeNumbers: Record<ValueType, readonly number[]> = {
-  null: [6],
-  int: [1, 2, 3, 8, 9, 13, 16],
-  real: [4, 5],
-  decimal: [246],
-  string: [15, 249, 250, 251, 252, 253, 254, 255],
-  time: [7, 10, 12],
-  duration: [11],
-  json: [245],
-  enum: [247],
-  set: [248],
+const columnTypes: Record<ValueType, readonly (keyof typeof mysqlType)[]> = {
+  null: ['null'],
+  int: ['tiny', 'short', 'long', 'longLong', 'int24', 'year', 'bit'],
+  real: ['float', 'double'],
+  decimal: ['newDecimal'],
+  string: ['varchar', 'tinyBlob', 'mediumBlob', 'longBlob', 'blob', 'varString', 'string', 'geometry'],
+  time: ['timestamp', 'date', 'datetime'],
+  duration: ['duration'],
+  json: ['json'],
+  enum: ['enum'],
+  set: ['set'],
 }
-const valueTypes = new Map(
-  Object.entries(typeNumbers).flatMap(([type, numbers]) => numbers.map((tp) => [tp, type as ValueType] as const)),
+const valueTypes = new Map<number, ValueType>(
+  Object.entries(columnTypes).flatMap(([type, names]) =>
+    names.map((name) => [mysqlType[name], type as ValueType] as const),
+  ),
 )
 
 export function valueTypeOf({ tp }: FieldType | ColumnInfo): ValueType {
@@ -30,5 +76,5 @@ export function valueTypeOf({ tp }: FieldType | ColumnInfo): ValueType {
 }
 
 export function isUnsigned({ flag }: FieldType | ColumnInfo): boolean {
-  return (flag & 32) !== 0
+  return (flag & unsignedFlag) !== 0
 }

@@ -2,12 +2,16 @@ import { concatBytes, emptyBytes } from '@stratakv/core'
 import type { ColumnInfo } from '@stratakv/proto/tipb'
 import { malformed } from '../errors.ts'
 import { Cell, flag, littleEndianWord } from './datum.ts'
-import { isUnsigned, mysqlType, valueTypeOf } from './field-type.ts'
+import { collationId, isUnsigned, mysqlType, valueTypeOf } from './field-type.ts'
 
 // The formats are those of TiDB's `tablecodec` and `util/rowcodec`. A key is `t`, the table ID, and then either `_r`
 // and the handle of a row, or `_i`, the index ID and the indexed values. IDs and integer handles have 8 bytes.
 export const handleOffset = 11
 export const indexValuesOffset = 19
+/** The letters of `_r` and `_i`. */
+const keyTag = { row: 0x72, index: 0x69 } as const
+/** The first byte of each optional part of an index value. */
+const indexValueTag = { version: 0x7d, partitionId: 0x7e, commonHandle: 0x7f } as const
 const rowFormat2 = 0x80
 /** Pseudo columns for the ID of a partition. */
 const partitionIdColumns = [-2, -3]
@@ -110,7 +114,8 @@ export class TableRow implements Row {
   }
 
   load(key: Uint8Array, value: Uint8Array): void {
-    if (key.length <= handleOffset || key[handleOffset - 1] !== 0x72) throw malformed('a key is not that of a row')
+    if (key.length <= handleOffset || key[handleOffset - 1] !== keyTag.row)
+      throw malformed('a key is not that of a row')
     this.#key = key
     this.#value = value
     this.#offsets = undefined
@@ -152,8 +157,8 @@ export class TableRow implements Row {
 }
 
 /** The collations `*_bin` of ASCII, Latin-1 and UTF-8, whose sort key is the string without its trailing spaces. */
-const paddingCollations = [-46, -47, -65, -83]
-const binaryCollation = -63
+const paddingCollations = [-collationId.asciiBin, -collationId.latin1Bin, -collationId.utf8Bin, -collationId.utf8mb4Bin]
+const binaryCollation = -collationId.binary
 
 /** The columns are those of the index, then those of the handle, and then possibly a partition ID. */
 export class IndexRow implements Row {
@@ -171,7 +176,7 @@ export class IndexRow implements Row {
   }
 
   load(key: Uint8Array, value: Uint8Array): void {
-    if (key.length <= indexValuesOffset || key[handleOffset - 1] !== 0x69)
+    if (key.length <= indexValuesOffset || key[handleOffset - 1] !== keyTag.index)
       throw malformed('a key is not that of an index')
     this.#key = key
     this.#value = value
@@ -250,14 +255,14 @@ function indexLayout(cell: Cell, key: Uint8Array, value: Uint8Array): IndexLayou
   const end = value.length - value[0]!
   if (end < 1) throw malformed('an index value is truncated')
   layout.intHandle = value[0]! >= 8 ? end : -1
-  layout.isClustered = value[0]! < 2 && value[1] === 0x7d
+  layout.isClustered = value[0]! < 2 && value[1] === indexValueTag.version
   let at = layout.isClustered ? 3 : 1
-  if (at < end && value[at] === 0x7f) {
+  if (at < end && value[at] === indexValueTag.commonHandle) {
     const handleEnd = at + 3 + ((value[at + 1]! << 8) | value[at + 2]!)
     layout.handleOffsets = datumOffsets(cell, value, at + 3, handleEnd)
     at = handleEnd
   }
-  if (at < end && value[at] === 0x7e) {
+  if (at < end && value[at] === indexValueTag.partitionId) {
     layout.partitionId = at + 1
     at += 9
   }

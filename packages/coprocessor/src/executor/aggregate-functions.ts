@@ -1,10 +1,12 @@
 import type { Expr, FieldType } from '@stratakv/proto/tipb'
+import { flag } from '../codec/datum.ts'
 import { DatumWriter } from '../codec/datum-writer.ts'
 import { addDecimals, type Decimal } from '../codec/decimal.ts'
 import { valueTypeOf } from '../codec/field-type.ts'
 import { required, unsupported } from '../errors.ts'
 import type { Compiler } from '../expression/compiler.ts'
 import type { Evaluation } from '../expression/evaluation.ts'
+import { exprType } from '../expression/expr-type.ts'
 import { checkArity } from '../expression/functions.ts'
 import { comparatorOf, getterAs, type Operand, realGetter, retain, type Value } from '../expression/operand.ts'
 
@@ -56,6 +58,9 @@ function realSum({ args, evaluation }: Call): () => Accumulator {
   }
 }
 
+/** MySQL's limit on the digits after the decimal point. */
+const maxScale = 30
+
 function exactSum({ args, field }: Call): () => Accumulator {
   const arg = args[0]!
   const get = arg.type === 'decimal' ? getterAs(arg, 'decimal') : getterAs(arg, 'int')
@@ -76,7 +81,8 @@ function exactSum({ args, field }: Call): () => Accumulator {
       write(writer) {
         if (isEmpty) writer.null()
         // The sum for an AVG has the scale of the average, so that TiDB's division has enough digits to round.
-        else writer.decimal(addDecimals(total, { unscaled: BigInt(small), scale: 0 }), Math.min(field.decimal, 30))
+        else
+          writer.decimal(addDecimals(total, { unscaled: BigInt(small), scale: 0 }), Math.min(field.decimal, maxScale))
       },
     }
   }
@@ -112,7 +118,7 @@ function extreme(sign: number): AggregateFunction {
     const compare = comparatorOf(type, arg.field.collate)
     return () => {
       let best: Value | null = null
-      let datum: Uint8Array = Uint8Array.of(0)
+      let datum: Uint8Array = Uint8Array.of(flag.null)
       return {
         add() {
           const value = get()
@@ -167,15 +173,15 @@ export const aggregateFunctions: ReadonlyMap<
   number,
   { name: string; compile: AggregateFunction; integersOnly?: true }
 > = new Map([
-  [3001, { name: 'count', compile: count }],
-  [3002, { name: 'sum', compile: sum }],
-  [3003, { name: 'avg', compile: avg }],
-  [3004, { name: 'min', compile: extreme(-1) }],
-  [3005, { name: 'max', compile: extreme(1) }],
-  [3006, { name: 'firstrow', compile: firstRow }],
-  [3008, { name: 'bit_and', compile: bitwise(-1n, (left, right) => left & right), integersOnly: true }],
-  [3009, { name: 'bit_or', compile: bitwise(0n, (left, right) => left | right), integersOnly: true }],
-  [3010, { name: 'bit_xor', compile: bitwise(0n, (left, right) => left ^ right), integersOnly: true }],
+  [exprType.count, { name: 'count', compile: count }],
+  [exprType.sum, { name: 'sum', compile: sum }],
+  [exprType.avg, { name: 'avg', compile: avg }],
+  [exprType.min, { name: 'min', compile: extreme(-1) }],
+  [exprType.max, { name: 'max', compile: extreme(1) }],
+  [exprType.first, { name: 'firstrow', compile: firstRow }],
+  [exprType.bitAnd, { name: 'bit_and', compile: bitwise(-1n, (left, right) => left & right), integersOnly: true }],
+  [exprType.bitOr, { name: 'bit_or', compile: bitwise(0n, (left, right) => left | right), integersOnly: true }],
+  [exprType.bitXor, { name: 'bit_xor', compile: bitwise(0n, (left, right) => left ^ right), integersOnly: true }],
 ])
 
 export function compileAggregate(expr: Expr, compiler: Compiler): { columnCount: number; create: () => Accumulator } {

@@ -31,7 +31,7 @@ const maxGroupSize = 16
 /** A row that is larger than this while it is copied counts against the store's quota. */
 const smallRowBytes = KiB(256)
 
-/** A request of type 104, for statistics of version 2. TiDB builds the histograms itself, from the samples. */
+/** An analyze request, for statistics of version 2. TiDB builds the histograms itself, from the samples. */
 export function analyzeTask({ data, ranges }: Request, random: Random): Task {
   const { tp, startTsFallback: startTs, colReq, idxReq } = AnalyzeReq.decode(data, new FieldBudget(200_000))
   const task = { startTs, ranges, reverse: false }

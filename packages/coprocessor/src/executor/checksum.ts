@@ -4,10 +4,13 @@ import { ChecksumRequest, ChecksumResponse } from '@stratakv/proto/tipb'
 import { malformed, unsupported } from '../errors.ts'
 import type { Task } from './scan-loop.ts'
 
-/** A request of type 105: the XOR of the CRC-64 of each key and its value, as in TiKV's `coprocessor/checksum.rs`. */
+/** The only value of tipb's `ChecksumAlgorithm`. */
+const crc64Xor = 0
+
+/** A checksum request: the XOR of the CRC-64 of each key and its value, as in TiKV's `coprocessor/checksum.rs`. */
 export function checksumTask({ data, ranges }: Request, crc: Checksum): Task {
   const { startTsFallback, algorithm, rule } = ChecksumRequest.decode(data)
-  if (algorithm !== 0) throw unsupported(`the checksum algorithm ${algorithm}`)
+  if (algorithm !== crc64Xor) throw unsupported(`the checksum algorithm ${algorithm}`)
   // After a restore into a table with another ID, the checksum is that of the keys with their old prefix.
   const { oldPrefix = emptyBytes, newPrefix = emptyBytes } = rule ?? {}
   return {

@@ -14,18 +14,21 @@ import { TopNSink } from './top-n.ts'
 
 /** By `ExecType`, with the names that they have in TiKV's metrics. */
 const executorNames = ['table_scan', 'index_scan', 'selection', 'hash_aggr', 'top_n', 'limit', 'stream_aggr'] as const
+/** The `ExecType` that TiDB sends only if `tidb_opt_projection_push_down` is on. */
+const projectionType = 11
 /** An IN list of 100,000 values has about a million fields. */
 const maxFields = 2_500_000
 const zeroByte = Uint8Array.of(0)
 
 function nameOf({ tp }: Executor): (typeof executorNames)[number] {
+  if (tp === projectionType) throw unsupported('tidb_opt_projection_push_down')
   const name = executorNames[tp]
-  if (name === undefined) throw unsupported(tp === 11 ? 'tidb_opt_projection_push_down' : `the executor type ${tp}`)
+  if (name === undefined) throw unsupported(`the executor type ${tp}`)
   return name
 }
 
 /**
- * A request of type 103: a scan, any number of Selections, and possibly a Limit, a TopN or an aggregation. It follows
+ * A DAG request: a scan, any number of Selections, and possibly a Limit, a TopN or an aggregation. It follows
  * TiKV's `tidb_query_executors`, except that results are always datums, which TiDB accepts in place of chunks.
  */
 export class DagTask implements Task {

@@ -6,6 +6,9 @@ import { checksumTask } from './checksum.ts'
 import { DagTask } from './dag.ts'
 import type { Task } from './scan-loop.ts'
 
+/** The values of `Request.tp`, from TiDB's `kv/kv.go`. */
+const requestType = { dag: 103, analyze: 104, checksum: 105 } as const
+
 /** Decodes a request. @throws CoprocessorError, ProtoDecodeError */
 export function parseTask(request: Request, deps: { readonly random: Random; readonly checksum: Checksum }): Task {
   const newerFields = {
@@ -17,9 +20,9 @@ export function parseTask(request: Request, deps: { readonly random: Random; rea
   }
   for (const [name, value] of Object.entries(newerFields))
     if (value !== 0) throw unsupported(`the field ${name}, which is newer than TiDB 6.1`)
-  if (request.tp === 103) return new DagTask(request)
+  if (request.tp === requestType.dag) return new DagTask(request)
   if (request.pagingSize !== 0) throw unsupported(`paging in requests of type ${request.tp}`)
-  if (request.tp === 104) return analyzeTask(request, deps.random)
-  if (request.tp === 105) return checksumTask(request, deps.checksum)
+  if (request.tp === requestType.analyze) return analyzeTask(request, deps.random)
+  if (request.tp === requestType.checksum) return checksumTask(request, deps.checksum)
   throw unsupported(`requests of type ${request.tp}`)
 }

@@ -1,5 +1,6 @@
 import { inflateRawSync } from 'node:zlib'
 import { compareBytes } from '@stratakv/core'
+import { collationId } from '../codec/field-type.ts'
 import { unsupported } from '../errors.ts'
 import { collationTables } from '../gen/collation-tables.ts'
 
@@ -16,7 +17,6 @@ export interface Collation {
 
 const bytewise: Collation = { compare: compareBytes, key: (text) => text, likeClass: (codePoint) => codePoint }
 const binary: Collation = { ...bytewise, isBinary: true }
-export const binaryCollationId = 63
 
 function trimmedLength(text: Uint8Array): number {
   let { length } = text
@@ -142,19 +142,18 @@ function byWeightList({ starts, weights }: WeightTable): Collation['likeClass'] 
 
 const generalCi = weighted('utf8mb4_general_ci', byWeight)
 const unicodeCi = weighted('utf8mb4_unicode_ci', byWeightList)
-/** By MySQL's collation ID. */
 const collations: Readonly<Record<number, () => Collation>> = {
-  28: weighted('gbk_chinese_ci', byWeight),
-  33: generalCi,
-  45: generalCi,
-  46: () => padding,
-  47: () => padding,
-  [binaryCollationId]: () => binary,
-  65: () => padding,
-  83: () => padding,
-  87: weighted('gbk_bin', () => bytewise.likeClass),
-  192: unicodeCi,
-  224: unicodeCi,
+  [collationId.gbkChineseCi]: weighted('gbk_chinese_ci', byWeight),
+  [collationId.utf8GeneralCi]: generalCi,
+  [collationId.utf8mb4GeneralCi]: generalCi,
+  [collationId.utf8mb4Bin]: () => padding,
+  [collationId.latin1Bin]: () => padding,
+  [collationId.binary]: () => binary,
+  [collationId.asciiBin]: () => padding,
+  [collationId.utf8Bin]: () => padding,
+  [collationId.gbkBin]: weighted('gbk_bin', () => bytewise.likeClass),
+  [collationId.utf8UnicodeCi]: unicodeCi,
+  [collationId.utf8mb4UnicodeCi]: unicodeCi,
 }
 
 /**
@@ -162,7 +161,7 @@ const collations: Readonly<Record<number, () => Collation>> = {
  * their bytes, but text still consists of UTF-8 characters.
  */
 export function collationOf(id: number): Collation {
-  if (id >= 0) return id === binaryCollationId ? binary : bytewise
+  if (id >= 0) return id === collationId.binary ? binary : bytewise
   const collation = collations[-id]
   if (collation === undefined) throw unsupported(`the collation with the ID ${-id}`)
   return collation()

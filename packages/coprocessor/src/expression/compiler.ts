@@ -5,26 +5,24 @@ import { mysqlType } from '../codec/field-type.ts'
 import type { Row } from '../codec/row.ts'
 import { malformed, required, unsupported } from '../errors.ts'
 import type { Evaluation } from './evaluation.ts'
+import { exprType } from './expr-type.ts'
 import { checkArity, logicalAnd, logicalOr, scalarFunctions } from './functions.ts'
 import { columnOperand, constantOperand, type Operand } from './operand.ts'
 
-/** Values of `ExprType`. */
-const columnReference = 201
-const scalarFunction = 10_000
 /** The datum flag of each kind of constant. */
 const constantFlags: Readonly<Record<number, number>> = {
-  0: flag.null,
-  1: flag.int,
-  2: flag.uint,
-  3: flag.float,
-  4: flag.float,
-  5: flag.bytes,
-  6: flag.bytes,
-  101: flag.bytes,
-  102: flag.decimal,
-  103: flag.duration,
-  104: flag.uint,
-  107: flag.uint,
+  [exprType.null]: flag.null,
+  [exprType.int64]: flag.int,
+  [exprType.uint64]: flag.uint,
+  [exprType.float32]: flag.float,
+  [exprType.float64]: flag.float,
+  [exprType.string]: flag.bytes,
+  [exprType.bytes]: flag.bytes,
+  [exprType.mysqlBit]: flag.bytes,
+  [exprType.mysqlDecimal]: flag.decimal,
+  [exprType.mysqlDuration]: flag.duration,
+  [exprType.mysqlEnum]: flag.uint,
+  [exprType.mysqlTime]: flag.uint,
 }
 /** As TiKV's `end-point-recursion-limit`. A chain of ANDs or ORs counts as one level. */
 const maxDepth = 1000
@@ -46,8 +44,8 @@ export class Compiler {
   compile(expr: Expr, depth = 0): Operand {
     if (depth > maxDepth) throw unsupported(`expressions that are nested more than ${maxDepth} levels deep`)
     const field = required(expr.fieldType, 'the type of an expression')
-    if (expr.tp === scalarFunction) return this.#call(expr, field, depth)
-    if (expr.tp !== columnReference) return constantOperand(field, constantCell(expr, field), this.evaluation)
+    if (expr.tp === exprType.scalarFunc) return this.#call(expr, field, depth)
+    if (expr.tp !== exprType.columnRef) return constantOperand(field, constantCell(expr, field), this.evaluation)
     return columnOperand(field, this.column(Number(new Cell().set(flag.int, expr.val).int())), this.evaluation)
   }
 
@@ -84,7 +82,7 @@ export class Compiler {
     const args: Expr[] = []
     for (const pending = [expr]; pending.length > 0; ) {
       const next = pending.pop()!
-      if (next.tp !== scalarFunction || next.sig !== expr.sig) args.push(next)
+      if (next.tp !== exprType.scalarFunc || next.sig !== expr.sig) args.push(next)
       else for (const child of this.children(next).reverse()) pending.push(child)
     }
     return args

@@ -1,6 +1,6 @@
 import type { DAGRequest, SqlError } from '@stratakv/proto/tipb'
 import { TimeZone } from '../codec/time.ts'
-import { malformed, StatementError } from '../errors.ts'
+import { malformed, mysqlError, StatementError } from '../errors.ts'
 
 /** Bits of `DAGRequest.flags`, which follow from the kind of statement and the SQL mode. */
 const statementFlags = { ignoreTruncation: 1, truncationAsWarning: 2, divisionByZeroAsWarning: 256 } as const
@@ -27,12 +27,12 @@ export class Evaluation {
   truncated(text: string): void {
     if (this.#flags & statementFlags.ignoreTruncation) return
     const message = `Truncated incorrect DOUBLE value: '${text.slice(0, 128)}'`
-    this.#report(statementFlags.truncationAsWarning, 1292, message)
+    this.#report(statementFlags.truncationAsWarning, mysqlError.truncatedWrongValue, message)
   }
 
   /** @throws StatementError in a strict statement */
   dividedByZero(): void {
-    this.#report(statementFlags.divisionByZeroAsWarning, 1365, 'Division by 0')
+    this.#report(statementFlags.divisionByZeroAsWarning, mysqlError.divisionByZero, 'Division by 0')
   }
 
   #report(warningFlag: number, code: number, msg: string): void {

@@ -1,6 +1,7 @@
 import type { FieldType } from '@stratakv/proto/tipb'
 import type { ValueType } from '../codec/field-type.ts'
-import { malformed, StatementError } from '../errors.ts'
+import { malformed, mysqlError, StatementError } from '../errors.ts'
+import { pushdownSignatures } from '../pushdown-signatures.ts'
 import { collationOf } from './collation.ts'
 import type { Evaluation } from './evaluation.ts'
 import { LikePattern } from './like.ts'
@@ -21,11 +22,13 @@ export interface ScalarFunction {
   compile(call: Call): Getter<number>
 }
 
+type FunctionName = keyof typeof pushdownSignatures
+
 /** A family of signatures has one number for each of these types, in this order. */
 const comparedTypes = ['int', 'real', 'decimal', 'string', 'time', 'duration', 'json'] as const
 
-function family(first: number, define: (type: ValueType) => ScalarFunction): [number, ScalarFunction][] {
-  return comparedTypes.map((type, index) => [first + index, define(type)])
+function family(name: FunctionName, define: (type: ValueType) => ScalarFunction): [number, ScalarFunction][] {
+  return comparedTypes.map((type, index) => [pushdownSignatures[name][index]!, define(type)])
 }
 
 /** @param isNullSafe true for `<=>` */
@@ -161,58 +164,62 @@ const divideReals: ScalarFunction = {
         return null
       }
       if (Number.isFinite(dividend / divisor)) return dividend / divisor
-      throw new StatementError(1690, `DOUBLE value is out of range in '(${dividend} / ${divisor})'`)
+      throw new StatementError(
+        mysqlError.dataOutOfRange,
+        `DOUBLE value is out of range in '(${dividend} / ${divisor})'`,
+      )
     }
   },
 }
 
-export const logicalAnd = 3101
-export const logicalOr = 3102
+export const [logicalAnd] = pushdownSignatures.and
+export const [logicalOr] = pushdownSignatures.or
+const [divideReal] = pushdownSignatures.div
 
-const each = (signatures: number[], definition: ScalarFunction) =>
-  signatures.map((signature): [number, ScalarFunction] => [signature, definition])
+const each = (name: FunctionName, definition: ScalarFunction) =>
+  pushdownSignatures[name].map((signature): [number, ScalarFunction] => [signature, definition])
 
 /** The implemented functions, by their `ScalarFuncSig` number. The pushdown blacklist is derived from this table. */
 export const scalarFunctions: ReadonlyMap<number, ScalarFunction> = new Map([
   ...family(
-    100,
+    'lt',
     comparison((order) => order < 0),
   ),
   ...family(
-    110,
+    'le',
     comparison((order) => order <= 0),
   ),
   ...family(
-    120,
+    'gt',
     comparison((order) => order > 0),
   ),
   ...family(
-    130,
+    'ge',
     comparison((order) => order >= 0),
   ),
   ...family(
-    140,
+    'eq',
     comparison((order) => order === 0),
   ),
   ...family(
-    150,
+    'ne',
     comparison((order) => order !== 0),
   ),
   ...family(
-    160,
+    'nulleq',
     comparison((order) => order === 0, true),
   ),
-  ...family(4001, inList),
+  ...family('in', inList),
   [logicalAnd, connective(false)],
   [logicalOr, connective(true)],
-  // NOT, IS TRUE, IS FALSE, and the variant of IS TRUE that TiDB wraps around the arguments of AND, OR and NOT.
-  ...each([3104, 3105, 3106], truthTable(0, 1, null)),
-  ...each([3122, 3123, 3124], truthTable(1, 0, 0)),
-  ...each([3125, 3126, 3127], truthTable(0, 1, 0)),
-  ...each([3142, 3143, 3144], truthTable(1, 0, null)),
-  ...each([3111, 3112, 3113, 3114, 3115, 3116], isNull),
-  [4310, like],
-  [211, divideReals],
+  ...each('not', truthTable(0, 1, null)),
+  ...each('istrue', truthTable(1, 0, 0)),
+  ...each('isfalse', truthTable(0, 1, 0)),
+  // TiDB wraps this variant of IS TRUE around the arguments of AND, OR and NOT.
+  ...each('istrue_with_null', truthTable(1, 0, null)),
+  ...each('isnull', isNull),
+  ...each('like', like),
+  [divideReal, divideReals],
 ])
 
 export function checkArity(arity: number | undefined, count: number): void {

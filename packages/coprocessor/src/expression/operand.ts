@@ -3,11 +3,11 @@ import type { FieldType } from '@stratakv/proto/tipb'
 import { type Cell, flag, type Int, toInt } from '../codec/datum.ts'
 import type { DatumWriter } from '../codec/datum-writer.ts'
 import { compareDecimals, type Decimal } from '../codec/decimal.ts'
-import { isUnsigned, mysqlType, type ValueType, valueTypeOf } from '../codec/field-type.ts'
+import { collationId, isUnsigned, mysqlType, type ValueType, valueTypeOf } from '../codec/field-type.ts'
 import { compareJson, decodeJson } from '../codec/json.ts'
 import { durationToReal, timeToReal } from '../codec/time.ts'
 import { malformed, unsupported } from '../errors.ts'
-import { binaryCollationId, collationOf } from './collation.ts'
+import { collationOf } from './collation.ts'
 import type { Evaluation } from './evaluation.ts'
 
 /** A time is packed and in the session's zone, a duration is in nanoseconds, and an ENUM is its index. */
@@ -131,7 +131,7 @@ export function realGetter(operand: Operand, evaluation: Evaluation): Getter<num
     case 'decimal':
       return mapValue(getterAs(operand, 'decimal'), ({ unscaled, scale }) => Number(`${unscaled}e-${scale}`))
     case 'string': {
-      const notSpace = Math.abs(operand.field.collate) === binaryCollationId ? notSpaceInBinary : notSpaceInText
+      const notSpace = Math.abs(operand.field.collate) === collationId.binary ? notSpaceInBinary : notSpaceInText
       return mapValue(getterAs(operand, 'string'), (bytes) => parseReal(bytes, notSpace, evaluation))
     }
     case 'time':
