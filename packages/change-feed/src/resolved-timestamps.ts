@@ -20,6 +20,18 @@ import { dataLockStartTs, LockTracker } from './lock-tracker.ts'
 import type { LeaderView, RegionLeaders } from './region-leaders.ts'
 import { SafeTimestamps } from './safe-timestamps.ts'
 
+// No change may commit at or below a resolved timestamp once it is published. The steps of `advance` rule out each kind
+// of write in turn, and their order matters:
+//
+// 1. Fetch a timestamp from PD. A two-phase commit that finishes its prewrites later gets a higher commit timestamp.
+// 2. Raise `max_ts` to it, so that later async and one-phase commits do too. Without yielding, lower the result to the
+//    timestamps of the writes in flight, which are not in the engine yet.
+// 3. Wait until all acknowledged writes are applied, so that the `LockTracker` has their locks.
+// 4. Confirm leadership, at an unchanged term and epoch version. Another leader could have locks that this store lacks.
+// 5. Lower the result to the oldest start timestamp of the put and delete locks, whose transactions commit above it.
+//
+// The result is published with the applied index, which a follower must reach before it relies on the timestamp.
+
 export interface ResolvedTimestampsDeps {
   readonly clock: Clock
   readonly placementDriver: Pick<PlacementDriver, 'timestamps'>
@@ -75,11 +87,6 @@ const locksPerYield = 1024
 /**
  * Tracks the resolved timestamp of each region that this store leads. No further change will commit at or below a
  * resolved timestamp, so the data up to that timestamp is final (TiKV components/resolved_ts).
- *
- * `advance` fetches a new timestamp from PD. It then confirms that this store still leads the region, and that every
- * acknowledged write is in the engine. A transaction that has not locked its keys by then will get a commit timestamp
- * above the new timestamp. A transaction that already holds locks will commit above its start timestamp. So the
- * resolved timestamp is the minimum of the new timestamp and the start timestamps of the put and delete locks.
  *
  * A resolved timestamp applies to a specific key range, so it is monotonic only within one term and epoch version of a
  * region. For example, a merge can add locks with older start timestamps to the region.

@@ -20,6 +20,22 @@ import { decodeLock } from './lock-record.ts'
 import { loadValue, type ValueLocator } from './value.ts'
 import { stepsBeforeSeek } from './version-cursor.ts'
 
+// A scan returns each key whose newest put or delete at or below `readTs` is a put, and reports the locks that could
+// change that result. It reads one window of keys at a time:
+//
+// 1. Skip the known deleted ranges at the current position, and open the write cursor up to the next one.
+// 2. Find the visible versions of the next keys. The window ends after the last key that was examined, or, if the
+//    cursor is exhausted, at the cursor's bound.
+// 3. Open a lock cursor on exactly that window. Report the runs of deleted keys before its first lock to the source.
+// 4. Merge the versions and the locks in key order (`step`). A key can have a lock without a version.
+//
+// Invariants:
+// - The windows and the skipped ranges cover the scan's range without gaps or overlaps, so no lock is missed.
+// - `[lowerBound, upperBound)` is what no window has covered yet. An ascending scan raises the lower bound, and a
+//   descending scan lowers the upper bound.
+// - A write conflict from step 2 is thrown only when step 4 reaches its key. Reading ahead must not fail a caller that
+//   stops before that key.
+
 export interface ScanOptions extends ReadView {
   /** Encoded key, inclusive; empty or omitted is unbounded. */
   readonly lowerBound?: Uint8Array
@@ -261,6 +277,7 @@ export abstract class Scanner {
     this.state = isLast ? 'last-window' : 'new'
   }
 
+  /** Steps 1 to 3 of the overview: fills `versions`, moves the bounds past the window, and positions `lockCursor`. */
   private *readWindow(maxEntries: number): Steps<void> {
     const { order, readTs, isolation, expectedCount } = this.options
     const isAscending = order === 'ascending'
@@ -302,6 +319,7 @@ export abstract class Scanner {
     this.versions = versions.reverse()
     const window = { lowerBound: this.lowerBound, upperBound: this.upperBound, expectedCount: 1 }
     if (this.state !== 'open') return
+    // `key` is the last key of the window. Without one, the cursor has reached a deleted range or the end of the scan.
     const deleted = key === undefined ? this.nextDeletedRange : undefined
     this.followsDeletedRange = runs.end(isAscending ? deleted?.start : deleted?.end)
     if (deleted !== undefined) {

@@ -1,6 +1,17 @@
 import type { Instant, Timestamp, WaitForEdge } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 
+// Deadlock detection (TiKV src/server/lock_manager/deadlock.rs). Transactions are vertices, and an edge leads from a
+// waiter to the holder of a lock. The unexpired edges never form a cycle, so any new cycle must contain the new edge:
+//
+// 1. If the waiter already has an unexpired edge to this holder, there can be no new cycle. Go to step 3.
+// 2. Search depth-first from the holder for the waiter. A path is a deadlock, and the new waiter is its victim. Its
+//    edge is not stored, which keeps the graph acyclic.
+// 3. Store the edge until its wait ends. It also expires, because the message that removes it can be lost.
+//
+// The graph only approximates the cluster's waits. A missing edge leaves a deadlock to the wait timeout, and a stale
+// one can abort a transaction needlessly. Neither affects isolation.
+
 /** A cycle of waiting transactions. */
 export interface Deadlock {
   /** Hash of a key that the requesting transaction has locked and that its predecessor in the cycle is waiting for. */

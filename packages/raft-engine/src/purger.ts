@@ -11,6 +11,22 @@ import { type PurgeCandidate, planPurge, purgeWatermarks, rewriteMaxEntriesPerRe
 import type { RecycledFiles } from './recycled-files.ts'
 import type { Rewriter } from './rewriter.ts'
 
+// All regions share the files, and a queue can drop only its oldest files, so one quiet region could retain the whole
+// log. A purge of the append queue moves such data out of the way, while writes continue:
+//
+// 1. Copy the pending tombstones to the rewrite queue.
+// 2. Choose among the regions with data in old files (`planPurge`). Those with few entries are rewritten. Those with
+//    many may be asked to compact their logs instead.
+// 3. Copy the chosen regions' live data to the rewrite queue, and sync it.
+// 4. Determine the oldest file that is still needed, and then write the tombstones of log compactions.
+// 5. Sync the append queue, and remove or recycle the files before that one.
+//
+// A crash at any point is safe, because a file is dropped only after everything that replaces it is durable: the copies
+// of its live data (3), the writes that superseded the rest (5), and its deletions (1 and 4). Without those tombstones,
+// recovery would bring back older copies from the rewrite queue.
+//
+// The rewrite queue is purged by copying its live data to its own end, once enough of it is garbage.
+
 export interface PurgerDeps {
   readonly clock: Clock
   readonly files: FileTable

@@ -7,6 +7,18 @@ import type { FileTable, LogFile } from './log-file.ts'
 import type { SanitizedOptions } from './options.ts'
 import type { LogReplayer } from './replay.ts'
 
+// The memtables are never saved. Opening a log rebuilds them from the files:
+//
+// 1. Scan the batches of each file. Their footers describe the items, so the entries need not be decoded.
+// 2. Replay the batches in order (`LogReplayer`), each queue into its own memtables, the rewrite queue first. Deletions
+//    and overwrites in the append queue also apply to the rewritten data. An incomplete atomic group is ignored.
+// 3. At a file's first invalid batch, truncate the file if the recovery mode allows it, and otherwise fail.
+// 4. Sync the last file of each queue, so that a power failure cannot take back what has been recovered.
+// 5. Merge the two sets of memtables. The append queue wins, because the rewrite queue has only copies of older data.
+//
+// A file is synced before its successor is created, so a crash can tear only the last file of a queue. Only there are
+// the checksums of the entries verified too, and only there does `tolerate-tail-corruption` accept damage.
+
 export interface RecoveryDeps {
   readonly fileSystem: FileSystem
   readonly checksum: Checksum

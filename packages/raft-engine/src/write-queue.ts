@@ -11,6 +11,20 @@ import { PipelinePolicy } from './pipeline-policy.ts'
 import type { Poison } from './poison.ts'
 import { type Write, WriteGroup } from './write-group.ts'
 
+// The write pipeline. One group is in steps 2 and 3 while the next is in step 1:
+//
+// 1. Assemble: validate each waiting write against the log range that its region will have after all earlier writes,
+//    including those in flight, and encode it.
+// 2. Write: rotate the file if it is full, append the group, and sync if any of its writes asks for that.
+// 3. Apply the group to the memtables, which makes it readable.
+// 4. Acknowledge its writes.
+//
+// Invariants:
+// - The file and the memtables receive writes in call order, so recovery rebuilds the state that readers saw.
+// - Files rotate only between groups, so all files but the active one are fully applied. Purging relies on that.
+// - If a group fails, the next one is assembled again, because its validation assumed success. The failed writes are
+//   retried one by one, so that a bad write does not fail the others, unless the engine is poisoned.
+
 /** Maximum size of a write group; the last write added may exceed it. Bounds the queueing delay of later writes. */
 const maxGroupBytes = MiB(4)
 

@@ -37,6 +37,22 @@ import { type DeletionPeriod, RangeDeletionFence } from './range-deletion-fence.
 import { type SchedulerMetrics, type SchedulerStage, schedulerMetrics } from './scheduler-metrics.ts'
 import type { WriteWaitTimes } from './slow-writes.ts'
 
+// A write command reads, decides and writes, and must appear to do so atomically. Its steps are:
+//
+// 1. Admission: reject the command if the scheduler is overloaded.
+// 2. Acquire the latches of its keys. All commands take them in the same order, so they cannot deadlock.
+// 3. Take a snapshot, and let the command compute its changes from it.
+// 4. Charge the changes to flow control, which may delay or reject them.
+// 5. Write them to the Kv, on condition that the region still has the term and epoch of the snapshot.
+// 6. Respond, and release the memory locks and then the latches. A command with more work starts another round instead.
+//
+// Invariants:
+// - The latches are held from before the snapshot until the Kv has completed the write, even if the caller has had an
+//   early response or a timeout. So the next command on a key sees this one's changes.
+// - Latches exclude only the commands of this store. The condition of step 5 excludes those of another leader.
+// - A round that fails before step 5 has written nothing. From then on, only a RegionError proves that, and any other
+//   failure is reported as an unknown outcome.
+
 /**
  * Tolerance for size estimates: a command is rejected up front only if its estimate exceeds the Raft entry size limit
  * by more than this.

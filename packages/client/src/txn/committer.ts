@@ -17,6 +17,19 @@ import { type FastCommitOptions, Prewriter } from './prewriter.ts'
 import type { TxnEnv } from './txn-env.ts'
 import { UndeterminedTracker } from './undetermined-tracker.ts'
 
+// The client coordinates a commit, but has no durable state: the records on the keys alone determine the outcome.
+//
+// 1. Prewrite all keys, in batches by region. Each lock names the primary key, whose TTL a heartbeat extends.
+// 2. Fetch a commit timestamp from PD.
+// 3. Commit the primary. If a reader has pushed its `min_commit_ts` past the timestamp, go back to step 2.
+// 4. Commit the remaining keys in the background. If that fails, whoever meets their locks completes it.
+//
+// The commit point is step 3. With async commit it is the last prewrite, and steps 2 and 3 are skipped. With one-phase
+// commit it is the only prewrite, and nothing follows. A store can make either fall back to all four steps.
+//
+// The keys are rolled back only if the commit point has certainly not been reached. If a request that may have reached
+// it gets no response, the caller gets an UndeterminedCommitError, and the locks are left to the `LockResolver`.
+
 export interface CommitOptions {
   /** Attempts async commit, which returns after one round of requests. Stores may fall back to 2PC. Default: true. */
   readonly asyncCommit?: boolean
@@ -29,11 +42,7 @@ export interface CommitOptions {
 
 const maxRequestsInFlight = 16
 
-/**
- * Percolator-style two-phase commit of one transaction. First, all keys are prewritten. Then the primary key is
- * committed, which commits the transaction. Finally, the secondary keys are committed in the background. A crash at any
- * point is safe, because clients that encounter a lock check the primary for the transaction's status.
- */
+/** Commits one transaction with Percolator's two-phase commit, or with its async or one-phase variant. */
 export class Committer {
   readonly #env: TxnEnv
   readonly #txn: CommittingTxn

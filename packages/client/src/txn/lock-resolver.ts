@@ -20,6 +20,21 @@ import { inParallel } from './parallel.ts'
 import { type AsyncCommitStatus, SecondaryLocks } from './secondary-locks.ts'
 import { type FinalTxnStatus, groupByTransaction, parsePrimaryStatus, type TxnStatus, ttlLeftMs } from './txn-status.ts'
 
+// A client that meets a lock finishes the work of its owner, who may have crashed. It sends CheckTxnStatus to the
+// primary key that the lock names, and finds one of these:
+//
+// - A commit or rollback record. The lock is committed or rolled back likewise.
+// - A live lock. A writer waits. A reader waits too, unless it could push the lock's `min_commit_ts` past its own
+//   timestamp, in which case it ignores the transaction.
+// - An expired lock. The same request rolls it back, so the owner can no longer commit.
+// - An expired async-commit lock. The transaction may be committed already, so its other keys decide: see
+//   `SecondaryLocks`.
+// - Nothing. The primary's prewrite may still be in flight. Once the lock that was met has expired, a second request
+//   writes a rollback record, on which that prewrite will fail.
+//
+// A prewrite lock is resolved only after the stores have made the outcome irreversible. So the owner and any number of
+// resolvers agree, and a TTL affects only who wins. A pessimistic lock has no data, and is only ever removed.
+
 export interface LockResolverDeps {
   readonly regions: RegionRequests
   readonly placementDriver: PlacementDriver

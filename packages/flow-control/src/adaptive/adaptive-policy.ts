@@ -6,6 +6,20 @@ import { CompactionEstimator } from './compaction-estimator.ts'
 import { FlushEstimator } from './flush-estimator.ts'
 import { minSlowdownRatio, replicatedTuning, standaloneTuning, type Tuning, tricklingRatio } from './tuning.ts'
 
+// A feedback loop: `FlowController` samples the engine ten times per second, and enforces the rate that `observe`
+// returns.
+//
+// 1. Update the estimates of client demand, and of each LSM tree's compaction and flush throughput.
+// 2. Decide whether to throttle. Throttling starts when a backlog reaches `throttleStartFiles` or memtables queue up.
+//    It ends when clients are idle, or when the backlogs are small and clients are satisfied with the limit. The gap
+//    between these conditions keeps it from flapping.
+// 3. Compute two limits for each tree: its compaction throughput, scaled by the room in L0, and its flush throughput,
+//    scaled by the room for memtables. Until compaction has been measured, the earlier write rate stands in for it.
+// 4. Return the lowest of these limits, which is at least `minBytesPerSecond`.
+//
+// Compaction can process only what clients were allowed to write, so a limit that is too low would confirm itself. The
+// compaction limit therefore keeps growing while the backlog is small.
+
 export interface AdaptiveThresholds {
   /** Throttling starts at this compaction backlog, measured in L0 files. Pending work at deeper levels is included. */
   readonly throttleStartFiles: number

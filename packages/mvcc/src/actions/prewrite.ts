@@ -17,6 +17,23 @@ import type { MvccTxn } from '../mvcc-txn.ts'
 import type { MvccReader } from '../reader.ts'
 import type { VersionedWrite } from '../write-record.ts'
 
+// Prewrite is the first phase of a Percolator commit (TiKV src/storage/txn/actions/prewrite.rs). For one key, whose
+// latch the caller holds:
+//
+// 1. Check the lock. That of another transaction is a conflict. The transaction's own prewrite lock means a duplicate
+//    request, which changes nothing. Its own pessimistic lock will be replaced.
+// 2. Check the write records. An optimistic transaction conflicts with any record after `startTs`, and with its own
+//    rollback. A pessimistic lock has already ruled out conflicts. If it was lost, the key must have no record since
+//    `startTs`.
+// 3. Check whether the key exists, for an insert or an assertion.
+// 4. Write the lock. A short value goes into the lock, and a long one into the `default` column family at `startTs`.
+//
+// `commitKey` later replaces the lock with a write record at the commit timestamp, which makes the value visible.
+//
+// A transaction must not commit at or below the timestamp of a read that has missed its lock. Two-phase commit ensures
+// that by fetching the commit timestamp after all locks are written. Async and one-phase commit calculate it in step 4,
+// above `maxTs`, the highest read timestamp so far. A memory lock stops later readers until the write is applied.
+
 /** `insert` is a put of a key that must not exist; `check-not-exists` makes the same check without writing. */
 export type MutationKind = 'put' | 'delete' | 'lock' | 'insert' | 'check-not-exists'
 

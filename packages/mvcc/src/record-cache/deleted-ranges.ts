@@ -3,6 +3,16 @@ import { assert, checksInvariants } from '@stratakv/core/internal'
 import { timestampBytes, versionsEnd } from '../key.ts'
 import { RecentChanges } from './recent-changes.ts'
 
+// Deleted keys stay in the engine until GC, so each scan from the head of a queue would step over them again. Instead:
+//
+// 1. A scan adds a range in which it found no lock, no value at its timestamp, and no later version.
+// 2. Keys that were written since the scan's snapshot are cut out of the range. If they are no longer known, the range
+//    is discarded.
+// 3. Each later put cuts its key out too, before any snapshot can see it.
+// 4. Another scan skips the range if neither its timestamp nor its snapshot is older than those of the range.
+//
+// Forgetting a range is always safe. A range that covers a live key silently hides it, hence the assertions.
+
 const maxRangeCount = 512
 /** Approximate memory per range, excluding its bounds. */
 const rangeOverheadBytes = 320
@@ -102,9 +112,11 @@ export class DeletedRanges {
 
   /** Puts `added` in the place of whatever covers `[start, end)`. */
   #replace(start: Uint8Array, end: Uint8Array, added: DeletedRange[]): void {
-    const [from, to] = [this.#firstEndingAfter(start), this.#countStartingBefore(end)]
+    const from = this.#firstEndingAfter(start)
+    const to = this.#countStartingBefore(end)
     if (from < to) {
-      const [first, last] = [this.#ranges[from]!, this.#ranges[to - 1]!]
+      const first = this.#ranges[from]!
+      const last = this.#ranges[to - 1]!
       if (compareBytes(first.start, start) < 0) added.unshift({ ...first, end: new Uint8Array(start) })
       if (compareBytes(last.end, end) > 0) added.push({ ...last, start: new Uint8Array(end) })
     }
@@ -168,7 +180,8 @@ export class DeletedRanges {
 
   /** The number of ranges at the front for which `isBefore` holds. */
   #partition(isBefore: (range: DeletedRange) => boolean): number {
-    let [low, high] = [0, this.#ranges.length]
+    let low = 0
+    let high = this.#ranges.length
     while (low < high) {
       const middle = (low + high) >>> 1
       if (isBefore(this.#ranges[middle]!)) low = middle + 1

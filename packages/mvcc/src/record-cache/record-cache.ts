@@ -23,6 +23,17 @@ import { RecordTable } from './record-table.ts'
 import { SortedKeyIndex } from './sorted-key-index.ts'
 import { WriteSequencer } from './write-sequencer.ts'
 
+// The cache holds only the newest record of a key, yet serves snapshots of any age:
+//
+// 1. A write takes the next sequence number. Before it goes to the engine, it updates or drops the entries of its keys,
+//    and stamps their hash slots with that number, whether or not the keys are cached.
+// 2. A snapshot notes the number up to which all writes have completed.
+// 3. A read uses an entry only if the slot's stamp is at most the snapshot's number. Otherwise it reads the engine.
+// 4. A read from the engine fills the cache only if the same condition holds when its result arrives.
+//
+// So a snapshot sees no later write, and a slow read cannot replace a newer record. A hash collision only causes a
+// miss. A range deletion invalidates its column family, and a failed write invalidates everything.
+
 export interface RecordCacheDeps {
   /** The underlying engine. Once it is wrapped, all writes must go through the cache. Closing the cache closes it. */
   readonly engine: KvEngine
@@ -56,9 +67,6 @@ const maxRawIndexBytes = MiB(8)
  * {@link IterateOptions.prefixSeekSuffixBytes}, and cursors over the newest versions of raw keys with
  * {@link IterateOptions.newestOnlySuffixBytes}. Snapshots also remember ranges of deleted keys for scans. All other calls go
  * directly to the engine.
- *
- * The cache preserves snapshot consistency. Writes have sequence numbers, and the cache tracks the last write that
- * changed each key. A snapshot may use a cached entry only if that write had completed when the snapshot was taken.
  */
 export function openRecordCache(deps: RecordCacheDeps, options: RecordCacheOptions): RecordCache {
   return new CachedEngine(deps, options)

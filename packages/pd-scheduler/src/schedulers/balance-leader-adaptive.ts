@@ -13,6 +13,19 @@ import { describeLeaderExclusions, withExclusions } from '../store-exclusions.ts
 import { canBeLeaderTarget } from '../store-filters.ts'
 import { type SlowStore, TransferWindow } from '../transfer-window.ts'
 
+// A store's score is the count or size of its leaders, divided by its weight. Balancing evens out the scores:
+//
+// 1. Start when two stores differ by more than the tolerance. From then on, ignore the tolerance until they are even.
+// 2. Scan the cluster, and queue transfers from stores above the mean score to stores below it (`planLeaderTransfers`).
+// 3. On each run, take transfers from the queues while both of their stores have room in the `TransferWindow`. Check
+//    each against the current view, and drop it if it is no longer possible or useful.
+// 4. When the queues are empty, scan again. Back off while scans find no leader that can move.
+//
+// Invariants:
+// - Scores include the running and the just planned transfers, so concurrent transfers do not overshoot.
+// - After a transfer, the source's score is still at least the target's. So leaders do not move back and forth, and
+//   balancing ends.
+
 /**
  * Maximum number of transfers planned per cluster scan. It keeps a scan from blocking the event loop for more than a
  * few milliseconds.

@@ -27,6 +27,19 @@ import { regionAfterCommitMerge, regionAfterPrepareMerge, regionAfterRollbackMer
 import { type MergeSource, mergeSourceLostError } from './merge-source.ts'
 import { splitRegion } from './split-region.ts'
 
+// The state machine of a region. `applyEntry` maps a state and a committed entry to the next state, the engine
+// mutations, and an effect such as a split. `ApplyLoop` writes the mutations, and only then does `ApplyResultHandler`
+// act on the effect.
+//
+// Invariants:
+// - All replicas must reach the same state, so the result for the entry's own region depends on neither the replica's
+//   role nor the time.
+// - Checks at proposal time are not enough, because a split or merge may precede the entry in the log. The epoch and
+//   the key range are checked again here.
+// - An entry takes effect completely or not at all. A rejected entry still advances the applied index.
+// - A failure that only this store has, such as a lost merge source, is thrown. Turning it into a rejection would make
+//   the replicas diverge.
+
 /** One engine mutation. Its keys are as stored in the engine, so data keys include the prefix `z`. */
 export type EngineMutation =
   | KeyChange

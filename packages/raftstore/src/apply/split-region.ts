@@ -4,6 +4,18 @@ import type { SplitRequest } from '../command/region-command.ts'
 import { RaftstoreError } from '../raftstore-error.ts'
 import { areDistinctIds } from './ids.ts'
 
+// A split changes only metadata: the regions of a store share one engine, so no data moves.
+//
+// 1. The leader proposes the split keys, with region and peer IDs from PD.
+// 2. Each replica applies the entry. `splitRegion` computes the regions, and their records are written in one synced
+//    batch. The new epoch version rejects the writes that follow in the log with the old one.
+// 3. `ReplicaLifecycle.addSplitReplicas` starts the new replicas. Those on the store of the parent's leader campaign at
+//    once. The others wait for an election timeout, because that leader may still serve the keys under its lease.
+//
+// Stores apply the split at different times, so a message for a new region can create an uninitialized replica first.
+// The split then keeps that replica's term and vote. If the replica has already been destroyed, replaced or initialized
+// by a snapshot, the split leaves it alone: see `ReplicaLifecycle.reserveSplit`.
+
 export function splitError(region: Region, detail: string): RaftstoreError {
   return new RaftstoreError('RAFTSTORE_SPLIT', `region ${region.id}: ${detail}`)
 }

@@ -18,6 +18,19 @@ import { PendingReads } from './pending-reads.ts'
 import type { Proposer } from './proposer.ts'
 import type { ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 
+// Linearizable reads without a log entry (Ongaro's dissertation, section 6.4). A read needs proof that there was no
+// newer leader when it arrived, and then waits until the engine has reached an index:
+//
+// - A lease read takes the lease as proof, and waits for the last acknowledged write. While followers serve reads, it
+//   waits for the commit index, because they may have exposed entries that the leader has not acknowledged.
+// - ReadIndex takes a round of heartbeats as proof, and waits for the commit index. The reads of one poll round share a
+//   request. A read never joins a request that was sent before it arrived.
+//
+// The lease relies on followers not voting for an election timeout after they have heard from the leader. Therefore:
+// - It is counted from when a proposal or a ReadIndex request was made, not from when the quorum responded.
+// - It is revoked when a leader transfer sends `timeout-now`, because that election does not wait.
+// - It is not renewed while a split or merge is pending, after which another region may serve the keys.
+
 type ReadDeps = Pick<ReplicaDeps, 'clock' | 'random' | 'notifyReady' | 'onReadBlocked' | 'send' | 'readGuard'>
 
 /** The live replica state that reads depend on. */

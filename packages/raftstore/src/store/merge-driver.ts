@@ -6,6 +6,21 @@ import { buildPrepareMerge, entriesAfter, isSameRegion, type MergeLimits } from 
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
+// A merge is a two-phase commit between two Raft groups, the source and the target. They are adjacent and have their
+// replicas on the same stores, so no data moves.
+//
+// 1. The source's leader lets observers persist their state, such as in-memory locks. It then proposes PrepareMerge,
+//    with the target's epoch and `minIndex`, the first entry that a replica of the source may lack.
+// 2. Applying PrepareMerge freezes the source: it accepts only RollbackMerge, and no longer compacts its log.
+// 3. The store that leads the target proposes CommitMerge to it, with the source's entries from `minIndex` on.
+// 4. To apply CommitMerge, each store first applies the entries that its source replica is missing. It then extends the
+//    target and marks the source as a tombstone, in one batch.
+//
+// The target's log decides the outcome. CommitMerge takes effect only at the epoch from step 1, and changes that epoch,
+// so proposing it again is harmless. If another entry changes the epoch first, the merge can never commit, and only
+// then is the source rolled back. The driver has no state of its own: every store periodically derives the next step
+// from its replicas, so a merge survives restarts and leader changes.
+
 /** What this store knows about a merge target, from its replica or its tombstone. */
 export interface MergeTargetState {
   readonly epoch: RegionEpoch

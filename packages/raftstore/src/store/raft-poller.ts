@@ -10,6 +10,23 @@ import type { RaftStoreMetrics } from './raft-store-metrics.ts'
 import type { ReplicaLifecycle } from './replica-lifecycle.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
+// The Ready loop, with asynchronous log I/O (TiKV components/raftstore/src/store/async_io). A poll round is
+// synchronous: it starts disk writes, but does not wait for them.
+//
+// 1. Deliver the received messages and the due ticks to the replicas.
+// 2. Take a Ready from each dirty replica, and send its `messages` at once. A leader thus replicates entries while it
+//    is still writing them itself.
+// 3. Add its log changes to the `LogWriter`, and its committed entries to the `ApplyLoop`.
+// 4. Start one synced write for all regions. If the writer is busy, the changes join those of later rounds.
+// 5. When that write has finished, send each Ready's `persistedMessages`, and report the Ready to Raft as persisted.
+//
+// Invariants:
+// - A message that promises durability, such as a vote or the acknowledgment of an append, is sent only in step 5.
+// - The Readies of a replica reach step 5 in order. One without log changes also waits for those before it, because its
+//   messages may refer to their entries.
+// - A region has at most one write in flight, so a failed write cannot leave a gap in its log.
+// - A Ready with a snapshot overlaps with no other Ready of its replica, because it replaces the log and the data.
+
 export interface RaftPollerDeps {
   readonly replicas: ReplicaTable
   readonly inbox: Inbox
@@ -28,11 +45,7 @@ export interface RaftPollerDeps {
   readonly onRoundEnd: () => void
 }
 
-/**
- * The store's poll loop. Messages, commands and ticks mark replicas as dirty, and a poll round collects the Ready of
- * each dirty replica. It sends the messages that need not wait for persistence, submits all log changes to the log
- * engine in one write, and passes committed entries to the apply loop.
- */
+/** The store's poll loop. Messages, commands and ticks mark replicas as dirty, which schedules a poll round. */
 export class RaftPoller {
   readonly #deps: RaftPollerDeps
   readonly #dirty = new Set<Replica>()

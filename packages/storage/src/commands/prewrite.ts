@@ -29,6 +29,19 @@ import { lastOfEachKey } from './duplicate-keys.ts'
 import { checkReferencedKey, checkStoredKey } from './request-checks.ts'
 import { txnCommand } from './txn-command.ts'
 
+// A prewrite request runs `prewriteKey` for each mutation, and writes the changes of all keys or of none. It succeeds
+// in one of three ways:
+//
+// - Two-phase commit: the locks are written, and the client chooses the commit timestamp.
+// - Async commit: each lock also has a calculated `minCommitTs`, and the primary lock lists the secondary keys. Once
+//   all keys of the transaction have such a lock, it is committed at the highest `minCommitTs`.
+// - One-phase commit: the request has all keys, so commit records are written instead of locks.
+//
+// The last two need a `max_ts` that covers the reads of the region's earlier leaders, and fail until it is synced. They
+// fall back to two-phase commit if a timestamp exceeds `maxCommitTs`, or if an earlier attempt has left a lock that
+// rules them out. Keys before the fallback keep their async-commit locks. That is safe, because a single ordinary lock
+// makes a lock resolver treat the whole transaction as a two-phase commit.
+
 export interface Mutation {
   readonly kind: MutationKind
   /** Unencoded user key. */
