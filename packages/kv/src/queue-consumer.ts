@@ -205,14 +205,18 @@ export class Consumer<Payload> {
     const claims: Claim[] = []
     for (const { key, value: attempts } of due) {
       tx.delete(key)
+      const [, jobId] = key
+      if (attempts >= maxAttempts) {
+        tx.in(this.#tables.deadLetters).set([jobId], { attempts, error: timeoutMessage })
+        continue
+      }
       const claim: Claim = {
-        key: [tx.startedAtMs + visibilityTimeoutMs, key[1]],
+        key: [tx.startedAtMs + visibilityTimeoutMs, jobId],
         version: tx.version,
         attempt: attempts + 1,
       }
-      if (attempts < maxAttempts) claims.push(claim)
-      if (attempts < maxAttempts) tx.set(claim.key, claim.attempt)
-      else tx.in(this.#tables.deadLetters).set([key[1]], { attempts, error: timeoutMessage })
+      tx.set(claim.key, claim.attempt)
+      claims.push(claim)
     }
     const hasMore = due.length === limit
     return { claims, next: hasMore ? due.at(-1)!.key : end, hasMore }
