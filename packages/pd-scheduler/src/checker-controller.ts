@@ -1,6 +1,6 @@
-import type { Clock, Instant } from '@stratakv/core'
+import { type Clock, type Instant, InvalidArgumentError, type RegionId } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
-import type { ClusterView } from './cluster-view.ts'
+import { type ClusterView, clusterViewCheck } from './cluster-view.ts'
 import { checkMerge } from './merge-checker.ts'
 import type { OperatorPlan } from './operator-plan.ts'
 import { isJoint } from './operator-step.ts'
@@ -17,6 +17,7 @@ import { leaderCandidates } from './store-filters.ts'
  */
 const checkerNames: readonly CheckerName[] = ['joint-state', 'split', 'rule', 'replica', 'learner', 'merge']
 
+/** PD's name of a checker. */
 export type CheckerName = 'joint-state' | 'split' | 'rule' | 'replica' | 'learner' | 'merge'
 
 /** The operators that a checker proposes. */
@@ -56,21 +57,58 @@ export class CheckerController {
    * @param mayMerge pass false to skip the merge checker when no merge operator can be started
    */
   check(state: RegionState, view: ClusterView, mayMerge: boolean): CheckResult | undefined {
-    if (state.leader === undefined) return undefined
-    const isActive = (name: CheckerName) => !this.isPaused(name)
-    if (isJoint(state.region)) {
-      return isActive('joint-state') ? { checker: 'joint-state', plans: [leaveJointState(state, view)] } : undefined
-    }
-    if (isSchedulingDenied(state.region, view.labels)) return undefined
-    const split = isActive('split') ? splitAtBoundaries(state, view) : undefined
-    if (split !== undefined) return { checker: 'split', plans: [split] }
-    const rules = view.rules.forRegion(state.region)
-    const repairChecker = view.config.enablePlacementRules ? 'rule' : 'replica'
-    const repair = rules !== undefined && isActive(repairChecker) ? checkRules(state, rules, view) : undefined
-    if (repair !== undefined) return { checker: repairChecker, plans: [repair] }
-    const merge = mayMerge && isActive('merge') ? checkMerge(state, view) : undefined
-    return merge && { checker: 'merge', plans: [merge.source, merge.target] }
+    return runCheckers(state, view, (name) => (mayMerge || name !== 'merge') && !this.isPaused(name))
   }
+}
+
+/** The options of {@link checkRegion}. */
+export interface CheckRegionOptions {
+  /** Whether a small region may be merged into a neighbor. Leave it off for a while after a split. Default: false. */
+  readonly mayMerge?: boolean
+}
+
+const isCheckRegionOptions = is.options<CheckRegionOptions>({ mayMerge: is.boolean })
+
+/**
+ * Runs PD's checkers on one region, and returns its most urgent repair.
+ *
+ * In order of priority, they leave a joint configuration, split the region at the boundary of a placement rule, add,
+ * replace or remove a replica, and merge the region (pd v6.1.0, `server/schedule/checker`).
+ * @returns `undefined` if the region needs nothing, has a running operator, or cannot be repaired with the current stores
+ * @throws InvalidArgumentError, also if the region is not in the view
+ */
+export function checkRegion(
+  view: ClusterView,
+  regionId: RegionId,
+  options: CheckRegionOptions = {},
+): CheckResult | undefined {
+  checkArgument('view', view, clusterViewCheck)
+  checkArgument('regionId', regionId, is.integer(1))
+  checkArgument('options', options, isCheckRegionOptions)
+  const state = view.regions.byId(regionId)
+  if (state === undefined) throw new InvalidArgumentError('regionId', `must be a region of the view, got ${regionId}`)
+  if (view.hasOperator(regionId)) return undefined
+  return runCheckers(state, view, (name) => options.mayMerge || name !== 'merge')
+}
+
+function runCheckers(
+  state: RegionState,
+  view: ClusterView,
+  isActive: (name: CheckerName) => boolean,
+): CheckResult | undefined {
+  if (state.leader === undefined) return undefined
+  if (isJoint(state.region)) {
+    return isActive('joint-state') ? { checker: 'joint-state', plans: [leaveJointState(state, view)] } : undefined
+  }
+  if (isSchedulingDenied(state.region, view.labels)) return undefined
+  const split = isActive('split') ? splitAtBoundaries(state, view) : undefined
+  if (split !== undefined) return { checker: 'split', plans: [split] }
+  const rules = view.rules.forRegion(state.region)
+  const repairChecker = view.config.enablePlacementRules ? 'rule' : 'replica'
+  const repair = rules !== undefined && isActive(repairChecker) ? checkRules(state, rules, view) : undefined
+  if (repair !== undefined) return { checker: repairChecker, plans: [repair] }
+  const merge = isActive('merge') ? checkMerge(state, view) : undefined
+  return merge && { checker: 'merge', plans: [merge.source, merge.target] }
 }
 
 function findChecker(name: string): CheckerName {

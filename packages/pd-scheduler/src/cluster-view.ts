@@ -1,4 +1,5 @@
 import type { RegionId, StoreId, StoreLabel } from '@stratakv/core'
+import { is } from '@stratakv/core/internal'
 import type { FlowStats } from './flow/region-flows.ts'
 import type { PdConfig } from './pd-config.ts'
 import type { RegionLabels } from './placement/region-label.ts'
@@ -77,6 +78,8 @@ export interface ClusterView {
   /** True when the region was split within `split-merge-interval`. */
   isRecentlySplit(id: RegionId): boolean
 }
+
+export const clusterViewCheck = is.implementing('ClusterView', 'store', 'influence', 'hasOperator')
 
 export const noInfluence: StoreInfluence = {
   regionCount: 0,

@@ -1,7 +1,7 @@
 import { InvalidArgumentError, isPromise, type StoreId } from '@stratakv/core'
 import { type Check, checkArgument, is, isError } from '@stratakv/core/internal'
 import type { ClusterView } from './cluster-view.ts'
-import { type OperatorPlan, storesNeedingPeers } from './operator-plan.ts'
+import { checkPlacement, type OperatorPlan, placementPlanShape, storesNeedingPeers } from './operator-plan.ts'
 import { isSchedulingDenied } from './placement/region-label.ts'
 import type { ScheduleContext, ScheduleResult, Scheduler, SchedulerInstance, SchedulerType } from './scheduler.ts'
 import { checkKnownSettings } from './scheduler-settings.ts'
@@ -140,28 +140,17 @@ function requireSynchronous<T>(method: string, result: T): T {
   throw new InvalidArgumentError(method, 'must be synchronous, but returned a promise')
 }
 
-const isStoreIds = is.arrayOf(is.integer(1))
-const isPlan = is.object<Omit<OperatorPlan, 'finalStep'>>({
-  desc: is.nonEmptyString,
-  kind: is.string,
-  state: is.having({ region: is.having({ id: is.unsigned }) }),
-  voters: isStoreIds,
-  learners: is.optional(isStoreIds),
-  leader: is.optional(is.integer(1)),
-  leaderCandidateIds: isStoreIds,
-})
+const isPlan = is.object<Omit<OperatorPlan, 'finalStep'>>(placementPlanShape)
 
 /** @throws InvalidArgumentError */
 function checkPlan(plan: OperatorPlan, kind: Scheduler['kind'], view: ClusterView): void {
   checkArgument('plan', plan, isPlan)
-  const { state, voters, learners = [], leader } = plan
+  const { state } = plan
   const check = (condition: boolean, reason: string) => {
     if (!condition) throw new InvalidArgumentError('plan', `for region ${state.region.id} ${reason}`)
   }
   check(plan.kind === kind, `has the kind ${plan.kind}, but the scheduler has the kind ${kind}`)
   check(view.regions.byId(state.region.id) === state, 'has a region state that is not from the current view')
-  check(voters.length > 0, 'has no voters')
-  check(new Set([...voters, ...learners]).size === voters.length + learners.length, 'has two peers on one store')
-  check(leader === undefined || voters.includes(leader), `has its leader on store ${leader}, which has no voter`)
+  checkPlacement(plan)
   for (const id of storesNeedingPeers(plan)) check(view.store(id) !== undefined, `adds a peer on unknown store ${id}`)
 }

@@ -1,15 +1,21 @@
 /**
  * The scheduling logic of the Placement Driver (PD): a {@link ClusterView} goes in, and {@link OperatorPlan}s come out.
- * Implement {@link Scheduler} to add a scheduler of your own to `@stratakv/pd-server`.
+ *
+ * Describe any replicated system with {@link createClusterView}, balance it with {@link createScheduler}, and repair it
+ * with {@link checkRegion}. Implement {@link Scheduler} to add a scheduler of your own to a StrataKV cluster.
  *
  * @packageDocumentation
  */
+export { type BuiltInScheduler, type BuiltInSchedulerOptions, createScheduler } from './built-in-scheduler.ts'
+export { type CheckerName, type CheckRegionOptions, type CheckResult, checkRegion } from './checker-controller.ts'
+export type { ClusterDescription } from './cluster-description.ts'
 export type { ClusterView, StoreInfluence, StoreStateName, StoreView, StoreWeights } from './cluster-view.ts'
+export { InvalidSchedulerError } from './errors.ts'
 export type { Flow, FlowKind, FlowRole, FlowStats, HotRegion } from './flow/region-flows.ts'
 export { createTransferPlan, leaderTargets } from './leader-eviction.ts'
-export type { OperatorKind, OperatorPlan } from './operator-plan.ts'
+export { type OperatorKind, type OperatorPlan, type PlanStepsOptions, planSteps } from './operator-plan.ts'
 export type { OperatorStep, StepPeer } from './operator-step.ts'
-export { InvalidPdConfigError, type PdConfig, type PdOptionName } from './pd-config.ts'
+export { InvalidPdConfigError, type PdConfig, type PdOptionName, pdOptions } from './pd-config.ts'
 export type { PdOption } from './pd-option.ts'
 export {
   type LabelConstraint,
@@ -25,6 +31,6 @@ export type { RegionList } from './regions/region-list.ts'
 export type { RegionBuckets, RegionState } from './regions/region-state.ts'
 export type { RegionLookup, StoreLoad } from './regions/regions-info.ts'
 export { createMovePeerPlan, replicaTargets } from './replica-move.ts'
-export type { FinishedOperator, ScheduleContext, Scheduler } from './scheduler.ts'
+export type { FinishedOperator, ScheduleContext, Scheduler, SchedulerRun } from './scheduler.ts'
 export { SchedulingError } from './scheduling-error.ts'
-export { type ClusterDescription, createClusterView } from './static-cluster-view.ts'
+export { createClusterView } from './static-cluster-view.ts'

@@ -2,6 +2,9 @@ import type { StoreId } from '@stratakv/core'
 import { noInfluence, type StoreInfluence } from './cluster-view.ts'
 import type { Operator } from './operator.ts'
 
+/** What an operator has yet to do. */
+export type PendingChanges = Pick<Operator, 'state' | 'sizeMiB' | 'pendingPeerChanges' | 'finalLeaderStore'>
+
 type Influence = { -readonly [K in keyof StoreInfluence]: StoreInfluence[K] }
 
 /**
@@ -10,7 +13,7 @@ type Influence = { -readonly [K in keyof StoreInfluence]: StoreInfluence[K] }
  */
 export class OperatorInfluence {
   readonly #sums = new Map<StoreId, Influence>()
-  readonly #byOperator = new Map<Operator, ReadonlyMap<StoreId, StoreInfluence>>()
+  readonly #byOperator = new Map<PendingChanges, ReadonlyMap<StoreId, StoreInfluence>>()
 
   /** The sum for one store. The object is updated in place, so do not retain it. */
   forStore(id: StoreId): StoreInfluence {
@@ -18,7 +21,7 @@ export class OperatorInfluence {
   }
 
   /** Adds an operator, or updates its contribution after it has advanced. */
-  put(operator: Operator): void {
+  put(operator: PendingChanges): void {
     this.delete(operator)
     const contribution = influenceOf(operator)
     if (contribution.size === 0) return
@@ -26,7 +29,7 @@ export class OperatorInfluence {
     for (const [id, influence] of contribution) this.#add(id, influence, 1)
   }
 
-  delete(operator: Operator): void {
+  delete(operator: PendingChanges): void {
     const contribution = this.#byOperator.get(operator)
     if (contribution === undefined) return
     this.#byOperator.delete(operator)
@@ -52,7 +55,7 @@ function addTo(sum: Influence, influence: StoreInfluence, sign: 1 | -1): void {
   sum.incomingPeerCount += sign * influence.incomingPeerCount
 }
 
-function influenceOf(operator: Operator): ReadonlyMap<StoreId, StoreInfluence> {
+function influenceOf(operator: PendingChanges): ReadonlyMap<StoreId, StoreInfluence> {
   const contribution = new Map<StoreId, Influence>()
   const { sizeMiB } = operator
   const change = (id: StoreId, influence: Partial<StoreInfluence>) => {

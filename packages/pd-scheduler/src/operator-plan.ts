@@ -1,5 +1,5 @@
-import type { PeerId, Region, StoreId } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { InvalidArgumentError, type PeerId, type Region, type StoreId } from '@stratakv/core'
+import { assert, checkArgument, is } from '@stratakv/core/internal'
 import { isJoint, isVoter, type OperatorStep, peerOn, type StepPeer } from './operator-step.ts'
 import type { RegionState } from './regions/region-state.ts'
 
@@ -7,8 +7,8 @@ import type { RegionState } from './regions/region-state.ts'
 export type OperatorKind = 'admin' | 'merge' | 'range' | 'replica' | 'split' | 'hot-region' | 'region' | 'leader'
 
 /**
- * The target placement of a region. Checkers and schedulers create plans, and `buildSteps` turns them into operator
- * steps.
+ * The target placement of a region. Checkers and schedulers create plans, and {@link planSteps} turns them into
+ * operator steps.
  */
 export interface OperatorPlan {
   /** PD's operator description, e.g. `add-rule-peer`. */
@@ -28,6 +28,64 @@ export interface OperatorPlan {
   readonly leaderCandidateIds: readonly StoreId[]
   /** A final step that runs once the peers are in place. */
   readonly finalStep?: OperatorStep
+}
+
+const isStoreIds = is.arrayOf(is.integer(1))
+/** The properties of a plan without a final step. */
+export const placementPlanShape = {
+  desc: is.nonEmptyString,
+  kind: is.string,
+  state: is.having({ region: is.having({ id: is.unsigned }) }),
+  voters: isStoreIds,
+  learners: is.optional(isStoreIds),
+  leader: is.optional(is.integer(1)),
+  leaderCandidateIds: isStoreIds,
+}
+export const operatorPlanCheck = is.object<OperatorPlan>({ ...placementPlanShape, finalStep: is.optional(is.record) })
+
+/** @throws InvalidArgumentError if no region can have the plan's target placement */
+export function checkPlacement({ state, voters, learners = [], leader }: OperatorPlan): void {
+  const check = (condition: boolean, reason: string) => {
+    if (!condition) throw new InvalidArgumentError('plan', `for region ${state.region.id} ${reason}`)
+  }
+  check(voters.length > 0, 'has no voters')
+  check(new Set([...voters, ...learners]).size === voters.length + learners.length, 'has two peers on one store')
+  check(leader === undefined || voters.includes(leader), `has its leader on store ${leader}, which has no voter`)
+}
+
+/** The options of {@link planSteps}. */
+export interface PlanStepsOptions {
+  /** Returns the ID for a new peer on this store: a positive integer that no other peer of the region has. */
+  readonly allocatePeerId: (storeId: StoreId) => PeerId
+  /** Whether several voters can change in one step, through Raft's joint consensus. Default: false. */
+  readonly useJointConsensus?: boolean
+}
+
+const isPlanStepsOptions = is.object<PlanStepsOptions>({
+  allocatePeerId: is.function,
+  useJointConsensus: is.optional(is.boolean),
+})
+
+/**
+ * Turns a plan into membership changes and leader transfers, in a safe order.
+ *
+ * New voters join as learners, before old ones are removed (pd v6.1.0, `server/schedule/operator/builder.go`). Finish
+ * each step before the next. `add-learner` is finished when the learner has caught up.
+ * @throws InvalidArgumentError
+ */
+export function planSteps(plan: OperatorPlan, options: PlanStepsOptions): OperatorStep[] {
+  checkArgument('plan', plan, operatorPlanCheck)
+  checkArgument('options', options, isPlanStepsOptions)
+  checkPlacement(plan)
+  const usedIds = new Set(plan.state.region.peers.map(({ id }) => id))
+  const newIds = storesNeedingPeers(plan).map((storeId) => {
+    const id = options.allocatePeerId(storeId)
+    if (!Number.isSafeInteger(id) || id < 1 || usedIds.has(id))
+      throw new InvalidArgumentError('options.allocatePeerId', `must return an unused positive integer, got ${id}`)
+    usedIds.add(id)
+    return id
+  })
+  return buildSteps(plan, newIds, options.useJointConsensus ?? false)
 }
 
 /** Stores where the plan needs a new peer. Each new peer needs an id. */

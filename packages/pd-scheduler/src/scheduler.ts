@@ -7,6 +7,7 @@ export type SchedulerSettings = Readonly<Record<string, unknown>>
 
 /** The input to one run of a scheduler. */
 export interface ScheduleContext {
+  /** Monotonic time, in ms. */
   readonly now: Instant
   /** Number of additional operators that the schedule limit allows for the scheduler's operator kind. At least 1. */
   readonly freeSlots: number
@@ -24,9 +25,9 @@ export interface FinishedOperator {
 }
 
 /** The result of one run of a scheduler. */
-export interface ScheduleResult {
+export interface SchedulerRun {
   /**
-   * At most `freeSlots` plans, each for a different region. They are started in order, as far as the store limits
+   * At most `freeSlots` plans, each for a different region. PD starts them in order, as far as the store limits
    * allow.
    */
   readonly plans: readonly OperatorPlan[]
@@ -37,15 +38,16 @@ export interface ScheduleResult {
    * were planned.
    */
   readonly explanation?: string
+  /** Delay until the next run, in ms. 0 means at once, with a view in which `plans` are running. */
+  readonly nextRunMs: number
+}
+
+/** A run as PD sees it. PD starts the next one before `nextRunMs` has elapsed if an operator of its kind finishes. */
+export interface ScheduleResult extends SchedulerRun {
   /** Set if the run failed. `explanation` then describes the failure. */
   readonly hasFailed?: boolean
   /** Set if the scheduler has changed its own settings, which are then persisted. */
   readonly settings?: SchedulerSettings
-  /**
-   * Delay until the next run. With 0, the scheduler runs again immediately, and its view then includes the operator
-   * influence of `plans`. It runs before the delay has elapsed if an operator of its kind finishes.
-   */
-  readonly nextRunMs: number
   /**
    * If true, `nextRunMs` is a minimum interval from the start of this run: a finished operator does not trigger an
    * earlier run.

@@ -1,21 +1,17 @@
-import type { RegionHeartbeat } from '@stratakv/core'
-import { checkArgument, is, withDefaults } from '@stratakv/core/internal'
-import { type ClusterView, noInfluence, type StoreView } from './cluster-view.ts'
-import { RegionFlows } from './flow/region-flows.ts'
-import { hasOnlyKnownOptions, type PdConfig, resolvePdConfig } from './pd-config.ts'
-import { defaultRule } from './placement/placement-rule.ts'
+import { compareBytes, InvalidArgumentError, type RegionId, type StoreId } from '@stratakv/core'
+import { checkArgument, withDefaults } from '@stratakv/core/internal'
+import { type ClusterDescription, clusterDescriptionCheck } from './cluster-description.ts'
+import type { ClusterView, StoreView } from './cluster-view.ts'
+import { steadyFlows } from './flow/region-flows.ts'
+import { OperatorInfluence, type PendingChanges } from './operator-influence.ts'
+import { type OperatorPlan, storesNeedingPeers } from './operator-plan.ts'
+import { peerOn } from './operator-step.ts'
+import { checkRelatedOptions, type PdConfig, resolvePdConfig } from './pd-config.ts'
+import { defaultRule, labelValue, type PlacementRule } from './placement/placement-rule.ts'
 import { noRegionLabels } from './placement/region-label.ts'
 import { RuleIndex, ruleKey } from './placement/rule-set.ts'
+import { storeIds } from './region-health.ts'
 import { RegionsInfo, validateRegionHeartbeat } from './regions/regions-info.ts'
-
-/** The input of {@link createClusterView}. */
-export interface ClusterDescription {
-  /** Omitted fields are those of a healthy store with 512 GiB free. The load is computed from `regions`. */
-  readonly stores: readonly (Pick<StoreView, 'id'> & Partial<Omit<StoreView, 'load'>>)[]
-  /** The last heartbeat of each region. Omitted statistics are 0. */
-  readonly regions: readonly (Pick<RegionHeartbeat, 'region' | 'leader'> & Partial<RegionHeartbeat>)[]
-  readonly config?: Partial<PdConfig>
-}
 
 export const healthyStore: Omit<StoreView, 'id' | 'load'> = {
   labels: [],
@@ -46,47 +42,108 @@ const idleRegion = {
   approximateKeyCount: 0,
 }
 
-const storeFields = Object.fromEntries(Object.keys(healthyStore).map((field) => [field, () => undefined]))
-const isClusterDescription = is.object<ClusterDescription>({
-  stores: is.arrayOf(is.object<Record<string, unknown>>({ id: is.integer(1), ...storeFields })),
-  regions: is.arrayOf(
-    is.having({
-      region: is.having({ startKey: is.bytes, endKey: is.bytes, epoch: is.anyObject, peers: is.array }),
-      leader: is.anyObject,
-    }),
-  ),
-  config: is.optional(hasOnlyKnownOptions),
-})
-
 /**
- * Creates a fixed view, to run a scheduler without a PD. It has only the default placement rule, and no running
- * operators, store limits, region labels or hot regions.
- * @throws InvalidArgumentError, InvalidPdConfigError, PD_INVALID_REGION, StaleRegionError
+ * Creates a fixed view of a cluster, to run schedulers and checkers without a PD.
+ *
+ * The view has no store limits and no region labels. It and its plans refer to the objects of the description, so do not
+ * modify those: create a new view when the cluster has changed.
+ * @throws InvalidArgumentError, InvalidPdConfigError, PD_INVALID_REGION, PD_RULE_COVERAGE
  */
 export function createClusterView(cluster: ClusterDescription): ClusterView {
-  checkArgument('cluster', cluster, isClusterDescription)
+  checkArgument('cluster', cluster, clusterDescriptionCheck)
   const config = resolvePdConfig(cluster.config)
-  const regions = new RegionsInfo()
-  for (const region of cluster.regions) {
-    const heartbeat = { ...idleRegion, ...region }
-    validateRegionHeartbeat(heartbeat)
-    regions.report(heartbeat)
+  checkRelatedOptions(config)
+  const regions = indexRegions(cluster)
+  const stores = indexStores(cluster, config, regions)
+  const influence = new OperatorInfluence()
+  const runningIds = new Set<RegionId>()
+  for (const [index, plan] of (cluster.running ?? []).entries()) {
+    const { id } = plan.state.region
+    const state = regions.byId(id)
+    if (state === undefined) throw invalid(`running[${index}]`, `is for region ${id}, which is not in the cluster`)
+    if (runningIds.has(id)) throw invalid(`running[${index}]`, `is the second plan for region ${id}`)
+    runningIds.add(id)
+    influence.put(pendingChangesOf({ ...plan, state }))
   }
-  const stores = cluster.stores
-    .map(({ id, ...fields }) => ({ ...withDefaults(healthyStore, fields), id, load: regions.storeLoad(id) }))
-    .sort((left, right) => left.id - right.id)
   return {
     config,
-    stores,
+    stores: [...stores.values()].sort((left, right) => left.id - right.id),
     regions,
-    rules: new RuleIndex({ rules: new Map([[ruleKey('pd', 'default'), defaultRule(config)]]), groups: new Map() }),
+    rules: indexRules(cluster, config),
     labels: noRegionLabels,
-    flows: new RegionFlows(() => regions.count),
-    store: (id) => stores.find((store) => store.id === id),
-    influence: () => noInfluence,
-    hasOperator: () => false,
+    flows: steadyFlows(cluster.regions.map(({ region }) => regions.byId(region.id)!)),
+    store: (id) => stores.get(id),
+    influence: (id) => influence.forStore(id),
+    hasOperator: (id) => runningIds.has(id),
     hasLeaderStream: () => true,
     isWithinStoreLimit: () => true,
     isRecentlySplit: () => false,
+  }
+}
+
+function invalid(path: string, reason: string): InvalidArgumentError {
+  return new InvalidArgumentError(`cluster.${path}`, reason)
+}
+
+function indexRegions(cluster: ClusterDescription): RegionsInfo {
+  const regions = new RegionsInfo()
+  for (const [index, { region, leader, ...stats }] of cluster.regions.entries()) {
+    const path = `regions[${index}]`
+    const heartbeat = { ...withDefaults(idleRegion, stats), region, leader }
+    validateRegionHeartbeat(heartbeat)
+    const { peers } = region
+    if (new Set(storeIds(peers)).size < peers.length) throw invalid(path, 'has two peers on one store')
+    if (new Set(peers.map(({ id }) => id)).size < peers.length) throw invalid(path, 'has two peers with one ID')
+    if (peerOn(region, leader.storeId)?.id !== leader.id)
+      throw invalid(path, 'has a leader that is not among its peers')
+    // The cache would take either of these for a newer heartbeat, and drop the other region.
+    if (regions.byId(region.id) !== undefined) throw invalid(path, `repeats the ID ${region.id}`)
+    const [other] = regions.scan(region.startKey, region.endKey, 1)
+    if (other !== undefined) throw invalid(path, `overlaps the key range of region ${other.region.id}`)
+    regions.report(heartbeat)
+  }
+  return regions
+}
+
+/** Returns all stores except tombstones. */
+function indexStores(cluster: ClusterDescription, config: PdConfig, regions: RegionsInfo): Map<StoreId, StoreView> {
+  const stores = new Map<StoreId, StoreView>()
+  for (const [index, { id, ...fields }] of cluster.stores.entries()) {
+    if (stores.has(id)) throw invalid(`stores[${index}]`, `repeats the ID ${id}`)
+    const store = { ...withDefaults(healthyStore, fields), id, load: regions.storeLoad(id) }
+    store.isLeaderRejected ||= config.rejectLeaderLabels.some(
+      ({ key, value }) => labelValue(store.labels, key) === value,
+    )
+    store.isLeaderTransferPaused ||= store.isLeaderRejected
+    stores.set(id, store)
+  }
+  return new Map([...stores].filter(([, { state }]) => state !== 'Tombstone'))
+}
+
+function indexRules(cluster: ClusterDescription, config: PdConfig): RuleIndex {
+  if (cluster.rules !== undefined && !config.enablePlacementRules) throw invalid('rules', 'needs enablePlacementRules')
+  const defaults = defaultRule(config)
+  const rules = new Map<string, PlacementRule>()
+  for (const [index, fields] of (cluster.rules ?? [defaults]).entries()) {
+    const rule = withDefaults(defaults, fields)
+    const key = ruleKey(rule.groupId, rule.id)
+    if (rules.has(key)) throw invalid(`rules[${index}]`, `repeats the ID ${rule.id}`)
+    if (rule.endKey.length > 0 && compareBytes(rule.startKey, rule.endKey) >= 0)
+      throw invalid(`rules[${index}]`, 'has an empty key range')
+    rules.set(key, rule)
+  }
+  return new RuleIndex({ rules, groups: new Map() })
+}
+
+/** The difference between a plan's region and its target placement. */
+function pendingChangesOf(plan: OperatorPlan): PendingChanges {
+  const { state, voters, learners = [], leader, leaderCandidateIds } = plan
+  const lost = storeIds(state.region.peers).filter((id) => !voters.includes(id) && !learners.includes(id))
+  const candidates = [state.leader!.storeId, ...leaderCandidateIds]
+  return {
+    state,
+    sizeMiB: state.approximateSizeMiB,
+    pendingPeerChanges: () => ({ gained: storesNeedingPeers(plan), lost }),
+    finalLeaderStore: () => leader ?? candidates.find((id) => voters.includes(id)),
   }
 }

@@ -216,6 +216,33 @@ export class RegionFlows implements FlowStats {
   }
 }
 
+/** The statistics of regions that have always had the traffic of their last heartbeat, and so reach any hot degree. */
+export function steadyFlows(states: readonly RegionState[]): FlowStats {
+  const flows = new RegionFlows(() => states.length)
+  const measurements = states.filter(({ flowSeconds }) => flowSeconds > 0).map(scaleToMeasurement)
+  // In the first round, the mean flow lacks the later regions. Further rounds cool down what was taken for hot then.
+  for (let round = 0; round <= maxColdCount; round++) for (const state of measurements) flows.record(state)
+  return {
+    hot: (kind) => flows.hot(kind, 1),
+    isHot: (id) => flows.isHot(id, 1),
+    load: (kind, role, id) => flows.load(kind, role, id),
+  }
+}
+
+function scaleToMeasurement(state: RegionState): RegionState {
+  const scale = (total = 0) => (total * minMeasurementSeconds) / state.flowSeconds
+  return {
+    ...state,
+    flowSeconds: minMeasurementSeconds,
+    bytesWritten: scale(state.bytesWritten),
+    keysWritten: scale(state.keysWritten),
+    writeQueries: scale(state.writeQueries),
+    bytesRead: scale(state.bytesRead),
+    keysRead: scale(state.keysRead),
+    readQueries: scale(state.readQueries),
+  }
+}
+
 /** Adds or subtracts a flow. The sums are clamped at 0, because rounding errors could make them negative. */
 function addTo(sum: MutableFlow, flow: Flow, sign: 1 | -1): void {
   for (const dimension of dimensions) sum[dimension] = Math.max(0, sum[dimension] + sign * flow[dimension])
