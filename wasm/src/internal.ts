@@ -3,4 +3,4 @@
 export { kernelVariant } from './kernel-variant.ts'
 export { decodeBatch, encodeBatch, minKernelKeyCount, scanWrites } from './key-batches.ts'
 export { linearMemoryBytes } from './linear-memories.ts'
-export { encodeBytesInto, encodedLength } from './memcomparable.ts'
+export { encodeBytesInto } from './memcomparable.ts'

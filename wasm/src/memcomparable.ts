@@ -12,8 +12,9 @@ const encodedGroupBytes = 9
 const fullMarker = 0xff
 
 /**
- * Returns the length in bytes of the encoding of a key of `keyLength` bytes. Each group takes nine bytes, and the
- * encoding always ends with a padded group.
+ * Returns the length in bytes of the encoding of a key of `keyLength` bytes.
+ *
+ * Each group takes nine bytes, and the encoding always ends with a padded group.
  */
 export function encodedLength(keyLength: number): number {
   return (Math.floor(keyLength / groupBytes) + 1) * encodedGroupBytes

@@ -1,6 +1,6 @@
 import { equalBytes, type Timestamp } from '@stratakv/core'
-import { decodeBytes, encodeBytes, MemcomparableError } from '@stratakv/wasm'
-import { encodeBatch, encodedLength } from '@stratakv/wasm/internal'
+import { decodeBytes, encodeBytes, encodedLength, MemcomparableError } from '@stratakv/wasm'
+import { encodeBatch } from '@stratakv/wasm/internal'
 import { MvccCorruptionError } from './corruption-error.ts'
 import { readUint64Descending, writeUint64Descending } from './uint64.ts'
 
