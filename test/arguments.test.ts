@@ -1,11 +1,14 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { emptyBytes, type KvEngine, seededRandom, systemClock } from '@stratakv/core'
+import { keyspaceKey } from '@stratakv/api-v2'
+import { emptyBytes, type KvEngine, noTelemetry, seededRandom, systemClock } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
+import { createDeadlockDetector, createWaiterManager, inProcessDeadlockClient } from '@stratakv/pessimistic-lock'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
+import { planRepair } from '@stratakv/raft-engine/tools'
 import { createChecksum, createReferenceChecksum } from '@stratakv/wasm'
 import { expect, it, onTestFinished } from 'vitest'
 
@@ -77,6 +80,22 @@ it.each([
   await expectRejected('sizeBytes', file, 'truncate')
   expect(await file.append([key])).toBe(1)
   await file.close()
+})
+
+it('a repair rule with a misspelled filter does not apply to all regions', async () => {
+  const options = { paths: ['/log'], rules: [{ on: 'entries', action: 'drop-incoming', region: [1] }] }
+  await expectRejected('options.rules[0].region', { planRepair }, 'planRepair', { fileSystem: memoryDisk() }, options)
+})
+
+it('a keyspace ID must fit into three bytes', async () => {
+  await expectRejected('id', { keyspaceKey }, 'keyspaceKey', 'raw', 2 ** 24, key)
+})
+
+it('lock waits reject invalid options at run time too', async () => {
+  const deps = { clock: systemClock(), telemetry: noTelemetry() }
+  const detector = createDeadlockDetector({ ...deps, client: inProcessDeadlockClient([]) })
+  await expectRejected('options.edgeTtlMs', detector, 'update', { edgeTtlMs: '1s' })
+  await expectRejected('options.timeoutMs', createWaiterManager({ ...deps, detector }), 'update', { timeoutMs: 1 })
 })
 
 it('checksums reject strings', async () => {

@@ -1,5 +1,5 @@
 import { concatBytes, type KeyRange } from '@stratakv/core'
-import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
+import { checkArgument, checkBytes, is } from '@stratakv/core/internal'
 
 /** Keyspace IDs occupy three bytes of each key, so they are below 2^24. */
 export const maxKeyspaceId = 0xff_ffff
@@ -12,12 +12,12 @@ export type KeyspaceMode = 'raw' | 'txn'
 const modeBytes = { raw: 0x72, txn: 0x78 } as const
 
 const keyspaceModeCheck = is.keyOf<KeyspaceMode>({ raw: true, txn: true })
+const keyspaceIdCheck = is.integer(0, maxKeyspaceId)
 
 /** Returns the four-byte prefix of the keyspace's keys in this mode: `r` or `x`, followed by the big-endian ID. */
 export function keyspacePrefix(mode: KeyspaceMode, id: number): Uint8Array {
   checkArgument('mode', mode, keyspaceModeCheck)
-  checkArgument('id', id, is.unsigned)
-  assert(Number.isInteger(id) && id >= 0 && id <= maxKeyspaceId, 'a keyspace ID must be an integer below 2^24')
+  checkArgument('id', id, keyspaceIdCheck)
   return Uint8Array.of(modeBytes[mode], id >>> 16, (id >>> 8) & 0xff, id & 0xff)
 }
 
@@ -26,8 +26,6 @@ export function keyspacePrefix(mode: KeyspaceMode, id: number): Uint8Array {
  * three zeros.
  */
 export function keyspaceRange(mode: KeyspaceMode, id: number): KeyRange {
-  checkArgument('mode', mode, keyspaceModeCheck)
-  checkArgument('id', id, is.unsigned)
   const start = keyspacePrefix(mode, id)
   const end = id === maxKeyspaceId ? Uint8Array.of(modeBytes[mode] + 1, 0, 0, 0) : keyspacePrefix(mode, id + 1)
   return { start, end }
@@ -35,8 +33,6 @@ export function keyspaceRange(mode: KeyspaceMode, id: number): KeyRange {
 
 /** Prefixes a user key, as a client of the keyspace does. Returns a new array. */
 export function keyspaceKey(mode: KeyspaceMode, id: number, userKey: Uint8Array): Uint8Array {
-  checkArgument('mode', mode, keyspaceModeCheck)
-  checkArgument('id', id, is.unsigned)
   checkBytes('userKey', userKey)
   return concatBytes(keyspacePrefix(mode, id), userKey)
 }

@@ -156,8 +156,9 @@ export function createDeadlockDetector(
       onDeadlock = listener
     },
     serve,
-    update({ edgeTtlMs }) {
-      if (edgeTtlMs !== undefined) graph.edgeTtlMs = edgeTtlMs
+    update(newOptions) {
+      checkArgument('options', newOptions, deadlockDetectorOptionsCheck)
+      graph.edgeTtlMs = newOptions.edgeTtlMs ?? graph.edgeTtlMs
     },
     close: () => stream.reset(),
   }

@@ -266,6 +266,7 @@ export function createWaiterManager(
     },
 
     update(newOptions) {
+      checkArgument('options', newOptions, waiterManagerOptionsCheck)
       waitTimeoutMs = newOptions.waitTimeoutMs ?? waitTimeoutMs
       wakeUpDelayMs = newOptions.wakeUpDelayMs ?? wakeUpDelayMs
     },

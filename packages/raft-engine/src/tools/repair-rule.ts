@@ -50,7 +50,7 @@ const repairConditionCheck = is.keyOf<RepairCondition>({
   'below-first': true,
 })
 const repairRuleActionCheck = is.keyOf<RepairRuleAction>({ keep: true, 'drop-incoming': true, 'drop-existing': true })
-export const repairRuleCheck = is.having<RepairRule>({
+export const repairRuleCheck = is.object<RepairRule>({
   on: repairConditionCheck,
   action: repairRuleActionCheck,
   queue: is.optional(logQueueCheck),
