@@ -9,8 +9,11 @@ import { createRequire } from 'node:module'
 import { dirname, isAbsolute, join } from 'node:path'
 import { promisify } from 'node:util'
 import { build } from 'rolldown'
+import { checkGenerated, generatedPackages } from './generated-sources.mjs'
 
-const { exports } = JSON.parse(await readFile('package.json', 'utf8'))
+const { name, exports } = JSON.parse(await readFile('package.json', 'utf8'))
+if (name in generatedPackages) checkGenerated(name)
+
 const input = Object.fromEntries(
   Object.values(exports)
     .filter((entry) => entry['stratakv-source'] !== undefined)

@@ -2,7 +2,6 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import asc from 'assemblyscript/asc'
-import { sourceHashComment } from '../wasm/source-hash.mjs'
 
 const packageDirectory = fileURLToPath(new URL('../wasm', import.meta.url))
 
@@ -45,7 +44,6 @@ export async function generate({ entry, bytes, what, flags }) {
   const rows = []
   for (let at = 0; at < binary.length; at += 32) rows.push(`  ${binary.subarray(at, at + 32).join(',')},`)
   return `// Generated from assembly/ by tools/wasm-kernels.mjs. Do not edit: run \`npm run generate\`.
-${sourceHashComment()}
 
 /** The compiled kernels for ${what}, ${binary.length} bytes. A new array each call. */
 export const ${bytes} = (): Uint8Array<ArrayBuffer> => new Uint8Array([

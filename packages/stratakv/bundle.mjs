@@ -3,6 +3,7 @@
 import { mkdir, readdir, readFile, rename, stat, utimes, writeFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { checkGenerated, generatedPackages } from '../../scripts/generated-sources.mjs'
 import { bundlePages } from '../dashboard/bundle.mjs'
 import { buildLineTable } from './line-table.mjs'
 
@@ -27,6 +28,7 @@ const require = bundleCreateRequire(import.meta.url)`
 
 /** Builds the bundle if a source has changed. @returns {Promise<string>} the path of the executable */
 export async function bundleCli() {
+  for (const name of Object.keys(generatedPackages)) checkGenerated(name)
   if (await isUpToDate()) return launcher
   const startedAt = new Date()
   const { build } = await import('esbuild')

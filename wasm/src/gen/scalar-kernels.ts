@@ -1,5 +1,4 @@
 // Generated from assembly/ by tools/wasm-kernels.mjs. Do not edit: run `npm run generate`.
-// SHA-256 of the sources: b8e30d5536f22feb6f7242c0f6671acaa07388433dc93ffa86c6a7a780da8b91
 
 /** The compiled kernels for checksums and keys, without SIMD, 3711 bytes. A new array each call. */
 export const scalarKernelBytes = (): Uint8Array<ArrayBuffer> => new Uint8Array([
