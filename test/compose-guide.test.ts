@@ -22,7 +22,7 @@ describe.each(['sqlite-cluster', 'prefer-zone', 'tenant-rate-limit', 'audit-log'
 
 it('the compose guide lists every part and interceptor', () => {
   const members = (file: string, type: string) => {
-    const [body] = new RegExp(`^export interface ${type} \\{[^]*?^\\}`, 'm').exec(read('packages/server/src', file))!
+    const [body] = new RegExp(`^export interface ${type} [^]*?^\\}`, 'm').exec(read('packages/server/src', file))!
     return [...body.matchAll(/^ {2}readonly (\w+)\?:/gm)].map(([, name]) => name)
   }
   const names = [...members('parts/parts.ts', 'Parts'), ...members('modules/module.ts', 'Interceptors')]

@@ -28,6 +28,7 @@ const mayImportProto = [
   'raftstore/src/wire',
   'server/src/modules',
   'server/src/store/custom-commands.ts',
+  'server/src/store/store.ts',
   'stratakv/src/access-cluster.ts',
   'tikv-service/src',
   'proto',

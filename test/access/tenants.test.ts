@@ -333,7 +333,7 @@ it("confines TiDB's data commands to its own keys", async () => {
     ['m', 't1'],
     ['t1', 'u\0'],
   ])
-    await expect(destroy(bytes(start!), bytes(end!))).rejects.toMatchObject(denied)
+    expect((await destroy(bytes(start!), bytes(end!))).error).toContain('permission denied')
   await using tidb = await cluster.connect('tidb')
   await tidb.txn((txn) => txn.put('t1', 'row'))
 })

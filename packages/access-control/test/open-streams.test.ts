@@ -12,7 +12,7 @@ const write = (id: number): Grant => ({ ...read(id), role: 'write' })
 /** Opens a stream, changes the grants of its caller, and returns the error that has ended the stream, if any. */
 function errorAfterChange(before: readonly Grant[], after: readonly Grant[]): Error | undefined {
   const policy = { isEnforced: true, caller: () => new Caller(before, true) }
-  const gate = new Gate({ policy } as unknown as GateDeps)
+  const gate = new Gate({ policy, addedRules: new Map() } as unknown as GateDeps)
   const binding = gate.guardMethod({ style: 'stream', method: tikvMethods.batchCommands, handle() {} } as MethodBinding)
   assert(binding.style === 'stream', 'the gate must keep the style of a method')
   const errors: Error[] = []

@@ -21,7 +21,7 @@ import type {
   StoreId,
 } from '@stratakv/core'
 import type { FlowController } from '@stratakv/flow-control'
-import type { CommandRequest } from '../modules/commands.ts'
+import type { Context } from '@stratakv/proto/kvrpcpb'
 import type { DataChange } from './data-changes.ts'
 
 /** The in-process RawKV and transaction API. After the node has closed, calls fail with ClosedError. */
@@ -31,7 +31,9 @@ export type EmbeddedClientApi = Pick<
 >
 
 /** What `Store.scanRanges` reads. */
-export interface RangeScanOptions extends CommandRequest {
+export interface RangeScanOptions {
+  /** The context of the request that is being served. */
+  readonly context: Context | undefined
   /** The read timestamp. */
   readonly version: bigint
   /** Keys as clients send them, within one region. The end is exclusive, and `[key, key + 0x00)` is a point read. */
