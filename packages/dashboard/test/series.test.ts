@@ -4,11 +4,12 @@ import {
   failureSeries,
   findPeak,
   findPeakStore,
+  isolatedIndexes,
   seriesByCommand,
   seriesByStore,
   tableRows,
 } from '../pages/charts/series.ts'
-import { parseTimeRange } from '../pages/charts/time-range.ts'
+import { axisRange, parseTimeRange } from '../pages/charts/time-range.ts'
 import type { StoreHistory } from '../pages/data/store-histories.ts'
 
 const times = { requestedAtMs: 0, respondedAtMs: 0, error: undefined }
@@ -71,6 +72,29 @@ describe('series', () => {
       { timeMs: 3, values: [undefined] },
       { timeMs: 5, values: [2] },
     ])
+  })
+})
+
+describe('the charts of a new cluster', () => {
+  const emptyHour = Array.from({ length: 360 }, () => null)
+
+  it('share an axis that starts at the first sample, and keeps later gaps', () => {
+    const started = [
+      history(1, 0, { leaders: [...emptyHour, 1, null, 2, null], 'rate:kv_get': [...emptyHour, null, null, 5, null] }),
+    ]
+    const leaders = seriesByStore(started, 'leaders')
+    expect(leaders).toMatchObject({ times: [3600, 3610, 3620, 3630], series: [{ values: [1, null, 2, null] }] })
+    expect(seriesByCommand(started, ['kv_get'], 'rate').times).toEqual(leaders.times)
+  })
+
+  it('have no axis before the first sample', () => {
+    expect(seriesByStore([history(1, 0, { leaders: emptyHour })], 'leaders').times).toEqual([])
+  })
+
+  it('show a single sample as a point, on an axis of seconds', () => {
+    expect(isolatedIndexes([0, null, 1, 2, null, 3])).toEqual([0, 5])
+    expect(axisRange(50_000, 50_000)).toEqual([40_000, 60_000])
+    expect(axisRange(50_000, 70_000)).toEqual([50_000, 70_000])
   })
 })
 

@@ -1,6 +1,7 @@
 import type { JSX } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import uPlot from 'uplot'
+import { axisRange } from './time-range.ts'
 
 /** uPlot options without the size, which comes from the style sheet. */
 export type PlotOptions = Omit<uPlot.Options, 'width' | 'height'>
@@ -109,6 +110,11 @@ export const timeAxis: uPlot.Axis = {
       const format = { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' } as const
       return date.toLocaleTimeString(undefined, intervalMs < 60_000 ? { ...format, second: '2-digit' } : format)
     }),
+}
+
+/** A time scale that fits the data. By default, uPlot spreads a single sample over years. */
+export const timeScale: uPlot.Scale = {
+  range: ({ data: [times] }) => axisRange(times[0] ?? 0, times[times.length - 1] ?? 0),
 }
 
 /** A value scale that starts at 0 and leaves some room above the highest value. */

@@ -88,11 +88,19 @@ interface SeriesSource {
 function buildSeriesSet(histories: readonly StoreHistory[], sources: readonly SeriesSource[]): SeriesSet {
   const reports = histories.flatMap(({ report }) => (report === undefined ? [] : [report]))
   const times = new Set<number>()
+  let firstMs = Number.POSITIVE_INFINITY
   for (const { from, interval_ms, metrics } of reports) {
-    const count = Math.max(0, ...Object.values(metrics).map(({ length }) => length))
-    for (let index = 0; index < count; index++) times.add(from + index * interval_ms)
+    for (const values of Object.values(metrics)) {
+      for (const [index, value] of values.entries()) {
+        const time = from + index * interval_ms
+        times.add(time)
+        if (value !== null) firstMs = Math.min(firstMs, time)
+      }
+    }
   }
-  const sorted = [...times].sort((left, right) => left - right)
+  // The axis starts at the first sample of any metric, so that a new cluster fills its charts and they stay aligned.
+  // Later gaps remain, because they show when stores were down.
+  const sorted = [...times].filter((time) => time >= firstMs).sort((left, right) => left - right)
   return {
     times: sorted,
     intervalMs: Math.max(0, ...reports.map(({ interval_ms }) => interval_ms)),
@@ -113,6 +121,12 @@ function valuesByTime({ report }: StoreHistory, metric: string): ReadonlyMap<num
       return value === null ? [] : [[report!.from + index * report!.interval_ms, value] as const]
     }),
   )
+}
+
+/** Returns the indexes of the values that have no neighbor, and that a line would therefore not show. */
+export function isolatedIndexes(values: readonly (number | null)[]): number[] {
+  const has = (index: number) => typeof values[index] === 'number'
+  return [...values.keys()].filter((index) => has(index) && !has(index - 1) && !has(index + 1))
 }
 
 /** Returns the maximum over all series, or `undefined` if they are empty or all zero. */

@@ -11,7 +11,7 @@ export function StoreCharts({ histories }: { readonly histories: readonly StoreH
     const node = findPeakStore(histories, 'memory_bytes', at) ?? histories[0]?.storeId
     return urlWith({ page: 'memory', store: undefined, node, at })
   }
-  const commonProps = { emptyText: 'No data.' }
+  const commonProps = { emptyText: 'No data. A store takes a sample every 10 seconds.' }
   return (
     <>
       <TimeSeriesChart

@@ -30,3 +30,9 @@ export function parseTimeRange(getParam: (name: string) => string | undefined): 
     fixed: fromMs !== undefined && toMs !== undefined && fromMs < toMs ? { fromMs, toMs } : undefined,
   }
 }
+
+/** The ends of a time axis for data from `firstMs` to `lastMs`. A single sample gets ten seconds on each side. */
+export function axisRange(firstMs: number, lastMs: number): [number, number] {
+  const marginMs = firstMs === lastMs ? 10_000 : 0
+  return [firstMs - marginMs, lastMs + marginMs]
+}

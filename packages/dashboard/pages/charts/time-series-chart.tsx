@@ -3,8 +3,8 @@ import type uPlot from 'uplot'
 import { Link } from '../shell/link.tsx'
 import { navigate, updateUrl } from '../shell/url-state.ts'
 import { Table } from '../ui/table.tsx'
-import { axisStyle, cssColor, Plot, type PlotOptions, timeAxis, zeroBasedScale } from './plot.tsx'
-import { findPeak, type SeriesSet, tableRows } from './series.ts'
+import { axisStyle, cssColor, Plot, type PlotOptions, timeAxis, timeScale, zeroBasedScale } from './plot.tsx'
+import { findPeak, isolatedIndexes, type SeriesSet, tableRows } from './series.ts'
 
 interface TimeSeriesChartProps {
   readonly title: string
@@ -18,7 +18,7 @@ interface TimeSeriesChartProps {
   readonly getProfileStore?: (timeMs: number) => number | undefined
   /** Links each point in time to a page other than the profile. */
   readonly link?: { readonly title: string; urlAt(timeMs: number): string }
-  /** Shown when there are no series. */
+  /** Shown when there are no series or no samples. */
   readonly emptyText: string
 }
 
@@ -51,7 +51,7 @@ export function TimeSeriesChart({ title, seriesSet, format, getProfileStore, lin
   return (
     <figure class="time-series">
       <figcaption>{title}</figcaption>
-      {seriesSet.series.length === 0 ? (
+      {seriesSet.series.length === 0 || seriesSet.times.length === 0 ? (
         <p class="muted">{emptyText}</p>
       ) : (
         <>
@@ -108,6 +108,11 @@ export function TimeSeriesChart({ title, seriesSet, format, getProfileStore, lin
   )
 }
 
+const isolatedPoints: uPlot.Series.Points = {
+  show: false,
+  filter: ({ data }, seriesIndex) => isolatedIndexes(data[seriesIndex] as (number | null)[]),
+}
+
 function toPlotOptions({ series }: SeriesSet, format: (value: number) => string): PlotOptions {
   return {
     cursor: {
@@ -116,11 +121,16 @@ function toPlotOptions({ series }: SeriesSet, format: (value: number) => string)
       // URL.
       sync: { key: 'charts', filters: { pub: (type) => type === 'mousemove' || type === 'mouseleave' } },
     },
-    scales: { y: zeroBasedScale },
-    axes: [timeAxis, { ...axisStyle, size: 70, values: (_, ticks) => ticks.map((tick) => format(tick)) }],
+    // Room for the label of a tick at the right edge.
+    padding: [null, 32, null, null],
+    scales: { x: timeScale, y: zeroBasedScale },
+    axes: [
+      { ...timeAxis, space: 70 },
+      { ...axisStyle, size: 70, values: (_, ticks) => ticks.map((tick) => format(tick)) },
+    ],
     series: [
       {},
-      ...series.map((_, index) => ({ stroke: cssColor(seriesColor(index)), width: 1.5, points: { show: false } })),
+      ...series.map((_, index) => ({ stroke: cssColor(seriesColor(index)), width: 1.5, points: isolatedPoints })),
     ],
   }
 }

@@ -1,5 +1,5 @@
 import uPlot from 'uplot'
-import { axisStyle, cssColor, Plot, type PlotOptions, zeroBasedScale } from '../charts/plot.tsx'
+import { axisStyle, cssColor, Plot, type PlotOptions, timeScale, zeroBasedScale } from '../charts/plot.tsx'
 import { formatTime } from '../ui/time-format.ts'
 
 interface StepChartProps {
@@ -24,7 +24,7 @@ export function StepChart({ title, summary, times, values, formatValue }: StepCh
   const axis = { ...axisStyle, ticks: { show: false } }
   const options: PlotOptions = {
     cursor: { sync: { key: 'flow-control' } },
-    scales: { y: zeroBasedScale },
+    scales: { x: timeScale, y: zeroBasedScale },
     axes: [
       { ...axis, space: timeTickSpacingPx, values: (_, ticks) => ticks.map((tick) => formatTime(tick)) },
       { ...axis, size: axisWidthPx, incrs: powersOfTwo, values: (_, ticks) => ticks.map((tick) => formatValue(tick)) },

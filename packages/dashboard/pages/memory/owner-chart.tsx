@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks'
 import type uPlot from 'uplot'
-import { axisStyle, cssColor, Plot, type PlotOptions, timeAxis, zeroBasedScale } from '../charts/plot.tsx'
+import { axisStyle, cssColor, Plot, type PlotOptions, timeAxis, timeScale, zeroBasedScale } from '../charts/plot.tsx'
 import { updateUrl } from '../shell/url-state.ts'
 import { formatBytes } from '../ui/number-format.ts'
 import { groupOf, ownerGroups } from './memory-owners.ts'
@@ -54,7 +54,7 @@ function stackGroups(samples: readonly MemorySample[]): (number | null)[][] {
 const options: PlotOptions = {
   cursor: { y: false, points: { show: false } },
   padding: [12, 32, 0, 0],
-  scales: { y: zeroBasedScale },
+  scales: { x: timeScale, y: zeroBasedScale },
   axes: [
     { ...timeAxis, space: 80 },
     {
