@@ -18,9 +18,9 @@ const coprocessorKeys = {
 } as const
 
 /**
- * The module `coprocessor` serves `tikvpb.Tikv/Coprocessor` for TiDB v6.1: table and index scans with filters, limits and
- * partial aggregates, ANALYZE and checksums. It tells TiDB to evaluate all other functions itself, so TiDB needs no
- * settings. A request that it cannot evaluate exactly gets an error.
+ * The module `coprocessor` serves `tikvpb.Tikv/Coprocessor` for TiDB v6.1. It runs table and index scans with filters,
+ * limits and partial aggregates, ANALYZE and checksums. It tells TiDB to evaluate all other functions itself, so TiDB
+ * needs no settings. A request that it cannot evaluate exactly gets an error.
  */
 export function coprocessor(): Module<void> {
   return defineModule({

@@ -3,7 +3,10 @@
  *
  * @packageDocumentation
  * @example
- * await using node = await StorageNode.open({ dataDir: './data', modules: [...defaultModules(), coprocessor()] })
+ * await using node = await StorageNode.open({
+ *   dataDir: './data',
+ *   modules: [...defaultModules(), coprocessor()],
+ * })
  * const { pd } = await node.serve() // tidb-server --store=tikv --path=<pd>
  */
 

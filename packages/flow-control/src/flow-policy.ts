@@ -22,6 +22,7 @@ export interface FlowLimits {
   readonly discardRatio: number
 }
 
+/** The limits that neither delay nor reject any write. */
 export const noLimits: FlowLimits = { bytesPerSecond: Number.POSITIVE_INFINITY, discardRatio: 0 }
 
 /** A change of the limits, or another action of a policy, with a human-readable cause. */
@@ -34,6 +35,7 @@ export interface FlowAction {
   readonly cf: string
 }
 
+/** The limits that a policy has chosen, and the actions that led to them. */
 export interface FlowDecision {
   readonly limits: FlowLimits
   readonly actions: readonly FlowAction[]

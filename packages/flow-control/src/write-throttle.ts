@@ -12,6 +12,7 @@ import { adaptiveThresholds } from './adaptive/adaptive-thresholds.ts'
 import { FlowController, type RecordedFlowAction } from './controller/flow-controller.ts'
 import { defaultFlowThresholds } from './thresholds.ts'
 
+/** The settings of a {@link WriteThrottle}. */
 export interface WriteThrottleOptions {
   /** A write that would wait longer than this is rejected, which bounds the queue. Default: 60,000. */
   readonly maxWaitMs?: number

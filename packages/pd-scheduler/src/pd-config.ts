@@ -260,6 +260,7 @@ export const pdOptions = {
   ),
 } as const
 
+/** The name of an option of {@link PdConfig}. */
 export type PdOptionName = keyof typeof pdOptions
 
 /** The value of each scheduling and replication option. Durations are in milliseconds. */

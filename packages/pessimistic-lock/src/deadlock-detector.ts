@@ -9,6 +9,7 @@ import {
 import { LeaderStream } from './leader-stream.ts'
 import { type Deadlock, WaitForGraph } from './wait-for-graph.ts'
 
+/** The components that a deadlock detector uses. */
 export interface DeadlockDetectorDeps {
   readonly clock: Clock
   readonly client: DeadlockClient
@@ -17,6 +18,7 @@ export interface DeadlockDetectorDeps {
   readonly partitionOf?: ((key: Uint8Array) => number) | undefined
 }
 
+/** Options of {@link createDeadlockDetector}. */
 export interface DeadlockDetectorOptions {
   /**
    * Time after which a wait-for edge expires and is ignored. Set it to `pessimistic-txn.wait-for-lock-timeout`, the

@@ -42,6 +42,7 @@ import { type AcquireLocks, LeaderRegion, staleLocks } from './region-locks.ts'
 // - A command with an older snapshot looks up a lock after one of these changes. A "no lock" result might be wrong,
 //   so the command gets a region error.
 
+/** The components that a lock table uses. */
 export interface LockTableDeps {
   readonly telemetry: Telemetry
 }

@@ -20,6 +20,7 @@ export interface Deadlock {
   readonly chain: readonly WaitForEdge[]
 }
 
+/** The settings of a {@link WaitForGraph}. */
 export interface WaitForGraphOptions {
   /**
    * An edge expires this long after it was last registered. Should be at least the lock wait timeout. Default: 1,000

@@ -14,12 +14,14 @@ import { hashKey } from '@stratakv/mvcc'
 import { type DeadlockDetection, deadlockDetectionCheck } from './deadlock-detector.ts'
 import { fingerprint64 } from './fingerprint.ts'
 
+/** The components that a waiter manager uses. */
 export interface WaiterManagerDeps {
   readonly clock: Clock
   readonly detector: DeadlockDetection
   readonly telemetry: Telemetry
 }
 
+/** Options of {@link createWaiterManager}. */
 export interface WaiterManagerOptions {
   /** `pessimistic-txn.wait-for-lock-timeout`: maximum duration of a wait. Default: 1,000 ms. */
   readonly waitTimeoutMs?: number

@@ -25,6 +25,7 @@ import { encodeChunks } from './stacks/profile-codec.ts'
 import { ProfileStore } from './store/profile-store.ts'
 import type { RetentionLimits } from './store/retention.ts'
 
+/** The components that a profiler uses, such as the file system for its profiles. */
 export interface ProfilerDeps {
   /** Where profiles are stored. Use `createNodeFileSystem` from `@stratakv/file-io` for the local disk. */
   readonly fileSystem: FileSystem
@@ -45,6 +46,7 @@ export interface ProfilerDeps {
   readonly onErrorChange?: (reason: string | undefined) => void
 }
 
+/** Options of {@link startProfiler}. */
 export interface ProfilerOptions extends RetentionLimits, IntervalRecorderOptions {
   /** A directory for this profiler's exclusive use. Created if missing. */
   readonly directory: string

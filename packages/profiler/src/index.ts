@@ -3,7 +3,8 @@
  *
  * @packageDocumentation
  * @example
- * const profiler = await startProfiler({ fileSystem: createNodeFileSystem() }, { directory: './profiles' })
+ * const fileSystem = createNodeFileSystem()
+ * const profiler = await startProfiler({ fileSystem }, { directory: './profiles' })
  */
 
 export {

@@ -36,6 +36,7 @@ export interface IntervalRecorderDeps {
   readonly onFailure: (error: unknown) => void
 }
 
+/** The length and sampling frequency of profiles, and the threshold of overload. */
 export interface IntervalRecorderOptions {
   readonly intervalMs: number
   readonly frequencyHz: number

@@ -28,6 +28,7 @@ export interface RaftLogCopyProgress {
   readonly bytesDone: number
 }
 
+/** Options of {@link copyRaftLogs}. */
 export interface RaftLogCopyOptions {
   /** Called after every batch. */
   readonly onProgress?: (progress: RaftLogCopyProgress) => void

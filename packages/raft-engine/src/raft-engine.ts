@@ -69,6 +69,7 @@ export interface RaftEngine extends RaftLogEngine {
   readonly stats: RaftEngineStats
 }
 
+/** Counts of an engine's files and live entries. */
 export interface RaftEngineStats {
   readonly appendFileCount: number
   readonly rewriteFileCount: number

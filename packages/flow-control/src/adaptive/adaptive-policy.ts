@@ -20,6 +20,7 @@ import { minSlowdownRatio, replicatedTuning, standaloneTuning, type Tuning, tric
 // Compaction can process only what clients were allowed to write, so a limit that is too low would confirm itself. The
 // compaction limit therefore keeps growing while the backlog is small.
 
+/** The backlog at which an {@link AdaptivePolicy} starts to throttle, and the one that it stays below. */
 export interface AdaptiveThresholds {
   /** Throttling starts at this compaction backlog, measured in L0 files. Pending work at deeper levels is included. */
   readonly throttleStartFiles: number
@@ -34,6 +35,7 @@ export interface AdaptiveThresholds {
   readonly stallPendingBytes?: number
 }
 
+/** The settings of an {@link AdaptivePolicy}. */
 export interface AdaptivePolicyOptions {
   /**
    * True for a store in a cluster, where some writes bypass flow control and followers must keep up. The policy then keeps

@@ -34,6 +34,7 @@ export interface RecordedFlowAction extends FlowAction {
   readonly backlogs: readonly CompactionBacklog[]
 }
 
+/** The components that a {@link FlowController} uses. */
 export interface FlowControllerDeps {
   /** The engine's flow control factors: its compaction backlog and its in-flight range deletions. */
   readonly signals: FlowControlFactors
@@ -45,6 +46,7 @@ export interface FlowControllerDeps {
   readonly onAction?: (action: RecordedFlowAction) => void
 }
 
+/** The settings of a {@link FlowController}. */
 export interface FlowControllerOptions {
   /**
    * Maximum time that a write may wait for the rate limiter. A write that would wait longer is rejected, which releases

@@ -1,6 +1,7 @@
 import type { QueryCounts, RegionId, StoreId } from '@stratakv/core'
 import type { RegionState } from '../regions/region-state.ts'
 
+/** Whether traffic consists of writes or reads. */
 export type FlowKind = 'write' | 'read'
 
 /** Per-second traffic of a region or store. */

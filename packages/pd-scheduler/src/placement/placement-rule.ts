@@ -39,6 +39,7 @@ export interface PlacementRule extends RegionRange {
   readonly createdAt: number
 }
 
+/** The priority of a group of placement rules. */
 export interface RuleGroup {
   readonly id: string
   /** Groups are applied in order of index, then id. */

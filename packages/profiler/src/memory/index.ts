@@ -4,7 +4,9 @@
  * @packageDocumentation
  * @example
  * const meter = new ProcessMemoryMeter()
- * const { owners } = memoryBreakdown(meter.measure(), [{ owner: 'cache', space: 'js', bytes: cache.sizeBytes }])
+ * const { owners } = memoryBreakdown(meter.measure(), [
+ *   { owner: 'cache', space: 'js', bytes: cache.sizeBytes },
+ * ])
  */
 
 export { type MemoryBreakdown, memoryBreakdown, type OwnedHolder } from './memory-breakdown.ts'

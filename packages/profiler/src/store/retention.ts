@@ -7,6 +7,7 @@ export interface SegmentInfo {
   readonly byteCount: number
 }
 
+/** How long profiles are kept, and how much disk space they may use. */
 export interface RetentionLimits {
   /** How long per-interval profiles are kept. */
   readonly recentRetentionMs: number

@@ -11,6 +11,7 @@ export const maxBatchEntriesBytes = 2 ** 31 - 1
 /** The shortest footer has an item count of 0 and a checksum. */
 const minFooterBytes = 1 + batchChecksumBytes
 
+/** How a log batch is compressed. */
 export type BatchCompression = 'none' | 'lz4'
 
 /** Compression types as stored on disk. Do not renumber. */

@@ -45,6 +45,7 @@ const maxGroupBytes = MiB(4)
 const maxReadCount = 1024
 const initialReadCount = 16
 
+/** The components that {@link openKvRaftLog} builds on. */
 export interface KvRaftLogDeps {
   /**
    * The log owns the engine and closes it on `close`. It uses only keys of the `raft` column family that start with the
@@ -53,6 +54,7 @@ export interface KvRaftLogDeps {
   readonly engine: KvEngine
 }
 
+/** Options of {@link openKvRaftLog}. */
 export interface KvRaftLogOptions {
   /** Name used in error messages, such as the directory. Default: `Raft log`. */
   readonly name?: string

@@ -26,6 +26,7 @@ import { ToolProgress } from './tool-progress.ts'
  */
 export type LogFindingCode = 'header' | 'batch' | 'tail' | 'entries' | 'skipped' | 'hole'
 
+/** One problem or observation in a log. */
 export interface LogFinding {
   /**
    * - `error`: data is lost, or recovery rejects the log.
@@ -52,6 +53,7 @@ export interface LogHole {
   readonly offset: number
 }
 
+/** What {@link checkLog} has found. */
 export interface LogCheckReport {
   readonly fileCount: number
   readonly totalBytes: number

@@ -31,6 +31,7 @@ export interface ConvertOptions extends LogToolOptions {
   readonly version: FormatVersion
 }
 
+/** What {@link convertLog} has written. */
 export interface ConvertReport {
   readonly fileCount: number
   readonly batchCount: number

@@ -31,6 +31,7 @@ export type RepairAction = { readonly offset: number; readonly detail: string } 
   | { readonly kind: 'drop-item' | 'drop-existing'; readonly item: number; readonly regionId: RegionId }
 )
 
+/** The changes that a repair makes to one file. */
 export interface FileRepair {
   readonly file: LogFile
   /** Format version of the repaired file. Unchanged, unless the header is corrupt. */
@@ -39,6 +40,7 @@ export interface FileRepair {
   readonly actions: readonly RepairAction[]
 }
 
+/** The changes that would repair a log. */
 export interface RepairPlan {
   /** Files to change, in recovery order. */
   readonly files: readonly FileRepair[]

@@ -21,6 +21,7 @@ import { ToolProgress } from './tool-progress.ts'
 /** Compacting a log to this index drops all its entries. */
 const maxLogIndex: LogIndex = Number.MAX_SAFE_INTEGER
 
+/** What {@link applyRepair} has changed. */
 export interface RepairReport {
   /** The files that were changed or renamed, and where each original file is now. */
   readonly changed: readonly { readonly path: string; readonly backup: string }[]

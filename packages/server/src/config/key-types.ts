@@ -1,4 +1,4 @@
-/** Constructors of config keys. Each takes the key's user-facing description as `doc`. */
+/** Constructors of config keys. Each takes the key's user-facing description as `doc`. @module */
 import { checkArgument, is } from '@stratakv/core/internal'
 import * as v from 'valibot'
 import { parseAddress } from './addresses.ts'
