@@ -3,7 +3,8 @@
  *
  * @packageDocumentation
  * @example
- * const { count } = await backUpCluster({ endpoints: ['127.0.0.1:2379'] }, '/backups/monday')
+ * const cluster = { endpoints: ['127.0.0.1:2379'] }
+ * const { count } = await backUpCluster(cluster, '/backups/monday')
  */
 
 export { AdminError } from './admin-error.ts'

@@ -29,6 +29,7 @@ export interface RawClientFeatures {
   readonly columnFamilies?: boolean
 }
 
+/** The client that {@link rawClientCases} tests, and its features. */
 export interface RawClientCasesOptions {
   readonly supports: RawClientFeatures
   /** Called for each test. The fixture is disposed of after the test. */

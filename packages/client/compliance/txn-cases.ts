@@ -22,6 +22,7 @@ export interface TxnClientFixture {
   dispose(): Promise<void> | void
 }
 
+/** The client that {@link txnClientCases} tests. */
 export interface TxnClientCasesOptions {
   /** Called for each test. The fixture is disposed of after the test. */
   create(): Promise<TxnClientFixture>

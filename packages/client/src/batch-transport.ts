@@ -34,6 +34,7 @@ export interface BatchTransportDeps {
   readonly telemetry: Telemetry
 }
 
+/** Limits and reconnect delays of the streams that carry batches of commands to stores. */
 export interface BatchTransportOptions {
   /** Maximum number of commands per BatchCommands message. Default: 128. */
   readonly maxBatchSize: number

@@ -50,6 +50,7 @@ import {
 } from './txn/txn-client.ts'
 import { type TxnCallOptions, validCallOptions } from './txn/txn-env.ts'
 
+/** What {@link createClient} needs: access to the stores and PD, time, randomness and telemetry. */
 export interface ClientDeps {
   /** RPC transport to the stores. Owned by the caller: closing the client leaves it open. */
   readonly rpc: Rpc
@@ -64,6 +65,7 @@ export interface ClientDeps {
 /** The keyspace metadata that a client needs. */
 export type ClientKeyspace = Pick<KeyspaceInfo, 'id' | 'name'>
 
+/** The keyspace of a client, and the settings of its components. */
 export interface ClientOptions {
   /**
    * Uses API V2 and restricts the client to this keyspace (see `findKeyspace`). If omitted, the client uses API V1,

@@ -23,6 +23,9 @@ import { type ClientOptions, clientOptionsShape, createClient, type TikvClient }
 import { withOrigin } from './client-origin.ts'
 import { findKeyspace } from './keyspace/find-keyspace.ts'
 
+export type { GrpcRpcOptions }
+
+/** The cluster and keyspace to connect to, and the settings of the client. */
 export interface ConnectOptions extends Omit<ClientOptions, 'keyspace'> {
   /**
    * `host:port` of one or more PD members. The client queries these members to discover the other members and the

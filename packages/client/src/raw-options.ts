@@ -14,11 +14,13 @@ export interface RawCallOptions {
   readonly protectTxnData?: boolean | undefined
 }
 
+/** Options of a raw read, such as the replica that serves it. */
 export interface RawReadOptions extends RawCallOptions {
   /** Default: `leader`. */
   readonly readFrom?: ReadFrom | undefined
 }
 
+/** Options of a raw put or delete. */
 export interface RawWriteOptions extends RawCallOptions {
   /**
    * Serializes the write with compare-and-swaps on the same key (`for_cas`). All writers of a key that is used with
@@ -27,11 +29,13 @@ export interface RawWriteOptions extends RawCallOptions {
   readonly atomic?: boolean | undefined
 }
 
+/** Options of a raw put, such as its TTL. */
 export interface RawPutOptions extends RawWriteOptions {
   /** Time to live in seconds. If 0 or omitted, the key never expires. Requires API V2 or `storage.enable-ttl`. */
   readonly ttlSeconds?: number | undefined
 }
 
+/** Options of a raw scan, such as its limit and page size. */
 export interface RawScanOptions extends RawReadOptions {
   /** Maximum number of pairs to return. Default: no limit. */
   readonly limit?: number | undefined
@@ -43,11 +47,13 @@ export interface RawScanOptions extends RawReadOptions {
   readonly keyOnly?: boolean | undefined
 }
 
+/** Options for deleting a range of raw keys. */
 export interface RawDeleteRangeOptions extends RawCallOptions {
   /** Must be true to delete a range that covers all keys, such as `{}` or `{ prefix: '' }`. */
   readonly allowAll?: boolean | undefined
 }
 
+/** A key with its value. */
 export interface KeyValue {
   readonly key: Uint8Array
   readonly value: Uint8Array
@@ -61,6 +67,7 @@ export interface RawPair {
   readonly ttlSeconds?: number | undefined
 }
 
+/** The value that a compare-and-swap expects, and the one that it writes. */
 export interface CompareAndSwap {
   /** The expected current value, or `undefined` if the key must not exist. */
   readonly previous: Bytes | undefined
@@ -68,6 +75,7 @@ export interface CompareAndSwap {
   readonly value: Bytes
 }
 
+/** Whether a compare-and-swap wrote its value, and the value that it found. */
 export interface CompareAndSwapResult {
   readonly swapped: boolean
   /** The value before the call, or `undefined` if the key did not exist. */
@@ -86,6 +94,7 @@ export interface RawChecksum {
 /** Maximum page size of a scan (client-go's MaxRawKVScanLimit). */
 export const maxScanPageSize = 10_240
 
+/** Timeouts and batch sizes of the raw API. */
 export interface RawClientOptions {
   /** Maximum total backoff time of one call, in milliseconds. Default: 20,000. */
   readonly maxBackoffMs: number

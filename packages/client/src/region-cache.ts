@@ -24,6 +24,7 @@ export interface RegionCacheDeps {
   readonly createRoute: (region: Region, leader: Region['peers'][number] | undefined) => RegionRoute
 }
 
+/** How many region routes a client caches, and for how long. */
 export interface RegionCacheOptions {
   /** Maximum number of cached regions. At the limit, the region that was loaded first is evicted. Default: 100,000. */
   readonly maxRegions: number

@@ -15,6 +15,7 @@ export interface ApiVersionSupports {
   readonly rawColumnFamilies: Readonly<Record<string, ColumnFamily>>
 }
 
+/** Tells `apiVersionCompliance` how to create the implementation under test. */
 export interface ApiVersionComplianceOptions {
   create(): ApiVersion
   readonly supports: ApiVersionSupports

@@ -11,6 +11,7 @@ export interface ClockFixture {
   advance(ms: number): Promise<void>
 }
 
+/** Tells `clockCompliance` how to create the implementation under test. */
 export interface ClockComplianceOptions {
   /** Called once for each test. */
   create(): ClockFixture | Promise<ClockFixture>

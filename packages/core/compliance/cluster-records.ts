@@ -7,6 +7,7 @@ export interface ClusterRecordsFixture {
   dispose?(): void | Promise<void>
 }
 
+/** Tells `clusterRecordsCompliance` how to create the implementation under test. */
 export interface ClusterRecordsComplianceOptions {
   /** Called once for each test. The fixture must initially contain no records. */
   create(): ClusterRecordsFixture | Promise<ClusterRecordsFixture>

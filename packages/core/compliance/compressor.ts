@@ -10,8 +10,8 @@ export interface CompressorComplianceOptions {
 }
 
 /**
- * Compliance suite for {@link Compressor}: round trips, LZ4 end-of-block rules, blocks from other compressors, and
- * rejection of blocks that are corrupt or have an unexpected length.
+ * Compliance suite for {@link Compressor}. It tests round trips, LZ4 end-of-block rules, blocks from other compressors,
+ * and rejection of blocks that are corrupt or have an unexpected length.
  */
 export function compressorCompliance(t: TestApi, options: CompressorComplianceOptions): void {
   const { describe, it, expect } = t

@@ -22,6 +22,7 @@ export interface FileSystemUnderTest {
   simulatePowerFailure?(): Promise<FileSystem>
 }
 
+/** Tells `fileSystemCompliance` how to create the implementation under test. */
 export interface FileSystemComplianceOptions {
   /** Called once for each test. */
   create(): Promise<FileSystemUnderTest>

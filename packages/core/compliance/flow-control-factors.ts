@@ -29,6 +29,7 @@ export interface FlowControlFactorsFixture {
   dispose?(): Promise<void>
 }
 
+/** Tells `flowControlFactorsCompliance` how to create the implementation under test. */
 export interface FlowControlFactorsComplianceOptions {
   /** Called once for each test. */
   create(): FlowControlFactorsFixture | Promise<FlowControlFactorsFixture>

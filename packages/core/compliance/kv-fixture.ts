@@ -1,6 +1,7 @@
 import type { Kv } from '../src/kv.ts'
 import type { Region } from '../src/region.ts'
 
+/** A `Kv` under test, with one of its regions. */
 export interface KvFixture {
   readonly kv: Kv
   /**
@@ -16,6 +17,7 @@ export interface KvFixture {
   dispose(): Promise<void>
 }
 
+/** Tells `kvCompliance` how to create the implementation under test. */
 export interface KvComplianceOptions {
   /** Called once for each test. */
   create(): Promise<KvFixture>

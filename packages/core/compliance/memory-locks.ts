@@ -12,6 +12,7 @@ export interface MemoryLocksFixture {
   readonly overflowCount?: number
 }
 
+/** Tells `memoryLocksCompliance` how to create the implementation under test. */
 export interface MemoryLocksComplianceOptions {
   /** Called once for each test. */
   create(): MemoryLocksFixture | Promise<MemoryLocksFixture>

@@ -13,6 +13,7 @@ export interface RaftLogEngineFixture {
   dispose(): Promise<void>
 }
 
+/** Tells `raftLogEngineCompliance` how to create the implementation under test. */
 export interface RaftLogEngineComplianceOptions {
   /** Called once for each test. */
   create(): Promise<RaftLogEngineFixture>

@@ -1,6 +1,7 @@
 import { type Random, randomBelow, randomFraction } from '../src/random.ts'
 import type { TestApi } from './test-api.ts'
 
+/** Tells `randomCompliance` how to create the implementation under test. */
 export interface RandomComplianceOptions {
   /** Called once for each test. */
   create(): Random | Promise<Random>

@@ -4,6 +4,7 @@ import type { WriteBeforeHandover } from '../src/region-observer.ts'
 import { RecordingRegionObserver, type RegionObserverFixture } from './region-observer-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
+/** Tells `regionObserverCompliance` how to create the implementation under test. */
 export interface RegionObserverComplianceOptions {
   /** Called once for each test. */
   create(): Promise<RegionObserverFixture>

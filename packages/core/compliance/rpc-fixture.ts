@@ -16,6 +16,7 @@ export interface RpcFixture {
   dispose(): Promise<void> | void
 }
 
+/** Tells `rpcCompliance` how to create the implementation under test. */
 export interface RpcComplianceOptions {
   /**
    * Creates a fixture for each test; the suite disposes of it afterwards. The fixture must allow messages of 8 MiB in

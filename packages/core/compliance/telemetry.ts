@@ -11,6 +11,7 @@ export interface TelemetryFixture {
   read?(name: string, ...labelValues: readonly string[]): number | undefined | Promise<number | undefined>
 }
 
+/** Tells `telemetryCompliance` how to create the implementation under test. */
 export interface TelemetryComplianceOptions {
   /** Called once for each test. */
   create(): TelemetryFixture | Promise<TelemetryFixture>

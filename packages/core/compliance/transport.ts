@@ -18,6 +18,7 @@ export interface TransportFixture {
   dispose(): Promise<void>
 }
 
+/** Tells `transportCompliance` how to create the implementation under test. */
 export interface TransportComplianceOptions {
   /** Called once for each test. */
   create(): Promise<TransportFixture>

@@ -13,6 +13,7 @@ export interface WaiterManagerFixture {
   advance(ms: number): Promise<void>
 }
 
+/** Tells `waiterManagerCompliance` how to create the implementation under test. */
 export interface WaiterManagerComplianceOptions {
   /** Called once for each test. */
   create(): WaiterManagerFixture | Promise<WaiterManagerFixture>

@@ -34,6 +34,7 @@ export interface WriteAdmissionFixture {
   readonly pressure?: AdmissionPressure
 }
 
+/** Tells `writeAdmissionCompliance` how to create the implementation under test. */
 export interface WriteAdmissionComplianceOptions {
   /** Called once for each test. */
   create(): WriteAdmissionFixture | Promise<WriteAdmissionFixture>

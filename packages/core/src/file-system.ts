@@ -24,17 +24,20 @@ export type OpenMode =
   /** The file must not exist. It is created, and can be read and written. */
   | 'create-new'
 
+/** A file or subdirectory in a directory listing. */
 export interface DirectoryEntry {
   readonly name: string
   readonly kind: 'file' | 'directory'
 }
 
+/** The kind and size of a file or directory. */
 export interface FileStatus {
   readonly kind: 'file' | 'directory'
   /** 0 for a directory. */
   readonly sizeBytes: number
 }
 
+/** The capacity and free space of a disk. */
 export interface DiskSpace {
   readonly capacityBytes: number
   readonly availableBytes: number
@@ -150,6 +153,7 @@ export interface File {
   close(): Promise<void>
 }
 
+/** The file or directory does not exist. */
 export class FileNotFoundError extends StrataError {
   readonly code = 'FS_NOT_FOUND'
   readonly path: string
@@ -159,6 +163,7 @@ export class FileNotFoundError extends StrataError {
   }
 }
 
+/** The file or directory already exists. */
 export class FileExistsError extends StrataError {
   readonly code = 'FS_EXISTS'
   readonly path: string
@@ -168,6 +173,7 @@ export class FileExistsError extends StrataError {
   }
 }
 
+/** The file's lock is already held. */
 export class FileLockedError extends StrataError {
   readonly code = 'FS_LOCKED'
   readonly path: string

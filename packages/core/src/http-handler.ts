@@ -19,6 +19,7 @@ export interface HttpRequest {
   readonly signal?: AbortSignal
 }
 
+/** The status, headers and body that an {@link HttpHandler} returns. */
 export interface HttpResponse {
   readonly status: number
   readonly contentType: string

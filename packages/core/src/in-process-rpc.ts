@@ -104,6 +104,7 @@ export class InProcessServers {
   }
 }
 
+/** The clock for the timeouts of {@link inProcessRpc}. */
 export interface InProcessRpcDeps {
   /** Measures the deadlines of calls. */
   readonly clock: Clock

@@ -1,7 +1,7 @@
 /**
  * The interfaces between StrataKV's packages, with their shared types and errors. Also includes a few small
- * implementations: clocks, random number generators, and in-process RPC. This package does no file
- * or network I/O and has no dependencies. `@stratakv/core/compliance` has a test suite for each interface.
+ * implementations: clocks, random number generators, and in-process RPC. This package stores no data, opens no sockets
+ * and has no dependencies. `@stratakv/core/compliance` has a test suite for each interface.
  *
  * @packageDocumentation
  */

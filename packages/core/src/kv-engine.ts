@@ -22,16 +22,19 @@ export type KeyChange =
     }
   | { readonly type: 'delete'; readonly cf: ColumnFamily; readonly key: Uint8Array }
 
+/** The optional guarantees of a {@link KvEngine}. */
 export interface KvEngineSupports {
   /** True when a write with `sync` survives a crash of the process and of the machine. */
   readonly durable: boolean
 }
 
+/** Whether a write to a {@link KvEngine} must be durable before it resolves. */
 export interface EngineWriteOptions {
   /** If true, the write resolves only once it, all earlier batches and all completed range deletions are durable. */
   readonly sync: boolean
 }
 
+/** The bounds of an iterator, and hints on how it will be used. */
 export interface IterateOptions {
   /** Inclusive. Unbounded if empty or omitted. */
   readonly lowerBound?: Uint8Array

@@ -9,11 +9,13 @@ export interface MemoryLock {
   readonly minCommitTs: Timestamp
 }
 
+/** Whether an implementation of {@link MemoryLocks} holds any locks. */
 export interface MemoryLocksSupports {
   /** False when the implementation never holds a lock. `acquire` then always returns `rejected`. */
   readonly holds: boolean
 }
 
+/** An in-memory lock with its key. */
 export interface MemoryLockEntry {
   /** The encoded key. */
   readonly key: Uint8Array

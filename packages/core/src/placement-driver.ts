@@ -3,6 +3,7 @@ import type { RegionOperator } from './region-operator.ts'
 import type { Timestamp } from './timestamp.ts'
 import type { RecoveryPlan, StoreReport } from './unsafe-recovery.ts'
 
+/** A property of a store that PD can place replicas by, such as its zone. */
 export interface StoreLabel {
   readonly key: string
   readonly value: string
@@ -52,6 +53,7 @@ export interface RegionReadStats {
   readonly queries?: QueryCounts
 }
 
+/** The disk usage and load that a store reports to PD. */
 export interface StoreStats {
   readonly storeId: StoreId
   readonly capacityBytes: number
@@ -102,6 +104,7 @@ export interface DownPeer {
   readonly downSeconds: number
 }
 
+/** The state and load of a region, which its leader reports to PD. */
 export interface RegionHeartbeat {
   readonly region: Region
   readonly leader: Peer
@@ -196,6 +199,7 @@ export interface KeyspaceInfo {
   readonly state: 'enabled' | 'disabled' | 'archived' | 'tombstone'
 }
 
+/** Whether this call bootstrapped the cluster, or an earlier one did. */
 export type BootstrapOutcome = 'bootstrapped' | 'already-bootstrapped'
 
 /**

@@ -5,6 +5,7 @@ import type { MemoryReporter } from './memory-tracker.ts'
 import { RaftLogError } from './raft-log-error.ts'
 import type { LogIndex, RegionId } from './region.ts'
 
+/** The optional guarantees of a {@link RaftLogEngine}. */
 export interface RaftLogEngineSupports {
   /** True when a write with `sync` survives a crash of the process and of the machine. */
   readonly durable: boolean
@@ -33,11 +34,13 @@ export type RaftLogChange =
   /** Drops the region with all its log entries and key-value pairs. */
   | { readonly type: 'clean'; readonly regionId: RegionId }
 
+/** Whether a write to a {@link RaftLogEngine} must be durable before it resolves. */
 export interface RaftLogWriteOptions {
   /** If true, the write resolves only once it and all earlier writes are durable. */
   readonly sync: boolean
 }
 
+/** A limit on the size of the entries that one read returns. */
 export interface RaftLogReadOptions {
   /** Maximum total size of the returned entries. The first entry is returned even if it is larger. */
   readonly maxBytes?: number

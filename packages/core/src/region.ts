@@ -1,11 +1,15 @@
 import { is } from './arguments.ts'
 
 /**
+ * Identifies a region within a cluster.
+ *
  * PD allocates unique IDs for regions, peers and stores; 0 is not a valid ID. IDs, terms and indexes are safe integers,
  * which is checked on decoding.
  */
 export type RegionId = number & { readonly brand?: 'RegionId' }
+/** Identifies a replica of a region within a cluster. */
 export type PeerId = number & { readonly brand?: 'PeerId' }
+/** Identifies a store within a cluster. */
 export type StoreId = number & { readonly brand?: 'StoreId' }
 /** A Raft term. */
 export type Term = number & { readonly brand?: 'Term' }
@@ -17,13 +21,17 @@ export type ClusterId = bigint
 /** Role of a peer, as in metapb.PeerRole. Incoming and demoting voters exist only in a joint configuration. */
 export type PeerRole = 'voter' | 'learner' | 'incoming-voter' | 'demoting-voter'
 
+/** A replica of a region on one store. */
 export interface Peer {
   readonly id: PeerId
   readonly storeId: StoreId
   readonly role: PeerRole
 }
 
-/** `version` increases with each split or merge, and `confVer` with each membership change. Neither ever decreases. */
+/**
+ * The version of a region's range and membership. `version` increases with each split or merge, and `confVer` with each
+ * membership change. Neither ever decreases.
+ */
 export interface RegionEpoch {
   readonly confVer: number
   readonly version: number

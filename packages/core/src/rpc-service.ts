@@ -17,8 +17,10 @@ export interface MessageCodec<T> {
   decode(bytes: Uint8Array, budget?: FieldBudget): T
 }
 
+/** Which sides of a gRPC call send a stream of messages. */
 export type MethodKind = 'unary' | 'client-stream' | 'server-stream' | 'bidi'
 
+/** A gRPC method: its path, its kind and the codecs of its messages. */
 export interface MethodDefinition<Req, Res> {
   /** Path of the method in gRPC, e.g. `/pdpb.PD/GetMembers`. */
   readonly path: string
@@ -71,7 +73,9 @@ export interface RpcStream<Req, Res> extends RpcCall {
   fail(error: RpcStatusError): void
 }
 
+/** Answers one request with one response. */
 export type UnaryHandler<Req, Res> = (request: Req, call: RpcCall) => MaybePromise<Res>
+/** Serves one streaming call. */
 export type StreamHandler<Req, Res> = (stream: RpcStream<Req, Res>) => void
 
 /**
@@ -138,6 +142,7 @@ export const rpcStatus = {
   unauthenticated: 16,
 } as const
 
+/** A gRPC status code: a value of {@link rpcStatus}. */
 export type RpcStatusCode = (typeof rpcStatus)[keyof typeof rpcStatus]
 
 /** Ends a call with a status other than OK. */

@@ -1,6 +1,7 @@
 import type { MaybePromise } from './maybe-promise.ts'
 import type { MethodDefinition, RpcStatusError } from './rpc-service.ts'
 
+/** The timeout, abort signal and metadata of a call. */
 export interface RpcCallOptions {
   /** Aborting ends the call with CANCELLED. If the signal is already aborted, the call is not sent. */
   readonly signal?: AbortSignal
@@ -43,6 +44,7 @@ export interface RpcCallStream<Req, Res> {
   cancel(): void
 }
 
+/** How a client should use an {@link Rpc}. */
 export interface RpcSupports {
   /** True if calls go over a network, so that batching commands saves time. False if calls are nearly free. */
   readonly prefersBatching: boolean

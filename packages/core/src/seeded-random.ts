@@ -15,7 +15,9 @@ export interface SeededRandom extends Random {
 }
 
 /**
- * Creates a xoshiro128** 1.1 generator (Blackman and Vigna, https://prng.di.unimi.it/xoshiro128starstar.c), with its
+ * Creates a random number generator that repeats its sequence for the same seed.
+ *
+ * It is a xoshiro128** 1.1 generator (Blackman and Vigna, https://prng.di.unimi.it/xoshiro128starstar.c), with its
  * state initialized from `seed` by a 32-bit SplitMix. `seed` is an integer in [0, 2^53). The period is 2^128 - 1.
  */
 export function seededRandom(seed: number): SeededRandom {

@@ -8,6 +8,7 @@ export interface MetricDefinition {
   readonly labels?: readonly string[]
 }
 
+/** The name, labels and buckets of a histogram. */
 export interface HistogramDefinition extends MetricDefinition {
   /**
    * Ascending upper bounds of the buckets. Default: TiKV's duration buckets, which are 20 bounds that start at 0.0005
@@ -22,10 +23,12 @@ export interface Counter {
   add(amount: number, ...labelValues: readonly string[]): void
 }
 
+/** A metric whose value can rise and fall. */
 export interface Gauge {
   set(value: number, ...labelValues: readonly string[]): void
 }
 
+/** A metric that counts observed values in buckets. */
 export interface Histogram {
   observe(value: number, ...labelValues: readonly string[]): void
 }

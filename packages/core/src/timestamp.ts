@@ -24,6 +24,7 @@ export function physicalMs(timestamp: Timestamp): number {
   return Number(timestamp >> logicalBits)
 }
 
+/** The counter that orders the timestamps of one millisecond. */
 export function logicalPart(timestamp: Timestamp): number {
   return Number(timestamp & ((1n << logicalBits) - 1n))
 }

@@ -56,6 +56,7 @@ export interface LockRelease {
   readonly keys: readonly Uint8Array[]
 }
 
+/** Whether a {@link WaiterManager} lets requests wait for locks. */
 export interface WaiterManagerSupports {
   /** False if waiting is unsupported, so that each wait ends immediately with `timeout`. */
   readonly waits: boolean

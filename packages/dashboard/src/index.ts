@@ -3,7 +3,9 @@
  *
  * @packageDocumentation
  * @example
- * await using node = await StorageNode.open({ modules: [...defaultModules(), statusServer(), dashboard()] })
+ * await using node = await StorageNode.open({
+ *   modules: [...defaultModules(), statusServer(), dashboard()],
+ * })
  * await node.serve()
  * console.log(node.module(dashboard()).url)
  */

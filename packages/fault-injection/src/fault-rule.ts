@@ -12,12 +12,12 @@ export const regionFaults = [
   'MaxTimestampNotSynced',
   'DiskFull',
 ] as const
-/** @useDeclaredType */
+/** A region error that a rule can return. @useDeclaredType */
 export type RegionFault = (typeof regionFaults)[number]
 
 /** Disk errors, by their errno. */
 export const diskFaults = ['EIO', 'ENOSPC'] as const
-/** @useDeclaredType */
+/** A disk error that a rule can cause, by its errno. @useDeclaredType */
 export type DiskFault = (typeof diskFaults)[number]
 
 /** RPC faults other than delays and region errors. See {@link CallFaultRule}. */
@@ -47,7 +47,7 @@ export interface CallFilter {
 
 /** Kinds of {@link DelayRule}. */
 export const delayFaults = ['delay', 'burn'] as const
-/** @useDeclaredType */
+/** Whether a delay waits, or keeps the CPU busy. @useDeclaredType */
 export type DelayFault = (typeof delayFaults)[number]
 
 /**

@@ -22,6 +22,7 @@ import { NativeFile } from './native-file.ts'
  */
 export type NativeBackend = 'native' | 'native-direct' | 'native-uring'
 
+/** The I/O backend, and the size of its thread pool or ring. */
 export interface NativeFileSystemOptions {
   /** Default `native`. */
   readonly backend?: NativeBackend

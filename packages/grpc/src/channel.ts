@@ -39,6 +39,7 @@ export interface GrpcRpcDeps {
   readonly openSocket?: (() => Promise<Socket>) | undefined
 }
 
+/** The timeouts, limits and TLS settings of gRPC connections. */
 export interface GrpcRpcOptions {
   /**
    * Connections per address, 1 to 1024, used round-robin. Default: 1, because the event loop becomes the bottleneck

@@ -11,6 +11,7 @@ import type { Backend } from './connection.ts'
 import { ServerNotInstalledError } from './errors.ts'
 import { type ExpirySweeperDeps, indexKey } from './expiry.ts'
 
+/** Options for opening a database: its values' codec, and the settings of its node or client. */
 export interface OpenOptions<Value = unknown> {
   /**
    * Only in memory or on disk: configuration keys of the embedded node, such as `{ 'gc.life-time': '1h' }`. Keys may be

@@ -19,6 +19,7 @@ export interface Job<Payload = unknown> {
   readonly signal: AbortSignal
 }
 
+/** The concurrency, timeout and retries of a queue's consumer. */
 export interface ListenOptions {
   /** How many jobs this consumer handles at once. Default: 1. */
   readonly concurrency?: number | undefined

@@ -7,12 +7,14 @@ import type { Key, KeyPrefix } from './key.ts'
 import type { ByteRange, Entry, Layout } from './layout.ts'
 import { expiryOf, isExpired, versionOf } from './record.ts'
 
+/** Lets the caller abort a call. */
 export interface CallOptions {
   /** Aborts the call with CallAbortedError, but does not interrupt the function of a transaction. A write that is
    * already committing may fail with UndeterminedCommitError instead. */
   readonly signal?: AbortSignal | undefined
 }
 
+/** Options of a read, such as whether a transaction checks it for conflicts. */
 export interface ReadOptions extends CallOptions {
   /**
    * Only in a transaction. With `false`, the keys of this read are not checked at commit: the transaction conflicts less
@@ -21,6 +23,7 @@ export interface ReadOptions extends CallOptions {
   readonly checkConflicts?: boolean | undefined
 }
 
+/** The range, direction and limit of a list. */
 export interface ListOptions extends ReadOptions {
   /** Lists only keys at or after this one. Like `end`, it is a whole key, including the listed prefix. */
   readonly start?: Key | undefined
@@ -32,11 +35,13 @@ export interface ListOptions extends ReadOptions {
   readonly limit?: number | undefined
 }
 
+/** Options for reading one page of a list. */
 export interface PageOptions extends ListOptions {
   /** The `cursor` of the previous page. It is safe to accept from a user: it cannot reach keys outside the range. */
   readonly cursor?: string | undefined
 }
 
+/** One page of a list, with the cursor of the next page. */
 export interface Page<Value = unknown, K extends Key = Key> {
   readonly entries: Entry<Value, K>[]
   /** Selects the next page, or is `undefined` after the last one. It is URL-safe, and reveals the last key. */

@@ -4,7 +4,8 @@
  * @packageDocumentation
  * @example
  * const db = await open('./data', { codec: structuredCodec })
- * await db.set(['users', 42], { joinedAt: new Date(), roles: new Set(['admin']), balance: 10n })
+ * const user = { joinedAt: new Date(), roles: new Set(['admin']), balance: 10n }
+ * await db.set(['users', 42], user)
  */
 import { InvalidArgumentError } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
@@ -40,6 +41,8 @@ const revivers = {
 }
 
 /**
+ * A codec for values that JSON cannot store.
+ *
  * Stores JSON's types and `Date`, `Map`, `Set`, `bigint`, `RegExp`, `URL`, bytes, `undefined`, `NaN` and cyclic references,
  * in the text format of [devalue](https://github.com/sveltejs/devalue). A `Buffer` is read as a `Uint8Array`. It rejects
  * functions, symbols and instances of other classes with InvalidArgumentError.

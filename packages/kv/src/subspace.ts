@@ -19,6 +19,7 @@ import { type CallOptions, callOptionsCheck, callShape, Reader, type ReadView } 
 import { encodeRecord, expiryOf, isExpired, payloadOf, versionOf } from './record.ts'
 import { type Watch, type WatchOptions, watch, watchOptionsCheck } from './watch.ts'
 
+/** How a subspace encodes and validates its values. */
 export interface SubspaceOptions<Value = unknown> {
   /** Converts values to bytes. Default: that of the parent, which for a database is JSON. */
   readonly codec?: Codec<Value> | UniversalCodec | undefined
@@ -30,6 +31,7 @@ export interface SubspaceOptions<Value = unknown> {
   readonly schema?: StandardSchemaV1<unknown, Value> | undefined
 }
 
+/** The TTL of a key that is being set. */
 export interface SetOptions {
   /**
    * The value expires this many milliseconds after the start of its transaction, by PD's clock. It must be an integer
@@ -38,6 +40,7 @@ export interface SetOptions {
   readonly ttlMs?: number | undefined
 }
 
+/** Options of a single write, such as the version that the key must have. */
 export interface WriteOptions extends CallOptions {
   /**
    * Writes only if the key has this version, or with `null`, only if it does not exist. Otherwise the call fails with
@@ -318,6 +321,8 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
 }
 
 /**
+ * Reads and writes that commit atomically.
+ *
  * Reads see the data as of the transaction's start, and its own writes. Writes are buffered until the commit. After it,
  * every call fails with TransactionFinishedError.
  */

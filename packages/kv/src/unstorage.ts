@@ -13,6 +13,7 @@ import type { Key } from './key.ts'
 import type { OpenOptions } from './location.ts'
 import type { SetOptions, Subspace } from './subspace.ts'
 
+/** The default TTL of the driver, and its handler for failed watches. */
 export interface KvDriverOptions {
   /** The default TTL of items, in seconds. The option `ttl` of `setItem` overrides it, and 0 means no expiry. */
   readonly ttl?: number | undefined
@@ -99,7 +100,9 @@ export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}): Dri
  * options of `open`, and stores the items under `prefix`. `dispose` closes the database.
  *
  * @example
- * export default defineNitroConfig({ storage: { data: { driver: '@stratakv/kv/unstorage', location: './data' } } })
+ * export default defineNitroConfig({
+ *   storage: { data: { driver: '@stratakv/kv/unstorage', location: './data' } },
+ * })
  */
 export default function openingDriver(
   options: KvDriverOptions & Omit<OpenOptions, 'codec'> & { readonly location: string; readonly prefix?: Key },

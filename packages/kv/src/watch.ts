@@ -26,6 +26,7 @@ export interface ChangeBatch<Value = unknown, K extends Key = Key> {
   readonly checkpoint: Timestamp
 }
 
+/** Where a watch starts, and how long its history is kept. */
 export interface WatchOptions extends CallOptions {
   /** Delivers the changes after this checkpoint or snapshot timestamp. Default: those after the call of `watch`. */
   readonly from?: Timestamp | undefined

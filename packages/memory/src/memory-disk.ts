@@ -21,11 +21,13 @@ import { type DiskDirectory, DiskNamespace, type DiskNode } from './disk-namespa
 import { DiskUsage } from './disk-usage.ts'
 import { type FileHost, MemoryFile } from './memory-file.ts'
 
+/** The randomness that decides what survives a simulated power failure. */
 export interface MemoryDiskDeps {
   /** The default RNG for `cloneAfterPowerFailure`. */
   readonly random: Random
 }
 
+/** The capacity and durability of a {@link MemoryDisk}. */
 export interface MemoryDiskOptions {
   /**
    * Default 4 GiB, so that a runaway test fails before the machine runs out of memory. Holes in sparse files do not
@@ -77,6 +79,7 @@ export interface MemoryDisk extends FileSystem {
 const memoryDiskDepsCheck = is.object<MemoryDiskDeps>({ random: is.random })
 const memoryDiskOptionsCheck = is.options<MemoryDiskOptions>({ capacityBytes: is.nonNegative, durable: is.boolean })
 
+/** Creates an empty file system in memory, which can simulate power failures. */
 export function createMemoryDisk(deps: MemoryDiskDeps, options: MemoryDiskOptions = {}): MemoryDisk {
   checkArgument('deps', deps, memoryDiskDepsCheck)
   checkArgument('options', options, memoryDiskOptionsCheck)

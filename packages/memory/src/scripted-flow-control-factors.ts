@@ -7,6 +7,7 @@ import {
 } from '@stratakv/core'
 import { assert, checkArgument, is, writeStallThresholdsCheck } from '@stratakv/core/internal'
 
+/** The LSM trees and write stall thresholds of the imitated engine. */
 export interface ScriptedFlowControlFactorsOptions {
   /** The column families of each LSM tree. Default: one tree per column family, as in TiKV. */
   readonly trees?: readonly (readonly ColumnFamily[])[]

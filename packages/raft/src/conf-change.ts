@@ -2,8 +2,10 @@ import { is } from '@stratakv/core/internal'
 import type { NodeId } from './conf-state.ts'
 import type { EntryType } from './entry.ts'
 
+/** What a membership change does to a node. */
 export type ConfChangeType = 'add-node' | 'remove-node' | 'update-node' | 'add-learner-node'
 
+/** A membership change of one node. */
 export interface ConfChangeSingle {
   readonly type: ConfChangeType
   readonly nodeId: NodeId

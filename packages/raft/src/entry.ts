@@ -1,5 +1,6 @@
 import type { LogIndex, Term } from '@stratakv/core'
 
+/** Whether an entry holds the application's data or a membership change. */
 export type EntryType = 'normal' | 'conf-change' | 'conf-change-v2'
 
 /**

@@ -50,6 +50,7 @@ export type StorageMessageType =
 /** Messages that a node or the application steps locally. They are never sent to another node. */
 export type LocalMessageType = 'hup' | 'beat' | 'unreachable' | 'snapshot-status' | 'check-quorum' | 'forget-leader'
 
+/** The type of any {@link Message}. */
 export type MessageType = PeerMessageType | StorageMessageType | LocalMessageType
 
 /**
@@ -57,8 +58,10 @@ export type MessageType = PeerMessageType | StorageMessageType | LocalMessageTyp
  * `LocalApplyThread`). They are negative so that they cannot collide with node ids.
  */
 export const appendThread: NodeId = -1
+/** The address of the local thread that applies committed entries. */
 export const applyThread: NodeId = -2
 
+/** A message between two nodes, or between a node and its storage. */
 export interface Message {
   readonly type: MessageType
   readonly to: NodeId

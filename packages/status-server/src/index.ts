@@ -1,10 +1,11 @@
 /**
- * Modules that add TiKV's HTTP status server and continuous profiling to a StrataKV node. The types of the
- * responses to `/locks` and `/history` are in `@stratakv/status-server/reports`.
+ * Modules that add TiKV's HTTP status server and continuous profiling to a StrataKV node.
  *
  * @packageDocumentation
  * @example
- * await using node = await StorageNode.open({ modules: [...defaultModules(), statusServer(), profiler()] })
+ * await using node = await StorageNode.open({
+ *   modules: [...defaultModules(), statusServer(), profiler()],
+ * })
  * const { status } = await node.serve()
  */
 export { type Profiler, type ProfilerOptions, profiler } from './profiling/profiler-module.ts'

@@ -2,6 +2,7 @@ import type { FileSystem } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { type FileCall, type FileOperation, fileOperations, InterceptedFileSystem } from './intercepted-file-system.ts'
 
+/** How many operations a {@link CountingFileSystem} keeps in its log. */
 export interface CountingFileSystemOptions {
   /**
    * Minimum number of recent entries that the log keeps. Older entries are dropped when the log reaches twice this
@@ -43,6 +44,7 @@ export interface CountingFileSystem extends FileSystem {
 
 const countingFileSystemOptionsCheck = is.options<CountingFileSystemOptions>({ maxLogEntries: is.nonNegative })
 
+/** Wraps a file system to count and log its operations. */
 export function countingFileSystem(inner: FileSystem, options: CountingFileSystemOptions = {}): CountingFileSystem {
   checkArgument('inner', inner, is.fileSystem)
   checkArgument('options', options, countingFileSystemOptionsCheck)

@@ -10,6 +10,7 @@ import {
 } from './file-fault-rule.ts'
 import { type FileCall, InterceptedFileSystem } from './intercepted-file-system.ts'
 
+/** The initial rules of a {@link FaultyFileSystem}, and its randomness. */
 export interface FaultyFileSystemOptions {
   /**
    * RNG that selects the failing calls of rules with a `probability`, the length of partial writes, and the bit to
@@ -38,6 +39,7 @@ const faultyFileSystemOptionsCheck = is.object<FaultyFileSystemOptions>({
   rules: is.optional(is.arrayOf(fileFaultRuleCheck)),
 })
 
+/** Wraps a file system to inject faults into the operations that match its rules. */
 export function faultyFileSystem(inner: FileSystem, options: FaultyFileSystemOptions): FaultyFileSystem {
   checkArgument('inner', inner, is.fileSystem)
   checkArgument('options', options, faultyFileSystemOptionsCheck)

@@ -34,6 +34,7 @@ export type RpcFault =
   /** The caller gets `response`, and the server never receives the request. Use a new message for each call. */
   | { readonly type: 'respond'; readonly response: unknown }
 
+/** Decides which calls and streams of a {@link FaultyRpc} fail, and how. */
 export interface FaultyRpcOptions {
   /** Chooses the fault for each unary call before it is sent. Returns `undefined` for no fault. */
   fault(call: RpcCallInfo): RpcFault | undefined
@@ -44,6 +45,7 @@ export interface FaultyRpcOptions {
   breakStreamAfter?(call: RpcCallInfo): number | undefined
 }
 
+/** An `Rpc` that injects faults into its calls. */
 export interface FaultyRpc extends Rpc {
   /** Number of requests with the fault `arrive-late` that have not been sent yet. */
   readonly pendingLateRequestCount: number

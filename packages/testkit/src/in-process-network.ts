@@ -10,6 +10,7 @@ import {
 } from '@stratakv/core'
 import { assert, checkArgument, is, unreachableIntervalMs } from '@stratakv/core/internal'
 
+/** The clock of an in-process transport, and how it schedules deliveries. */
 export interface InProcessTransportDeps {
   readonly clock: Clock
   /**
@@ -19,6 +20,7 @@ export interface InProcessTransportDeps {
   readonly schedule?: (deliver: () => void) => void
 }
 
+/** Limits on the messages and snapshots of an in-process transport. */
 export interface InProcessTransportOptions {
   /**
    * Maximum number of queued messages per destination store; further messages are dropped. Default: 8192, like TiKV's

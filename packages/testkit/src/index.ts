@@ -1,6 +1,6 @@
 /**
- * Test utilities for code that uses the interfaces of `@stratakv/core`: a simulated clock, seeded random numbers, fault
- * injection for file systems and RPC, a fuzzer for decoders, and a transaction history checker. Not for production use.
+ * Test utilities for code that uses the interfaces of `@stratakv/core`. They include a simulated clock, seeded random
+ * numbers, and fault injection for file systems and RPC. Not for production use.
  *
  * @packageDocumentation
  */

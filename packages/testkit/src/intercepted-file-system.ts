@@ -36,6 +36,7 @@ export const fileOperations = [
   'close',
 ] as const
 
+/** The name of a file system operation that a test can count or fail. @useDeclaredType */
 export type FileOperation = (typeof fileOperations)[number]
 
 /** A call that is about to be forwarded to the wrapped file system. */

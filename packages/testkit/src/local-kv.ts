@@ -28,6 +28,7 @@ import {
 } from '@stratakv/core'
 import { checkArgument, is, regionCheck } from '@stratakv/core/internal'
 
+/** The engine and regions of a {@link LocalKv}. */
 export interface LocalKvOptions {
   /** The engine that stores the data. The caller must close it. Keys are stored without the `z` data prefix. */
   readonly engine: KvEngine

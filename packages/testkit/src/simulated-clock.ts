@@ -3,6 +3,7 @@ import { assert, checkArgument, is } from '@stratakv/core/internal'
 import { flushPromises } from './event-loop.ts'
 import { SimulationError } from './simulation-error.ts'
 
+/** The time at which a {@link SimulatedClock} starts. */
 export interface SimulatedClockOptions {
   /** Initial wall-clock time, in integer milliseconds since the Unix epoch. Default: 2023-01-01. */
   readonly unixMs?: number
@@ -59,6 +60,7 @@ interface ArmedTimer extends PendingTimer {
 
 const simulatedClockOptionsCheck = is.options<SimulatedClockOptions>({ unixMs: is.nonNegative })
 
+/** Creates a clock whose time moves only when a test advances it. */
 export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedClock {
   checkArgument('options', options, simulatedClockOptionsCheck)
   let now = 0

@@ -35,6 +35,8 @@ export interface RemoteCluster {
 }
 
 /**
+ * The cluster to back up or to restore into.
+ *
  * One of:
  * - a remote cluster;
  * - a `StorageNode` of this process, which gives access to its whole cluster;

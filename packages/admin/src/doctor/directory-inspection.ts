@@ -37,7 +37,7 @@ export interface DoctorDeps {
   readonly onProgress: ((progress: DoctorProgress) => void) | undefined
 }
 
-/** `done` counts bytes in the phase `files`, and records in the phase `records`. */
+/** The progress of an inspection. `done` counts bytes in the phase `files`, and records in the phase `records`. */
 export interface DoctorProgress {
   readonly phase: 'files' | 'records'
   readonly done: number

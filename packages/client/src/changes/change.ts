@@ -114,7 +114,9 @@ export const defaultCheckpointIntervalMs = 1000
  * A change feed for a key range. Each iteration starts again at `from`. Leaving the loop releases all resources.
  *
  * @example
- * for await (const { key, value } of client.changes({ prefix: 'city/' })) update(key, value)
+ * for await (const { key, value } of client.changes({ prefix: 'city/' })) {
+ *   update(key, value)
+ * }
  */
 export interface Changes extends AsyncIterable<Change> {
   /**

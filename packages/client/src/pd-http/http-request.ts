@@ -39,6 +39,7 @@ const validRequestOptions = is.object<HttpRequestOptions>({
   signal: is.optional(is.abortSignal),
 })
 
+/** An HTTP response with its whole body. */
 export interface HttpClientResponse {
   readonly status: number
   readonly contentType: string

@@ -27,6 +27,7 @@ export class PdHttpStatusError extends StrataError {
   }
 }
 
+/** The addresses of PD's members, and the TLS settings. */
 export interface PdHttpOptions {
   /** `host:port` or URL of one or more members. */
   readonly endpoints: readonly string[]

@@ -1,5 +1,6 @@
 /** The fields of PD's HTTP responses that are used here. PD omits fields that are 0 or empty. */
 
+/** A store and its status, as PD reports them. */
 export interface PdStore {
   readonly store: {
     readonly id: number
@@ -27,10 +28,12 @@ export interface PdStore {
   }
 }
 
+/** PD's list of stores. */
 export interface PdStores {
   readonly stores: readonly PdStore[] | null
 }
 
+/** A replica of a {@link PdRegion}. */
 export interface PdPeer {
   readonly id: number
   readonly store_id: number
@@ -38,6 +41,7 @@ export interface PdPeer {
   readonly is_learner?: boolean
 }
 
+/** A region with its replicas and its leader, as PD reports them. */
 export interface PdRegion {
   readonly id: number
   readonly peers: readonly PdPeer[]
@@ -46,6 +50,7 @@ export interface PdRegion {
   readonly down_peers?: readonly { readonly peer: PdPeer }[] | null
 }
 
+/** PD's list of regions. */
 export interface PdRegions {
   readonly count: number
   readonly regions: readonly PdRegion[] | null

@@ -1,5 +1,6 @@
 import type { Clock } from '@stratakv/core'
 
+/** Limits on the work that continues after a call has returned, such as committing secondary keys. */
 export interface BackgroundTasksOptions {
   /** Maximum number of concurrent background tasks. At the limit, callers run the task inline instead. Default: 256. */
   readonly maxTasks: number

@@ -18,6 +18,7 @@ import { type TxnCallOptions, type TxnEnv, validCallOptions } from './txn-env.ts
 /** Matches TiDB's default for `innodb_lock_wait_timeout`. */
 export const defaultLockWaitTimeoutMs = 50_000
 
+/** The commit protocols, size limits and lock timeouts of a transaction. */
 export interface TransactionOptions extends CommitOptions, Partial<MemBufferLimits> {
   /**
    * Pessimistic transactions only: how long one call may wait for other transactions' locks, in milliseconds. Default:
@@ -32,6 +33,8 @@ export interface TransactionOptions extends CommitOptions, Partial<MemBufferLimi
 }
 
 /**
+ * The stage that a transaction has reached.
+ *
  * Only an `active` transaction accepts calls. `committing` is followed by `committed`, `undetermined` or `rolled-back`,
  * which are final.
  */

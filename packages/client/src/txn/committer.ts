@@ -30,6 +30,7 @@ import { UndeterminedTracker } from './undetermined-tracker.ts'
 // The keys are rolled back only if the commit point has certainly not been reached. If a request that may have reached
 // it gets no response, the caller gets an UndeterminedCommitError, and the locks are left to the `LockResolver`.
 
+/** The faster commit protocols that a transaction may use. */
 export interface CommitOptions {
   /** Attempts async commit, which returns after one round of requests. Stores may fall back to 2PC. Default: true. */
   readonly asyncCommit?: boolean

@@ -7,6 +7,7 @@ import type { KeyValue } from '../raw-options.ts'
 import { SortBuffer } from './sort-buffer.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
+/** The memory, concurrency and progress callback of a bulk import. */
 export interface ImportOptions extends TxnCallOptions {
   /** How much of the input is read and sorted before it is written, in bytes of memory. Default: 64 MiB. */
   readonly sortBufferBytes?: number | undefined

@@ -41,6 +41,7 @@ export interface LockResolverDeps {
   readonly telemetry: Telemetry
 }
 
+/** How many outcomes of other transactions a client caches when it resolves their locks. */
 export interface LockResolverOptions {
   /**
    * Number of finished transactions whose status is cached. The oldest entry is evicted first. The status of an evicted

@@ -32,6 +32,7 @@ export interface BufferedEntry {
 /** The values of the keys that a pessimistic transaction has locked, with `undefined` for missing keys. */
 export type LockedValues = ReadonlyMap<Uint8Array, Uint8Array | undefined>
 
+/** Limits on the writes that a transaction buffers until it commits. */
 export interface MemBufferLimits {
   /** Maximum number of keys that the transaction may write, lock or check. Default: 300,000. */
   readonly maxEntries: number

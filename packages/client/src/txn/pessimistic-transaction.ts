@@ -10,6 +10,7 @@ import { HeldLocks } from './held-locks.ts'
 import { isRetryableTxnError } from './key-error.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
+/** Options for acquiring pessimistic locks, such as how long to wait. */
 export interface LockOptions extends TxnCallOptions {
   /**
    * How long to wait for other transactions' locks, in milliseconds; 0 means no wait. Default: the transaction's

@@ -8,6 +8,7 @@ import { extractKeyError } from './key-error.ts'
 import { encodeTxnRange, intersectWithRegion } from './region-boundary.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
+/** Options for resolving the locks in a key range. */
 export interface ResolveLocksOptions extends TxnCallOptions {
   /** Number of locks fetched per request. Default: 1,024. */
   readonly pageSize?: number | undefined
@@ -21,6 +22,7 @@ export interface ResolveLocksOptions extends TxnCallOptions {
 /** Matches the scan-lock limit of client-go's GC. */
 const defaultLockPageSize = 1024
 
+/** How many locks were resolved, and how many belong to transactions that are still alive. */
 export interface ResolveLocksResult {
   readonly resolvedCount: number
   /** Number of locks that were not resolved because their transactions are still alive. */

@@ -14,6 +14,7 @@ import { keyToString } from './key-to-string.ts'
 import { inParallel } from './parallel.ts'
 import type { TxnEnv } from './txn-env.ts'
 
+/** The isolation level of a snapshot, and the replica that serves its reads. */
 export interface SnapshotOptions {
   /**
    * The isolation level. `si` (snapshot isolation, the default) reads all keys as of the timestamp. `rc` (read

@@ -13,6 +13,7 @@ import { encodeTxnRange, intersectWithRegion } from './region-boundary.ts'
 import type { SnapshotReads } from './snapshot-reads.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
+/** Options of a scan in a snapshot or a transaction. */
 export interface TxnScanOptions extends TxnCallOptions {
   /** Maximum number of pairs to return. Default: no limit. */
   readonly limit?: number | undefined

@@ -49,6 +49,7 @@ export interface TxnClientDeps {
   readonly localCommit?: LocalCommit | undefined
 }
 
+/** Settings that all transactions of a client share. */
 export interface TxnClientOptions {
   /**
    * Maximum total backoff time of one call, in milliseconds. For `txn()`, it limits the backoff between attempts.
@@ -65,6 +66,7 @@ const defaultTxnClientOptions: TxnClientOptions = {
   lockResolver: defaultLockResolverOptions,
 }
 
+/** Options for taking a snapshot, now or at an earlier time. */
 export interface SnapshotAtOptions extends SnapshotOptions, TxnCallOptions {
   /**
    * The read timestamp. Default: a new timestamp from PD, so reads see everything committed before this call. A future
@@ -88,8 +90,10 @@ export interface TransactionByMode {
   readonly pessimistic: PessimisticTransaction
 }
 
+/** Whether a transaction finds conflicts when it commits (optimistic), or locks keys earlier (pessimistic). */
 export type TransactionMode = keyof TransactionByMode
 
+/** Options for running a function in a transaction. */
 export interface RunOptions<Mode extends TransactionMode = 'optimistic'> extends TransactionOptions, TxnCallOptions {
   /** Default: `optimistic`. */
   readonly mode?: Mode | undefined

@@ -10,6 +10,7 @@ import type { LockResolver } from './lock-resolver.ts'
 import type { SafePointCache } from './safe-point-cache.ts'
 import type { TxnBytes } from './txn-bytes.ts'
 
+/** Lets the caller abort a call of the transactional API. */
 export interface TxnCallOptions {
   /** Aborting ends the call with CallAbortedError. */
   readonly signal?: AbortSignal | undefined

@@ -6,6 +6,7 @@ import type { RaftDeps, RaftOptions } from '../raft-options.ts'
 import { RawNode } from './raw-node.ts'
 import { type Ready, ReadyTracker, takeMessages, takeMessagesAfterAppend } from './ready.ts'
 
+/** A {@link Ready} with a number, by which the application later reports that it is persisted. */
 export interface NumberedReady extends Ready {
   /** The sequence number of this Ready, starting at 1. */
   readonly number: number

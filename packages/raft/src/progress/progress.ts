@@ -3,6 +3,8 @@ import { assert } from '@stratakv/core/internal'
 import type { Inflights } from './inflights.ts'
 
 /**
+ * How a leader replicates to a follower.
+ *
  * - `probe`: the leader does not know where the follower's log ends. It sends one append at a time to find out.
  * - `replicate`: the leader sends appends without waiting for acknowledgements, until the in-flight window is full.
  * - `snapshot`: the follower needs a snapshot. The leader sends no appends until the follower has it.

@@ -71,6 +71,7 @@ export function messageFromProto(message: eraftpb.Message): Message {
   })
 }
 
+/** Encodes a message as an `eraftpb.Message`. */
 export function encodeMessage(message: Message): Uint8Array {
   return eraftpb.Message.encode(messageToProto(message))
 }
