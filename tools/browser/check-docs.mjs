@@ -1,11 +1,12 @@
 // npm run docs:check: checks the site that `npm run docs` has built, in headless Chromium at the widths of a desktop and
 // of a phone. Every link and anchor must exist, searches must rank the right page in the top three without an error in
-// the console, and no page may be wider than the window. Screenshots go to docs/screenshots.
+// the console, and no page may be wider than the window. On the desktop, examples must fit their boxes.
+// Screenshots go to docs/screenshots.
 import { readFile, rm } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { checkLinks } from '../site/links.mjs'
-import { files, isPage, linkTo, root, siteDirectory } from '../site/pages.mjs'
+import { exampleColumns, files, isPage, linkTo, root, siteDirectory } from '../site/pages.mjs'
 import { launchChromium } from './chromium.mjs'
 import { serveDirectory } from './static-server.mjs'
 
@@ -29,6 +30,7 @@ const referencePages = [
   'api/classes/_stratakv_server.StorageNode.html',
   'api/index.html',
   'api/modules/_stratakv_core.html',
+  'api/modules/_stratakv_kv.html',
   'api/interfaces/_stratakv_core.KvEngine.html',
   'api/functions/_stratakv_server.defineModule.html',
 ]
@@ -39,8 +41,6 @@ const axe = await readFile(createRequire(import.meta.url).resolve('axe-core/axe.
 const [, base] = /href="([^"]*)favicon\.svg"/.exec(await readFile(join(siteDirectory, 'index.html'), 'utf8'))
 const { pages, linkCount, failures } = checkLinks(siteDirectory, base)
 const writtenPages = pages.filter((page) => !/^(api\/|source\/|404)/.test(page))
-if (pages.some((page) => /^api\/.*_proto[._].*(pb\b|Request|Response)/.test(page)))
-  failures.push('the reference has protobuf types')
 for (const failure of failures) console.log(`FAIL  ${failure}`)
 if (failures.length > 0) process.exit(1)
 
@@ -119,8 +119,22 @@ async function checkLayouts() {
       await page.setViewportSize(viewport)
       const width = await page.evaluate(() => document.documentElement.scrollWidth)
       if (width > viewport.width) failures.push(`${name}, ${file}: it is ${width} px wide`)
+      if (name !== 'desktop') continue
+      for (const line of await page.evaluate(scrollingExamples, exampleColumns))
+        failures.push(`${name}, ${file}: an example does not fit its box: ${line}`)
     }
   }
+}
+
+/** Runs in the page. Returns the first line of each code box that scrolls although its lines are short enough. */
+function scrollingExamples(columns) {
+  // biome-ignore lint/performance/useDomNodeTextContent: TypeDoc separates lines with <br>
+  const linesOf = (box) => box.querySelector('code').innerText.split('\n')
+  return [...document.querySelectorAll('pre:has(code)')]
+    .filter((box) => box.scrollWidth > box.clientWidth)
+    .map(linesOf)
+    .filter((lines) => lines.every((line) => line.length <= columns))
+    .map(([first]) => first)
 }
 
 /** Opens a page, and waits until Vue has taken it over. */

@@ -10,6 +10,8 @@ export const siteDirectory = join(root, 'docs', 'site')
 export const generatedDirectory = join(import.meta.dirname, 'generated')
 /** The URL path of the site, with both slashes. For GitHub Pages, set `DOCS_BASE` to the repository's name. */
 export const base = `/${process.env.DOCS_BASE ?? ''}/`.replace(/\/+/g, '/')
+/** The longest line of an example. At the width of a desktop, a code box holds it without scrolling. */
+export const exampleColumns = 88
 
 /** The files of the repository, including new ones, relative to its root. */
 export const files = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { cwd: root, encoding: 'utf8' })

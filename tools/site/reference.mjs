@@ -1,8 +1,14 @@
 // Builds the API reference with TypeDoc, from one TypeScript program for all packages. Any warning fails the build.
+// With --check, it only checks the categories, summaries, types and links, and writes nothing.
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { parseArgs } from 'node:util'
 import { Application, Comment, ReflectionKind, RendererEvent } from 'typedoc'
 import { base, entryPointsOf, generatedDirectory, linkTo, packages, root } from './pages.mjs'
+import { generatedComment, indexModule, indexProject, isGenerated } from './reference-index.mjs'
+import { typesWithoutPages } from './reference-types.mjs'
+
+const { check } = parseArgs({ options: { check: { type: 'boolean' } } }).values
 
 /** Dependencies come first, because TypeDoc documents a re-exported symbol in the first module that exports it. */
 const ordered = new Set()
@@ -15,7 +21,6 @@ function visit(manifest) {
 packages.forEach(visit)
 const entries = [...ordered].flatMap((manifest) => entryPointsOf(manifest).map((entry) => ({ ...entry, manifest })))
 
-rmSync(generatedDirectory, { recursive: true, force: true })
 const app = await Application.bootstrap({
   name: 'StrataKV API reference',
   entryPoints: entries.map(({ path }) => path),
@@ -30,9 +35,10 @@ const app = await Application.bootstrap({
   customCss: join(import.meta.dirname, 'reference.css'),
   favicon: join(root, 'docs', 'favicon.svg'),
   highlightLanguages: ['ts', 'js', 'json', 'sh', 'toml'],
+  navigation: { includeCategories: true, includeFolders: false },
   navigationLinks: { Home: base, Guides: `${base}guides/getting-started.html`, Packages: `${base}packages/` },
   searchInComments: true,
-  validation: { notExported: true, invalidLink: true, invalidPath: true, rewrittenLink: true, notDocumented: false },
+  validation: { notExported: false, invalidLink: true, invalidPath: true, rewrittenLink: true, notDocumented: false },
 })
 
 // Modules are named as they are imported, not after their files.
@@ -45,6 +51,7 @@ const project = app.converter.convert(
 )
 for (const { name, manifest } of entries) {
   const module = project.children.find((child) => child.name === name)
+  if (isGenerated(module)) module.comment = generatedComment(module)
   module.comment ??= new Comment([{ kind: 'text', text: manifest.description }])
   const readme = base + linkTo(`${manifest.directory}/README.md`).slice(1)
   module.comment.summary.push({
@@ -52,30 +59,24 @@ for (const { name, manifest } of entries) {
     text: `\n\nSee [the package's page](${readme}) for examples and limits.`,
   })
 }
-/** Tables from which public types are derived. */
-const tables = {
-  '@stratakv/pd-scheduler': ['pdOptions'],
-  '@stratakv/server': ['configKeys'],
-  '@stratakv/testkit': ['fileOperations'],
-}
+const problems = [...indexProject(project), ...project.children.flatMap(indexModule), ...typesWithoutPages(project)]
+for (const problem of problems) app.logger.error(problem)
 app.validate(project)
-// TypeDoc reports types that a signature needs but that are not exported only for the project's own package.
-app.options.setValue('validation', false)
-app.options.setValue('validation', { notExported: true })
-for (const { name } of packages.filter(({ internal }) => !internal)) {
-  app.options.setValue('intentionallyNotExported', tables[name] ?? [])
-  app.validate(Object.assign(project, { packageName: name }))
-}
+const exitCode = () => (app.logger.hasErrors() || app.logger.hasWarnings() ? 1 : 0)
+if (check) process.exit(exitCode())
+
+rmSync(generatedDirectory, { recursive: true, force: true })
 let router
 app.renderer.on(RendererEvent.END, () => {
   router = app.renderer.router
 })
 await app.generateDocs(project, join(generatedDirectory, 'public', 'api'))
-if (app.logger.hasErrors() || app.logger.hasWarnings()) process.exitCode = 1
+process.exitCode = exitCode()
 
+// The wire messages would crowd out other results of the site's search. The reference's own search finds them.
 const symbols = project.children.flatMap((module) =>
   (module.children ?? [])
-    .filter((symbol) => !symbol.kindOf(ReflectionKind.Reference))
+    .filter((symbol) => !symbol.kindOf(ReflectionKind.Reference) && !isGenerated(symbol))
     .map((symbol) => ({
       module: module.name,
       name: symbol.name,
