@@ -7,6 +7,7 @@ import { cp, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { root, run } from './archives.mjs'
 import { installedClosure } from './installed-closure.mjs'
+import { withExamplePackages } from './readme-example.mjs'
 
 /** Only catches hangs. A dozen processes share the machine, which may be slow. */
 const hangTimeoutMs = 1_200_000
@@ -265,6 +266,6 @@ export function programsOf({ name, readme }) {
   return [...readme.matchAll(/^```ts\n([\s\S]*?)^```$/gm)].map(([, source], index) => ({
     name: `${name}, example ${index + 1}`,
     file: `${name.replaceAll(/\W/g, '-')}-${index + 1}`,
-    source,
+    source: withExamplePackages(source),
   }))
 }

@@ -53,3 +53,7 @@ export function installLineProblems(name, { install, code, language }) {
   if (language === 'js' && !imported.includes(name)) problems.push(`the first example does not import ${name}`)
   return problems
 }
+
+/** An example imports `./NAME.ts`, which its reader has copied from `examples/NAME`. Our checks use the original. */
+export const withExamplePackages = (code) =>
+  code.replaceAll(/ from '\.\/([\w-]+)\.ts'/g, " from '@stratakv-examples/$1'")
