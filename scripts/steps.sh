@@ -55,7 +55,7 @@ check_packages() {
   [[ -n $(git diff --name-only main -- '*CHANGELOG.md') ]] || npm run --silent changeset -- status
 }
 
-check_api() { node tools/run.mjs api-report.mjs --check; }
+check_api() { node tools/run.mjs api-report.mjs --check && node tools/run.mjs site/reference.mjs --check; }
 
 # Runs after the other tests, so that a fresh clone is tested without the native backend too.
 check_native() {

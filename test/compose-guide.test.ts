@@ -6,6 +6,7 @@ import { examplesIn } from './markdown-examples.ts'
 const root = join(import.meta.dirname, '..')
 const read = (...path: string[]) => readFileSync(join(root, ...path), 'utf8')
 const guide = read('docs/guides/compose.md')
+const unwrap = (code: string) => code.replaceAll(/\*\/|^ *(\/\/|\*(?!\/))|,(?=\s*[)}\]])|[\s;]/gm, '')
 
 describe.each(['sqlite-cluster', 'prefer-zone', 'tenant-rate-limit', 'audit-log'])('the example %s', (name) => {
   const sources = join('examples', name, 'src')
@@ -15,8 +16,8 @@ describe.each(['sqlite-cluster', 'prefer-zone', 'tenant-rate-limit', 'audit-log'
     expect(text.join('').trimEnd().split('\n').length).toBeLessThanOrEqual(40)
   })
 
-  it('is shown in the compose guide as it is', () => {
-    expect(examplesIn(guide)).toContain(read(sources, `${name}.ts`))
+  it('is shown in the compose guide, with only its lines wrapped differently', () => {
+    expect(examplesIn(guide).map(unwrap)).toContain(unwrap(read(sources, `${name}.ts`)))
   })
 })
 

@@ -1,7 +1,7 @@
 import { makeRecursiveVisitor } from 'typedoc'
 
 /** Tables of options from which public types are derived. The configuration reference and the guides describe them. */
-const tables = new Set(['@stratakv/pd-scheduler pdOptions', '@stratakv/server configKeys'])
+const tables = new Set(['@stratakv/server configKeys'])
 
 /**
  * Reports each type of ours that a public signature names, but that has no page. TypeDoc's own validation overlooks

@@ -14,8 +14,8 @@ export interface MessageDefinition<T> extends MessageCodec<T> {
    * `undefined` for a nested message. The values in `init` are shared, not copied.
    */
   create(init?: Partial<T>): T
-  /** For generated code: reads fields up to `end` and merges them into `into`. */
+  /** For generated code: reads fields up to `end` and merges them into `into`. @internal */
   readFrom(reader: WireReader, end: number, into?: T): T
-  /** For generated code: prepends the fields of `message` to the writer's output. */
+  /** For generated code: prepends the fields of `message` to the writer's output. @internal */
   writeTo(writer: WireWriter, message: T): void
 }

@@ -4,6 +4,7 @@ import { ProtoError } from './proto-error.ts'
 
 const roleByNumber: readonly PeerRole[] = ['voter', 'learner', 'incoming-voter', 'demoting-voter']
 
+/** Converts a peer to its message. */
 export function peerToMessage(peer: Peer): metapb.Peer {
   return metapb.Peer.create({
     id: peer.id,
@@ -12,7 +13,7 @@ export function peerToMessage(peer: Peer): metapb.Peer {
   })
 }
 
-/** @throws PROTO_UNKNOWN_PEER_ROLE */
+/** Converts a message to a peer. @throws PROTO_UNKNOWN_PEER_ROLE */
 export function peerFromMessage(message: metapb.Peer): Peer {
   const role = roleByNumber[message.role]
   if (role === undefined)
@@ -20,7 +21,7 @@ export function peerFromMessage(message: metapb.Peer): Peer {
   return { id: message.id, storeId: message.storeId, role }
 }
 
-/** The result shares the start and end keys with `region`; they are not copied. */
+/** Converts a region to its message. The result shares the start and end keys with `region`; they are not copied. */
 export function regionToMessage(region: Region): metapb.Region {
   return metapb.Region.create({
     id: region.id,
@@ -32,6 +33,7 @@ export function regionToMessage(region: Region): metapb.Region {
 }
 
 /**
+ * Converts a message to a region.
  * The result shares the start and end keys with `message`. A missing epoch reads as version 0, which no region has.
  * @throws PROTO_UNKNOWN_PEER_ROLE
  */

@@ -7,6 +7,7 @@ const protoStates = {
   tombstone: { state: StoreState.Tombstone, nodeState: NodeState.Removed },
 } as const
 
+/** Converts a store's metadata to its message. */
 export function storeToMessage(meta: StoreMeta): Store {
   return Store.create({
     id: meta.id,
@@ -22,6 +23,7 @@ export function storeToMessage(meta: StoreMeta): Store {
   })
 }
 
+/** Converts a message to a store's metadata. */
 export function storeFromMessage(message: Store): StoreMeta {
   return {
     id: message.id,

@@ -10,6 +10,7 @@ import {
   type StorageNodeOptions,
   StoreRemovedError,
 } from '@stratakv/server'
+import { embeddedPdOf } from '@stratakv/server/internal'
 import { toFaultArguments } from './fault-flags.ts'
 import { formatImplementations, type Implementations } from './implementation-lines.ts'
 import { standardModules } from './node-modules.ts'
@@ -181,14 +182,14 @@ const pollIntervalMs = 50
 
 /** Resolves when every region is fully replicated or shutdown is requested. */
 async function waitForReplication(
-  { placementDriver }: PlacementDriverNode,
+  pd: PlacementDriverNode,
   storeCount: number,
   progress: ProgressLine,
   isStopRequested: () => boolean,
 ): Promise<void> {
   const clock = systemClock()
   for (;;) {
-    const { regionCount, replicatedCount, voterCount } = placementDriver!.replication()
+    const { regionCount, replicatedCount, voterCount } = embeddedPdOf(pd)!.replication()
     const isReplicated = regionCount > 0 && replicatedCount === regionCount
     const text = `replicating to ${storeCount} stores: ${replicatedCount} of ${regionCount} regions have ${voterCount} replicas`
     progress.show(text, isReplicated)
@@ -215,7 +216,9 @@ function formatBanner(
   stores: readonly RunningStore[],
 ): string {
   const storeIdByAddress = new Map(
-    pd.placementDriver!.storeRecords({ includeTombstones: false }).map(({ meta }) => [meta.address, meta.id]),
+    embeddedPdOf(pd)!
+      .storeRecords({ includeTombstones: false })
+      .map(({ meta }) => [meta.address, meta.id]),
   )
   const lines = stores.map(({ address, statusAddress, processId }) => {
     const prefix = `  ${`store ${storeIdByAddress.get(address)}`.padEnd(18)} ${address}`
@@ -226,7 +229,7 @@ function formatBanner(
     return details.length === 0 ? prefix : `${prefix}      ${details.join(', ')}`
   })
   return `
-StrataKV is ready (cluster ${pd.placementDriver!.id}, ${stores.length} stores)
+StrataKV is ready (cluster ${embeddedPdOf(pd)!.id}, ${stores.length} stores)
 
   placement driver   ${pdAddress}      connect TiKV clients here
 ${lines.join('\n')}

@@ -48,7 +48,7 @@ export interface Module<Api = unknown, Keys extends ConfigKeys = ConfigKeys> {
   setup(context: ModuleContext<Keys>): MaybePromise<Api>
 }
 
-/** Returns its argument. In TypeScript, it infers the types of the module's config values and API. */
+/** Defines a module, and infers the types of its config values and its API. It returns its argument. */
 export function defineModule<Api, Keys extends ConfigKeys = Record<never, never>>(
   module: Module<Api, Keys>,
 ): Module<Api, Keys> {

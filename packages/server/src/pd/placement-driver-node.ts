@@ -1,3 +1,4 @@
+import type { ClusterRecords, PlacementDriver } from '@stratakv/core'
 import { ClosedError, type ClusterId, InvalidArgumentError } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
@@ -74,7 +75,7 @@ export class PlacementDriverNode implements AsyncDisposable {
   }
 
   /** The PD instance. `undefined` while another member is the leader, or there is no leader. */
-  get placementDriver(): EmbeddedPlacementDriver | undefined {
+  get placementDriver(): (PlacementDriver & { readonly records: ClusterRecords }) | undefined {
     return this.#runtime.pd.leader?.()
   }
 
@@ -123,4 +124,9 @@ export class PlacementDriverNode implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
+}
+
+/** `node.placementDriver` with its internal API. */
+export function embeddedPdOf(node: PlacementDriverNode): EmbeddedPlacementDriver | undefined {
+  return node.placementDriver as EmbeddedPlacementDriver | undefined
 }
