@@ -40,7 +40,7 @@ async function releasePatch(name: string) {
 }
 
 it.each([
-  ['kv', ['kv']],
+  ['file-io-native', ['file-io-native', 'stratakv']],
   ['testkit', ['testkit']],
   ['flow-control', ['flow-control', 'stratakv']],
   ['raftstore', ['admin', 'raftstore', 'server', 'status-server', 'stratakv', 'tikv-service']],

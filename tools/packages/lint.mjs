@@ -11,6 +11,7 @@ import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/co
 import { problemKindInfo } from '@arethetypeswrong/core/problems'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
+import { bundledPackages } from '../release/bundled.mjs'
 import { packExamples, packPublished, readGuides, root } from './archives.mjs'
 import { Consumer, programsOf } from './consumer.mjs'
 import { checkOutsideModules, outsideModules } from './outside-modules.mjs'
@@ -119,6 +120,16 @@ function checkCommandIsComplete(consumer) {
   })
 }
 
+async function checkBundledPackages(archives) {
+  const dist = join(root, 'packages', 'stratakv', 'dist')
+  const paths = JSON.parse(await readFile(join(dist, 'cli.js.map'), 'utf8')).sources.map((path) => join(dist, path))
+  const isInBundle = (directory) => paths.some((path) => path.startsWith(join(directory, 'src')))
+  const known = bundledPackages(archives.map(({ manifest }) => manifest)).add('stratakv')
+  return archives
+    .filter(({ name, directory }) => known.has(name) !== isInBundle(directory))
+    .map(({ name }) => `tools/release/bundled.mjs is wrong about ${name}`)
+}
+
 /** The examples whose tests run against the installed packages. */
 const composingExamples = ['sqlite-cluster', 'prefer-zone', 'tenant-rate-limit', 'audit-log']
 
@@ -197,6 +208,7 @@ try {
   ])
   const entryPoints = `${entries.length} entry points`
   const tested = composingExamples.map((name) => examples.find((each) => each.name === `@stratakv-examples/${name}`))
+  await check('versioning knows the packages that the command bundles', () => checkBundledPackages(archives))
   // The examples and their tests mostly wait, so the remaining checks run meanwhile.
   await Promise.all([
     check(`${entryPoints}, type-checked as bundlers resolve`, () =>

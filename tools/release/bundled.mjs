@@ -1,16 +1,16 @@
 // The `stratakv` command is a bundle. Its manifest has our packages as devDependencies, for which Changesets releases nothing.
 import { isOurs } from './workspace.mjs'
 
-/** The devDependencies of the command that only its tests use. */
-const testOnly = ['@stratakv/testkit', '@stratakv/kv']
-
 /** The names of our packages that the command contains. @param {object[]} manifests of all published packages */
 export function bundledPackages(manifests) {
   const byName = new Map(manifests.map((manifest) => [manifest.name, manifest]))
   const direct = Object.keys(byName.get('stratakv').devDependencies)
-  const bundled = new Set(direct.filter((name) => isOurs(name) && !testOnly.includes(name)))
-  for (const name of bundled)
-    for (const dependency of Object.keys(byName.get(name).dependencies ?? {}).filter(isOurs)) bundled.add(dependency)
+  const bundled = new Set(direct.filter((name) => isOurs(name) && name !== '@stratakv/testkit'))
+  for (const name of bundled) {
+    const { dependencies, optionalDependencies } = byName.get(name)
+    for (const each of Object.keys({ ...dependencies, ...optionalDependencies }))
+      if (byName.has(each)) bundled.add(each)
+  }
   return bundled
 }
 

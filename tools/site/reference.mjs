@@ -28,6 +28,8 @@ const app = await Application.bootstrap({
   tsconfig: join(import.meta.dirname, 'tsconfig.json'),
   excludeExternals: true,
   excludeInternal: true,
+  // The summary lacks the interfaces that extend a type alias, but their pages would link to it.
+  includeHierarchySummary: false,
   excludePrivate: true,
   excludeProtected: true,
   disableSources: true,
