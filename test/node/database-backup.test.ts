@@ -45,6 +45,11 @@ it('backs up and restores every kind of database, and leaves the other keyspaces
   await restoreCluster(shop, first, { replace: true })
   expect([await shop.get(['plan']), await bank.get(['balance'])]).toEqual([0, locations.length - 1])
 
+  // And back.
+  await using embedded = await open(':memory:')
+  await restoreCluster(embedded, join(directory.path, '2'))
+  expect(await embedded.get(['plan'])).toBe(2)
+
   const reader = await open(node, { readOnly: true })
   await expect(restoreCluster(reader, first, { replace: true })).rejects.toThrow('readOnly')
   await reader.close()

@@ -314,6 +314,8 @@ export interface PlacementDriver {
   /**
    * Splits regions at these boundaries, and starts to spread the new regions evenly over the stores. Resolves when the
    * splits are done or have timed out. An import works without it.
+   *
+   * @param keys encoded like the keys of a `Region`: with `encodeBytes` of `@stratakv/wasm`, except for raw keys of API V1
    */
   splitAndScatterRegions?(keys: readonly Uint8Array[]): Promise<void>
 }

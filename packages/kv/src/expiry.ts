@@ -1,6 +1,6 @@
-import type { TikvClient, Transaction } from '@stratakv/client'
-import { type Clock, physicalMs, type Timer } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { RequestRejectedError, type TikvClient, type Transaction } from '@stratakv/client'
+import { type Clock, concatBytes, physicalMs, type Timer } from '@stratakv/core'
+import { assert, checkArgument, is } from '@stratakv/core/internal'
 import { expiryOf } from './record.ts'
 
 /** The expiry index lies after all tuples, because no tuple starts with 0xff. See FORMAT.md. */
@@ -58,6 +58,12 @@ export interface ExpirySweeperDeps {
   readonly onError: (error: Error) => void
 }
 
+interface SweptBatch {
+  /** Where the next batch starts. */
+  readonly position: Uint8Array
+  readonly hasMore: boolean
+}
+
 /**
  * Deletes expired keys in the background. Reads do not depend on it. It uses ordinary transactions, so several processes
  * can run one, and it conflicts with a concurrent write instead of deleting the new value.
@@ -70,6 +76,8 @@ export class ExpirySweeper {
   #pass: Promise<void> | undefined
   #passCount = 0
   #position: Uint8Array = indexKey(0)
+  /** The position after the last entry that a module has not let us delete. The next full scan tries those again. */
+  #afterRejected: Uint8Array | undefined
   #isFailing = false
   /** For an embedded database: its write count before the last pass, and the next expiry if nothing was written since. */
   #writeCount = -1
@@ -97,18 +105,49 @@ export class ExpirySweeper {
     const { signal } = this.#closing
     try {
       if (!(await this.#isDue())) return
-      if (this.#passCount++ % passesPerFullScan === 0) this.#position = indexKey(0)
-      for (let hasMore = true; hasMore; ) {
-        const batch = await this.#deps.client.txn((txn) => this.#deleteBatch(txn), { signal })
-        this.#position = batch.position
-        hasMore = batch.hasMore
+      if (this.#passCount++ % passesPerFullScan === 0) {
+        this.#position = indexKey(0)
+        this.#afterRejected = undefined
       }
-      this.#isFailing = false
+      await this.#deleteExpired()
+      if (this.#afterRejected === undefined) this.#isFailing = false
     } catch (error) {
-      if (!signal.aborted && !this.#isFailing) this.#deps.onError(error as Error)
-      this.#isFailing = true
+      this.#report(error)
     } finally {
       if (!signal.aborted) this.#schedule()
+    }
+  }
+
+  #report(error: unknown): void {
+    if (!this.#closing.signal.aborted && !this.#isFailing) this.#deps.onError(error as Error)
+    this.#isFailing = true
+  }
+
+  /** If a module rejects a batch, smaller ones find the keys that it protects, so that those do not hold up the others. */
+  async #deleteExpired(): Promise<void> {
+    const { signal } = this.#closing
+    for (let limit = batchSize, hasMore = true; hasMore; ) {
+      let batch: SweptBatch | undefined
+      try {
+        await this.#deps.client.txn(
+          async (txn) => {
+            batch = await this.#deleteBatch(txn, limit)
+          },
+          { signal },
+        )
+        limit = Math.min(batchSize, 2 * limit)
+      } catch (error) {
+        if (!(error instanceof RequestRejectedError) || batch === undefined) throw error
+        if (limit > 1) {
+          limit = 1
+          continue
+        }
+        this.#afterRejected = batch.position
+        this.#report(error)
+      }
+      assert(batch !== undefined, 'a transaction that has reached its commit must have a batch')
+      this.#position = batch.position
+      hasMore = batch.hasMore
     }
   }
 
@@ -124,7 +163,7 @@ export class ExpirySweeper {
     }
     this.#nextExpiryMs ??= await client.txn(async (txn) => {
       const options = { limit: 1, keyOnly: true, signal: this.#closing.signal }
-      for await (const { key } of txn.scan({ start: indexKey(0), end: indexEnd }, options))
+      for await (const { key } of txn.scan({ start: this.#afterRejected ?? indexKey(0), end: indexEnd }, options))
         return Number(Buffer.from(key).readBigUInt64BE(indexPrefix.length))
       return Number.POSITIVE_INFINITY
     })
@@ -134,12 +173,12 @@ export class ExpirySweeper {
     return true
   }
 
-  async #deleteBatch(txn: Transaction): Promise<{ position: Uint8Array; hasMore: boolean }> {
+  async #deleteBatch(txn: Transaction, limit: number): Promise<SweptBatch> {
     const { signal } = this.#closing
     const nowMs = physicalMs(txn.startTs)
     const range = { start: this.#position, end: indexKey(nowMs + 1) }
     const entries: Uint8Array[] = []
-    for await (const { key } of txn.scan(range, { limit: batchSize, keyOnly: true, signal })) entries.push(key)
+    for await (const { key } of txn.scan(range, { limit, keyOnly: true, signal })) entries.push(key)
     const keys = entries.map((entry) => entry.subarray(indexHeaderBytes))
     const values = await txn.batchGet(keys, { signal })
     for (const [index, entry] of entries.entries()) {
@@ -148,7 +187,7 @@ export class ExpirySweeper {
       const expiresAtMs = expiryOf(values[index])
       if (expiresAtMs !== undefined && expiresAtMs <= nowMs) txn.delete(keys[index]!)
     }
-    const hasMore = entries.length === batchSize
-    return { position: hasMore ? entries.at(-1)! : indexKey(nowMs), hasMore }
+    const hasMore = entries.length === limit
+    return { position: hasMore ? concatBytes(entries.at(-1)!, Uint8Array.of(0)) : indexKey(nowMs), hasMore }
   }
 }

@@ -13,6 +13,7 @@ export {
   ChangesExpiredError,
   DiskFullError,
   EntryTooLargeError,
+  RequestRejectedError,
   SnapshotTooOldError,
   TransactionFinishedError,
   TransactionTooLargeError,
@@ -29,7 +30,7 @@ export {
   ServerNotInstalledError,
   VersionMismatchError,
 } from './errors.ts'
-export type { Key, KeyPart, KeyPrefix } from './key.ts'
+export { decodeKey, encodeKey, type Key, type KeyPart, type KeyPrefix } from './key.ts'
 export type { Entry } from './layout.ts'
 export type { OpenOptions } from './location.ts'
 export type { CallOptions, ListOptions, Page, PageOptions, Reader, ReadOptions } from './reader.ts'

@@ -6,6 +6,7 @@ import {
   type MethodDefinition,
   RpcStatusError,
   rpcStatus,
+  sleep,
   systemClock,
   systemRandom,
   unary,
@@ -196,6 +197,20 @@ describe('a custom command', () => {
     await expect(remote.call(append, 'k', 'a')).rejects.toMatchObject({ name: 'UndeterminedError' })
     losesResponse = true
     expect(await remote.call({ ...append, isIdempotent: true }, 'k', 'b')).toBe('abb')
+  })
+
+  it('finishes before its node closes', async () => {
+    let closed: Promise<void> | undefined
+    const { node, remote } = await start(({ command, clock }) =>
+      command(append, async (suffix, { key, client }) => {
+        closed = node.close()
+        await sleep(clock, 50)
+        await client.txn((txn) => txn.put(key, suffix))
+        return suffix
+      }),
+    )
+    expect(await remote.call(append, 'k', 'a')).toBe('a')
+    await closed
   })
 
   it('cannot be defined twice, or as a plain gRPC method', async () => {

@@ -80,7 +80,7 @@ export interface RestoreOptions extends VerifyOptions, KeySelection {
   readonly to?: Timestamp | Date | undefined
   /**
    * The API V2 keyspace to restore into, which is created if it does not exist. The selected keys must be in one keyspace,
-   * or from API V1. Default: each keyspace is restored under its own name.
+   * or from API V1. Default: for a `Database` its own keyspace. Otherwise, each keyspace is restored under its own name.
    */
   readonly into?: string | undefined
   /** Allows a target with data. Keys that the backup has are overwritten; others are kept. Default: false. */
@@ -257,6 +257,9 @@ export async function restoreCluster(
   if (origin.isReadOnly)
     throw new InvalidArgumentError('cluster', 'cannot be restored to, because it was opened with readOnly')
   await using connection = await connectCluster({ ...system, mayCreate: true }, origin.cluster)
+  // An embedded database would not see the keys of another keyspace.
+  const ownKeyspace =
+    'embedded' in origin.cluster && connection.cluster.apiVersion === 'V2' ? 'DEFAULT' : origin.keyspace
   const temporary = { fs: system.fs, directory: tmpdir() }
   return await restoreBackup(
     { ...system, fs: storage.fs, temporary, cluster: connection.cluster, identities, onProgress },
@@ -264,7 +267,7 @@ export async function restoreCluster(
       ...withDefaults(defaultRestoreOptions, options as object),
       directories,
       selection: options,
-      into: options.tidb ? options.into : (options.into ?? origin.keyspace),
+      into: options.tidb ? options.into : (options.into ?? ownKeyspace),
       policy: replace ? 'replace' : overwrite ? 'overwrite' : 'keep',
     },
   )

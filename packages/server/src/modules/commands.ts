@@ -50,7 +50,9 @@ export type OptionalCommands = {
 }
 
 /** One call of a custom command. It runs on the store that leads the region of `key`. */
-export interface CustomCommandCall extends Pick<RpcCall, 'peer' | 'identity' | 'signal'> {
+export interface CustomCommandCall extends Pick<RpcCall, 'peer' | 'identity'> {
+  /** Aborted when the caller's connection ends. TiKV's protocol cannot cancel a single command of a batch. */
+  readonly signal: AbortSignal
   /** The key as the caller gave it, without a keyspace prefix. The handler owns it. */
   readonly key: Uint8Array
   /** Reads and writes the caller's keyspace. Access control does not check its requests, but other interceptors do. */

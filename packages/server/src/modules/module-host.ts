@@ -10,10 +10,10 @@ import type { ConfigKey } from '../config/key-types.ts'
 import type { HttpPort } from '../http/port-access.ts'
 import { CompositionError, runComponent } from '../node/errors.ts'
 import { shadowsPdApi } from '../pd/reserved-paths.ts'
-import type { BoundCommand } from '../store/custom-commands.ts'
 import type { Store } from '../store/store.ts'
 import { guardCommand } from './command-guard.ts'
 import type { OptionalCommands } from './commands.ts'
+import { type BoundCommand, CustomCommandSet } from './custom-command-set.ts'
 import type { Interceptors, Module, ModuleContext, ModuleRoute, NodeContext, PortUrls } from './module.ts'
 
 const keyCheck = is.having<Pick<ConfigKey, 'doc' | 'parse' | 'format'>>({
@@ -131,7 +131,7 @@ export class ModuleHost {
   readonly #methods: MethodBinding[] = []
   /** The TiKV commands of the modules. */
   readonly commands: OptionalCommands = {}
-  readonly customCommands = new Map<string, BoundCommand>()
+  readonly customCommands = new CustomCommandSet()
   /** True if a module has called `enforceAccess`. */
   enforcesAccess = false
   #isSetUp = false

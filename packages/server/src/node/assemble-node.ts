@@ -108,6 +108,9 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   let served: Promise<Endpoints> | undefined
   // Shutdown waits for a `serve` in progress before it stops the modules, because `serve` runs their `onServe` hooks.
   drainStack.defer(() => served?.catch(() => {}))
+  drainStack.defer(() =>
+    modules.customCommands.drain(context.clock, context.config.current['server.graceful-shutdown-timeout'] / 2),
+  )
   drainStack.defer(opened.transferLeaders)
   drainStack.defer(() => transferPdLeadership(pd?.member, context.logger))
 

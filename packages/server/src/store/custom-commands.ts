@@ -14,20 +14,16 @@ import { encodeKey } from '@stratakv/mvcc'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { APIVersion, type RawCoprocessorRequest, RawCoprocessorResponse } from '@stratakv/proto/kvrpcpb'
 import { requestContext } from '@stratakv/tikv-service'
-import type { CustomCommandCall, CustomCommandHandler, OptionalCommands } from '../modules/commands.ts'
+import type { CustomCommandCall, OptionalCommands } from '../modules/commands.ts'
+import type { CustomCommandSet } from '../modules/custom-command-set.ts'
 import type { InternalStore } from './internal-store.ts'
-
-export interface BoundCommand {
-  readonly command: CustomCommand
-  readonly handle: CustomCommandHandler<unknown, unknown>
-}
 
 type RawCoprocessor = NonNullable<OptionalCommands['rawCoprocessor']>
 
 /** Serves RawCoprocessor with the custom command that a request names. `fallback` gets the requests with other names. */
 export function serveCustomCommands(
   store: InternalStore,
-  commands: ReadonlyMap<string, BoundCommand>,
+  commands: CustomCommandSet,
   fallback: RawCoprocessor | undefined,
 ): RawCoprocessor {
   return async (request, call) => {
@@ -40,6 +36,7 @@ export function serveCustomCommands(
     }
     const { command, handle } = found
     const target = await resolveKey(store, command, request)
+    using _running = commands.begin()
     // From here on the command may have written, so no error may look like one after which clients retry.
     try {
       const { peer, identity, signal } = call

@@ -1,4 +1,5 @@
 import { defaultModules, defineModule, keyTypes, type Parts } from '@stratakv/server'
+import type { EmbeddedOptions } from '@stratakv/server/internal/embedded'
 import { openSqliteEngine } from '@stratakv/sqlite-engine'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { blames, recording } from '../support/composition.ts'
@@ -66,20 +67,22 @@ it('refuses an opener with other modules or parts, unless it is a tool', async (
   const tool = await openEmbedded(directory, { isTool: true })
   await expect(tool.put(6)).rejects.toMatchObject(rejected)
   await owner.put(1)
-  await owner.close()
   expect(await tool.get()).toBe(1)
 })
 
-it('does not take over without a part of the last owner', async () => {
+it.each<[string, Partial<EmbeddedOptions>]>([
+  ['part fileSystem', { parts: { fileSystem: ({ createDefault }) => createDefault() } }],
+  ['module limit', { modules }],
+])('a tool does not take over without the %s of the last owner', async (component, options) => {
   separateOpeners()
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   onTestFinished(() => warn.mockRestore())
   const directory = temporaryDirectory()
-  const owner = await openEmbedded(directory, { parts: { fileSystem: ({ createDefault }) => createDefault() } })
+  const owner = await openEmbedded(directory, options)
   const tool = await openEmbedded(directory, { isTool: true })
   await owner.close()
   await expect.poll(() => warn.mock.calls.join()).toContain('cannot take over')
-  await expect(tool.get()).rejects.toEqual(blames('part fileSystem', 'cannot take over'))
+  await expect(tool.get()).rejects.toEqual(blames(component, 'cannot take over'))
 })
 
 it('rejects a part that it would not use', async () => {
