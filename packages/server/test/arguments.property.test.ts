@@ -1,5 +1,6 @@
 // @module-tag low-risk
 // @module-tag slow
+
 import { devNull } from 'node:os'
 import type {
   BaseTransaction,
@@ -15,7 +16,7 @@ import type {
 import { connect } from '@stratakv/client/grpc'
 import { InvalidArgumentError, jsonMessage, StrataError, textResponse, unary } from '@stratakv/core'
 import { healthMethods } from '@stratakv/proto'
-import { keyTypes, type Module, type ModuleContext, StorageNode } from '@stratakv/server'
+import { defaultModules, keyTypes, type Module, type ModuleContext, StorageNode } from '@stratakv/server'
 import { optionalCommandNames } from '@stratakv/tikv-service'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -168,7 +169,16 @@ const iterablePairs = {
   allows: (value: unknown) =>
     typeof value === 'object' && Symbol.iterator in Object(value) && pairs.allows([...(value as Iterable<unknown>)]),
 }
+const ignored = { encode: () => new Uint8Array(0), decode() {} }
+const touch = { name: 'touch', input: ignored, output: ignored }
+const toucher: Module = {
+  name: 'toucher',
+  setup: ({ command }) => command(touch, (_, { key, client }) => client.txn((txn) => txn.put(key, 'touched'))),
+}
 const sharedMethods = {
+  call: method([oneOf(touch), bytes, scalar(() => true, 1), options()], (model, _, _command, key: Bytes) =>
+    put(model, _, key, 'touched'),
+  ),
   import: method(
     [iterablePairs, options({ sortBufferBytes: large, concurrency: count })],
     (model, _, given: RawPair[]) => [...given].map(({ key, value }) => put(model, _, key, value)),
@@ -295,7 +305,7 @@ async function invoke(target: object, key: string | symbol, args: unknown[]): Pr
 }
 
 async function checkSubject({ methods, open }: Subject, numRuns: number): Promise<void> {
-  await using node = await StorageNode.open({ config })
+  await using node = await StorageNode.open({ config, modules: [...defaultModules(), toucher] })
   const { pd } = await node.serve()
   await using client = await connect({ pd: [pd], keyspace: 'DEFAULT' })
   const fixture = { node, client, pd }
@@ -362,7 +372,17 @@ const partNames = [
   'random',
   'telemetry',
 ]
-const interceptorNames = ['command', 'storeMethod', 'pdMethod', 'pdHttp', 'kv', 'safeTs', 'destroyRange']
+const interceptorNames = [
+  'command',
+  'portCommand',
+  'rawPut',
+  'storeMethod',
+  'pdMethod',
+  'pdHttp',
+  'kv',
+  'safeTs',
+  'destroyRange',
+]
 
 const moduleType = record(
   {
