@@ -166,7 +166,7 @@ export class ModuleHost {
         shared.defer(() => this.#release(owner, dispose))
       }
       const logger = withComponent(shared.logger, module.name)
-      const context = { ...shared, logger, defer, ...this.#contributions(module.name, defer) }
+      const context = { ...shared, logger, defer, ...this.#contributions(module.name, defer, shared.isEmbedded) }
       this.#apis.set(module.name, await this.#runHook(owner, 'setup', () => module.setup(context)))
     }
     this.#isSetUp = true
@@ -313,10 +313,21 @@ export class ModuleHost {
     this.#owners.set(resource, owner)
   }
 
-  #contributions(module: string, defer: ModuleContext['defer']): Pick<ModuleContext, Contributions> {
+  #contributions(
+    module: string,
+    defer: ModuleContext['defer'],
+    isEmbedded: boolean,
+  ): Pick<ModuleContext, Contributions> {
     const owner = `module ${module}`
     const checkInSetup = (name: string) => {
       if (this.#isSetUp) throw new CompositionError(owner, `it must call ${name}() in setup()`)
+    }
+    const checkCallable = (name: string) => {
+      if (isEmbedded)
+        throw new CompositionError(
+          owner,
+          `nobody can call a ${name} of an embedded database. Skip ${name}() if isEmbedded is true, or pass a StorageNode to open`,
+        )
     }
     const addHook = (name: HookName) => (hook: (argument: never) => unknown) => {
       checkArgument(`${owner}: ${name} hook`, hook, is.function)
@@ -331,6 +342,7 @@ export class ModuleHost {
         return this.#apis.get(name) as Api | undefined
       },
       route: (...routes) => {
+        checkCallable('route')
         for (const route of routes) this.addRoute(owner, route)
       },
       service: (methods) => {
@@ -359,6 +371,7 @@ export class ModuleHost {
         checkArgument(`${owner}: command`, command, customCommandCheck)
         checkArgument(`${owner}: handle`, handle, is.function)
         checkInSetup('command')
+        checkCallable('command')
         this.#claim(owner, `custom command ${command.name}`)
         this.customCommands.set(command.name, { command, handle } as BoundCommand)
       },

@@ -158,7 +158,7 @@ export interface ModuleContext<Keys extends ConfigKeys = ConfigKeys> extends Nod
   readonly dataDir: string | undefined
   /** False for a standalone PD. */
   readonly hasStore: boolean
-  /** True for a database of `@stratakv/kv`. It opens no ports, so routes are not served and `onServe` does not run. */
+  /** True for a database of `@stratakv/kv`. It opens no ports, so `route` and `command` throw, and `onServe` does not run. */
   readonly isEmbedded: boolean
   /** Aborted as soon as the node starts to close, before any deferred function runs. */
   readonly closing: AbortSignal

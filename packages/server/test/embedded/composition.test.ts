@@ -1,4 +1,5 @@
-import { defaultModules, defineModule, keyTypes, type Parts } from '@stratakv/server'
+import { jsonMessage, jsonResponse } from '@stratakv/core'
+import { defaultModules, defineModule, keyTypes, type Module, type Parts } from '@stratakv/server'
 import type { EmbeddedOptions } from '@stratakv/server/internal/embedded'
 import { openSqliteEngine } from '@stratakv/sqlite-engine'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -83,6 +84,18 @@ it.each<[string, Partial<EmbeddedOptions>]>([
   await owner.close()
   await expect.poll(() => warn.mock.calls.join()).toContain('cannot take over')
   await expect(tool.get()).rejects.toEqual(blames(component, 'cannot take over'))
+})
+
+it('rejects a route and a custom command, which nobody could call', async () => {
+  const echo = { name: 'echo', input: jsonMessage(), output: jsonMessage() }
+  const setups: Module['setup'][] = [
+    ({ route }) => route({ method: 'GET', path: '/echo', handle: () => jsonResponse(200, {}) }),
+    ({ command }) => command(echo, (input) => input),
+  ]
+  for (const setup of setups)
+    await expect(openEmbedded(undefined, { modules: [{ name: 'echo', setup }] })).rejects.toEqual(
+      blames('module echo', 'if isEmbedded is true'),
+    )
 })
 
 it('rejects a part that it would not use', async () => {
