@@ -318,7 +318,7 @@ class BatchConnection {
       )
   }
 
-  /** Handles the end of the stream. Commands that were sent on it may have been executed. */
+  /** Handles the end of the stream. Its commands may have been executed, unless it never connected. */
   #onStreamEnd(cause: RpcStatusError | undefined): void {
     const { clock } = this.#deps
     const { minReconnectDelayMs, maxReconnectDelayMs } = this.#options
@@ -331,14 +331,12 @@ class BatchConnection {
     this.#queue = []
     this.#stopTimer()
     const reason = cause === undefined ? 'closed by the server' : cause.message
+    const message = `the stream to ${this.#address} ended: ${reason}`
+    const isUnsent = cause?.isUnsent ?? false
     for (const entry of sent) {
       // One unsupported command terminates the whole stream, so resend each command as a unary call.
       if (cause?.status === rpcStatus.unimplemented) this.#sendUnary(entry)
-      else
-        this.#fail(
-          entry,
-          new RpcStatusError(rpcStatus.unavailable, `the stream to ${this.#address} ended: ${reason}`, { cause }),
-        )
+      else this.#fail(entry, new RpcStatusError(rpcStatus.unavailable, message, { cause, isUnsent }))
     }
     for (const entry of queue) this.#sendUnary(entry)
   }

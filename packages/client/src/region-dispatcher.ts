@@ -422,7 +422,7 @@ export class RegionDispatcher implements RegionRequests {
         new CallRejectedError(store.address ?? `store ${store.id}`, command.method.path, error)
       )
     }
-    this.#recordUndetermined(scope, retryState)
+    if (!error.isUnsent) this.#recordUndetermined(scope, retryState)
     retryState.hadNoResponse = true
     scope.throwIfAborted()
     if (this.#transport.isClosed) throw new ClosedError('client')

@@ -30,7 +30,9 @@ const yieldMs = 1
  * INTERNAL.
  */
 export function toStatusError(error: unknown): RpcStatusError {
-  if (error instanceof RpcStatusError) return error
+  // `isUnsent` describes a call that the handler has made. The caller's own call has arrived.
+  if (error instanceof RpcStatusError)
+    return error.isUnsent ? new RpcStatusError(error.status, error.message, { cause: error }) : error
   return new RpcStatusError(rpcStatus.internal, errorMessage(error), {
     cause: error,
   })

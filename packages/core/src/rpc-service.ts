@@ -149,8 +149,11 @@ export type RpcStatusCode = (typeof rpcStatus)[keyof typeof rpcStatus]
 export class RpcStatusError extends StrataError {
   readonly code = 'RPC_STATUS'
   readonly status: RpcStatusCode
-  constructor(status: RpcStatusCode, message: string, options?: ErrorOptions) {
+  /** True only if the call is known not to have reached the server, for example because the connection was refused. */
+  readonly isUnsent: boolean
+  constructor(status: RpcStatusCode, message: string, options?: ErrorOptions & { readonly isUnsent?: boolean }) {
     super(message, options)
     this.status = status
+    this.isUnsent = options?.isUnsent ?? false
   }
 }

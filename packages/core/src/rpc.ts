@@ -55,8 +55,8 @@ export interface RpcSupports {
  * after a failure.
  *
  * A call fails with an RpcStatusError: UNAVAILABLE if the server is unreachable or the connection broke (the request
- * may have been executed), or UNIMPLEMENTED if the server does not know the method. After `close`, calls fail with
- * ClosedError.
+ * may have been executed, unless the error has `isUnsent`), or UNIMPLEMENTED if the server does not know the method. After
+ * `close`, calls fail with ClosedError.
  *
  * Neither side may modify a message or its bytes after sending it, because in-process calls share the same objects.
  */

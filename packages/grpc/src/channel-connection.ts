@@ -90,9 +90,7 @@ export class ChannelConnection {
     return new RpcStatusError(
       rpcStatus.unavailable,
       `cannot connect to ${this.#address}${detail ? `: ${detail}` : ''}`,
-      {
-        cause: this.#lastFailure,
-      },
+      { cause: this.#lastFailure, isUnsent: true },
     )
   }
 

@@ -1,3 +1,4 @@
+import { Socket } from 'node:net'
 import { keyspaceKey, splitKeyspaceKey } from '@stratakv/api-v2'
 import { connect } from '@stratakv/client/grpc'
 import {
@@ -18,7 +19,7 @@ import { Context, PrewriteRequest, RawCoprocessorRequest, RawCoprocessorResponse
 import { BatchCommandsRequest, type BatchCommandsResponse } from '@stratakv/proto/tikvpb'
 import { type DataChange, type ModuleContext, StorageNode } from '@stratakv/server'
 import { optionalCommandNames } from '@stratakv/tikv-service'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { inMemory, text } from './support/composition.ts'
 
 async function start(setup: (node: ModuleContext) => unknown, apiVersion: 1 | 2 = 2) {
@@ -42,7 +43,7 @@ async function start(setup: (node: ModuleContext) => unknown, apiVersion: 1 | 2 
       stream.write(BatchCommandsRequest.create({ requests, requestIds: [...requests.keys()] }))
       stream.halfClose()
     })
-  return { node, remote, pd, batch }
+  return { node, remote, pd, address, batch }
 }
 
 describe('a rejection', () => {
@@ -197,6 +198,34 @@ describe('a custom command', () => {
     await expect(remote.call(append, 'k', 'a')).rejects.toMatchObject({ name: 'UndeterminedError' })
     losesResponse = true
     expect(await remote.call({ ...append, isIdempotent: true }, 'k', 'b')).toBe('abb')
+  })
+
+  it('is retried while the store refuses connections', async () => {
+    const { pd, address } = await start(implementAppend)
+    const socketError = Object.assign(new Error('refused'), { code: 'ECONNREFUSED' })
+    const connectSocket = Socket.prototype.connect
+    let refusalCount = 0
+    const spy = vi.spyOn(Socket.prototype, 'connect').mockImplementation(function (this: Socket, ...args) {
+      const isRefused = JSON.stringify(args).includes(address.split(':')[1]!) && refusalCount++ < 2
+      return isRefused ? this.destroy(socketError) : Reflect.apply(connectSocket, this, args)
+    })
+    onTestFinished(() => spy.mockRestore())
+    await using client = await connect({ pd: [pd], keyspace: 'DEFAULT' })
+    expect(await client.call(append, 'k', 'a')).toBe('a')
+    expect(refusalCount).toBe(3)
+  })
+
+  it('is undetermined if only a call of its handler was not sent', async () => {
+    const { node } = await start((context) => {
+      implementAppend(context)
+      context.intercept({
+        rawCoprocessor: (next) => async (request, call) => {
+          await next(request, call)
+          throw new RpcStatusError(rpcStatus.unavailable, 'refused', { isUnsent: true })
+        },
+      })
+    })
+    await expect(node.call(append, 'k', 'a')).rejects.toMatchObject({ name: 'UndeterminedError' })
   })
 
   it('finishes before its node closes', async () => {
