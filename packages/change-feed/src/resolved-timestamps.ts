@@ -10,9 +10,9 @@ import {
   type RegionChange,
   type RegionId,
   type RegionObserver,
-  sleep,
   type Term,
   type Timestamp,
+  yieldToEventLoop,
 } from '@stratakv/core'
 import { ByteQuota } from '@stratakv/core/internal'
 import type { InFlightWrites } from './in-flight-writes.ts'
@@ -313,7 +313,7 @@ export class ResolvedTimestamps implements RegionObserver {
       for (let count = 1; cursor.valid; count++) {
         const startTs = dataLockStartTs(cursor.value)
         if (startTs !== undefined && !locks.addScanned(cursor.key, startTs)) return
-        if (count % locksPerYield === 0) await sleep(this.#deps.clock, 0)
+        if (count % locksPerYield === 0) await yieldToEventLoop(this.#deps.clock)
         const moved = cursor.next()
         if (isPromise(moved)) await moved
       }

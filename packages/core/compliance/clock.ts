@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '../src/clock.ts'
+import { type Clock, sleep, yieldToEventLoop } from '../src/clock.ts'
 import type { TestApi } from './test-api.ts'
 
 /** The clock under test, and a way to advance it. */
@@ -42,6 +42,17 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
         expect(now >= previous).toBe(true)
         previous = now
       }
+    })
+
+    it('resumes work that has yielded, but only after the pending microtasks', async () => {
+      const fixture = await options.create()
+      let hasResumed = false
+      void yieldToEventLoop(fixture.clock).then(() => {
+        hasResumed = true
+      })
+      for (let step = 0; step < 10; step++) await undefined
+      expect(hasResumed).toBe(false)
+      await advanceUntil(fixture, () => hasResumed)
     })
 
     it('reflects elapsed time', async () => {

@@ -17,6 +17,11 @@ export interface Clock {
   /** Calls `fire` once, after at least `delayMs` and never synchronously. A pending timer keeps the process alive. */
   after(delayMs: number, fire: () => void): Timer
   /**
+   * Calls `fire` once, after the pending I/O events and due timers, and never synchronously. Unlike `after(0, fire)`, it lets
+   * no time pass on an idle event loop. A simulated clock omits it, and so controls these callbacks as timers.
+   */
+  immediate?(fire: () => void): void
+  /**
    * Keeps the process alive until the result is called, which must happen exactly once. Only a clock whose timers do not
    * keep the process alive has this method. Connections that use such a clock do not keep it alive either.
    * @internal
@@ -30,5 +35,16 @@ export interface Clock {
 export function sleep(clock: Clock, delayMs: number): Promise<void> {
   return new Promise((resolve) => {
     clock.after(delayMs, resolve)
+  })
+}
+
+/**
+ * Lets other callbacks run, and resolves as soon as they have. Use it in long work that a caller waits for. Background work
+ * uses `sleep(clock, 0)` instead, which leaves the CPU idle for a millisecond and lets an embedding process exit.
+ */
+export function yieldToEventLoop(clock: Clock): Promise<void> {
+  return new Promise((resolve) => {
+    if (clock.immediate === undefined) clock.after(0, resolve)
+    else clock.immediate(resolve)
   })
 }

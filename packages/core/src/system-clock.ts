@@ -1,5 +1,5 @@
 import type { Clock, Instant, Timer } from './clock.ts'
-import { clearTimeout, performance, setTimeout } from './timers.ts'
+import { clearTimeout, performance, setImmediate, setTimeout } from './timers.ts'
 
 /** Maximum delay that `setTimeout` supports. With a longer delay, the timer fires immediately. */
 const maxTimeoutMs = 2 ** 31 - 1
@@ -13,6 +13,7 @@ export function systemClock(): Clock {
     now: () => performance.now() as Instant,
     unixMs: () => Date.now(),
     after: (delayMs, fire) => startTimer(delayMs, fire, true),
+    immediate,
   }
 }
 
@@ -26,6 +27,7 @@ export function embeddedClock(currentDate: () => DateConstructor = () => Date): 
     now: () => performance.now() as Instant,
     unixMs: () => currentDate().now(),
     after: (delayMs, fire) => startTimer(delayMs, fire, false),
+    immediate,
     keepAlive,
     isWallClockFake() {
       const date = currentDate()
@@ -33,6 +35,10 @@ export function embeddedClock(currentDate: () => DateConstructor = () => Date): 
       return 'clock' in date || 'isMock' in date || date.name === 'MockDate' || 'mock' in date.now
     },
   }
+}
+
+function immediate(fire: () => void): void {
+  setImmediate(fire)
 }
 
 let keepAliveCount = 0

@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '@stratakv/core'
+import { type Clock, yieldToEventLoop } from '@stratakv/core'
 
 /** Run time, excluding pauses, above which a read gets low priority. */
 const longReadThresholdMs = 50
@@ -65,7 +65,7 @@ export class ReadPool {
     if (this.#isDispatching) return
     this.#isDispatching = true
     while (this.#waiting.length > 0) {
-      await sleep(this.#clock, 0)
+      await yieldToEventLoop(this.#clock)
       const ended = new Promise<void>((resolve) => {
         this.#endSlice = resolve
       })

@@ -1,4 +1,4 @@
-import { type Clock, compareBytes, type MaybePromise, sleep } from '@stratakv/core'
+import { type Clock, compareBytes, type MaybePromise, yieldToEventLoop } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import type { Heatmap } from '../key-visualizer/heatmap.ts'
 import type { Traffic } from '../key-visualizer/traffic.ts'
@@ -80,7 +80,7 @@ function createYielder(clock: Clock): () => MaybePromise<void> {
   let lastYieldAt = clock.now()
   return () => {
     if (clock.now() - lastYieldAt < timeSliceMs) return undefined
-    return sleep(clock, 0).then(() => {
+    return yieldToEventLoop(clock).then(() => {
       lastYieldAt = clock.now()
     })
   }

@@ -1,4 +1,4 @@
-import { type Clock, type Instant, sleep } from '@stratakv/core'
+import { type Clock, type Instant, yieldToEventLoop } from '@stratakv/core'
 
 /** Maximum time a command runs without yielding. TiKV runs commands on worker threads instead. */
 const sliceMs = 5
@@ -32,7 +32,7 @@ export class CommandYielder {
   }
 
   async pause(): Promise<void> {
-    await sleep(this.#clock, 0)
+    await yieldToEventLoop(this.#clock)
     this.#sliceStart = this.#clock.now()
   }
 }
