@@ -1,6 +1,6 @@
 import { promisify } from 'node:util'
 import { deflateRaw, inflateRaw } from 'node:zlib'
-import { type Checksum, compareBytes, MiB } from '@stratakv/core'
+import { type Checksum, compareBytes, KiB, MiB } from '@stratakv/core'
 import { assert, putVarint, VarintCursor, varintBytes, varintTruncated } from '@stratakv/core/internal'
 import { BackupCorruptedError, backupTooNewError } from './errors.ts'
 import type { Pair } from './pair-checksum.ts'
@@ -38,6 +38,10 @@ const deflate = promisify(deflateRaw)
 const inflate = promisify(inflateRaw)
 /** Uses the fastest compression level, because a backup competes for CPU with the running cluster. */
 const deflateLevel = 1
+/** A block is compressed only if this many parts of this size, spread over it, shrink below this ratio together. */
+const sampleCount = 4
+const sampleBytes = KiB(2)
+const maxUsefulRatio = 0.95
 
 /** Encoded size of an expiry time (Unix seconds). */
 const expiryBytes = 8
@@ -111,7 +115,10 @@ export async function encodeBlock(
   const uncompressed = encodePairs(pairs, { canExpire })
   // Stores do not serve values of this size by default. A block that no reader accepts must not be written.
   assert(uncompressed.length <= maxBlockBytes, 'a backup cannot hold a key and value of more than 127 MiB')
-  const compressed = options.compress ? await deflate(uncompressed, { level: deflateLevel }) : uncompressed
+  const compressed =
+    options.compress && (await mayShrink(uncompressed))
+      ? await deflate(uncompressed, { level: deflateLevel })
+      : uncompressed
   const isCompressed = compressed.length < uncompressed.length
   return frameBlock(checksum, {
     type: canExpire ? blockTypeExpiringPairs : blockTypePairs,
@@ -120,6 +127,17 @@ export async function encodeBlock(
     uncompressedBytes: uncompressed.length,
     stored: isCompressed ? compressed : uncompressed,
   })
+}
+
+/** Tries a sample, because DEFLATE is slowest on data that does not shrink, such as encrypted or compressed values. */
+async function mayShrink(block: Uint8Array): Promise<boolean> {
+  if (block.length < 2 * sampleCount * sampleBytes) return true
+  const stride = Math.floor(block.length / sampleCount)
+  const parts = Array.from({ length: sampleCount }, (_, index) =>
+    block.subarray(index * stride, index * stride + sampleBytes),
+  )
+  const sample = Buffer.concat(parts)
+  return (await deflate(sample, { level: deflateLevel })).length < maxUsefulRatio * sample.length
 }
 
 /** Encodes the end block. A file without one is incomplete. @param blockCount number of preceding blocks */

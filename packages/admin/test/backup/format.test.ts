@@ -1,8 +1,10 @@
 import { createHash } from 'node:crypto'
+import { seededRandom } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
 import { describe, expect, it } from 'vitest'
 import { decodeChecksummedJson, encodeChecksummedJson } from '../../src/backup/checksummed-json.ts'
 import { DataFileWriter, readDataFile } from '../../src/backup/data-file.ts'
+import { encodeBlock } from '../../src/backup/data-file-format.ts'
 import { BackupCorruptedError } from '../../src/backup/errors.ts'
 import { dataFileName, decodeManifest, readManifest, writeManifest } from '../../src/backup/manifest.ts'
 import { bytesOfFile, checksum, newDisk, replaceFile } from '../support/backup-disk.ts'
@@ -156,5 +158,23 @@ describe('the manifest', () => {
       expect(decode, JSON.stringify(changed)).toThrow(BackupCorruptedError)
       expect(decode).toThrow(message)
     }
+  })
+})
+
+describe('a block', () => {
+  const random = seededRandom(1)
+  const noise = () => Uint8Array.from({ length: 4096 }, () => random.uint32())
+  const text = () => bytes('text'.repeat(1024))
+
+  it.each<[string, (index: number) => Uint8Array, boolean]>([
+    ['text', text, true],
+    ['noise', noise, false],
+    ['noise and then text', (index) => (index < 32 ? noise() : text()), true],
+    // Compressing all of it would save 3%, which shows that only a sample was tried.
+    ['noise with a little text', (index) => (index === 5 || index === 6 ? text() : noise()), false],
+  ])('of %s is compressed only if a sample shrinks', async (_, valueAt, isCompressed) => {
+    const pairs = Array.from({ length: 64 }, (_, index) => ({ key: Uint8Array.of(index), value: valueAt(index) }))
+    const [, stored] = await encodeBlock(checksum, pairs, { compress: true })
+    expect(stored!.length < 64 * 4096).toBe(isCompressed)
   })
 })
