@@ -8,7 +8,7 @@ import {
 } from '../../packages/admin/test/backup.fuzz.ts'
 import { coprocessorRequestTarget, coprocessorRowTarget } from '../../packages/coprocessor/test/requests.fuzz.ts'
 import { keyTarget, lockTarget, writeTarget } from '../../packages/mvcc/test/records.fuzz.ts'
-import { scanKernelTarget } from '../../packages/mvcc/test/scan-kernel.fuzz.ts'
+import { scannerTarget } from '../../packages/mvcc/test/scanner.fuzz.ts'
 import {
   decimalTarget,
   etcdEntryTarget,
@@ -46,7 +46,7 @@ export const targets: readonly FuzzTarget[] = [
   lockTarget,
   writeTarget,
   keyTarget,
-  scanKernelTarget,
+  scannerTarget,
   memcomparableTarget,
   lz4Target,
   regionStateTarget,

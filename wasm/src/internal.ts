@@ -1,6 +1,6 @@
 // For StrataKV's other packages. This is not a public API.
 
 export { kernelVariant } from './kernel-variant.ts'
-export { decodeBatch, encodeBatch, minKernelKeyCount, scanWrites } from './key-batches.ts'
+export { decodePackedKeys, encodeBatch } from './key-batches.ts'
 export { linearMemoryBytes } from './linear-memories.ts'
 export { encodeBytesInto } from './memcomparable.ts'

@@ -1,9 +1,21 @@
 import { randomBelow, seededRandom } from '@stratakv/core'
 import { expect, it } from 'vitest'
-import { decodeBatch, encodeBatch } from '../src/key-batches.ts'
+import { decodePackedKeys, encodeBatch } from '../src/key-batches.ts'
 import { encodeBytes } from '../src/memcomparable.ts'
 
 const hex = (keys: readonly Uint8Array[] | undefined) => keys?.map((key) => Buffer.from(key).toString('hex'))
+
+function decodeBatch(encoded: readonly Uint8Array[]): Uint8Array[] | undefined {
+  const source = Buffer.concat(encoded)
+  const lengths = Int32Array.from(encoded, ({ length }) => length)
+  const target = new Uint8Array(source.length)
+  if (!decodePackedKeys(source, lengths, encoded.length, target)) return undefined
+  let end = 0
+  return [...lengths].map((length) => {
+    end += length
+    return target.subarray(end - length, end)
+  })
+}
 
 it.each([
   [0, 10],
@@ -18,7 +30,9 @@ it.each([
     Uint8Array.from({ length: randomBelow(random, maxLength) }, () => random.uint32()),
   )
   const encoded = encodeBatch(keys)
-  const decoded = decodeBatch(encoded)
+  const perCall = Math.min(1024, Math.floor(30_000 / (maxLength + 9)))
+  const decoded: Uint8Array[] = []
+  while (decoded.length < count) decoded.push(...decodeBatch(encoded.slice(decoded.length, decoded.length + perCall))!)
   // Results are not views of the kernel's memory.
   encodeBatch(Array.from({ length: 100 }, () => new Uint8Array(100)))
   expect(hex(encoded)).toEqual(hex(keys.map(encodeBytes)))
@@ -40,4 +54,9 @@ it('decodes no batch that has a malformed key, or bytes after one', () => {
     valid.with(8, 0),
   ])
     expect(decodeBatch([valid, bad, valid])).toBeUndefined()
+})
+
+it("decodes no batch that exceeds the kernel's memory", () => {
+  expect(decodeBatch([encodeBytes(new Uint8Array(40_000))])).toBeUndefined()
+  expect(decodeBatch(Array.from({ length: 1025 }, () => encodeBytes(new Uint8Array(0))))).toBeUndefined()
 })

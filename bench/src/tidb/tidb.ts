@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { findTidbServer, type SqlSession, StrataNode, TidbServer } from '@stratakv/conformance'
+import { findTidbServer, type SqlSession, StrataNode, TidbServer, withoutCoprocessorCache } from '@stratakv/conformance'
 import { systemClock } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'
 import { Clone } from '../clone.ts'
@@ -114,7 +114,11 @@ async function start(binary: string, { impl, command }: Build): Promise<System> 
   const node = impl === 'unistore' ? undefined : await StrataNode.start({ config, command })
   try {
     const startedAt = clock.now()
-    const tidb = await TidbServer.start({ binary, ...(node && { pdAddress: node.pdAddress }) })
+    const tidb = await TidbServer.start({
+      binary,
+      tidbConfig: withoutCoprocessorCache,
+      ...(node && { pdAddress: node.pdAddress }),
+    })
     const bootMs = clock.now() - startedAt
     return { impl, command, tidb, node, bootMs, session: await tidb.connect() }
   } catch (error) {

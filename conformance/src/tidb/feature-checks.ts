@@ -35,6 +35,20 @@ const pushdown: FeatureCheck = async (session) => {
   assert.equal(await pushed(`SELECT /*+ AGG_TO_COP() */ BIT_OR(k) ${from}`), 'TableFullScan')
 }
 
+/** TiDB caches only the result of a request that took at least 5 ms. */
+const coprocessorCache: FeatureCheck = async (session) => {
+  await createTable(session, 1000)
+  for (let count = 1000; count < 32_000; count *= 2)
+    await session.execute(`INSERT INTO t SELECT id + ${count}, k, s FROM t`)
+  await poll(clock, maxWaitMs, 'the coprocessor cache was not hit', async () =>
+    assert.match((await session.query(`EXPLAIN ANALYZE ${sumQuery}`)).join(), /copr_cache_hit_ratio: [0.]*[1-9]/),
+  )
+  const sum = async () => Number(await session.value(sumQuery))
+  assert.deepEqual([await sum(), await sum()], [144_000, 144_000])
+  await session.execute('UPDATE t SET k = k + 1 WHERE id = 31999')
+  assert.equal(await sum(), 144_001)
+}
+
 const explainAnalyze: FeatureCheck = async (session) => {
   await createTable(session, 100)
   const plan = await session.query('EXPLAIN ANALYZE SELECT * FROM t USE INDEX () WHERE k < 3')
@@ -247,6 +261,7 @@ const limits: FeatureCheck = async (session) => {
 }
 
 export const featureChecks: Readonly<Record<string, FeatureCheck>> = {
+  'coprocessor-cache': coprocessorCache,
   pushdown,
   'explain-analyze': explainAnalyze,
   analyze,

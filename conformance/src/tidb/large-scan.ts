@@ -9,6 +9,7 @@ import { residentMiB } from '../soak/samples.ts'
 import type { SqlSession } from './sql-session.ts'
 import { check, type TidbSuite } from './suite.ts'
 import { TidbCluster } from './tidb-cluster.ts'
+import { withoutCoprocessorCache } from './tidb-server.ts'
 
 const clock = systemClock()
 const memoryLimitMiB = 1024
@@ -32,6 +33,7 @@ export const largeScanSuite: TidbSuite = {
   isDefault: false,
   async run({ binary, reporter, rows = 1_000_000 }) {
     const cluster = await TidbCluster.start({
+      tidbConfig: withoutCoprocessorCache,
       binary,
       apiVersion: 2,
       nodeCount: 3,

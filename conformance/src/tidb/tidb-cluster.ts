@@ -14,6 +14,8 @@ export interface TidbClusterOptions {
   readonly topLevelConfig?: string
   /** Additional arguments for the `stratakv` command of every node. */
   readonly serverArgs?: readonly string[]
+  /** See `TidbServerOptions`. */
+  readonly tidbConfig?: string
   /** Called with each line of TiDB's log. */
   readonly onLine?: (line: string) => void
 }

@@ -19,6 +19,9 @@ export function findTidbServer(): string | undefined {
     .find(existsSync)
 }
 
+/** A `tidbConfig` with which a repeated query scans again. Unistore does not support the cache, so comparisons need it. */
+export const withoutCoprocessorCache = '[tikv-client.copr-cache]\ncapacity-mb = 0\n'
+
 export interface TidbServerOptions {
   /** The path of `tidb-server`. */
   readonly binary: string

@@ -20,7 +20,7 @@ const validPageSize = is.integer(1, maxScanPageSize)
 const callShape = { signal: is.abortSignal, columnFamily: is.string, protectTxnData: is.boolean }
 const readShape = { ...callShape, readFrom: validReadFrom }
 const writeShape = { ...callShape, atomic: is.boolean }
-const scanShape = { ...readShape, pageSize: validPageSize, keyOnly: is.boolean }
+const scanShape = { ...readShape, pageSize: validPageSize, keyOnly: is.boolean, fillCache: is.boolean }
 
 /** Validators for the options of raw calls. */
 export const validOptions = {

@@ -415,10 +415,10 @@ export class RawClient {
 
   #createScan(kind: CallKind, options: RawScanOptions, reverse: boolean): RawScan {
     const pageSize = new AdaptivePageSize(options.pageSize ?? this.#options.scanPageSize)
-    const { keyOnly = false, readFrom } = options
+    const { keyOnly = false, fillCache = true, readFrom } = options
     const cf = this.#cf(options)
     const guard = this.#isGuarded(options) && (cf === '' || cf === 'default') ? this.#guard(options) : undefined
-    return { kind, cf, keyOnly, readFrom, reverse, pageSize, guard }
+    return { kind, cf, keyOnly, fillCache, readFrom, reverse, pageSize, guard }
   }
 
   #isGuarded(options: RawCallOptions): boolean {

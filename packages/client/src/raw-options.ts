@@ -45,6 +45,8 @@ export interface RawScanOptions extends RawReadOptions {
   readonly pageSize?: number | undefined
   /** If true, values are not fetched and are returned as empty. */
   readonly keyOnly?: boolean | undefined
+  /** False asks the stores not to cache what they read, as suits a scan of much data that is not read again. Default: true. */
+  readonly fillCache?: boolean | undefined
 }
 
 /** Options for deleting a range of raw keys. */

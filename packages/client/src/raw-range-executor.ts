@@ -22,6 +22,7 @@ export interface RawScan {
   readonly kind: CallKind
   readonly cf: string
   readonly keyOnly: boolean
+  readonly fillCache: boolean
   readonly readFrom: ReadFrom | undefined
   /** If true, scans in descending order. */
   readonly reverse: boolean
@@ -68,8 +69,9 @@ export class RawRangeExecutor {
         : this.#deps.requests.locate(scope, range.start))
       const { start, end } = clipToRegion(region, range)
       const limit = Math.min(scan.pageSize.count, maxCount)
+      const context = rawReadContext(scan.readFrom)
       const request = kvrpcpb.RawScanRequest.create({
-        context: rawReadContext(scan.readFrom),
+        context: scan.fillCache ? context : kvrpcpb.Context.create({ ...context, notFillCache: true }),
         // In a reverse scan, `start_key` is the upper bound.
         startKey: scan.reverse ? end : start,
         endKey: scan.reverse ? start : end,

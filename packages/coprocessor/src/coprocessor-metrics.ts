@@ -33,7 +33,13 @@ export function coprocessorMetrics(telemetry: Telemetry) {
   const responseBytes = counter('response_bytes', 'Total size of coprocessor responses.')
   const executors = counter('executor_count', 'Executors of coprocessor requests, by type.', ['type'])
   const errors = counter('request_error', 'Failed coprocessor requests, by reason.', ['reason'])
+  const cacheHits = telemetry.counter({
+    name: 'stratakv_coprocessor_cache_hits_total',
+    help: 'Coprocessor requests whose result the client had cached.',
+    labels: [],
+  })
   return {
+    recordCacheHit: (): void => cacheHits.add(1),
     recordSuccess({ kind, executors: names = [] }: Task, cost: RequestCost): void {
       duration.observe(cost.totalMs / 1000, kind)
       handling.observe((cost.totalMs - cost.waitMs) / 1000, kind)

@@ -3,6 +3,7 @@ import { type Request, Response } from '@stratakv/proto/coprocessor'
 import { ExecDetailsV2, ScanDetailV2, TimeDetail } from '@stratakv/proto/kvrpcpb'
 import { defineModule, keyTypes, type Module, type Store } from '@stratakv/server'
 import { coprocessorMetrics } from './coprocessor-metrics.ts'
+import { DataVersions } from './data-versions.ts'
 import { DagTask } from './executor/dag.ts'
 import { ScanLoop, type Task } from './executor/scan-loop.ts'
 import { parseTask } from './executor/task.ts'
@@ -29,6 +30,8 @@ export function coprocessor(): Module<void> {
     setup(node) {
       const { clock, config, logger, random } = node
       const metrics = coprocessorMetrics(node.telemetry)
+      const versions = new DataVersions(random)
+      node.intercept({ destroyRange: versions.destroyRange })
       let store: Store
       let client: ReturnType<Store['createClient']> | undefined
       node.beforeStart((opened) => {
@@ -54,12 +57,24 @@ export function coprocessor(): Module<void> {
         const options = { context, version, ranges: task.ranges, reverse: task.reverse, timeoutMs, signal }
         let loop: ScanLoop | undefined
         let waitMs = 0
+        // TiDB keeps no range with a cached result, so it could not continue after a page.
+        const usesCache = request.isCacheEnabled && task instanceof DagTask && request.pagingSize === 0
+        const versionBase = versions.base
+        let cacheLastVersion = 0
         try {
-          const { data, range } = await store.scanRanges(options, (scan) => {
+          const result = await store.scanRanges(options, async (scan) => {
             waitMs = clock.now() - startedAt
+            const appliedIndex = usesCache ? await scan.appliedIndex() : undefined
+            if (appliedIndex !== undefined) cacheLastVersion = versionBase + appliedIndex
+            if (cacheLastVersion > 0 && cacheLastVersion === request.cacheIfMatchVersion) return undefined
             loop = new ScanLoop(scan, clock)
             return runSteps(task.run(loop))
           })
+          if (result === undefined) {
+            metrics.recordCacheHit()
+            return Response.create({ isCacheHit: true, cacheLastVersion })
+          }
+          const { data, range } = result
           const totalMs = clock.now() - startedAt
           const { pairCount, pairBytes } = loop!
           metrics.recordSuccess(task, { waitMs, totalMs, keyCount: pairCount, responseBytes: data.length })
@@ -74,7 +89,8 @@ export function coprocessor(): Module<void> {
               processedVersionsSize: pairBytes,
             }),
           })
-          return Response.create({ data, range, execDetailsV2 })
+          const canBeCached = cacheLastVersion > 0 && !loop!.scan.mayHaveNewerData
+          return Response.create({ data, range, execDetailsV2, cacheLastVersion, canBeCached })
         } finally {
           const durationMs = Math.round(clock.now() - startedAt)
           if (durationMs >= config.current['server.end-point-slow-log-threshold']) {

@@ -66,6 +66,71 @@ const rows = (count: number, padding = '') =>
   Array.from({ length: count }, (_, at) => row(100, at + 1, at + 1, padding))
 const handles = (from: number, to: number) => ({ start: rowKey(100, from), end: rowKey(100, to) })
 
+describe("TiDB's coprocessor cache", () => {
+  type Node = Awaited<ReturnType<typeof start>>
+  const cached = (cacheIfMatchVersion = 0) => ({ ...select(), isCacheEnabled: true, cacheIfMatchVersion })
+  const range = { startKey: rowKey(100, 2), endKey: rowKey(100, 3) }
+
+  it.each<[string, (node: Node) => Promise<unknown>, Partial<Response>]>([
+    ['a write', (node) => node.write([row(100, 2, 20, '')]), { canBeCached: true }],
+    ['a lock', (node) => node.lock(row(100, 2, 20, '')), { locked: expect.anything() }],
+    [
+      'a range deletion',
+      ({ store, route }) =>
+        store.call(tikvMethods.kvDeleteRange, kvrpcpb.DeleteRangeRequest.create({ ...range, context: route.context })),
+      { canBeCached: true },
+    ],
+    [
+      'UnsafeDestroyRange',
+      ({ store }) => store.call(tikvMethods.unsafeDestroyRange, kvrpcpb.UnsafeDestroyRangeRequest.create(range)),
+      { canBeCached: true },
+    ],
+    [
+      'a split',
+      ({ store, route: { context } }) =>
+        store.call(
+          tikvMethods.splitRegion,
+          kvrpcpb.SplitRegionRequest.create({ context, splitKeys: [range.startKey] }),
+        ),
+      { regionError: expect.anything() },
+    ],
+  ])('is hit until %s', async (_, change, after) => {
+    await using node = await start()
+    await node.write(rows(3))
+    const { canBeCached, cacheLastVersion } = await node.send(cached())
+    expect(canBeCached).toBe(true)
+    expect(await node.send(cached(cacheLastVersion))).toMatchObject({ isCacheHit: true, data: { length: 0 } })
+    await change(node)
+    expect(await node.send(cached(cacheLastVersion))).toMatchObject({ isCacheHit: false, ...after })
+  })
+
+  it('is not hit on another store with the same applied index, as after a leader change', async () => {
+    await using first = await start()
+    await using second = await start()
+    const { cacheLastVersion } = await first.send(cached())
+    expect(await second.send(cached(cacheLastVersion))).toMatchObject({ isCacheHit: false, canBeCached: true })
+  })
+
+  it('gets no result that would differ at a later timestamp, and no page', async () => {
+    await using node = await start()
+    await node.write(rows(3))
+    const canBeCached = async (fields: Partial<Request>, context?: Partial<kvrpcpb.Context>) => {
+      const response = await node.send({ ...cached(), ...fields }, context)
+      expect(resultValues(response.data)).not.toEqual([])
+      return response.canBeCached
+    }
+    const startTs = await node.now()
+    await node.write([row(100, 4, 4, '')])
+    expect(await canBeCached({})).toBe(true)
+    for (const fields of [{ startTs }, { pagingSize: 2 }, { isCacheEnabled: false }, { ranges: [handles(1, 2)] }])
+      expect(await canBeCached(fields)).toBe(false)
+    const beforeLock = await node.now()
+    await node.lock(row(100, 5, 5, ''))
+    expect(await canBeCached({ startTs: beforeLock })).toBe(false)
+    expect(await canBeCached({}, { isolationLevel: kvrpcpb.IsolationLevel.RC })).toBe(false)
+  })
+})
+
 describe('a coprocessor request', () => {
   it('cannot make ANALYZE copy a column without limit', async () => {
     await using node = await start()

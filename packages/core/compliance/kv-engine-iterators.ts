@@ -58,30 +58,43 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       iterator.close()
     })
 
-    test('peek at the entries that stepping visits, if they can', async (engine) => {
-      const keys = Array.from({ length: 300 }, (_, index) => `key ${1000 + index}`)
-      await engine.write(
-        keys.map((key, index) => put(key, 'v'.repeat(index === 250 ? 5000 : index))),
-        { sync: true },
-      )
-      await engine.write([remove(keys[20]!), put(`${keys[40]}+`, 'new'), put(keys[60]!, 'changed')], unsynced)
-      const [stepping, peeking] = [engine.iterate('default'), engine.iterate('default', { expectedCount: 100 })]
-      await stepping.seekToFirst()
-      for (let isValid = await peeking.seekToFirst(); isValid; isValid = await peeking.next()) {
-        const { buffer, offsets = [], start = 0, end = 0, keyPrefixBytes = 0 } = peeking.peek?.() ?? {}
-        const field = (from: number, to: number) => toText(new Uint8Array(buffer!, from, to - from))
-        for (let entry = start; entry < end; entry++) {
-          if (entry > start) await stepping.next()
-          expect(field(offsets[2 * entry]! + keyPrefixBytes, offsets[2 * entry + 1]!)).toBe(currentKey(stepping))
-          expect(field(offsets[2 * entry + 1]!, offsets[2 * entry + 2]!)).toBe(toText(stepping.value))
-        }
-        if (end > start) peeking.skip!(end - start - 1)
-        expect([currentKey(peeking), toText(peeking.value)]).toEqual([currentKey(stepping), toText(stepping.value)])
-        await stepping.next()
+    for (const move of ['next', 'prev'] as const) {
+      for (const reusesBuffer of [false, true]) {
+        test(`peek at the entries that ${move} visits, if they can (reusesBuffer: ${reusesBuffer})`, async (engine) => {
+          const keys = Array.from({ length: 300 }, (_, index) => `key ${1000 + index}`)
+          await engine.write(
+            keys.map((key, index) => put(key, 'v'.repeat(index === 250 ? 5000 : index))),
+            { sync: true },
+          )
+          await engine.write([remove(keys[20]!), put(`${keys[40]}+`, 'new'), put(keys[60]!, 'changed')], unsynced)
+          const stepping = engine.iterate('default')
+          const peeking = engine.iterate('default', { expectedCount: 40, reusesBuffer, fillCache: true })
+          const seek = move === 'next' ? 'seekToFirst' : 'seekToLast'
+          const [held, expected]: [Uint8Array[], Uint8Array[]] = [[], []]
+          await stepping[seek]()
+          for (let isValid = await peeking[seek](); isValid; isValid = await peeking[move]()) {
+            const entries = peeking.peek?.()
+            if (entries !== undefined && (entries.isReverse ?? false) === (move === 'prev')) {
+              const { buffer, offsets, start, end, keyPrefixBytes } = entries
+              const field = (from: number, to: number) => toText(new Uint8Array(buffer, from, to - from))
+              for (let entry = start; entry < end; entry++) {
+                if (entry > start) await stepping[move]()
+                expect(field(offsets[2 * entry]! + keyPrefixBytes, offsets[2 * entry + 1]!)).toBe(currentKey(stepping))
+                expect(field(offsets[2 * entry + 1]!, offsets[2 * entry + 2]!)).toBe(toText(stepping.value))
+              }
+              peeking.skip!(end - start - 1)
+            }
+            held.push(peeking.key, peeking.value)
+            expected.push(stepping.key, stepping.value)
+            await stepping[move]()
+          }
+          // Only the results of `peek` may be overwritten.
+          expect(held.map(toText)).toEqual(expected.map(toText))
+          expect(stepping.valid).toBe(false)
+          for (const iterator of [stepping, peeking]) iterator.close()
+        })
       }
-      expect(stepping.valid).toBe(false)
-      for (const iterator of [stepping, peeking]) iterator.close()
-    })
+    }
 
     testWithLetterKeys('become invalid past either end, and valid again after a seek', async (engine) => {
       const iterator = engine.iterate('default')

@@ -7,9 +7,9 @@ import { ClosedError } from './errors.ts'
 import type { EngineIterator, IterateOptions, PackedEntries } from './kv-engine.ts'
 import { isPromise, type MaybePromise } from './maybe-promise.ts'
 
-/** Batches grow by this factor, so that a short scan reads little more than it needs and a long one rarely seeks. */
-const batchGrowth = 4
 const defaultBatchCount = 8
+/** Batches grow fourfold up to this size and twofold beyond it, so that a short scan reads little more than it needs. */
+const smallBatchCount = 32
 const maxBatchCount = 1024
 const maxBatchBytes = KiB(256)
 
@@ -27,20 +27,27 @@ export interface ScanRequest {
   readonly maxCount: number
   /** The entry that exceeds this size is still read. */
   readonly maxBytes: number
+  readonly fillCache?: boolean
+  /** True if the batch may overwrite the previous one of its iterator. */
+  readonly reusesBuffer?: boolean
+  /** True if the range is the rest of the previous request of its iterator, so the cursor of that request can go on. */
+  readonly isContinuation?: boolean
 }
 
 export interface IteratorSource {
-  scan(request: ScanRequest, mayYield: boolean): MaybePromise<EntryBatch>
+  scan(request: ScanRequest, iterator: BatchIterator): MaybePromise<EntryBatch>
   onClose(iterator: BatchIterator): void
 }
 
-/** An iterator for an engine whose own cursors cannot seek or change direction. Each batch is a new scan of the same snapshot. */
+/** An iterator for an engine whose own cursors cannot seek or change direction. Each batch is a scan of the same snapshot. */
 export class BatchIterator implements EngineIterator {
   readonly #source: IteratorSource
   readonly #cf: ColumnFamily
   readonly #lower: Uint8Array
   readonly #upper: Uint8Array
   readonly #keysOnly: boolean
+  readonly #fillCache: boolean
+  readonly #reusesBuffer: boolean
   readonly #suffixBytes: number | undefined
   readonly #firstBatchCount: number
   /** The request that returned `#batch`. */
@@ -60,6 +67,8 @@ export class BatchIterator implements EngineIterator {
     this.#upper = new Uint8Array(upperBound)
     this.#keysOnly = options.keysOnly ?? false
     this.#suffixBytes = options.prefixSeekSuffixBytes
+    this.#fillCache = options.fillCache ?? this.#suffixBytes !== undefined
+    this.#reusesBuffer = options.reusesBuffer ?? false
     this.#firstBatchCount =
       this.#suffixBytes === undefined ? Math.min(Math.max(Math.ceil(expectedCount), 1), maxBatchCount) : 1
   }
@@ -68,15 +77,19 @@ export class BatchIterator implements EngineIterator {
     return this.#index >= 0 && this.#index < this.#batch.count
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
   get key(): Uint8Array {
     this.#checkValid()
-    this.#key ??= this.#batch.keyAt(this.#index)
+    this.#key ??= this.#toStable(this.#batch.keyAt(this.#index))
     return this.#key
   }
 
   get value(): Uint8Array {
     this.#checkValid()
-    this.#value ??= this.#batch.valueAt(this.#index)
+    this.#value ??= this.#toStable(this.#batch.valueAt(this.#index))
     return this.#value
   }
 
@@ -116,7 +129,7 @@ export class BatchIterator implements EngineIterator {
   }
 
   peek(): PackedEntries | undefined {
-    return this.valid && !this.#request!.isReverse ? this.#batch.packedFrom(this.#index) : undefined
+    return this.valid ? this.#batch.packedFrom(this.#index, this.#request!.isReverse) : undefined
   }
 
   skip(count: number): void {
@@ -131,6 +144,10 @@ export class BatchIterator implements EngineIterator {
     this.#source.onClose(this)
   }
 
+  #toStable(field: Uint8Array): Uint8Array {
+    return this.#reusesBuffer && field.buffer === this.#batch.buffer ? field.slice() : field
+  }
+
   #step(isReverse: boolean): MaybePromise<boolean> {
     this.#checkValid()
     const index = this.#index
@@ -142,11 +159,11 @@ export class BatchIterator implements EngineIterator {
     // A batch that ran out of time does not grow, or the read pool would prefetch the same entries again and again.
     const length = this.#batch.count
     const key = this.#batch.keyAt(index)
-    const grownCount = length < request.maxCount ? length : Math.min(length * batchGrowth, maxBatchCount)
-    const count = isSameDirection ? grownCount : 1
+    const growth = length < request.maxCount ? 1 : length < smallBatchCount ? 4 : 2
+    const count = isSameDirection ? Math.min(length * growth, maxBatchCount) : 1
     return isReverse
-      ? this.#read(this.#lower, key, true, count)
-      : this.#read(successor(key), isSameDirection ? request.upper : this.#upper, false, count)
+      ? this.#read(this.#lower, this.#toStable(key), true, count, isSameDirection)
+      : this.#read(successor(key), isSameDirection ? request.upper : this.#upper, false, count, isSameDirection)
   }
 
   /** Moves to the first key >= `key` if the current batch shows which one that is. */
@@ -170,11 +187,15 @@ export class BatchIterator implements EngineIterator {
     this.#value = undefined
   }
 
-  /** @param nextCount the size of a batch that continues the scan; omitted for a seek */
-  #read(lower: Uint8Array, upper: Uint8Array, isReverse: boolean, nextCount?: number): MaybePromise<boolean> {
+  #read(
+    lower: Uint8Array,
+    upper: Uint8Array,
+    isReverse: boolean,
+    maxCount = this.#firstBatchCount,
+    isContinuation = false,
+  ): MaybePromise<boolean> {
     this.#batch = emptyBatch
     if (upper.length > 0 && compareBytes(lower, upper) >= 0) return false
-    const maxCount = nextCount ?? this.#firstBatchCount
     this.#request = {
       cf: this.#cf,
       lower,
@@ -183,8 +204,11 @@ export class BatchIterator implements EngineIterator {
       keysOnly: this.#keysOnly,
       maxCount,
       maxBytes: maxBatchBytes,
+      fillCache: this.#fillCache,
+      reusesBuffer: this.#reusesBuffer,
+      isContinuation,
     }
-    const batch = this.#source.scan(this.#request, nextCount !== undefined)
+    const batch = this.#source.scan(this.#request, this)
     return isPromise(batch) ? batch.then((read) => this.#setBatch(read)) : this.#setBatch(batch)
   }
 

@@ -6,7 +6,7 @@ import type { PackedEntries } from './kv-engine.ts'
 const slabBytes = KiB(32)
 export const maxSlabEntryBytes = KiB(4)
 
-/** Memory that is written once and then shared by the results that view it. */
+/** Memory that is written once and then shared by the results that view it, or that one iterator reuses for each batch. */
 export class Slab {
   bytes = new Uint8Array(slabBytes)
   buffer = this.bytes.buffer
@@ -77,9 +77,9 @@ export class EntryBatch {
     return this.#field(2 * index + 1)
   }
 
-  packedFrom(start: number): PackedEntries | undefined {
+  packedFrom(start: number, isReverse: boolean): PackedEntries | undefined {
     if (this.separate !== undefined) return undefined
-    return { buffer: this.buffer, offsets: this.offsets, start, end: this.count, keyPrefixBytes: 0 }
+    return { buffer: this.buffer, offsets: this.offsets, start, end: this.count, keyPrefixBytes: 0, isReverse }
   }
 
   #field(index: number): Uint8Array {

@@ -68,6 +68,7 @@ export type { Kv, KvContext, KvSnapshot, Modify, WriteStage } from './kv.ts'
 export {
   type ColumnFamilyStats,
   EngineCorruptionError,
+  type EngineEntry,
   type EngineIterator,
   EnginePoisonedError,
   type EngineReader,
@@ -130,7 +131,7 @@ export {
 } from './raft-log-engine.ts'
 export { RaftLogError } from './raft-log-error.ts'
 export { type Random, randomBelow, randomFraction } from './random.ts'
-export type { RangeScan } from './range-scan.ts'
+export { copyPairs, type PairBatch, packPairs, type RangeScan } from './range-scan.ts'
 export type {
   ClusterId,
   LogIndex,

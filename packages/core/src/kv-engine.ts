@@ -57,9 +57,13 @@ export interface IterateOptions {
    * `upperBound` must have no timestamp suffix. An engine may skip the older versions, or ignore this hint.
    */
   readonly newestOnlySuffixBytes?: number
+  /** A hint that the entries may be read again soon, and are worth caching. Default: true only for a prefix seek. */
+  readonly fillCache?: boolean | undefined
+  /** If true, a result of `peek` is valid only until the next seek, `next`, `prev` or `close`, so one buffer can hold them all. */
+  readonly reusesBuffer?: boolean
 }
 
-/** Entries that lie back to back in one buffer, in key order. Neither the buffer nor the offsets change. */
+/** Entries that lie back to back in one buffer. They never change, unless {@link IterateOptions.reusesBuffer} is set. */
 export interface PackedEntries {
   readonly buffer: ArrayBuffer
   /** The key of entry `i` begins at `offsets[2 * i]`, and its value at `offsets[2 * i + 1]`. Each ends where the next begins. */
@@ -69,6 +73,8 @@ export interface PackedEntries {
   readonly end: number
   /** The number of bytes in front of each key that do not belong to it. */
   readonly keyPrefixBytes: number
+  /** True if the entries are those that `prev` visits, in descending order. Default: those that `next` visits. */
+  readonly isReverse?: boolean | undefined
 }
 
 /**
@@ -102,14 +108,20 @@ export interface EngineIterator {
   next(): MaybePromise<boolean>
   prev(): MaybePromise<boolean>
   /**
-   * Returns the current entry and those after it that the iterator has already read, or `undefined` if it does not have
+   * Returns the current entry and those beyond it that the iterator has already read, or `undefined` if it does not have
    * them in this form. Scans then need no object for each entry. An iterator with this method must also have `skip`.
    */
   peek?(): PackedEntries | undefined
-  /** Moves forward by `count` entries, to one of those that `peek` has just returned. */
+  /** Moves on by `count` entries, to one of those that `peek` has just returned. */
   skip?(count: number): void
   /** Idempotent. */
   close(): void
+}
+
+/** A stored key and its value. */
+export interface EngineEntry {
+  readonly key: Uint8Array
+  readonly value: Uint8Array
 }
 
 /**
@@ -121,6 +133,11 @@ export interface EngineReader {
   /** Returns one value for each key, in the order of `keys`. */
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]>
   iterate(cf: ColumnFamily, options?: IterateOptions): EngineIterator
+  /**
+   * Returns the first entry whose key differs from `key` only in its timestamp suffix, which in `key` is eight zero bytes. A
+   * wrapper implements it to spare a point read its own iterator. Without it, callers use a prefix seek.
+   */
+  getNewestVersion?(cf: ColumnFamily, key: Uint8Array): MaybePromise<EngineEntry | undefined>
   /**
    * Returns the first range that overlaps `bounds`, or the last with `isReverse`, that is known to have no lock, no value
    * at `readTs` and no later write record. A scan may skip it. Only a cache implements this and `addDeletedRange`.

@@ -54,6 +54,8 @@ export interface KvSnapshot extends EngineSnapshot {
   readonly term: Term
   /** The region's in-memory pessimistic locks. This is a live view, not part of the snapshot. */
   readonly locks: MemoryLocks
+  /** The snapshot has all writes of the region up to this Raft log index, and no later ones. Omitted without a Raft log. */
+  appliedIndex?(): MaybePromise<number>
 }
 
 /**

@@ -1,5 +1,46 @@
 import type { MaybePromise } from './maybe-promise.ts'
 
+/** Key-value pairs in one buffer, which its producer reuses for the next batch. The consumer must not modify it. */
+export interface PairBatch {
+  readonly count: number
+  readonly bytes: Uint8Array
+  /** Four offsets into `bytes` for each pair: the start and the end of its key, and the start and the end of its value. */
+  readonly offsets: Int32Array
+}
+
+/** Returns the pairs of a batch as views of one new buffer, which outlive the batch. */
+export function copyPairs({ count, bytes, offsets }: PairBatch): { key: Uint8Array; value: Uint8Array }[] {
+  const pairs: { key: Uint8Array; value: Uint8Array }[] = []
+  if (count === 0) return pairs
+  let end = 0
+  for (let at = 1; at < 4 * count; at += 2) end = Math.max(end, offsets[at]!)
+  const { buffer } = new Uint8Array(bytes.subarray(0, end))
+  for (let at = 0; at < 4 * count; at += 4) {
+    pairs.push({
+      key: new Uint8Array(buffer, offsets[at], offsets[at + 1]! - offsets[at]!),
+      value: new Uint8Array(buffer, offsets[at + 2], offsets[at + 3]! - offsets[at + 2]!),
+    })
+  }
+  return pairs
+}
+
+/** Copies pairs into a new batch. It is the inverse of {@link copyPairs}. */
+export function packPairs(pairs: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[]): PairBatch {
+  const bytes = new Uint8Array(pairs.reduce((sum, { key, value }) => sum + key.length + value.length, 0))
+  const offsets = new Int32Array(4 * pairs.length)
+  let end = 0
+  for (const [index, { key, value }] of pairs.entries()) {
+    const valueStart = end + key.length
+    bytes.set(key, end)
+    bytes.set(value, valueStart)
+    offsets[4 * index] = end
+    offsets[4 * index + 1] = offsets[4 * index + 2] = valueStart
+    end = valueStart + value.length
+    offsets[4 * index + 3] = end
+  }
+  return { count: pairs.length, bytes, offsets }
+}
+
 /** The visible key-value pairs of a read, in batches. Await each call before the next one. */
 export interface RangeScan {
   /**
@@ -8,6 +49,15 @@ export interface RangeScan {
    * code `MVCC_KEY_IS_LOCKED`.
    */
   next(limit: number): MaybePromise<readonly { readonly key: Uint8Array; readonly value: Uint8Array }[]>
+  /** Like `next`, without an object for each pair. The batch is valid until the next call of either, or the end of the read. */
+  nextBatch(limit: number): MaybePromise<PairBatch>
+  /**
+   * The applied index of the region's Raft log. Reads with the same index see the same data, except after UnsafeDestroyRange.
+   * `undefined` if the store is not replicated.
+   */
+  appliedIndex(): MaybePromise<number | undefined>
+  /** False if the pairs so far would be the same at any later timestamp, as long as the applied index stays the same. */
+  readonly mayHaveNewerData: boolean
   /**
    * Yields to the event loop if the read has used up its time slice. Call it during long computations. Rejects if the
    * request's deadline has passed or the client has cancelled it.

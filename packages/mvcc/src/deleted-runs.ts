@@ -23,7 +23,7 @@ export class DeletedRuns {
   }
 
   /** Adds consecutive keys that have no value at the scan's timestamp, and no later record. */
-  add(firstKey: Uint8Array, lastKey = firstKey, keyCount = 1): void {
+  add(firstKey: Uint8Array, lastKey: Uint8Array, keyCount: number): void {
     this.#from ??= this.#isAscending ? firstKey : versionsEnd(firstKey)
     this.#lastKey = lastKey
     this.#keyCount += keyCount

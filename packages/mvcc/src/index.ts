@@ -86,6 +86,7 @@ export {
   isEncodedFrom,
   isVersionOf,
   keyOf,
+  newestVersionKey,
   splitTs,
   timestampBytes,
   tsOf,
@@ -115,8 +116,15 @@ export {
   type RecordCacheDeps,
   type RecordCacheOptions,
 } from './record-cache/record-cache.ts'
-export { openScanner } from './scan.ts'
-export type { ScanEntry, ScanLimits, Scanner, ScanOptions } from './scanner.ts'
+export {
+  entriesOf,
+  openScanner,
+  type ScanBatch,
+  type ScanEntry,
+  type ScanLimits,
+  type Scanner,
+  type ScanOptions,
+} from './scanner.ts'
 export { isExpired } from './time-to-live.ts'
 export type { ValueLocator } from './value.ts'
 export { timestampSuffix } from './version-cursor.ts'

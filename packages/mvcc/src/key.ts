@@ -42,6 +42,13 @@ export function appendTs(key: Uint8Array, timestamp: Timestamp): Uint8Array {
   return versioned
 }
 
+/** The smallest key that a version of the encoded `key` can have. Returns a new array. */
+export function newestVersionKey(key: Uint8Array): Uint8Array {
+  const versioned = new Uint8Array(key.length + timestampBytes)
+  versioned.set(key)
+  return versioned
+}
+
 /** The timestamp of a versioned key. @throws MvccCorruptionError */
 export function tsOf(versionedKey: Uint8Array): Timestamp {
   if (versionedKey.length < timestampBytes)

@@ -21,10 +21,10 @@ export class PackedVersions {
     this.#bytes = new Uint8Array(entries.buffer)
   }
 
-  /** Returns `undefined` if the cursor has no packed entries. */
+  /** Returns `undefined` if the cursor has no packed entries in ascending order. */
   static at(cursor: EngineIterator): PackedVersions | undefined {
     const entries = cursor.peek?.()
-    return entries && new PackedVersions(entries)
+    return entries === undefined || entries.isReverse ? undefined : new PackedVersions(entries)
   }
 
   /** False if the key is too short for a timestamp. The other methods must not be called for such a record. */

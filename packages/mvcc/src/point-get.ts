@@ -13,11 +13,11 @@ import { withFinally } from '@stratakv/core/internal'
 import { visitVersions } from './batch-lookup.ts'
 import { DefaultNotFoundError, MvccError, MvccWriteConflictError } from './errors.ts'
 import { checkLockConflict, type ReadView } from './isolation.ts'
-import { appendTs, decodeKey, timestampBytes, versionsEnd } from './key.ts'
+import { appendTs, decodeKey, newestVersionKey, timestampBytes, tsOf, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
 import { loadValue, type ValueLocator } from './value.ts'
 import { findVisiblePut, peekUnfencedPut, seekVersion, versionAt } from './version-cursor.ts'
-import type { Write } from './write-record.ts'
+import { decodeWrite, type Write } from './write-record.ts'
 
 /**
  * Reads the value of one key at `view.readTs`; `undefined` when there is none.
@@ -44,10 +44,22 @@ function* readLocked(
   return lock.kind === 'delete' ? undefined : yield* wait(loadValue(source, key, lock))
 }
 
-/**
- * Reads the newest visible version. The cursor is bounded to the key's versions, which limits the engine's readahead.
- */
 function readNewest(source: EngineReader, key: Uint8Array, view: ReadView): MaybePromise<Uint8Array | undefined> {
+  const load = (write: Write | undefined) => write && loadValue(source, key, write)
+  if (source.getNewestVersion === undefined) return chain(findPutOf(source, key, view), load)
+  // The newest record decides most reads, and a cache can return it without a cursor.
+  return chain(source.getNewestVersion('write', newestVersionKey(key)), (newest) => {
+    if (newest === undefined) return undefined
+    const write = tsOf(newest.key) <= view.readTs ? decodeWrite(newest.value) : undefined
+    if (write?.kind === 'delete') return undefined
+    return write?.kind === 'put' && write.gcFence === undefined
+      ? load(write)
+      : chain(findPutOf(source, key, view), load)
+  })
+}
+
+/** Finds the visible put of one key, regardless of locks. The cursor is bounded to the key's versions, which limits readahead. */
+export function findPutOf(source: EngineReader, key: Uint8Array, view: ReadView): MaybePromise<Write | undefined> {
   const cursor = source.iterate('write', {
     lowerBound: key,
     upperBound: versionsEnd(key),
@@ -55,7 +67,7 @@ function readNewest(source: EngineReader, key: Uint8Array, view: ReadView): Mayb
     prefixSeekSuffixBytes: timestampBytes,
   })
   return withFinally(
-    () => readWithCursor(cursor, source, key, view),
+    () => chain(seekVersion(cursor, key, seekTimestamp(view)), () => findPut(cursor, key, view)),
     () => cursor.close(),
   )
 }
@@ -63,16 +75,6 @@ function readNewest(source: EngineReader, key: Uint8Array, view: ReadView): Mayb
 /** The timestamp to seek to: the read timestamp, except for `rc-check-ts`, which must also see newer versions. */
 function seekTimestamp(view: ReadView): bigint {
   return view.isolation === 'rc-check-ts' ? maxTimestamp : view.readTs
-}
-
-function readWithCursor(
-  cursor: EngineIterator,
-  source: EngineReader,
-  key: Uint8Array,
-  view: ReadView,
-): MaybePromise<Uint8Array | undefined> {
-  const put = chain(seekVersion(cursor, key, seekTimestamp(view)), () => findPut(cursor, key, view))
-  return chain(put, (write) => write && loadValue(source, key, write))
 }
 
 /** Finds the visible put. The cursor must be where a seek to {@link seekTimestamp} leaves it. */
@@ -86,7 +88,7 @@ function findPut(cursor: EngineIterator, key: Uint8Array, view: ReadView): Maybe
  * than the read timestamp. The cursor must be at that record.
  * @throws MvccWriteConflictError
  */
-export function checkNoNewerVersion(cursor: EngineIterator, key: Uint8Array, view: ReadView): void {
+function checkNoNewerVersion(cursor: EngineIterator, key: Uint8Array, view: ReadView): void {
   const newest = versionAt(cursor, key)
   if (newest === undefined || newest.commitTs <= view.readTs) return
   throw new MvccWriteConflictError(

@@ -1,40 +1,50 @@
-import {
-  compareBytes,
-  type EngineIterator,
-  type EngineReader,
-  emptyBytes,
-  isPromise,
-  type KeyRange,
-  type MaybePromise,
-  runSteps,
-  type Steps,
-  wait,
-} from '@stratakv/core'
-import { assert, awaitPromise } from '@stratakv/core/internal'
-import { decodeBatch, minKernelKeyCount } from '@stratakv/wasm/internal'
-import { DeletedRuns } from './deleted-runs.ts'
-import { KeyIsLockedError, type MvccError, MvccWriteConflictError } from './errors.ts'
-import { checkLockConflict, type ReadView } from './isolation.ts'
-import { appendTs, decodeKey, encodeKey, keyOf, versionsEnd } from './key.ts'
-import { decodeLock } from './lock-record.ts'
-import { loadValue, type ValueLocator } from './value.ts'
-import { stepsBeforeSeek } from './version-cursor.ts'
-
 // A scan returns each key whose newest put or delete at or below `readTs` is a put, and reports the locks that could
-// change that result. It reads one window of keys at a time:
+// change that result. It streams the write column family through one iterator, examines the records in the engine's own
+// buffer, and copies only what is visible into a *window* of rows, whose memory it reuses:
 //
-// 1. Skip the known deleted ranges at the current position, and open the write cursor up to the next one.
-// 2. Find the visible versions of the next keys. The window ends after the last key that was examined, or, if the
-//    cursor is exhausted, at the cursor's bound.
-// 3. Open a lock cursor on exactly that window. Report the runs of deleted keys before its first lock to the source.
-// 4. Merge the versions and the locks in key order (`step`). A key can have a lock without a version.
+// 1. Skip the known deleted ranges at the current position, and open the write stream up to the next one.
+// 2. Find the visible versions of the next keys (version-finder.ts). The window ends after the last key that was examined,
+//    or, if the stream has ended, at the stream's bound. Decode all its keys in one call of the WebAssembly kernel.
+// 3. Open a lock cursor on exactly that window. Every transaction leaves tombstones in the lock column family, and an
+//    unbounded cursor would step over all of them. Report the runs of deleted keys before the first lock to the source.
+// 4. Merge the rows and the locks in key order, load the long values (long-values.ts), and return the offsets of the pairs.
+//    A key can have a lock without a row.
 //
 // Invariants:
 // - The windows and the skipped ranges cover the scan's range without gaps or overlaps, so no lock is missed.
 // - `[lowerBound, upperBound)` is what no window has covered yet. An ascending scan raises the lower bound, and a
 //   descending scan lowers the upper bound.
-// - A write conflict from step 2 is thrown only when step 4 reaches its key. Reading ahead must not fail a caller that
-//   stops before that key.
+// - An error of one key is thrown only after the pairs in front of it have been returned. Reading ahead must not fail a
+//   caller that stops before that key.
+
+import {
+  chain,
+  compareBytes,
+  copyPairs,
+  type EngineIterator,
+  type EngineReader,
+  emptyBytes,
+  isPromise,
+  type KeyRange,
+  KiB,
+  type MaybePromise,
+  type PairBatch,
+  runSteps,
+  type Steps,
+  wait,
+} from '@stratakv/core'
+import { assert, awaitPromise } from '@stratakv/core/internal'
+import { compareRanges } from './byte-buffer.ts'
+import { DeletedRuns } from './deleted-runs.ts'
+import { KeyIsLockedError, type MvccError } from './errors.ts'
+import { checkLockConflict, type LockCheckResult, type ReadView } from './isolation.ts'
+import { decodeKey, versionsEnd } from './key.ts'
+import { decodeLock, type Lock } from './lock-record.ts'
+import { LongValues } from './long-values.ts'
+import { RecordStream } from './record-stream.ts'
+import { maxWindowRows, rowKind, ScanWindow } from './scan-window.ts'
+import { loadValue } from './value.ts'
+import { VersionFinder } from './version-finder.ts'
 
 export interface ScanOptions extends ReadView {
   /** Encoded key, inclusive; empty or omitted is unbounded. */
@@ -47,6 +57,8 @@ export interface ScanOptions extends ReadView {
   readonly keysOnly?: boolean
   /** Number of entries that the caller expects to read, as a hint for read-ahead. */
   readonly expectedCount?: number
+  /** False if the data is unlikely to be read again, and should not displace other data from the engine's cache. Default: true. */
+  readonly fillCache?: boolean | undefined
 }
 
 /**
@@ -62,297 +74,317 @@ export interface ScanLimits {
   readonly limit: number
 }
 
-/** A window holds at most this many visible keys, and spans at most this many keys. */
-const maxWindowEntries = 256
-const maxWindowKeys = 4096
-const defaultWindowEntries = 16
-/** Fewer long values in a window are looked up one by one, which the record cache can serve. */
-const minValueCursorEntries = 8
-
-/** The visible put of a key, or the conflict that reading the key runs into unless its lock decides the outcome. */
-export interface Version {
-  /** The encoded and the raw key. At least one is set. Most versions need only the raw key. */
-  key: Uint8Array | undefined
-  rawKey: Uint8Array | undefined
-  readonly found: ValueLocator | MvccWriteConflictError
+/** The result of {@link Scanner.read}. It is valid until the next call on its scanner. */
+export interface ScanBatch extends PairBatch {
+  /** The locked key that follows the pairs. The scan can continue after it. */
+  readonly locked: KeyIsLockedError | undefined
+  /** True if nothing follows. The last batch may be empty. */
+  readonly isLast: boolean
 }
 
-function encodedKeyOf(version: Version): Uint8Array {
-  version.key ??= encodeKey(version.rawKey!)
-  return version.key
-}
-
-/** Decodes the keys that have not been decoded yet in one batch. A malformed key is left for the call that reaches it. */
-function decodeKeysOf(versions: readonly Version[]): void {
-  if (versions.length < minKernelKeyCount) return
-  const pending = versions.filter(({ rawKey }) => rawKey === undefined)
-  const rawKeys = pending.length < minKernelKeyCount ? undefined : decodeBatch(pending.map(({ key }) => key!))
-  for (let index = 0; index < (rawKeys?.length ?? 0); index++) pending[index]!.rawKey = rawKeys![index]
-}
+const defaultWindowRows = 16
+/** A batch ends after the pair with which its long values exceed this size. */
+const maxLongValueBytes = KiB(256)
+const endBatch: ScanBatch = { count: 0, bytes: emptyBytes, offsets: new Int32Array(), locked: undefined, isLast: true }
 
 /**
- * Merges the lock and write column families. The subclass for each direction defines the key order and how to find the
- * visible version of a key.
- *
- * It proceeds in windows: it finds the next visible versions first, and then reads the locks in just their key range.
- * Every transaction leaves tombstones in the lock column family, and an unbounded lock cursor would step over all of them
- * up to the next live lock.
- *
- * It skips the ranges that the source knows to have only deleted keys, and reports those that it finds.
+ * Opens a scan over `source`. Close the scanner when you are done, and before you close `source`. Nothing is read
+ * before the first call.
  */
-export abstract class Scanner {
-  protected readonly source: EngineReader
-  protected readonly options: ScanOptions
-  /** Ends where `nextDeletedRange` begins. It is set unless the scan has nothing left to read. */
-  protected writeCursor!: EngineIterator
-  /** Set by `findVisibleVersion` if the key may have a record above the read timestamp. */
-  protected mayHaveNewerVersion = false
-  /** The locks of the current window. Always `undefined` at isolation level `rc` (read committed), which ignores locks. */
-  private lockCursor: EngineIterator | undefined
-  /** Steps over the long values of the current window, as long as they are close to each other. */
-  private valueCursor: EngineIterator | undefined
-  /** The versions of the current window that have not been returned yet, the next one last. */
-  private versions: Version[] = []
-  /** The range after the current window. */
-  private lowerBound: Uint8Array
-  private upperBound: Uint8Array
-  private nextDeletedRange: KeyRange | undefined
-  private followsDeletedRange = false
-  /** `new` while there is no write cursor, at the start and in front of a deleted range. */
-  private state: 'new' | 'open' | 'last-window' | 'closed' = 'new'
+export function openScanner(source: EngineReader, options: ScanOptions): Scanner {
+  return new Scanner(source, options)
+}
+
+/** A transactional scan of one key range. Its calls must not run concurrently. */
+export class Scanner {
+  readonly #source: EngineReader
+  readonly #options: ScanOptions
+  readonly #isAscending: boolean
+  readonly #window = ScanWindow.acquire()
+  readonly #versions: VersionFinder
+  /** Ends where `#nextDeletedRange` begins. */
+  #writes: RecordStream | undefined
+  /** The locks of the window. Always `undefined` at isolation level `rc` (read committed), which ignores locks. */
+  #locks: EngineIterator | undefined
+  #longValues: LongValues | undefined
+  /** The first row of the window that has not been returned. */
+  #nextRow = 0
+  /** The length of the window's data, without what a batch adds. */
+  #windowBytes = 0
+  /** The number of pairs in the batch that is being built. */
+  #pairCount = 0
+  #lowerBound: Uint8Array
+  #upperBound: Uint8Array
+  #nextDeletedRange: KeyRange | undefined
+  #followsDeletedRange = false
+  /** `new` while there is no write stream, at the start and in front of a deleted range. */
+  #state: 'new' | 'open' | 'last-window' = 'new'
+  #hasSeenLock = false
+  #failure: { readonly error: unknown } | undefined
+  #isReading = false
+  #isClosed = false
 
   constructor(source: EngineReader, options: ScanOptions) {
     const { lowerBound = emptyBytes, upperBound = emptyBytes } = options
-    this.source = source
-    this.options = options
-    this.lowerBound = new Uint8Array(lowerBound)
-    this.upperBound = new Uint8Array(upperBound)
+    this.#source = source
+    this.#options = options
+    this.#isAscending = options.order === 'ascending'
+    this.#versions = new VersionFinder(source, options, this.#window)
+    this.#lowerBound = new Uint8Array(lowerBound)
+    this.#upperBound = new Uint8Array(upperBound)
+  }
+
+  /** False if the scan has met no lock and no newer version, so that the same data gives the same result at any later timestamp. */
+  get mayHaveNewerData(): boolean {
+    return this.#hasSeenLock || this.#versions.hasSeenNewer || this.#options.isolation === 'rc'
   }
 
   /**
-   * Returns the next entry, or `undefined` at the end. A locked key is returned as an entry with `error` set, and does
-   * not throw.
-   * @throws MvccWriteConflictError, DefaultNotFoundError, MvccCorruptionError
+   * Returns up to `limit` further pairs, a locked key included, without an object for each. One call does a bounded amount of
+   * work, so a batch may be empty although more follows.
+   * @throws MvccWriteConflictError, DefaultNotFoundError, MvccCorruptionError. Later calls throw the same error.
    */
+  read(limit: number): MaybePromise<ScanBatch> {
+    return runSteps(this.#read(limit, limit))
+  }
+
+  /** Returns the next entry, or `undefined` at the end. Throws the same errors as `read`. */
   next(): MaybePromise<ScanEntry | undefined> {
-    return runSteps(this.step(this.options.expectedCount || defaultWindowEntries))
+    return chain(runSteps(this.#readEntries(1, this.#options.expectedCount || defaultWindowRows)), ([entry]) => entry)
   }
 
   /**
-   * Returns up to `limit` further entries. Throws the same errors as `next`, in which case the entries read by this
-   * call are discarded.
+   * Returns `limit` further entries, or fewer at the end. Throws the same errors as `read`, in which case the entries
+   * read by this call are discarded.
    */
-  scan(limits: ScanLimits): MaybePromise<ScanEntry[]> {
-    return runSteps(this.scanSteps(limits))
+  scan({ limit }: ScanLimits): MaybePromise<ScanEntry[]> {
+    return runSteps(this.#readEntries(limit, 0))
   }
 
   /** Idempotent. */
   close(): void {
-    this.state = 'closed'
-    this.writeCursor?.close()
-    this.lockCursor?.close()
-    this.closeValueCursor()
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#closeCursors()
+    // A read that is waiting for the engine would write into the window of another scan.
+    if (!this.#isReading) this.#window.release()
   }
 
-  private closeValueCursor(): void {
-    this.valueCursor?.close()
-    this.valueCursor = undefined
+  #closeCursors(): void {
+    this.#writes?.close()
+    this.#locks?.close()
+    this.#longValues?.close()
   }
 
-  private *scanSteps({ limit }: ScanLimits): Steps<ScanEntry[]> {
+  *#readEntries(limit: number, minWindowRows: number): Steps<ScanEntry[]> {
     const entries: ScanEntry[] = []
-    while (entries.length < limit) {
-      const entry = this.takePlainVersion() ?? (yield* this.step(limit - entries.length))
-      if (entry === undefined) break
-      entries.push(entry)
+    for (let isLast = false; !isLast && entries.length < limit; ) {
+      const wantedCount = limit - entries.length
+      const batch = yield* this.#read(wantedCount, Math.max(wantedCount, minWindowRows))
+      entries.push(...entriesOf(batch))
+      isLast = batch.isLast
     }
     return entries
   }
 
-  /** Most entries have no lock in front of them and need no further read, and so need no generator. */
-  private takePlainVersion(): ScanEntry | undefined {
-    const found = this.versions.at(-1)?.found
-    if (found === undefined || found instanceof MvccWriteConflictError) return undefined
-    const value = this.options.keysOnly ? emptyBytes : found.shortValue
-    if (value === undefined || this.state === 'closed' || this.lockCursor?.valid) return undefined
-    const { key, rawKey } = this.versions.pop()!
-    return { key: rawKey ?? decodeKey(key!), value }
+  *#read(limit: number, windowRows: number): Steps<ScanBatch> {
+    assert(!this.#isReading, 'the calls of a scanner must not overlap')
+    if (this.#isClosed) return endBatch
+    if (this.#failure !== undefined) throw this.#failure.error
+    const window = this.#window
+    let locked: KeyIsLockedError | undefined
+    this.#pairCount = 0
+    this.#isReading = true
+    try {
+      if (this.#isWindowRead && this.#state !== 'last-window')
+        yield* this.#readWindow(Math.min(windowRows, maxWindowRows))
+      window.data.length = this.#windowBytes
+      locked = yield* this.#merge(Math.min(limit, maxWindowRows))
+    } catch (error) {
+      this.#failure = { error }
+      if (this.#pairCount === 0) throw error
+    } finally {
+      this.#isReading = false
+      if (this.#isClosed) this.#closeCursors()
+    }
+    const isLast = this.#isWindowRead && this.#state === 'last-window' && this.#failure === undefined
+    return { count: this.#pairCount, bytes: window.data.bytes, offsets: window.batchOffsets, locked, isLast }
   }
 
-  /** @param wantedCount how many entries the caller is going to read */
-  private *step(wantedCount: number): Steps<ScanEntry | undefined> {
-    while (this.state !== 'closed') {
-      const version = this.versions.at(-1)
-      const lockKey = this.lockCursor?.valid ? this.lockCursor.key : undefined
-      if (version === undefined && lockKey === undefined) {
-        if (this.state === 'last-window') break
-        yield* this.readWindow(Math.min(wantedCount, maxWindowEntries))
-        continue
-      }
-      // Negative: the key has a version and no lock. Zero: both. Positive: a lock and no visible version.
-      const order =
-        lockKey === undefined ? -1 : version === undefined ? 1 : this.compare(encodedKeyOf(version), lockKey)
-      const key = order <= 0 ? encodedKeyOf(this.versions.pop()!) : lockKey!
-      let found = order <= 0 ? version!.found : undefined
+  get #isWindowRead(): boolean {
+    return this.#nextRow === this.#window.count && !this.#locks?.valid
+  }
+
+  /** Step 4. Returns the error of a locked key, which ends the batch. */
+  *#merge(limit: number): Steps<KeyIsLockedError | undefined> {
+    const window = this.#window
+    const locks = this.#locks
+    let lockKey = locks?.valid ? locks.key : undefined
+    while (this.#pairCount < limit && window.data.length - this.#windowBytes < maxLongValueBytes) {
+      const row = this.#nextRow
+      if (row === window.count && lockKey === undefined) break
+      // Negative: the key has a row and no lock. Zero: both. Positive: a lock and no row.
+      const order = lockKey === undefined ? -1 : row === window.count ? 1 : this.#compareRow(row, lockKey)
+      if (order <= 0) this.#nextRow++
       if (order >= 0) {
-        const lock = decodeLock(this.lockCursor!.value)
-        yield* wait(this.options.order === 'ascending' ? this.lockCursor!.next() : this.lockCursor!.prev())
-        const conflict = checkLockConflict(key, lock, this.options)
-        if (conflict instanceof KeyIsLockedError) return { key: decodeKey(key), error: conflict }
-        if (conflict === 'read-through') found = lock.kind === 'delete' ? undefined : lock
-        else if (conflict !== 'ignore') throw conflict
+        const key = lockKey!
+        const lock = decodeLock(locks!.value)
+        lockKey = (yield* wait(this.#isAscending ? locks!.next() : locks!.prev())) ? locks!.key : undefined
+        const conflict = yield* this.#readLock(key, lock)
+        if (conflict instanceof KeyIsLockedError) return conflict
+        if (conflict === 'read-through' || order > 0) continue
       }
-      if (found === undefined) continue
-      if (found instanceof MvccWriteConflictError) throw found
-      const value = this.options.keysOnly ? emptyBytes : (found.shortValue ?? (yield* this.loadLongValue(key, found)))
-      return { key: (order <= 0 && version!.rawKey) || decodeKey(key), value }
+      const added = this.#addRow(row)
+      if (isPromise(added)) yield* awaitPromise(added)
     }
     return undefined
   }
 
-  private *loadLongValue(key: Uint8Array, put: ValueLocator): Steps<Uint8Array> {
-    const cursor = this.valueCursor
-    if (cursor !== undefined) {
-      const target = appendTs(key, put.startTs)
-      for (let step = 0; cursor.valid && step <= stepsBeforeSeek; step++) {
-        const order = this.compare(cursor.key, target)
-        if (order === 0) return cursor.value
-        if (order > 0) break
-        const moved = this.options.order === 'ascending' ? cursor.next() : cursor.prev()
-        if (isPromise(moved)) yield* awaitPromise(moved)
-      }
-      // Stepping over many old versions would read all of their values.
-      this.closeValueCursor()
-    }
-    return yield* wait(loadValue(this.source, key, put))
+  /** Negative if the row comes before the encoded `key` in scan order. */
+  #compareRow(row: number, key: Uint8Array): number {
+    const { keys, keyBounds } = this.#window
+    const order = compareRanges(keys.bytes, keyBounds[row]!, keyBounds[row + 1]!, key, 0, key.length)
+    return this.#isAscending ? order : -order
   }
 
-  /** @param versions those of the window, in scan order */
-  private *openValueCursor(versions: readonly Version[]): Steps<void> {
-    this.closeValueCursor()
-    if (this.options.keysOnly || versions.length < minValueCursorEntries) return
-    const long = versions.filter(
-      ({ found }) => !(found instanceof MvccWriteConflictError) && found.shortValue === undefined,
-    )
-    if (long.length < minValueCursorEntries) return
-    const isAscending = this.options.order === 'ascending'
-    const [first, last] = isAscending ? [long[0]!, long.at(-1)!] : [long.at(-1)!, long[0]!]
-    const cursor = this.source.iterate('default', {
-      lowerBound: encodedKeyOf(first),
-      upperBound: versionsEnd(encodedKeyOf(last)),
+  /** Adds the pair of a lock whose transaction is known to have committed. @throws MvccWriteConflictError */
+  *#readLock(key: Uint8Array, lock: Lock): Steps<LockCheckResult> {
+    const conflict = checkLockConflict(key, lock, this.#options)
+    if (conflict === 'ignore' || conflict instanceof KeyIsLockedError) return conflict
+    if (conflict !== 'read-through') throw conflict
+    const rawKey = decodeKey(key)
+    if (lock.kind === 'delete') return conflict
+    const value = this.#options.keysOnly ? emptyBytes : yield* wait(loadValue(this.#source, key, lock))
+    const { data } = this.#window
+    const keyStart = data.length
+    data.append(rawKey)
+    data.append(value)
+    this.#addPair(keyStart, keyStart + rawKey.length, keyStart + rawKey.length, data.length)
+    return conflict
+  }
+
+  #addRow(row: number): MaybePromise<void> {
+    const window = this.#window
+    const { offsets, data } = window
+    const keyStart = offsets[4 * row]!
+    const keyEnd = offsets[4 * row + 1]!
+    const kind = window.kinds[row]
+    if (kind === rowKind.value) return this.#addPair(keyStart, keyEnd, offsets[4 * row + 2]!, offsets[4 * row + 3]!)
+    if (kind === rowKind.error) throw window.error
+    this.#longValues ??= new LongValues(this.#source, window, this.#isAscending, this.#options.fillCache ?? true)
+    const valueStart = data.length
+    const appended = this.#longValues.append(row)
+    if (isPromise(appended)) return this.#addPairAfter(appended, row, valueStart)
+    this.#addPair(keyStart, keyEnd, valueStart, data.length)
+  }
+
+  async #addPairAfter(appended: Promise<void>, row: number, valueStart: number): Promise<void> {
+    await appended
+    const { offsets, data } = this.#window
+    this.#addPair(offsets[4 * row]!, offsets[4 * row + 1]!, valueStart, data.length)
+  }
+
+  #addPair(keyStart: number, keyEnd: number, valueStart: number, valueEnd: number): void {
+    const offsets = this.#window.batchOffsets
+    const at = 4 * this.#pairCount++
+    offsets[at] = keyStart
+    offsets[at + 1] = keyEnd
+    offsets[at + 2] = valueStart
+    offsets[at + 3] = valueEnd
+  }
+
+  /** Steps 1 to 3: fills the window, moves the bounds past it, and positions the lock cursor. */
+  *#readWindow(maxRows: number): Steps<void> {
+    const { readTs, isolation } = this.#options
+    const isAscending = this.#isAscending
+    const window = this.#window
+    this.#longValues?.close()
+    this.#longValues = undefined
+    this.#nextRow = this.#windowBytes = 0
+    window.clear()
+    if (this.#state === 'new' && !this.#openWrites()) return
+    const from = isAscending ? this.#lowerBound : this.#upperBound
+    const runs = new DeletedRuns(isAscending, from, this.#followsDeletedRange)
+    const hasEnded = yield* this.#versions.fill(this.#writes!, maxRows, runs)
+    window.decodeKeys()
+    this.#windowBytes = window.data.length
+    const bounds = { lowerBound: this.#lowerBound, upperBound: this.#upperBound, expectedCount: 1 }
+    const deleted = hasEnded ? this.#nextDeletedRange : undefined
+    this.#followsDeletedRange = runs.end(isAscending ? deleted?.start : deleted?.end)
+    if (deleted !== undefined) {
+      if (isAscending) bounds.upperBound = deleted.start
+      else bounds.lowerBound = deleted.end
+      this.#passDeletedRange(deleted)
+    } else if (hasEnded) this.#state = 'last-window'
+    else if (isAscending) this.#lowerBound = bounds.upperBound = versionsEnd(window.currentKey.copy())
+    else this.#upperBound = bounds.lowerBound = window.currentKey.copy()
+    if (isolation === 'rc') return
+    this.#locks?.close()
+    const locks = this.#source.iterate('lock', bounds)
+    this.#locks = locks
+    const hasLock = yield* wait(isAscending ? locks.seekToFirst() : locks.seekToLast())
+    this.#hasSeenLock ||= hasLock
+    for (const range of runs.rangesBefore(hasLock ? locks.key : undefined))
+      this.#source.addDeletedRange?.('txn', range, readTs)
+  }
+
+  /** Returns false if nothing is left to read. */
+  #openWrites(): boolean {
+    const range = this.#skipDeletedRanges()
+    this.#state = range === undefined ? 'last-window' : 'open'
+    if (range === undefined) return false
+    const { expectedCount, fillCache = true } = this.#options
+    const cursor = this.#source.iterate('write', {
+      lowerBound: range.start,
+      upperBound: range.end,
+      // Descending, a key is finished only by the record after it.
+      expectedCount: expectedCount && expectedCount + Number(!this.#isAscending),
+      fillCache,
+      reusesBuffer: true,
     })
-    this.valueCursor = cursor
-    yield* wait(isAscending ? cursor.seekToFirst() : cursor.seekToLast())
+    this.#writes?.close()
+    this.#writes = new RecordStream(cursor, !this.#isAscending, this.#window.writeRecord)
+    this.#versions.startStream()
+    return true
   }
 
   /** Returns the rest of the scan's range up to the next deleted range, or `undefined` if nothing is left. */
-  private skipDeletedRanges(): KeyRange | undefined {
-    const isAscending = this.options.order === 'ascending'
+  #skipDeletedRanges(): KeyRange | undefined {
+    const isAscending = this.#isAscending
     for (;;) {
-      const { lowerBound: start, upperBound: end } = this
-      const deleted = this.source.findDeletedRange?.('txn', { start, end }, this.options.readTs, !isAscending)
-      this.nextDeletedRange = deleted
+      const start = this.#lowerBound
+      const end = this.#upperBound
+      const deleted = this.#source.findDeletedRange?.('txn', { start, end }, this.#options.readTs, !isAscending)
+      this.#nextDeletedRange = deleted
       if (deleted === undefined) return { start, end }
       const coversStart = compareBytes(deleted.start, start) <= 0
       const coversEnd = end.length > 0 && compareBytes(deleted.end, end) >= 0
       if (coversStart && coversEnd) return undefined
       if (isAscending ? !coversStart : !coversEnd)
         return isAscending ? { start, end: deleted.start } : { start: deleted.end, end }
-      this.passDeletedRange(deleted)
+      this.#passDeletedRange(deleted)
     }
   }
 
-  private passDeletedRange({ start, end }: KeyRange): void {
-    const isAscending = this.options.order === 'ascending'
+  #passDeletedRange({ start, end }: KeyRange): void {
+    const isAscending = this.#isAscending
     const isLast = isAscending
-      ? this.upperBound.length > 0 && compareBytes(end, this.upperBound) >= 0
-      : compareBytes(start, this.lowerBound) <= 0
+      ? this.#upperBound.length > 0 && compareBytes(end, this.#upperBound) >= 0
+      : compareBytes(start, this.#lowerBound) <= 0
     const isAhead = isAscending
-      ? compareBytes(end, this.lowerBound) > 0
-      : this.upperBound.length === 0 || compareBytes(start, this.upperBound) < 0
+      ? compareBytes(end, this.#lowerBound) > 0
+      : this.#upperBound.length === 0 || compareBytes(start, this.#upperBound) < 0
     assert(isAhead, 'skipping a deleted range must move the scan forward')
-    if (isAscending) this.lowerBound = end
-    else this.upperBound = start
-    this.followsDeletedRange = true
-    this.state = isLast ? 'last-window' : 'new'
+    if (isAscending) this.#lowerBound = end
+    else this.#upperBound = start
+    this.#followsDeletedRange = true
+    this.#state = isLast ? 'last-window' : 'new'
   }
+}
 
-  /** Steps 1 to 3 of the overview: fills `versions`, moves the bounds past the window, and positions `lockCursor`. */
-  private *readWindow(maxEntries: number): Steps<void> {
-    const { order, readTs, isolation, expectedCount } = this.options
-    const isAscending = order === 'ascending'
-    if (this.state === 'new') {
-      const range = this.skipDeletedRanges()
-      this.state = range === undefined ? 'last-window' : 'open'
-      if (range === undefined) return
-      this.writeCursor?.close()
-      this.writeCursor = this.source.iterate('write', { lowerBound: range.start, upperBound: range.end, expectedCount })
-      yield* wait(isAscending ? this.writeCursor.seekToFirst() : this.writeCursor.seekToLast())
-    }
-    const versions: Version[] = []
-    const runs = new DeletedRuns(isAscending, isAscending ? this.lowerBound : this.upperBound, this.followsDeletedRange)
-    let key: Uint8Array | undefined
-    for (let keyCount = 0; keyCount < maxWindowKeys && versions.length < maxEntries; keyCount++) {
-      const advanced = this.advanceWriteCursor()
-      if (isPromise(advanced)) yield* awaitPromise(advanced)
-      const entryCount = this.readBatch?.(maxEntries - versions.length, versions, runs) ?? 0
-      key = this.writeCursor.valid ? keyOf(this.writeCursor.key) : undefined
-      if (key === undefined) break
-      keyCount += entryCount
-      if (entryCount > 0) continue
-      try {
-        this.mayHaveNewerVersion = false
-        const result = this.findVisibleVersion(key)
-        const found = isPromise(result) ? yield* awaitPromise(result) : result
-        if (found !== undefined) versions.push({ key, rawKey: undefined, found })
-        if (found === undefined && !this.mayHaveNewerVersion) runs.add(key)
-        else runs.end()
-      } catch (error) {
-        if (!(error instanceof MvccWriteConflictError)) throw error
-        versions.push({ key, rawKey: undefined, found: error })
-        runs.end()
-        break
-      }
-    }
-    if (this.state === 'open') yield* this.openValueCursor(versions)
-    decodeKeysOf(versions)
-    this.versions = versions.reverse()
-    const window = { lowerBound: this.lowerBound, upperBound: this.upperBound, expectedCount: 1 }
-    if (this.state !== 'open') return
-    // `key` is the last key of the window. Without one, the cursor has reached a deleted range or the end of the scan.
-    const deleted = key === undefined ? this.nextDeletedRange : undefined
-    this.followsDeletedRange = runs.end(isAscending ? deleted?.start : deleted?.end)
-    if (deleted !== undefined) {
-      if (isAscending) window.upperBound = deleted.start
-      else window.lowerBound = deleted.end
-      this.passDeletedRange(deleted)
-    } else if (key === undefined) this.state = 'last-window'
-    else if (isAscending) this.lowerBound = window.upperBound = versionsEnd(key)
-    else this.upperBound = window.lowerBound = key
-    if (isolation === 'rc') return
-    this.lockCursor?.close()
-    const locks = this.source.iterate('lock', window)
-    this.lockCursor = locks
-    const hasLock = yield* wait(isAscending ? locks.seekToFirst() : locks.seekToLast())
-    for (const range of runs.rangesBefore(hasLock ? locks.key : undefined))
-      this.source.addDeletedRange?.('txn', range, readTs)
-  }
-
-  /**
-   * Moves the write cursor past the key that was read last. The move is deferred until the next read, so that the
-   * cursor is not advanced needlessly after the last entry that the caller reads.
-   */
-  protected abstract advanceWriteCursor(): MaybePromise<unknown>
-  /**
-   * Does the work of `findVisibleVersion` for many keys at once if it can, and returns the number of entries read. If that is
-   * not 0, the write cursor is at a version of the last key.
-   */
-  protected readBatch?(maxCount: number, versions: Version[], runs: DeletedRuns): number
-  /** Compares two encoded keys: negative when `left` comes first in scan order. */
-  protected abstract compare(left: Uint8Array, right: Uint8Array): number
-  /**
-   * Finds the visible put of `key`. The write cursor must be at the first version of the key in scan order. Also marks
-   * the key as done, so that `advanceWriteCursor` moves past it.
-   */
-  protected abstract findVisibleVersion(key: Uint8Array): MaybePromise<ValueLocator | undefined>
+/** Copies the pairs of a batch, and its locked key, into entries that the caller owns. */
+export function entriesOf(batch: ScanBatch): ScanEntry[] {
+  const entries: ScanEntry[] = copyPairs(batch)
+  if (batch.locked !== undefined) entries.push({ key: batch.locked.lockInfo.key, error: batch.locked })
+  return entries
 }

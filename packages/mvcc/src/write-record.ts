@@ -67,8 +67,8 @@ export function isFenced(write: Write, readTs: Timestamp): boolean {
 }
 
 // On-disk type and tag bytes (see FORMAT.md). These values must never change.
-const kindBytes: Readonly<Record<WriteKind, number>> = { put: 0x50, delete: 0x44, lock: 0x4c, rollback: 0x52 }
-const shortValueTag = 0x76
+export const kindBytes: Readonly<Record<WriteKind, number>> = { put: 0x50, delete: 0x44, lock: 0x4c, rollback: 0x52 }
+export const shortValueTag = 0x76
 const overlappedRollbackTag = 0x52
 const gcFenceTag = 0x46
 
@@ -143,14 +143,6 @@ export function decodeWrite(record: Uint8Array): Write {
     }
   }
   return { kind, startTs, shortValue, hasOverlappedRollback, gcFence }
-}
-
-/** True if an encoded write record is of the kind `lock`, and has nothing after its start timestamp. */
-export function isPlainLockRecord(record: Uint8Array): boolean {
-  if (record[0] !== kindBytes.lock) return false
-  let at = 1
-  while (record[at]! >= 0x80) at++
-  return at === record.length - 1
 }
 
 /** True if an encoded write record is a delete. Does not validate the rest of the record. */

@@ -11,7 +11,16 @@ import {
   type SeededRandom,
 } from '@stratakv/core'
 import { toHex } from '@stratakv/core/internal'
-import { appendTs, encodeKey, isVersionOf, keyOf, openRecordCache, timestampBytes, versionsEnd } from '@stratakv/mvcc'
+import {
+  appendTs,
+  encodeKey,
+  isVersionOf,
+  keyOf,
+  newestVersionKey,
+  openRecordCache,
+  timestampBytes,
+  versionsEnd,
+} from '@stratakv/mvcc'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { InjectedFailure, SlowEngine } from './support/slow-engine.ts'
@@ -65,6 +74,13 @@ async function compareCursors(random: SeededRandom, cached: EngineSnapshot, plai
     cached.iterate(cf, { ...bounds, expectedCount: 1, prefixSeekSuffixBytes: timestampBytes }),
     plain.iterate(cf, bounds),
   ]
+  if (randomBelow(random, 2) === 0) {
+    const newest = await cached.getNewestVersion!(cf, newestVersionKey(key))
+    const all = plain.iterate(cf)
+    await all.seek(key)
+    expect(newest === undefined ? 'none' : `${toHex(newest.key)} ${toHex(newest.value)}`).toBe(versionAt(all, key))
+    all.close()
+  }
   for (let seeks = 1 + randomBelow(random, 3); seeks > 0; seeks--) {
     const sought = pick(random, [key, pick(random, keys)])
     const target = versionOf(random, sought)

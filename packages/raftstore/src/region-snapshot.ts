@@ -2,6 +2,7 @@ import {
   type ColumnFamily,
   chain,
   compareBytes,
+  type EngineEntry,
   type EngineIterator,
   type EngineSnapshot,
   emptyBytes,
@@ -19,10 +20,12 @@ import {
   type Term,
   type Timestamp,
 } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, getNewestVersion, seekNewestVersion } from '@stratakv/core/internal'
 import { applyStateKey, dataEndKey, dataKey, originKey } from './keys.ts'
 import { decodeApplyState } from './state-records.ts'
 import type { KeySample } from './worker/key-sampler.ts'
+
+const timestampBytes = 8
 
 /** Read flow of a snapshot: the number of keys found, and the bytes of those keys and their values. */
 interface ReadFlow {
@@ -77,6 +80,20 @@ export class RegionSnapshot implements KvSnapshot {
     this.#readFlow.keys++
     this.#readFlow.bytes += key.length + value.length
     return value
+  }
+
+  getNewestVersion(cf: ColumnFamily, key: Uint8Array): MaybePromise<EngineEntry | undefined> {
+    const { endKey } = this.region
+    // An end key can lie among the versions of a key only if it is longer than that key.
+    const mayBeCut =
+      endKey.length > key.length - timestampBytes && hasCommonPrefix(endKey, key, key.length - timestampBytes)
+    if (mayBeCut || !this.#contains(key)) return seekNewestVersion(this, cf, key)
+    return chain(getNewestVersion(this.#engineSnapshot, cf, dataKey(key)), (entry) => {
+      if (entry === undefined) return undefined
+      const found = originKey(entry.key)
+      this.#countRead(found, entry.value)
+      return { key: found, value: entry.value }
+    })
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
@@ -139,6 +156,11 @@ export class RegionSnapshot implements KvSnapshot {
     this.#readFlow.keys = 0
     this.#engineSnapshot.release()
   }
+}
+
+function hasCommonPrefix(left: Uint8Array, right: Uint8Array, length: number): boolean {
+  for (let at = length - 1; at >= 0; at--) if (left[at] !== right[at]) return false
+  return true
 }
 
 function maxStartKey(left: Uint8Array, right: Uint8Array): Uint8Array {
@@ -226,18 +248,28 @@ class DataIterator implements EngineIterator {
   peek(): PackedEntries | undefined {
     this.#peeked = this.#inner.peek?.()
     if (this.#peeked === undefined) return undefined
-    const { buffer, offsets, start, end, keyPrefixBytes } = this.#peeked
-    return { buffer, offsets, start, end, keyPrefixBytes: keyPrefixBytes + 1 }
+    this.#countPeeked(0, 1)
+    const { buffer, offsets, start, end, keyPrefixBytes, isReverse } = this.#peeked
+    return { buffer, offsets, start, end, keyPrefixBytes: keyPrefixBytes + 1, isReverse }
   }
 
   skip(count: number): void {
     if (count === 0) return
-    const { offsets, start } = this.#peeked!
-    // Accessing them counts the current key and value. The other entries are counted here, without their prefixes.
-    void [this.key, this.value]
-    this.#readFlow.keys += count - 1
-    this.#readFlow.bytes += offsets[2 * (start + count)]! - offsets[2 * (start + 1)]! - (count - 1)
     this.#beforeMove().skip!(count)
+    this.#countPeeked(1, count + 1)
+  }
+
+  /** Adds some of the peeked entries to the read flow, without their prefixes. The last of them is the current entry. */
+  #countPeeked(from: number, to: number): void {
+    if (this.#isValueCounted) return
+    const { offsets, start, keyPrefixBytes } = this.#peeked!
+    const count = to - from
+    // Accessing the key counts it, and samples it for load-based splitting.
+    const keyBytes = this.key.length
+    this.#isValueCounted = true
+    this.#readFlow.keys += count - 1
+    this.#readFlow.bytes +=
+      offsets[2 * (start + to)]! - offsets[2 * (start + from)]! - count * (keyPrefixBytes + 1) - keyBytes
   }
 
   close(): void {

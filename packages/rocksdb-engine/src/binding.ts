@@ -40,7 +40,7 @@ export interface Binding {
     lowerEnd: number,
     upperStart: number,
     upperEnd: number,
-    options?: { readonly fillCache: boolean },
+    options?: { readonly fillCache: boolean; readonly asyncIO?: boolean },
     transactionId?: number,
   ) => NativeIterator
   readonly constants: Package['constants']

@@ -13,7 +13,7 @@ import {
   systemClock,
 } from '@stratakv/core'
 import { EntryBatch, maxSlabEntryBytes, type ScanRequest, Slab } from '@stratakv/core/internal'
-import { type Binding, loadBinding, type NativeColumnFamily } from './binding.ts'
+import { type Binding, loadBinding, type NativeColumnFamily, type NativeIterator } from './binding.ts'
 import { removeUnfinishedBlobFiles } from './blob-files.ts'
 import type { Settings } from './rocksdb-engine-options.ts'
 
@@ -22,6 +22,21 @@ export const commitNumberKey = new TextEncoder().encode('commit')
 
 /** The clock is read a few times for each block of 4 KiB, and not for each entry. */
 const bytesPerStopCheck = KiB(1)
+
+/** The binding has no pool for iterators that fill the block cache. For fewer entries, creating one costs more than it saves. */
+export const minLongScanCount = 32
+/** One in this many short scans is followed by a get, which does fill the cache. A block that is read often soon gets there. */
+const shortScansPerFill = 4
+
+const fillingIterator = { fillCache: true, asyncIO: false }
+
+/** What a scan keeps from one batch to the next. */
+export interface ScanState {
+  /** Positioned behind the last batch. */
+  iterator: NativeIterator | undefined
+  /** The buffer of all batches, if they may overwrite each other. */
+  readonly slab: Slab | undefined
+}
 
 /** The result of a cache-only read that would need the disk. */
 export const notCached = Symbol('not cached')
@@ -60,10 +75,11 @@ export class Database {
   /** The binding copies keys, values and their lengths through these buffers. */
   #keyBuffer = new Uint8Array(KiB(32))
   readonly #valueBuffer = new Uint8Array(KiB(64))
-  /** Views of the first bytes of `#valueBuffer`, by length. Creating a view costs more than copying a short value. */
-  readonly #valuePrefixes = new Array<Uint8Array | undefined>(maxSlabEntryBytes + 1).fill(undefined)
+  #keyPrefixes = new Prefixes(this.#keyBuffer)
+  readonly #valuePrefixes = new Prefixes(this.#valueBuffer)
   readonly #lengths = new Uint32Array(new ArrayBuffer(8))
   readonly #slab = new Slab()
+  #shortScanCount = 0
   #trimmedVersion = -1
 
   constructor(settings: Settings) {
@@ -137,25 +153,20 @@ export class Database {
   }
 
   /**
-   * Reads a batch of at least one entry, unless the range is empty. It does not fill the block cache: the binding
-   * could not reuse such an iterator, which costs more than reading the blocks from the OS page cache again.
+   * Reads a batch of at least one entry, unless the range is empty.
    *
    * @param shouldStop called after the first entry, and then at least once for each block
+   * @param state receives the iterator if the range may have more entries. The caller must close it.
    */
-  scan(request: ScanRequest, snapshotId: number | undefined, shouldStop: () => boolean): EntryBatch {
-    const { lower, upper, keysOnly, maxCount, maxBytes } = request
-    const { constants, Iterator: NativeIterator } = this.native
-    const end = lower.length + upper.length
-    this.#reserveKeyBuffer(end).set(lower)
-    this.#keyBuffer.set(upper, lower.length)
-    const flags =
-      (request.isReverse ? constants.ITERATOR_REVERSE_FLAG : 0) |
-      (keysOnly ? 0 : constants.ITERATOR_INCLUDE_VALUES_FLAG) |
-      (snapshotId === undefined ? 0 : constants.ITERATOR_HAS_TRANSACTION_ID_FLAG)
-    const handle = this.handles[request.cf]
-    const iterator = new NativeIterator(handle, flags, lower.length, lower.length, end, undefined, snapshotId)
+  scan(request: ScanRequest, snapshotId: number | undefined, shouldStop: () => boolean, state?: ScanState): EntryBatch {
+    const { keysOnly, maxCount, maxBytes } = request
+    const { ITERATOR_RESULT_FAST } = this.native.constants
+    const iterator = state?.iterator ?? this.#openIterator(request, snapshotId)
+    if (state !== undefined) state.iterator = undefined
+    if (state?.slab !== undefined) state.slab.usedBytes = 0
+    const slab = state?.slab ?? this.#slab
     const batch = new EntryBatch()
-    batch.offsets.push(this.#slab.usedBytes)
+    batch.offsets.push(slab.usedBytes)
     try {
       let checkedBytes = Number.NEGATIVE_INFINITY
       for (; batch.count < maxCount && batch.bytes < maxBytes; batch.count++) {
@@ -164,21 +175,40 @@ export class Database {
           checkedBytes = batch.bytes
         }
         const result = iterator.next()
-        if (result === constants.ITERATOR_RESULT_FAST) {
-          this.#append(batch, this.#keyBuffer, this.#lengths[0]!)
-          this.#append(batch, this.#valueBuffer, keysOnly ? 0 : this.#lengths[1]!)
+        if (result === ITERATOR_RESULT_FAST) {
+          this.#append(batch, slab, this.#keyPrefixes.of(this.#lengths[0]!))
+          this.#append(batch, slab, keysOnly ? emptyBytes : this.#valuePrefixes.of(this.#lengths[1]!))
         } else if (typeof result === 'number') {
           batch.isComplete = true
           break
-        } else
-          for (const field of [result.key, keysOnly ? emptyBytes : result.value!])
-            this.#append(batch, field, field.length)
+        } else {
+          batch.appendSeparate(plainView(result.key))
+          batch.appendSeparate(keysOnly ? emptyBytes : plainView(result.value!))
+        }
       }
-      batch.buffer = this.#slab.buffer
-      return batch
+      batch.buffer = slab.buffer
+      if (state !== undefined && !batch.isComplete) state.iterator = iterator
     } finally {
-      iterator.return()
+      if (state?.iterator === undefined) iterator.return()
     }
+    const isShort = request.fillCache && maxCount < minLongScanCount && batch.count > 0 && batch.separate === undefined
+    if (isShort && state === undefined && ++this.#shortScanCount % shortScansPerFill === 0)
+      this.get(request.cf, batch.keyAt(0), snapshotId, 0)
+    return batch
+  }
+
+  #openIterator(request: ScanRequest, snapshotId: number | undefined): NativeIterator {
+    const { lower, upper } = request
+    const { constants, Iterator: NativeIterator } = this.native
+    const end = lower.length + upper.length
+    this.#reserveKeyBuffer(end).set(lower)
+    this.#keyBuffer.set(upper, lower.length)
+    const flags =
+      (request.isReverse ? constants.ITERATOR_REVERSE_FLAG : 0) |
+      (request.keysOnly ? 0 : constants.ITERATOR_INCLUDE_VALUES_FLAG) |
+      (snapshotId === undefined ? 0 : constants.ITERATOR_HAS_TRANSACTION_ID_FLAG)
+    const options = request.fillCache && request.maxCount >= minLongScanCount ? fillingIterator : undefined
+    return new NativeIterator(this.handles[request.cf], flags, lower.length, lower.length, end, options, snapshotId)
   }
 
   /** Returns an integer property of a column family, e.g. `num-immutable-mem-table`. */
@@ -216,6 +246,7 @@ export class Database {
   #reserveKeyBuffer(length: number): Uint8Array {
     if (length <= this.#keyBuffer.length) return this.#keyBuffer
     this.#keyBuffer = new Uint8Array(length)
+    this.#keyPrefixes = new Prefixes(this.#keyBuffer)
     for (const handle of Object.values(this.handles)) handle.setDefaultKeyBuffer(this.#keyBuffer)
     return this.#keyBuffer
   }
@@ -224,31 +255,33 @@ export class Database {
     if (length > maxSlabEntryBytes) return this.#valueBuffer.slice(0, length)
     const slab = this.#slab
     slab.reserve(length, slab.usedBytes)
-    this.#copyToSlab(this.#valueBuffer, length)
+    slab.append(this.#valuePrefixes.of(length))
     return new Uint8Array(slab.buffer, slab.usedBytes - length, length)
   }
 
-  /** Adds a key or a value. `source` is one of the shared buffers, or else a new array that has just that. */
-  #append(batch: EntryBatch, source: Uint8Array, length: number): void {
-    if (length > maxSlabEntryBytes) {
-      const isShared = source === this.#keyBuffer || source === this.#valueBuffer
-      batch.appendSeparate(isShared ? source.slice(0, length) : plainView(source))
-    } else {
-      batch.appendSpace(this.#slab, length)
-      this.#copyToSlab(source, length)
+  #append(batch: EntryBatch, slab: Slab, field: Uint8Array): void {
+    if (slab === this.#slab) batch.appendCopy(slab, field)
+    else {
+      // No result keeps this slab alive, so it takes large fields too.
+      batch.appendSpace(slab, field.length)
+      slab.append(field)
     }
   }
+}
 
-  #copyToSlab(source: Uint8Array, length: number): void {
-    const { bytes, usedBytes } = this.#slab
-    this.#slab.usedBytes += length
-    // For short keys a loop is faster than creating the view that `set` needs.
-    if (length <= 64) for (let at = 0; at < length; at++) bytes[usedBytes + at] = source[at]!
-    else if (source !== this.#valueBuffer) bytes.set(source.subarray(0, length), usedBytes)
-    else {
-      this.#valuePrefixes[length] ??= source.subarray(0, length)
-      bytes.set(this.#valuePrefixes[length], usedBytes)
-    }
+/** Views of the first bytes of a buffer, by length. Creating a view costs more than copying a short value. */
+class Prefixes {
+  readonly #buffer: Uint8Array
+  readonly #views = new Array<Uint8Array | undefined>(maxSlabEntryBytes + 1).fill(undefined)
+
+  constructor(buffer: Uint8Array) {
+    this.#buffer = buffer
+  }
+
+  of(length: number): Uint8Array {
+    if (length > maxSlabEntryBytes) return this.#buffer.subarray(0, length)
+    this.#views[length] ??= this.#buffer.subarray(0, length)
+    return this.#views[length]
   }
 }
 

@@ -1,6 +1,14 @@
-import { ClosedError, type ColumnFamily, type MaybePromise, type StrataError, systemClock } from '@stratakv/core'
-import { type EntryBatch, nextIteration, type ScanRequest, setImmediate } from '@stratakv/core/internal'
+import { ClosedError, type ColumnFamily, type MaybePromise, type StrataError } from '@stratakv/core'
+import {
+  type BatchIterator,
+  type EntryBatch,
+  embeddedClock,
+  nextIteration,
+  type ScanRequest,
+  setImmediate,
+} from '@stratakv/core/internal'
 import { type Database, notCached } from './database.ts'
+import { OpenScans } from './open-scans.ts'
 import type { ReadPool } from './read-pool.ts'
 import type { SharedSnapshot, SharedSnapshots } from './shared-snapshots.ts'
 
@@ -24,7 +32,9 @@ export interface ReaderDeps {
 /** Runs reads on the event loop while they are fast, and through the read pool while they are slow. */
 export class Reader {
   readonly #deps: ReaderDeps
-  readonly #clock = systemClock()
+  /** Its timers do not keep the process alive. */
+  readonly #clock = embeddedClock()
+  readonly #scans = new OpenScans(this.#clock, () => this.#deps.snapshots.trimIterators())
   /** When scans started to run in this event loop iteration. */
   #sliceStartedAt: number | undefined
   readonly #asyncReads = Array.from({ length: maxAsyncReadCount }, (): Promise<unknown> => Promise.resolve())
@@ -54,18 +64,22 @@ export class Reader {
     return missing.length === 0 ? values : this.#getMissing(snapshot, cf, keys, values, missing)
   }
 
-  /** @param mayYield true if the request continues a scan, which must not keep the event loop for long */
-  scan(snapshot: SharedSnapshot, request: ScanRequest, mayYield: boolean): MaybePromise<EntryBatch> {
-    const { pool } = this.#deps
-    if (pool.isNeeded(request.cf))
-      return this.#after(pool.prefetch(request), snapshot, () => this.#scan(snapshot, request, true))
-    if (!mayYield || !this.#isSliceExhausted()) return this.#scan(snapshot, request, false)
-    return this.#after(nextIteration(), snapshot, () => this.scan(snapshot, request, false))
+  /** @param owner the iterator that reads. Call `endScan` when it closes. */
+  scan(snapshot: SharedSnapshot, request: ScanRequest, owner?: BatchIterator): MaybePromise<EntryBatch> {
+    // A scan that goes on must not keep the event loop for long.
+    if (request.isContinuation && !this.#deps.pool.isNeeded(request.cf) && this.#isSliceExhausted())
+      return this.#after(nextIteration(), snapshot, () => this.#scanOrPrefetch(snapshot, request, owner))
+    return this.#scanOrPrefetch(snapshot, request, owner)
+  }
+
+  endScan(owner: BatchIterator): void {
+    this.#scans.release(owner)
   }
 
   /** Fails the reads in flight with ClosedError, and resolves when none of them uses the database. */
   async close(): Promise<void> {
     this.#isClosed = true
+    this.#scans.close()
     await Promise.all([this.#deps.pool.close(), ...this.#asyncReads])
   }
 
@@ -128,12 +142,27 @@ export class Reader {
     return read
   }
 
-  #scan(snapshot: SharedSnapshot, request: ScanRequest, isPrefetched: boolean): EntryBatch {
+  #scanOrPrefetch(snapshot: SharedSnapshot, request: ScanRequest, owner?: BatchIterator): MaybePromise<EntryBatch> {
+    const { pool } = this.#deps
+    if (!pool.isNeeded(request.cf)) return this.#scan(snapshot, request, owner, false)
+    return this.#after(pool.prefetch(request), snapshot, () => this.#scan(snapshot, request, owner, true))
+  }
+
+  #scan(
+    snapshot: SharedSnapshot,
+    request: ScanRequest,
+    owner: BatchIterator | undefined,
+    isPrefetched: boolean,
+  ): EntryBatch {
+    // Nothing would release the state of an iterator that was closed while it waited.
+    if (owner?.isClosed) throw new ClosedError('engine iterator')
     const { database, snapshots, pool, toError } = this.#deps
     if (!isPrefetched) pool.startInlineRead(request.cf)
     const startedAt = this.#clock.now()
     try {
-      const result = database.scan(request, snapshots.idOf(snapshot), () => this.#clock.now() > startedAt + sliceMs)
+      const shouldStop = () => this.#clock.now() > startedAt + sliceMs
+      const state = owner && this.#scans.stateFor(owner, request)
+      const result = database.scan(request, snapshots.idOf(snapshot), shouldStop, state)
       if (!isPrefetched) pool.endInlineRead(request.cf, this.#clock.now() - startedAt, result.count, result.bytes)
       return result
     } catch (cause) {

@@ -54,8 +54,8 @@ import { WriteQueue } from './write-queue.ts'
 
 const batchCheck = is.arrayOf(keyChangeCheck)
 
-/** The entries at the start of a range that are read to estimate its mean entry size. */
-const sizeSample = { isReverse: false, keysOnly: false, maxCount: 32, maxBytes: KiB(64) }
+/** The entries at the start of a range that are read to estimate its mean entry size. As a continuation, the read may yield. */
+const sizeSample = { isContinuation: true, isReverse: false, keysOnly: false, maxCount: 32, maxBytes: KiB(64) }
 
 /** RocksDB locks a directory only after the sync marker has been created in it. */
 const openingPaths = new Set<string>()
@@ -274,11 +274,7 @@ class RocksdbEngine implements KvEngine {
     if (isEmptyRange(start, end)) return 0
     if (start.length === 0 && end.length === 0) return readFileBytes(this.#database, cf)
     const request = { ...sizeSample, cf, lower: start, upper: end }
-    const {
-      count,
-      bytes: sampleBytes,
-      isComplete,
-    } = await this.#withSnapshot((snapshot) => snapshot.scan(request, true))
+    const { count, bytes: sampleBytes, isComplete } = await this.#withSnapshot((snapshot) => snapshot.scan(request))
     if (isComplete) return sampleBytes
     return Math.round(sampleBytes * Math.max(1, this.approximateKeyCount(cf, start, end) / count))
   }
@@ -402,11 +398,12 @@ class RocksdbSnapshot implements EngineSnapshot, IteratorSource {
     return this.iterate(cf, options)
   }
 
-  scan(request: ScanRequest, mayYield: boolean): MaybePromise<EntryBatch> {
-    return this.#context.reader.scan(this.#requireOpen(), request, mayYield)
+  scan(request: ScanRequest, iterator?: BatchIterator): MaybePromise<EntryBatch> {
+    return this.#context.reader.scan(this.#requireOpen(), request, iterator)
   }
 
   onClose(iterator: BatchIterator): void {
+    this.#context.reader.endScan(iterator)
     const index = this.#iterators.lastIndexOf(iterator)
     if (index >= 0) this.#iterators.splice(index, 1)
     if (this.#isOwnedByIterator) this.release()

@@ -57,6 +57,11 @@ export class SharedSnapshots {
     this.#current = { refCount: 0, transaction: undefined }
   }
 
+  /** Call it after closing an iterator that has outlived its event loop iteration. The binding has kept it for reuse. */
+  trimIterators(): void {
+    for (const snapshot of this.#pinned) this.#touch(snapshot)
+  }
+
   close(): void {
     for (const snapshot of this.#pinned) this.#unpin(snapshot)
   }

@@ -4,11 +4,21 @@ import fs from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { emptyBytes, isPromise, type KeyChange, type KvEngine, MiB, seededRandom, silentLogger } from '@stratakv/core'
+import {
+  emptyBytes,
+  type IterateOptions,
+  isPromise,
+  type KeyChange,
+  type KvEngine,
+  MiB,
+  seededRandom,
+  silentLogger,
+} from '@stratakv/core'
 import { BatchIterator, EntryBatch } from '@stratakv/core/internal'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { bindingVersion } from '../src/binary-support.ts'
+import { Database } from '../src/database.ts'
 import { ReadPool } from '../src/read-pool.ts'
 
 let path: string
@@ -42,6 +52,64 @@ async function fill(count: number, valueBytes: number): Promise<void> {
   await engine.write(batch, unsynced)
   await engine.compactRange!('default', emptyBytes, emptyBytes)
 }
+
+describe('a scan', () => {
+  async function readAll(options: IterateOptions): Promise<void> {
+    const iterator = engine.iterate('default', options)
+    for (let isValid = await iterator.seekToFirst(); isValid; isValid = await iterator.next());
+    iterator.close()
+  }
+  beforeEach(() => void vi.spyOn(ReadPool.prototype, 'isNeeded').mockReturnValue(false))
+
+  it.each<[string, (fillCache: boolean) => Promise<unknown>]>([
+    ['a long one', (fillCache) => readAll({ fillCache })],
+    [
+      'short ones',
+      async (fillCache) => {
+        for (let index = 0; index < 4000; index++)
+          await readAll({ lowerBound: key(index), upperBound: key(index + 1), fillCache })
+      },
+    ],
+  ])('fills the block cache only if it asks for that: %s', async (_, read) => {
+    await fill(4000, 200)
+    const before = engine.stats!().blockCacheBytes
+    await read(false)
+    expect(engine.stats!().blockCacheBytes - before).toBeLessThan(100_000)
+    await read(true)
+    expect(engine.stats!().blockCacheBytes - before).toBeGreaterThan(600_000)
+  })
+
+  it('uses one native iterator, also across event loop iterations', async () => {
+    await fill(20_000, 8)
+    const { scan } = Database.prototype
+    const used = new Set<unknown>()
+    const spy = vi.spyOn(Database.prototype, 'scan').mockImplementation(function (this: Database, ...args) {
+      used.add(args[3]!.iterator)
+      return scan.apply(this, args)
+    })
+    await readAll({ expectedCount: 100, reusesBuffer: true })
+    expect(spy.mock.calls.length).toBeGreaterThan(20)
+    expect([...used]).toEqual([undefined, expect.any(Object)])
+  })
+
+  it('gives up its native iterator while its reader stalls, and then continues in its snapshot', {
+    tags: 'long',
+  }, async () => {
+    await fill(1000, 8)
+    const iterator = engine.iterate('default', { expectedCount: 100, reusesBuffer: true })
+    const scan = vi.spyOn(Database.prototype, 'scan')
+    await iterator.seekToFirst()
+    const state = scan.mock.calls[0]![3]!
+    expect(state.iterator).toBeDefined()
+    await expect.poll(() => state.iterator === undefined).toBe(true)
+    await engine.deleteRange('default', emptyBytes, emptyBytes, unsynced)
+    await engine.compactRange!('default', emptyBytes, emptyBytes)
+    const keys: Uint8Array[] = []
+    for (let isValid = true; isValid; isValid = await iterator.next()) keys.push(iterator.key)
+    iterator.close()
+    expect(keys).toEqual(Array.from({ length: 1000 }, (_, index) => key(index)))
+  })
+})
 
 it('lets writes outside a range overtake its deletion, but not writes into it', async () => {
   await fill(20_000, 8)

@@ -13,7 +13,7 @@ it('encodes and decodes the keys of a prewrite, a batch get and a scan in WebAss
   expect(JSON.parse(stdout)).toEqual({
     prewrite: expect.arrayContaining(['encodeKeys']),
     batchGet: expect.arrayContaining(['encodeKeys']),
-    scan: expect.arrayContaining(['scanWrites']),
+    scan: expect.arrayContaining(['decodeKeys']),
     reverseScan: expect.arrayContaining(['decodeKeys']),
   })
 })

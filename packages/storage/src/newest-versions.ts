@@ -9,9 +9,8 @@ import {
   isPromise,
   type MaybePromise,
 } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
-import { isVersionOf, keyOf, PackedVersions, timestampBytes, versionsEnd } from '@stratakv/mvcc'
-import { withCursor } from './cursor-scan.ts'
+import { assert, getNewestVersion } from '@stratakv/core/internal'
+import { isVersionOf, keyOf, newestVersionKey, PackedVersions, timestampBytes, versionsEnd } from '@stratakv/mvcc'
 import type { VersionDensity } from './version-density.ts'
 
 /**
@@ -37,14 +36,7 @@ class NewestVersionReader implements EngineReader {
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
-    // The upper bound covers only this key's versions, which stops the engine's readahead there.
-    const cursor = this.#source.iterate(cf, {
-      lowerBound: key,
-      upperBound: versionsEnd(key),
-      expectedCount: 1,
-      prefixSeekSuffixBytes: timestampBytes,
-    })
-    return withCursor(cursor, () => chain(cursor.seek(newestKey(key)), () => versionValue(cursor, key)))
+    return chain(getNewestVersion(this.#source, cf, newestVersionKey(key)), (newest) => newest?.value)
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
@@ -66,18 +58,6 @@ class NewestVersionReader implements EngineReader {
     const readValue = (versionKey: Uint8Array) => this.#source.get(cf, versionKey)
     return new NewestVersionsCursor(cursor, this.#density, fetchesValuesSeparately ? readValue : undefined)
   }
-}
-
-/** The seek key for the newest possible version of a key. */
-function newestKey(key: Uint8Array): Uint8Array {
-  const newest = new Uint8Array(key.length + timestampBytes)
-  newest.set(key)
-  return newest
-}
-
-/** The value at the cursor if it is a version of `key`. */
-function versionValue(cursor: EngineIterator, key: Uint8Array): Uint8Array | undefined {
-  return cursor.valid && isVersionOf(cursor.key, key) ? cursor.value : undefined
 }
 
 /**

@@ -1,15 +1,19 @@
-import type { RangeScan } from '@stratakv/core'
 import {
   chain,
+  copyPairs,
+  isPromise,
   type KeyRange,
   type KvSnapshot,
   type MaybePromise,
   MiB,
+  type PairBatch,
+  packPairs,
+  type RangeScan,
   ServerIsBusyError,
   type Timestamp,
 } from '@stratakv/core'
-import type { ByteQuota } from '@stratakv/core/internal'
-import { batchGet, MvccError, openScanner, type ReadView, type ScanEntry, type Scanner } from '@stratakv/mvcc'
+import { type ByteQuota, checkArgument, is } from '@stratakv/core/internal'
+import { batchGet, MvccError, openScanner, type ReadView, type Scanner } from '@stratakv/mvcc'
 import { responseTooLargeError } from './errors.ts'
 import type { ReadContext } from './request.ts'
 import type { TimeSlice } from './time-slice.ts'
@@ -34,22 +38,29 @@ const maxChargedBytes = MiB(480)
 /** Smaller reads are never rejected, so that large ones cannot starve them. */
 const smallReadBytes = MiB(1)
 
-type Pairs = Awaited<ReturnType<RangeScan['next']>>
+type Pairs = ReturnType<typeof copyPairs>
+
+const limitCheck = is.number(1)
+const emptyBatch = packPairs([])
 
 export class SnapshotRangeScan implements RangeScan {
   readonly #snapshot: KvSnapshot
   readonly #view: ReadView
   readonly #slice: TimeSlice
   readonly #quota: ByteQuota
+  readonly #fillCache: boolean
   readonly #order: 'ascending' | 'descending'
   /** The ranges that have not been opened, the next one last. */
   readonly #ranges: EncodedRange[]
   #scanner: Scanner | undefined
+  /** The scanner stays open until the next call, because its last batch is in use. */
+  #isScannerDone = false
+  #mayHaveNewerData = false
   #conflict: MvccError | undefined
   #chargedBytes = 0
 
   constructor(
-    deps: { snapshot: KvSnapshot; view: ReadView; slice: TimeSlice; quota: ByteQuota },
+    deps: { snapshot: KvSnapshot; view: ReadView; slice: TimeSlice; quota: ByteQuota; fillCache: boolean },
     ranges: readonly EncodedRange[],
     reverse: boolean,
   ) {
@@ -57,20 +68,34 @@ export class SnapshotRangeScan implements RangeScan {
     this.#view = deps.view
     this.#slice = deps.slice
     this.#quota = deps.quota
+    this.#fillCache = deps.fillCache
     this.#order = reverse ? 'descending' : 'ascending'
     this.#ranges = reverse ? [...ranges] : ranges.toReversed()
   }
 
+  get mayHaveNewerData(): boolean {
+    return this.#mayHaveNewerData
+  }
+
+  appliedIndex(): MaybePromise<number | undefined> {
+    return this.#snapshot.appliedIndex?.()
+  }
+
   async next(limit: number): Promise<Pairs> {
+    return copyPairs(await this.nextBatch(limit))
+  }
+
+  async nextBatch(limit: number): Promise<PairBatch> {
+    checkArgument('limit', limit, limitCheck)
     for (;;) {
       if (this.#conflict !== undefined) throw this.#conflict
-      if (this.#scanner === undefined && this.#ranges.length === 0) return []
+      if (this.#isScannerDone) this.#closeScanner()
+      if (this.#scanner === undefined && this.#ranges.length === 0) return emptyBatch
       if (this.#slice.isExhausted()) await this.#slice.pause()
       const isAtPoint = this.#scanner === undefined && isPoint(this.#ranges.at(-1)!.raw)
-      const entries = await (isAtPoint ? this.#readPoints(limit) : this.#readRange(limit))
-      const conflictAt = entries.findIndex((entry) => entry.error !== undefined)
-      if (conflictAt >= 0) this.#conflict = entries.splice(conflictAt)[0]!.error
-      if (entries.length > 0) return entries as Pairs
+      const read = isAtPoint ? this.#readPoints(limit) : this.#readRange(limit)
+      const batch = isPromise(read) ? await read : read
+      if (batch.count > 0) return batch
     }
   }
 
@@ -92,39 +117,59 @@ export class SnapshotRangeScan implements RangeScan {
   }
 
   close(): void {
-    this.#scanner?.close()
+    this.#closeScanner()
+    this.#ranges.length = 0
     this.#slice.release()
     this.charge(-this.#chargedBytes)
   }
 
-  #readRange(limit: number): MaybePromise<ScanEntry[]> {
+  #closeScanner(): void {
+    this.#scanner?.close()
+    this.#scanner = undefined
+    this.#isScannerDone = false
+  }
+
+  #readRange(limit: number): MaybePromise<PairBatch> {
     if (this.#scanner === undefined) {
       const { start, end } = this.#ranges.pop()!
       // Many ranges come from lookups in an index, and have a few keys each.
       const expectedCount = this.#ranges.length > 0 ? Math.min(limit, 4) : limit
-      const options = { lowerBound: start, upperBound: end, order: this.#order, expectedCount }
+      const options = {
+        lowerBound: start,
+        upperBound: end,
+        order: this.#order,
+        expectedCount,
+        fillCache: this.#fillCache,
+      }
       this.#scanner = openScanner(this.#snapshot, Object.assign(options, this.#view))
     }
-    return chain(this.#scanner.scan({ limit }), (entries) => {
-      if (entries.length === limit) return entries
-      this.#scanner?.close()
-      this.#scanner = undefined
-      return entries
+    const scanner = this.#scanner
+    return chain(scanner.read(limit), (batch) => {
+      this.#conflict = batch.locked
+      this.#isScannerDone = batch.isLast
+      this.#mayHaveNewerData ||= scanner.mayHaveNewerData
+      return batch
     })
   }
 
-  #readPoints(limit: number): MaybePromise<ScanEntry[]> {
+  #readPoints(limit: number): MaybePromise<PairBatch> {
     const points: EncodedRange[] = []
     while (points.length < limit && this.#ranges.length > 0 && isPoint(this.#ranges.at(-1)!.raw))
       points.push(this.#ranges.pop()!)
     const keys = points.map(({ start }) => start)
-    return chain(batchGet(this.#snapshot, keys, this.#view), (outcomes) =>
-      outcomes.flatMap((outcome, index): ScanEntry[] => {
-        const key = points[index]!.raw.start
-        if (outcome === undefined) return []
-        return [outcome instanceof MvccError ? { key, error: outcome } : { key, value: outcome }]
-      }),
-    )
+    // A point read seeks past the newer versions without seeing them.
+    this.#mayHaveNewerData = true
+    return chain(batchGet(this.#snapshot, keys, this.#view), (outcomes) => {
+      const pairs: Pairs = []
+      for (const [index, value] of outcomes.entries()) {
+        if (value instanceof MvccError) {
+          this.#conflict = value
+          break
+        }
+        if (value !== undefined) pairs.push({ key: points[index]!.raw.start, value })
+      }
+      return packPairs(pairs)
+    })
   }
 }
 

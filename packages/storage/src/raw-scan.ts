@@ -27,6 +27,7 @@ export interface RawScanOptions {
   /** Maximum number of pairs from each range. */
   readonly limit: number
   readonly keyOnly: boolean
+  readonly fillCache: boolean
   readonly reverse: boolean
   readonly nowUnixSeconds: number
   readonly slice: TimeSlice
@@ -120,6 +121,7 @@ class RawRangeScan {
       lowerBound: start,
       upperBound: end,
       expectedCount: limit - pairs.length,
+      fillCache: this.#scan.fillCache,
       // The expiry time is stored in the value, so values must be read.
       keysOnly: keyOnly && !apiVersion.hasTtl,
     })

@@ -394,6 +394,7 @@ export class RawStore {
       cf: apiVersion.rawColumnFamily(request.cf ?? ''),
       limit,
       keyOnly: request.keyOnly ?? false,
+      fillCache: !request.context.notFillCache,
       reverse: request.reverse ?? false,
       nowUnixSeconds: this.#unixSeconds(),
       slice: this.#startTimeSlice(command, request.context),

@@ -22,6 +22,8 @@ export interface RequestContext {
    * busy. Reads ignore this field. Default: false.
    */
   readonly isHighPriority?: boolean
+  /** kvrpcpb.Context.not_fill_cache: a scan does not add what it reads to the block cache. Default: false. */
+  readonly notFillCache?: boolean
   /** kvrpcpb.Context.request_source: the origin of the request. */
   readonly requestSource?: string
 }

@@ -20,6 +20,7 @@ import {
   decodeKey,
   encodeKey,
   encodeKeys,
+  entriesOf,
   findKeyByStartTs,
   type KeyHistory,
   KeyIsLockedError,
@@ -70,6 +71,7 @@ export interface TxnReadsOptions extends ResponseLimits {
 
 /** Number of entries read between clock checks. Reading one such page takes well under a millisecond. */
 const pageEntryCount = 128
+const scanPageEntryCount = 256
 
 /** A range scan can run for seconds, and every other request waits for one of its slices at each step. */
 const rangeScanSliceMs = 0.5
@@ -172,7 +174,7 @@ export class TxnReads {
     const read = async (snapshot: KvSnapshot) => {
       for (const range of ranges) checkRangeInRegion(range, snapshot)
       this.#deps.checkSafePoint?.(version)
-      const deps = { snapshot, view, slice, quota: this.#options.quota }
+      const deps = { snapshot, view, slice, quota: this.#options.quota, fillCache: !context.notFillCache }
       const scan = new SnapshotRangeScan(
         deps,
         ranges.filter((range) => !isEmptyRange(range)),
@@ -282,6 +284,7 @@ export class TxnReads {
       order: request.reverse ? 'descending' : 'ascending',
       keysOnly: request.keyOnly ?? false,
       expectedCount: limit * Math.max(1, sampleStep),
+      fillCache: !request.context.notFillCache,
     })
     const slice = this.#startTimeSlice('scan', request.context)
     const pairs: KvPair[] = []
@@ -289,15 +292,15 @@ export class TxnReads {
     const readPage = () => {
       // With sampling, only one entry in `sampleStep` is used, so the page has to be larger. Entries beyond the
       // limit are dropped.
-      const pageLimit = Math.min(pageEntryCount, (limit - pairs.length) * Math.max(1, sampleStep))
-      return chain(scanner.scan({ limit: pageLimit }), (entries) => {
-        for (const entry of entries) {
+      const pageLimit = Math.min(scanPageEntryCount, (limit - pairs.length) * Math.max(1, sampleStep))
+      return chain(scanner.read(pageLimit), (batch) => {
+        for (const entry of entriesOf(batch)) {
           if (entry.error === undefined && sampleStep > 1 && visibleCount++ % sampleStep !== 0) continue
           chargePair(budget, entry)
           pairs.push(entry)
           if (pairs.length === limit) return false
         }
-        return entries.length === pageLimit
+        return !batch.isLast
       })
     }
     const done = withFinally(

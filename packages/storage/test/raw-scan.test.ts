@@ -37,7 +37,7 @@ it.each([v1(), v1Ttl(), v2()].flatMap((apiVersion) => [false, true].map((reverse
       const range = reverse ? { start: keyAt(count + 1), end: keyAt(0) } : { start: keyAt(0), end: keyAt(count + 1) }
       const [budget, density] = [{ charge() {} } as never, new VersionDensity()]
       const options = { apiVersion, density, reverse, nowUnixSeconds, slice, budget, limit: 1, keyOnly: false }
-      const [head] = await scanRawRange(snapshot as KvSnapshot, range, { ...options, cf: 'default' })
+      const [head] = await scanRawRange(snapshot as KvSnapshot, range, { ...options, cf: 'default', fillCache: true })
       snapshot.release()
       return { key: apiVersion.encodeRawKey(head!.key), bound: bound! }
     }

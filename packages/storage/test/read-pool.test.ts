@@ -1,3 +1,4 @@
+import { systemClock } from '@stratakv/core'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { ReadPool } from '../src/read-pool.ts'
@@ -47,4 +48,11 @@ it('runs short reads before long ones without starving the oldest', async () => 
   for (let count = 1; count <= 5; count++) reads.push(take(`short ${count}`, 5))
   await clock.settle(Promise.all(reads), 1000)
   expect(order).toEqual(['short 1', 'short 2', 'short 3', 'long', 'short 4', 'short 5'])
+})
+
+it('waits for no timer between slices', async () => {
+  const clock = { ...systemClock(), after: () => expect.unreachable('a timer costs a millisecond') }
+  const log: string[] = []
+  await read(new ReadPool(clock), log, 'a', 3)
+  expect(log).toHaveLength(6)
 })

@@ -47,6 +47,7 @@ export function requestContext(context: kvrpcpb.Context = emptyContext, kv = kvC
     apiVersion: context.apiVersion,
     maxExecutionDurationMs: context.maxExecutionDurationMs,
     isHighPriority: context.priority === kvrpcpb.CommandPri.High,
+    notFillCache: context.notFillCache,
     requestSource: context.requestSource,
   }
 }

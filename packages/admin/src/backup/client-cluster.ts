@@ -168,7 +168,7 @@ async function* scanBatches(route: KeyRoute, { range, ts }: ScanRequest): AsyncG
     const reader = mode === 'raw' ? client.raw : await client.snapshot(ts === undefined ? {} : { at: ts })
     let [batch, batchBytes]: [Pair[], number] = [[], 0]
     count = 0
-    for await (const pair of reader.scan(remaining, { pageSize: scanPageSize, limit })) {
+    for await (const pair of reader.scan(remaining, { pageSize: scanPageSize, limit, fillCache: false })) {
       batchBytes += pair.key.length + pair.value.length
       if (++count === limit) remaining = { ...remaining, start: nextKey(pair.key) }
       if (batch.push(pair) < scanPageSize && batchBytes < maxBatchBytes) continue

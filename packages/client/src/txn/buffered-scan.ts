@@ -19,12 +19,17 @@ export async function* bufferedScan(
     yield* scanStored(options)
     return
   }
-  const { limit, keyOnly = false, pageSize = defaultScanPageSize, signal, reverse } = options
+  const { limit, keyOnly = false, pageSize = defaultScanPageSize, signal, reverse, fillCache } = options
   if (reverse) writes.reverse()
   // Buffered deletes hide stored pairs, so the limit is applied after the merge.
   let remainingCount = limit ?? Number.POSITIVE_INFINITY
   if (remainingCount === 0) return
-  const storedPages = scanStored({ keyOnly, signal, pageSize: Math.min(pageSize, remainingCount + writes.length) })
+  const storedPages = scanStored({
+    keyOnly,
+    signal,
+    fillCache,
+    pageSize: Math.min(pageSize, remainingCount + writes.length),
+  })
   const storedPairs = new PageIterator(storedPages, (pair) => pair)
   for await (const pair of mergeBufferedWrites(writes, storedPairs, { reverse, keyOnly })) {
     yield [pair]

@@ -19,6 +19,8 @@ export interface TxnScanOptions extends TxnCallOptions {
   readonly limit?: number | undefined
   /** If true, values are not fetched and are returned as empty. */
   readonly keyOnly?: boolean | undefined
+  /** False asks the stores not to cache what they read, as suits a scan of much data that is not read again. Default: true. */
+  readonly fillCache?: boolean | undefined
   /** Number of pairs fetched per request, from 1 to 10,240. Default: 256. */
   readonly pageSize?: number | undefined
 }
@@ -30,6 +32,7 @@ export const validScanOptions = is.options<TxnScanOptions>({
   signal: is.abortSignal,
   limit: is.integer(0),
   keyOnly: is.boolean,
+  fillCache: is.boolean,
   pageSize: is.integer(1, maxScanPageSize),
 })
 
@@ -63,6 +66,7 @@ class SnapshotScan {
   readonly #regions: RegionRequests
   readonly #reads: SnapshotReads
   readonly #keyOnly: boolean
+  readonly #fillCache: boolean
   readonly #reverse: boolean
   readonly #pageSize: AdaptivePageSize
   /**
@@ -87,6 +91,7 @@ class SnapshotScan {
     this.#start = start
     this.#end = end
     this.#keyOnly = options.keyOnly ?? false
+    this.#fillCache = options.fillCache ?? true
     this.#reverse = reverse
     this.#remainingCount = options.limit ?? Number.POSITIVE_INFINITY
     this.#pageSize = new AdaptivePageSize(options.pageSize ?? defaultScanPageSize)
@@ -147,8 +152,9 @@ class SnapshotScan {
   }
 
   #buildRequest(range: { start: Uint8Array; end: Uint8Array }, limit: number): kvrpcpb.ScanRequest {
+    const context = this.#reads.context(range.start)
     return kvrpcpb.ScanRequest.create({
-      context: this.#reads.context(range.start),
+      context: this.#fillCache ? context : kvrpcpb.Context.create({ ...context, notFillCache: true }),
       // In a reverse scan the protocol's start is the exclusive upper bound.
       startKey: this.#reverse ? range.end : range.start,
       endKey: this.#reverse ? range.start : range.end,

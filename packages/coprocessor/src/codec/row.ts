@@ -3,6 +3,7 @@ import type { ColumnInfo } from '@stratakv/proto/tipb'
 import { malformed } from '../errors.ts'
 import { Cell, flag, littleEndianWord } from './datum.ts'
 import { collationId, isUnsigned, mysqlType, valueTypeOf } from './field-type.ts'
+import { Pair } from './pair.ts'
 
 // The formats are those of TiDB's `tablecodec` and `util/rowcodec`. A key is `t`, the table ID, and then either `_r`
 // and the handle of a row, or `_i`, the index ID and the indexed values. IDs and integer handles have 8 bytes.
@@ -18,7 +19,7 @@ const partitionIdColumns = [-2, -3]
 
 /** The key-value pair that a scan has reached, as a row. A column is decoded only when it is asked for. */
 export interface Row {
-  load(key: Uint8Array, value: Uint8Array): void
+  load(pair: Pair): void
   /** Returns a function that locates the column with this offset in the scan's list, in the current row. */
   reader(offset: number): () => Cell
 }
@@ -46,21 +47,23 @@ function cellFlagOf(column: ColumnInfo): number {
 }
 
 /**
- * Finds a column in a row of format 2 at `at`. After a header of 6 bytes come the sorted IDs of the columns with a
+ * Finds a column in a row of format 2 in `bytes[at, end)`. After a header of 6 bytes come the sorted IDs of the columns with a
  * value, those of the NULL columns, the end offsets of the values, and the values.
  */
-function findInFormat2(cell: Cell, bytes: Uint8Array, at: number, id: number, cellFlag: number): boolean {
+function findInFormat2(cell: Cell, bytes: Uint8Array, at: number, end: number, id: number, cellFlag: number): boolean {
   const isLarge = (bytes[at + 1]! & 1) !== 0
   const valueCount = bytes[at + 2]! | (bytes[at + 3]! << 8)
   const count = valueCount + (bytes[at + 4]! | (bytes[at + 5]! << 8))
   const ids = at + 6
   const ends = ids + (isLarge ? 4 * count : count)
   const data = ends + (isLarge ? 4 : 2) * valueCount
-  if (data > bytes.length) throw malformed('a row is truncated')
+  if (data > end) throw malformed('a row is truncated')
   const index = search(bytes, ids, isLarge, 0, valueCount, id)
   if (index >= 0) {
     const start = index === 0 ? 0 : endOffset(bytes, ends, isLarge, index - 1)
     cell.set(cellFlag, bytes, data + start, data + endOffset(bytes, ends, isLarge, index))
+    // Other rows may follow in `bytes`.
+    if (cell.end > end) throw malformed('a value is truncated')
     return true
   }
   cell.set(flag.null, emptyBytes)
@@ -103,8 +106,7 @@ export class TableRow implements Row {
   readonly #primaryIds: readonly number[]
   readonly #cell = new Cell()
   readonly #handle = new Uint8Array(8)
-  #key: Uint8Array = emptyBytes
-  #value: Uint8Array = emptyBytes
+  #pair = new Pair()
   /** For row format 1, the offsets of the values by column ID. */
   #offsets: Map<number, number> | undefined
 
@@ -113,11 +115,10 @@ export class TableRow implements Row {
     this.#primaryIds = primaryIds
   }
 
-  load(key: Uint8Array, value: Uint8Array): void {
-    if (key.length <= handleOffset || key[handleOffset - 1] !== keyTag.row)
+  load(pair: Pair): void {
+    if (pair.keyEnd - pair.keyStart <= handleOffset || pair.bytes[pair.keyStart + handleOffset - 1] !== keyTag.row)
       throw malformed('a key is not that of a row')
-    this.#key = key
-    this.#value = value
+    this.#pair = pair
     this.#offsets = undefined
   }
 
@@ -125,26 +126,36 @@ export class TableRow implements Row {
     const cell = this.#cell
     const column = this.#columns[offset]!
     const { columnId: id, defaultVal } = column
-    if (partitionIdColumns.includes(id)) return () => cell.set(flag.int, this.#key, 1, 9)
+    if (partitionIdColumns.includes(id)) return () => this.#intInKey(1)
     if (column.pkHandle && this.#primaryIds.length === 0) {
-      const signed = () => cell.set(flag.int, this.#key, handleOffset, handleOffset + 8)
+      const signed = () => this.#intInKey(handleOffset)
       return isUnsigned(column) ? () => flipSign(signed(), this.#handle) : signed
     }
     const cellFlag = cellFlagOf(column)
     const keyPosition = this.#primaryIds.indexOf(id)
     return () => {
-      const value = this.#value
-      if (value[0] === rowFormat2 ? findInFormat2(cell, value, 0, id, cellFlag) : this.#findInFormat1(id)) return cell
+      const { bytes, valueStart, valueEnd } = this.#pair
+      const isFormat2 = valueStart < valueEnd && bytes[valueStart] === rowFormat2
+      if (isFormat2 ? findInFormat2(cell, bytes, valueStart, valueEnd, id, cellFlag) : this.#findInFormat1(id))
+        return cell
       if (keyPosition < 0) return defaultVal.length > 0 ? cell.parse(defaultVal, 0) : cell.set(flag.null, emptyBytes)
-      cell.parse(this.#key, handleOffset)
-      for (let skipped = 0; skipped < keyPosition; skipped++) cell.parse(this.#key, cell.end)
+      const { key } = this.#pair
+      cell.parse(key, handleOffset)
+      for (let skipped = 0; skipped < keyPosition; skipped++) cell.parse(key, cell.end)
       return cell
     }
   }
 
+  #intInKey(offset: number): Cell {
+    const { bytes, keyStart, keyEnd } = this.#pair
+    if (keyStart + offset + 8 > keyEnd) throw malformed('a value is truncated')
+    return this.#cell.set(flag.int, bytes, keyStart + offset, keyStart + offset + 8)
+  }
+
   /** Format 1 is a list of datums, with column IDs and values in turn. A row without values is a single NULL. */
   #findInFormat1(id: number): boolean {
-    const [cell, value] = [this.#cell, this.#value]
+    const cell = this.#cell
+    const { value } = this.#pair
     if (this.#offsets === undefined) {
       this.#offsets = new Map()
       for (let at = 0; at < value.length && value.length > 1; at = cell.parse(value, cell.end).end)
@@ -175,7 +186,7 @@ export class IndexRow implements Row {
     this.#hasIntHandle = primaryIds.length === 0
   }
 
-  load(key: Uint8Array, value: Uint8Array): void {
+  load({ key, value }: Pair): void {
     if (key.length <= indexValuesOffset || key[handleOffset - 1] !== keyTag.index)
       throw malformed('a key is not that of an index')
     this.#key = key
@@ -215,7 +226,14 @@ export class IndexRow implements Row {
       const { restored, isClustered } = layout()
       const hasSpaceCount = isClustered && isPadding
       if (restored < 0 || (hasSpaceCount && !keepsSpaces) || stored().flag === flag.null) return stored()
-      findInFormat2(cell, this.#value, restored, column.columnId, hasSpaceCount ? flag.littleInt : flag.bytes)
+      findInFormat2(
+        cell,
+        this.#value,
+        restored,
+        this.#value.length,
+        column.columnId,
+        hasSpaceCount ? flag.littleInt : flag.bytes,
+      )
       if (cell.flag === flag.null) return stored()
       if (!hasSpaceCount) return cell
       const count = Number(cell.int())

@@ -12,6 +12,7 @@ import {
 import { Cell, flag } from '../codec/datum.ts'
 import { DatumWriter } from '../codec/datum-writer.ts'
 import { valueTypeOf } from '../codec/field-type.ts'
+import type { Pair } from '../codec/pair.ts'
 import { indexValuesOffset, TableRow } from '../codec/row.ts'
 import { malformed, required, unsupported } from '../errors.ts'
 import { collationOf } from '../expression/collation.ts'
@@ -71,8 +72,8 @@ function* sampleRows(spec: AnalyzeColumnsReq, loop: ScanLoop, random: Random): S
   const sampler = sampleSize > 0 ? new Reservoir(sampleSize, loop) : undefined
   const samples: RowSample[] = []
 
-  const visit = (key: Uint8Array, value: Uint8Array) => {
-    row.load(key, value)
+  const visit = (pair: Pair) => {
+    row.load(pair)
     if (loop.pairCount <= spec.sketchSize) loop.scan.charge(groups.length * hashBytes)
     let rowBytes = 0
     // A request can repeat a large column many times.
@@ -153,10 +154,10 @@ function* countIndex({ numColumns, sketchSize }: AnalyzeIndexReq, loop: ScanLoop
   const cell = new Cell()
   let lowerBound: Uint8Array | undefined
   let upperBound: Uint8Array | undefined
-  const visit = (key: Uint8Array) => {
+  const visit = ({ key }: Pair) => {
     let end = indexValuesOffset
     for (let column = 0; column < numColumns; column++) end = cell.parse(key, end).end
-    upperBound = key.subarray(indexValuesOffset, end)
+    upperBound = key.slice(indexValuesOffset, end)
     lowerBound ??= upperBound
     sketch.add(upperBound)
     return true

@@ -1,6 +1,7 @@
 import { type Checksum, concatBytes, emptyBytes, equalBytes } from '@stratakv/core'
 import type { Request } from '@stratakv/proto/coprocessor'
 import { ChecksumRequest, ChecksumResponse } from '@stratakv/proto/tipb'
+import type { Pair } from '../codec/pair.ts'
 import { malformed, unsupported } from '../errors.ts'
 import type { Task } from './scan-loop.ts'
 
@@ -21,7 +22,7 @@ export function checksumTask({ data, ranges }: Request, crc: Checksum): Task {
     *run(loop) {
       let checksum = 0n
       let totalBytes = 0
-      const visit = (key: Uint8Array, value: Uint8Array) => {
+      const visit = ({ key, value }: Pair) => {
         if (!equalBytes(key.subarray(0, newPrefix.length), newPrefix)) throw malformed('a key lacks the new prefix')
         const pair = concatBytes(oldPrefix, key.subarray(newPrefix.length), value)
         checksum ^= crc.crc64(pair)

@@ -1,6 +1,7 @@
 import { concatBytes, FieldBudget, type KeyRange, type Steps, wait } from '@stratakv/core'
 import type { Request } from '@stratakv/proto/coprocessor'
 import { DAGRequest, type Executor, SelectResponse, type TableScan } from '@stratakv/proto/tipb'
+import type { Pair } from '../codec/pair.ts'
 import { handleOffset, IndexRow, TableRow } from '../codec/row.ts'
 import { malformed, required, StatementError, unsupported } from '../errors.ts'
 import { Compiler } from '../expression/compiler.ts'
@@ -102,15 +103,15 @@ export class DagTask implements Task {
     const isPaged = this.#request.pagingSize > 0 && (lastName === undefined || lastName === 'limit')
     const maxRows = isPaged ? Math.min(limit, this.#request.pagingSize) : limit
     let lastKey: Uint8Array | undefined
-    const visit = (key: Uint8Array, value: Uint8Array) => {
-      row.load(key, value)
+    const visit = (pair: Pair) => {
+      row.load(pair)
       for (const filter of filters) {
         for (const condition of filter.conditions) if (condition() !== true) return true
         filter.passedCount++
       }
       sink.add()
       if (output.rowCount < maxRows) return true
-      if (output.rowCount < limit) lastKey = key
+      if (output.rowCount < limit) lastKey = pair.key.slice()
       return false
     }
     const wantedCount = () => (filters.length === 0 ? maxRows - output.rowCount : Infinity)

@@ -1,5 +1,5 @@
-import type { RangeScan } from '@stratakv/core'
-import { type Clock, type KeyRange, KiB, type Steps, wait } from '@stratakv/core'
+import { type Clock, type KeyRange, KiB, type RangeScan, type Steps, wait } from '@stratakv/core'
+import { Pair } from '../codec/pair.ts'
 
 /** How a request reads its region, and what it does with the pairs. */
 export interface Task {
@@ -21,8 +21,8 @@ export interface TaskResult {
 }
 
 export interface PairVisitor {
-  /** Returns false to stop. */
-  visit(key: Uint8Array, value: Uint8Array): boolean
+  /** Returns false to stop. The pair and its bytes are valid only during the call. */
+  visit(pair: Pair): boolean
   /** The number of further pairs that are likely to be needed. Default: all. */
   wantedCount?(): number
   /** Counts computation in steps of roughly 10 ns, in addition to `workPerPair`. */
@@ -31,7 +31,7 @@ export interface PairVisitor {
 }
 
 const firstBatchCount = 32
-const maxBatchCount = 256
+const maxBatchCount = 512
 const maxBatchBytes = KiB(512)
 /** Other requests wait for a whole batch, so it shrinks until it takes about this long. */
 const targetBatchMs = 0.5
@@ -56,24 +56,27 @@ export class ScanLoop {
 
   *run(visitor: PairVisitor): Steps<void> {
     const { meter = { work: 0 }, workPerPair } = visitor
+    const pair = new Pair()
     for (let count = firstBatchCount; ; ) {
       const startedAt = this.clock.now()
-      const batch = yield* wait(this.scan.next(Math.min(count, visitor.wantedCount?.() ?? count)))
+      const batch = yield* wait(this.scan.nextBatch(Math.min(count, visitor.wantedCount?.() ?? count)))
       this.readMs += this.clock.now() - startedAt
       this.batchCount++
-      if (batch.length === 0) return
+      if (batch.count === 0) return
       const bytesBefore = this.pairBytes
-      for (const { key, value } of batch) {
+      for (let index = 0; index < batch.count; index++) {
+        pair.moveTo(batch, index)
+        const valueBytes = pair.valueEnd - pair.valueStart
         this.pairCount++
-        this.pairBytes += key.length + value.length
-        if (!visitor.visit(key, value)) return
-        meter.work += workPerPair * (1 + (value.length >> 8))
+        this.pairBytes += pair.keyEnd - pair.keyStart + valueBytes
+        if (!visitor.visit(pair)) return
+        meter.work += workPerPair * (1 + (valueBytes >> 8))
         if (meter.work < workPerPauseCheck) continue
         meter.work = 0
         yield* wait(this.scan.pause())
       }
-      const fittingCount = Math.ceil((maxBatchBytes * batch.length) / (this.pairBytes - bytesBefore + 1))
-      const timelyCount = Math.ceil((targetBatchMs * batch.length) / (this.clock.now() - startedAt))
+      const fittingCount = Math.ceil((maxBatchBytes * batch.count) / (this.pairBytes - bytesBefore + 1))
+      const timelyCount = Math.ceil((targetBatchMs * batch.count) / (this.clock.now() - startedAt))
       count = Math.min(2 * count, maxBatchCount, fittingCount, Math.max(minTimedBatchCount, timelyCount))
     }
   }

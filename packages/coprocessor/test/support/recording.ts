@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import type { RangeScan } from '@stratakv/core'
-import { compareBytes, type MaybePromise, runSteps, seededRandom, systemClock } from '@stratakv/core'
+import { compareBytes, type MaybePromise, packPairs, runSteps, seededRandom, systemClock } from '@stratakv/core'
 import { Request } from '@stratakv/proto/coprocessor'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { ScanLoop, type TaskResult } from '../../src/executor/scan-loop.ts'
@@ -55,6 +55,20 @@ export function runOnPairs(
     sorted.filter(({ key }) => compareBytes(key, start) >= 0 && compareBytes(key, end) < 0),
   )
   if (task.reverse) selected.reverse()
-  const scan: RangeScan = { next: (limit) => selected.splice(0, limit), pause() {}, charge() {}, ...overrides }
+  let batch = packPairs([])
+  const scan: RangeScan = {
+    next: (limit) => selected.splice(0, limit),
+    nextBatch(limit) {
+      // A store overwrites the previous batch too.
+      batch.bytes.fill(0xee)
+      batch = packPairs(selected.splice(0, limit))
+      return batch
+    },
+    appliedIndex: () => undefined,
+    mayHaveNewerData: false,
+    pause() {},
+    charge() {},
+    ...overrides,
+  }
   return runSteps(task.run(new ScanLoop(scan, systemClock())))
 }

@@ -4,6 +4,7 @@ import {
   type Counter,
   chain,
   compareBytes,
+  type EngineEntry,
   type EngineIterator,
   type EngineSnapshot,
   emptyBytes,
@@ -14,7 +15,7 @@ import {
   type MaybePromise,
   type Timestamp,
 } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, getNewestVersion } from '@stratakv/core/internal'
 import { appendTs, isVersionOf, keyOf, timestampBytes, tsOf } from '../key.ts'
 import type { DeletedRanges } from './deleted-ranges.ts'
 import { IndexCursor } from './index-cursor.ts'
@@ -97,6 +98,21 @@ export class CachedSnapshot implements EngineSnapshot {
       // value stale.
       if (table.isUnchangedSince(this.completedSequence, slot)) table.insert(slot, key, value)
       return value
+    })
+  }
+
+  getNewestVersion(cf: ColumnFamily, key: Uint8Array): MaybePromise<EngineEntry | undefined> {
+    const { records, lookups } = this.cache
+    const table = cf === 'write' || cf === 'default' ? this.cache.tableFor(cf, key) : undefined
+    if (table === undefined || table === records.default || !this.isOpen) return getNewestVersion(this.engine, cf, key)
+    const slot = table.slotOf(key)
+    const record = table.isUnchangedSince(this.completedSequence, slot) ? table.find(slot, key) : 'unknown'
+    lookups.add(1, cf, record === 'unknown' ? 'miss' : 'hit')
+    if (record !== 'unknown') return record === 'none' ? undefined : record
+    return chain(getNewestVersion(this.engine, cf, key), (entry) => {
+      // A write during the read would make the record stale.
+      if (table.isUnchangedSince(this.completedSequence, slot)) table.insert(slot, entry?.key ?? key, entry?.value)
+      return entry
     })
   }
 

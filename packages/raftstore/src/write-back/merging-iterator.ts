@@ -91,18 +91,19 @@ export class MergingIterator implements EngineIterator {
 
   /** Returns the engine's entries in front of the next buffered write. */
   peek(): PackedEntries | undefined {
-    const entries = this.#source === 'base' && this.#direction === 1 ? this.#base.peek?.() : undefined
-    if (entries === undefined || this.#write === undefined) return entries
-    const { buffer, offsets, start, keyPrefixBytes } = entries
+    const entries = this.#source === 'base' ? this.#base.peek?.() : undefined
+    if (entries === undefined || (entries.isReverse ? -1 : 1) !== this.#direction) return undefined
+    if (this.#write === undefined) return entries
+    const { buffer, offsets, start, keyPrefixBytes, isReverse } = entries
     let [low, high] = [start + 1, entries.end]
     while (low < high) {
       const middle = (low + high) >>> 1
       const keyStart = offsets[2 * middle]! + keyPrefixBytes
       const key = new Uint8Array(buffer, keyStart, offsets[2 * middle + 1]! - keyStart)
-      if (compareBytes(key, this.#write.key) < 0) low = middle + 1
+      if (compareBytes(key, this.#write.key) * this.#direction < 0) low = middle + 1
       else high = middle
     }
-    return { buffer, offsets, start, end: low, keyPrefixBytes }
+    return { buffer, offsets, start, end: low, keyPrefixBytes, isReverse }
   }
 
   skip(count: number): void {

@@ -14,8 +14,8 @@ import {
 } from '../src/index.ts'
 import { packingReader } from './support/packing-reader.ts'
 
-function scan(source: EngineReader): string[] {
-  const scanner = openScanner(source, { order: 'ascending', isolation: 'si', readTs: 20n, keysOnly: false })
+function scan(source: EngineReader, order: 'ascending' | 'descending' = 'ascending'): string[] {
+  const scanner = openScanner(source, { order, isolation: 'si', readTs: 20n, keysOnly: false })
   const hex = (bytes?: Uint8Array) => Buffer.from(bytes ?? []).toString('hex')
   try {
     return (scanner.scan({ limit: 1000 }) as ScanEntry[]).map(({ key, value }) => `${hex(key)}=${hex(value)}`)
@@ -25,8 +25,8 @@ function scan(source: EngineReader): string[] {
 }
 
 /** The input is a sequence of keys and write records, each after a byte with its length. */
-export const scanKernelTarget: FuzzTarget<string[]> = {
-  name: 'mvcc/scan-kernel',
+export const scannerTarget: FuzzTarget<string[]> = {
+  name: 'mvcc/scanner',
   expectedErrors: [MvccCorruptionError],
   maxInputBytes: 2048,
   seeds() {
@@ -60,6 +60,13 @@ export const scanKernelTarget: FuzzTarget<string[]> = {
     void engine.write(changes, { sync: false })
     const expected = scan(engine)
     deepStrictEqual(scan(packingReader(engine, () => 1000)), expected)
+    deepStrictEqual(
+      scan(
+        packingReader(engine, () => 1000),
+        'descending',
+      ),
+      scan(engine, 'descending'),
+    )
     return expected
   },
 }

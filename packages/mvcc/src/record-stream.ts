@@ -1,0 +1,91 @@
+import { type EngineIterator, emptyBytes, isPromise, type MaybePromise } from '@stratakv/core'
+import type { ByteBuffer, ByteSource } from './byte-buffer.ts'
+import { versionsEnd } from './key.ts'
+
+const emptyView = new DataView(emptyBytes.buffer)
+
+/**
+ * Presents an iterator as batches of records in one direction, which are read in place by their offsets.
+ *
+ * A batch is what the iterator's `peek` returns. An iterator that cannot peek yields batches of one record, which is
+ * copied to `scratch`. The reader advances `index` to `end`, and then calls `refill`, which invalidates the batch.
+ */
+export class RecordStream implements ByteSource {
+  bytes: Uint8Array = emptyBytes
+  view: DataView = emptyView
+  /** See `PackedEntries`. */
+  offsets: readonly number[] = []
+  keyPrefixBytes = 0
+  index = 0
+  end = 0
+  readonly #cursor: EngineIterator
+  readonly #isReverse: boolean
+  readonly #scratch: ByteBuffer
+  readonly #scratchOffsets = [0, 0, 0]
+  /** The size of the batch. The cursor is at its first record. It is 0 before the first batch. */
+  #count = 0
+
+  /** Takes over `cursor`. `scratch` is in use until the next batch is loaded. */
+  constructor(cursor: EngineIterator, isReverse: boolean, scratch: ByteBuffer) {
+    this.#cursor = cursor
+    this.#isReverse = isReverse
+    this.#scratch = scratch
+  }
+
+  /** Loads the first or the next batch. Returns false at the end, after which it must not be called again. */
+  refill(): MaybePromise<boolean> {
+    const cursor = this.#cursor
+    if (this.#count === 0) return this.#load(this.#isReverse ? cursor.seekToLast() : cursor.seekToFirst())
+    if (this.#count > 1) cursor.skip!(this.#count - 1)
+    return this.#load(this.#isReverse ? cursor.prev() : cursor.next())
+  }
+
+  /** Like `refill`, but continues beyond all versions of the encoded `key`. */
+  seekPast(key: Uint8Array): MaybePromise<boolean> {
+    // An encoded key sorts before all of its own versions, and after all versions of smaller keys.
+    return this.#load(this.#isReverse ? this.#cursor.seekForPrev(key) : this.#cursor.seek(versionsEnd(key)))
+  }
+
+  close(): void {
+    // A reader's statistics count what it has skipped, and not what it has only peeked at.
+    const readCount = Math.min(this.index - (this.end - this.#count), this.#count - 1)
+    if (readCount > 0 && this.#cursor.valid) this.#cursor.skip!(readCount)
+    this.#count = 0
+    this.#cursor.close()
+  }
+
+  #load(moved: MaybePromise<boolean>): MaybePromise<boolean> {
+    this.index = this.end = this.#count = 0
+    if (isPromise(moved)) return moved.then((isValid) => this.#load(isValid))
+    if (!moved) return false
+    const entries = this.#cursor.peek?.()
+    if (entries === undefined || (entries.isReverse ?? false) !== this.#isReverse) this.#packCurrent()
+    else {
+      if (entries.buffer !== this.view.buffer) {
+        this.bytes = new Uint8Array(entries.buffer)
+        this.view = new DataView(entries.buffer)
+      }
+      this.offsets = entries.offsets
+      this.keyPrefixBytes = entries.keyPrefixBytes
+      this.index = entries.start
+      this.end = entries.end
+    }
+    this.#count = this.end - this.index
+    return true
+  }
+
+  #packCurrent(): void {
+    const scratch = this.#scratch
+    const offsets = this.#scratchOffsets
+    scratch.length = 0
+    scratch.append(this.#cursor.key)
+    offsets[1] = scratch.length
+    scratch.append(this.#cursor.value)
+    offsets[2] = scratch.length
+    this.bytes = scratch.bytes
+    this.view = scratch.view
+    this.offsets = offsets
+    this.keyPrefixBytes = 0
+    this.end = 1
+  }
+}
