@@ -77,6 +77,10 @@ export class ChildProgram {
     return this.child.pid ?? 0
   }
 
+  get isRunning(): boolean {
+    return running.has(this.child)
+  }
+
   /** Writes a line to the standard input of a process started with `hasStdin`. */
   writeLine(line: string): void {
     this.child.stdin?.write(`${line}\n`)

@@ -1,143 +1,107 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { setTimeout as pause } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
-import type { Peer, PlacementDriver } from '@stratakv/core'
-import { seededRandom } from '@stratakv/core'
-import type { RaftStore } from '@stratakv/raftstore'
+import { ChildProgram, commandPath, MachineCluster, poll, regionKey, splitRegions } from '@stratakv/conformance'
+import { MiB, sleep, systemClock } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'
-import { openMemoryPlacementDriver } from '../placement-driver.ts'
-import { type IdleStore, newNetwork, openIdleStore } from './idle-store.ts'
+import { runCommand } from '../kv/process.ts'
+import { cpuMicroseconds, peakRssBytes } from '../process-stats.ts'
+import type { Report } from '../report.ts'
 
-/** The CPU and memory cost of idle regions. */
+/** What many idle regions cost on three `stratakv server` processes, each with a PD member and the default modules. */
 export const idleRegionsBench: Bench = {
   name: 'idle-regions',
-  summary: '10,000 idle regions: CPU, memory and the time to open a store; with one replica and with three',
+  summary:
+    '10,000 idle regions on three nodes: CPU and memory after the splits, when idle, with a backup and a store down',
   hasSelectableCases: true,
   run,
 }
 
-const cases = { 'one-replica': 1, 'three-replicas': 3 } as const
+const clock = systemClock()
+const splitBatchCount = 250
+const maxWaitMs = 600_000
+/** PD would merge the empty regions again. */
+const config = 'memory-usage-limit = "1GiB"\n[schedule]\nmerge-schedule-limit = 0\n'
 
-async function run({ report, quick, seed, isSelected }: BenchContext): Promise<void> {
-  const regionCount = quick ? 300 : 10_000
-  const idleSeconds = quick ? 2 : 60
-  // With three replicas, the election timeout is at least ten ticks, so a quick run uses a shorter tick.
-  const tickMs = quick ? 100 : 1000
-  report.begin({ regions: regionCount, idleSeconds, engine: 'rocksdb', log: 'raft-engine', tickMs })
-  for (const [name, replicaCount] of Object.entries(cases)) {
-    if (!isSelected(name)) continue
-    const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-idle-'))
-    try {
-      const metrics = await measure({ directory, replicaCount, regionCount, idleSeconds, tickMs, seed })
-      const measured = [
-        ['cpu', metrics.cpuPercent, '% of a core'],
-        ['memory', metrics.bytesPerReplica / 1024, 'KiB/replica'],
-        ['open', metrics.openDurationMs, 'ms'],
-      ] as const
-      for (const [metricName, value, unit] of measured) {
-        report.measure({ case: `${name}/${metricName}`, impl: 'stratakv', value, unit, better: 'lower' })
+async function run({ report, quick, isSelected }: BenchContext): Promise<void> {
+  const regionCount = quick ? 100 : 10_000
+  const phaseMs = quick ? 1000 : 60_000
+  // A hibernating leader checks its followers every five minutes, so a shorter phase could miss that cost.
+  const idleMs = quick ? 1000 : 300_000
+  report.begin({ regions: regionCount, nodes: 3, phaseSeconds: phaseMs / 1000, idleSeconds: idleMs / 1000 })
+  const cluster = await MachineCluster.start(config)
+  try {
+    const phase = (name: string, work: () => Promise<unknown>) => measurePhase(report, cluster, name, work)
+    const rest = (name: string, ms = phaseMs) => phase(name, () => sleep(clock, ms))
+    await phase('split', () => split(cluster, regionCount))
+    await phase('balance', () => waitForBalance(cluster, regionCount))
+    await rest('settle')
+    if (isSelected('idle')) await rest('idle', idleMs)
+    if (isSelected('backup')) {
+      const directory = join(cluster.directory, 'backup')
+      const args = [commandPath(), 'backup', directory, '--follow', '--pd', cluster.pdAddress]
+      const backup = new ChildProgram(process.execPath, args)
+      try {
+        await phase('backup/start', () => poll(clock, maxWaitMs, 'no backup', () => backupLagSeconds(directory)))
+        await rest('backup/follow')
+        const value = await backupLagSeconds(directory)
+        report.measure({ case: 'backup/follow/lag', impl: 'stratakv', value, unit: 's', better: 'lower' })
+      } finally {
+        await backup.stop('SIGKILL', 0)
       }
-    } finally {
-      rmSync(directory, { recursive: true, force: true })
     }
-  }
-  report.note('CPU and open time are per store. The process runs one store per replica.')
-  report.note('Memory is the growth of heap plus external memory from opening the stores, measured after a GC.')
-}
-
-interface IdleCase {
-  readonly directory: string
-  readonly replicaCount: number
-  readonly regionCount: number
-  readonly idleSeconds: number
-  readonly tickMs: number
-  readonly seed: number
-}
-
-async function measure({ directory, replicaCount, regionCount, idleSeconds, tickMs, seed }: IdleCase) {
-  const random = seededRandom(seed)
-  const placementDriver = await openMemoryPlacementDriver(random)
-  const openAll = async (): Promise<IdleStore[]> => {
-    const network = newNetwork()
-    const stores: IdleStore[] = []
-    for (let index = 0; index < replicaCount; index++) {
-      const deps = { directory: join(directory, `store-${index}`), network, placementDriver, random, tickMs }
-      stores.push(await openIdleStore(deps, `127.0.0.1:${20_160 + index}`))
+    if (isSelected('store-down')) {
+      const machine = cluster.machines.at(-1)!
+      await machine.process.stop('SIGKILL')
+      await rest('store-down/failover')
+      await rest('store-down/idle')
+      await phase('store-down/return', async () => {
+        await cluster.restart(machine)
+        await waitForBalance(cluster, regionCount)
+      })
     }
-    return stores
+  } finally {
+    await cluster.remove()
   }
-  const setupStores = await openAll()
-  await createRegions(placementDriver, setupStores, regionCount)
-  await waitForIdle(setupStores, regionCount)
-  for (const store of setupStores.splice(0)) await store.close()
-  const bytesBefore = memoryBytes()
-  const stores = await openAll()
-  await waitForIdle(stores, regionCount)
-  await pause(idleSeconds * 250)
-  const bytes = memoryBytes() - bytesBefore
-  const cpuBefore = process.cpuUsage()
-  const startedAt = performance.now()
-  await pause(idleSeconds * 1000)
-  const { user, system } = process.cpuUsage(cpuBefore)
-  const cpuPercent = (user + system) / 10 / (performance.now() - startedAt) / replicaCount
-  const openDurationMs = stores.reduce((sum, store) => sum + store.openDurationMs, 0) / replicaCount
-  for (const store of stores) await store.close()
-  return { cpuPercent, bytesPerReplica: bytes / replicaCount / regionCount, openDurationMs }
+  report.note('CPU and memory are those of the busiest node. Memory is its highest resident size so far.')
 }
 
-/** Adds replicas to the first region, then splits it. */
-async function createRegions(
-  pd: PlacementDriver,
-  [first, ...others]: readonly IdleStore[],
-  regionCount: number,
-): Promise<void> {
-  const store = first!.store
-  const replica = [...store.replicas.values()][0]!
-  await replica.waitForLeadership()
-  let nextId = await pd.allocateIds(regionCount * (others.length + 2))
-  for (const { store: other } of others) {
-    const newPeer: Peer = { id: nextId++, storeId: other.storeId, role: 'voter' }
-    const body = { type: 'change-peers', changes: [{ type: 'add-node', peer: newPeer }] } as const
-    await replica.propose({ epoch: replica.region.epoch, body })
-    await waitUntil(() => other.replicas.get(replica.regionId)?.isInitialized === true)
+async function measurePhase(report: Report, cluster: MachineCluster, name: string, work: () => Promise<unknown>) {
+  const pids = cluster.machines.flatMap(({ process }) => (process.program?.isRunning ? [process.program.pid] : []))
+  const cpuBefore = pids.map(cpuMicroseconds)
+  const startedAt = clock.now()
+  await work()
+  const elapsedMs = clock.now() - startedAt
+  const cpuPercent = Math.max(...pids.map((pid, index) => (cpuMicroseconds(pid) - cpuBefore[index]!) / 10 / elapsedMs))
+  for (const [metric, value, unit] of [
+    ['time', elapsedMs / 1000, 's'],
+    ['cpu', cpuPercent, '% of a core'],
+    ['memory', Math.max(...pids.map(peakRssBytes)) / MiB(1), 'MiB'],
+  ] as const)
+    report.measure({ case: `${name}/${metric}`, impl: 'stratakv', value, unit, better: 'lower' })
+}
+
+async function split({ pdAddress }: MachineCluster, regionCount: number): Promise<void> {
+  const keyAt = (index: number) => regionKey({ version: 'v2' }, 'txn', 0, String(index).padStart(8, '0'))
+  for (let from = 0; from < regionCount; from += splitBatchCount) {
+    const keys = Array.from({ length: Math.min(splitBatchCount, regionCount - from) }, (_, index) =>
+      keyAt(from + index),
+    )
+    await poll(clock, maxWaitMs, 'the regions were not split', () => splitRegions(pdAddress, keys))
   }
-  const splitRequests = Array.from({ length: regionCount - 1 }, (_, index) => ({
-    splitKey: new TextEncoder().encode(`key-${String(index).padStart(8, '0')}`),
-    regionId: nextId++,
-    peerIds: replica.region.peers.map(() => nextId++),
-  }))
-  await replica.propose({
-    epoch: replica.region.epoch,
-    body: { type: 'split', requests: splitRequests, rightDerive: false },
+}
+
+function waitForBalance(cluster: MachineCluster, regionCount: number): Promise<void> {
+  return poll(clock, maxWaitMs, 'the leaders were not balanced', async () => {
+    const { stores } = (await cluster.request('stores')) as { stores: { status: { leader_count: number } }[] }
+    const counts = stores.map(({ status }) => status.leader_count)
+    assert(Math.min(...counts) > 0.28 * regionCount, `the stores lead ${counts} regions`)
   })
 }
 
-/** Waits until all regions have a leader and all replicas are idle. */
-async function waitForIdle(stores: readonly IdleStore[], regionCount: number): Promise<void> {
-  const totalLeaderCount = () => stores.reduce((sum, { store }) => sum + leaderCount(store), 0)
-  await waitUntil(() => totalLeaderCount() === regionCount)
-  await waitUntil(() => stores.every(({ store }) => [...store.replicas.values()].every(({ isIdle }) => isIdle)))
-}
-
-function leaderCount({ replicas }: RaftStore): number {
-  let count = 0
-  for (const replica of replicas.values()) if (replica.isLeader) count++
-  return count
-}
-
-async function waitUntil(condition: () => boolean): Promise<void> {
-  while (!condition()) await pause(100)
-}
-
-setFlagsFromString('--expose-gc')
-const collectGarbage = runInNewContext('gc') as () => void
-
-function memoryBytes(): number {
-  collectGarbage()
-  collectGarbage()
-  const { heapUsed, external } = process.memoryUsage()
-  return heapUsed + external
+/** @throws until the full backup is complete */
+async function backupLagSeconds(directory: string): Promise<number> {
+  // Starting the command takes CPU time from the nodes.
+  await sleep(clock, 2000)
+  return JSON.parse(await runCommand(process.execPath, [commandPath(), 'backup', 'status', directory, '--json'], '.'))
+    .lagSeconds
 }
