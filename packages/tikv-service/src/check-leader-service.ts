@@ -38,10 +38,8 @@ export function checkLeaderService({ store, safeTimestamps }: CheckLeaderService
   ]
 }
 
-function matchesLeaderInfo(
-  { peerId, term, regionEpoch }: LeaderInfo,
-  { region: { epoch }, ...view }: ReplicaView,
-): boolean {
+function matchesLeaderInfo({ peerId, term, regionEpoch }: LeaderInfo, view: ReplicaView): boolean {
+  const { epoch } = view.region
   const isSameEpoch = regionEpoch?.version === epoch.version && regionEpoch.confVer === epoch.confVer
   return isSameEpoch && view.term === term && view.leader?.id === peerId
 }

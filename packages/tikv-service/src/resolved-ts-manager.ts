@@ -81,9 +81,9 @@ export class ResolvedTsManager {
         leaders: {
           view: (id) => {
             const view = store.replicaView(id)
-            return view === undefined || view.leadership === 'no'
-              ? undefined
-              : { ...view, isLeadershipConfirmed: view.leadership === 'confirmed' }
+            if (view === undefined || view.leadership === 'no') return undefined
+            const { region, term, appliedIndex, leadership } = view
+            return { region, term, appliedIndex, isLeadershipConfirmed: leadership === 'confirmed' }
           },
           snapshot: (id) => kv.localSnapshot(id),
           awaitApplied: () => store.awaitApplied(),

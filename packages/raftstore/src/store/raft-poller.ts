@@ -108,7 +108,7 @@ export class RaftPoller {
     this.#isTickDue = false
     if (isDue !== undefined) {
       const startedAt = metrics.now()
-      for (const replica of replicas.values()) if (isDue(replica.regionId)) replica.tick()
+      replicas.forEachSelected(isDue, (replica) => replica.tick())
       metrics.recordPoll('tick', startedAt)
     }
     const dirty = [...this.#dirty]

@@ -55,6 +55,13 @@ export class ReplicaTable {
     for (const replica of this.#replicas.values()) if (!this.isInTransition(replica.regionId)) yield replica
   }
 
+  /** Visits the active replicas whose region `isSelected`. It does not touch the others, which is most of the cost of a visit. */
+  forEachSelected(isSelected: (regionId: RegionId) => boolean, visit: (replica: Replica) => void): void {
+    this.#replicas.forEach((replica, regionId) => {
+      if (isSelected(regionId) && !this.isInTransition(regionId)) visit(replica)
+    })
+  }
+
   /**
    * Returns up to `maxCount` regions that precede the given start key, nearest first. A client with a stale epoch needs
    * them: in a split, the original region keeps the rightmost range (right derive), so the new regions precede it.

@@ -35,14 +35,15 @@ export class TickSlots {
    * @returns a predicate that selects the regions in those slots; `undefined` if no slot is due
    */
   take(now: Instant): ((id: RegionId) => boolean) | undefined {
-    const due = new Set<number>()
+    /** One bit for each slot. */
+    let due = 0
     for (const [slot, tickedAt] of this.#tickedAt.entries()) {
       if (now < tickedAt + this.#tickMs) continue
-      due.add(slot)
+      due |= 1 << slot
       this.#tickedAt[slot] = now
     }
     const slotCount = this.#tickedAt.length
-    return due.size === 0 ? undefined : (id) => due.has(id % slotCount)
+    return due === 0 ? undefined : (id) => ((due >> (id % slotCount)) & 1) === 1
   }
 
   /**

@@ -1,4 +1,5 @@
 import type { TikvClient } from '@stratakv/client'
+import type { RegionId } from '@stratakv/core'
 import { type Logger, physicalMs } from '@stratakv/core'
 import type { PdErrorLog } from '@stratakv/grpc'
 import { GcCoordinator, type GcEvent, GcWorker, TtlChecker } from '@stratakv/storage'
@@ -56,8 +57,10 @@ type GcContext = ModuleContext<typeof gcKeys>
 
 /** What the GC worker and the TTL checker need from the store. */
 function collectorDeps(store: InternalStore) {
-  const { clock, storage, kv, apiVersion } = store
-  return { clock, storage, kv, apiVersion, leaderRegions: () => store.leaderRegions }
+  const { clock, storage, kv, apiVersion, raftStore, raftKv } = store
+  const idleSnapshot = (id: RegionId) =>
+    raftStore.replicas.get(id)?.isHibernating ? raftKv.localSnapshot(id) : undefined
+  return { clock, storage, kv, apiVersion, leaderRegions: () => store.leaderRegions, idleSnapshot }
 }
 
 function createWorker({ telemetry, logger, defer }: GcContext, store: InternalStore): GcWorker {
@@ -76,8 +79,6 @@ function startTtlChecker({ telemetry, logger, config, defer }: GcContext, store:
     {
       ...collectorDeps(store),
       telemetry,
-      apiVersion: store.apiVersion,
-      leaderRegions: () => store.leaderRegions,
       onEvent(event) {
         if (event.type !== 'finished') return logger.warn('TTL check was interrupted', { error: String(event.error) })
         logger.info('deleted expired values', { count: event.deletedCount, durationMs: Math.round(event.durationMs) })

@@ -4,12 +4,13 @@ import { keyspaceKey } from '@stratakv/api-v2'
 import { SnapshotTooOldError } from '@stratakv/client'
 import { type KvEngine, noTelemetry } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
+import { encodeKey } from '@stratakv/mvcc'
 import { openPlacementDriver } from '@stratakv/pd-server'
 import type { ConfigInput, StorageNode } from '@stratakv/server'
 import { internalsOf } from '@stratakv/server/internal'
 import { commitCommand, type PrewriteRequest, prewriteCommand } from '@stratakv/storage'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { openSimulatedOnDisk } from '../support/simulated-node.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
@@ -45,6 +46,26 @@ async function write({ store }: StorageNode, key: string, value: string, startTs
 }
 
 describe('a node whose safe point advances', () => {
+  it('wakes only the hibernating regions that have garbage', async () => {
+    // Built-in GC would wake all regions, with its scan for locks.
+    const { clock, placementDriver, engine, node } = await openNode({ 'gc.enable': false })
+    for (const version of [10n, 20n]) await write(node, 'a', 'value', version, version + 5n)
+    await write(node, 'z', 'value', 10n, 15n)
+    await node.store.split(node.store.regions[0]!, [encodeKey(bytes('m'))])
+    await clock.advance(60_000)
+    const idle = [...internalsOf(node.store).raftStore.replicas.values()].find(
+      ({ region }) => region.endKey.length === 0,
+    )!
+    expect(idle.isHibernating).toBe(true)
+    const onActivity = vi.spyOn(idle, 'onActivity')
+    await placementDriver.updateGcSafePoint(1_000_000n)
+    await clock.advance(30_000)
+    expect(await countOf(engine, 'write')).toBe(2)
+    expect(onActivity).not.toHaveBeenCalled()
+    await node.close()
+    await placementDriver.close()
+  })
+
   it('keeps one version of each key of the thousands that were written', async () => {
     const { clock, placementDriver, engine, node } = await openNode()
     const versionCount = 1000

@@ -1,26 +1,30 @@
 import {
   type Clock,
   type Counter,
+  compareBytes,
   EpochNotMatchError,
   emptyBytes,
   KeyNotInRegionError,
   type KeyRange,
   KiB,
   type Kv,
+  type KvSnapshot,
   MergingModeError,
   NotLeaderError,
   ReadIndexNotReadyError,
   type Region,
+  type RegionId,
   RegionNotFoundError,
   StaleCommandError,
   type Telemetry,
 } from '@stratakv/core'
+import { withFinally } from '@stratakv/core/internal'
 import type { GarbagePage } from '@stratakv/mvcc'
 import { readSnapshot } from '../region-snapshot.ts'
 import type { Storage } from '../storage.ts'
 import { startTimeSlice, type TimeSlice } from '../time-slice.ts'
 import type { GcStrategy } from './gc-strategy.ts'
-import { isBefore, type ScannedRanges } from './scanned-ranges.ts'
+import { type Gap, isBefore, type ScannedRanges } from './scanned-ranges.ts'
 
 export interface GarbageCollectorDeps {
   readonly storage: Pick<Storage, 'execute'>
@@ -29,6 +33,8 @@ export interface GarbageCollectorDeps {
   readonly telemetry: Telemetry
   /** The regions that this store currently leads, in any order. */
   leaderRegions(): readonly Region[]
+  /** A snapshot of a region that hibernates, and `undefined` for any other. Unlike one from `kv`, it does not wake the region. */
+  idleSnapshot?(regionId: RegionId): KvSnapshot | undefined
 }
 
 export interface GarbageCollectorOptions {
@@ -55,6 +61,9 @@ export const defaultGarbageCollectorOptions: GarbageCollectorOptions = {
  * keep compaction from dropping data.
  */
 const scanKeyCount = 128
+
+/** A list of leader regions serves one batch for every so many regions in it. Listing them for each would take quadratic time. */
+const regionsPerListUse = 32
 
 /** The errors that a split, a merge or a leader change causes. */
 const regionChangeErrors = [
@@ -84,6 +93,9 @@ export class GarbageCollector {
   readonly #signal: AbortSignal
   readonly #slice: TimeSlice
   readonly #versionCounter: Counter
+  /** In key order. */
+  #regions: readonly Region[] = []
+  #remainingListUses = 0
 
   /** Aborting `signal` makes a running `collect` call reject. */
   constructor(deps: GarbageCollectorDeps, options: GarbageCollectorOptions, signal: AbortSignal) {
@@ -100,7 +112,7 @@ export class GarbageCollector {
 
   /** True if this store leads keys that are not in `scanned`. */
   hasUnscannedKeys(scanned: ScannedRanges): boolean {
-    return scanned.firstGap(this.#deps.leaderRegions(), { start: emptyBytes, end: emptyBytes }) !== undefined
+    return scanned.firstGap(this.#listRegions(), { start: emptyBytes, end: emptyBytes }) !== undefined
   }
 
   /**
@@ -108,7 +120,7 @@ export class GarbageCollector {
    * splits, merges or changes its leader meanwhile is skipped and not added, so that a later pass returns to it.
    */
   async collect(strategy: GcStrategy, range: KeyRange, scanned: ScannedRanges): Promise<GcBatchResult> {
-    const gap = scanned.firstGap(this.#deps.leaderRegions(), range)
+    const gap = this.#firstGap(scanned, range)
     if (gap === undefined) return { next: undefined, deletedCount: 0 }
     const { region, start, end } = gap
     try {
@@ -118,8 +130,24 @@ export class GarbageCollector {
       return { next: next ?? resumeKey(end, range.end), deletedCount }
     } catch (error) {
       if (!regionChangeErrors.some((type) => error instanceof type)) throw error
+      this.#remainingListUses = 0
       return { next: resumeKey(end, range.end), deletedCount: 0 }
     }
+  }
+
+  /** Only a current list can show that there is no gap. */
+  #firstGap(scanned: ScannedRanges, range: KeyRange): Gap | undefined {
+    const gap = this.#remainingListUses-- > 0 ? scanned.firstGap(this.#regions, range) : undefined
+    const found = gap ?? scanned.firstGap(this.#listRegions(), range)
+    // The next pass may be hours away.
+    if (found === undefined || resumeKey(found.end, range.end) === undefined) this.#remainingListUses = 0
+    return found
+  }
+
+  #listRegions(): readonly Region[] {
+    this.#regions = this.#deps.leaderRegions().toSorted((left, right) => compareBytes(left.startKey, right.startKey))
+    this.#remainingListUses = Math.floor(this.#regions.length / regionsPerListUse)
+    return this.#regions
   }
 
   /** Finds the next batch of keys with garbage, and the key at which to resume the scan. */
@@ -129,12 +157,20 @@ export class GarbageCollector {
     while (next !== undefined && keys.length < this.#options.batchKeyCount) {
       const maxKeyCount = Math.min(scanKeyCount, this.#options.batchKeyCount - keys.length)
       const range = { start: next, end, maxKeyCount }
-      const page: GarbagePage = await readSnapshot(this.#deps, { kv: { regionId: region.id } }, (snapshot) => {
+      const find = (snapshot: KvSnapshot) => {
         // After a split, the snapshot lacks some keys of the range, which must not count as scanned.
         if (snapshot.region.epoch.version !== region.epoch.version)
           throw new KeyNotInRegionError(start, snapshot.region)
         return strategy.find(snapshot, range)
-      })
+      }
+      // The deletion reads the keys again, so their snapshot need not confirm the leadership.
+      const idle = this.#deps.idleSnapshot?.(region.id)
+      const page: GarbagePage = await (idle === undefined
+        ? readSnapshot(this.#deps, { kv: { regionId: region.id } }, find)
+        : withFinally(
+            () => find(idle),
+            () => idle.release(),
+          ))
       keys.push(...page.keys)
       next = page.next
       if (this.#slice.isExhausted()) await this.#slice.pause()

@@ -1,52 +1,62 @@
 import { compareBytes, type KeyRange, type Region } from '@stratakv/core'
 
+/** Keys of one region that have not been scanned. */
+export interface Gap extends KeyRange {
+  readonly region: Region
+}
+
 /**
  * The ranges of encoded keys that a background job has finished. A job that remembers keys instead of regions is not
  * affected by splits and merges, and can tell what is left when this store becomes the leader of another region.
  */
 export class ScannedRanges {
   /** Sorted, and neither overlapping nor adjacent. An empty end is unbounded. */
-  #ranges: KeyRange[] = []
+  readonly #ranges: KeyRange[] = []
 
   add({ start, end }: KeyRange): void {
-    const before = this.#ranges.filter((range) => endsBefore(range.end, start))
-    const after = this.#ranges.filter((range) => endsBefore(end, range.start))
-    for (const range of this.#ranges.slice(before.length, this.#ranges.length - after.length)) {
+    const from = partitionPoint(this.#ranges, (range) => endsBefore(range.end, start))
+    const to = partitionPoint(this.#ranges, (range) => !endsBefore(end, range.start))
+    for (const range of this.#ranges.slice(from, to)) {
       if (compareBytes(range.start, start) < 0) start = range.start
       if (end.length > 0 && isBefore(end, range.end)) end = range.end
     }
-    this.#ranges = [...before, { start, end }, ...after]
+    this.#ranges.splice(from, to - from, { start, end })
   }
 
-  /** The first keys in `within` that belong to one of `regions` and have not been scanned, up to that region's end. */
-  firstGap(regions: readonly Region[], within: KeyRange): (KeyRange & { readonly region: Region }) | undefined {
-    let first: (KeyRange & { readonly region: Region }) | undefined
-    for (const region of regions) {
+  /**
+   * The first keys in `within` that belong to one of `regions` and have not been scanned, up to that region's end.
+   * @param regions in key order
+   */
+  firstGap(regions: readonly Region[], within: KeyRange): Gap | undefined {
+    for (let at = partitionPoint(regions, ({ endKey }) => !isBefore(within.start, endKey)); at < regions.length; at++) {
+      const region = regions[at]!
       let start = compareBytes(region.startKey, within.start) > 0 ? region.startKey : within.start
-      let end = lowerEnd(region.endKey, within.end)
-      if (!isBefore(start, end) || (first !== undefined && compareBytes(start, first.start) >= 0)) continue
-      let index = this.#firstEndingAfter(start)
+      if (!isBefore(start, within.end)) break
+      let index = partitionPoint(this.#ranges, ({ end }) => !isBefore(start, end))
       const scanned = this.#ranges[index]
       if (scanned !== undefined && compareBytes(scanned.start, start) <= 0) {
-        if (scanned.end.length === 0) continue
+        if (scanned.end.length === 0) break
         start = scanned.end
         index++
       }
-      end = lowerEnd(end, this.#ranges[index]?.start ?? end)
-      if (isBefore(start, end)) first = { region, start, end }
+      const regionEnd = lowerEnd(region.endKey, within.end)
+      const end = lowerEnd(regionEnd, this.#ranges[index]?.start ?? regionEnd)
+      if (isBefore(start, end)) return { region, start, end }
     }
-    return first
+    return undefined
   }
+}
 
-  #firstEndingAfter(key: Uint8Array): number {
-    let [low, high] = [0, this.#ranges.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (isBefore(key, this.#ranges[middle]!.end)) high = middle
-      else low = middle + 1
-    }
-    return low
+/** The number of items at the front for which `isInFront` holds. */
+function partitionPoint<T>(items: readonly T[], isInFront: (item: T) => boolean): number {
+  let low = 0
+  let high = items.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (isInFront(items[middle]!)) low = middle + 1
+    else high = middle
   }
+  return low
 }
 
 /** True when `key` is below `end`, which is unbounded when empty. */

@@ -1,9 +1,21 @@
-import { MergingModeError, noTelemetry, type Region, ServerIsBusyError, type Timestamp } from '@stratakv/core'
+import {
+  emptyBytes,
+  type Kv,
+  type KvContext,
+  type KvSnapshot,
+  MergingModeError,
+  noTelemetry,
+  type Region,
+  ServerIsBusyError,
+  type Timestamp,
+} from '@stratakv/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { defaultGarbageCollectorOptions, GarbageCollector } from '../../src/gc/garbage-collector.ts'
 import { GcWorker } from '../../src/gc/gc-worker.ts'
 import { ScannedRanges } from '../../src/gc/scanned-ranges.ts'
 import { TtlChecker } from '../../src/gc/ttl-checker.ts'
+import { txnGcStrategy } from '../../src/gc/txn-gc-strategy.ts'
 import { wholeRegion } from '../memory-kv.ts'
 import { rawFixture, rawModes } from '../raw-modes.ts'
 
@@ -41,6 +53,39 @@ async function startJob(job: 'TTL check' | 'GC') {
   return { kv, clock, state, worker, isStored }
 }
 const modeOf = { 'TTL check': 'V1ttl', GC: 'V2' }
+
+it('scans each of many regions once, without listing all of them for each', async () => {
+  const { storage, clock } = await rawFixture(rawModes[0]!)
+  const keyAt = (index: number) => Uint8Array.of(1, index >> 8, index)
+  const regions = Array.from({ length: 2000 }, (_, id) => ({
+    ...wholeRegion,
+    id,
+    startKey: keyAt(id),
+    endKey: keyAt(id + 1),
+  }))
+  const scannedIds: number[] = []
+  let listCount = 0
+  const deps = {
+    storage,
+    clock,
+    telemetry: noTelemetry(),
+    kv: { snapshot: ({ regionId }: KvContext) => ({ region: regions[regionId], release() {} }) } as unknown as Kv,
+    leaderRegions() {
+      listCount++
+      return regions.toReversed()
+    },
+  }
+  const find = ({ region }: KvSnapshot) => {
+    scannedIds.push(region.id)
+    return { keys: [], next: undefined }
+  }
+  const collector = new GarbageCollector(deps, defaultGarbageCollectorOptions, new AbortController().signal)
+  const scanned = new ScannedRanges()
+  for (let start: Uint8Array | undefined = emptyBytes; start !== undefined; )
+    start = (await collector.collect({ ...txnGcStrategy(1n), find }, { start, end: emptyBytes }, scanned)).next
+  expect(scannedIds).toEqual(regions.map(({ id }) => id))
+  expect(listCount).toBeLessThan(40)
+})
 
 describe.each(['TTL check', 'GC'] as const)('%s', (job) => {
   it.each([
