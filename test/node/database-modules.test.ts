@@ -1,3 +1,4 @@
+import { faultInjection } from '@stratakv/fault-injection'
 import { decodeKey, open, RequestRejectedError } from '@stratakv/kv'
 import { Op } from '@stratakv/proto/kvrpcpb'
 import { defineModule } from '@stratakv/server'
@@ -36,4 +37,10 @@ it('deletes expired keys although a module protects one of them', async () => {
 it('takes modules and parts only for a node of its own', async () => {
   for (const options of [{ modules: [] }, { parts: {} }])
     await expect(open('tikv://127.0.0.1:1', options)).rejects.toThrow('does not apply to a cluster')
+})
+
+it('takes the module faults, although that has routes elsewhere', async () => {
+  await using db = await open(':memory:', { modules: [faultInjection({ seed: 1 })] })
+  await db.set(['a'], 1)
+  expect(await db.get(['a'])).toBe(1)
 })

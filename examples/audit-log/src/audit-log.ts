@@ -9,7 +9,7 @@ export function auditLog() {
   return defineModule({
     name: 'audit-log',
     config: { 'audit-log.max-entries': keyTypes.online(maxEntries) },
-    setup({ config, clock, telemetry, intercept, route }) {
+    setup({ config, clock, telemetry, intercept, route, isEmbedded }) {
       const entries: { unixMs: number; method: string; peer: string; source: string }[] = []
       const total = telemetry.counter({ name: 'audit_log_entries_total', help: 'Audited writes.', labels: ['method'] })
       intercept({
@@ -25,7 +25,8 @@ export function auditLog() {
           }
         },
       })
-      route({ method: 'GET', path: '/audit-log', access: 'admin', handle: () => jsonResponse(200, entries) })
+      if (!isEmbedded)
+        route({ method: 'GET', path: '/audit-log', access: 'admin', handle: () => jsonResponse(200, entries) })
       return { entries: () => [...entries] }
     },
   })

@@ -8,19 +8,30 @@ export interface PairBatch {
   readonly offsets: Int32Array
 }
 
-/** Returns the pairs of a batch as views of one new buffer, which outlive the batch. */
+/** Returns the pairs of a batch as views of one new buffer, which outlive the batch. The buffer has at most twice their size. */
 export function copyPairs({ count, bytes, offsets }: PairBatch): { key: Uint8Array; value: Uint8Array }[] {
-  const pairs: { key: Uint8Array; value: Uint8Array }[] = []
-  if (count === 0) return pairs
-  let end = 0
-  for (let at = 1; at < 4 * count; at += 2) end = Math.max(end, offsets[at]!)
-  const { buffer } = new Uint8Array(bytes.subarray(0, end))
-  for (let at = 0; at < 4 * count; at += 4) {
-    pairs.push({
-      key: new Uint8Array(buffer, offsets[at], offsets[at + 1]! - offsets[at]!),
-      value: new Uint8Array(buffer, offsets[at + 2], offsets[at + 3]! - offsets[at + 2]!),
-    })
+  const fieldCount = 2 * count
+  let spanBytes = 0
+  let pairBytes = 0
+  for (let field = 0; field < fieldCount; field++) {
+    spanBytes = Math.max(spanBytes, offsets[2 * field + 1]!)
+    pairBytes += offsets[2 * field + 1]! - offsets[2 * field]!
   }
+  // One copy is cheaper than one for each field, but the batch may be a small part of its buffer.
+  const isDense = 2 * pairBytes >= spanBytes
+  const copied = isDense ? new Uint8Array(bytes.subarray(0, spanBytes)) : new Uint8Array(pairBytes)
+  const { buffer } = copied
+  let usedBytes = 0
+  const viewOf = (field: number) => {
+    const start = offsets[2 * field]!
+    const length = offsets[2 * field + 1]! - start
+    if (isDense) return new Uint8Array(buffer, start, length)
+    copied.set(bytes.subarray(start, start + length), usedBytes)
+    usedBytes += length
+    return new Uint8Array(buffer, usedBytes - length, length)
+  }
+  const pairs: { key: Uint8Array; value: Uint8Array }[] = []
+  for (let field = 0; field < fieldCount; field += 2) pairs.push({ key: viewOf(field), value: viewOf(field + 1) })
   return pairs
 }
 

@@ -66,7 +66,7 @@ export function faultInjection(options: FaultOptions = {}): Module<Faults> {
         pdHttp: (next) => withFreezeGate(faults.gates.pd, next),
         kv: (next, storeId) => faults.wrapKv(next, storeId),
       })
-      node.route(...faultRoutes(faults))
+      if (!node.isEmbedded) node.route(...faultRoutes(faults))
       node.beforeStart((opened) => {
         store = opened
       })

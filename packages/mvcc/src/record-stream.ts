@@ -35,13 +35,16 @@ export class RecordStream implements ByteSource {
   /** Loads the first or the next batch. Returns false at the end, after which it must not be called again. */
   refill(): MaybePromise<boolean> {
     const cursor = this.#cursor
-    if (this.#count === 0) return this.#load(this.#isReverse ? cursor.seekToLast() : cursor.seekToFirst())
-    if (this.#count > 1) cursor.skip!(this.#count - 1)
+    const count = this.#count
+    this.#dropBatch()
+    if (count === 0) return this.#load(this.#isReverse ? cursor.seekToLast() : cursor.seekToFirst())
+    if (count > 1) cursor.skip!(count - 1)
     return this.#load(this.#isReverse ? cursor.prev() : cursor.next())
   }
 
   /** Like `refill`, but continues beyond all versions of the encoded `key`. */
   seekPast(key: Uint8Array): MaybePromise<boolean> {
+    this.#dropBatch()
     // An encoded key sorts before all of its own versions, and after all versions of smaller keys.
     return this.#load(this.#isReverse ? this.#cursor.seekForPrev(key) : this.#cursor.seek(versionsEnd(key)))
   }
@@ -50,12 +53,16 @@ export class RecordStream implements ByteSource {
     // A reader's statistics count what it has skipped, and not what it has only peeked at.
     const readCount = Math.min(this.index - (this.end - this.#count), this.#count - 1)
     if (readCount > 0 && this.#cursor.valid) this.#cursor.skip!(readCount)
-    this.#count = 0
+    this.#dropBatch()
     this.#cursor.close()
   }
 
-  #load(moved: MaybePromise<boolean>): MaybePromise<boolean> {
+  /** Call it before the cursor moves, because a move that throws loses the batch too. */
+  #dropBatch(): void {
     this.index = this.end = this.#count = 0
+  }
+
+  #load(moved: MaybePromise<boolean>): MaybePromise<boolean> {
     if (isPromise(moved)) return moved.then((isValid) => this.#load(isValid))
     if (!moved) return false
     const entries = this.#cursor.peek?.()

@@ -1,6 +1,7 @@
+import type { KeyChange } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import { expect, it } from 'vitest'
-import { appendTs, createWrite, encodeWrite, openScanner } from '../src/index.ts'
+import { appendTs, createLock, createWrite, encodeLock, encodeWrite, openScanner } from '../src/index.ts'
 import { packingReader } from './support/packing-reader.ts'
 import { bytes, key, text } from './support/percolator-store.ts'
 
@@ -33,3 +34,41 @@ it.each([9, 10, 20, 29, 30])(
     }
   },
 )
+
+async function manyRows(isLocked: (index: number) => boolean) {
+  const engine = createMemoryEngine()
+  const record = encodeWrite(createWrite('put', 1n, new Uint8Array(200)))
+  const lock = encodeLock(createLock({ kind: 'delete', primary: bytes('p'), startTs: 3n, ttlMs: 1 }))
+  const changes: KeyChange[] = []
+  for (let index = 0; index < 200; index++) {
+    changes.push({ type: 'put', cf: 'write', key: appendTs(key(`${index}`), 2n), value: record })
+    if (isLocked(index)) changes.push({ type: 'put', cf: 'lock', key: key(`${index}`), value: lock })
+  }
+  await engine.write(changes, { sync: false })
+  return engine
+}
+
+it('returns entries that keep little more than their own bytes alive, also between locks', async () => {
+  const engine = await manyRows((index) => index % 2 === 0)
+  const scanner = openScanner(engine, { readTs: 9n, isolation: 'si', order: 'ascending' })
+  const buffers = new Set((await scanner.scan({ limit: 200 })).map(({ value }) => value?.buffer))
+  scanner.close()
+  expect([...buffers].reduce((sum, buffer) => sum + (buffer?.byteLength ?? 0), 0)).toBeLessThan(2 * 100 * 203)
+})
+
+it('closes after the engine has failed to read the next batch', async () => {
+  const packing = packingReader(await manyRows(() => false), () => 10)
+  const iterate: typeof packing.iterate = (cf, options) => {
+    const iterator = packing.iterate(cf, options)
+    let hasFailed = false
+    iterator.skip = () => expect(hasFailed).toBe(false)
+    iterator.next = () => {
+      hasFailed = true
+      throw new Error('bad block')
+    }
+    return iterator
+  }
+  const scanner = openScanner({ ...packing, iterate }, { readTs: 9n, isolation: 'si', order: 'ascending' })
+  expect(() => scanner.read(100)).toThrow('bad block')
+  scanner.close()
+})

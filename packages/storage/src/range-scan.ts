@@ -117,10 +117,10 @@ export class SnapshotRangeScan implements RangeScan {
   }
 
   close(): void {
-    this.#closeScanner()
     this.#ranges.length = 0
     this.#slice.release()
     this.charge(-this.#chargedBytes)
+    this.#closeScanner()
   }
 
   #closeScanner(): void {

@@ -295,9 +295,11 @@ export class TxnReads {
       const pageLimit = Math.min(scanPageEntryCount, (limit - pairs.length) * Math.max(1, sampleStep))
       return chain(scanner.read(pageLimit), (batch) => {
         for (const entry of entriesOf(batch)) {
-          if (entry.error === undefined && sampleStep > 1 && visibleCount++ % sampleStep !== 0) continue
+          const isSampled = entry.error === undefined && sampleStep > 1
+          if (isSampled && visibleCount++ % sampleStep !== 0) continue
           chargePair(budget, entry)
-          pairs.push(entry)
+          // A view would keep the dropped entries alive.
+          pairs.push(isSampled ? { key: entry.key.slice(), value: entry.value.slice() } : entry)
           if (pairs.length === limit) return false
         }
         return !batch.isLast
