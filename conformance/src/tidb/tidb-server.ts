@@ -20,7 +20,7 @@ export function findTidbServer(): string | undefined {
 }
 
 /** A `tidbConfig` with which a repeated query scans again. Unistore does not support the cache, so comparisons need it. */
-export const withoutCoprocessorCache = '[tikv-client.copr-cache]\ncapacity-mb = 0\n'
+export const withoutCoprocessorCache = '[tikv-client.copr-cache]\ncapacity-mb = 0.0\n'
 
 export interface TidbServerOptions {
   /** The path of `tidb-server`. */

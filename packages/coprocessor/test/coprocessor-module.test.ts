@@ -6,7 +6,7 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { AnalyzeColumnsReq, AnalyzeReq, ChecksumResponse, ColumnInfo } from '@stratakv/proto/tipb'
 import { type ConfigInput, defaultModules, defineModule, type ModuleContext, type Store } from '@stratakv/server'
 import { encodeBytes } from '@stratakv/wasm'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { serveTestNode } from '../../server/test/support/test-node.ts'
 import { coprocessor } from '../src/index.ts'
 import { blacklistedNames } from '../src/pushdown-blacklist.ts'
@@ -59,7 +59,7 @@ async function start(config: Record<string, unknown> = {}, logger: Logger = sile
     await served.store.call(tikvMethods.kvPrewrite, kvrpcpb.PrewriteRequest.create(request))
     return startVersion
   }
-  return { ...served, local: store, telemetry: context.telemetry, now, write, send, values, lock }
+  return { ...served, local: store, clock: context.clock, telemetry: context.telemetry, now, write, send, values, lock }
 }
 
 const rows = (count: number, padding = '') =>
@@ -240,6 +240,21 @@ describe('a long request', () => {
     const { regionError } = await node.send(select({ executors: [slowFilter] }), { maxExecutionDurationMs: 5 })
     expect(regionError?.serverIsBusy?.reason).toBe('deadline is exceeded')
     expect(warnings).toContain('slow coprocessor request')
+  })
+
+  it('yields between its time slices without a timer', async () => {
+    await using node = await start()
+    await node.write(rows(3))
+    const after = vi.spyOn(node.clock, 'after')
+    const options = { context: node.route.context, version: await node.now(), ranges: [handles(1, 9)] }
+    await node.local.scanRanges(options, async (scan) => {
+      for (let pauseCount = 0; pauseCount < 3; ) {
+        const paused = scan.pause()
+        if (paused !== undefined) pauseCount++
+        await paused
+      }
+    })
+    expect(after).not.toHaveBeenCalledWith(0, expect.anything())
   })
 
   it('lets a later request finish first', async () => {

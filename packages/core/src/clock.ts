@@ -19,6 +19,7 @@ export interface Clock {
   /**
    * Calls `fire` once, after the pending I/O events and due timers, and never synchronously. Unlike `after(0, fire)`, it lets
    * no time pass on an idle event loop. A simulated clock omits it, and so controls these callbacks as timers.
+   * A wrapper must forward it, or long reads become several times slower.
    */
   immediate?(fire: () => void): void
   /**

@@ -142,10 +142,11 @@ export class Scanner {
   /**
    * Returns up to `limit` further pairs, a locked key included, without an object for each. One call does a bounded amount of
    * work, so a batch may be empty although more follows.
+   * @param readAheadCount how many pairs are worth finding at once. Each such step has a fixed cost of some dozen pairs.
    * @throws MvccWriteConflictError, DefaultNotFoundError, MvccCorruptionError. Later calls throw the same error.
    */
-  read(limit: number): MaybePromise<ScanBatch> {
-    return runSteps(this.#read(limit, limit))
+  read(limit: number, readAheadCount = 0): MaybePromise<ScanBatch> {
+    return runSteps(this.#read(limit, Math.max(limit, readAheadCount)))
   }
 
   /** Returns the next entry, or `undefined` at the end. Throws the same errors as `read`. */

@@ -46,6 +46,11 @@ export class ClusterClock implements Clock {
     return this.#clock.after(delayMs, fire)
   }
 
+  immediate(fire: () => void): void {
+    if (this.#clock.immediate === undefined) this.#clock.after(0, fire)
+    else this.#clock.immediate(fire)
+  }
+
   close(): void {
     this.#isClosed = true
     this.#timer?.cancel()

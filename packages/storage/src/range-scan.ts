@@ -58,6 +58,8 @@ export class SnapshotRangeScan implements RangeScan {
   #mayHaveNewerData = false
   #conflict: MvccError | undefined
   #chargedBytes = 0
+  /** Of the current range. */
+  #pairCount = 0
 
   constructor(
     deps: { snapshot: KvSnapshot; view: ReadView; slice: TimeSlice; quota: ByteQuota; fillCache: boolean },
@@ -127,6 +129,7 @@ export class SnapshotRangeScan implements RangeScan {
     this.#scanner?.close()
     this.#scanner = undefined
     this.#isScannerDone = false
+    this.#pairCount = 0
   }
 
   #readRange(limit: number): MaybePromise<PairBatch> {
@@ -144,7 +147,9 @@ export class SnapshotRangeScan implements RangeScan {
       this.#scanner = openScanner(this.#snapshot, Object.assign(options, this.#view))
     }
     const scanner = this.#scanner
-    return chain(scanner.read(limit), (batch) => {
+    // A read that has come far is likely to go on.
+    return chain(scanner.read(limit, this.#pairCount >> 2), (batch) => {
+      this.#pairCount += batch.count
       this.#conflict = batch.locked
       this.#isScannerDone = batch.isLast
       this.#mayHaveNewerData ||= scanner.mayHaveNewerData
