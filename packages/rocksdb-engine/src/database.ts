@@ -24,9 +24,9 @@ export const commitNumberKey = new TextEncoder().encode('commit')
 const bytesPerStopCheck = KiB(1)
 
 /** The binding has no pool for iterators that fill the block cache. For fewer entries, creating one costs more than it saves. */
-export const minLongScanCount = 32
-/** One in this many short scans is followed by a get, which does fill the cache. A block that is read often soon gets there. */
-const shortScansPerFill = 4
+const minFillingCount = 256
+/** One in this many smaller batches is followed by a get, which does fill the cache. A block that is read often soon gets there. */
+const smallBatchesPerFill = 4
 
 const fillingIterator = { fillCache: true, asyncIO: false }
 
@@ -79,7 +79,7 @@ export class Database {
   readonly #valuePrefixes = new Prefixes(this.#valueBuffer)
   readonly #lengths = new Uint32Array(new ArrayBuffer(8))
   readonly #slab = new Slab()
-  #shortScanCount = 0
+  #smallBatchCount = 0
   #trimmedVersion = -1
 
   constructor(settings: Settings) {
@@ -191,9 +191,9 @@ export class Database {
     } finally {
       if (state?.iterator === undefined) iterator.return()
     }
-    const isShort = request.fillCache && maxCount < minLongScanCount && batch.count > 0 && batch.separate === undefined
-    if (isShort && state === undefined && ++this.#shortScanCount % shortScansPerFill === 0)
-      this.get(request.cf, batch.keyAt(0), snapshotId, 0)
+    const isCacheable = request.fillCache && !needsFillingIterator(request) && batch.separate === undefined
+    if (isCacheable && batch.count > 0 && ++this.#smallBatchCount % smallBatchesPerFill === 0)
+      this.get(request.cf, batch.keyAt(batch.count >> 1), snapshotId, 0)
     return batch
   }
 
@@ -207,7 +207,7 @@ export class Database {
       (request.isReverse ? constants.ITERATOR_REVERSE_FLAG : 0) |
       (request.keysOnly ? 0 : constants.ITERATOR_INCLUDE_VALUES_FLAG) |
       (snapshotId === undefined ? 0 : constants.ITERATOR_HAS_TRANSACTION_ID_FLAG)
-    const options = request.fillCache && request.maxCount >= minLongScanCount ? fillingIterator : undefined
+    const options = needsFillingIterator(request) ? fillingIterator : undefined
     return new NativeIterator(this.handles[request.cf], flags, lower.length, lower.length, end, options, snapshotId)
   }
 
@@ -267,6 +267,10 @@ export class Database {
       slab.append(field)
     }
   }
+}
+
+export function needsFillingIterator({ fillCache = false, maxCount }: ScanRequest): boolean {
+  return fillCache && maxCount >= minFillingCount
 }
 
 /** Views of the first bytes of a buffer, by length. Creating a view costs more than copying a short value. */

@@ -1,7 +1,8 @@
 import { type Clock, MiB, type Timer } from '@stratakv/core'
 import { type ScanRequest, Slab } from '@stratakv/core/internal'
-import { minLongScanCount, type ScanState } from './database.ts'
+import { needsFillingIterator, type ScanState } from './database.ts'
 
+const minLongScanCount = 32
 /** A scan that has not been read for between one and two of these intervals loses its native iterator. */
 const stallCheckIntervalMs = 1000
 const maxSpareSlabCount = 4
@@ -9,6 +10,7 @@ const maxSpareSlabBytes = MiB(1)
 
 interface OpenScan extends ScanState {
   wasRead: boolean
+  fillsCache: boolean
 }
 
 /**
@@ -35,10 +37,12 @@ export class OpenScans {
     if (scan === undefined) {
       if (request.maxCount < minLongScanCount) return undefined
       const slab = request.reusesBuffer ? (this.#spareSlabs.pop() ?? new Slab()) : undefined
-      scan = { iterator: undefined, slab, wasRead: true }
+      scan = { iterator: undefined, slab, wasRead: true, fillsCache: false }
       this.#scans.set(owner, scan)
     }
-    if (!request.isContinuation) this.#closeIterator(scan)
+    const fillsCache = needsFillingIterator(request)
+    if (!request.isContinuation || (fillsCache && !scan.fillsCache)) this.#closeIterator(scan)
+    if (scan.iterator === undefined) scan.fillsCache = fillsCache
     scan.wasRead = true
     this.#timer ??= this.#clock.after(stallCheckIntervalMs, () => this.#closeStalled())
     return scan
