@@ -145,7 +145,7 @@ export class BatchIterator implements EngineIterator {
   }
 
   #toStable(field: Uint8Array): Uint8Array {
-    return this.#reusesBuffer && field.buffer === this.#batch.buffer ? field.slice() : field
+    return this.#reusesBuffer && field.buffer === this.#batch.buffer ? new Uint8Array(field) : field
   }
 
   #step(isReverse: boolean): MaybePromise<boolean> {

@@ -299,7 +299,7 @@ export class TxnReads {
           if (isSampled && visibleCount++ % sampleStep !== 0) continue
           chargePair(budget, entry)
           // A view would keep the dropped entries alive.
-          pairs.push(isSampled ? { key: entry.key.slice(), value: entry.value.slice() } : entry)
+          pairs.push(isSampled ? { key: new Uint8Array(entry.key), value: new Uint8Array(entry.value) } : entry)
           if (pairs.length === limit) return false
         }
         return !batch.isLast

@@ -111,7 +111,7 @@ export class DagTask implements Task {
       }
       sink.add()
       if (output.rowCount < maxRows) return true
-      if (output.rowCount < limit) lastKey = pair.key.slice()
+      if (output.rowCount < limit) lastKey = new Uint8Array(pair.key)
       return false
     }
     const wantedCount = () => (filters.length === 0 ? maxRows - output.rowCount : Infinity)
