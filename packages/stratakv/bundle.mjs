@@ -53,6 +53,8 @@ export async function bundleCli() {
     metafile: true,
     write: false,
     logLevel: 'warning',
+    // The files that name binaries for the file tracers of other bundlers have no use here.
+    logOverride: { 'ignored-bare-import': 'silent' },
   })
   const inputs = [
     ...Object.keys(metafile.inputs),
