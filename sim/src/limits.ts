@@ -115,14 +115,15 @@ const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly numbe
   'storage/src/commands/command-yielder.ts': { keysPerClockCheck: tinyCounts },
   'storage/src/commands/scan-and-resolve-locks.ts': { resolveBatchLockCount: tinyCounts },
   'mvcc/src/batch-lookup.ts': { minSweepKeyCount: [1, 2], lookupPageSize: [1, 2] },
-  'storage/src/cursor-scan.ts': { entriesPerClockCheck: tinyCounts },
+  'storage/src/raw-entries.ts': { recordsPerClockCheck: tinyCounts },
   'storage/src/gc/garbage-collector.ts': {
     scanKeyCount: tinyCounts,
     batchKeyCount: tinyCounts,
     maxWriteBytes: tinyByteSizes,
   },
   'storage/src/gc/gc-worker.ts': { maxSafePointAgeMs: [], pollIntervalMs: [] },
-  'storage/src/newest-versions.ts': { stepsBeforeSeek: tinyCounts },
+  'mvcc/src/version-stream.ts': { stepsBeforeSeek: tinyCounts },
+  'mvcc/src/scanner.ts': { minLockFreeRowCount: tinyCounts },
   'storage/src/storage.ts': { maxPendingCommandCount: [4, 16] },
   'storage/src/txn-reads.ts': { pageEntryCount: tinyCounts },
 }

@@ -1,7 +1,5 @@
 import {
   type ApiVersion,
-  type EngineIterator,
-  isPromise,
   type KeyRange,
   type KvSnapshot,
   type MaybePromise,
@@ -10,10 +8,10 @@ import {
   type Timestamp,
   wait,
 } from '@stratakv/core'
-import { assert, awaitPromise } from '@stratakv/core/internal'
-import { timestampSuffix } from '@stratakv/mvcc'
+import { assert } from '@stratakv/core/internal'
+import type { VersionStream } from '@stratakv/mvcc'
 import { type ChangeRow, rowBytes } from './change-row.ts'
-import { type ChangeScan, maxPageBytes, maxPageRecords, skipOldVersions } from './change-scan.ts'
+import { type ChangeScan, maxPageBytes, maxPageRecords, openChanges } from './change-scan.ts'
 import { rawRow } from './raw-rows.ts'
 import { RowArena } from './row-arena.ts'
 
@@ -33,48 +31,42 @@ export interface RawScanOptions {
  */
 export class RawScan implements ChangeScan {
   readonly #options: RawScanOptions
-  readonly #cursor: EngineIterator
-  #isStarted = false
+  readonly #versions: VersionStream
+  /** True if the rest of the current key is not above the checkpoint. */
+  #isKeyDone = false
+  #hasEnded = false
 
   constructor(snapshot: KvSnapshot, options: RawScanOptions) {
     this.#options = options
-    const { start: lowerBound, end: upperBound } = options.range
-    this.#cursor = snapshot.iterate('default', { lowerBound, upperBound, expectedCount: maxPageRecords })
+    this.#versions = openChanges(snapshot, 'default', options)
   }
 
   next(): MaybePromise<readonly ChangeRow[] | undefined> {
-    return runSteps(this.#readPage())
+    return this.#hasEnded ? undefined : runSteps(this.#readPage())
   }
 
   close(): void {
-    this.#cursor.close()
+    this.#versions.close()
   }
 
-  *#readPage(): Steps<readonly ChangeRow[] | undefined> {
-    const cursor = this.#cursor
-    const { checkpoint, apiVersion } = this.#options
-    if (!this.#isStarted) {
-      this.#isStarted = true
-      yield* wait(cursor.seekToFirst())
-    }
-    if (!cursor.valid) return undefined
+  *#readPage(): Steps<readonly ChangeRow[]> {
+    const versions = this.#versions
+    const { apiVersion } = this.#options
     const { rawVersions } = apiVersion
     assert(rawVersions !== undefined, 'a raw CDC scan requires an API version with versioned raw keys (API V2)')
     const rows: ChangeRow[] = []
     const arena = new RowArena(maxPageBytes)
-    const suffix = timestampSuffix(checkpoint)
     let pageBytes = 0
-    for (let count = 0; count < maxPageRecords && pageBytes < maxPageBytes && cursor.valid; count++) {
-      const version = rawVersions.splitVersionKey(cursor.key)
-      if (version.timestamp <= checkpoint) {
-        count += (yield* skipOldVersions(cursor, suffix)) - 1
-        continue
-      }
-      const row = rawRow(version, cursor.value, apiVersion, arena)
+    for (let count = 0; count < maxPageRecords && pageBytes < maxPageBytes; count++) {
+      if (!versions.hasRecord) this.#hasEnded = !(yield* wait(this.#isKeyDone ? versions.skipKey() : versions.refill()))
+      if (this.#hasEnded) break
+      if (versions.isAtNextKey()) versions.enterKey()
+      versions.take()
+      this.#isKeyDone = !versions.isNewer()
+      if (this.#isKeyDone) continue
+      const row = rawRow(rawVersions.splitVersionKey(versions.storedKey()), versions.value(), apiVersion, arena)
       rows.push(row)
       pageBytes += rowBytes(row)
-      const moved = cursor.next()
-      if (isPromise(moved)) yield* awaitPromise(moved)
     }
     return rows
   }

@@ -1,5 +1,4 @@
 import {
-  compareBytes,
   type EngineIterator,
   equalBytes,
   isPromise,
@@ -12,9 +11,9 @@ import {
   wait,
 } from '@stratakv/core'
 import { awaitPromise } from '@stratakv/core/internal'
-import { appendTs, decodeLock, decodeWrite, keyOf, MvccReader, timestampSuffix, tsOf, type Write } from '@stratakv/mvcc'
+import { appendTs, decodeLock, decodeWrite, MvccReader, tsOf, type VersionStream, type Write } from '@stratakv/mvcc'
 import { type ChangeRow, rowBytes } from './change-row.ts'
-import { type ChangeScan, maxPageBytes, maxPageRecords, skipOldVersions } from './change-scan.ts'
+import { type ChangeScan, maxPageBytes, maxPageRecords, openChanges } from './change-scan.ts'
 import { RowArena } from './row-arena.ts'
 import { committedRow, lockRow } from './transaction-rows.ts'
 
@@ -37,24 +36,24 @@ export class TransactionScan implements ChangeScan {
   readonly #options: TransactionScanOptions
   readonly #reader: MvccReader
   readonly #locks: EngineIterator
-  readonly #writes: EngineIterator
+  readonly #writes: VersionStream
   readonly #snapshot: KvSnapshot
-  readonly #checkpoint: Uint8Array
   /** Open while the long values follow each other. */
   #values: EngineIterator | undefined
   #denseCount = 0
   /** The arena for the rows of the current page. */
   #arena = new RowArena(maxPageBytes)
   #isStarted = false
+  #hasWrites = true
+  /** True if the rest of the current key is not above the checkpoint. */
+  #isKeyDone = false
 
   constructor(snapshot: KvSnapshot, options: TransactionScanOptions) {
     this.#options = options
     this.#snapshot = snapshot
-    this.#checkpoint = timestampSuffix(options.checkpoint)
-    const bounds = { lowerBound: options.range.start, upperBound: options.range.end }
     this.#reader = new MvccReader(snapshot)
-    this.#locks = snapshot.iterate('lock', bounds)
-    this.#writes = snapshot.iterate('write', bounds)
+    this.#locks = snapshot.iterate('lock', { lowerBound: options.range.start, upperBound: options.range.end })
+    this.#writes = openChanges(snapshot, 'write', options)
   }
 
   next(): MaybePromise<readonly ChangeRow[] | undefined> {
@@ -73,19 +72,24 @@ export class TransactionScan implements ChangeScan {
     if (!this.#isStarted) {
       this.#isStarted = true
       yield* wait(locks.seekToFirst())
-      yield* wait(writes.seekToFirst())
     }
-    if (!locks.valid && !writes.valid) return undefined
+    if (!locks.valid && !this.#hasWrites) return undefined
     const rows: ChangeRow[] = []
     this.#arena = new RowArena(maxPageBytes)
     let pageBytes = 0
     for (let count = 0; count < maxPageRecords && pageBytes < maxPageBytes; count++) {
-      if (!locks.valid && !writes.valid) break
-      const isLock = locks.valid && (!writes.valid || compareBytes(locks.key, keyOf(writes.key)) <= 0)
-      if (!isLock && tsOf(writes.key) <= this.#options.checkpoint) {
-        this.#closeValues()
-        count += (yield* skipOldVersions(writes, this.#checkpoint)) - 1
-        continue
+      if (this.#hasWrites && !writes.hasRecord)
+        this.#hasWrites = yield* wait(this.#isKeyDone ? writes.skipKey() : writes.refill())
+      if (!locks.valid && !this.#hasWrites) break
+      if (this.#hasWrites && writes.isAtNextKey()) writes.enterKey()
+      const isLock = locks.valid && (!this.#hasWrites || writes.compareKey(locks.key) >= 0)
+      if (!isLock) {
+        writes.take()
+        this.#isKeyDone = !writes.isNewer()
+        if (this.#isKeyDone) {
+          this.#closeValues()
+          continue
+        }
       }
       const row = yield* isLock ? this.#readLock() : this.#readVersion()
       if (row === undefined) continue
@@ -106,14 +110,12 @@ export class TransactionScan implements ChangeScan {
   }
 
   *#readVersion(): Steps<ChangeRow | undefined> {
-    const cursor = this.#writes
-    const key = keyOf(cursor.key)
-    const write = decodeWrite(cursor.value)
+    const writes = this.#writes
+    const key = writes.copyKey()
+    const write = decodeWrite(writes.value())
     const isValueInDefaultCf = write.kind === 'put' && write.shortValue === undefined
     const value = isValueInDefaultCf ? yield* this.#loadLongValue(key, write) : undefined
-    const row = committedRow(key, { commitTs: tsOf(cursor.key), write }, value, this.#arena)
-    const moved = cursor.next()
-    if (isPromise(moved)) yield* awaitPromise(moved)
+    const row = committedRow(key, { commitTs: tsOf(writes.storedKey()), write }, value, this.#arena)
     return yield* this.#withOldValue(key, row)
   }
 

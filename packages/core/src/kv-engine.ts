@@ -142,11 +142,17 @@ export interface EngineReader {
    * Returns the first range that overlaps `bounds`, or the last with `isReverse`, that is known to have no lock, no value
    * at `readTs` and no later write record. A scan may skip it. Only a cache implements this and `addDeletedRange`.
    *
-   * @param mode with `raw`, the range has no live raw key in the `default` column family, and `readTs` is in Unix seconds
+   * @param mode with `raw`, the range has no live raw key in the `default` column family, and `readTs` is in Unix seconds.
+   * With `lock`, it has no lock, but may have values, and `readTs` is 0.
    */
-  findDeletedRange?(mode: 'txn' | 'raw', bounds: KeyRange, readTs: Timestamp, isReverse: boolean): KeyRange | undefined
+  findDeletedRange?(
+    mode: 'txn' | 'raw' | 'lock',
+    bounds: KeyRange,
+    readTs: Timestamp,
+    isReverse: boolean,
+  ): KeyRange | undefined
   /** Reports such a range, which a scan of this reader has found. Its end is not empty. */
-  addDeletedRange?(mode: 'txn' | 'raw', range: KeyRange, readTs: Timestamp): void
+  addDeletedRange?(mode: 'txn' | 'raw' | 'lock', range: KeyRange, readTs: Timestamp): void
 }
 
 /**

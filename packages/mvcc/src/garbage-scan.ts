@@ -1,19 +1,14 @@
 import {
   type ColumnFamily,
   compareBytes,
-  type EngineIterator,
   type EngineReader,
-  isPromise,
   type MaybePromise,
   runSteps,
   type Steps,
   type Timestamp,
   wait,
 } from '@stratakv/core'
-import { awaitPromise } from '@stratakv/core/internal'
-import { isVersionOf, keyOf } from './key.ts'
-import { PackedVersions } from './packed-versions.ts'
-import { skipNewerVersions, skipRemainingVersions, timestampSuffix } from './version-cursor.ts'
+import { openVersionStream } from './version-stream.ts'
 import { decodeWrite } from './write-record.ts'
 
 export interface GarbageScanOptions {
@@ -63,47 +58,29 @@ function* garbageScanSteps(source: EngineReader, scan: GarbageScanOptions): Step
   const { start, end, safePoint, maxKeyCount, versions = writeRecords } = scan
   const keys: Uint8Array[] = []
   if (end.length > 0 && compareBytes(start, end) >= 0) return { keys, next: undefined }
-  const suffix = timestampSuffix(safePoint)
-  const cursor = source.iterate(versions.cf, { lowerBound: start, upperBound: end })
+  const options = { lowerBound: start, upperBound: end, timestamp: safePoint, reusesBuffer: true }
+  const stream = openVersionStream(source, versions.cf, options)
+  let keyCount = 0
+  /** The number of versions at or below the safe point that the current key has had so far. */
+  let oldCount = 0
+  let hasGarbage = false
   try {
-    yield* wait(cursor.seekToFirst())
-    for (let keyCount = 0; cursor.valid; keyCount++) {
-      keyCount += findPackedGarbage(cursor, { suffix, versions, maxKeyCount: maxKeyCount - keyCount }, keys)
-      const key = keyOf(cursor.key)
-      if (keyCount === maxKeyCount) return { keys, next: key }
-      yield* skipNewerVersions(cursor, key, suffix)
-      if (cursor.valid && isVersionOf(cursor.key, key)) {
-        const newest = cursor.value
-        const moved = cursor.next()
-        if (isPromise(moved)) yield* awaitPromise(moved)
-        if (!versions.isLive(newest) || (cursor.valid && isVersionOf(cursor.key, key))) keys.push(key)
-        yield* skipRemainingVersions(cursor, key)
+    while (yield* wait(hasGarbage ? stream.skipKey() : oldCount === 0 ? stream.skipNewer() : stream.refill())) {
+      while (stream.hasRecord) {
+        if (stream.isAtNextKey()) {
+          stream.enterKey()
+          if (keyCount++ === maxKeyCount) return { keys, next: stream.copyKey() }
+          oldCount = 0
+          hasGarbage = false
+        }
+        stream.take()
+        if (hasGarbage || stream.isNewer()) continue
+        hasGarbage = ++oldCount > 1 || !versions.isLive(stream.value())
+        if (hasGarbage) keys.push(stream.copyKey())
       }
     }
     return { keys, next: undefined }
   } finally {
-    cursor.close()
+    stream.close()
   }
-}
-
-/** Checks the keys whose versions the cursor has all read, moves it to the next key, and returns their number. */
-function findPackedGarbage(
-  cursor: EngineIterator,
-  { suffix, versions, maxKeyCount }: { suffix: Uint8Array; versions: VersionedRecordFormat; maxKeyCount: number },
-  keys: Uint8Array[],
-): number {
-  const packed = PackedVersions.at(cursor)
-  if (packed === undefined) return 0
-  let [start, keyCount] = [0, 0]
-  for (; keyCount < maxKeyCount && packed.isVersioned(start); keyCount++) {
-    const end = packed.endOfKey(start)
-    if (end === packed.count) break
-    const oldest = end - 1
-    const hasSeveral = oldest > start && packed.isAtOrBelow(oldest - 1, suffix)
-    if (hasSeveral || (packed.isAtOrBelow(oldest, suffix) && !versions.isLive(packed.value(oldest))))
-      keys.push(packed.key(start))
-    start = end
-  }
-  cursor.skip!(start)
-  return keyCount
 }

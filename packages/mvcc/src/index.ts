@@ -107,7 +107,6 @@ export {
 } from './lock-record.ts'
 export { type LockedKey, type LockScanOptions, type LockScanPage, lockScanSteps, scanLocks } from './lock-scan.ts'
 export { MvccTxn } from './mvcc-txn.ts'
-export { PackedVersions } from './packed-versions.ts'
 export { batchGet, pointGet, type ReadOutcome } from './point-get.ts'
 export { type CommitRecord, MvccReader, type OverlappedWrite, withReader } from './reader.ts'
 export {
@@ -127,7 +126,7 @@ export {
 } from './scanner.ts'
 export { isExpired } from './time-to-live.ts'
 export type { ValueLocator } from './value.ts'
-export { timestampSuffix } from './version-cursor.ts'
+export { openVersionStream, type VersionStream, type VersionStreamOptions } from './version-stream.ts'
 export {
   createRollback,
   createWrite,

@@ -1,6 +1,5 @@
 import { type EngineIterator, emptyBytes, isPromise, type MaybePromise } from '@stratakv/core'
 import type { ByteBuffer, ByteSource } from './byte-buffer.ts'
-import { versionsEnd } from './key.ts'
 
 const emptyView = new DataView(emptyBytes.buffer)
 
@@ -18,8 +17,8 @@ export class RecordStream implements ByteSource {
   keyPrefixBytes = 0
   index = 0
   end = 0
-  readonly #cursor: EngineIterator
-  readonly #isReverse: boolean
+  protected readonly cursor: EngineIterator
+  protected readonly isReverse: boolean
   readonly #scratch: ByteBuffer
   readonly #scratchOffsets = [0, 0, 0]
   /** The size of the batch. The cursor is at its first record. It is 0 before the first batch. */
@@ -27,34 +26,42 @@ export class RecordStream implements ByteSource {
 
   /** Takes over `cursor`. `scratch` is in use until the next batch is loaded. */
   constructor(cursor: EngineIterator, isReverse: boolean, scratch: ByteBuffer) {
-    this.#cursor = cursor
-    this.#isReverse = isReverse
+    this.cursor = cursor
+    this.isReverse = isReverse
     this.#scratch = scratch
   }
 
   /** Loads the first or the next batch. Returns false at the end, after which it must not be called again. */
   refill(): MaybePromise<boolean> {
-    const cursor = this.#cursor
+    const cursor = this.cursor
     const count = this.#count
     this.#dropBatch()
-    if (count === 0) return this.#load(this.#isReverse ? cursor.seekToLast() : cursor.seekToFirst())
+    if (count === 0) return this.#load(this.isReverse ? cursor.seekToLast() : cursor.seekToFirst())
     if (count > 1) cursor.skip!(count - 1)
-    return this.#load(this.#isReverse ? cursor.prev() : cursor.next())
+    return this.#load(this.isReverse ? cursor.prev() : cursor.next())
   }
 
-  /** Like `refill`, but continues beyond all versions of the encoded `key`. */
-  seekPast(key: Uint8Array): MaybePromise<boolean> {
+  /** Like `refill`, but continues at `target`, or at the next key in the stream's direction. */
+  protected seek(target: Uint8Array): MaybePromise<boolean> {
     this.#dropBatch()
-    // An encoded key sorts before all of its own versions, and after all versions of smaller keys.
-    return this.#load(this.#isReverse ? this.#cursor.seekForPrev(key) : this.#cursor.seek(versionsEnd(key)))
+    return this.#load(this.isReverse ? this.cursor.seekForPrev(target) : this.cursor.seek(target))
+  }
+
+  /** True if the batch is a copy of the cursor's current record. */
+  protected get isCopy(): boolean {
+    return this.offsets === this.#scratchOffsets
+  }
+
+  get hasSkippedVersions(): boolean {
+    return this.cursor.hasSkippedVersions === true
   }
 
   close(): void {
     // A reader's statistics count what it has skipped, and not what it has only peeked at.
     const readCount = Math.min(this.index - (this.end - this.#count), this.#count - 1)
-    if (readCount > 0 && this.#cursor.valid) this.#cursor.skip!(readCount)
+    if (readCount > 0 && this.cursor.valid) this.cursor.skip!(readCount)
     this.#dropBatch()
-    this.#cursor.close()
+    this.cursor.close()
   }
 
   /** Call it before the cursor moves, because a move that throws loses the batch too. */
@@ -65,8 +72,8 @@ export class RecordStream implements ByteSource {
   #load(moved: MaybePromise<boolean>): MaybePromise<boolean> {
     if (isPromise(moved)) return moved.then((isValid) => this.#load(isValid))
     if (!moved) return false
-    const entries = this.#cursor.peek?.()
-    if (entries === undefined || (entries.isReverse ?? false) !== this.#isReverse) this.#packCurrent()
+    const entries = this.cursor.peek?.()
+    if (entries === undefined || (entries.isReverse ?? false) !== this.isReverse) this.#packCurrent()
     else {
       if (entries.buffer !== this.view.buffer) {
         this.bytes = new Uint8Array(entries.buffer)
@@ -85,9 +92,9 @@ export class RecordStream implements ByteSource {
     const scratch = this.#scratch
     const offsets = this.#scratchOffsets
     scratch.length = 0
-    scratch.append(this.#cursor.key)
+    scratch.append(this.cursor.key)
     offsets[1] = scratch.length
-    scratch.append(this.#cursor.value)
+    scratch.append(this.cursor.value)
     offsets[2] = scratch.length
     this.bytes = scratch.bytes
     this.view = scratch.view

@@ -1,12 +1,13 @@
 // A scan returns each key whose newest put or delete at or below `readTs` is a put, and reports the locks that could
 // change that result. It streams the write column family through one iterator, examines the records in the engine's own
-// buffer, and copies only what is visible into a *window* of rows, whose memory it reuses:
+// buffer (version-stream.ts), and copies only what is visible into a *window* of rows, whose memory it reuses:
 //
 // 1. Skip the known deleted ranges at the current position, and open the write stream up to the next one.
 // 2. Find the visible versions of the next keys (version-finder.ts). The window ends after the last key that was examined,
 //    or, if the stream has ended, at the stream's bound. Decode all its keys in one call of the WebAssembly kernel.
-// 3. Open a lock cursor on exactly that window. Every transaction leaves tombstones in the lock column family, and an
-//    unbounded cursor would step over all of them. Report the runs of deleted keys before the first lock to the source.
+// 3. Open a lock cursor on exactly that window, unless the source knows that it has no lock. Every transaction leaves tombstones
+//    in the lock column family, and an unbounded cursor would step over all of them.
+//    Report the runs of deleted keys before the first lock to the source.
 // 4. Merge the rows and the locks in key order, load the long values (long-values.ts), and return the offsets of the pairs.
 //    A key can have a lock without a row.
 //
@@ -41,10 +42,10 @@ import { checkLockConflict, type LockCheckResult, type ReadView } from './isolat
 import { decodeKey, versionsEnd } from './key.ts'
 import { decodeLock, type Lock } from './lock-record.ts'
 import { LongValues } from './long-values.ts'
-import { RecordStream } from './record-stream.ts'
 import { maxWindowRows, rowKind, ScanWindow } from './scan-window.ts'
 import { loadValue } from './value.ts'
 import { VersionFinder } from './version-finder.ts'
+import { VersionRecords } from './version-stream.ts'
 
 export interface ScanOptions extends ReadView {
   /** Encoded key, inclusive; empty or omitted is unbounded. */
@@ -83,6 +84,8 @@ export interface ScanBatch extends PairBatch {
 }
 
 const defaultWindowRows = 16
+/** The source remembers that a window of this many rows has no lock. For smaller ones, that costs more than it saves. */
+const minLockFreeRowCount = 256
 /** A batch ends after the pair with which its long values exceed this size. */
 const maxLongValueBytes = KiB(256)
 const endBatch: ScanBatch = { count: 0, bytes: emptyBytes, offsets: new Int32Array(), locked: undefined, isLast: true }
@@ -103,7 +106,7 @@ export class Scanner {
   readonly #window = ScanWindow.acquire()
   readonly #versions: VersionFinder
   /** Ends where `#nextDeletedRange` begins. */
-  #writes: RecordStream | undefined
+  #writes: VersionRecords | undefined
   /** The locks of the window. Always `undefined` at isolation level `rc` (read committed), which ignores locks. */
   #locks: EngineIterator | undefined
   #longValues: LongValues | undefined
@@ -320,13 +323,28 @@ export class Scanner {
     else if (isAscending) this.#lowerBound = bounds.upperBound = versionsEnd(window.currentKey.copy())
     else this.#upperBound = bounds.lowerBound = window.currentKey.copy()
     if (isolation === 'rc') return
+    const firstLockKey = yield* this.#openLocks(bounds)
+    this.#hasSeenLock ||= firstLockKey !== undefined
+    for (const range of runs.rangesBefore(firstLockKey)) this.#source.addDeletedRange?.('txn', range, readTs)
+  }
+
+  /** Positions the lock cursor at the first lock of the window, and returns its key. */
+  *#openLocks(bounds: {
+    readonly lowerBound: Uint8Array
+    readonly upperBound: Uint8Array
+  }): Steps<Uint8Array | undefined> {
+    const source = this.#source
+    const { lowerBound: start, upperBound: end } = bounds
+    const isCacheable = this.#window.count >= minLockFreeRowCount && end.length > 0
     this.#locks?.close()
-    const locks = this.#source.iterate('lock', bounds)
+    this.#locks = undefined
+    const free = isCacheable ? source.findDeletedRange?.('lock', { start, end }, 0n, false) : undefined
+    if (free !== undefined && compareBytes(free.start, start) <= 0 && compareBytes(free.end, end) >= 0) return undefined
+    const locks = source.iterate('lock', bounds)
     this.#locks = locks
-    const hasLock = yield* wait(isAscending ? locks.seekToFirst() : locks.seekToLast())
-    this.#hasSeenLock ||= hasLock
-    for (const range of runs.rangesBefore(hasLock ? locks.key : undefined))
-      this.#source.addDeletedRange?.('txn', range, readTs)
+    if (yield* wait(this.#isAscending ? locks.seekToFirst() : locks.seekToLast())) return locks.key
+    if (isCacheable) source.addDeletedRange?.('lock', { start, end }, 0n)
+    return undefined
   }
 
   /** Returns false if nothing is left to read. */
@@ -334,7 +352,7 @@ export class Scanner {
     const range = this.#skipDeletedRanges()
     this.#state = range === undefined ? 'last-window' : 'open'
     if (range === undefined) return false
-    const { expectedCount, fillCache = true } = this.#options
+    const { expectedCount, readTs, fillCache = true } = this.#options
     const cursor = this.#source.iterate('write', {
       lowerBound: range.start,
       upperBound: range.end,
@@ -344,8 +362,13 @@ export class Scanner {
       reusesBuffer: true,
     })
     this.#writes?.close()
-    this.#writes = new RecordStream(cursor, !this.#isAscending, this.#window.writeRecord)
-    this.#versions.startStream()
+    const { currentKey, writeRecord } = this.#window
+    this.#writes = new VersionRecords(
+      cursor,
+      { isReverse: !this.#isAscending, timestamp: readTs },
+      currentKey,
+      writeRecord,
+    )
     return true
   }
 

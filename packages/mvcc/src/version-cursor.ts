@@ -1,6 +1,6 @@
 import { type EngineIterator, isPromise, type MaybePromise, type Steps, type Timestamp } from '@stratakv/core'
 import { awaitPromise } from '@stratakv/core/internal'
-import { appendTs, isAtOrBelow, isVersionOf, timestampBytes, tsOf, versionsEnd } from './key.ts'
+import { appendTs, isAtOrBelow, isVersionOf, timestampBytes, tsOf } from './key.ts'
 import { decodeWrite, isFenced, type VersionedWrite, type Write } from './write-record.ts'
 
 /**
@@ -28,17 +28,6 @@ export function* skipNewerVersions(cursor: EngineIterator, key: Uint8Array, suff
   target.set(key)
   target.set(suffix, key.length)
   const found = cursor.seek(target)
-  if (isPromise(found)) yield* awaitPromise(found)
-}
-
-/** Advances the cursor past all remaining versions of `key`. */
-export function* skipRemainingVersions(cursor: EngineIterator, key: Uint8Array): Steps<void> {
-  for (let step = 0; step < stepsBeforeSeek; step++) {
-    if (!cursor.valid || !isVersionOf(cursor.key, key)) return
-    const moved = cursor.next()
-    if (isPromise(moved)) yield* awaitPromise(moved)
-  }
-  const found = cursor.seek(versionsEnd(key))
   if (isPromise(found)) yield* awaitPromise(found)
 }
 

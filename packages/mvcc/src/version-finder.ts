@@ -6,10 +6,9 @@ import { MvccWriteConflictError } from './errors.ts'
 import type { ReadView } from './isolation.ts'
 import { decodeKey, timestampBytes, tsOf } from './key.ts'
 import { findPutOf } from './point-get.ts'
-import type { RecordStream } from './record-stream.ts'
 import { rowKind, type ScanWindow } from './scan-window.ts'
-import { splitUint64 } from './uint64.ts'
 import { timestampSuffix } from './version-cursor.ts'
+import type { VersionRecords } from './version-stream.ts'
 import { decodeWrite, isFenced, kindBytes, shortValueTag, type Write } from './write-record.ts'
 
 // Step 2 of the scanner's overview. The outcome of a key is set by its newest *deciding* record at or below `readTs`:
@@ -17,12 +16,8 @@ import { decodeWrite, isFenced, kindBytes, shortValueTag, type Write } from './w
 // first, so the first deciding record is final. Descending, each one replaces the outcome so far, and the key is finished
 // when the next key begins. With `rc-check-ts`, a record above `readTs` decides too, as a conflict.
 
-/** A key that still has versions left after this many, at the end of a batch, is passed with a seek (TiKV's `SEEK_BOUND`). */
-const stepsBeforeSeek = 16
 /** Limits how long one window blocks the event loop when few of its records are visible. */
 const maxWindowRecords = 4096
-/** The shortest encoded key is one group. */
-const minKeyBytes = 9
 /** A varint of up to this size cannot overflow 64 bits. */
 const maxPlainVarintBytes = 9
 /** The outcome of a key that yields no row. The others are values of `rowKind`. */
@@ -41,14 +36,11 @@ export class VersionFinder {
   readonly #options: VersionFinderOptions
   readonly #window: ScanWindow
   readonly #isAscending: boolean
-  /** The two words of the timestamp suffix of `readTs`. Newer versions have smaller suffixes. */
-  readonly #suffix = { high: 0, low: 0 }
   // The state of `window.currentKey`.
   #isKeyOpen = false
   #outcome = absent
   #valueStart = 0
   #hasNewerVersion = false
-  #stepCount = 0
   // The state of the window.
   #maxRowCount = 0
   #recordCount = 0
@@ -61,14 +53,6 @@ export class VersionFinder {
     this.#options = options
     this.#window = window
     this.#isAscending = options.order === 'ascending'
-    splitUint64(~options.readTs, this.#suffix)
-    this.startStream()
-  }
-
-  /** Call it before the first window of another stream. */
-  startStream(): void {
-    this.#window.currentKey.length = 0
-    this.#stepCount = 0
   }
 
   /**
@@ -76,19 +60,17 @@ export class VersionFinder {
    * @returns true if the stream has ended. Otherwise `window.currentKey` is the last key of the window.
    * @throws MvccCorruptionError for a key that is too short to be a version
    */
-  *fill(stream: RecordStream, maxRowCount: number, runs: DeletedRuns): Steps<boolean> {
+  *fill(stream: VersionRecords, maxRowCount: number, runs: DeletedRuns): Steps<boolean> {
     this.#maxRowCount = maxRowCount
     this.#recordCount = 0
     this.#runs = runs
     let hasEnded = false
     while (!hasEnded && !this.#readBatch(stream)) {
-      const hasManyVersions = this.#stepCount >= stepsBeforeSeek
-      if (hasManyVersions && this.#isKeyOpen) {
+      if (stream.hasManyVersions && this.#isKeyOpen) {
         yield* this.#lookUpKey()
         if (this.#finishKey()) break
       }
-      if (hasManyVersions) this.#stepCount = 0
-      const moved = hasManyVersions ? stream.seekPast(this.#window.currentKey.copy()) : stream.refill()
+      const moved = stream.skipKey()
       hasEnded = !(isPromise(moved) ? yield* awaitPromise(moved) : moved)
     }
     if (this.#isKeyOpen) this.#finishKey()
@@ -97,30 +79,17 @@ export class VersionFinder {
   }
 
   /** Reads the rest of the stream's batch. Returns true if it has stopped because the window is full. */
-  #readBatch(stream: RecordStream): boolean {
-    const { view, offsets, keyPrefixBytes, end } = stream
-    const { currentKey } = this.#window
-    const { high, low } = this.#suffix
-    while (stream.index < end) {
-      const keyStart = offsets[2 * stream.index]! + keyPrefixBytes
-      const recordStart = offsets[2 * stream.index + 1]!
-      const keyEnd = recordStart - timestampBytes
-      if (keyEnd - keyStart < minKeyBytes)
-        throw new MvccCorruptionError('key', stream.bytes.slice(keyStart, recordStart), 'too short for a timestamp')
-      if (!currentKey.equalsRange(stream, keyStart, keyEnd)) {
+  #readBatch(stream: VersionRecords): boolean {
+    while (stream.hasRecord) {
+      if (stream.isAtNextKey()) {
         if (this.#isKeyOpen && this.#finishKey()) return true
-        currentKey.setRange(stream, keyStart, keyEnd)
+        stream.enterKey()
         this.#openKey()
       }
-      const recordEnd = offsets[2 * stream.index++ + 2]!
-      this.#stepCount++
+      stream.take()
       this.#recordCount++
       if (!this.#isKeyOpen) continue
-      const suffixHigh = view.getUint32(keyEnd)
-      const isNewer = suffixHigh < high || (suffixHigh === high && view.getUint32(keyEnd + 4) < low)
-      const decides = isNewer
-        ? this.#readNewerRecord(stream, recordStart, recordEnd)
-        : this.#readRecord(stream, recordStart, recordEnd)
+      const decides = stream.isNewer() ? this.#readNewerRecord(stream) : this.#readRecord(stream)
       if (decides && this.#isAscending && this.#finishKey()) return true
     }
     return false
@@ -131,7 +100,6 @@ export class VersionFinder {
     this.#outcome = absent
     this.#valueStart = this.#window.data.length
     this.#hasNewerVersion = false
-    this.#stepCount = 0
   }
 
   /** Returns true if the window is full. */
@@ -172,8 +140,8 @@ export class VersionFinder {
   }
 
   /** Reads a record at or below `readTs` (see FORMAT.md), and returns whether it decides. */
-  #readRecord(stream: RecordStream, start: number, end: number): boolean {
-    const { bytes } = stream
+  #readRecord(stream: VersionRecords): boolean {
+    const { bytes, valueStart: start, valueEnd: end } = stream
     let varintEnd = start + 1
     while (varintEnd < end && bytes[varintEnd]! >= 0x80) varintEnd++
     varintEnd++
@@ -228,7 +196,7 @@ export class VersionFinder {
     return true
   }
 
-  #readNewerRecord({ bytes }: RecordStream, start: number, end: number): boolean {
+  #readNewerRecord({ bytes, valueStart: start, valueEnd: end }: VersionRecords): boolean {
     this.hasSeenNewer = this.#hasNewerVersion = true
     const { isolation, readTs } = this.#options
     if (isolation !== 'rc-check-ts') return false

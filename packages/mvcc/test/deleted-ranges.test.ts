@@ -10,7 +10,7 @@ import {
   seededRandom,
 } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import {
   appendTs,
   createLock,
@@ -165,3 +165,38 @@ it.each(['ascending', 'descending'] as const)(
     expect(cache.memoryUsage!().at(-1)!.bytes).toBeLessThan(MiB(1.5))
   },
 )
+
+it.each(['ascending', 'descending'] as const)('remembers where a long %s scan has found no lock', async (order) => {
+  const cache = openRecordCache({ engine: createMemoryEngine(), telemetry: noTelemetry() }, { maxBytes: MiB(1) })
+  const keyCount = 2048
+  await cache.write(
+    Array.from({ length: keyCount }, (_, index) => record(index, 'put', 2n)),
+    { sync: false },
+  )
+  const scanLocks = async (snapshot: EngineSnapshot) => {
+    const iterate = vi.spyOn(snapshot, 'iterate')
+    const rows = await scan(snapshot, { order, readTs: 9n, isolation: 'si', upperBound: keyAt(keyCount) }, keyCount)
+    const cursorCount = iterate.mock.calls.filter(([cf]) => cf === 'lock').length
+    snapshot.release()
+    return { locked: rows.filter((row) => !row.endsWith(' 2')).map((row) => row.split(' ')[0]), cursorCount }
+  }
+  const change = (index: number, type: 'put' | 'delete') => {
+    const lock = createLock({ kind: 'put', primary: bytes('p'), startTs: 5n, ttlMs: 1, shortValue: bytes('v') })
+    return cache.write([{ type, cf: 'lock', key: keyAt(index), value: encodeLock(lock) }], { sync: false })
+  }
+  expect(await scanLocks(cache.snapshot())).toEqual({ locked: [], cursorCount: 4 })
+  expect(await scanLocks(cache.snapshot())).toEqual({ locked: [], cursorCount: 0 })
+  // The first and the last key of a window, and one in between.
+  for (const index of [0, 511, 512, 700, keyCount - 1]) {
+    const locked = [`k${String(index).padStart(6, '0')}`]
+    const before = cache.snapshot()
+    await change(index, 'put')
+    expect((await scanLocks(before)).locked).toEqual([])
+    const during = cache.snapshot()
+    expect((await scanLocks(cache.snapshot())).locked).toEqual(locked)
+    await change(index, 'delete')
+    expect((await scanLocks(cache.snapshot())).locked).toEqual([])
+    expect((await scanLocks(during)).locked).toEqual(locked)
+  }
+  await cache.close()
+})

@@ -127,7 +127,12 @@ export class RegionSnapshot implements KvSnapshot {
     return new DataIterator(inner, this.#readFlow)
   }
 
-  findDeletedRange(mode: 'txn' | 'raw', bounds: KeyRange, readTs: Timestamp, isReverse: boolean): KeyRange | undefined {
+  findDeletedRange(
+    mode: 'txn' | 'raw' | 'lock',
+    bounds: KeyRange,
+    readTs: Timestamp,
+    isReverse: boolean,
+  ): KeyRange | undefined {
     const within = this.#toDataRange(bounds)
     if (compareBytes(within.start, within.end) >= 0) return undefined
     const found = this.#engineSnapshot.findDeletedRange?.(mode, within, readTs, isReverse)
@@ -139,7 +144,7 @@ export class RegionSnapshot implements KvSnapshot {
     )
   }
 
-  addDeletedRange(mode: 'txn' | 'raw', range: KeyRange, readTs: Timestamp): void {
+  addDeletedRange(mode: 'txn' | 'raw' | 'lock', range: KeyRange, readTs: Timestamp): void {
     this.#engineSnapshot.addDeletedRange?.(mode, this.#toDataRange(range), readTs)
   }
 

@@ -1,6 +1,7 @@
 import { chain, type EngineReader, equalBytes, type KeyChange, type Kv, type KvContext } from '@stratakv/core'
 import type { WriteCommand } from './command.ts'
 import { writeSizeBytes } from './command-admission.ts'
+import type { RawReader } from './raw-reader.ts'
 import type { RawCompareAndSwapResponse } from './raw-request.ts'
 
 /** Input of a compare-and-swap. `change` is encoded for storage; `previousValue` is a user value. */
@@ -13,7 +14,7 @@ export interface CompareAndSwapInput {
   /** Writes the change: see `WriteResult.writer`. */
   readonly writer: Pick<Kv, 'write'>
   /** Wraps a snapshot in a raw key reader: see `createRawReader`. */
-  createReader(source: EngineReader): EngineReader
+  createReader(source: EngineReader): RawReader
   /** Decodes a stored value into the user value; `undefined` if it has expired. */
   decode(stored: Uint8Array): Uint8Array | undefined
 }

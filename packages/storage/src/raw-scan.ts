@@ -10,9 +10,8 @@ import {
   type MaybePromise,
 } from '@stratakv/core'
 import { versionsEnd } from '@stratakv/mvcc'
-import { scanCursor, withCursor } from './cursor-scan.ts'
 import { invalidKeyRangesError } from './errors.ts'
-import { createRawReader } from './newest-versions.ts'
+import { visitRawEntries } from './raw-entries.ts'
 import type { RawPair } from './raw-request.ts'
 import { checkBoundInRegion } from './region-snapshot.ts'
 import type { ResponseBudget } from './response-budget.ts'
@@ -117,19 +116,22 @@ class RawRangeScan {
       budget.charge(pair.key, pair.value)
       return pairs.push(pair) < limit
     }
-    const cursor = createRawReader(apiVersion, this.#snapshot, density).iterate(cf, {
+    const options = {
+      apiVersion,
+      density,
+      cf,
+      slice,
+      isReverse: reverse,
       lowerBound: start,
       upperBound: end,
       expectedCount: limit - pairs.length,
       fillCache: this.#scan.fillCache,
       // The expiry time is stored in the value, so values must be read.
       keysOnly: keyOnly && !apiVersion.hasTtl,
+    }
+    return chain(visitRawEntries(this.#snapshot, options, visit), () => {
+      if (deletedCount >= minDeletedCount) endRun(undefined)
     })
-    return withCursor(cursor, () =>
-      chain(scanCursor(cursor, reverse ? 'descending' : 'ascending', slice, visit), () => {
-        if (deletedCount >= minDeletedCount) endRun(undefined)
-      }),
-    )
   }
 }
 

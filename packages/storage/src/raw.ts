@@ -17,12 +17,12 @@ import {
 import { ttlNotEnabledError, withCatch } from '@stratakv/core/internal'
 import type { CommandCounter } from './command-counter.ts'
 import type { CommandScheduler } from './command-scheduler.ts'
-import { scanCursor, withCursor } from './cursor-scan.ts'
 import { invalidRequestRangeError, rawKeyTooLargeError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
-import { createRawReader } from './newest-versions.ts'
 import type { RangeDeletionLog } from './range-deletion-log.ts'
 import { atomicStoreCommand, compareAndSwapCommand } from './raw-commands.ts'
+import { visitRawEntries } from './raw-entries.ts'
+import { createRawReader, type RawReader } from './raw-reader.ts'
 import type {
   RawBatchDeleteRequest,
   RawBatchGetRequest,
@@ -331,8 +331,8 @@ export class RawStore {
         const lowerBound = apiVersion.encodeRawKey(start)
         const upperBound = end.length === 0 ? emptyBytes : apiVersion.encodeRawKey(end)
         if (upperBound.length !== 0 && compareBytes(lowerBound, upperBound) >= 0) return
-        const cursor = this.#createReader(snapshot).iterate('default', { lowerBound, upperBound })
-        return withCursor(cursor, () => scanCursor(cursor, 'ascending', slice, add))
+        const options = { apiVersion, density: this.#density, slice, lowerBound, upperBound }
+        return visitRawEntries(snapshot, { ...options, cf: 'default', isReverse: false }, add)
       })
       return chain(summed, () => ({ checksum: xor, totalKvCount, totalBytes }))
     })
@@ -466,8 +466,8 @@ export class RawStore {
       : { type: 'put', cf, key: encodedKey, value: apiVersion.rawVersions.tombstone }
   }
 
-  #createReader(source: EngineReader): EngineReader {
-    return createRawReader(this.#deps.apiVersion, source, this.#density)
+  #createReader(source: EngineReader): RawReader {
+    return createRawReader(this.#deps.apiVersion, source)
   }
 
   /** Decodes a stored value into the user value; `undefined` if there is none or it has expired. */

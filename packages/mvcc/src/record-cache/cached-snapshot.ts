@@ -44,7 +44,7 @@ export interface CacheSource {
   readonly records: CachedRecords
   /** Sorted index of the newest versions of raw keys. Omitted if raw keys are not versioned. */
   readonly rawIndex?: SortedKeyIndex
-  readonly deletedRanges: { readonly txn: DeletedRanges; readonly raw: DeletedRanges }
+  readonly deletedRanges: Readonly<Record<'txn' | 'raw' | 'lock', DeletedRanges>>
   readonly lookups: Counter
   readonly isClosed: boolean
   /** Called when a lock is not in the cache. */
@@ -174,11 +174,16 @@ export class CachedSnapshot implements EngineSnapshot {
     )
   }
 
-  findDeletedRange(mode: 'txn' | 'raw', bounds: KeyRange, readTs: Timestamp, isReverse: boolean): KeyRange | undefined {
+  findDeletedRange(
+    mode: 'txn' | 'raw' | 'lock',
+    bounds: KeyRange,
+    readTs: Timestamp,
+    isReverse: boolean,
+  ): KeyRange | undefined {
     return this.cache.deletedRanges[mode].find(bounds, readTs, isReverse, this.completedSequence)
   }
 
-  addDeletedRange(mode: 'txn' | 'raw', range: KeyRange, readTs: Timestamp): void {
+  addDeletedRange(mode: 'txn' | 'raw' | 'lock', range: KeyRange, readTs: Timestamp): void {
     this.cache.deletedRanges[mode].add(range, readTs, this.completedSequence)
   }
 

@@ -91,7 +91,7 @@ class CachedEngine implements RecordCache {
   readonly corrupted?: NonNullable<KvEngine['corrupted']>
   readonly records: CachedRecords
   readonly rawIndex?: SortedKeyIndex
-  readonly deletedRanges = { txn: new DeletedRanges(), raw: new DeletedRanges() }
+  readonly deletedRanges = { txn: new DeletedRanges(), raw: new DeletedRanges(), lock: new DeletedRanges() }
   readonly lookups: Counter
   isClosed = false
   readonly #engine: KvEngine
@@ -187,6 +187,7 @@ class CachedEngine implements RecordCache {
       table.applyChange(change, sequence)
       if (change.cf !== 'default') this.deletedRanges.txn.applyChange(change, change.cf === 'write', sequence)
       else this.deletedRanges.raw.applyChange(change, table === this.records.raw, sequence)
+      if (change.cf === 'lock') this.deletedRanges.lock.applyChange(change, false, sequence)
       // The next read of a key needs its new value. Only keys in use are cached, so that a bulk load evicts nothing.
       if (table === this.records.default && change.type === 'put' && this.records.write.peek(change.key) === 'record')
         table.insert(table.slotOf(change.key), change.key, change.value)
@@ -212,6 +213,7 @@ class CachedEngine implements RecordCache {
     // to invalidate all cached records of the column family.
     if (cf !== 'raft') this.records[cf].invalidateAll(sequence)
     if (cf !== 'raft') this.deletedRanges[cf === 'default' ? 'raw' : 'txn'].invalidateAll(sequence)
+    if (cf === 'lock') this.deletedRanges.lock.invalidateAll(sequence)
     if (cf === 'default') {
       this.records.raw?.invalidateAll(sequence)
       this.rawIndex?.invalidateAll(sequence)
@@ -226,8 +228,8 @@ class CachedEngine implements RecordCache {
 
   memoryUsage(): MemoryUsage[] {
     const parts = Object.values(this.records).map((table) => table.measureMemory())
-    const { txn, raw } = this.deletedRanges
-    const indexBytes = (this.rawIndex?.memoryBytes ?? 0) + txn.memoryBytes + raw.memoryBytes
+    const { txn, raw, lock } = this.deletedRanges
+    const indexBytes = (this.rawIndex?.memoryBytes ?? 0) + txn.memoryBytes + raw.memoryBytes + lock.memoryBytes
     const bytes = parts.reduce((sum, part) => sum + part.bytes, indexBytes)
     const untouchedBytes = parts.reduce((sum, part) => sum + part.untouchedBytes, 0)
     return [

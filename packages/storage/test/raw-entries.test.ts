@@ -1,8 +1,8 @@
-import { v2 } from '@stratakv/api-v2'
-import { type EngineIterator, type EngineReader, emptyBytes, type MaybePromise } from '@stratakv/core'
+import { v1, v2 } from '@stratakv/api-v2'
+import { type EngineIterator, type EngineReader, emptyBytes } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
-import { createRawReader } from '../src/newest-versions.ts'
+import { type RawEntriesOptions, visitRawEntries } from '../src/raw-entries.ts'
 import { VersionDensity } from '../src/version-density.ts'
 import { bytes, text } from './memory-kv.ts'
 
@@ -62,71 +62,55 @@ function density(versionsPerKey: number): VersionDensity {
   return known
 }
 
-const format = (cursor: EngineIterator) => `${text(apiVersion.decodeRawKey(cursor.key))}=${text(cursor.value)}`
+const slice = { isExhausted: () => true, pause: async () => {}, release() {} }
 
-async function visited(cursor: EngineIterator, moves: Iterable<() => MaybePromise<boolean>>): Promise<string[]> {
+async function visited(source: EngineReader, options: Partial<RawEntriesOptions>, limit = 100): Promise<string[]> {
   const entries: string[] = []
-  for (const move of moves) {
-    if (!(await move())) break
-    entries.push(format(cursor))
-  }
-  cursor.close()
+  await visitRawEntries(
+    source,
+    { apiVersion, density: density(1), cf: 'default', isReverse: false, expectedCount: 10, slice, ...options },
+    (key, value) => entries.push(`${text(apiVersion.decodeRawKey(key))}=${text(value)}`) < limit,
+  )
   return entries
-}
-
-function* walk(first: () => MaybePromise<boolean>, step: () => MaybePromise<boolean>) {
-  yield first
-  for (;;) yield step
 }
 
 describe.each([
   { values: 'with the keys', versionsPerKey: 1 },
   { values: 'by themselves', versionsPerKey: 7 },
-])('a cursor over the newest versions that reads values $values', ({ versionsPerKey }) => {
-  const open = async (isAsync: boolean) => {
+])('a scan of the newest versions that reads values $values', ({ versionsPerKey }) => {
+  it.each([false, true])('visits each key once, both ways, until it is told to stop (async: %s)', async (isAsync) => {
     const engine = await engineWithVersions()
     const source = isAsync ? delayed(engine) : engine
-    return createRawReader(apiVersion, source, density(versionsPerKey)).iterate('default', { expectedCount: 10 })
-  }
-
-  it.each([false, true])('visits each key once, both ways (async: %s)', async (isAsync) => {
-    const up = await open(isAsync)
-    expect(
-      await visited(
-        up,
-        walk(
-          () => up.seekToFirst(),
-          () => up.next(),
-        ),
-      ),
-    ).toEqual(newest)
-    const down = await open(isAsync)
-    expect(
-      await visited(
-        down,
-        walk(
-          () => down.seekToLast(),
-          () => down.prev(),
-        ),
-      ),
-    ).toEqual(newest.toReversed())
-  })
-
-  it.each([false, true])('reverses direction at any key (async: %s)', async (isAsync) => {
-    for (let index = 1; index < newest.length - 1; index++) {
-      const cursor = await open(isAsync)
-      const seek = () => cursor.seek(apiVersion.encodeRawKey(bytes(keyNames[index]!)))
-      const moves = [seek, () => cursor.prev(), () => cursor.next(), () => cursor.next(), () => cursor.prev()]
-      const places = [index, index - 1, index, index + 1, index]
-      expect(await visited(cursor, moves)).toEqual(places.map((place) => newest[place]))
+    for (let limit = 1; limit <= newest.length + 1; limit++) {
+      expect(await visited(source, { density: density(versionsPerKey) }, limit)).toEqual(newest.slice(0, limit))
+      expect(await visited(source, { density: density(versionsPerKey), isReverse: true }, limit)).toEqual(
+        newest.toReversed().slice(0, limit),
+      )
     }
   })
 
-  it('has no values when only keys are requested', async () => {
-    const engine = await engineWithVersions()
-    const cursor = createRawReader(apiVersion, engine, density(versionsPerKey)).iterate('default', { keysOnly: true })
-    expect(await cursor.seekToFirst()).toBe(true)
-    expect(cursor.value).toEqual(emptyBytes)
-    cursor.close()
+  it.each([false, true])('has no values when only keys are requested (reverse: %s)', async (isReverse) => {
+    const options = { density: density(versionsPerKey), keysOnly: true, isReverse }
+    expect((await visited(await engineWithVersions(), options)).sort()).toEqual(keyNames.map((name) => `${name}=`))
   })
+})
+
+it('never pauses while a move is in flight, whose rejection would crash the process', async () => {
+  for (let failingMove = 1; failingMove <= 200; failingMove++) {
+    let moveCount = 0
+    const next = () => ++moveCount < failingMove || Promise.reject(new Error('corrupt'))
+    const cursor: Partial<EngineIterator> = {
+      key: emptyBytes,
+      value: emptyBytes,
+      seekToFirst: () => true,
+      next,
+      close() {},
+    }
+    const source: Partial<EngineReader> = { iterate: () => cursor as EngineIterator }
+    const pause = async () => expect(moveCount).toBeLessThan(failingMove)
+    const options = { apiVersion: v1(), density: density(1), cf: 'default', isReverse: false } as const
+    await expect(
+      visitRawEntries(source as EngineReader, { ...options, slice: { ...slice, pause } }, () => true),
+    ).rejects.toThrow('corrupt')
+  }
 })
