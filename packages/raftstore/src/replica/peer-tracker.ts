@@ -121,10 +121,12 @@ export class PeerTracker {
   /**
    * Leader only: the peers that have sent no message for `downMs`. Inactivity is measured from `since` at the earliest.
    */
-  downPeers(downMs: number, since: Instant): DownPeer[] {
-    // The peers of a hibernating region are expected to send nothing.
-    if (this.#replica.isHibernating) return []
-    return this.#activity.downPeers(this.others, this.#deps.clock.now(), since, downMs)
+  downPeers(downMs: number, since: (id: PeerId) => Instant): DownPeer[] {
+    const now = this.#deps.clock.now()
+    return this.others.flatMap((peer) => {
+      const inactiveMs = now - Math.max(this.#activity.lastSeen(peer.id), since(peer.id))
+      return inactiveMs >= downMs ? [{ peer, downSeconds: Math.floor(inactiveMs / 1000) }] : []
+    })
   }
 
   /** Leader only: the peers that need a snapshot, because the log no longer has their next entry. */

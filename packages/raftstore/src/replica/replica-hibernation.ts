@@ -1,4 +1,5 @@
-import type { Clock, Instant, LogIndex, Peer, PeerId } from '@stratakv/core'
+import type { Clock, DownPeer, Instant, LogIndex, Peer, PeerId } from '@stratakv/core'
+import { formsQuorum } from '@stratakv/core/internal'
 import type { AsyncReadyNode } from '@stratakv/raft'
 import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
 import type { ApplyState } from '../region-state.ts'
@@ -11,7 +12,7 @@ export interface LeaderIdleState {
   readonly lastIndex: LogIndex
   readonly committed: LogIndex
   readonly applied: LogIndex
-  /** The match index of each peer. */
+  /** The match index of each peer that is not absent: see {@link ReplicaHibernation}. */
   readonly matches: readonly LogIndex[]
   /**
    * True if a request is waiting for the leader, or if it is doing something that needs ticks: a leader transfer, a
@@ -45,6 +46,9 @@ export function canFollowerHibernate(context: FollowerIdleState): boolean {
   return isFromCurrentLeader && !hasWork && lastIndex === leaderLastIndex && committed === lastIndex
 }
 
+/** Leaves a whole tick for the responses to the heartbeats that a leader sends when it wakes up. */
+const briefIdleTicks = 2
+
 /**
  * The hibernation state machine of a replica. A hibernating replica ignores ticks, so it sends no messages and starts
  * no election. Requests and messages wake it up.
@@ -56,9 +60,9 @@ export function canFollowerHibernate(context: FollowerIdleState): boolean {
  */
 export class HibernateState {
   readonly #options: HibernationOptions
-  /** Number of idle ticks after which a leader sends hibernate requests. Equal to one election timeout. */
-  readonly #minIdleTicks: number
-  #idleTicks = 0
+  readonly #electionTicks: number
+  /** Number of further idle ticks after which a leader sends hibernate requests. */
+  #ticksUntilRequest: number
   #hibernatedTicks = 0
   #isHibernating = false
   /**
@@ -70,7 +74,7 @@ export class HibernateState {
 
   constructor(options: HibernationOptions, electionTicks: number) {
     this.#options = options
-    this.#minIdleTicks = electionTicks
+    this.#electionTicks = this.#ticksUntilRequest = electionTicks
   }
 
   get isHibernating(): boolean {
@@ -101,8 +105,8 @@ export class HibernateState {
    */
   tickIdle(isSending: boolean, canRequest: () => boolean): boolean {
     if (!this.#options.isEnabled) return false
-    if (++this.#idleTicks < this.#minIdleTicks || isSending) return false
-    this.#idleTicks = 0
+    if (--this.#ticksUntilRequest > 0 || isSending) return false
+    this.#ticksUntilRequest = this.#electionTicks
     this.#agreedPeers.clear()
     this.#isRequestPending = canRequest()
     return this.#isRequestPending
@@ -132,11 +136,17 @@ export class HibernateState {
     this.#isRequestPending = false
   }
 
-  /** Must be called for each request and message. Returns true if the replica was hibernating. */
+  /**
+   * Must be called for each request and message. Returns true if the replica was hibernating.
+   *
+   * A leader normally waits for an idle election timeout. If a single event has ended a long hibernation, it hardly waits:
+   * the stale-state check, GC's lock scan and a backup each touch every region once.
+   */
   onActivity(): boolean {
     const wasHibernating = this.#isHibernating
+    const isBrief = wasHibernating && this.#hibernatedTicks >= this.#electionTicks
     this.#isHibernating = false
-    this.#idleTicks = 0
+    this.#ticksUntilRequest = isBrief ? briefIdleTicks : this.#electionTicks
     this.#isRequestPending = false
     return wasHibernating
   }
@@ -153,7 +163,10 @@ export interface HibernationContext extends SenderContext {
     'leader' | 'status' | 'progress' | 'hasReady' | 'lastIndex' | 'ping' | 'addMissedTicks'
   >
   readonly log: Pick<PeerStorage, 'evictTo'>
+  downPeers(downMs: number): DownPeer[]
 }
+
+const noAbsentPeers: ReadonlyMap<PeerId, Instant> = new Map()
 
 /**
  * Hibernates the replicas of an idle region, and wakes them up.
@@ -161,14 +174,20 @@ export interface HibernationContext extends SenderContext {
  * When a leader has been idle for an election timeout and every peer has its whole log, it sends hibernate requests.
  * Each peer hibernates immediately and responds, and the leader hibernates once all have responded. `onActivity`,
  * `wakeUp` and the periodic stale-state check wake up a replica.
+ *
+ * A peer that has not responded for the duration of a lease is *absent*. A quorum hibernates without it, so that a store
+ * that is down does not keep all regions awake. The leader sends it one heartbeat per election timeout, and wakes up when
+ * it responds.
  */
 export class ReplicaHibernation {
   readonly #replica: HibernationContext
   readonly #clock: Clock
   readonly #deps: Pick<ReplicaDeps, 'send' | 'notifyReady'>
   readonly #state: HibernateState
-  readonly #hasTicksWithoutHeartbeat: boolean
+  readonly #options: ReplicaOptions
   #wokenAt: Instant = 0
+  /** The peers that the last hibernate request left out, each with its {@link expectsMessagesSince}. */
+  #absentPeers = noAbsentPeers
 
   constructor(
     replica: HibernationContext,
@@ -179,27 +198,30 @@ export class ReplicaHibernation {
     this.#clock = deps.clock
     this.#deps = deps
     this.#state = new HibernateState(options.hibernation, options.electionTicks)
-    this.#hasTicksWithoutHeartbeat = options.heartbeatTicks > 1
+    this.#options = options
   }
 
   get isHibernating(): boolean {
     return this.#state.isHibernating
   }
 
-  /**
-   * The time at which the replica last woke up. A leader measures the inactivity of its peers from this time at the
-   * earliest.
-   */
-  get wokenAt(): Instant {
-    return this.#wokenAt
+  /** Leader only: a peer's inactivity is measured from this time at the earliest, because a hibernating peer sends nothing. */
+  expectsMessagesSince(id: PeerId): Instant {
+    return this.#absentPeers.get(id) ?? (this.isHibernating ? this.#clock.now() : this.#wokenAt)
   }
 
   /** Must be called for each tick. Returns false if the replica is hibernating and Raft must not be ticked. */
   shouldTick(): boolean {
     if (!this.isHibernating) return true
-    if (!this.#state.tickHibernating(this.#replica.isLeader)) return false
-    this.#resume()
-    return true
+    if (this.#state.tickHibernating(this.#replica.isLeader)) {
+      this.#resume()
+      return true
+    }
+    if (this.#absentPeers.size > 0 && this.#state.hibernatedTicks % this.#options.electionTicks === 0) {
+      for (const id of this.#absentPeers.keys()) this.#replica.node.ping(id)
+      this.#deps.notifyReady()
+    }
+    return false
   }
 
   /** Must be called after Raft has been ticked. */
@@ -210,7 +232,11 @@ export class ReplicaHibernation {
     if (isSending) this.#state.onHeartbeatSent()
     // Normally the leader sends hibernate requests only on a tick that sends no heartbeat. If every tick sends a
     // heartbeat, there is no such tick, so `isSending` is ignored.
-    if (this.#state.tickIdle(isSending && this.#hasTicksWithoutHeartbeat, () => this.#canLeaderHibernate))
+    const canRequest = () => {
+      this.#findAbsentPeers()
+      return this.#canLeaderHibernate
+    }
+    if (this.#state.tickIdle(isSending && this.#options.heartbeatTicks > 1, canRequest))
       this.#broadcastHibernateRequest()
   }
 
@@ -245,6 +271,15 @@ export class ReplicaHibernation {
     if (this.#state.onActivity() && (from === undefined || from !== this.#replica.node.leader)) this.#resume()
   }
 
+  /** Must be called for each Raft message. */
+  onRaftMessage({ from, message }: PeerMessage): void {
+    // A late heartbeat response must not wake up a hibernating region.
+    if (message.type === 'heartbeat-response' && !this.#absentPeers.has(from.id)) return
+    this.onActivity(from.id)
+    if (this.#absentPeers.has(from.id))
+      this.#absentPeers = new Map([...this.#absentPeers].filter(([id]) => id !== from.id))
+  }
+
   onExtraMessage({ from, message }: PeerMessage, extra: ExtraMessageKind): void {
     const { isLeader, term, node, hasWork } = this.#replica
     if (extra === 'wake-up') {
@@ -256,6 +291,7 @@ export class ReplicaHibernation {
       const { lastIndex, committed } = node.status
       if (!canFollowerHibernate({ isFromCurrentLeader, leaderLastIndex: message.index, lastIndex, committed, hasWork }))
         return
+      this.#absentPeers = noAbsentPeers
       this.#hibernate()
       this.#deps.send(createExtraMessage(this.#replica, from, 'hibernate-response'))
     } else if (isLeader && message.term === term && message.index === node.lastIndex) {
@@ -289,15 +325,23 @@ export class ReplicaHibernation {
     for (const to of others) this.#deps.send(createExtraMessage(this.#replica, to, 'hibernate-request'))
   }
 
+  #findAbsentPeers(): void {
+    const absent = this.#replica.downPeers(this.#options.leaseMs).map(({ peer }) => peer.id)
+    this.#absentPeers =
+      absent.length === 0 ? noAbsentPeers : new Map(absent.map((id) => [id, this.expectsMessagesSince(id)]))
+  }
+
+  /** The other peers that are not absent. */
   get #others(): readonly Peer[] {
     const { region, meta } = this.#replica
-    return region.peers.filter(({ id }) => id !== meta.id)
+    return region.peers.filter(({ id }) => id !== meta.id && !this.#absentPeers.has(id))
   }
 
   get #canLeaderHibernate(): boolean {
-    const { node, progress, hasWork } = this.#replica
+    const { region, node, progress, hasWork } = this.#replica
+    if (!formsQuorum(region, ({ id }) => !this.#absentPeers.has(id))) return false
     const { lastIndex, committed, transferee } = node.status
-    const matches = [...node.progress.values()].map(({ match }) => match)
+    const matches = [...node.progress].filter(([id]) => !this.#absentPeers.has(id)).map(([, { match }]) => match)
     const isBusy = hasWork || transferee !== 0
     return canLeaderHibernate({ lastIndex, committed, applied: progress.applied.index, matches, hasWork: isBusy })
   }

@@ -261,12 +261,12 @@ export class Replica {
   }
 
   /** Steps a message from another peer into Raft. */
-  step({ from, message }: PeerMessage): void {
+  step(peerMessage: PeerMessage): void {
+    const { from, message } = peerMessage
     if (!this.#voteGuard.allows(message)) return
     if (message.type === 'propose' && !isForwardable(message.entries)) return
     this.peerTracker.recordMessage(from)
-    // A late heartbeat response must not wake up a hibernating region.
-    if (message.type !== 'heartbeat-response') this.hibernation.onActivity(from.id)
+    this.hibernation.onRaftMessage(peerMessage)
     const isReadIndex = message.type === 'read-index' && this.isLeader
     const raftMessage = isReadIndex ? this.reads.onFollowerReadIndex(message) : message
     if (raftMessage === undefined) return
@@ -379,7 +379,9 @@ export class Replica {
 
   /** Leader only: the peers that have sent nothing for `downMs`. */
   downPeers(downMs: number): DownPeer[] {
-    return this.peerTracker.downPeers(downMs, Math.max(this.#leaderSince, this.hibernation.wokenAt))
+    return this.peerTracker.downPeers(downMs, (id) =>
+      Math.max(this.#leaderSince, this.hibernation.expectsMessagesSince(id)),
+    )
   }
 
   /** Leader only: the peers that need a snapshot, because the log no longer has their next entry. */

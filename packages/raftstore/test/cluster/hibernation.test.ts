@@ -153,13 +153,66 @@ describe('an idle region', () => {
     await cluster.close()
   })
 
-  it('does not hibernate while a peer is down', async () => {
+  it('hibernates again soon after a single read, but not while reads keep coming', async () => {
     const cluster = await startHibernating()
-    const { store } = cluster.leaderOf(regionId)!
-    await cluster.crashStore(cluster.stores.find(({ id }) => id !== store.id)!.id)
+    const read = async () => {
+      const { kv } = cluster.leaderOf(regionId)!.store
+      ;(await cluster.clock.settle(Promise.resolve(kv.snapshot({ regionId })), 5_000)).release()
+    }
+    await read()
+    await cluster.clock.advance(4 * baseTickMs)
+    expect(hibernatingCount(cluster)).toBe(3)
+    for (let tick = 0; tick < 4 * electionTicks; tick++) {
+      await read()
+      await cluster.clock.advance(baseTickMs)
+      if (tick > electionTicks) expect(hibernatingCount(cluster)).toBe(0)
+    }
+    await cluster.close()
+  })
+})
+
+describe('an idle region with an absent peer', () => {
+  /** The isolated follower hibernates, and has missed a write. */
+  async function startWithAbsentPeer() {
+    const cluster = await startHibernating()
+    const { store, replica: leader } = cluster.leaderOf(regionId)!
+    const absent = cluster.stores.find(({ id }) => id !== store.id)!
+    const ids = cluster.stores.map(({ id }) => id)
+    cluster.network.cut([absent.id], ids)
+    cluster.network.cut(ids, [absent.id])
     await write(cluster)
-    await cluster.clock.advance(4 * electionMs)
-    expect(cluster.leaderOf(regionId)!.replica.isHibernating).toBe(false)
+    await cluster.clock.advance(2 * electionMs)
+    expect(hibernatingCount(cluster)).toBe(3)
+    return { cluster, leader, absent }
+  }
+
+  it('hibernates, and keeps reporting that peer as down across wake-ups', async () => {
+    const { cluster, leader, absent } = await startWithAbsentPeer()
+    await write(cluster)
+    await cluster.clock.advance(2 * electionMs)
+    expect(leader.isHibernating).toBe(true)
+    expect(leader.downPeers(4 * electionMs).map(({ peer }) => peer.storeId)).toEqual([absent.id])
+    await cluster.close()
+  })
+
+  it('brings it up to date once it can be reached, before the stale check', async () => {
+    const { cluster, leader, absent } = await startWithAbsentPeer()
+    cluster.network.heal()
+    await cluster.clock.advance(electionMs)
+    expect(absent.store.replicas.get(regionId)!.progress.applied).toEqual(leader.progress.applied)
+    await cluster.clock.advance(electionMs)
+    expect(hibernatingCount(cluster)).toBe(3)
+    expect(leader.downPeers(baseTickMs)).toEqual([])
+    await cluster.close()
+  })
+
+  it('does not hibernate without a quorum', async () => {
+    const cluster = await startHibernating()
+    const { store, replica } = cluster.leaderOf(regionId)!
+    for (const { id } of cluster.stores.filter(({ id }) => id !== store.id)) await cluster.crashStore(id)
+    replica.onActivity()
+    await cluster.clock.advance(2 * electionMs)
+    expect([replica.isHibernating, replica.isLeader]).toEqual([false, false])
     await cluster.close()
   })
 })
