@@ -418,7 +418,7 @@ export class RawClient {
     const { keyOnly = false, fillCache = true, readFrom } = options
     const cf = this.#cf(options)
     const guard = this.#isGuarded(options) && (cf === '' || cf === 'default') ? this.#guard(options) : undefined
-    return { kind, cf, keyOnly, fillCache, readFrom, reverse, pageSize, guard }
+    return { kind, cf, keyOnly, fillCache, readFrom, reverse, pageSize, guard, pageCount: 0 }
   }
 
   #isGuarded(options: RawCallOptions): boolean {

@@ -30,6 +30,8 @@ export interface RawScan {
   readonly pageSize: AdaptivePageSize
   /** If set, the values of transactions are left out. */
   readonly guard: TxnDataGuard | undefined
+  /** The number of pages that were requested so far. */
+  pageCount: number
 }
 
 export interface RawPage {
@@ -63,10 +65,15 @@ export class RawRangeExecutor {
     maxCount = Number.POSITIVE_INFINITY,
   ): Promise<RawPage> {
     if (isEmpty(range)) return { pairs: [], rest: undefined }
+    const { requests } = this.#deps
+    // A scan that has gone beyond its first page is likely to visit more regions.
+    const prefetches = scan.pageCount++ > 0
     for (;;) {
       const region = await (scan.reverse
-        ? this.#deps.requests.locateBefore(scope, range.end)
-        : this.#deps.requests.locate(scope, range.start))
+        ? requests.locateBefore(scope, range.end)
+        : prefetches
+          ? requests.locateWithPrefetch(scope, range.start, range.end)
+          : requests.locate(scope, range.start))
       const { start, end } = clipToRegion(region, range)
       const limit = Math.min(scan.pageSize.count, maxCount)
       const context = rawReadContext(scan.readFrom)
@@ -81,7 +88,7 @@ export class RawRangeExecutor {
         cf: scan.cf,
       })
       try {
-        const response = await this.#deps.requests.callRegion(scope, this.#scan, region, request)
+        const response = await requests.callRegion(scope, this.#scan, region, request)
         if (response === 'stale-route') continue
         const pairs = toOwnedPairs(scan.kind, response.kvs, this.#deps.toOwned)
         scan.pageSize.observe(pairs)

@@ -1,4 +1,5 @@
 import { type Logger, MiB, NoSpaceError, StrataError, systemClock } from '@stratakv/core'
+import { embeddedClock } from '@stratakv/core/internal'
 import type { Dashboard } from '@stratakv/dashboard'
 import { type FaultOptions, type Faults, faultInjection } from '@stratakv/fault-injection'
 import {
@@ -10,9 +11,10 @@ import {
   StorageNode,
   StoreRemovedError,
 } from '@stratakv/server'
-import { memberEndpoints, redactKeys } from '@stratakv/server/internal'
+import { memberEndpoints, memoryBudgets, redactKeys } from '@stratakv/server/internal'
 import type { Profiler } from '@stratakv/status-server'
 import { pinoLogger } from '@stratakv/telemetry'
+import { limitHeapGrowth } from './heap-growth.ts'
 import { formatImplementations } from './implementation-lines.ts'
 import type { Plugin } from './node-modules.ts'
 import type { PlaygroundTidb } from './playground-tidb.ts'
@@ -83,6 +85,7 @@ export async function runNode({
     logger.info(`${await stopReason}: startup aborted`)
     return
   }
+  limitHeapGrowth(embeddedClock(), memoryBudgets(node.config).limitBytes)
   let reason: string
   try {
     // Starting the profiler pauses the process, and for longer under load. Its module logs a failure.

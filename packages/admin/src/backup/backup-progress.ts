@@ -44,6 +44,11 @@ export class ProgressMeter {
     this.#reportedAt = this.#clock.now()
   }
 
+  /** Reports at once, because the first pair may be far away, for example behind thousands of empty regions. */
+  start(): void {
+    this.#report(false)
+  }
+
   add(count: number, bytes: number): void {
     this.#count += count
     this.#bytes += bytes

@@ -241,6 +241,7 @@ class BackupTask {
     await using writer = log && (await ChangeLogWriter.open(this.#deps, this.#options, log))
     // Stores prefetch the timestamps of raw writes. Only when the feed has passed `since` have all earlier writes landed.
     if (writer !== undefined) await this.#captureChanges(writer, writer.log.since + 1n)
+    this.#meter.start()
     while (!(await this.#writeDataFiles())) {
       await this.#removeUnlistedFiles()
       this.#meter = this.#createMeter()

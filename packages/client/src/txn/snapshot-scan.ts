@@ -76,6 +76,7 @@ class SnapshotScan {
   #start: Uint8Array
   #end: Uint8Array
   #remainingCount: number
+  #hasLeftRegion = false
   #isDone = false
 
   constructor(
@@ -148,7 +149,11 @@ class SnapshotScan {
   }
 
   #locate(scope: CallScope): Region | Promise<Region> {
-    return this.#reverse ? this.#regions.locateBefore(scope, this.#end) : this.#regions.locate(scope, this.#start)
+    if (this.#reverse) return this.#regions.locateBefore(scope, this.#end)
+    // A scan that has left its first region is likely to visit more.
+    return this.#hasLeftRegion
+      ? this.#regions.locateWithPrefetch(scope, this.#start, this.#end)
+      : this.#regions.locate(scope, this.#start)
   }
 
   #buildRequest(range: { start: Uint8Array; end: Uint8Array }, limit: number): kvrpcpb.ScanRequest {
@@ -198,6 +203,7 @@ class SnapshotScan {
   /** Continues with the next region, because this one has no more keys in the range. */
   #advancePastRegion({ startKey, endKey }: Region): void {
     const next = this.#reverse ? startKey : endKey
+    this.#hasLeftRegion = true
     if (this.#reverse) this.#end = next
     else this.#start = next
     this.#isDone = next.length === 0 || (this.#end.length > 0 && compareBytes(this.#start, this.#end) >= 0)

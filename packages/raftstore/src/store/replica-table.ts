@@ -52,7 +52,9 @@ export class ReplicaTable {
 
   /** The active replicas, in no particular order. Replicas may be added and removed during the iteration. */
   *values(): IterableIterator<Replica> {
-    for (const replica of this.#replicas.values()) if (!this.isInTransition(replica.regionId)) yield replica
+    // Reading a replica's ID misses the CPU cache three times, and several timers iterate over thousands of replicas.
+    for (const replica of this.#replicas.values())
+      if (this.#transitions.size === 0 || !this.#transitions.has(replica.regionId)) yield replica
   }
 
   /** Visits the active replicas whose region `isSelected`. It does not touch the others, which is most of the cost of a visit. */
