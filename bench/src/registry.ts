@@ -15,6 +15,7 @@ import { coresBench } from './kv/cores.ts'
 import { kvBench } from './kv/kv.ts'
 import { pausesBench } from './kv/pauses.ts'
 import { ycsbBench } from './kv/ycsb.ts'
+import { largeDataBench } from './large-data/large-data.ts'
 import { leaderBalanceBench } from './leader-balance/leader-balance.ts'
 import { leaderReturnBench } from './leader-return/leader-return.ts'
 import { memoryBench } from './memory/memory.ts'
@@ -40,6 +41,7 @@ export const benches: readonly Bench[] = [
   coresBench,
   pausesBench,
   scaleBench,
+  largeDataBench,
   apiV2Bench,
   tidbBench,
   firstMinuteBench,

@@ -1,31 +1,33 @@
-import { createCipheriv } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describeBackup, generateBackupKeyPair } from '@stratakv/admin'
 import { connect } from '@stratakv/client/grpc'
-import { GiB, KiB, MiB, physicalMs, randomBelow, seededRandom, sleep, systemClock } from '@stratakv/core'
+import { GiB, MiB, physicalMs, randomBelow, seededRandom, sleep, systemClock } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'
 import { callerCount, quantile, runWriter, type Trial, valueBytes } from '../changes/trials.ts'
 import type { WriteKind } from '../changes/watched-store.ts'
+import { Clone } from '../clone.ts'
 import { runCommand, startServer } from '../kv/process.ts'
-import { commandPath, type SingleProcessServer, startStrata } from '../kv/servers.ts'
-import { rotateForRound } from '../rounds.ts'
+import { commandPath, type SingleProcessServer, type StrataOptions, startStrata } from '../kv/servers.ts'
+import { cpuMicroseconds, exitedChildrenCpuMicroseconds } from '../process-stats.ts'
+import { median, rotateForRound } from '../rounds.ts'
+import { allRows, createRowWriter, rowBytes } from './random-rows.ts'
 
-const rowBytes = KiB(4)
-const rowsPerTransaction = 128
 const changedShare = 0.01
 const clock = systemClock()
 
 export const backupBench: Bench = {
   name: 'backup',
-  summary: 'lag and cost of a followed backup, and the size of an incremental one',
+  summary: 'CPU time of a full backup, lag and cost of a followed one, and the size of an incremental one',
   hasSelectableCases: true,
+  comparesBuilds: true,
   async run(context) {
     const { quick, report, isSelected, seed } = context
     const [dataBytes, roundCount, durationMs] = quick ? [MiB(8), 1, 1000] : [GiB(1), 4, 6000]
     report.begin({ dataBytes, rowBytes, changedShare, roundCount, durationMs, callerCount, valueBytes })
+    if (isSelected('full')) await compareFullBackups(context, dataBytes / 4)
     for (const kind of ['raw', 'txn'] as const) {
       if (!isSelected(`follow/${kind}`)) continue
       await withServer((server, directory) =>
@@ -40,12 +42,15 @@ export const backupBench: Bench = {
   },
 }
 
-async function withServer(measure: (server: SingleProcessServer, directory: string) => Promise<void>): Promise<void> {
+async function withServer(
+  measure: (server: SingleProcessServer, directory: string) => Promise<void>,
+  options: StrataOptions = {},
+): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-bench-backup-'))
   try {
     const configPath = join(directory, 'config.toml')
     await writeFile(configPath, '[storage]\napi-version = 2\n')
-    const server = await startStrata(directory, { configPath })
+    const server = await startStrata(directory, { ...options, configPath })
     await measure(server, directory).finally(() => server.stop('SIGKILL'))
   } finally {
     await rm(directory, { recursive: true })
@@ -54,6 +59,42 @@ async function withServer(measure: (server: SingleProcessServer, directory: stri
 
 function backupArguments({ address }: SingleProcessServer, directory: string, ...flags: string[]): string[] {
   return [commandPath, 'backup', directory, '--pd', address, ...flags]
+}
+
+/** Measures the CPU time of the command and the store for a backup of incompressible rows, also for `--against`. */
+async function compareFullBackups({ report, quick, seed, against }: BenchContext, dataBytes: number): Promise<void> {
+  using clone = against === undefined ? undefined : await Clone.createAndBuild(against)
+  const sides: { server: SingleProcessServer; directory: string; command: string; secondsPerGiB: number[] }[] = []
+  const add = async (server: SingleProcessServer, directory: string, command: string) => {
+    await using client = await connect({ pd: [server.address], keyspace: 'DEFAULT' })
+    await createRowWriter(client, seed)(allRows(dataBytes))
+    sides.push({ server, directory: join(directory, 'full'), command, secondsPerGiB: [] })
+  }
+  const measure = async () => {
+    for (let round = 0; round < (quick ? 1 : 3); round++) {
+      for (const { server, directory, command, secondsPerGiB } of rotateForRound(sides, round)) {
+        const cpuUs = () => cpuMicroseconds(server.pid) + exitedChildrenCpuMicroseconds()
+        const beforeUs = cpuUs()
+        await runCommand(process.execPath, [command, 'backup', directory, '--pd', server.address], '.')
+        secondsPerGiB.push((cpuUs() - beforeUs) / 1e6 / (dataBytes / GiB(1)))
+        await rm(directory, { recursive: true })
+      }
+    }
+  }
+  await withServer(async (server, directory) => {
+    await add(server, directory, commandPath)
+    if (clone === undefined) return measure()
+    const { command } = clone
+    await withServer((other, otherDirectory) => add(other, otherDirectory, command).then(measure), {
+      build: { commit: against!, command },
+    })
+  })
+  const cpu = { case: 'full/cpu', better: 'lower' } as const
+  const [ours, theirs] = sides.map(({ server: { impl }, secondsPerGiB }) => {
+    report.measure({ ...cpu, impl, value: median(secondsPerGiB), unit: 's/GiB' })
+    return median(secondsPerGiB)
+  })
+  if (theirs !== undefined) report.ratio({ ...cpu, ratio: ours! / theirs, against: against! })
 }
 
 /** Runs unthrottled single-row writes, in alternating rounds with and without a follower that has its default settings. */
@@ -134,21 +175,7 @@ async function measureIncremental(
   dataBytes: number,
 ): Promise<void> {
   await using client = await connect({ pd: [server.address], keyspace: 'DEFAULT' })
-  const noise = createCipheriv('aes-128-ctr', Buffer.alloc(16, `${seed}`), Buffer.alloc(16))
-  const zeros = Buffer.alloc(rowBytes)
-  const writeRows = async (rows: readonly number[]) => {
-    let next = 0
-    const writer = async () => {
-      while (next < rows.length) {
-        const batch = rows.slice(next, next + rowsPerTransaction)
-        next += batch.length
-        await client.txn((txn) => {
-          for (const row of batch) txn.put(`row/${String(row).padStart(10, '0')}`, noise.update(zeros))
-        })
-      }
-    }
-    await Promise.all([writer(), writer(), writer(), writer()])
-  }
+  const writeRows = createRowWriter(client, seed)
   const backUp = async (impl: string, ...flags: string[]) => {
     const [path, startedAt] = [join(directory, impl), clock.now()]
     const summary = JSON.parse(
@@ -160,7 +187,7 @@ async function measureIncremental(
     return { impl, seconds, sizeBytes, rowCount: summary.count + summary.changeCount }
   }
   const rowCount = dataBytes / rowBytes
-  await writeRows(Array.from({ length: rowCount }, (_, row) => row))
+  await writeRows(allRows(dataBytes))
   const full = await backUp('full', '--retain', '1h')
   const random = seededRandom(seed)
   const changed = new Set<number>()

@@ -19,6 +19,8 @@ export const idleRegionsBench: Bench = {
 const clock = systemClock()
 const splitBatchCount = 250
 const maxWaitMs = 600_000
+/** A followed backup has caught up once it lags less. */
+const maxLagSeconds = 10
 /** PD would merge the empty regions again. */
 const config = 'memory-usage-limit = "1GiB"\n[schedule]\nmerge-schedule-limit = 0\n'
 
@@ -36,28 +38,45 @@ async function run({ report, quick, isSelected }: BenchContext): Promise<void> {
     await phase('balance', () => waitForBalance(cluster, regionCount))
     await rest('settle')
     if (isSelected('idle')) await rest('idle', idleMs)
+    const machine = cluster.machines.at(-1)!
+    const restart = async () => {
+      await cluster.restart(machine)
+      await waitForBalance(cluster, regionCount)
+    }
+    if (isSelected('store-down')) {
+      await machine.process.stop('SIGKILL')
+      await rest('store-down/failover')
+      await rest('store-down/idle', 2 * phaseMs)
+      await phase('store-down/return', restart)
+    }
     if (isSelected('backup')) {
       const directory = join(cluster.directory, 'backup')
       const args = [commandPath(), 'backup', directory, '--follow', '--pd', cluster.pdAddress]
       const backup = new ChildProgram(process.execPath, args)
+      const follow = async (name: string) => {
+        const lagsSeconds: number[] = []
+        await phase(name, async () => {
+          for (const end = clock.now() + 4 * phaseMs; clock.now() < end; await sleep(clock, phaseMs / 4))
+            lagsSeconds.push(await backupLagSeconds(directory))
+        })
+        const value = Math.max(...lagsSeconds)
+        report.measure({ case: `${name}/lag-max`, impl: 'stratakv', value, unit: 's', better: 'lower' })
+      }
+      const waitForBackup = () =>
+        poll(clock, maxWaitMs, 'the backup did not catch up', async () => {
+          // Starting the command takes CPU time from the nodes.
+          await sleep(clock, 2000)
+          assert((await backupLagSeconds(directory)) < maxLagSeconds, 'it lags')
+        })
       try {
-        await phase('backup/start', () => poll(clock, maxWaitMs, 'no backup', () => backupLagSeconds(directory)))
-        await rest('backup/follow')
-        const value = await backupLagSeconds(directory)
-        report.measure({ case: 'backup/follow/lag', impl: 'stratakv', value, unit: 's', better: 'lower' })
+        await phase('backup/start', waitForBackup)
+        await follow('backup/follow')
+        await machine.process.stop('SIGKILL')
+        await phase('backup/restart', () => restart().then(waitForBackup))
+        await follow('backup/follow-again')
       } finally {
         await backup.stop('SIGKILL', 0)
       }
-    }
-    if (isSelected('store-down')) {
-      const machine = cluster.machines.at(-1)!
-      await machine.process.stop('SIGKILL')
-      await rest('store-down/failover')
-      await rest('store-down/idle')
-      await phase('store-down/return', async () => {
-        await cluster.restart(machine)
-        await waitForBalance(cluster, regionCount)
-      })
     }
   } finally {
     await cluster.remove()
@@ -66,7 +85,9 @@ async function run({ report, quick, isSelected }: BenchContext): Promise<void> {
 }
 
 async function measurePhase(report: Report, cluster: MachineCluster, name: string, work: () => Promise<unknown>) {
-  const pids = cluster.machines.flatMap(({ process }) => (process.program?.isRunning ? [process.program.pid] : []))
+  const runningPids = () =>
+    cluster.machines.flatMap(({ process }) => (process.program?.isRunning ? [process.program.pid] : []))
+  const pids = runningPids()
   const cpuBefore = pids.map(cpuMicroseconds)
   const startedAt = clock.now()
   await work()
@@ -75,7 +96,7 @@ async function measurePhase(report: Report, cluster: MachineCluster, name: strin
   for (const [metric, value, unit] of [
     ['time', elapsedMs / 1000, 's'],
     ['cpu', cpuPercent, '% of a core'],
-    ['memory', Math.max(...pids.map(peakRssBytes)) / MiB(1), 'MiB'],
+    ['memory', Math.max(...runningPids().map(peakRssBytes)) / MiB(1), 'MiB'],
   ] as const)
     report.measure({ case: `${name}/${metric}`, impl: 'stratakv', value, unit, better: 'lower' })
 }
@@ -100,8 +121,6 @@ function waitForBalance(cluster: MachineCluster, regionCount: number): Promise<v
 
 /** @throws until the full backup is complete */
 async function backupLagSeconds(directory: string): Promise<number> {
-  // Starting the command takes CPU time from the nodes.
-  await sleep(clock, 2000)
   return JSON.parse(await runCommand(process.execPath, [commandPath(), 'backup', 'status', directory, '--json'], '.'))
     .lagSeconds
 }

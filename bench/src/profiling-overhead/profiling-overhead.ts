@@ -15,12 +15,8 @@ export const profilingOverheadBench: Bench = {
   run,
 }
 
-/**
- * The profiling interval. A trial lasts one interval, so that it encodes and writes one profile. This is the
- * shortest interval that a node allows. The default interval is one minute, so the results overstate the overhead of
- * the default configuration.
- */
-const intervalMs = 10_000
+/** The default profiling interval. A trial lasts one interval, so that it encodes and writes one profile. */
+const intervalMs = 60_000
 
 /**
  * Operations per second per node. The rate is far below a node's capacity, because p99 latency on a saturated machine
@@ -34,8 +30,8 @@ const opsPerSecond = 1000
  */
 const warmupMs = 2000
 
-/** Which node has its profiler on. `neither again` repeats `neither`, to measure the noise. */
-type Variant = 'neither' | 'neither again' | 'first' | 'second'
+/** Which node has its profiler on. */
+type Variant = 'first' | 'second'
 
 /** The results of both nodes in one trial. */
 interface Trial {
@@ -44,7 +40,7 @@ interface Trial {
 }
 
 async function run({ report, quick, seed }: BenchContext): Promise<void> {
-  const roundCount = quick ? 1 : 16
+  const roundCount = quick ? 1 : 4
   const trialMs = quick ? 2000 : intervalMs
   const operationCount = (opsPerSecond * trialMs) / 1000
   report.begin({
@@ -53,7 +49,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     perSecondAndNode: opsPerSecond,
     engine: 'memory',
     rounds: roundCount,
-    trial: `${operationCount} operations on each node at the same time; profiler on at the first, the second, neither, neither, in random order each round`,
+    trial: `${operationCount} operations on each node at the same time; profiler on at the first and the second, in random order each round`,
     statistic: 'median change of the rounds, with its 95 % interval (bootstrap)',
   })
   const clock = systemClock()
@@ -67,7 +63,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     await using first = await ProfiledProcess.start(directory, 'first', trialMs)
     await using second = await ProfiledProcess.start(directory, 'second', trialMs)
     const nodes = [first, second] as const
-    const runTrial = async (variant: Variant): Promise<Trial> => {
+    const runTrial = async (variant: Variant, count = operationCount): Promise<Trial> => {
       for (const node of nodes) {
         const isOn = variant === (node === first ? 'first' : 'second')
         const switchDurationMs = await node.switchProfiler(isOn ? 'on' : 'off')
@@ -75,16 +71,16 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
       }
       await driveAll(nodes, clock, (opsPerSecond * (quick ? warmupMs / 10 : warmupMs)) / 1000)
       await Promise.all(nodes.map((node) => node.beginUsage()))
-      const p99Ms = await driveAll(nodes, clock, operationCount)
+      const p99Ms = await driveAll(nodes, clock, count)
       const usages = await Promise.all([first.endUsage(), second.endUsage()])
       pausesMs.push(...usages.flatMap((usage) => usage.pausesMs))
       return { cpuMs: [usages[0].cpuMs, usages[1].cpuMs], p99Ms }
     }
     // Warm up the JIT on both nodes.
-    for (const variant of ['first', 'second'] as const) await runTrial(variant)
+    for (const variant of ['first', 'second'] as const) await runTrial(variant, operationCount / 8)
     pausesMs.length = 0
     for (let round = 0; round < roundCount; round++) {
-      const order: Variant[] = ['neither', 'neither again', 'first', 'second']
+      const order: Variant[] = ['first', 'second']
       const trials: Partial<Record<Variant, Trial>> = {}
       while (order.length > 0) {
         const [variant] = order.splice(randomBelow(random, order.length), 1)
@@ -97,30 +93,24 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     rmSync(directory, { recursive: true, force: true })
   }
 
+  const impl = 'profiler on'
   const toPercent = (fraction: number) => fraction * 100
   for (const metric of ['cpuMs', 'p99Ms'] as const) {
     const name = metric === 'cpuMs' ? 'cpu' : 'p99'
-    for (const [impl, firstVariant, secondVariant] of [
-      ['profiler on', 'first', 'second'],
-      // An A/A test: the profiler is off in both trials, so any change is noise.
-      ['null pair', 'neither', 'neither again'],
+    const pairs = rounds.map(({ first, second }) => combineCrossover(first[metric], second[metric]))
+    const { median, low, high } = medianChange(pairs, random)
+    for (const [suffix, value] of [
+      ['', median],
+      ['/low', low],
+      ['/high', high],
     ] as const) {
-      const pairs = rounds.map((trials) =>
-        combineCrossover(trials[firstVariant][metric], trials[secondVariant][metric]),
-      )
-      const { median, low, high } = medianChange(pairs, random)
-      for (const [suffix, value] of [
-        ['', median],
-        ['/low', low],
-        ['/high', high],
-      ] as const) {
-        report.measure({ case: `${name}${suffix}`, impl, value: toPercent(value), unit: '% more', better: 'lower' })
-      }
-      if (impl === 'profiler on') report.ratio({ case: name, ratio: 1 + median, against: 'off', better: 'lower' })
+      report.measure({ case: `${name}${suffix}`, impl, value: toPercent(value), unit: '% more', better: 'lower' })
     }
+    report.ratio({ case: name, ratio: 1 + median, against: 'off', better: 'lower' })
   }
-  const cpuUs = rounds.flatMap(({ neither }) => neither.cpuMs.map((ms) => (ms * 1000) / operationCount))
-  const impl = 'profiler on'
+  const cpuUs = rounds.flatMap(({ first, second }) =>
+    [first.cpuMs[1], second.cpuMs[0]].map((ms) => (ms * 1000) / operationCount),
+  )
   const profilerCpuFraction = quantile(profilerCpuFractions, 0.5)
   report.measure({ case: 'cpu/operation', impl: 'off', value: quantile(cpuUs, 0.5), unit: 'us', better: 'lower' })
   report.measure({ case: 'cpu/own', impl, value: toPercent(profilerCpuFraction), unit: '% of all', better: 'lower' })
@@ -128,9 +118,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   report.measure({ case: 'pause/median', impl, value: quantile(pausesMs, 0.5), unit: 'ms', better: 'lower' })
   report.measure({ case: 'start', impl, value: quantile(startDurationsMs, 0.5), unit: 'ms', better: 'lower' })
   report.note('start: the node pauses once when the profiler starts. No other metric includes this pause.')
-  report.note(
-    `Each trial records one profiling interval of ${trialMs} ms; the default interval is 60 s. Nodes and load generator share the machine.`,
-  )
+  report.note(`Each trial records one profiling interval of ${trialMs} ms. Nodes and load generator share the machine.`)
 }
 
 /** Runs the load on both nodes concurrently. @returns the p99 latency of each node, in milliseconds */
