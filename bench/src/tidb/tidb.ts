@@ -23,6 +23,11 @@ const queries = {
     sql: "SELECT id FROM sbtest1 WHERE c LIKE '123%'",
     check: "SELECT id FROM sbtest1 WHERE SUBSTRING(c, 1, 3) = '123'",
   },
+  // With a limit, TiDB leaves the order to the store.
+  backward: {
+    sql: "SELECT id FROM sbtest1 WHERE c LIKE '123%' ORDER BY id DESC LIMIT 100000",
+    check: "SELECT id FROM sbtest1 WHERE SUBSTRING(c, 1, 3) = '123'",
+  },
 }
 
 /** `stratakv`, `unistore`, or another commit with its executable. */
@@ -94,7 +99,12 @@ async function run(context: BenchContext): Promise<void> {
       assert.deepEqual(await rowsOf(sql), await rowsOf(check), `wrong result of ${sql}`)
       await compare(report, name, systems, settings, ({ session }) => repeatQuery(session, sql, settings.seconds / 2))
     }
-    if (isSelected('raw-get-p99')) await measureRawGets(report, systems[0]!, settings)
+    if (isSelected('raw-get-p99'))
+      await measureRawGets(
+        report,
+        systems.filter(({ node }) => node),
+        settings,
+      )
     for (const script of scripts.filter(isSelected)) {
       await compare(report, script, systems, settings, ({ tidb }, round) =>
         runSysbench(tidb.port, { ...settings, script, seed: seed + round }),
@@ -197,22 +207,30 @@ async function compare(
   reportSides(report, { case: `${name}/cpu`, unit: 'µs', better: 'lower' }, cpu)
 }
 
-/** The p99 of raw gets while one connection repeats the aggregate, against the same gets on the idle node. */
-async function measureRawGets(report: Report, { node, session }: System, { roundCount, seconds }: Settings) {
-  const gets = await RawGets.load(node!.pdAddress)
+/** The p99 of raw gets while one connection repeats the aggregate, and of the same gets on the idle node. */
+async function measureRawGets(report: Report, systems: readonly System[], { roundCount, seconds }: Settings) {
+  const sides: { system: System; gets: RawGets; p99s: Record<'during-aggregate' | 'idle', number[]> }[] = []
+  const phases = ['during-aggregate', 'idle'] as const
   try {
-    await gets.measure(seconds)
-    const phases = ['during-aggregate', 'idle'].map((impl) => ({ impl, p99s: [] as number[] }))
+    for (const system of systems) {
+      const gets = await RawGets.load(system.node!.pdAddress)
+      sides.push({ system, gets, p99s: { 'during-aggregate': [], idle: [] } })
+      await gets.measure(seconds)
+    }
     for (let round = 0; round < roundCount; round++) {
-      for (const { impl, p99s } of rotateForRound(phases, round)) {
-        const scans = impl === 'idle' ? undefined : repeatQuery(session, queries.aggregate.sql, seconds)
-        const [latencies] = await Promise.all([gets.measure(seconds), scans])
-        p99s.push(quantile(latencies, 0.99))
+      for (const phase of rotateForRound(phases, round)) {
+        for (const { system, gets, p99s } of rotateForRound(sides, round)) {
+          const scans = phase === 'idle' ? undefined : repeatQuery(system.session, queries.aggregate.sql, seconds)
+          const [latencies] = await Promise.all([gets.measure(seconds), scans])
+          p99s[phase].push(quantile(latencies, 0.99))
+        }
       }
     }
-    const sides = phases.map(({ impl, p99s }) => ({ impl, value: median(p99s) }))
-    reportSides(report, { case: 'raw-get-p99', unit: 'ms', better: 'lower' }, sides)
+    for (const phase of phases) {
+      const values = sides.map(({ system, p99s }) => ({ impl: system.impl, value: median(p99s[phase]) }))
+      reportSides(report, { case: `raw-get-p99/${phase}`, unit: 'ms', better: 'lower' }, values)
+    }
   } finally {
-    await gets.close()
+    for (const { gets } of sides) await gets.close()
   }
 }
