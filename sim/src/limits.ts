@@ -42,7 +42,7 @@ export const tinyRaftLogOptions = {
  */
 const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly number[]>>>> = {
   'change-feed/src/change-queue.ts': { scanHighWaterBytes: tinyByteSizes, maxBatchBytes: tinyByteSizes },
-  'change-feed/src/change-scan.ts': { maxPageRecords: tinyCounts, maxPageBytes: tinyByteSizes, seekBound: tinyCounts },
+  'change-feed/src/change-scan.ts': { maxPageRecords: tinyCounts, maxPageBytes: tinyByteSizes },
   'change-feed/src/resolved-timestamps.ts': { locksPerYield: tinyCounts },
   'change-feed/src/row-arena.ts': { maxBlockBytes: tinyByteSizes },
   'change-feed/src/safe-timestamps.ts': { maxPendingStates: [2, 3] },

@@ -18,8 +18,9 @@ export type ReadFrom = 'leader' | 'follower'
 export const validReadFrom = is.oneOf('leader', 'follower')
 
 /** Returns the request context for a raw read, or `undefined` for the defaults. */
-export function rawReadContext(readFrom: ReadFrom | undefined): Context | undefined {
-  return readFrom === 'follower' ? Context.create({ replicaRead: true }) : undefined
+export function rawReadContext(readFrom: ReadFrom | undefined, fillCache = true): Context | undefined {
+  const replicaRead = readFrom === 'follower'
+  return replicaRead || !fillCache ? Context.create({ replicaRead, notFillCache: !fillCache }) : undefined
 }
 
 export interface FollowerReaderDeps {

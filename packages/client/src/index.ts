@@ -44,6 +44,7 @@ export type {
   CompareAndSwap,
   CompareAndSwapResult,
   KeyValue,
+  RawCacheOptions,
   RawCallOptions,
   RawChecksum,
   RawClientOptions,

@@ -5,6 +5,7 @@ import { validReadFrom } from './follower-reader.ts'
 import {
   type CompareAndSwap,
   maxScanPageSize,
+  type RawCacheOptions,
   type RawCallOptions,
   type RawClientOptions,
   type RawDeleteRangeOptions,
@@ -26,6 +27,8 @@ const scanShape = { ...readShape, pageSize: validPageSize, keyOnly: is.boolean, 
 export const validOptions = {
   call: is.options<RawCallOptions>(callShape),
   read: is.options<RawReadOptions>(readShape),
+  batchGet: is.options<RawReadOptions & RawCacheOptions>({ ...readShape, fillCache: is.boolean }),
+  getKeyTtl: is.options<RawCallOptions & RawCacheOptions>({ ...callShape, fillCache: is.boolean }),
   write: is.options<RawWriteOptions>(writeShape),
   put: is.options<RawPutOptions>({ ...writeShape, ttlSeconds: validCount }),
   scan: is.options<RawScanOptions>({ ...scanShape, limit: validCount }),

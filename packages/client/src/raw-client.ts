@@ -15,6 +15,7 @@ import {
   type CompareAndSwapResult,
   defaultRawClientOptions,
   type KeyValue,
+  type RawCacheOptions,
   type RawCallOptions,
   type RawChecksum,
   type RawClientOptions,
@@ -51,14 +52,14 @@ interface RawCallKind extends CallKind {
 
 const kinds = {
   get: { name: 'raw_get', isWrite: false, arity: 2, validateOptions: validOptions.read },
-  batchGet: { name: 'raw_batch_get', isWrite: false, arity: 2, validateOptions: validOptions.read },
+  batchGet: { name: 'raw_batch_get', isWrite: false, arity: 2, validateOptions: validOptions.batchGet },
   put: { name: 'raw_put', isWrite: true, arity: 3, validateOptions: validOptions.put },
   batchPut: { name: 'raw_batch_put', isWrite: true, arity: 2, validateOptions: validOptions.write },
   delete: { name: 'raw_delete', isWrite: true, arity: 2, validateOptions: validOptions.write },
   batchDelete: { name: 'raw_batch_delete', isWrite: true, arity: 2, validateOptions: validOptions.write },
   deleteRange: { name: 'raw_delete_range', isWrite: true, arity: 2, validateOptions: validOptions.deleteRange },
   compareAndSwap: { name: 'raw_compare_and_swap', isWrite: true, arity: 3, validateOptions: validOptions.put },
-  getKeyTtl: { name: 'raw_get_key_ttl', isWrite: false, arity: 2, validateOptions: validOptions.call },
+  getKeyTtl: { name: 'raw_get_key_ttl', isWrite: false, arity: 2, validateOptions: validOptions.getKeyTtl },
   scan: { name: 'raw_scan', isWrite: false, arity: 2, validateOptions: validOptions.scan },
   reverseScan: { name: 'raw_reverse_scan', isWrite: false, arity: 2, validateOptions: validOptions.scan },
   batchScan: { name: 'raw_batch_scan', isWrite: false, arity: 3, validateOptions: validOptions.batchScan },
@@ -191,14 +192,17 @@ export class RawClient {
    * Returns the values in the order of `keys`, with `undefined` for missing keys. Not a snapshot: the keys are read at
    * slightly different times.
    */
-  batchGet(keys: readonly Bytes[], options: RawReadOptions = noOptions): Promise<(Uint8Array | undefined)[]> {
+  batchGet(
+    keys: readonly Bytes[],
+    options: RawReadOptions & RawCacheOptions = noOptions,
+  ): Promise<(Uint8Array | undefined)[]> {
     return this.#run(kinds.batchGet, options, async (scope) => {
       const keyBytes = this.#callSlab.copyKeys(keys)
       const values = new Array<Uint8Array | undefined>(keys.length).fill(undefined)
       const cf = this.#cf(options)
-      const { readFrom } = options
+      const { readFrom, fillCache } = options
       const read = async (childScope: CallScope, { region, indexes }: RawChunk): Promise<unknown> => {
-        const context = rawReadContext(readFrom)
+        const context = rawReadContext(readFrom, fillCache)
         const request = { context, keys: indexes.map((index) => keyBytes[index]!), cf }
         try {
           const response = await this.#deps.requests.callRegion(childScope, this.#batchGet, region, request)
@@ -373,10 +377,10 @@ export class RawClient {
   }
 
   /** Returns the remaining TTL of `key` in seconds: 0 if it never expires, or `undefined` if it does not exist. */
-  getKeyTtl(key: Bytes, options: RawCallOptions = noOptions): Promise<number | undefined> {
+  getKeyTtl(key: Bytes, options: RawCallOptions & RawCacheOptions = noOptions): Promise<number | undefined> {
     return this.#run(kinds.getKeyTtl, options, (scope) => {
       const keyBytes = this.#callSlab.copyArgument('key', key)
-      const request = { context: undefined, key: keyBytes, cf: this.#cf(options) }
+      const request = { context: rawReadContext(undefined, options.fillCache), key: keyBytes, cf: this.#cf(options) }
       return chain(this.#deps.requests.callKey(scope, this.#getKeyTtl, keyBytes, request), (response) => {
         throwIfServerError(kinds.getKeyTtl, response)
         return response.notFound ? undefined : response.ttl

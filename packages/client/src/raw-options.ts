@@ -20,6 +20,12 @@ export interface RawReadOptions extends RawCallOptions {
   readonly readFrom?: ReadFrom | undefined
 }
 
+/** Options of the raw reads that a program uses to go through much data. */
+export interface RawCacheOptions {
+  /** False asks the stores not to cache what they read, as suits data that is not read again. Default: true. */
+  readonly fillCache?: boolean | undefined
+}
+
 /** Options of a raw put or delete. */
 export interface RawWriteOptions extends RawCallOptions {
   /**
@@ -36,7 +42,7 @@ export interface RawPutOptions extends RawWriteOptions {
 }
 
 /** Options of a raw scan, such as its limit and page size. */
-export interface RawScanOptions extends RawReadOptions {
+export interface RawScanOptions extends RawReadOptions, RawCacheOptions {
   /** Maximum number of pairs to return. Default: no limit. */
   readonly limit?: number | undefined
   /**
@@ -45,8 +51,6 @@ export interface RawScanOptions extends RawReadOptions {
   readonly pageSize?: number | undefined
   /** If true, values are not fetched and are returned as empty. */
   readonly keyOnly?: boolean | undefined
-  /** False asks the stores not to cache what they read, as suits a scan of much data that is not read again. Default: true. */
-  readonly fillCache?: boolean | undefined
 }
 
 /** Options for deleting a range of raw keys. */

@@ -76,9 +76,8 @@ export class RawRangeExecutor {
           : requests.locate(scope, range.start))
       const { start, end } = clipToRegion(region, range)
       const limit = Math.min(scan.pageSize.count, maxCount)
-      const context = rawReadContext(scan.readFrom)
       const request = kvrpcpb.RawScanRequest.create({
-        context: scan.fillCache ? context : kvrpcpb.Context.create({ ...context, notFillCache: true }),
+        context: rawReadContext(scan.readFrom, scan.fillCache),
         // In a reverse scan, `start_key` is the upper bound.
         startKey: scan.reverse ? end : start,
         endKey: scan.reverse ? start : end,

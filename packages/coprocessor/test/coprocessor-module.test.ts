@@ -1,6 +1,6 @@
 // @module-tag slow
 import { concatBytes, type Logger, MiB, silentLogger } from '@stratakv/core'
-import { tikvMethods } from '@stratakv/proto'
+import { peerToMessage, tikvMethods } from '@stratakv/proto'
 import type { Request, Response } from '@stratakv/proto/coprocessor'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { AnalyzeColumnsReq, AnalyzeReq, ChecksumResponse, ColumnInfo } from '@stratakv/proto/tipb'
@@ -104,11 +104,39 @@ describe("TiDB's coprocessor cache", () => {
     expect(await node.send(cached(cacheLastVersion))).toMatchObject({ isCacheHit: false, ...after })
   })
 
-  it('is not hit on another store with the same applied index, as after a leader change', async () => {
+  it('is not hit on another store with the same applied index', async () => {
     await using first = await start()
     await using second = await start()
     const { cacheLastVersion } = await first.send(cached())
     expect(await second.send(cached(cacheLastVersion))).toMatchObject({ isCacheHit: false, canBeCached: true })
+  })
+
+  it('is not hit after a leader change, nor on the old leader once it leads again', async () => {
+    const config = { 'raftstore.raft-base-tick-interval': 50, 'raftstore.pd-heartbeat-tick-interval': 1000 }
+    await using first = await start(config)
+    await using second = await start({ ...config, 'pd.endpoints': [first.endpoints.pd] })
+    await first.write(rows(3))
+    const { regionId } = first.route.context
+    const sendAsLeader = (node: Node, request: Request) =>
+      vi.waitFor(
+        async () => {
+          const { storeId } = node.local
+          const order = { name: 'transfer-leader', region_id: regionId, to_store_id: storeId }
+          await fetch(`http://${first.endpoints.pd}/pd/api/v1/operators`, {
+            method: 'POST',
+            body: JSON.stringify(order),
+          })
+          const { epoch, peers } = node.local.leaderRegions[0]!
+          const peer = peerToMessage(peers.find((each) => each.storeId === storeId)!)
+          const response = await node.send(request, { regionEpoch: epoch, peer })
+          expect([peers.length, response.regionError]).toEqual([2, undefined])
+          return response
+        },
+        { timeout: 60_000, interval: 100 },
+      )
+    const { cacheLastVersion } = await sendAsLeader(first, cached())
+    for (const node of [second, first])
+      expect(await sendAsLeader(node, cached(cacheLastVersion))).toMatchObject({ isCacheHit: false, canBeCached: true })
   })
 
   it('gets no result that would differ at a later timestamp, and no page', async () => {

@@ -118,7 +118,10 @@ export class RawStore {
       const readPage = (page: number) => {
         const offset = page * pageKeyCount
         return chain(
-          this.#createReader(snapshot).getMany(cf, encodedKeys.slice(offset, offset + pageKeyCount)),
+          this.#createReader(snapshot, !context.notFillCache).getMany(
+            cf,
+            encodedKeys.slice(offset, offset + pageKeyCount),
+          ),
           (found) => {
             for (const [index, record] of found.entries()) {
               const value = this.#decode(record)
@@ -296,7 +299,7 @@ export class RawStore {
     const encodedKey = apiVersion.encodeRawKey(key)
     return readSnapshot(this.#deps, context, (snapshot) => {
       checkKeyInRegion(encodedKey, snapshot.region)
-      return chain(this.#createReader(snapshot).get(cf, encodedKey), (found) => {
+      return chain(this.#createReader(snapshot, !context.notFillCache).get(cf, encodedKey), (found) => {
         const now = this.#unixSeconds()
         const decoded = found && apiVersion.decodeRawValue(found, now)
         if (decoded === undefined) return undefined
@@ -466,8 +469,8 @@ export class RawStore {
       : { type: 'put', cf, key: encodedKey, value: apiVersion.rawVersions.tombstone }
   }
 
-  #createReader(source: EngineReader): RawReader {
-    return createRawReader(this.#deps.apiVersion, source)
+  #createReader(source: EngineReader, fillCache = true): RawReader {
+    return createRawReader(this.#deps.apiVersion, source, fillCache)
   }
 
   /** Decodes a stored value into the user value; `undefined` if there is none or it has expired. */

@@ -29,12 +29,15 @@ export async function withExpiry({ raw, unixSeconds }: ExpiryClient, pairs: read
     const nowSeconds = await unixSeconds()
     await forEachConcurrently(pending, async (index) => {
       const { key, value } = results[index]!
-      const ttlSeconds = await raw.getKeyTtl(key)
+      const ttlSeconds = await raw.getKeyTtl(key, { fillCache: false })
       if (ttlSeconds === undefined) results[index] = undefined
       else results[index] = ttlSeconds === 0 ? { key, value } : { key, value, expiresAt: nowSeconds + ttlSeconds }
     })
     pending = pending.filter((index) => results[index] !== undefined)
-    const values = await raw.batchGet(pending.map((index) => results[index]!.key))
+    const values = await raw.batchGet(
+      pending.map((index) => results[index]!.key),
+      { fillCache: false },
+    )
     const changed: number[] = []
     for (const [position, index] of pending.entries()) {
       const value = values[position]
