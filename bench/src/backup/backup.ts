@@ -26,7 +26,16 @@ export const backupBench: Bench = {
   async run(context) {
     const { quick, report, isSelected, seed } = context
     const [dataBytes, roundCount, durationMs] = quick ? [MiB(8), 1, 1000] : [GiB(1), 4, 6000]
-    report.begin({ dataBytes, rowBytes, changedShare, roundCount, durationMs, callerCount, valueBytes })
+    report.begin({
+      dataBytes,
+      fullBytes: dataBytes / 4,
+      rowBytes,
+      changedShare,
+      roundCount,
+      durationMs,
+      callerCount,
+      valueBytes,
+    })
     if (isSelected('full')) await compareFullBackups(context, dataBytes / 4)
     for (const kind of ['raw', 'txn'] as const) {
       if (!isSelected(`follow/${kind}`)) continue
