@@ -225,13 +225,15 @@ describe('operators requested by clients', () => {
     await pd.close()
   })
 
-  it('do not wait for a split that no store can execute, and time out otherwise', async () => {
+  it('wait a while for a store to reconnect, and longer for its split', async () => {
     const { pd, clock, header, call, stream } = await sample()
     const request = SplitRegionsRequest.create({ header, splitKeys: [key('m')] })
     const slow = call(pdMethods.splitRegions, request)
     expect((await clock.settle(slow, 61_000)).finishedPercentage).toBe(0)
     stream.halfClose()
-    expect(await call(pdMethods.splitRegions, request)).toMatchObject({ finishedPercentage: 0, regionsId: [] })
+    const disconnectedAt = clock.now()
+    const failed = await clock.settle(call(pdMethods.splitRegions, request), 16_000)
+    expect([failed.finishedPercentage, failed.regionsId, clock.now() - disconnectedAt]).toEqual([0, [], 15_000])
     await pd.close()
   })
 })

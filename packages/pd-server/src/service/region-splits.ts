@@ -10,6 +10,8 @@ interface SplittingPd {
 /** Poll interval and timeout for requested splits (pd v6.1.0, server/schedule/region_splitter.go). */
 const splitPollIntervalMs = 100
 const splitTimeoutMs = 60_000
+/** How long a split waits for a heartbeat stream. A store reconnects within this time, for example after PD's lease has lapsed. */
+const streamTimeoutMs = 15_000
 const firstScatterBackoffMs = 100
 /** The backoffs add up to 51 s. */
 const maxScatterRetries = 9
@@ -24,16 +26,17 @@ export async function splitRegionsAt(
   keys: readonly Uint8Array[],
 ): Promise<{ ids: RegionId[]; finishedPercentage: number }> {
   const deadline = clock.now() + splitTimeoutMs
+  let dispatchableAt = clock.now()
   for (;;) {
     const pendingKeys = keys.filter((key) => regionStartingAt(pd, key) === undefined)
     const keysByRegion = groupKeysByRegion(pd, pendingKeys)
     // After a split, the two regions send their heartbeats separately. Until both have arrived, some keys have no
     // known region.
     const isAwaitingHeartbeat = pendingKeys.some((key) => pd.regions.byKey(key) === undefined)
-    // Stop waiting if none of the regions to split has a leader with a heartbeat stream, because PD sends operators
-    // over that stream.
-    const isStuck = !isAwaitingHeartbeat && ![...keysByRegion.keys()].some((id) => pd.coordinator.canDispatch(id))
-    if (clock.now() >= deadline || isStuck) {
+    // PD sends operators over the heartbeat stream of a region's leader.
+    if (isAwaitingHeartbeat || [...keysByRegion.keys()].some((id) => pd.coordinator.canDispatch(id)))
+      dispatchableAt = clock.now()
+    if (pendingKeys.length === 0 || clock.now() >= Math.min(deadline, dispatchableAt + streamTimeoutMs)) {
       const ids = keys.map((key) => regionStartingAt(pd, key)).filter((id) => id !== undefined)
       return { ids: [...new Set(ids)], finishedPercentage: percentage(keys.length - pendingKeys.length, keys.length) }
     }
