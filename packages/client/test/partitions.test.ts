@@ -59,6 +59,16 @@ it('writes through a follower while the leader drops its packets, and directly a
   expect(network.lastProxy).toBe(undefined)
 })
 
+it('asks PD at once for the leader of a region on a store that it knows to be unreachable', async () => {
+  const { cluster, clock, network, put } = await start()
+  network.dropping.add(first)
+  await put(3500)
+  await clock.advance(10_000)
+  network.delaysMs.set(first, Number.POSITIVE_INFINITY)
+  cluster.transferLeader(Buffer.from('key'), 3)
+  await put(200)
+})
+
 it('tries another follower if the first cannot reach the leader either', async () => {
   const { network, put } = await start()
   network.refused.add(`client>${first}`).add(`${second}>${first}`)
