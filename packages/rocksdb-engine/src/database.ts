@@ -312,7 +312,9 @@ function nativeOptions(settings: Settings): NonNullable<Parameters<NativeColumnF
     parallelismThreads: settings.maxBackgroundJobs,
     maxOpenFiles: settings.maxOpenFiles,
     bloomFilterBitsPerKey: settings.bloomFilterBitsPerKey,
-    // RocksDB keeps five info logs.
-    maxLogFileSize: KiB(128),
+    // RocksDB crashes if it cannot create the next info log, because the directory is gone or the disk is full. So the log
+    // is rotated only when the database opens, and has only warnings and errors.
+    maxLogFileSize: 0,
+    infoLogLevel: 2,
   }
 }

@@ -147,6 +147,15 @@ it('does not keep the space that RocksDB preallocates for each WAL file', async 
   }
 })
 
+it('does not rotate its info log, which crashes RocksDB if the directory has been removed', async () => {
+  for (let index = 0; index < 60; index++) {
+    await engine.write([put(index)], unsynced)
+    await engine.compactRange!('default', emptyBytes, emptyBytes)
+  }
+  expect(fs.readdirSync(path).filter((name) => name.startsWith('LOG'))).toEqual(['LOG'])
+  expect(fs.readFileSync(join(path, 'LOG'), 'utf8')).not.toContain('EVENT_LOG')
+})
+
 it('ends a prefix seek at the versions of its key', async () => {
   await engine.write([put(10), put(11), put(20)], unsynced)
   const iterator = engine.iterate('default', { prefixSeekSuffixBytes: 1 })
