@@ -20,6 +20,8 @@ import { watchShutdown } from './shutdown.ts'
 
 /** Multiplier of the exponential reconnect backoff. */
 const backoffFactor = 1.6
+/** How many more connections may be opened for streaming calls. */
+const maxOverflowCount = 64
 
 export interface ConnectionDeps {
   readonly clock: Clock
@@ -40,12 +42,17 @@ export interface ConnectionOptions {
 
 /** Receives either a session to send on or the connection error. */
 export interface SessionWaiter {
+  /** Only a streaming call has this. It calls `release` once the call has finished, or at once if it has. */
+  holdStream?(release: () => void): void
   onSession(session: ClientHttp2Session): void
   onConnectError(error: RpcStatusError): void
 }
 
 /**
  * One connection to one address. It connects lazily, sends keepalive pings, and reconnects with exponential backoff.
+ *
+ * A server limits the concurrent calls of a connection, and Node queues further ones. Streaming calls may never end, so they
+ * get only half of that limit, and beyond it use an overflow connection.
  */
 export class ChannelConnection {
   readonly #deps: ConnectionDeps
@@ -59,8 +66,13 @@ export class ChannelConnection {
   #keepalive: Timer | undefined
   #isResolving = false
   #isClosed = false
+  #streamCount = 0
+  #overflow: ChannelConnection | undefined
+  /** 0 unless this is an overflow connection. */
+  readonly #depth: number
 
-  constructor(deps: ConnectionDeps, options: ConnectionOptions, address: string) {
+  constructor(deps: ConnectionDeps, options: ConnectionOptions, address: string, depth = 0) {
+    this.#depth = depth
     this.#deps = deps
     this.#options = options
     this.#address = address
@@ -71,7 +83,7 @@ export class ChannelConnection {
    * immediately unless `skipBackoff` is set.
    */
   acquire(waiter: SessionWaiter, { skipBackoff = false }: Pick<RpcCallOptions, 'skipBackoff'> = {}): void {
-    if (this.#session !== undefined) waiter.onSession(this.#session)
+    if (this.#session !== undefined) this.#assign(waiter, this.#session)
     else if (this.#connecting !== undefined) this.#connecting.waiters.push(waiter)
     else if (!skipBackoff && this.#deps.clock.now() < this.#retryAt) waiter.onConnectError(this.#connectError())
     else this.#connect(waiter)
@@ -82,6 +94,26 @@ export class ChannelConnection {
     this.#keepalive?.cancel()
     this.#connecting?.socket?.destroy()
     this.#session?.destroy()
+    this.#overflow?.close()
+  }
+
+  #assign(waiter: SessionWaiter, session: ClientHttp2Session): void {
+    if (waiter.holdStream === undefined) {
+      waiter.onSession(session)
+      return
+    }
+    const limit = session.remoteSettings.maxConcurrentStreams ?? Number.POSITIVE_INFINITY
+    if (this.#streamCount < (this.#depth === 0 ? Math.floor(limit / 2) : limit)) {
+      this.#streamCount++
+      waiter.holdStream(() => this.#streamCount--)
+      waiter.onSession(session)
+    } else if (this.#depth < maxOverflowCount) {
+      this.#overflow ??= new ChannelConnection(this.#deps, this.#options, this.#address, this.#depth + 1)
+      this.#overflow.acquire(waiter)
+    } else {
+      const message = `too many open streams: ${this.#address} allows ${limit} on each of ${maxOverflowCount} connections`
+      waiter.onConnectError(new RpcStatusError(rpcStatus.resourceExhausted, message, { isUnsent: true }))
+    }
   }
 
   #connectError(): RpcStatusError {
@@ -159,7 +191,7 @@ export class ChannelConnection {
       session.setLocalWindowSize(connectionWindowBytes)
       this.#session = session
       this.#keepAlive(session, socket)
-      for (const each of attempt.waiters) each.onSession(session)
+      for (const each of attempt.waiters) this.#assign(each, session)
     })
     const detachSession = () => {
       if (this.#session !== session) return

@@ -30,9 +30,15 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
   #pendingOutcome: CallOutcome | undefined
   #outcome: CallOutcome | undefined
   #isEndNotified = false
+  #releaseStream: (() => void) | undefined
 
   constructor(method: MethodDefinition<Req, Res>, context: ChannelContext, options: RpcCallOptions | undefined) {
     super(method, context, options)
+  }
+
+  holdStream(release: () => void): void {
+    if (this.isFinished) release()
+    else this.#releaseStream = release
   }
 
   write(message: Req): boolean {
@@ -136,6 +142,7 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
   }
 
   protected reportOutcome(outcome: CallOutcome): void {
+    this.#releaseStream?.()
     // Until both directions are closed, the stream counts towards the connection's limit of concurrent streams.
     this.stream?.end()
     this.#outcome = outcome

@@ -150,6 +150,21 @@ describe('gRPC channel', () => {
     }
   })
 
+  it('serves more open streams than a connection allows, and unary calls beside them', async () => {
+    const { address } = await serve(
+      streaming(chat, (stream) => stream.onMessage((request) => stream.write(request))),
+      unary(get, (request) => request),
+    )
+    const rpc = channel()
+    const echo = () => {
+      const stream = rpc.stream(address, chat)
+      stream.write(message)
+      return new Promise((resolve) => stream.onMessage(resolve))
+    }
+    expect(await Promise.all(Array.from({ length: 3 * maxConcurrentStreams }, echo))).toHaveLength(300)
+    expect(await rpc.unary(address, get, message)).toHaveLength(message.length)
+  })
+
   it('rejects an oversized response before receiving it', async () => {
     const { address } = await serve(unary(get, () => new Uint8Array(5000)))
     const rpc = channel({ maxMessageBytes: 4999 })
