@@ -1,5 +1,6 @@
 import { type Clock, ClosedError, type Histogram, isPromise, type MaybePromise, type Telemetry } from '@stratakv/core'
 import type { CallScope, CallScopeFactory } from './call-scope.ts'
+import type { CallSlice } from './call-slice.ts'
 import { UndeterminedError } from './errors.ts'
 import { WriteOrder, type WriteTarget } from './write-order.ts'
 
@@ -14,6 +15,8 @@ export interface CallRunnerDeps {
   readonly clock: Clock
   readonly telemetry: Telemetry
   readonly scopes: CallScopeFactory
+  /** Only if calls can complete without I/O. */
+  readonly slice?: CallSlice | undefined
 }
 
 /**
@@ -71,12 +74,15 @@ export class CallRunner {
       span.end(reported)
       throw reported
     }
+    let outcome: Promise<T>
     try {
       const result = body(scope)
-      return isPromise(result) ? result.then(succeed, fail) : Promise.resolve(succeed(result))
+      outcome = isPromise(result) ? result.then(succeed, fail) : Promise.resolve(succeed(result))
     } catch (error) {
-      return Promise.resolve(error).then(fail)
+      outcome = Promise.resolve(error).then(fail)
     }
+    const pause = this.#deps.slice?.onCall(startedAt)
+    return pause === undefined ? outcome : outcome.finally(() => pause)
   }
 }
 

@@ -50,6 +50,8 @@ export interface CallScopeFactoryDeps {
   readonly clock: Clock
   readonly random: Random
   readonly telemetry: Telemetry
+  /** See `ClientOptions.explainOutage`. */
+  readonly explainOutage?: (() => string) | undefined
 }
 
 export interface CallScopeOptions {
@@ -68,6 +70,8 @@ const maxHistoryLength = 16
  * run time, because the client also runs outside Node.
  */
 const nodeEvents = globalThis.process?.getBuiltinModule?.('node:events')
+
+const outageKinds: readonly BackoffKind[] = ['tikv-rpc', 'pd-rpc', 'region-miss']
 
 const resolved = Promise.resolve()
 
@@ -190,7 +194,16 @@ class CallScopeImpl implements CallScope {
     const state = this.#getBackoffState()
     const remainingMs = this.#options.maxBackoffMs - state.usedMs
     if (remainingMs <= 0 || remainingMs < retryAfterMs) {
-      throw new BackoffExhaustedError(this.#options.maxBackoffMs, state.counts, state.history, cause, retryAfterMs)
+      const error = new BackoffExhaustedError(
+        this.#options.maxBackoffMs,
+        state.counts,
+        state.history,
+        cause,
+        retryAfterMs,
+      )
+      const explanation = outageKinds.includes(kind) ? this.#factory.deps.explainOutage?.() : undefined
+      if (explanation !== undefined) error.message = `${explanation}: ${error.message}`
+      throw error
     }
     const count = state.counts.get(kind) ?? 0
     const { random } = this.#factory.deps

@@ -15,6 +15,7 @@ import { type BatchTransportOptions, batchTransport, defaultBatchTransportOption
 import type { Bytes, KeyRangeInput } from './bytes.ts'
 import { CallRunner } from './call-runner.ts'
 import { CallScopeFactory } from './call-scope.ts'
+import { CallSlice } from './call-slice.ts'
 import type { Changes, ChangesOptions } from './changes/change.ts'
 import { ChangesClient } from './changes/changes-client.ts'
 import { withOrigin } from './client-origin.ts'
@@ -34,6 +35,7 @@ import type { LocalCommit } from './txn/local-commit.ts'
 import type { ResolveLocksOptions, ResolveLocksResult } from './txn/scan-and-resolve-locks.ts'
 import type { Snapshot } from './txn/snapshot.ts'
 import {
+  validBeginOptions,
   validResolveLocksOptions,
   validRunOptions,
   validSnapshotOptions,
@@ -77,6 +79,8 @@ export interface ClientOptions {
   readonly keyspace?: ClientKeyspace | '*' | undefined
   /** For the embedded database. @internal */
   readonly localCommit?: LocalCommit | undefined
+  /** For the embedded database: says who should have responded, in the error of a call that got no response. @internal */
+  readonly explainOutage?: (() => string) | undefined
   readonly raw?: Partial<RawClientOptions>
   readonly txn?: Partial<TxnClientOptions>
   readonly regionCache?: Partial<RegionCacheOptions>
@@ -120,6 +124,7 @@ export const clientOptionsShape: Shape<ClientOptions> = {
   requestSource: is.string,
   retriesDiskFull: is.boolean,
   localCommit: is.function,
+  explainOutage: is.function,
 }
 const validOptions = is.options<ClientOptions>(clientOptionsShape)
 
@@ -135,7 +140,7 @@ export interface TikvClient extends AsyncDisposable {
    *
    * If the transaction conflicts with another and definitely had no effect, `work` is retried in a new transaction, so
    * it must be safe to run more than once. With `mode: 'pessimistic'`, `work` can lock keys up front, which makes
-   * retries rare.
+   * retries rare. With `lockAfterConflicts`, an optimistic transaction does that once it has conflicted repeatedly.
    *
    * @throws whatever `work` throws (after a rollback), and the errors of `Transaction.commit`. An undetermined commit
    * is not retried.
@@ -147,7 +152,9 @@ export interface TikvClient extends AsyncDisposable {
   /**
    * Begins a transaction that the caller must commit or roll back. `signal` aborts only this call, not the transaction.
    */
-  begin<Mode extends TransactionMode = 'optimistic'>(options?: RunOptions<Mode>): Promise<TransactionByMode[Mode]>
+  begin<Mode extends TransactionMode = 'optimistic'>(
+    options?: Omit<RunOptions<Mode>, 'lockAfterConflicts'>,
+  ): Promise<TransactionByMode[Mode]>
   /**
    * Returns a read-only snapshot of the keyspace (or of the cluster, without a keyspace), at the current or an earlier
    * timestamp.
@@ -228,7 +235,9 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
   const transport = rpc.supports.prefersBatching
     ? batchTransport(deps, withDefaults(defaultBatchTransportOptions, options.batch))
     : directTransport(rpc)
-  const scopes = new CallScopeFactory(deps)
+  const scopes = new CallScopeFactory({ ...deps, explainOutage: options.explainOutage })
+  const sharesMessages = !rpc.supports.prefersBatching
+  const slice = sharesMessages && deps.clock.immediate !== undefined ? new CallSlice(deps.clock) : undefined
   const dispatcher = new RegionDispatcher(
     { ...deps, transport },
     {
@@ -238,7 +247,7 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
     },
   )
   const callRunner = new CallRunner(
-    { ...deps, scopes },
+    { ...deps, scopes, slice },
     { name: 'tikv_client_rawkv_cmd_seconds', help: 'End-to-end latency of raw API calls.' },
   )
   const { keyspace } = options
@@ -246,12 +255,12 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
   const dispatcherFor = (mode: 'raw' | 'txn') =>
     keyspaceId === undefined ? dispatcher : new KeyspaceDispatcher(dispatcher, new KeyspaceCodec(mode, keyspaceId))
   const requests = { raw: dispatcherFor('raw'), txn: dispatcherFor('txn') }
-  const sharesMessages = !rpc.supports.prefersBatching
   const txn = new TxnClient(
     {
       ...deps,
       regions: requests.txn,
       scopes,
+      slice,
       sharesMessages,
       spansKeyspaces: keyspace === '*',
       localCommit: options.localCommit,
@@ -292,7 +301,7 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
       return await txn.run(work, { ...options })
     },
     async begin(options) {
-      checkArgument('options', options, validRunOptions)
+      checkArgument('options', options, validBeginOptions)
       return await txn.begin(options)
     },
     async snapshot(options) {

@@ -256,7 +256,7 @@ const subjects: Record<string, Subject> = {
 }
 
 /** `protected` exists only at compile time. */
-const notPublic: unknown[] = ['constructor', 'commitBuffer', 'releaseLocks', 'abort', 'checkActive']
+const notPublic: unknown[] = ['constructor', 'commitBuffer', 'releaseLocks', 'abort', 'checkActive', 'readAt']
 
 function methodsOf(target: object): (string | symbol)[] {
   if (target === Object.prototype) return []

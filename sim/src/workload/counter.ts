@@ -27,11 +27,14 @@ export class CounterWorkload implements Workload {
     const index = randomBelow(random, keyCount)
     const minExpected = this.#acknowledged[index]!
     try {
-      const seen = await client.txn(async (txn) => {
-        const value = parseCount(await txn.get(keyOf(index)))
-        txn.put(keyOf(index), `${value + 1}`)
-        return value
-      })
+      const seen = await client.txn(
+        async (txn) => {
+          const value = parseCount(await txn.get(keyOf(index)))
+          txn.put(keyOf(index), `${value + 1}`)
+          return value
+        },
+        index % 2 === 0 ? {} : { lockAfterConflicts: 1, lockTtlMs: 3000 },
+      )
       this.#acknowledged[index]!++
       this.counts.done++
       if (seen < minExpected)

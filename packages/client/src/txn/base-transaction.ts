@@ -55,8 +55,9 @@ export abstract class BaseTransaction implements AsyncDisposable {
   protected readonly txn: CommittingTxn
   protected readonly options: TransactionOptions
   protected readonly buffer: MemBuffer
-  readonly #reads: SnapshotReads
-  readonly #snapshot: Snapshot
+  /** The stored data, without the buffered writes. */
+  protected snapshot: Snapshot
+  #reads: SnapshotReads
   #state: TransactionState = 'active'
 
   constructor(env: TxnEnv, txn: CommittingTxn, options: TransactionOptions) {
@@ -65,11 +66,21 @@ export abstract class BaseTransaction implements AsyncDisposable {
     this.options = options
     this.buffer = new MemBuffer({ ...defaultMemBufferLimits, ...limitsOf(options) })
     this.#reads = new SnapshotReads(env, txn.startTs, {})
-    this.#snapshot = new Snapshot(env, this.#reads)
+    this.snapshot = new Snapshot(env, this.#reads)
   }
 
   get startTs(): Timestamp {
     return this.txn.startTs
+  }
+
+  /** The timestamp of the snapshot that reads see. It equals `startTs`, except with `lockAfterConflicts`. */
+  get readTs(): Timestamp {
+    return this.#reads.timestamp
+  }
+
+  /** The keys that the transaction has written or locked. @internal */
+  usedKeys(): Uint8Array[] {
+    return this.buffer.mutations().map(({ key }) => key)
   }
 
   get state(): TransactionState {
@@ -81,7 +92,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
     this.checkActive()
     const buffered = this.buffer.read(this.env.bytes.callSlab.copyArgument('key', key))
     checkArgument('options', options, validCallOptions)
-    if (buffered === undefined) return await this.#snapshot.get(key, options)
+    if (buffered === undefined) return await this.snapshot.get(key, options)
     return buffered === 'deleted' ? undefined : new Uint8Array(buffered)
   }
 
@@ -91,7 +102,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
     const buffered = this.env.bytes.callSlab.copyKeys(keys).map((key) => this.buffer.read(key))
     checkArgument('options', options, validCallOptions)
     const missing = keys.filter((_, index) => buffered[index] === undefined)
-    const stored = missing.length === 0 ? [] : await this.#snapshot.batchGet(missing, options)
+    const stored = missing.length === 0 ? [] : await this.snapshot.batchGet(missing, options)
     let next = 0
     return buffered.map((bufferedValue) => {
       if (bufferedValue === undefined) return stored[next++]
@@ -210,6 +221,12 @@ export abstract class BaseTransaction implements AsyncDisposable {
   protected abort(): Promise<void> {
     this.#state = 'rolled-back'
     return this.releaseLocks()
+  }
+
+  /** Replaces the snapshot, from which nothing may have been read. */
+  protected readAt(readTs: Timestamp): void {
+    this.#reads = new SnapshotReads(this.env, readTs, {})
+    this.snapshot = new Snapshot(this.env, this.#reads)
   }
 
   protected checkActive(): void {

@@ -12,4 +12,6 @@ export interface CommittingTxn {
   readonly forUpdateTs?: Timestamp
   /** The initial TTL of pessimistic locks, if it is not the default. */
   readonly lockTtlMs?: number | undefined
+  /** True if a prewrite that meets a lock starts with a short backoff, to find out soon whether it has a conflict. */
+  readonly retriesPromptly?: boolean
 }

@@ -4,7 +4,7 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
 import { txnCommands } from './commands.ts'
-import { managedLockTtlMs } from './commit-plan.ts'
+import { managedLockTtlMs, minLockTtlMs } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
 import { extractKeyError, isRetryableTxnError } from './key-error.ts'
 import { keyToString } from './key-to-string.ts'
@@ -34,6 +34,8 @@ export class HeldLocks {
   readonly #fairLocks = new Map<string, Timestamp>()
   #primary: Uint8Array | undefined
   #forUpdateTs: Timestamp
+  /** A written key must not have changed after this timestamp. */
+  #readTs: Timestamp
   #heartbeat: LockHeartbeat | undefined
   #pendingCallCount = 0
   /**
@@ -50,12 +52,28 @@ export class HeldLocks {
     this.#env = env
     this.#txn = txn
     this.#buffer = buffer
-    this.#forUpdateTs = txn.startTs
+    this.#forUpdateTs = this.#readTs = txn.startTs
   }
 
   /** True if the transaction holds no locks and no running call could acquire any. */
   get isIdle(): boolean {
     return this.#held.size === 0 && this.#pendingCallCount === 0
+  }
+
+  get keys(): Uint8Array[] {
+    return [...this.#held.values()]
+  }
+
+  /** Call it if the transaction reads at a later timestamp than its start. */
+  checkWritesFrom(readTs: Timestamp): void {
+    this.#readTs = readTs
+    this.#raiseForUpdateTs(readTs)
+  }
+
+  /** Like `lock`, but neither reads the keys nor adds them to the buffer, which the caller must do before the commit. */
+  lockUnread(scope: CallScope, keys: readonly Uint8Array[], waitMs: number): Promise<void> {
+    const mutations = keys.map((key): Mutation => ({ kind: 'lock', key, value: emptyBytes }))
+    return this.#serialize(scope, () => this.#acquire(scope, mutations, waitMs, false))
   }
 
   /**
@@ -79,7 +97,10 @@ export class HeldLocks {
   lockWrittenKeys(scope: CallScope, waitMs: number): Promise<void> {
     return this.#serialize(scope, async () => {
       if (this.#held.size === 0) return
-      const written = this.#buffer.mutations().map(({ kind, key }): Mutation => ({ kind, key, value: emptyBytes }))
+      // A key that an optimistic `lock` has added must be unchanged too.
+      const written = this.#buffer
+        .mutations()
+        .map(({ kind, key }): Mutation => ({ kind: kind === 'lock' ? 'put' : kind, key, value: emptyBytes }))
       await this.#acquire(scope, written, waitMs)
     })
   }
@@ -148,7 +169,7 @@ export class HeldLocks {
     }
   }
 
-  async #acquire(scope: CallScope, mutations: readonly Mutation[], waitMs: number): Promise<void> {
+  async #acquire(scope: CallScope, mutations: readonly Mutation[], waitMs: number, readsValues = true): Promise<void> {
     const missing = new Map<string, Mutation>()
     for (const mutation of mutations) {
       const mapKey = keyToString(mutation.key)
@@ -159,16 +180,20 @@ export class HeldLocks {
     // holding any of the others.
     const keys = [...missing].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, mutation]) => mutation)
     this.#primary ??= keys[0]!.key
-    this.#heartbeat ??= new LockHeartbeat(this.#env, this.#txn, this.#primary, this.#txn.lockTtlMs ?? managedLockTtlMs)
+    const { lockTtlMs = managedLockTtlMs } = this.#txn
+    const renewedTtlMs = Math.max(lockTtlMs, minLockTtlMs)
+    this.#heartbeat ??= new LockHeartbeat(this.#env, this.#txn, this.#primary, lockTtlMs, renewedTtlMs)
     const acquisition = new LockAcquisition(this.#env, this.#txn, {
       primary: this.#primary,
       holdsNoLocks: this.#held.size === 0,
       forUpdateTs: this.#forUpdateTs,
+      readTs: this.#readTs,
+      readsValues,
       deadline: this.#env.clock.now() + waitMs,
     })
     try {
       await acquisition.run(scope, keys).finally(() => this.#raiseForUpdateTs(acquisition.forUpdateTs))
-      this.#buffer.addLocked(acquisition.values)
+      if (readsValues) this.#buffer.addLocked(acquisition.values)
       for (const { key } of keys) this.#held.set(keyToString(key), key)
       for (const [key, forUpdateTs] of acquisition.fairLocks) this.#fairLocks.set(keyToString(key), forUpdateTs)
     } catch (error) {

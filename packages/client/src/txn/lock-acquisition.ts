@@ -18,6 +18,9 @@ export interface LockAcquisitionOptions {
   readonly holdsNoLocks: boolean
   /** The greatest for_update_ts so far, at least the start timestamp. */
   readonly forUpdateTs: Timestamp
+  /** A written key must not have changed after this timestamp. */
+  readonly readTs: Timestamp
+  readonly readsValues: boolean
   /** When the call stops waiting for other transactions. */
   readonly deadline: Instant
 }
@@ -192,10 +195,10 @@ export class LockAcquisition {
 
   #buildRequest(keys: readonly Mutation[]): kvrpcpb.PessimisticLockRequest {
     const { clock } = this.#env
-    const { primary, deadline } = this.#options
+    const { primary, deadline, readTs, readsValues } = this.#options
     const { startTs, beganAt, lockTtlMs = managedLockTtlMs } = this.#txn
     const hasWritten = isWritten(keys[0]!)
-    const forUpdateTs = hasWritten ? startTs : this.#forUpdateTs
+    const forUpdateTs = hasWritten ? readTs : this.#forUpdateTs
     const now = clock.now()
     const remainingMs = Math.ceil(deadline - now)
     return kvrpcpb.PessimisticLockRequest.create({
@@ -213,7 +216,7 @@ export class LockAcquisition {
       isFirstLock: this.#isFirstLock(keys),
       // A negative timeout means no wait, and 0 would select the store's default timeout.
       waitTimeout: remainingMs <= 0 ? -1 : Math.min(remainingMs, maxStoreWaitMs),
-      returnValues: !hasWritten,
+      returnValues: readsValues && !hasWritten,
       minCommitTs: forUpdateTs + 1n,
       wakeUpMode: usesFairLocking(keys)
         ? kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeForceLock

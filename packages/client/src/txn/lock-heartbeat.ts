@@ -6,8 +6,6 @@ import { managedLockTtlMs, maxTransactionAgeMs, minLockTtlMs } from './commit-pl
 import type { CommittingTxn } from './committing-txn.ts'
 import type { TxnEnv } from './txn-env.ts'
 
-const heartbeatIntervalMs = managedLockTtlMs / 2
-
 /**
  * Extends the TTL of the primary lock while the client is alive, because other clients roll back a transaction whose
  * lock has expired. Most transactions commit before the first heartbeat. Responses are ignored: a failed heartbeat is
@@ -17,6 +15,7 @@ export class LockHeartbeat {
   readonly #env: TxnEnv
   readonly #txn: CommittingTxn
   readonly #primary: Uint8Array
+  readonly #renewedTtlMs: number
   /**
    * Created lazily by the first heartbeat, which most transactions never send. This matters because aborting an
    * AbortController costs more CPU than all the other work of a small transaction.
@@ -24,8 +23,15 @@ export class LockHeartbeat {
   #abortController: AbortController | undefined
   #timer: Timer | undefined
 
-  /** `lockTtlMs` is the lock's initial TTL. The first heartbeat is sent well before it expires. */
-  constructor(env: TxnEnv, txn: CommittingTxn, primary: Uint8Array, lockTtlMs = minLockTtlMs) {
+  /** `lockTtlMs` is the lock's initial TTL. The first heartbeat is sent well before it expires, and each leaves it `renewedTtlMs`. */
+  constructor(
+    env: TxnEnv,
+    txn: CommittingTxn,
+    primary: Uint8Array,
+    lockTtlMs = minLockTtlMs,
+    renewedTtlMs = managedLockTtlMs,
+  ) {
+    this.#renewedTtlMs = renewedTtlMs
     this.#env = env
     this.#txn = txn
     this.#primary = primary
@@ -45,8 +51,8 @@ export class LockHeartbeat {
     const ageMs = now - this.#txn.beganAt
     if (ageMs > maxTransactionAgeMs) return
     // Schedule the next heartbeat first, so that a hung request does not block later heartbeats.
-    this.#schedule(heartbeatIntervalMs)
-    void this.#send(Math.ceil(ageMs) + managedLockTtlMs).catch(() => {})
+    this.#schedule(this.#renewedTtlMs / 2)
+    void this.#send(Math.ceil(ageMs) + this.#renewedTtlMs).catch(() => {})
   }
 
   async #send(adviseLockTtl: number): Promise<void> {

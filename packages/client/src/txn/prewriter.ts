@@ -225,7 +225,8 @@ export class Prewriter {
     if (younger !== undefined) throw new WriteConflictError(startTs, younger.key, younger.lockVersion, 0n)
     const blocking = await this.#env.lockResolver.resolveForWrite(scope, locks)
     if (blocking === undefined) return
-    await scope.backoff('txn-lock', new KeyLockedError(blocking.key, blocking.lockVersion))
+    const kind = this.#txn.retriesPromptly ? 'txn-lock-fast' : 'txn-lock'
+    await scope.backoff(kind, new KeyLockedError(blocking.key, blocking.lockVersion))
   }
 
   #buildRequest({ indexes, regionKeyCount }: Batch): kvrpcpb.PrewriteRequest {

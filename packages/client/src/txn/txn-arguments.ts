@@ -1,4 +1,4 @@
-import { is } from '@stratakv/core/internal'
+import { is, type Shape } from '@stratakv/core/internal'
 import { validReadFrom } from '../follower-reader.ts'
 import type { BackgroundTasksOptions } from './background-tasks.ts'
 import { managedLockTtlMs } from './commit-plan.ts'
@@ -12,7 +12,7 @@ export const validTxnCallback = is.satisfying(
   (value) => typeof value === 'function' && !Object.prototype.toString.call(value).includes('Generator'),
 )
 
-export const validRunOptions = is.options<RunOptions>({
+const beginShape: Shape<Omit<RunOptions, 'lockAfterConflicts'>> = {
   mode: is.oneOf('optimistic', 'pessimistic'),
   signal: is.abortSignal,
   lockWaitTimeoutMs: is.number(0),
@@ -22,7 +22,9 @@ export const validRunOptions = is.options<RunOptions>({
   maxEntries: is.integer(0),
   maxEntryBytes: is.integer(0),
   maxTransactionBytes: is.integer(0),
-})
+}
+export const validBeginOptions = is.options<Omit<RunOptions, 'lockAfterConflicts'>>(beginShape)
+export const validRunOptions = is.options<RunOptions>({ ...beginShape, lockAfterConflicts: is.integer(1) })
 
 export const validSnapshotOptions = is.options<SnapshotAtOptions>({
   at: is.uint64,

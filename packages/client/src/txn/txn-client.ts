@@ -11,6 +11,7 @@ import { withDefaults } from '@stratakv/core/internal'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import { CallRunner } from '../call-runner.ts'
 import type { CallScopeFactory } from '../call-scope.ts'
+import type { CallSlice } from '../call-slice.ts'
 import type { KeyValue } from '../raw-options.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import { BackgroundTasks, type BackgroundTasksOptions, defaultBackgroundTasksOptions } from './background-tasks.ts'
@@ -23,6 +24,7 @@ import { isRetryableTxnError } from './key-error.ts'
 import { type KeyVersions, readVersions } from './key-versions.ts'
 import type { LocalCommit } from './local-commit.ts'
 import { defaultLockResolverOptions, LockResolver, type LockResolverOptions } from './lock-resolver.ts'
+import { ConflictHistory, LockingRetry } from './locking-retry.ts'
 import { PessimisticTransaction } from './pessimistic-transaction.ts'
 import { SafePointCache } from './safe-point-cache.ts'
 import { type ResolveLocksOptions, type ResolveLocksResult, ScanAndResolveLocks } from './scan-and-resolve-locks.ts'
@@ -36,6 +38,7 @@ export interface TxnClientDeps {
   readonly regions: RegionRequests
   readonly placementDriver: PlacementDriver
   readonly scopes: CallScopeFactory
+  readonly slice?: CallSlice | undefined
   readonly clock: Clock
   readonly telemetry: Telemetry
   /**
@@ -97,6 +100,12 @@ export type TransactionMode = keyof TransactionByMode
 export interface RunOptions<Mode extends TransactionMode = 'optimistic'> extends TransactionOptions, TxnCallOptions {
   /** Default: `optimistic`. */
   readonly mode?: Mode | undefined
+  /**
+   * Optimistic transactions only. After this many write conflicts, each retry first takes pessimistic locks on the keys
+   * of the previous attempt, and waits its turn for them, so that faster writers cannot starve it. Its `readTs` is then
+   * later than its `startTs`. `lockWaitTimeoutMs` and `lockTtlMs` apply to these locks. Default: never.
+   */
+  readonly lockAfterConflicts?: number | undefined
 }
 
 const timestampKind = { name: 'txn_timestamp', isWrite: false }
@@ -117,7 +126,7 @@ export class TxnClient {
       help: 'Secondary keys of committed transactions whose locks were lost before they could be committed. Any value above 0 indicates a bug.',
     })
     this.#calls = new CallRunner(
-      { clock, telemetry, scopes },
+      { clock, telemetry, scopes, slice: deps.slice },
       { name: 'tikv_client_txn_cmd_seconds', help: 'End-to-end latency of transactional API calls.' },
     )
     this.#env = {
@@ -174,23 +183,30 @@ export class TxnClient {
   }
 
   /** See `TikvClient.begin`. @throws the errors of `timestamp` */
-  async begin<Mode extends TransactionMode = 'optimistic'>({
-    signal,
-    mode,
-    ...options
-  }: RunOptions<Mode> = {}): Promise<TransactionByMode[Mode]> {
-    if (mode !== 'pessimistic' && (options.lockWaitTimeoutMs ?? options.lockTtlMs) !== undefined) {
+  async begin<Mode extends TransactionMode = 'optimistic'>(
+    options: RunOptions<Mode> = {},
+    conflicts?: ConflictHistory,
+  ): Promise<TransactionByMode[Mode]> {
+    const { signal, mode, lockAfterConflicts } = options
+    const mayLock = mode === 'pessimistic' || lockAfterConflicts !== undefined
+    if (!mayLock && (options.lockWaitTimeoutMs ?? options.lockTtlMs) !== undefined) {
       const name = options.lockTtlMs === undefined ? 'lockWaitTimeoutMs' : 'lockTtlMs'
       throw new InvalidArgumentError(`options.${name}`, "requires mode: 'pessimistic'")
     }
+    if (mode === 'pessimistic' && lockAfterConflicts !== undefined)
+      throw new InvalidArgumentError('options.lockAfterConflicts', "does not apply to mode: 'pessimistic'")
+    const copied = { ...options }
     const beganAt = this.#env.clock.now()
     const startTs = this.#noteIssued(await this.timestamp({ signal }))
-    const txn = { startTs, beganAt }
-    const transaction =
-      mode === 'pessimistic'
-        ? new PessimisticTransaction(this.#env, { ...txn, lockTtlMs: options.lockTtlMs }, options)
-        : new Transaction(this.#env, txn, options)
-    return transaction as TransactionByMode[Mode]
+    const txn = {
+      startTs,
+      beganAt,
+      lockTtlMs: conflicts?.lockTtlMs ?? copied.lockTtlMs,
+      retriesPromptly: lockAfterConflicts !== undefined,
+    }
+    const isLocking = conflicts !== undefined && conflicts.count >= lockAfterConflicts!
+    const Class = mode === 'pessimistic' ? PessimisticTransaction : isLocking ? LockingRetry : Transaction
+    return new Class(this.#env, txn, copied) as TransactionByMode[Mode]
   }
 
   /** See `TikvClient.txn`. */
@@ -199,9 +215,10 @@ export class TxnClient {
     options: RunOptions<Mode> = {},
   ): Promise<T> {
     const retryScope = this.#env.openScope(options.signal)
-    for (;;) {
-      await using txn = await this.begin(options)
+    for (let conflicts: ConflictHistory | undefined; ; ) {
+      await using txn = await this.begin(options, conflicts)
       try {
+        if (txn instanceof LockingRetry) await txn.lockFirst(conflicts!, options.signal)
         const result = await work(txn)
         if (txn.state === 'active') await txn.commit({ signal: options.signal })
         // `work` started the commit without awaiting it, so its outcome is unknown.
@@ -209,6 +226,8 @@ export class TxnClient {
         return result
       } catch (error) {
         if (txn.state !== 'rolled-back' || !isRetryableTxnError(error, txn.startTs)) throw error
+        if (options.lockAfterConflicts !== undefined) conflicts ??= new ConflictHistory(options.lockTtlMs)
+        conflicts?.add(error, txn.usedKeys())
         await retryScope.backoff('txn-lock-fast', error)
       }
     }

@@ -11,6 +11,8 @@ export interface OwnerClientsDeps {
   readonly openSocket: () => Promise<Socket>
   /** Returns the node while it is open in this thread. */
   readonly localNode: () => LocalNode | undefined
+  /** Says why calls get no response. */
+  readonly explainOutage: () => string
 }
 
 /** The clients whose calls, snapshots and change feeds continue when the owner of a directory changes. */
@@ -22,14 +24,14 @@ export class OwnerClients {
   #remote: TikvClient | undefined
   #localFirst: TikvClient | undefined
 
-  constructor({ clock, openSocket, localNode }: OwnerClientsDeps, greeting: Greeting) {
+  constructor({ clock, openSocket, localNode, explainOutage }: OwnerClientsDeps, greeting: Greeting) {
     const deps = { clock, random: systemRandom(), telemetry: noTelemetry() }
     const clusterId = BigInt(greeting.clusterId)
     this.#localNode = localNode
     this.#rpc = grpcRpc({ ...deps, openSocket }, { minReconnectDelayMs: 0 })
     this.#pd = new PdClient({ ...deps, rpc: this.#rpc }, { endpoints: [ownerAddress], clusterId })
     this.#create = (rpc, placementDriver) =>
-      createClient({ ...deps, rpc, placementDriver, clusterId }, clientOptionsOf(greeting))
+      createClient({ ...deps, rpc, placementDriver, clusterId }, { ...clientOptionsOf(greeting), explainOutage })
   }
 
   /** Sends all calls through the socket. */

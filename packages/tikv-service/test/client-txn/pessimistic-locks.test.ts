@@ -2,6 +2,7 @@ import {
   createClient,
   KeyLockedError,
   type TikvClient,
+  type Transaction,
   TransactionRolledBackError,
   type TxnClientOptions,
 } from '@stratakv/client'
@@ -49,6 +50,53 @@ describe('the locks of a pessimistic transaction', () => {
   }
 
   const settle = <T>(promise: Promise<T>) => clock.settle(promise, settleMs)
+
+  describe('with lockAfterConflicts', () => {
+    const options = { lockAfterConflicts: 1, lockTtlMs: 3000 }
+    /** Makes the first attempt conflict on `a`, and runs `retry` in the later ones. */
+    function afterConflict(retry: (txn: Transaction) => unknown) {
+      const rival = connect()
+      let attemptCount = 0
+      const work = async (txn: Transaction) => {
+        if (attemptCount++ > 0) return void (await retry(txn))
+        txn.put('a', 'lost')
+        txn.put('x', 'lost')
+        await rival.txn((other) => other.put('a', 'rival'))
+      }
+      return settle(connect().txn(work, options)).then(() => attemptCount)
+    }
+    const isLocked = async (key: string) => (await connect().versions(key)).lock !== undefined
+
+    it('cover the previous attempt, outlive their TTL, and are released if nothing is written', async () => {
+      const attemptCount = await afterConflict(async (txn) => {
+        expect([text(await txn.get('a')), txn.readTs > txn.startTs]).toEqual(['rival', true])
+        const waiter = await connect().begin({ mode, lockWaitTimeoutMs: 30_000 })
+        await expect(waiter.lock(['x'])).rejects.toThrow(KeyLockedError)
+      })
+      expect([attemptCount, await settle(isLocked('a')), await settle(isLocked('x'))]).toEqual([2, false, false])
+    })
+
+    it.each(['put', 'lock'] as const)('do not hide a conflict on another key after %s', async (method) => {
+      const seen: unknown[] = []
+      await afterConflict(async (txn) => {
+        if (seen.push(text(await txn.get('b'))) === 1) await connect().txn((other) => other.put('b', 'rival'))
+        if (method === 'put') txn.put('b', 'own')
+        else txn.lock('b')
+      })
+      expect(seen).toEqual([undefined, 'rival'])
+    })
+
+    it('do not skip the check of an insert', async () => {
+      await expect(afterConflict((txn) => txn.insert('a', 'own'))).rejects.toMatchObject({ name: 'KeyExistsError' })
+      expect(await settle(isLocked('a'))).toBe(false)
+    })
+
+    it('are not for begin or a pessimistic transaction', async () => {
+      const invalid = { argument: 'options.lockAfterConflicts' }
+      await expect(connect().begin(options)).rejects.toMatchObject(invalid)
+      await expect(connect().txn(() => {}, { ...options, mode })).rejects.toMatchObject(invalid)
+    })
+  })
 
   it('are requested per region, primary first, and flagged in the prewrite', async () => {
     const locks: kvrpcpb.PessimisticLockRequest[] = []
