@@ -16,7 +16,8 @@ import type { QueueResult } from './queue-process.ts'
 
 export const applicationBench: Bench = {
   name: 'application',
-  summary: 'a directory that several processes share: takeover, writes, a hot counter, and the queue against Deno KV',
+  summary:
+    'a directory that several processes share: takeover, writes, a hot counter, watches, a burst of writes, and the queue against Deno KV',
   hasSelectableCases: true,
   run,
 }
@@ -75,6 +76,38 @@ async function run({ report, quick, isSelected }: BenchContext): Promise<void> {
         )
         measure(`increment/30/${count}-processes/max`, Math.max(...results.map(({ maxMs }) => maxMs)), 'ms')
       }
+    }
+    if (isSelected('watches')) {
+      const sides = [
+        { count: 1, child: await start('one-watch'), costs: [] as number[] },
+        { count: quick ? 100 : 10_000, child: await start('watches'), costs: [] as number[] },
+      ]
+      for (let round = 0; round <= 2 * roundCount; round++) {
+        for (const { count, child, costs } of rotateForRound(sides, round))
+          costs.push((await apply(child, { operation: 'watched-set', count, durationMs })).cpuUs)
+      }
+      const [one, many] = sides.map(({ costs }) => median(costs.slice(roundCount))) as [number, number]
+      measure('watches/cpu-per-write', one, 'us', 'one-watch')
+      measure('watches/cpu-per-write', many, 'us', `${sides[1]!.count}-watches`)
+      report.ratio({ case: 'watches/cpu-per-write', ratio: many / one, against: 'one-watch', better: 'lower' })
+      for (const { child } of sides) child.kill('SIGKILL')
+    }
+    if (isSelected('burst')) {
+      const child = await start('burst')
+      const { rate, maxMs, peakRssBytes } = await apply(child, { operation: 'burst', count: 5 * jobCount })
+      measure('burst', rate, 'ops/s')
+      measure('burst/longest-block', maxMs, 'ms')
+      measure('burst/peak-memory', peakRssBytes / 1e6, 'MB')
+      report.note(`burst: ${5 * jobCount} sets are called without waiting. Blocks count from the end of those calls.`)
+      child.kill('SIGKILL')
+    }
+    if (isSelected('get')) {
+      const child = await start('get')
+      await apply(child, { operation: 'set', callerCount: 1, durationMs: 1 })
+      const rates: number[] = []
+      for (let round = 0; round <= roundCount; round++)
+        rates.push((await apply(child, { operation: 'get', callerCount: 1, durationMs })).rate)
+      measure('get/cached', median(rates.slice(1)), 'ops/s')
     }
     if (isSelected('takeover')) {
       const gaps: number[] = []

@@ -2,79 +2,25 @@ import {
   type Snapshot as ClientSnapshot,
   type Transaction as ClientTransaction,
   type TikvClient,
+  TransactionRolledBackError,
   WriteConflictError,
 } from '@stratakv/client'
 import type { WriteTarget } from '@stratakv/client/internal'
 import { ClosedError, physicalMs } from '@stratakv/core'
-import { CallOrder } from './call-order.ts'
+import { Attempt } from './attempt.ts'
+import { CallOrder, type Ticket } from './call-order.ts'
+import { CallsInFlight } from './calls-in-flight.ts'
 import { clock } from './clock.ts'
 import { ReadOnlyError } from './errors.ts'
-import { indexExpiry } from './expiry.ts'
+import { fairRetries } from './fair-retries.ts'
+import { FeedPool } from './feed-pool.ts'
 import { applyIncrements, type Increment } from './increment.ts'
 import type { ReadView } from './reader.ts'
-import { encodeRecord, formatVersion } from './record.ts'
 import { RetryQueues } from './retry-queues.ts'
+import { maxWeight, WriteLimiter, WriteSlot } from './write-limiter.ts'
 
 /** What a database needs of a client. A `TikvClient`, a `StorageNode` and the result of its `keyspace` all have it. */
 export type Backend = Pick<TikvClient, 'txn' | 'snapshot' | 'changes' | 'import'>
-
-/** One attempt of a transaction, on stored bytes. All subspaces of the transaction share it. */
-export class Attempt implements ReadView {
-  readonly source: ClientTransaction
-  readonly nowMs: number
-  /** The keys to check for conflicts if the transaction writes. */
-  readonly readKeys: Uint8Array[] = []
-  /** The keys whose last write has a TTL, by their bytes as a string. */
-  #expiring: Map<string, { readonly key: Buffer; readonly expiresAtMs: number }> | undefined
-  readonly writtenKeys: Uint8Array[] = []
-
-  constructor(txn: ClientTransaction) {
-    this.source = txn
-    this.nowMs = physicalMs(txn.startTs)
-  }
-
-  /** Two transactions that write one key cannot overlap, so their start timestamps are in commit order. */
-  get version(): string {
-    return formatVersion(this.source.startTs)
-  }
-
-  set(key: Buffer, payload: Uint8Array, ttlMs: number | undefined): void {
-    const expiresAtMs = ttlMs === undefined ? undefined : this.nowMs + ttlMs
-    this.source.put(key, encodeRecord({ payload, version: this.source.startTs, expiresAtMs }))
-    this.#onWrite(key, expiresAtMs)
-  }
-
-  delete(key: Buffer): void {
-    this.source.delete(key)
-    this.#onWrite(key, undefined)
-  }
-
-  #onWrite(key: Buffer, expiresAtMs: number | undefined): void {
-    this.writtenKeys.push(key)
-    if (expiresAtMs === undefined) {
-      this.#expiring?.delete(key.toString('latin1'))
-    } else {
-      this.#expiring ??= new Map()
-      this.#expiring.set(key.toString('latin1'), { key, expiresAtMs })
-    }
-  }
-
-  /** Updates the expiry index and commits. */
-  async commit(backend: Backend, signal: AbortSignal | undefined): Promise<void> {
-    const txn = this.source
-    if (this.#expiring !== undefined) {
-      // The transaction would return its own writes, so the replaced values come from a snapshot.
-      const snapshot = await backend.snapshot({ at: txn.startTs })
-      const keys = [...this.#expiring.values()].map(({ key }) => key)
-      const values = await snapshot.batchGet(keys, { signal })
-      const previous = new Map(keys.map((key, index) => [key, values[index]]))
-      for (const { key, expiresAtMs } of this.#expiring.values()) indexExpiry(txn, key, expiresAtMs, previous.get(key))
-    }
-    // A read-only transaction takes effect at its snapshot, so it has nothing to check.
-    if (this.writtenKeys.length > 0) for (const key of this.readKeys) txn.lock(key)
-    await txn.commit({ signal })
-  }
-}
 
 /** Runs `work` in a transaction, again after each conflict, and commits it. */
 export type Transact = <T>(work: (attempt: Attempt) => T | Promise<T>) => Promise<T>
@@ -85,39 +31,43 @@ interface IncrementBatch {
   readonly results: ReturnType<typeof applyIncrements>
 }
 
-/** How long `close` waits for the transactions in flight. */
-const closeTimeoutMs = 5000
+interface WriteOptions {
+  readonly signal?: AbortSignal | undefined
+  /** The size of the values, if it is known. */
+  readonly sizeBytes?: number
+}
+
+interface TransactionOptions {
+  readonly signal?: AbortSignal | undefined
+  /** True for a queue's consumer, which must not wait behind other writes, and hands its jobs back during `close`. */
+  readonly isUrgent?: boolean
+}
 
 /** The state that a database shares with its subspaces. */
 export class Connection {
+  readonly calls = new CallsInFlight(clock)
+  readonly feeds: FeedPool
+  /** Each ends a watch or a consumer. `close` waits for them. */
+  readonly closeListeners = new Set<() => Promise<unknown>>()
   readonly #backend: Backend
   readonly #isReadOnly: boolean
   readonly #retryQueues = new RetryQueues(clock)
+  readonly #limiter = new WriteLimiter(clock)
   /** By key, the increments that have not started and that no other write of the key has followed. */
   readonly #openIncrements = new Map<string, IncrementBatch>()
   readonly #order = new CallOrder()
-  /** Snapshots that have no timestamp yet. Later transactions wait for them, so that they do not see those writes. */
-  readonly #pendingSnapshots = new Set<Promise<unknown>>()
-  /** Ends each watch that is being iterated. */
-  readonly watches = new Set<() => Promise<unknown>>()
+  /** Set while a snapshot has no timestamp yet. Later transactions wait for it, so that it does not see their writes. */
+  #pendingSnapshots: Promise<unknown> | undefined
   #isClosed = false
-  readonly #closing = new AbortController()
-  #transactionCount = 0
-  #onIdle: (() => void) | undefined
-  /** False once `close` has stopped waiting. */
-  #mayCommit = true
 
   constructor(backend: Backend, isReadOnly: boolean) {
     this.#isReadOnly = isReadOnly
     this.#backend = backend
+    this.feeds = new FeedPool(backend)
   }
 
   get isClosed(): boolean {
     return this.#isClosed
-  }
-
-  get closing(): AbortSignal {
-    return this.#closing.signal
   }
 
   /** @throws ClosedError */
@@ -139,65 +89,76 @@ export class Connection {
   snapshot(signal: AbortSignal | undefined): Promise<ClientSnapshot> {
     const snapshot = this.backend.snapshot(signal && { signal })
     const release = clock.keepAlive()
-    const remove = () => {
-      this.#pendingSnapshots.delete(settled)
-      release()
-    }
     this.#openIncrements.clear()
-    const settled: Promise<unknown> = snapshot.then(remove, remove)
-    this.#pendingSnapshots.add(settled)
+    const settled = Promise.all([this.#pendingSnapshots, snapshot.then(release, release)]).then(() => {
+      if (this.#pendingSnapshots === settled) this.#pendingSnapshots = undefined
+    })
+    this.#pendingSnapshots = settled
     return snapshot
+  }
+
+  /**
+   * Begins an application's call of `write`, `increment` or `transaction`: now, or in call order when fewer are in flight.
+   * @param begin must not throw
+   */
+  submit<T>(signal: AbortSignal | undefined, begin: () => Promise<T>): Promise<T> {
+    const isBusy = this.#limiter.isBusy || this.calls.count >= maxWeight
+    return isBusy ? this.#limiter.defer(begin, signal) : begin()
   }
 
   /**
    * Runs `body` after the earlier writes to `target`, and before the later ones. Its transactions must write nothing
    * else. `body` must not wait for other calls on the database.
    */
-  async write<T>(
-    target: WriteTarget,
-    signal: AbortSignal | undefined,
-    body: (transact: Transact) => Promise<T>,
-  ): Promise<T> {
-    this.checkWritable()
-    const backend = this.#backend
+  async write<T>(target: WriteTarget, options: WriteOptions, body: (transact: Transact) => Promise<T>): Promise<T> {
+    const { signal } = options
     if (this.#openIncrements.size > 0) this.#closeIncrements(target)
     const ticket = this.#order.enter(target)
-    const release = clock.keepAlive()
-    this.#transactionCount++
+    const slot = new WriteSlot(options.sizeBytes)
+    this.calls.enter()
     try {
-      if (this.#pendingSnapshots.size > 0) await Promise.all(this.#pendingSnapshots)
+      if (this.#pendingSnapshots !== undefined) await this.#pendingSnapshots
       const earlier = ticket.wait(signal)
       if (earlier !== undefined) await earlier
-      return await body((work) =>
-        backend.txn(async (txn) => {
-          const attempt = new Attempt(txn)
-          const result = await work(attempt)
-          await this.#commit(attempt, signal)
-          return result
-        }, signal && { signal }),
-      )
+      const admitted = this.#limiter.acquire(slot, signal)
+      if (admitted !== undefined) await admitted
+      this.#checkMayCommit()
+      return await body((work) => this.#transact(work, signal))
     } finally {
+      this.#limiter.release(slot)
       ticket.leave()
-      release()
-      if (--this.#transactionCount === 0) this.#onIdle?.()
+      this.calls.leave()
     }
+  }
+
+  #transact<T>(work: (attempt: Attempt) => T | Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+    const runAttempt = async (txn: ClientTransaction) => {
+      const attempt = new Attempt(txn)
+      const result = await work(attempt)
+      await this.#commit(attempt, signal)
+      return result
+    }
+    return this.#backend.txn(runAttempt, signal === undefined ? fairRetries : { ...fairRetries, signal })
   }
 
   /** A call with a signal has a transaction of its own, which it may abort. */
   async increment(key: Buffer, increment: Increment, signal: AbortSignal | undefined): Promise<number> {
-    const { backend } = this
+    const backend = this.#backend
     const name = key.toString('latin1')
     let batch = signal === undefined ? this.#openIncrements.get(name) : undefined
     if (batch === undefined) {
       const increments: Increment[] = []
-      const results = this.write([key], signal, async () => {
+      const results = this.write([key], { signal }, async () => {
         // Lets the calls of the current tick join, and `batch` be set.
         await undefined
         if (this.#openIncrements.get(name) === batch) this.#openIncrements.delete(name)
-        return applyIncrements(backend, key, increments, { signal, checkMayCommit: () => this.#checkMayCommit() })
+        const checkMayCommit = () => this.#checkMayCommit()
+        const applied = await applyIncrements(backend, key, increments, { signal, checkMayCommit })
+        this.calls.onProgress()
+        return applied
       })
       batch = { increments, results }
-      if (signal === undefined && !this.#isReadOnly) this.#openIncrements.set(name, batch)
+      if (signal === undefined) this.#openIncrements.set(name, batch)
     }
     const index = batch.increments.push(increment) - 1
     const result = (await batch.results)[index]!
@@ -215,64 +176,96 @@ export class Connection {
    * Runs an application's transaction, whose keys are unknown until `work` has run. It commits after the earlier writes
    * to them. Later writes wait for it only if `work` is synchronous, because otherwise it may be waiting for them.
    */
-  async transaction<T>(work: (attempt: Attempt) => T | Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-    const { backend } = this
+  async transaction<T>(work: (attempt: Attempt) => T | Promise<T>, options: TransactionOptions): Promise<T> {
+    const { signal, isUrgent = false } = options
     if (this.#openIncrements.size > 0) this.#openIncrements.clear()
-    const ticket = this.#order.reserve()
+    const ticket = isUrgent ? undefined : this.#order.reserve()
+    const slot = new WriteSlot()
     let leaveQueue: (() => void) | undefined
+    let earlierKeys: readonly Uint8Array[] = []
     const runAttempt = async (txn: ClientTransaction) => {
+      this.#checkMayCommit()
       const attempt = new Attempt(txn)
       const returned = work(attempt)
       const isBatch = typeof (returned as Partial<Promise<T>> | undefined)?.then !== 'function'
-      ticket.declare(isBatch ? attempt.writtenKeys : [])
-      const result = await returned
-      if (attempt.writtenKeys.length > 0) await ticket.wait(signal, attempt.writtenKeys)
+      ticket?.declare(isBatch ? attempt.writtenKeys : [])
+      // From here to the commit, the transaction may be waiting for other writes.
+      this.#limiter.release(slot)
+      const result = isBatch ? (returned as T) : await this.calls.awaitCallback(returned as Promise<T>)
+      await attempt.applyConditional(signal)
+      const newKeys = withoutKeys(attempt.writtenKeys, earlierKeys)
+      earlierKeys = earlierKeys.concat(newKeys)
+      if (ticket !== undefined && newKeys.length > 0) await waitForTurn(ticket, attempt, newKeys, signal)
+      this.#limiter.take(slot)
       try {
         await this.#commit(attempt, signal)
       } catch (error) {
+        this.#limiter.release(slot)
         leaveQueue?.()
         // A batch already has its keys to itself, and the transactions in the queue may be waiting for it.
-        if (error instanceof WriteConflictError && !isBatch)
+        if (error instanceof WriteConflictError && !isBatch && !isUrgent)
           leaveQueue = await this.#retryQueues.enter(error.key, signal)
         throw error
       }
       return result
     }
-    const release = clock.keepAlive()
-    this.#transactionCount++
+    this.calls.enter()
     try {
-      if (this.#pendingSnapshots.size > 0) await Promise.all(this.#pendingSnapshots)
-      return await backend.txn(runAttempt, signal && { signal })
+      if (this.#pendingSnapshots !== undefined) await this.#pendingSnapshots
+      const admitted = isUrgent ? undefined : this.#limiter.acquire(slot, signal)
+      if (admitted !== undefined) await admitted
+      this.#checkMayCommit()
+      return await this.#backend.txn(runAttempt, signal === undefined ? fairRetries : { ...fairRetries, signal })
     } finally {
-      ticket.leave()
+      this.#limiter.release(slot)
+      ticket?.leave()
       leaveQueue?.()
-      release()
-      if (--this.#transactionCount === 0) this.#onIdle?.()
+      this.calls.leave()
     }
   }
 
-  #commit(attempt: Attempt, signal: AbortSignal | undefined): Promise<void> {
+  async #commit(attempt: Attempt, signal: AbortSignal | undefined): Promise<void> {
     this.#checkMayCommit()
     if (this.#isReadOnly && attempt.writtenKeys.length > 0) throw new ReadOnlyError()
-    return attempt.commit(this.#backend, signal)
+    await attempt.commit(this.#backend, signal)
+    this.calls.onProgress()
   }
 
   #checkMayCommit(): void {
-    if (!this.#mayCommit) throw new ClosedError('database')
+    if (this.calls.abandoned.aborted) throw new ClosedError('database')
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#closing.abort()
-    await Promise.all([...this.watches].map((end) => end()))
-    if (this.#transactionCount > 0) {
-      const idle = new Promise<void>((resolve) => (this.#onIdle = resolve))
-      const timer = clock.after(closeTimeoutMs, this.#onIdle!)
-      await idle
-      timer.cancel()
+    await Promise.all([...this.closeListeners].map((end) => end()))
+    if (this.#limiter.isBusy) {
+      // This is the last call of the backlog, which it thus keeps `drain` waiting for.
+      this.calls.enter()
+      void this.#limiter.defer(async () => this.calls.leave(), undefined)
     }
-    this.#mayCommit = false
+    await this.calls.drain()
   }
+}
+
+/** An attempt must not wait with locks, because the other writes may be waiting for those. It is retried instead. */
+function waitForTurn(
+  ticket: Ticket,
+  attempt: Attempt,
+  keys: readonly Uint8Array[],
+  signal: AbortSignal | undefined,
+): Promise<unknown> | undefined {
+  const earlier = ticket.wait(signal, keys)
+  if (earlier === undefined || !attempt.holdsLocks) return earlier
+  return Promise.all([attempt.source.rollback(), earlier]).then(() => {
+    throw new TransactionRolledBackError(attempt.source.startTs, 'it made way for an earlier write')
+  })
+}
+
+function withoutKeys(keys: readonly Uint8Array[], excluded: readonly Uint8Array[]): readonly Uint8Array[] {
+  if (excluded.length === 0) return keys
+  const nameOf = (key: Uint8Array) => Buffer.from(key).toString('latin1')
+  const names = new Set(excluded.map(nameOf))
+  return keys.filter((key) => !names.has(nameOf(key)))
 }
 
 export function viewOf(snapshot: ClientSnapshot): ReadView {

@@ -43,9 +43,12 @@ export class Database<Value = unknown> extends Subspace<Value> implements AsyncD
   }
 
   /**
-   * Ends all watches, waits up to 5 seconds for the writes and transactions in flight, and releases the directory or the
+   * Ends all watches and consumers, waits for the writes that were called before it, and releases the directory or the
    * connections. Other handles of the same directory stay open. Later calls fail with ClosedError, and so may reads that
    * are in flight. Idempotent.
+   *
+   * A transaction fails with ClosedError if its function runs for another 5 seconds, and all remaining writes do if none
+   * has succeeded for 45 seconds.
    */
   async close(): Promise<void> {
     this.#closing ??= this.#release().finally(clock.keepAlive())

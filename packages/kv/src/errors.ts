@@ -52,3 +52,14 @@ export class ServerNotInstalledError extends StrataError {
     super('a database in memory or on disk needs the storage node: run `npm install @stratakv/server`', options)
   }
 }
+
+/** A queue's consumer could not renew the lease of a job in time, so the job is delivered again. It is the reason of `job.signal`. */
+export class LeaseLostError extends StrataError {
+  readonly code = 'KV_LEASE_LOST'
+
+  constructor(jobId: string, leaseMs: number) {
+    super(
+      `the lease of job ${jobId} was not renewed within ${leaseMs} ms, because the event loop was blocked or the database did not respond: raise options.visibilityTimeoutMs`,
+    )
+  }
+}

@@ -1,6 +1,7 @@
 import { RequestRejectedError, type TikvClient, type Transaction } from '@stratakv/client'
 import { type Clock, concatBytes, physicalMs, type Timer } from '@stratakv/core'
 import { assert, checkArgument, is } from '@stratakv/core/internal'
+import { fairRetries } from './fair-retries.ts'
 import { expiryOf } from './record.ts'
 
 /** The expiry index lies after all tuples, because no tuple starts with 0xff. See FORMAT.md. */
@@ -133,7 +134,7 @@ export class ExpirySweeper {
           async (txn) => {
             batch = await this.#deleteBatch(txn, limit)
           },
-          { signal },
+          { ...fairRetries, signal },
         )
         limit = Math.min(batchSize, 2 * limit)
       } catch (error) {

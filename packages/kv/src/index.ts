@@ -13,6 +13,7 @@ export {
   ChangesExpiredError,
   DiskFullError,
   EntryTooLargeError,
+  KeyLockedError,
   RequestRejectedError,
   SnapshotTooOldError,
   TransactionFinishedError,

@@ -1,27 +1,51 @@
 import { jsonCodec } from './codec.ts'
-import type { Subspace } from './subspace.ts'
+import type { Subspace, Transaction } from './subspace.ts'
 
-/** When a job is due, in Unix ms, and its ID. A running job is due again when its visibility timeout ends. */
-export type ScheduleKey = readonly [dueAtMs: number, id: string]
+/**
+ * When a job is due, in Unix ms, and a unique string that orders the jobs of one millisecond. A running job is due again when
+ * its lease ends.
+ */
+export type ScheduleKey = readonly [dueAtMs: number, sequence: string]
+
+/** The due time of a job that was interrupted, probably by a crash. Such jobs are retried one at a time. */
+export const interruptedAtMs = 0
+
+export interface JobState {
+  readonly id: string
+  /** The number of attempts that have failed. */
+  readonly attempts: number
+  /** Set while the job is running: the version of the transaction that claimed it. */
+  readonly lease?: string
+  /** True if it is running alone, and so is to blame for a crash. */
+  readonly isAlone?: boolean
+}
+
+export type ScheduleTransaction = Transaction<JobState, ScheduleKey>
 
 /** The keys of a queue. See FORMAT.md. A job has a payload, and either an entry in the schedule or a dead letter. */
-export interface QueueTables<Payload> {
+export class QueueTables<Payload> {
   readonly payloads: Subspace<Payload, readonly [id: string]>
-  /** The value is the number of attempts that have started. */
-  readonly schedule: Subspace<number, ScheduleKey>
+  readonly schedule: Subspace<JobState, ScheduleKey>
+  /** Where each job that is not running is in the schedule. */
+  readonly waiting: Subspace<ScheduleKey, readonly [id: string]>
   readonly deadLetters: Subspace<{ readonly attempts: number; readonly error: string }, readonly [id: string]>
+
+  constructor(subspace: Subspace<Payload>) {
+    const options = { codec: jsonCodec, schema: anyValue }
+    this.payloads = subspace.subspace(['payloads'])
+    this.schedule = subspace.subspace<JobState, ScheduleKey>(['schedule'], options)
+    this.waiting = subspace.subspace<ScheduleKey, readonly [string]>(['waiting'], options)
+    this.deadLetters = subspace.subspace<{ attempts: number; error: string }, readonly [string]>(['dead'], options)
+  }
+
+  /** Makes a job wait at `key`. */
+  addWaiting(tx: Pick<Transaction, 'in'>, key: ScheduleKey, { id, attempts }: JobState): void {
+    tx.in(this.schedule).set(key, { id, attempts })
+    tx.in(this.waiting).set([id], key)
+  }
 }
 
 /** Replaces the schema of the payloads, which a subspace would inherit. */
 const anyValue = {
   '~standard': { version: 1, vendor: 'stratakv', validate: (value: unknown) => ({ value: value as never }) },
 } as const
-
-export function queueTables<Payload>(subspace: Subspace<Payload>): QueueTables<Payload> {
-  const options = { codec: jsonCodec, schema: anyValue }
-  return {
-    payloads: subspace.subspace(['payloads']),
-    schedule: subspace.subspace<number, ScheduleKey>(['schedule'], options),
-    deadLetters: subspace.subspace<{ attempts: number; error: string }, readonly [string]>(['dead'], options),
-  }
-}

@@ -9,9 +9,10 @@ import {
 import { iterableCheck } from '@stratakv/client/internal'
 import { InvalidArgumentError, sleep, type Timestamp } from '@stratakv/core'
 import { checkArgument, is, type Shape } from '@stratakv/core/internal'
+import type { Attempt } from './attempt.ts'
 import { clock } from './clock.ts'
 import { type Codec, codecCheck, type UniversalCodec } from './codec.ts'
-import { type Attempt, type Connection, viewOf } from './connection.ts'
+import { type Connection, type Transact, viewOf } from './connection.ts'
 import { VersionMismatchError } from './errors.ts'
 import type { Key, KeyPrefix } from './key.ts'
 import { type Entry, Layout } from './layout.ts'
@@ -101,7 +102,7 @@ let layoutOf: <Value, K extends Key>(subspace: Subspace<Value, K>, connection: C
  * asynchronous callback commits after earlier writes of those kinds, but later calls may overtake it, as they may an `import`. Reads do not wait.
  *
  * **Errors.** Besides those of {@link Reader}, a write may fail with EntryTooLargeError,
- * TransactionTooLargeError, ReadOnlyError or, in memory and on disk, DiskFullError. After UndeterminedCommitError it may or may not have been committed. After any other error
+ * TransactionTooLargeError, KeyLockedError, ReadOnlyError or, in memory and on disk, DiskFullError. After UndeterminedCommitError it may or may not have been committed. After any other error
  * it has not.
  */
 export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value, K> {
@@ -126,33 +127,48 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
   }
 
   /** Sets `key` to `value`, and resolves to the new version. Both are copied before the call returns. */
-  async set(key: K, value: Value, options?: SetOptions & WriteOptions): Promise<string> {
-    const bytes = this.layout.encodeKey('key', key)
-    const payload = Buffer.from(this.layout.encodeValue(value))
-    checkArgument('options', options, setWriteOptionsCheck)
-    const ttlMs = options?.ttlMs
-    return await this.#write(bytes, options, (attempt) => {
-      attempt.set(bytes, payload, ttlMs)
-      return attempt.version
-    })
+  set(key: K, value: Value, options?: SetOptions & WriteOptions): Promise<string> {
+    // An async function would double the memory of a call in the backlog.
+    try {
+      const bytes = this.layout.encodeKey('key', key)
+      const payload = Buffer.from(this.layout.encodeValue(value))
+      checkArgument('options', options, setWriteOptionsCheck)
+      const copied = options && { ...options }
+      return this.#submit(options?.signal, () => this.#write(bytes, payload, copied))
+    } catch (error) {
+      return Promise.reject(error)
+    }
   }
 
   /** Deletes `key`, but not the keys that extend it. A missing key is not an error. */
   async delete(key: K, options?: WriteOptions): Promise<void> {
     const bytes = this.layout.encodeKey('key', key)
     checkArgument('options', options, writeOptionsCheck)
-    await this.#write(bytes, options, (attempt) => attempt.delete(bytes))
+    const copied = options && { ...options }
+    await this.#submit(options?.signal, () => this.#write(bytes, undefined, copied))
   }
 
-  #write<T>(key: Buffer, { signal, ifVersion }: WriteOptions = {}, write: (attempt: Attempt) => T): Promise<T> {
+  #submit<T>(signal: AbortSignal | undefined, begin: () => Promise<T>): Promise<T> {
+    this.#connection.checkWritable()
+    return this.#connection.submit(signal, begin)
+  }
+
+  /** Deletes the key if there is no payload. Resolves to the version. */
+  #write(key: Buffer, payload: Buffer | undefined, options: SetOptions & WriteOptions = {}): Promise<string> {
+    const { signal, ifVersion, ttlMs } = options
+    const write = (attempt: Attempt) => {
+      if (payload === undefined) attempt.delete(key)
+      else attempt.set(key, payload, ttlMs)
+      return attempt.version
+    }
     const writeIfUnchanged = async (attempt: Attempt) => {
       const stored = await attempt.source.get(key, { signal })
       const version = stored === undefined || isExpired(stored, attempt.nowMs) ? null : versionOf(stored)
       if (version !== ifVersion) throw new VersionMismatchError(ifVersion!, version)
       return write(attempt)
     }
-    return this.#connection.write([key], signal, (transact) =>
-      transact<T>(ifVersion === undefined ? write : writeIfUnchanged),
+    return this.#connection.write([key], { signal, sizeBytes: payload?.length ?? 0 }, (transact) =>
+      transact(ifVersion === undefined ? write : writeIfUnchanged),
     )
   }
 
@@ -169,7 +185,8 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
     checkArgument('amount', amount, amountCheck)
     checkArgument('options', options, incrementOptionsCheck)
     const layout = this.layout as Layout<unknown, Key>
-    return await this.#connection.increment(bytes, { layout, amount, ttlMs: options?.ttlMs }, options?.signal)
+    const { ttlMs, signal } = options ?? {}
+    return await this.#submit(signal, () => this.#connection.increment(bytes, { layout, amount, ttlMs }, signal))
   }
 
   /**
@@ -189,12 +206,13 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
       for (const key of keys) attempt.delete(key)
       return keys[clearBatchSize - 1]
     }
-    await this.#connection.write({ start, end }, signal, async (transact) => {
+    const deleteAll = async (transact: Transact) => {
       for (let position: Buffer | undefined = start; position !== undefined; ) {
         const from: Buffer = position
         position = await retryWhileDiskFull(() => transact((attempt) => deleteBatch(attempt, from)))
       }
-    })
+    }
+    await this.#submit(signal, () => this.#connection.write({ start, end }, { signal }, deleteAll))
   }
 
   /**
@@ -217,6 +235,7 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
       let index = 0
       for await (const entry of entries) {
         const name = `entries[${index++}]`
+        if (index % 1024 === 0) connection.calls.onProgress()
         checkArgument(name, entry, importEntryCheck)
         const key = layout.encodeKey(`${name}.key`, entry.key)
         const payload = layout.encodeValue(entry.value, `${name}.value`)
@@ -226,7 +245,7 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
     const commit = (pairs: readonly KeyValue[]) =>
       connection.write(
         pairs.map(({ key }) => key),
-        options?.signal,
+        { signal: options?.signal },
         (transact) =>
           transact((attempt) => {
             for (const { key, value } of pairs) {
@@ -240,15 +259,16 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
           }),
       )
     // Other databases in this thread may keep the client open.
-    const signal = AbortSignal.any(options?.signal ? [options.signal, connection.closing] : [connection.closing])
-    const release = clock.keepAlive()
+    const { abandoned } = connection.calls
+    const signal = AbortSignal.any(options?.signal ? [options.signal, abandoned] : [abandoned])
+    connection.calls.enter()
     try {
       return await connection.backend.import(encode(), { ...options, signal, commit })
     } catch (error) {
       if (error instanceof CallAbortedError && !options?.signal?.aborted) connection.checkOpen()
       throw error
     } finally {
-      release()
+      connection.calls.leave()
     }
   }
 
@@ -266,15 +286,17 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
       'start' in target
         ? { start: layout.prefixed('start', target.start), end: layout.prefixed('end', target.end) }
         : target.map((key) => layout.encodeKey('key', key))
-    return await connection.write(encoded, undefined, (transact) =>
-      body((work) => transact((attempt) => work(new Transaction(connection, layout, attempt)))),
+    return await this.#submit(undefined, () =>
+      connection.write(encoded, {}, (transact) =>
+        body((work) => transact((attempt) => work(new Transaction(connection, layout, attempt)))),
+      ),
     )
   }
 
   /**
    * Runs `work` in a transaction, commits it, and returns the result of `work`. If `work` throws, nothing is written.
-   * After a conflict `work` runs again, so it must have no effects outside `tx`; conflicts that persist for 40 seconds of
-   * backoff end in BackoffExhaustedError.
+   * After a conflict `work` runs again, so it must have no effects outside `tx`. After two, it runs with the keys of the
+   * previous attempt locked, for which it waits its turn. If that takes 50 seconds, it fails with KeyLockedError.
    *
    * The isolation level is snapshot isolation, plus a check at commit that no key that was read has changed. That
    * includes keys that `get` found missing, but not keys that are inserted into a listed range (phantoms).
@@ -283,10 +305,26 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
     checkArgument('work', work, is.function)
     checkArgument('options', options, callOptionsCheck)
     const connection = this.#connection
-    return await connection.transaction(
-      (attempt) => work(new Transaction(connection, this.layout, attempt)),
-      options?.signal,
+    const signal = options?.signal
+    connection.checkOpen()
+    return await connection.submit(signal, () =>
+      connection.transaction((attempt) => work(new Transaction(connection, this.layout, attempt)), { signal }),
     )
+  }
+
+  /** Like `transaction`, but it waits for no other call, and still works in a listener of `onClose`. @internal */
+  urgentTransaction<T>(work: (tx: Transaction<Value, K>) => Promise<T>): Promise<T> {
+    const connection = this.#connection
+    return connection.transaction((attempt) => work(new Transaction(connection, this.layout, attempt)), {
+      isUrgent: true,
+    })
+  }
+
+  /** Makes the database's `close` wait for `listener`. The result removes it. @throws ClosedError, ReadOnlyError @internal */
+  onClose(listener: () => Promise<unknown>): () => void {
+    this.#connection.checkWritable()
+    this.#connection.closeListeners.add(listener)
+    return () => this.#connection.closeListeners.delete(listener)
   }
 
   /** Returns a read-only view of the current data. It is readable for the GC life time, and needs no closing. */
@@ -357,6 +395,12 @@ export class Transaction<Value = unknown, K extends Key = Key> extends Reader<Va
     const bytes = this.layout.encodeKey('key', key)
     checkArgument('options', options, setOptionsCheck)
     this.#attempt.set(bytes, this.layout.encodeValue(value), options?.ttlMs)
+  }
+
+  /** At the commit, sets `key` and calls `onSet`, unless the key has a value. @internal */
+  setIfAbsent(key: K, value: Value, onSet: () => void): void {
+    const bytes = this.layout.encodeKey('key', key)
+    this.#attempt.setIfAbsent({ key: bytes, payload: Buffer.from(this.layout.encodeValue(value)), onSet })
   }
 
   /** Deletes `key`. A missing key is not an error. */

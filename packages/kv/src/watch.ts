@@ -1,11 +1,12 @@
-import type { ChangeRetention, Change as ClientChange } from '@stratakv/client'
-import type { Timestamp } from '@stratakv/core'
+import type { ChangeRetention, ChangeBatch as ClientBatch, Change as ClientChange } from '@stratakv/client'
+import { InvalidArgumentError, type Timestamp } from '@stratakv/core'
 import { is } from '@stratakv/core/internal'
 import { clock } from './clock.ts'
 import type { Connection } from './connection.ts'
 import type { Key } from './key.ts'
 import type { Entry, Layout } from './layout.ts'
 import { type CallOptions, callShape, toEntry } from './reader.ts'
+import { Subscription } from './subscription.ts'
 
 /**
  * A write of one key. `value` is `undefined` if the key was deleted, or has been removed after its expiry. Deleting a
@@ -38,6 +39,9 @@ export interface WatchOptions extends CallOptions {
  * The changes of a prefix, in commit order and without gaps or duplicates. Each iteration starts at the same point. It
  * ends when the loop is left or the database is closed, and keeps the process alive until then.
  *
+ * The watches of a database share their change feeds, except those with `retention`. One whose consumer is slow buffers up to
+ * 4 MiB, and reads the rest from the stores again.
+ *
  * It may throw ChangesExpiredError if GC has removed changes that it has not delivered, ChangesUnavailableError if another
  * cluster has taken over the address, CallAbortedError, DecodeError, SchemaValidationError, or InvalidArgumentError if
  * `from` is in the future.
@@ -53,68 +57,69 @@ export function watch<Value, K extends Key>(
   connection: Connection,
   layout: Layout<Value, K>,
   prefix: Key | undefined,
-  { from, ...rest }: WatchOptions = {},
+  { from, signal, retention }: WatchOptions = {},
 ): Watch<Value, K> {
-  const options = { ...layout.range(prefix), ...rest, kind: 'txn' } as const
+  const range = layout.range(prefix)
+  const ownFeedOptions = retention && ({ ...range, signal, retention: { ...retention }, kind: 'txn' } as const)
   // This call only validates the options: a feed is opened by its iteration.
-  connection.backend.changes(options)
-  const start = connection.snapshot(rest.signal)
-  const subscribe = async () => {
+  if (ownFeedOptions !== undefined) connection.backend.changes(ownFeedOptions)
+  const start = connection.snapshot(signal)
+  const subscribe = async (wantsCheckpoints: boolean): Promise<AsyncIterator<ClientBatch>> => {
     const { timestamp } = await start
-    return connection.backend.changes({ ...options, from: from ?? timestamp })
+    if (from !== undefined && from > timestamp)
+      throw new InvalidArgumentError('options.from', `is in the future: it is after PD's timestamp ${timestamp}`)
+    if (ownFeedOptions === undefined)
+      return new Subscription(connection.feeds, { range, from: from ?? timestamp, wantsCheckpoints, signal })
+    const changes = connection.backend.changes({ ...ownFeedOptions, from: from ?? timestamp })
+    return changes.batches()[Symbol.asyncIterator]()
   }
   const toChange = ({ key, value, timestamp }: ClientChange): Change<Value, K> =>
     value === undefined
       ? { key: layout.decodeKey(key), value, timestamp }
-      : { ...toEntry(layout, key, value), timestamp }
+      : { ...toEntry(layout, key, layout.onlyReadsBytes ? value : new Uint8Array(value)), timestamp }
+  function* toChanges({ changes }: ClientBatch) {
+    for (const change of changes) yield toChange(change)
+  }
+  const toBatches = ({ changes, checkpoint }: ClientBatch) => [{ changes: changes.map(toChange), checkpoint }]
   return {
-    [Symbol.asyncIterator]: () => mapIterator(connection, subscribe, toChange),
-    batches() {
-      return {
-        [Symbol.asyncIterator]: () =>
-          mapIterator(
-            connection,
-            async () => (await subscribe()).batches(),
-            ({ changes, checkpoint }) => ({ changes: changes.map(toChange), checkpoint }),
-          ),
-      }
-    },
+    [Symbol.asyncIterator]: () => iterate(connection, () => subscribe(false), toChanges),
+    batches: () => ({ [Symbol.asyncIterator]: () => iterate(connection, () => subscribe(true), toBatches) }),
   }
 }
 
 /** Unlike that of a generator, this iterator's `return` does not wait for a pending `next`, which might never settle. */
-function mapIterator<From, To>(
+function iterate<T>(
   connection: Connection,
-  subscribe: () => Promise<AsyncIterable<From>>,
-  map: (item: From) => To,
-): AsyncIterableIterator<To> {
-  let source: AsyncIterator<From> | undefined
+  subscribe: () => Promise<AsyncIterator<ClientBatch>>,
+  toItems: (batch: ClientBatch) => Iterable<T>,
+): AsyncIterableIterator<T> {
+  let source: AsyncIterator<ClientBatch> | undefined
   let isEnded = false
   const generator = run()
 
-  async function* run(): AsyncGenerator<To, void, undefined> {
+  async function* run(): AsyncGenerator<T, void, undefined> {
     let release: (() => void) | undefined = clock.keepAlive()
     try {
-      const iterator = (await subscribe())[Symbol.asyncIterator]()
-      if (isEnded || connection.isClosed) return
+      const iterator = await subscribe()
       source = iterator
-      connection.watches.add(end)
-      for await (const item of { [Symbol.asyncIterator]: () => iterator }) {
+      if (isEnded || connection.isClosed) return void (await iterator.return?.())
+      connection.closeListeners.add(end)
+      for await (const batch of { [Symbol.asyncIterator]: () => iterator }) {
         // Only a caller that waits for a change keeps the process alive. An abandoned iterator does not.
         release()
         release = undefined
-        yield map(item)
+        for (const item of toItems(batch)) yield item
         release = clock.keepAlive()
       }
     } catch (error) {
       if (!isEnded && !connection.isClosed) throw error
     } finally {
       release?.()
-      connection.watches.delete(end)
+      connection.closeListeners.delete(end)
     }
   }
 
-  async function end(): Promise<IteratorResult<To>> {
+  async function end(): Promise<IteratorResult<T>> {
     isEnded = true
     await source?.return?.()
     return generator.return()

@@ -1,5 +1,8 @@
 // @module-tag slow
-import { type Job, Queue } from '@stratakv/kv/queue'
+import { once } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { open } from '@stratakv/kv'
+import { type Job, LeaseLostError, Queue } from '@stratakv/kv/queue'
 import { expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { collect, openDatabase } from './open-database.ts'
@@ -81,24 +84,147 @@ it('retries with backoff, and keeps a job that always fails as a dead letter', a
   expect([jobs.at(-1)!.attempt, await queue.discard(id), await storedKeyCount()]).toEqual([1, true, 0])
 })
 
-it('gives a job to another consumer after its timeout, and ignores the late outcome', async () => {
-  const { queue, listen, drained, jobs, storedKeyCount, advance } = await openQueue()
+it('renews the lease of a slow job, and aborts its signal once another consumer has taken it', async () => {
+  const { db, queue, listen, drained, jobs, errors, storedKeyCount, advance } = await openQueue()
   await queue.enqueue('a')
-  let fail = () => {}
-  const slow = listen(() => new Promise((_, reject) => (fail = reject)), { visibilityTimeoutMs: 3_600_000 })
+  const slow = listen(({ signal }) => once(signal, 'abort'), { visibilityTimeoutMs: 4000 })
   await expect.poll(() => jobs.length).toBe(1)
-  await advance(3_600_000)
+  const leaseEnd = async () => (await collect(queue.list()))[0]!.dueAtMs
+  const firstEnd = await leaseEnd()
+  await expect.poll(() => db.transaction((tx) => tx.startedAtMs)).toBeGreaterThan(firstEnd)
+  expect([jobs.length, jobs[0]!.signal.aborted, (await leaseEnd()) > firstEnd]).toEqual([1, false, true])
   listen(() => {})
+  await expect.poll(() => advance(60_000).then(() => errors.length)).toBe(1)
   await drained()
-  fail()
   await slow.close()
-  expect([jobs.map(({ attempt }) => attempt), await storedKeyCount()]).toEqual([[1, 2], 0])
+  expect([jobs.map(({ attempt }) => attempt), await storedKeyCount()]).toEqual([[1, 1], 0])
+  expect(errors).toEqual([jobs[0]!.signal.reason])
+  expect(errors[0]).toBeInstanceOf(LeaseLostError)
 })
+
+it('keeps a job whose handler blocks the event loop for longer than its lease', async () => {
+  const { queue, listen, drained, jobs, errors } = await openQueue()
+  await queue.enqueue('a')
+  const handle = async () => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 4000)
+    await sleep(100)
+  }
+  listen(handle, { visibilityTimeoutMs: 3000, concurrency: 2 })
+  await drained()
+  expect([jobs.length, errors]).toEqual([1, []])
+})
+
+it('retries interrupted jobs one at a time across queues, and counts only an attempt that ran alone', async () => {
+  const { db, queue, listen, drained, jobs } = await openQueue()
+  const other = new Queue<string>(db.subspace(['other']))
+  const crashed = { a: {}, b: {}, guilty: { isAlone: true, attempts: 4 }, unlucky: { isAlone: true, attempts: 1 } }
+  await db.transaction((tx) => {
+    for (const name of ['jobs', 'other']) {
+      for (const [id, state] of Object.entries(crashed)) {
+        tx.set([name, 'payloads', id], id)
+        tx.set([name, 'schedule', 1000, id], { id, attempts: 0, lease: 'gone', ...state })
+      }
+    }
+  })
+  let runningCount = 0
+  const company: number[] = []
+  const handle = async () => {
+    company.push(runningCount++)
+    await sleep(20)
+    runningCount--
+  }
+  listen(handle, { concurrency: 8 })
+  await using _consumer = other.listen(handle, { concurrency: 8 })
+  await drained()
+  await expect.poll(() => other.count()).toBe(0)
+  expect(company).toEqual([0, 0, 0, 0, 0, 0])
+  expect(jobs.map(({ id, attempt }) => `${id} ${attempt}`)).toEqual(['a 1', 'b 1', 'unlucky 3'])
+  expect(await collect(queue.deadLetters())).toMatchObject([{ id: 'guilty', attempts: 5 }])
+})
+
+it('does not let a hung job keep interrupted ones waiting, or the reverse', async () => {
+  const { db, queue, listen, payloads } = await openQueue()
+  await queue.enqueue('hangs')
+  listen(({ signal }) => once(signal, 'abort'), { concurrency: 3, visibilityTimeoutMs: 2000 })
+  await expect.poll(payloads).toEqual(['hangs'])
+  await db.transaction((tx) => {
+    tx.set(['jobs', 'payloads', 'x'], 'interrupted')
+    tx.set(['jobs', 'schedule', 1000, 'x'], { id: 'x', attempts: 0, lease: 'gone' })
+  })
+  await expect.poll(payloads).toContain('interrupted')
+  await queue.enqueue('new')
+  await expect.poll(payloads).toContain('new')
+  await db.close()
+})
+
+it('deduplicates by ID until the job is gone, and lists and cancels jobs', async () => {
+  const { db, queue, listen, jobs, drained, storedKeyCount } = await openQueue()
+  const results = await Promise.all(['1', '2', '3'].map((payload) => queue.enqueue(payload, { id: 'z' })))
+  expect(results.filter(Boolean)).toEqual(['z'])
+  await db.transaction((tx) => {
+    for (const payload of ['y', 'again']) queue.enqueueIn(tx, payload, { id: 'y' })
+    queue.enqueueIn(tx, 'x', { id: 'x' })
+    queue.enqueueIn(tx, 'again', { id: 'z' })
+  })
+  const later = await queue.enqueue('later', { delayMs: 3_600_000 })
+  await expect(queue.enqueue(1 as never, { id: 'z' })).rejects.toThrow('schema')
+  await expect(queue.enqueue('a', { id: '' })).rejects.toMatchObject({ argument: 'options.id' })
+  let finish = () => {}
+  listen(({ id }) => id === 'z' && new Promise<void>((resolve) => (finish = resolve)))
+  await expect.poll(() => jobs.length).toBe(1)
+  expect(await collect(queue.list())).toMatchObject([
+    { id: 'y', payload: 'y', state: 'waiting', attempts: 0 },
+    { id: 'x', state: 'waiting' },
+    { id: 'z', payload: `${results.indexOf('z') + 1}`, state: 'running' },
+    { id: later, state: 'delayed' },
+  ])
+  expect(await queue.enqueue('again', { id: 'z' })).toBeUndefined()
+  expect(await Promise.all(['z', 'x', later, 'unknown'].map((id) => queue.cancel(id)))).toEqual([
+    false,
+    true,
+    true,
+    false,
+  ])
+  finish()
+  await drained()
+  expect(await queue.enqueue('again', { id: 'z', delayMs: 3_600_000 })).toBe('z')
+  expect([await queue.cancel('z'), jobs.map(({ id }) => id), await storedKeyCount()]).toEqual([true, ['z', 'y'], 0])
+})
+
+it.each(['consumer', 'database'])(
+  'hands jobs back in order and without an attempt when the %s closes',
+  async (what) => {
+    const { db, node, queue, listen, jobs, errors } = await openQueue()
+    await db.transaction((tx) =>
+      ['ends', 'returns', 'throws', 'ignores'].map((payload) => queue.enqueueIn(tx, payload)),
+    )
+    let finish = () => {}
+    const handle = async ({ payload, signal }: Job<string>) => {
+      if (payload === 'ends') return new Promise<void>((resolve) => (finish = resolve))
+      await (payload === 'ignores' ? new Promise(() => {}) : once(signal, 'abort'))
+      if (payload === 'throws') throw signal.reason
+    }
+    const consumer = listen(handle, { concurrency: 4, maxAttempts: 1, visibilityTimeoutMs: 3_600_000 })
+    await expect.poll(() => jobs.length).toBe(4)
+    finish()
+    await new Promise(setImmediate)
+    await (what === 'database' ? db.close() : Promise.all([consumer.close(), consumer.close({ timeoutMs: 1 })]))
+    await using reopened = await open(node)
+    const left = await collect(new Queue(reopened.subspace(['jobs'])).list())
+    expect(left).toMatchObject(
+      ['returns', 'throws', 'ignores'].map((payload) => ({ payload, state: 'waiting', attempts: 0 })),
+    )
+    expect([jobs.map(({ signal }) => signal.reason?.name), errors]).toEqual([
+      [undefined, ...Array(3).fill('ClosedError')],
+      [],
+    ])
+  },
+)
 
 it('goes on when a handler never settles, or throws something that has no message', async () => {
   const { queue, listen, drained, jobs, errors } = await openQueue()
   await queue.enqueue('hangs')
-  const consumer = listen(() => new Promise(() => {}), { visibilityTimeoutMs: 20, maxAttempts: 2 })
+  const consumer = listen(() => new Promise(() => {}), { timeoutMs: 20, maxAttempts: 2, backoffMs: 0 })
   await drained()
   await consumer.close()
   expect(errors).toMatchObject([{ name: 'TimeoutError' }, { name: 'TimeoutError' }])
@@ -107,7 +233,7 @@ it('goes on when a handler never settles, or throws something that has no messag
   listen(() => Promise.reject(Object.create(null)), { maxAttempts: 1 })
   await drained()
   expect(await collect(queue.deadLetters())).toMatchObject([
-    { attempts: 2, error: expect.stringContaining('visibility timeout') },
+    { attempts: 2, error: expect.stringContaining('within 20 ms') },
     { attempts: 1, error: '[object Object]' },
   ])
 })
