@@ -255,8 +255,16 @@ const subjects: Record<string, Subject> = {
   },
 }
 
-/** `protected` exists only at compile time. */
-const notPublic: unknown[] = ['constructor', 'commitBuffer', 'releaseLocks', 'abort', 'checkActive', 'readAt']
+/** `protected` and `@internal` exist only at compile time. */
+const notPublic: unknown[] = [
+  'constructor',
+  'commitBuffer',
+  'releaseLocks',
+  'abort',
+  'checkActive',
+  'readAt',
+  'usedKeys',
+]
 
 function methodsOf(target: object): (string | symbol)[] {
   if (target === Object.prototype) return []
