@@ -1,6 +1,8 @@
 import { compareBytes, keyInRange, type Region, randomBelow, type SeededRandom, seededRandom } from '@stratakv/core'
+import { checksInvariants } from '@stratakv/core/internal'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { rangesOverlap } from '../src/key-range.ts'
 import type { Replica } from '../src/replica/replica.ts'
 import { ReplicaTable } from '../src/store/replica-table.ts'
 
@@ -41,6 +43,39 @@ describe('the regions of a store by key', () => {
         expect(ids(table.regionsBefore({ startKey: key }, 3))).toEqual(ids(before.reverse().slice(0, 3)))
       }
     })
+  })
+  it('match a linear search while ranges overlap', async () => {
+    await forSeeds(seedCount, async (_seed, random) => {
+      const regions = [...anyRegions(random), ...anyRegions(random)].map((region, at) => ({ ...region, id: at + 1 }))
+      const table = new ReplicaTable()
+      for (const region of regions) table.add({ regionId: region.id, region } as Replica)
+      for (const { startKey, endKey } of anyRegions(random)) {
+        const naive = regions.filter((region) => rangesOverlap(region, { startKey, endKey }))
+        expect(new Set(table.overlapping({ startKey, endKey }).map(({ region }) => region))).toEqual(new Set(naive))
+      }
+    })
+  })
+  it('are found without visiting every replica', () => {
+    const table = new ReplicaTable()
+    const keyOf = (at: number) => Uint8Array.of(at >> 8, at & 0xff)
+    const [template] = anyRegions(seededRandom(1))
+    let visitCount = 0
+    for (let at = 0; at < 1000; at++) {
+      const region = { ...template!, id: at + 1, startKey: keyOf(at), endKey: keyOf(at + 1) }
+      const replica = {
+        regionId: region.id,
+        get region() {
+          visitCount++
+          return region
+        },
+      }
+      table.add(replica as Replica)
+    }
+    table.regionsBefore({ startKey: keyOf(0) }, 1)
+    visitCount = 0
+    expect(table.overlapping({ startKey: keyOf(500), endKey: keyOf(502) })).toHaveLength(2)
+    // The invariant check visits each replica once.
+    expect(visitCount - (checksInvariants ? 1000 : 0)).toBeLessThan(20)
   })
   it('exclude a replica that is being removed, although it still occupies its range', async () => {
     const [region] = anyRegions(seededRandom(1))

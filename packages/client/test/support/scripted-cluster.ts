@@ -176,6 +176,7 @@ export class ScriptedCluster {
       this.#callPd('regionByKey', () =>
         this.#view().find(({ region }) => keyInRange(key, region.startKey, region.endKey)),
       ),
+    regionById: (id) => this.#callPd('regionById', () => this.#view().find(({ region }) => region.id === id)),
     regionsInRange: (start, end, limit) =>
       this.#callPd('regionsInRange', () => {
         const found = this.#view().filter(

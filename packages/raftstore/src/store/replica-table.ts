@@ -1,4 +1,5 @@
 import { compareBytes, type Peer, type Region, type RegionEpoch, type RegionId } from '@stratakv/core'
+import { assert, checksInvariants } from '@stratakv/core/internal'
 import { rangesOverlap } from '../key-range.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { Replica } from '../replica/replica.ts'
@@ -20,6 +21,15 @@ export interface Tombstone {
  */
 const maxPendingVotes = 4096
 
+interface OrderedReplicas {
+  readonly replicas: readonly Replica[]
+  /**
+   * At each index, the greatest end key of the replicas up to it; empty if unbounded. Ranges can overlap until a merged
+   * replica has been removed, so the end keys themselves need not ascend.
+   */
+  readonly maxEndKeys: readonly Uint8Array[]
+}
+
 /**
  * The registry of a store's replicas and tombstones (TiKV's `StoreMeta`). A replica that is being created or destroyed
  * is "in transition" and inactive.
@@ -38,7 +48,7 @@ export class ReplicaTable {
   /** Buffered vote requests for replicas that do not exist yet, oldest first. */
   readonly #pendingVotes = new Map<RegionId, PeerMessage>()
   /** Initialized replicas by ascending start key. Rebuilt lazily after a change. */
-  #ordered: readonly Replica[] | undefined
+  #ordered: OrderedReplicas | undefined
 
   /** Returns the active replica of a region. */
   get(regionId: RegionId): Replica | undefined {
@@ -69,7 +79,7 @@ export class ReplicaTable {
    * them: in a split, the original region keeps the rightmost range (right derive), so the new regions precede it.
    */
   regionsBefore({ startKey }: Pick<Region, 'startKey'>, maxCount: number): Region[] {
-    const ordered = this.#sortedReplicas()
+    const ordered = this.#orderedReplicas().replicas
     const upTo = upperBound(ordered, startKey)
     const last = ordered[upTo - 1]
     const end = last !== undefined && compareBytes(last.region.startKey, startKey) === 0 ? upTo - 1 : upTo
@@ -92,11 +102,18 @@ export class ReplicaTable {
   /**
    * Returns the replicas, including inactive ones, that overlap the given range, by ascending start key. The region
    * `id` itself is excluded.
+   *
+   * This is a binary search, because a store that lags behind thousands of splits calls it for each message to the new
+   * regions. A linear search would make it fall further behind.
    */
   overlapping({ id, startKey, endKey }: Pick<Region, 'startKey' | 'endKey'> & { readonly id?: RegionId }): Replica[] {
-    return this.#sortedReplicas().filter(
-      ({ region }) => region.id !== id && rangesOverlap(region, { startKey, endKey }),
-    )
+    const { replicas, maxEndKeys } = this.#orderedReplicas()
+    const overlaps = ({ region }: Replica) => region.id !== id && rangesOverlap(region, { startKey, endKey })
+    const from = partitionPoint(maxEndKeys, (key) => key.length > 0 && compareBytes(key, startKey) <= 0)
+    const to = endKey.length === 0 ? replicas.length : upperBound(replicas, endKey)
+    const found = replicas.slice(from, to).filter(overlaps)
+    if (checksInvariants) assert(found.length === replicas.filter(overlaps).length, 'the order of replicas is stale')
+    return found
   }
 
   add(replica: Replica): void {
@@ -185,21 +202,36 @@ export class ReplicaTable {
     return message
   }
 
-  #sortedReplicas(): readonly Replica[] {
-    this.#ordered ??= [...this.#replicas.values()]
-      .filter(({ region }) => region.peers.length > 0)
-      .sort((left, right) => compareBytes(left.region.startKey, right.region.startKey))
+  #orderedReplicas(): OrderedReplicas {
+    this.#ordered ??= orderReplicas(this.#replicas.values())
     return this.#ordered
   }
 }
 
+function orderReplicas(all: Iterable<Replica>): OrderedReplicas {
+  const replicas = [...all]
+    .filter(({ region }) => region.peers.length > 0)
+    .sort((left, right) => compareBytes(left.region.startKey, right.region.startKey))
+  let max: Uint8Array | undefined
+  const maxEndKeys = replicas.map(({ region: { endKey } }) => {
+    if (max === undefined || endKey.length === 0 || (max.length > 0 && compareBytes(endKey, max) > 0)) max = endKey
+    return max
+  })
+  return { replicas, maxEndKeys }
+}
+
 /** Number of replicas whose range starts at or before `key`. */
 function upperBound(ordered: readonly Replica[], key: Uint8Array): number {
+  return partitionPoint(ordered, ({ region }) => compareBytes(region.startKey, key) <= 0)
+}
+
+/** Number of items for which `isBefore` is true. They must precede all others. */
+function partitionPoint<T>(items: readonly T[], isBefore: (item: T) => boolean): number {
   let from = 0
-  let to = ordered.length
+  let to = items.length
   while (from < to) {
     const middle = (from + to) >>> 1
-    if (compareBytes(ordered[middle]!.region.startKey, key) <= 0) from = middle + 1
+    if (isBefore(items[middle]!)) from = middle + 1
     else to = middle
   }
   return from
