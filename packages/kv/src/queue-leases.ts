@@ -91,10 +91,13 @@ export class Leases {
     const leases: Lease[] = []
     for (const { key, value: state } of due) {
       if (state.lease !== undefined && isOwn(state)) continue
+      if (state.lease === undefined) {
+        leases.push(this.#claim(tx, key, state))
+        continue
+      }
       tx.delete(key)
       const interruptedKey: ScheduleKey = [interruptedAtMs, key[1]]
-      if (state.lease === undefined) leases.push(this.#claim(tx, key, state))
-      else if (state.isAlone) this.#charge(tx, interruptedKey, state, interruptedMessage)
+      if (state.isAlone) this.#charge(tx, interruptedKey, state, interruptedMessage)
       // Another job may have caused the crash, even before this one had started.
       else this.#tables.addWaiting(tx, interruptedKey, state)
     }
@@ -108,18 +111,16 @@ export class Leases {
 
   /** Claims the oldest interrupted job, which the caller must run alone. */
   async claimInterrupted(tx: ScheduleTransaction): Promise<Lease[]> {
-    for await (const { key, value } of tx.list([interruptedAtMs], { limit: 1 })) {
-      tx.delete(key)
+    for await (const { key, value } of tx.list([interruptedAtMs], { limit: 1 }))
       return [this.#claim(tx, key, { ...value, isAlone: true })]
-    }
     return []
   }
 
   #claim(tx: ScheduleTransaction, origin: ScheduleKey, waiting: JobState): Lease {
     const state = { ...waiting, lease: tx.version }
     const key = this.#leaseKey(tx, origin)
+    this.#tables.removeWaiting(tx, origin, state.id)
     tx.set(key, state)
-    tx.in(this.#tables.waiting).delete([state.id])
     return { state, origin, keys: [key] }
   }
 

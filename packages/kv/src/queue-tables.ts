@@ -1,3 +1,4 @@
+import { physicalMs } from '@stratakv/core'
 import { jsonCodec } from './codec.ts'
 import type { Subspace, Transaction } from './subspace.ts'
 
@@ -26,7 +27,7 @@ export type ScheduleTransaction = Transaction<JobState, ScheduleKey>
 export class QueueTables<Payload> {
   readonly payloads: Subspace<Payload, readonly [id: string]>
   readonly schedule: Subspace<JobState, ScheduleKey>
-  /** Where each job that is not running is in the schedule. */
+  /** Where each job that is not running is in the schedule, unless its ID implies that. */
   readonly waiting: Subspace<ScheduleKey, readonly [id: string]>
   readonly deadLetters: Subspace<{ readonly attempts: number; readonly error: string }, readonly [id: string]>
 
@@ -41,8 +42,35 @@ export class QueueTables<Payload> {
   /** Makes a job wait at `key`. */
   addWaiting(tx: Pick<Transaction, 'in'>, key: ScheduleKey, { id, attempts }: JobState): void {
     tx.in(this.schedule).set(key, { id, attempts })
-    tx.in(this.waiting).set([id], key)
+    if (!isImplied(key, id)) tx.in(this.waiting).set([id], key)
   }
+
+  /** Undoes `addWaiting`. */
+  removeWaiting(tx: Pick<Transaction, 'in'>, key: ScheduleKey, id: string): void {
+    tx.in(this.schedule).delete(key)
+    if (!isImplied(key, id)) tx.in(this.waiting).delete([id])
+  }
+
+  /** Returns where a job waits. `undefined` if it is running, is a dead letter or does not exist. */
+  async findWaiting(tx: Pick<Transaction, 'in'>, id: string): Promise<ScheduleKey | undefined> {
+    const key = (await tx.in(this.waiting).get([id])) ?? impliedKey(id)
+    if (key === undefined) return undefined
+    const state = await tx.in(this.schedule).get(key)
+    return state?.id === id && state.lease === undefined ? key : undefined
+  }
+}
+
+/**
+ * A generated ID is the job's sequence, which begins with the version of its transaction. So it gives the key of a job
+ * that was enqueued without a delay, which spares most jobs two of their eight writes.
+ */
+function impliedKey(id: string): ScheduleKey | undefined {
+  const version = /^([0-9a-f]{16})-[0-9a-f]{10}$/.exec(id)?.[1]
+  return version === undefined ? undefined : [physicalMs(BigInt(`0x${version}`)), id]
+}
+
+function isImplied([dueAtMs, sequence]: ScheduleKey, id: string): boolean {
+  return sequence === id && dueAtMs === impliedKey(id)?.[0]
 }
 
 /** Replaces the schema of the payloads, which a subspace would inherit. */

@@ -113,13 +113,12 @@ export class Queue<Payload = unknown> {
   /** Deletes a job that is waiting or delayed. Resolves to false if it is running, is a dead letter or does not exist. */
   async cancel(id: string): Promise<boolean> {
     checkArgument('id', id, is.string)
-    const { waiting, schedule, payloads } = this.#tables
-    return await waiting.transaction(async (tx) => {
-      const key = await tx.get([id])
+    const tables = this.#tables
+    return await tables.payloads.transaction(async (tx) => {
+      const key = await tables.findWaiting(tx, id)
       if (key === undefined) return false
+      tables.removeWaiting(tx, key, id)
       tx.delete([id])
-      tx.in(schedule).delete(key)
-      tx.in(payloads).delete([id])
       return true
     })
   }

@@ -191,6 +191,22 @@ it('deduplicates by ID until the job is gone, and lists and cancels jobs', async
   expect([await queue.cancel('z'), jobs.map(({ id }) => id), await storedKeyCount()]).toEqual([true, ['z', 'y'], 0])
 })
 
+it('cancels a job by its generated ID only while it waits', async () => {
+  const { queue, listen, jobs, storedKeyCount } = await openQueue()
+  const [running, waiting] = [await queue.enqueue('running'), await queue.enqueue('waiting')]
+  const consumer = listen(({ signal }) => once(signal, 'abort'))
+  await expect.poll(() => jobs.length).toBe(1)
+  expect([await queue.cancel(running), await queue.cancel(waiting), await queue.cancel(waiting)]).toEqual([
+    false,
+    true,
+    false,
+  ])
+  // As a chosen ID, it no longer implies the job's place in the schedule.
+  await queue.enqueue('again', { id: waiting })
+  await consumer.close({ timeoutMs: 0 })
+  expect([await queue.cancel(running), await queue.cancel(waiting), await storedKeyCount()]).toEqual([true, true, 0])
+})
+
 it.each(['consumer', 'database'])(
   'hands jobs back in order and without an attempt when the %s closes',
   async (what) => {

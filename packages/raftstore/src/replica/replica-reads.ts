@@ -289,6 +289,7 @@ export class ReplicaReads {
 
   onRoleChange(wasLeader: boolean): void {
     this.#lease.expire()
+    if (this.#pending.isEmpty) return
     const { regionId, leader } = this.#replica
     // Fail pending reads if this replica was the leader or now knows no leader. A follower that campaigns has lost its
     // leader and may be partitioned from all other peers, so its reads may never get a response.
