@@ -165,6 +165,27 @@ describe('gRPC channel', () => {
     expect(await rpc.unary(address, get, message)).toHaveLength(message.length)
   })
 
+  it('rejects a stream for which no connection has room, until another has ended', async () => {
+    const methods = [streaming(chat, (stream) => stream.onMessage((request) => stream.write(request)))]
+    const server = await startRpcServer(
+      { clock, methods, onUnexpectedError: () => {} },
+      { host: '127.0.0.1', port: 0, maxReceiveBytes: 1024, maxConcurrentStreams: 1 },
+    )
+    undo.push(() => server.close(0))
+    const rpc = channel()
+    const echo = () =>
+      new Promise<{ cancel(): void }>((resolve, reject) => {
+        const stream = rpc.stream(`127.0.0.1:${server.port}`, chat)
+        stream.write(message)
+        stream.onMessage(() => resolve(stream))
+        stream.onEnd(reject)
+      })
+    const streams = await Promise.all(Array.from({ length: 64 }, echo))
+    expect(await failureOf(echo())).toMatchObject({ status: rpcStatus.resourceExhausted })
+    streams[0]!.cancel()
+    await echo()
+  })
+
   it('rejects an oversized response before receiving it', async () => {
     const { address } = await serve(unary(get, () => new Uint8Array(5000)))
     const rpc = channel({ maxMessageBytes: 4999 })

@@ -6,7 +6,7 @@ import {
   TransactionRolledBackError,
   type TxnClientOptions,
 } from '@stratakv/client'
-import { noTelemetry } from '@stratakv/core'
+import { noTelemetry, sleep } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import type * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { faultyRpc, type RpcFault, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
@@ -84,6 +84,23 @@ describe('the locks of a pessimistic transaction', () => {
         else txn.lock('b')
       })
       expect(seen).toEqual([undefined, 'rival'])
+    })
+
+    it('get a longer TTL each time they expire without heartbeats', async () => {
+      const client = connect((path) =>
+        path === tikvMethods.kvTxnHeartBeat.path ? { type: 'lose-request' } : undefined,
+      )
+      const rival = connect()
+      const rivalWrites: Promise<unknown>[] = []
+      const work = async (txn: Transaction) => {
+        txn.put('a', 'own')
+        rivalWrites.push(rival.txn((other) => other.put('a', 'rival')))
+        await sleep(clock, 10_000)
+      }
+      await settle(client.txn(work, options))
+      await settle(Promise.all(rivalWrites))
+      // The first attempt has no locks, and the others have TTLs of 3, 6 and 12 seconds.
+      expect(rivalWrites).toHaveLength(4)
     })
 
     it('do not skip the check of an insert', async () => {
