@@ -141,6 +141,7 @@ export interface TikvClient extends AsyncDisposable {
    * If the transaction conflicts with another and definitely had no effect, `work` is retried in a new transaction, so
    * it must be safe to run more than once. With `mode: 'pessimistic'`, `work` can lock keys up front, which makes
    * retries rare. With `lockAfterConflicts`, an optimistic transaction does that once it has conflicted repeatedly.
+   * Aborting `signal` does not interrupt `work`, but releases its locks at once.
    *
    * @throws whatever `work` throws (after a rollback), and the errors of `Transaction.commit`. An undetermined commit
    * is not retried.

@@ -49,7 +49,10 @@ export class Attempt implements ReadView {
     this.#onWrite(key, undefined)
   }
 
-  /** Defers the write, and the read that it needs, to `applyConditional`. The key must not have a TTL. */
+  /**
+   * Defers the write, and the read that it needs, to `applyConditional`. The key must not have a TTL. If it has a value, it is
+   * neither checked for conflicts nor locked, so the transaction cannot delay whoever deletes it.
+   */
   setIfAbsent(write: ConditionalWrite): void {
     const { state, startTs } = this.source
     if (state !== 'active') throw new TransactionFinishedError(startTs, state)
@@ -65,7 +68,6 @@ export class Attempt implements ReadView {
     return this.source.batchGet(keys, { signal }).then((values) => {
       const written = new Set<string>()
       for (const [index, { key, payload, onSet }] of writes.entries()) {
-        this.readKeys.push(key)
         if (values[index] !== undefined || written.has(key.toString('latin1'))) continue
         written.add(key.toString('latin1'))
         this.set(key, payload, undefined)

@@ -107,8 +107,8 @@ export class Connection {
   }
 
   /**
-   * Runs `body` after the earlier writes to `target`, and before the later ones. Its transactions must write nothing
-   * else. `body` must not wait for other calls on the database.
+   * Runs `body` after the earlier writes to `target`, and before the later ones. Its writes of other keys are
+   * not ordered. `body` must not wait for other calls on the database.
    */
   async write<T>(target: WriteTarget, options: WriteOptions, body: (transact: Transact) => Promise<T>): Promise<T> {
     const { signal } = options
@@ -123,7 +123,7 @@ export class Connection {
       const admitted = this.#limiter.acquire(slot, signal)
       if (admitted !== undefined) await admitted
       this.#checkMayCommit()
-      return await body((work) => this.#transact(work, signal))
+      return await body((work) => this.#transact(work, signal, slot))
     } finally {
       this.#limiter.release(slot)
       ticket.leave()
@@ -131,14 +131,25 @@ export class Connection {
     }
   }
 
-  #transact<T>(work: (attempt: Attempt) => T | Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  #transact<T>(
+    work: (attempt: Attempt) => T | Promise<T>,
+    signal: AbortSignal | undefined,
+    slot: WriteSlot,
+  ): Promise<T> {
     const runAttempt = async (txn: ClientTransaction) => {
       const attempt = new Attempt(txn)
       const result = await work(attempt)
+      const applied = attempt.applyConditional(signal)
+      if (applied !== undefined) await applied
       await this.#commit(attempt, signal)
       return result
     }
-    return this.#backend.txn(runAttempt, signal === undefined ? fairRetries : { ...fairRetries, signal })
+    return this.#backend.txn(runAttempt, this.#txnOptions(signal, slot))
+  }
+
+  /** A write that waits for a lock makes room for the writes of other keys. */
+  #txnOptions(signal: AbortSignal | undefined, slot: WriteSlot) {
+    return { ...fairRetries, signal, onLockWait: () => this.#limiter.release(slot) }
   }
 
   /** A call with a signal has a transaction of its own, which it may abort. */
@@ -215,7 +226,7 @@ export class Connection {
       const admitted = isUrgent ? undefined : this.#limiter.acquire(slot, signal)
       if (admitted !== undefined) await admitted
       this.#checkMayCommit()
-      return await this.#backend.txn(runAttempt, signal === undefined ? fairRetries : { ...fairRetries, signal })
+      return await this.#backend.txn(runAttempt, this.#txnOptions(signal, slot))
     } finally {
       this.#limiter.release(slot)
       ticket?.leave()

@@ -34,7 +34,8 @@ export interface ListenOptions {
 export interface Consumer extends AsyncDisposable {
   /**
    * Takes no more jobs, and waits for the running ones. After `options.timeoutMs` (default: 30,000) it aborts their signals
-   * and hands them back, without counting an attempt. A later call may shorten the wait. A handler may call it, but should not await it.
+   * and hands them back, without counting an attempt. It waits no longer for that once the database has not responded
+   * for 5 seconds. A later call may shorten the wait. A handler may call it, but should not await it.
    */
   close(options?: { readonly timeoutMs?: number | undefined }): Promise<void>
 }
@@ -52,6 +53,8 @@ const closeOptionsCheck = is.options<{ readonly timeoutMs?: number | undefined }
 /** The watch reports new jobs. This finds those that have become due since they were written. */
 const pollIntervalMs = 1000
 const maxRetryDelayMs = 1000
+/** Once its jobs are aborted, `close` stops waiting when no transaction has succeeded for this long. */
+const handBackTimeoutMs = 5000
 /** Jobs that one transaction claims, and jobs that it records or renews. */
 const maxClaimCount = 64
 const maxUpdateCount = 512
@@ -95,6 +98,7 @@ export class QueueConsumer<Payload> implements Consumer {
   readonly #concurrency: number
   readonly #leaseMs: number
   readonly #onError: NonNullable<ListenOptions['onError']>
+  /** Resolves when the consumer has ended, or `close` has given up waiting for that. */
   readonly #done: Promise<unknown>
   /** The jobs that count against `concurrency`. */
   readonly #running = new Map<Lease, RunningJob<Payload>>()
@@ -115,6 +119,8 @@ export class QueueConsumer<Payload> implements Consumer {
   #responsiveMs = 0
   #tickTimer: Timer | undefined
   #pollTimer: Timer | undefined
+  #giveUp = () => {}
+  #giveUpTimer: Timer | undefined
   #hasFailed = false
   #resume = () => {}
   #isClosed = false
@@ -137,11 +143,13 @@ export class QueueConsumer<Payload> implements Consumer {
     this.#changes = this.#openWatch()
     const release = clock.keepAlive()
     jobIsolation.listeners.add(this.#wake)
-    this.#done = Promise.all([this.#watch(), this.#run()]).finally(() => {
+    const ended = Promise.all([this.#watch(), this.#run()]).finally(() => {
+      this.#giveUpTimer?.cancel()
       jobIsolation.listeners.delete(this.#wake)
       removeListener()
       release()
     })
+    this.#done = Promise.race([ended, new Promise<void>((resolve) => (this.#giveUp = resolve))])
   }
 
   async close(options?: { readonly timeoutMs?: number | undefined }): Promise<void> {
@@ -159,6 +167,7 @@ export class QueueConsumer<Payload> implements Consumer {
     this.#wake()
     const handBack = () => {
       for (const { delivery } of this.#running.values()) delivery.abort(new ClosedError(subject), handedBack)
+      if (this.#giveUpTimer === undefined) this.#postponeGivingUp()
     }
     // At once, because a handler that uses the closed database fails, which must not count as an attempt.
     if (timeoutMs === 0) handBack()
@@ -166,6 +175,12 @@ export class QueueConsumer<Payload> implements Consumer {
     await this.#changes.return?.()
     await this.#done
     timer.cancel()
+    this.#giveUpTimer?.cancel()
+  }
+
+  #postponeGivingUp(): void {
+    this.#giveUpTimer?.cancel()
+    this.#giveUpTimer = clock.after(handBackTimeoutMs, this.#giveUp)
   }
 
   #openWatch() {
@@ -260,6 +275,7 @@ export class QueueConsumer<Payload> implements Consumer {
         return keys
       })
       this.#hasFailed = false
+      if (this.#giveUpTimer !== undefined) this.#postponeGivingUp()
       for (const lease of renewals) this.#onRenewed(lease, renewed.get(lease), startedAtMs)
       for (const [lease] of ended) this.#endIsolation(lease)
       for (const lease of claimed.leases) this.#start(lease, startedAtMs)
@@ -363,7 +379,7 @@ export class QueueConsumer<Payload> implements Consumer {
 
   readonly #report = (error: unknown, jobId?: string): void => {
     try {
-      this.#onError(error, jobId)
+      Promise.resolve(this.#onError(error, jobId)).catch(warn)
     } catch (thrown) {
       warn(thrown)
     }

@@ -7,7 +7,7 @@
  * await emails.enqueue({ to: 'ada@example.com' }, { delayMs: 1000 })
  * const consumer = emails.listen(async ({ payload }) => send(payload.to))
  */
-import { physicalMs } from '@stratakv/core'
+import { InvalidArgumentError, physicalMs } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import type { Job } from './delivery.ts'
 import { DecodeError, SchemaValidationError } from './errors.ts'
@@ -44,13 +44,11 @@ export interface QueuedJob<Payload = unknown> {
   readonly dueAtMs: number
 }
 
-const enqueueOptionsCheck = is.options<EnqueueOptions>({
-  delayMs: is.integer(0, 2 ** 52),
-  id: is.satisfying(
-    'a string of 1 to 1000 characters',
-    (id) => typeof id === 'string' && id !== '' && id.length <= 1000,
-  ),
-})
+const idCheck = is.satisfying(
+  'a string of 1 to 1000 characters, without lone surrogates',
+  (id) => typeof id === 'string' && id !== '' && id.length <= 1000 && id.isWellFormed(),
+)
+const enqueueOptionsCheck = is.options<EnqueueOptions>({ delayMs: is.integer(0, 2 ** 52), id: idCheck })
 
 /** Distinguishes and orders the jobs of one transaction. */
 let jobCount = 0
@@ -64,6 +62,8 @@ function newScheduleKey(tx: AnyTransaction, delayMs: number): ScheduleKey {
 /**
  * A job is delivered until a handler completes it, so a handler must tolerate duplicates. Jobs start in the order in
  * which they become due, but retries and concurrent handlers may reorder them. A queue needs no closing.
+ *
+ * Calls of `enqueue`, `cancel`, `retry` and `discard` for one ID take effect in call order.
  */
 export class Queue<Payload = unknown> {
   readonly #tables: QueueTables<Payload>
@@ -79,7 +79,12 @@ export class Queue<Payload = unknown> {
   /** Resolves to `undefined` if the queue already has a job with `options.id`, which stays as it is. */
   enqueue(payload: Payload, options?: EnqueueOptions): Promise<string | undefined>
   async enqueue(payload: Payload, options?: EnqueueOptions): Promise<string | undefined> {
-    const { id, isAdded } = await this.#tables.schedule.transaction((tx) => this.#add(tx, payload, options))
+    checkArgument('options', options, enqueueOptionsCheck)
+    const copied = { ...options }
+    const add = (tx: AnyTransaction) => this.#add(tx, payload, copied)
+    const { id, isAdded } = await (copied.id === undefined
+      ? this.#tables.schedule.transaction(add)
+      : this.#change(copied.id, add))
     return isAdded ? id : undefined
   }
 
@@ -89,12 +94,19 @@ export class Queue<Payload = unknown> {
    */
   enqueueIn<Value, K extends Key>(tx: Transaction<Value, K>, payload: Payload, options?: EnqueueOptions): string {
     checkArgument('tx', tx, is.implementing('Transaction', 'in'))
+    checkArgument('options', options, enqueueOptionsCheck)
     return this.#add(tx, payload, options).id
+  }
+
+  /** Runs a transaction in call order with the others for this job. */
+  #change<T>(id: string, work: (tx: AnyTransaction) => T | Promise<T>): Promise<T> {
+    checkArgument('id', id, idCheck)
+    return this.#tables.payloads.inOrder([[id]], (transaction) => transaction(work))
   }
 
   /** `isAdded` is final only after the commit. */
   #add(tx: AnyTransaction, payload: Payload, options: EnqueueOptions | undefined): { id: string; isAdded: boolean } {
-    checkArgument('options', options, enqueueOptionsCheck)
+    if (payload === undefined) throw new InvalidArgumentError('payload', 'must not be undefined')
     const key = newScheduleKey(tx, options?.delayMs ?? 0)
     const job = { id: options?.id ?? key[1], isAdded: false }
     const schedule = () => {
@@ -112,13 +124,12 @@ export class Queue<Payload = unknown> {
 
   /** Deletes a job that is waiting or delayed. Resolves to false if it is running, is a dead letter or does not exist. */
   async cancel(id: string): Promise<boolean> {
-    checkArgument('id', id, is.string)
     const tables = this.#tables
-    return await tables.payloads.transaction(async (tx) => {
+    return await this.#change(id, async (tx) => {
       const key = await tables.findWaiting(tx, id)
       if (key === undefined) return false
       tables.removeWaiting(tx, key, id)
-      tx.delete([id])
+      tx.in(tables.payloads).delete([id])
       return true
     })
   }
@@ -182,10 +193,10 @@ export class Queue<Payload = unknown> {
   }
 
   async #removeDeadLetter(id: string, then: (tx: AnyTransaction) => void): Promise<boolean> {
-    checkArgument('id', id, is.string)
-    return await this.#tables.deadLetters.transaction(async (tx) => {
-      if ((await tx.get([id])) === undefined) return false
-      tx.delete([id])
+    return await this.#change(id, async (tx) => {
+      const deadLetters = tx.in(this.#tables.deadLetters)
+      if ((await deadLetters.get([id])) === undefined) return false
+      deadLetters.delete([id])
       then(tx)
       return true
     })

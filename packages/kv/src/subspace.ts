@@ -273,8 +273,8 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
   }
 
   /**
-   * Runs `body` in call order with the other writes to these keys, or to `[start, end)`. It must write only to them,
-   * and only through its argument.
+   * Runs `body` in call order with the other writes to these keys, or to `[start, end)`. It must write only through
+   * its argument. Its writes of other keys are not ordered.
    * @internal
    */
   async inOrder<T>(

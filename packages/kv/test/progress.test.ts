@@ -1,7 +1,9 @@
 // @module-tag slow
+import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Backend, open, type Subspace } from '@stratakv/kv'
-import { describe, expect, it } from 'vitest'
+import { type Backend, type Key, open, type Subspace, type Transaction } from '@stratakv/kv'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { clock } from '../src/clock.ts'
 import { collect, openDatabase } from './open-database.ts'
 import { temporaryDirectory } from './support/opener.ts'
 
@@ -57,6 +59,47 @@ describe('a hot key', () => {
     await db.set(['other'], 0)
     expect(doneCount).toBeLessThan(100)
     await Promise.all(hot)
+  })
+
+  /** Starts a transaction that locks `keys`, and then waits for `release`. */
+  async function holdLocks(db: Subspace, keys: readonly Key[], signal?: AbortSignal) {
+    let attemptCount = 0
+    const events = new EventEmitter()
+    const work = async (tx: Transaction) => {
+      for (const key of keys) tx.set(key, 'holder')
+      if (++attemptCount <= 2) return void (await db.set(keys[0]!, attemptCount))
+      events.emit('locked')
+      await once(events, 'release')
+    }
+    const done = db.transaction(work, { signal })
+    await once(events, 'locked')
+    return { done, release: () => events.emit('release') }
+  }
+
+  it('does not let the writes that wait for locks use up the limit of writes in flight', async () => {
+    const { db } = await openDatabase()
+    const keys = range(300).map((index) => ['locked', index])
+    const { done, release } = await holdLocks(db, keys)
+    // Without its timer, the limiter never stops counting a write by itself.
+    const after = vi.spyOn(clock, 'after').mockReturnValue({ cancel() {} })
+    onTestFinished(() => after.mockRestore())
+    const waiting = keys.map((key) => db.set(key, 'waiter'))
+    await db.set(['other'], 0)
+    after.mockRestore()
+    release()
+    await Promise.all([done, ...waiting])
+    expect(await db.getMany(keys)).toEqual(keys.map(() => 'waiter'))
+  })
+
+  it('is released when the transaction that has locked it is aborted, even if its function hangs', async () => {
+    const { db } = await openDatabase()
+    const abort = new AbortController()
+    const { done, release } = await holdLocks(db, [['k']], abort.signal)
+    abort.abort()
+    expect(await db.increment(['k'])).toBe(3)
+    release()
+    await expect(done).rejects.toMatchObject({ name: 'CallAbortedError' })
+    expect(await db.get(['k'])).toBe(3)
   })
 })
 

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { open } from '@stratakv/kv'
+import { type Backend, open } from '@stratakv/kv'
 import { type Job, LeaseLostError, Queue } from '@stratakv/kv/queue'
 import { expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
@@ -189,6 +189,61 @@ it('deduplicates by ID until the job is gone, and lists and cancels jobs', async
   await drained()
   expect(await queue.enqueue('again', { id: 'z', delayMs: 3_600_000 })).toBe('z')
   expect([await queue.cancel('z'), jobs.map(({ id }) => id), await storedKeyCount()]).toEqual([true, ['z', 'y'], 0])
+})
+
+it('runs the calls for one ID in call order', async () => {
+  const { queue } = await openQueue()
+  const add = (payload: string) => queue.enqueue(payload, { id: 'a' })
+  const results = await Promise.all([add('1'), queue.cancel('a'), add('2'), add('3')])
+  expect([results, await collect(queue.list())]).toMatchObject([['a', true, 'a', undefined], [{ payload: '2' }]])
+  await expect(queue.cancel('\ud800')).rejects.toMatchObject({ argument: 'id' })
+  await expect(queue.enqueue(undefined as never)).rejects.toMatchObject({ argument: 'payload' })
+})
+
+it('completes a job while a transaction that holds locks adds its duplicate', async () => {
+  const { db, queue, listen, drained } = await openQueue()
+  await queue.enqueue('first', { id: 'a' })
+  let attemptCount = 0
+  await db.transaction(async (tx) => {
+    queue.enqueueIn(tx, 'second', { id: 'a' })
+    tx.set(['hot'], 0)
+    if (++attemptCount <= 2) return void (await db.set(['hot'], attemptCount))
+    listen(() => {})
+    await drained()
+  })
+  expect(attemptCount).toBe(3)
+})
+
+it('survives an onError that rejects', async () => {
+  const { queue, listen, drained } = await openQueue()
+  await queue.enqueue('a')
+  const warned = once(process, 'warning')
+  const onError = () => Promise.reject(new Error('cannot report'))
+  listen(() => Promise.reject(new Error('faulty')), { maxAttempts: 1, onError })
+  await drained()
+  expect((await warned)[0].message).toContain('cannot report')
+})
+
+it('stops waiting in close for a database that does not respond', async () => {
+  const { node } = await openDatabase()
+  let resume = () => {}
+  let outage: Promise<void> | undefined
+  await using db = await open({
+    txn: (work, options) => Promise.resolve(outage).then(() => node.txn(work, options)),
+    snapshot: (options) => node.snapshot(options),
+    changes: (options) => node.changes(options),
+    import: (pairs, options) => node.import(pairs, options),
+  } satisfies Backend)
+  const queue = new Queue(db)
+  await queue.enqueue('a')
+  const consumer = queue.listen(({ signal }) => {
+    outage = new Promise((resolve) => (resume = resolve))
+    return once(signal, 'abort')
+  })
+  await expect.poll(() => outage !== undefined).toBe(true)
+  await consumer.close({ timeoutMs: 0 })
+  resume()
+  await expect.poll(() => collect(queue.list())).toMatchObject([{ state: 'waiting', attempts: 0 }])
 })
 
 it('cancels a job by its generated ID only while it waits', async () => {

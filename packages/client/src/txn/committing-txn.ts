@@ -14,4 +14,6 @@ export interface CommittingTxn {
   readonly lockTtlMs?: number | undefined
   /** True if a prewrite that meets a lock starts with a short backoff, to find out soon whether it has a conflict. */
   readonly retriesPromptly?: boolean
+  /** See `RunOptions.onLockWait`. */
+  readonly onLockWait?: (() => void) | undefined
 }

@@ -63,6 +63,7 @@ export class LockingRetry extends Transaction {
 
   /** Call it once, before any other method. If it fails, the transaction is rolled back. */
   async lockFirst(history: ConflictHistory, signal: AbortSignal | undefined): Promise<void> {
+    this.txn.onLockWait?.()
     try {
       await this.env.call(lockKind, signal, async (scope) => {
         for (const keys of history.batches()) await this.#locks.lockUnread(scope, keys, this.#waitMs)

@@ -225,6 +225,7 @@ export class Prewriter {
     if (younger !== undefined) throw new WriteConflictError(startTs, younger.key, younger.lockVersion, 0n)
     const blocking = await this.#env.lockResolver.resolveForWrite(scope, locks)
     if (blocking === undefined) return
+    this.#txn.onLockWait?.()
     const kind = this.#txn.retriesPromptly ? 'txn-lock-fast' : 'txn-lock'
     await scope.backoff(kind, new KeyLockedError(blocking.key, blocking.lockVersion))
   }

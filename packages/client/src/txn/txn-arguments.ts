@@ -16,6 +16,7 @@ const beginShape: Shape<Omit<RunOptions, 'lockAfterConflicts'>> = {
   mode: is.oneOf('optimistic', 'pessimistic'),
   signal: is.abortSignal,
   lockWaitTimeoutMs: is.number(0),
+  onLockWait: is.function,
   lockTtlMs: is.integer(1, managedLockTtlMs),
   asyncCommit: is.boolean,
   onePhaseCommit: is.boolean,

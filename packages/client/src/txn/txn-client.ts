@@ -12,10 +12,11 @@ import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import { CallRunner } from '../call-runner.ts'
 import type { CallScopeFactory } from '../call-scope.ts'
 import type { CallSlice } from '../call-slice.ts'
+import { CallAbortedError } from '../errors.ts'
 import type { KeyValue } from '../raw-options.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import { BackgroundTasks, type BackgroundTasksOptions, defaultBackgroundTasksOptions } from './background-tasks.ts'
-import type { TransactionOptions } from './base-transaction.ts'
+import type { BaseTransaction, TransactionOptions } from './base-transaction.ts'
 import { TransactionFinishedError } from './errors.ts'
 import { FastCommitGate } from './fast-commit-gate.ts'
 import { fetchTimestamp } from './fetch-timestamp.ts'
@@ -106,6 +107,8 @@ export interface RunOptions<Mode extends TransactionMode = 'optimistic'> extends
    * later than its `startTs`. `lockWaitTimeoutMs` and `lockTtlMs` apply to these locks. Default: never.
    */
   readonly lockAfterConflicts?: number | undefined
+  /** For the embedded database: called before an optimistic transaction waits to write a locked key. @internal */
+  readonly onLockWait?: (() => void) | undefined
 }
 
 const timestampKind = { name: 'txn_timestamp', isWrite: false }
@@ -203,6 +206,7 @@ export class TxnClient {
       beganAt,
       lockTtlMs: conflicts?.lockTtlMs ?? copied.lockTtlMs,
       retriesPromptly: lockAfterConflicts !== undefined,
+      onLockWait: copied.onLockWait,
     }
     const isLocking = conflicts !== undefined && conflicts.count >= lockAfterConflicts!
     const Class = mode === 'pessimistic' ? PessimisticTransaction : isLocking ? LockingRetry : Transaction
@@ -219,7 +223,9 @@ export class TxnClient {
       await using txn = await this.begin(options, conflicts)
       try {
         if (txn instanceof LockingRetry) await txn.lockFirst(conflicts!, options.signal)
-        const result = await work(txn)
+        const mayHoldLocks = txn instanceof LockingRetry || txn instanceof PessimisticTransaction
+        const { signal } = options
+        const result = await (mayHoldLocks && signal ? rollBackOnAbort(txn, signal, () => work(txn)) : work(txn))
         if (txn.state === 'active') await txn.commit({ signal: options.signal })
         // `work` started the commit without awaiting it, so its outcome is unknown.
         if (txn.state === 'committing') throw new TransactionFinishedError(txn.startTs, txn.state)
@@ -269,4 +275,21 @@ export class TxnClient {
     this.#closing.abort()
     await this.#env.background.close()
   }
+}
+
+/** Releases the locks of `txn` as soon as `signal` aborts, because `work` may hang. @throws CallAbortedError */
+async function rollBackOnAbort<T>(txn: BaseTransaction, signal: AbortSignal, work: () => Promise<T> | T): Promise<T> {
+  let rollback: Promise<void> | undefined
+  const onAbort = () => {
+    if (txn.state === 'active') rollback = txn.rollback()
+  }
+  const throwIfRolledBack = async () => {
+    signal.removeEventListener('abort', onAbort)
+    if (rollback === undefined) return
+    await rollback
+    throw new CallAbortedError(signal.reason)
+  }
+  if (signal.aborted) throw new CallAbortedError(signal.reason)
+  signal.addEventListener('abort', onAbort)
+  return await (async () => work())().finally(throwIfRolledBack)
 }
