@@ -87,7 +87,8 @@ it('retries with backoff, and keeps a job that always fails as a dead letter', a
 it('renews the lease of a slow job, and aborts its signal once another consumer has taken it', async () => {
   const { db, queue, listen, drained, jobs, errors, storedKeyCount, advance } = await openQueue()
   await queue.enqueue('a')
-  const slow = listen(({ signal }) => once(signal, 'abort'), { visibilityTimeoutMs: 4000 })
+  // Either consumer may get the second delivery.
+  const slow = listen(({ signal }) => jobs.length === 1 && once(signal, 'abort'), { visibilityTimeoutMs: 4000 })
   await expect.poll(() => jobs.length).toBe(1)
   const leaseEnd = async () => (await collect(queue.list()))[0]!.dueAtMs
   const firstEnd = await leaseEnd()
