@@ -13,7 +13,7 @@ import { freePorts } from '../free-ports.ts'
 import { poll } from '../poll.ts'
 import { maxStartMs, maxStopMs } from '../process-startup.ts'
 import { PdGroup } from './pd-group.ts'
-import { RandomRequests } from './random-requests.ts'
+import { deletesAndPuts, RandomRequests } from './random-requests.ts'
 import { WatchRecorder, withStreamRetries } from './watch-recorder.ts'
 
 const name = 'etcd-differential'
@@ -33,11 +33,16 @@ export const etcdDifferentialSuite: Suite = {
   run: ({ programs, reporter, long, seed = systemRandom().uint32() }) =>
     PdGroup.run(reporter, name, async (group) => {
       const [address, peerAddress] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`)
-      const etcd = new ChildProgram(programs.get('etcd').command, [
-        ...['--data-dir', join(group.directory, 'etcd'), '--unsafe-no-fsync', '--log-level', 'error'],
-        ...['--listen-client-urls', `http://${address}`, '--advertise-client-urls', `http://${address}`],
-        ...['--listen-peer-urls', `http://${peerAddress}`],
-      ])
+      const etcdLog: string[] = []
+      const etcd = new ChildProgram(
+        programs.get('etcd').command,
+        [
+          ...['--data-dir', join(group.directory, 'etcd'), '--unsafe-no-fsync', '--log-level', 'error'],
+          ...['--listen-client-urls', `http://${address}`, '--advertise-client-urls', `http://${address}`],
+          ...['--listen-peer-urls', `http://${peerAddress}`],
+        ],
+        { onLine: (line) => etcdLog.push(line) },
+      )
       const rpc = grpcRpc({ clock, random: systemRandom() })
       try {
         await poll(clock, maxStartMs, 'etcd did not start', () =>
@@ -47,7 +52,8 @@ export const etcdDifferentialSuite: Suite = {
         await comparison.run(long ? 40 : 3)
         reporter.pass(`${name}/same-results`, `seed ${seed}: ${comparison.summary}`)
       } catch (error) {
-        reporter.fail(`${name}/same-results`, `--seed ${seed}: ${error instanceof Error ? error.message : error}`)
+        const reason = `--seed ${seed}: ${error instanceof Error ? error.message : error}`
+        reporter.fail(`${name}/same-results`, [reason, ...etcdLog.slice(-40)].join('\netcd: '))
       } finally {
         await rpc.close()
         await etcd.stop('SIGKILL', maxStopMs)
@@ -62,6 +68,8 @@ class Comparison {
   readonly #requests: RandomRequests
   readonly #watches: Readonly<Record<'etcd' | 'pd', WatchRecorder>>
   readonly #errors = new Set<string>()
+  /** The revisions of transactions that may have deleted a key and then put it. */
+  readonly #rewriteRevisions = new Set<number>()
   #responseCount = 0
   #eventCount = 0
 
@@ -95,7 +103,7 @@ class Comparison {
       }
       this.#watches.pd.moveTo(requests.pick(group.addresses))
       // PD's watchers are disconnected now, and must get these events from the history.
-      for (let count = 0; count < 10; count++) await this.#call(kv.txn, requests.txn())
+      for (let count = 0; count < 10; count++) await this.#randomTxn()
       await this.#syncWatches()
     }
     await this.#expireLease()
@@ -107,7 +115,7 @@ class Comparison {
     const choices: readonly [weight: number, send: () => Promise<unknown>][] = [
       [25, () => this.#call(kv.put, requests.put())],
       [25, () => this.#call(kv.range, requests.range())],
-      [25, () => this.#call(kv.txn, requests.txn())],
+      [25, () => this.#randomTxn()],
       [4, () => this.#call(kv.deleteRange, requests.deleteRange())],
       [1, () => this.#compact(requests.someRevision())],
       [5, () => this.#call(lease.leaseGrant, { id, ttl: requests.oneIn(10) ? 1e10 : ttlSeconds + requests.below(9) })],
@@ -126,6 +134,12 @@ class Comparison {
     await requests.pick(choices.flatMap(([weight, send]) => Array.from({ length: weight }, () => send)))()
   }
 
+  async #randomTxn(): Promise<void> {
+    const request = this.#requests.txn()
+    await this.#call(kv.txn, request)
+    if (deletesAndPuts(request)) this.#rewriteRevisions.add(this.#requests.revision)
+  }
+
   #invalidRequest(): Promise<void> {
     const key = Uint8Array.of(1)
     return this.#requests.oneIn(2)
@@ -134,6 +148,8 @@ class Comparison {
   }
 
   async #compact(revision: number): Promise<void> {
+    // etcd would lose the key that was put, and crash when it is read.
+    if (this.#rewriteRevisions.has(revision)) return
     // Whether a lagging watcher is cancelled would depend on timing.
     await this.#syncWatches()
     await this.#call(kv.compact, { revision, physical: true })

@@ -154,3 +154,9 @@ function flatten(operations: readonly RequestOp[]): RequestOp['request'][] {
     request?.case === 'requestTxn' ? flatten([...request.value.success, ...request.value.failure]) : [request],
   )
 }
+
+/** True if the transaction has both kinds of operation, in any of its branches. */
+export function deletesAndPuts(request: TxnRequest): boolean {
+  const kinds = flatten([{ request: { case: 'requestTxn', value: request } }]).map((each) => each?.case)
+  return kinds.includes('requestDeleteRange') && kinds.includes('requestPut')
+}
