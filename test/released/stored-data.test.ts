@@ -38,8 +38,11 @@ describe.each(archives)('the data in %s', (archive) => {
         new Map([[new Date(0), Uint8Array.of(1)]]),
       )
       const jobs: unknown[] = []
-      await using _consumer = new Queue(db.subspace(['mail'])).listen(({ payload }) => void jobs.push(payload))
+      const queue = new Queue(db.subspace(['mail']))
+      expect((await queue.list().next()).value).toMatchObject({ payload: { to: 'ada' }, state: 'waiting', attempts: 0 })
+      await using _consumer = queue.listen(({ payload }) => void jobs.push(payload))
       await expect.poll(() => jobs).toEqual([{ to: 'ada' }])
+      await expect.poll(() => queue.count()).toBe(0)
     })
   }
 

@@ -5,7 +5,14 @@ import { Delivery, type DeliveryDeps, type Job } from './delivery.ts'
 import { LeaseLostError } from './errors.ts'
 import { jobIsolation } from './job-isolation.ts'
 import { type Claimed, firstKey, type Lease, Leases, maxBackoffMs, type Outcome } from './queue-leases.ts'
-import { interruptedAtMs, type JobState, type QueueTables, type ScheduleKey } from './queue-tables.ts'
+import {
+  interruptedAtMs,
+  type JobState,
+  type QueueTables,
+  type ScheduleKey,
+  type StoredJobState,
+  toJobState,
+} from './queue-tables.ts'
 import type { ChangeBatch } from './watch.ts'
 
 /** The concurrency, timeouts and retries of a queue's consumer. */
@@ -104,7 +111,7 @@ export class QueueConsumer<Payload> implements Consumer {
   readonly #running = new Map<Lease, RunningJob<Payload>>()
   readonly #ended: (readonly [Lease, Outcome])[] = []
   readonly #dueRenewals = new Set<Lease>()
-  #changes: AsyncIterator<ChangeBatch<JobState, ScheduleKey>>
+  #changes: AsyncIterator<ChangeBatch<StoredJobState, ScheduleKey>>
   /** No job before this key is unknown to the watch. */
   #cursor: ScheduleKey = firstKey
   #mayHaveJobs = true
@@ -202,7 +209,7 @@ export class QueueConsumer<Payload> implements Consumer {
     }
   }
 
-  #onChanges({ changes, checkpoint }: ChangeBatch<JobState, ScheduleKey>): void {
+  #onChanges({ changes, checkpoint }: ChangeBatch<StoredJobState, ScheduleKey>): void {
     const nowMs = physicalMs(checkpoint)
     for (const { key, value } of changes) {
       if (key[0] === interruptedAtMs) {
@@ -211,7 +218,8 @@ export class QueueConsumer<Payload> implements Consumer {
       } else if (value !== undefined) {
         this.#cursor = lowerKey(this.#cursor, key)
         if (key[0] <= nowMs) this.#poll()
-        else if (value.lease === undefined && key[0] < nowMs + pollIntervalMs) clock.after(key[0] - nowMs, this.#poll)
+        else if (toJobState(key, value).lease === undefined && key[0] < nowMs + pollIntervalMs)
+          clock.after(key[0] - nowMs, this.#poll)
       }
     }
   }

@@ -4,6 +4,7 @@ import {
   type QueueTables,
   type ScheduleKey,
   type ScheduleTransaction,
+  toJobState,
 } from './queue-tables.ts'
 
 export const maxBackoffMs = 3_600_000
@@ -89,7 +90,8 @@ export class Leases {
     const due = []
     for await (const entry of tx.list([], { start, end, limit })) due.push(entry)
     const leases: Lease[] = []
-    for (const { key, value: state } of due) {
+    for (const { key, value } of due) {
+      const state = toJobState(key, value)
       if (state.lease !== undefined && isOwn(state)) continue
       if (state.lease === undefined) {
         leases.push(this.#claim(tx, key, state))
@@ -112,7 +114,7 @@ export class Leases {
   /** Claims the oldest interrupted job, which the caller must run alone. */
   async claimInterrupted(tx: ScheduleTransaction): Promise<Lease[]> {
     for await (const { key, value } of tx.list([interruptedAtMs], { limit: 1 }))
-      return [this.#claim(tx, key, { ...value, isAlone: true })]
+      return [this.#claim(tx, key, { ...toJobState(key, value), isAlone: true })]
     return []
   }
 
@@ -145,7 +147,8 @@ export class Leases {
       { checkConflicts: false },
     )
     for (const [index, { lease, key }] of candidates.entries()) {
-      if (states[index]?.lease !== lease.state.lease) continue
+      const stored = states[index]
+      if (stored === undefined || toJobState(key, stored).lease !== lease.state.lease) continue
       tx.delete(key)
       owned.add(lease)
     }

@@ -21,12 +21,19 @@ export interface JobState {
   readonly isAlone?: boolean
 }
 
-export type ScheduleTransaction = Transaction<JobState, ScheduleKey>
+/** Version 0.1.0 stored only the number of attempts. */
+export type StoredJobState = JobState | number
+
+export function toJobState([, sequence]: ScheduleKey, stored: StoredJobState): JobState {
+  return typeof stored === 'number' ? { id: sequence, attempts: stored } : stored
+}
+
+export type ScheduleTransaction = Transaction<StoredJobState, ScheduleKey>
 
 /** The keys of a queue. See FORMAT.md. A job has a payload, and either an entry in the schedule or a dead letter. */
 export class QueueTables<Payload> {
   readonly payloads: Subspace<Payload, readonly [id: string]>
-  readonly schedule: Subspace<JobState, ScheduleKey>
+  readonly schedule: Subspace<StoredJobState, ScheduleKey>
   /** Where each job that is not running is in the schedule, unless its ID implies that. */
   readonly waiting: Subspace<ScheduleKey, readonly [id: string]>
   readonly deadLetters: Subspace<{ readonly attempts: number; readonly error: string }, readonly [id: string]>
@@ -34,7 +41,7 @@ export class QueueTables<Payload> {
   constructor(subspace: Subspace<Payload>) {
     const options = { codec: jsonCodec, schema: anyValue }
     this.payloads = subspace.subspace(['payloads'])
-    this.schedule = subspace.subspace<JobState, ScheduleKey>(['schedule'], options)
+    this.schedule = subspace.subspace<StoredJobState, ScheduleKey>(['schedule'], options)
     this.waiting = subspace.subspace<ScheduleKey, readonly [string]>(['waiting'], options)
     this.deadLetters = subspace.subspace<{ attempts: number; error: string }, readonly [string]>(['dead'], options)
   }
@@ -55,8 +62,10 @@ export class QueueTables<Payload> {
   async findWaiting(tx: Pick<Transaction, 'in'>, id: string): Promise<ScheduleKey | undefined> {
     const key = (await tx.in(this.waiting).get([id])) ?? impliedKey(id)
     if (key === undefined) return undefined
-    const state = await tx.in(this.schedule).get(key)
-    return state?.id === id && state.lease === undefined ? key : undefined
+    const stored = await tx.in(this.schedule).get(key)
+    if (stored === undefined) return undefined
+    const state = toJobState(key, stored)
+    return state.id === id && state.lease === undefined ? key : undefined
   }
 }
 

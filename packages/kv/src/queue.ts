@@ -13,7 +13,7 @@ import type { Job } from './delivery.ts'
 import { DecodeError, SchemaValidationError } from './errors.ts'
 import type { Key } from './key.ts'
 import { type Consumer, type ListenOptions, listenOptionsCheck, QueueConsumer } from './queue-consumer.ts'
-import { interruptedAtMs, QueueTables, type ScheduleKey } from './queue-tables.ts'
+import { interruptedAtMs, QueueTables, type ScheduleKey, toJobState } from './queue-tables.ts'
 import type { Snapshot, Subspace, Transaction } from './subspace.ts'
 
 export type { Job } from './delivery.ts'
@@ -151,7 +151,7 @@ export class Queue<Payload = unknown> {
     const snapshot = await this.#tables.schedule.snapshot()
     const nowMs = physicalMs(snapshot.timestamp)
     for await (const { key, value, version } of snapshot.list()) {
-      const { id, attempts, lease } = value
+      const { id, attempts, lease } = toJobState(key, value)
       const dueAtMs = key[0] === interruptedAtMs ? physicalMs(BigInt(`0x${version}`)) : key[0]
       const state = lease !== undefined ? 'running' : dueAtMs > nowMs ? 'delayed' : 'waiting'
       yield { id, payload: await this.#readPayload(snapshot, id), state, attempts, dueAtMs }

@@ -1,13 +1,13 @@
 // @module-tag long
 
 import { randomBytes } from 'node:crypto'
-import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { EngineCorruptionError } from '@stratakv/core'
 import { findDatabaseDirectory } from '@stratakv/rocksdb-engine/internal'
 import { PlacementDriverNode, StorageNode } from '@stratakv/server'
 import { internalsOf } from '@stratakv/server/internal'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { becomesVoter, fastReplication, inMemory, temporaryDirectory } from '../support/composition.ts'
 import { anyPorts } from '../support/test-node.ts'
 
@@ -16,20 +16,25 @@ const pairs = Array.from({ length: 1000 }, (_, index) => ({ key: `key ${1000 + i
 async function corruptLargestTable(node: StorageNode, parent: string): Promise<string> {
   const enginePath = await findDatabaseDirectory(parent)
   await internalsOf(node.store).raftStore.awaitApplied()
-  // A table keeps its sequence numbers while an older snapshot is open. RocksDB then rewrites it by itself, and could
-  // replace the damaged file with an intact one.
   const compact = async () => {
     await node.store.engine.compactRange!('default', new Uint8Array(), new Uint8Array())
-    const log = await readFile(join(enginePath, 'LOG'), 'utf8')
-    return [...log.matchAll(/"cf_name": "default".*"table_file_creation".*?"largest_seqno": (\d+)/g)].at(-1)?.[1]
+    const paths = (await readdir(enginePath))
+      .filter((name) => name.endsWith('.sst'))
+      .map((name) => join(enginePath, name))
+    const tables = await Promise.all(paths.map(async (path) => ({ path, bytes: await readFile(path) })))
+    return tables.sort((left, right) => right.bytes.length - left.bytes.length)[0]!
   }
-  await expect.poll(compact).toBe('0')
-  const paths = (await readdir(enginePath))
-    .filter((name) => name.endsWith('.sst'))
-    .map((name) => join(enginePath, name))
-  const sizes = await Promise.all(paths.map(async (path) => (await stat(path)).size))
-  const path = paths[sizes.indexOf(Math.max(...sizes))]!
-  const bytes = await readFile(path)
+  // A table keeps its sequence numbers while an older snapshot is open. RocksDB then rewrites it by itself, and could
+  // replace the damaged file with an intact one. A value follows its record type and sequence number.
+  const withoutSequenceNumber = Buffer.concat([Uint8Array.of(1, 0, 0, 0, 0, 0, 0, 0), pairs.at(-1)!.value])
+  const { path, bytes } = await vi.waitFor(
+    async () => {
+      const table = await compact()
+      expect(table.bytes.includes(withoutSequenceNumber)).toBe(true)
+      return table
+    },
+    { timeout: 600_000 },
+  )
   bytes[bytes.length >> 1]! ^= 1
   await writeFile(path, bytes)
   return path
