@@ -33,7 +33,7 @@ export interface KvContext {
    */
   readonly staleReadTs?: Timestamp | undefined
   /**
-   * Whether a prewrite has new values, in which case a store that is low on disk space rejects it. Its changes do not
+   * Whether the write adds data, in which case a store that is low on disk space rejects it. Its changes do not always
    * show that: a one-phase commit looks like any commit, and a delete needs a lock too. Ignored for reads.
    */
   readonly addsData?: boolean | undefined

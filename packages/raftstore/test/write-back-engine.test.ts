@@ -61,6 +61,18 @@ describe('a write-back engine', () => {
     clock.assertIdle()
   })
 
+  it('flushes without a delay at flushBytes', async () => {
+    const base = createMemoryEngine()
+    const engine = openWriteBackEngine({ engine: base, clock: simulatedClock() }, { maxDelayMs: 100, flushBytes: 2000 })
+    const flushed: boolean[] = []
+    for (const key of 'abcd') {
+      await engine.write([put(key)], unsynced)
+      await flushPromises()
+      flushed.push((await base.get(put('a').cf, put('a').key)) !== undefined)
+    }
+    expect(flushed).toEqual([false, false, false, true])
+  })
+
   it('flushes the delete of an insert that a flush has already taken', async () => {
     const { engine, clock, batches, complete } = open()
     await engine.write([insert('a')], unsynced)

@@ -200,6 +200,7 @@ describe('a nearly full disk', () => {
     const rawPutNow = (key: string) => raw.rawPut(kvrpcpb.RawPutRequest.create({ context, key: bytes(key), value }))
 
     expect(await prewrite('a', 10n)).toMatchObject({ errors: [], regionError: undefined })
+    await prewrite('aborted', 12n)
     expect(await rawPutNow('r')).toMatchObject({ error: '', regionError: undefined })
 
     space = { ...space, availableBytes: MiB(63) }
@@ -212,6 +213,11 @@ describe('a nearly full disk', () => {
         reason: `only ${MiB(63)} bytes are free, below storage.reserve-space (${MiB(64)}): free disk space or delete data`,
       })
     }
+    const rollBack = (key: string, startVersion: bigint) =>
+      txn.kvBatchRollback(kvrpcpb.BatchRollbackRequest.create({ context, keys: [bytes(key)], startVersion }))
+    // The rollback of a rejected prewrite would only take space.
+    expect((await rollBack('b', 20n)).regionError?.diskFull).toBeDefined()
+    expect(await rollBack('aborted', 12n)).toMatchObject({ error: undefined, regionError: undefined })
     // Started transactions can finish, and operations that free space are allowed.
     const commit = kvrpcpb.CommitRequest.create({ context, keys: [bytes('a')], startVersion: 10n, commitVersion: 11n })
     expect(await txn.kvCommit(commit)).toMatchObject({ error: undefined, regionError: undefined })

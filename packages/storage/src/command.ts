@@ -60,7 +60,7 @@ export interface WriteResult<R> {
    * applied.
    */
   readonly respondAt?: 'proposed'
-  /** Whether a prewrite has new values. Passed to the `Kv` as `KvContext.addsData`. */
+  /** See `KvContext.addsData`. */
   readonly addsData?: boolean
   /**
    * Replaces `Kv.write` for this write and has the same contract. API V2 uses it to assign timestamps to raw key

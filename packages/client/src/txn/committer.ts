@@ -116,7 +116,7 @@ export class Committer {
         throw new UndeterminedCommitError(this.#txn.startTs, error)
       })
     } catch (error) {
-      const hasLocks = prewriter?.hasSent || this.#txn.forUpdateTs !== undefined
+      const hasLocks = prewriter?.mayHaveLocked(scope) || this.#txn.forUpdateTs !== undefined
       if (hasLocks && !(error instanceof UndeterminedCommitError)) await this.#rollBackInBackground()
       throw error
     } finally {

@@ -6,13 +6,7 @@ import { RequestRejectedError, WriteTooLargeError } from '../errors.ts'
 import { txnCommands } from './commands.ts'
 import { type CommitPlan, lockTtlMs, splitBatches } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
-import {
-  KeyLockedError,
-  KeyRejectedError,
-  SnapshotTooOldError,
-  UndeterminedCommitError,
-  WriteConflictError,
-} from './errors.ts'
+import { KeyRejectedError, SnapshotTooOldError, UndeterminedCommitError, WriteConflictError } from './errors.ts'
 import { extractKeyError } from './key-error.ts'
 import type { Mutation } from './mem-buffer.ts'
 import { inParallel } from './parallel.ts'
@@ -69,7 +63,6 @@ export class Prewriter {
   /** Positions of mutations that may be locked: they were sent, but no response has confirmed the outcome. */
   readonly #undetermined = new Set<number>()
   #hasFailed = false
-  #hasSent = false
 
   constructor(env: TxnEnv, txn: CommittingTxn, plan: CommitPlan, fastCommit: FastCommitOptions) {
     this.#env = env
@@ -86,13 +79,13 @@ export class Prewriter {
   /** Continues after a one-phase commit of all keys whose outcome is unknown. Call it before `run`. */
   afterUndeterminedOnePhase(): void {
     this.#onePhase = this.#asyncCommit = false
-    this.#mayHaveOnePhaseCommitted = this.#hasSent = true
+    this.#mayHaveOnePhaseCommitted = true
     for (const index of this.#plan.mutations.keys()) this.#undetermined.add(index)
   }
 
-  /** False if no request has been sent yet. */
-  get hasSent(): boolean {
-    return this.#hasSent
+  /** False if `run` has failed and every request was rejected, so that there is nothing to roll back. */
+  mayHaveLocked(scope: CallScope): boolean {
+    return this.#lockedCount > 0 || this.#mayHaveOnePhaseCommitted || scope.undeterminedCount > 0
   }
 
   /**
@@ -160,7 +153,6 @@ export class Prewriter {
     try {
       while (!this.#hasFailed) {
         const isOnePhase = this.#onePhase
-        this.#hasSent = true
         const response = await regions.callRegion(scope, txnCommands.prewrite, batch.region, this.#buildRequest(batch))
         if (response === 'stale-route') {
           if (tracker.isUndetermined) this.#markUndetermined(batch)
@@ -227,7 +219,7 @@ export class Prewriter {
     if (blocking === undefined) return
     this.#txn.onLockWait?.()
     const kind = this.#txn.retriesPromptly ? 'txn-lock-fast' : 'txn-lock'
-    await scope.backoff(kind, new KeyLockedError(blocking.key, blocking.lockVersion))
+    await this.#env.lockBackoff.wait(scope, kind, blocking)
   }
 
   #buildRequest({ indexes, regionKeyCount }: Batch): kvrpcpb.PrewriteRequest {

@@ -24,6 +24,7 @@ import { Importer, type ImporterDeps, type ImportInput, type ImportOptions } fro
 import { isRetryableTxnError } from './key-error.ts'
 import { type KeyVersions, readVersions } from './key-versions.ts'
 import type { LocalCommit } from './local-commit.ts'
+import { LockBackoff } from './lock-backoff.ts'
 import { defaultLockResolverOptions, LockResolver, type LockResolverOptions } from './lock-resolver.ts'
 import { ConflictHistory, LockingRetry } from './locking-retry.ts'
 import { PessimisticTransaction } from './pessimistic-transaction.ts'
@@ -138,6 +139,7 @@ export class TxnClient {
       clock,
       lockResolver: new LockResolver({ regions, placementDriver, telemetry }, options.lockResolver),
       safePoints: new SafePointCache({ placementDriver, clock }),
+      lockBackoff: new LockBackoff(clock),
       fastCommitGate: new FastCommitGate({ clock }),
       localCommit: deps.localCommit,
       spansKeyspaces: deps.spansKeyspaces,

@@ -6,6 +6,7 @@ import type { RegionRequests } from '../region-requests.ts'
 import type { BackgroundTasks } from './background-tasks.ts'
 import type { FastCommitGate } from './fast-commit-gate.ts'
 import type { LocalCommit } from './local-commit.ts'
+import type { LockBackoff } from './lock-backoff.ts'
 import type { LockResolver } from './lock-resolver.ts'
 import type { SafePointCache } from './safe-point-cache.ts'
 import type { TxnBytes } from './txn-bytes.ts'
@@ -25,6 +26,7 @@ export interface TxnEnv {
   readonly clock: Clock
   readonly bytes: TxnBytes
   readonly lockResolver: LockResolver
+  readonly lockBackoff: LockBackoff
   /** True if keys include their keyspace prefix. */
   readonly spansKeyspaces?: boolean | undefined
   readonly safePoints: SafePointCache

@@ -32,20 +32,18 @@ export interface WriteBackEngineDeps {
 export interface WriteBackEngineOptions {
   /** How long a write may stay in the buffer before its flush starts, in milliseconds. */
   readonly maxDelayMs: number
+  /**
+   * A flush starts at this size, which includes 512 bytes for each change. Beyond twice this size, writes wait for the
+   * engine. Default 1 MiB, which takes a few milliseconds of the event loop.
+   */
+  readonly flushBytes?: number
 }
 
-/**
- * A flush starts at this size, and takes a few milliseconds of the event loop. Beyond twice this size, writes wait for
- * the engine.
- */
-const flushBytes = MiB(1)
-/** A larger batch gains nothing from buffering. */
-const maxBatchBytes = flushBytes / 2
-/** Added to the size of each change, so that a flush has at most 4,096 of them. */
+/** Added to the size of each change, which limits the number of changes in a flush. */
 const changeOverheadBytes = 512
 
 /**
- * Wraps an engine with a write-back buffer of at most 4 MiB. A small, unsynced write resolves at once and is visible to
+ * Wraps an engine with a write-back buffer of at most four times `flushBytes`. A small, unsynced write resolves at once and is visible to
  * all reads. Buffered writes reach the engine as one atomic batch that has only the last change of each key, which
  * saves a native commit and a thread switch per write.
  *
@@ -73,6 +71,7 @@ class WriteBackEngine implements KvEngine {
   readonly #engine: KvEngine
   readonly #clock: Clock
   readonly #maxDelayMs: number
+  readonly #flushBytes: number
   readonly #buffer = new BufferedWrites()
   /** Size of the batches that no flush has taken yet. */
   #dirtyBytes = 0
@@ -85,10 +84,11 @@ class WriteBackEngine implements KvEngine {
   #failure: { readonly cause: unknown; isReported: boolean } | undefined
   #closing: Promise<void> | undefined
 
-  constructor({ engine, clock }: WriteBackEngineDeps, { maxDelayMs }: WriteBackEngineOptions) {
+  constructor({ engine, clock }: WriteBackEngineDeps, { maxDelayMs, flushBytes = MiB(1) }: WriteBackEngineOptions) {
     this.#engine = engine
     this.#clock = clock
     this.#maxDelayMs = maxDelayMs
+    this.#flushBytes = flushBytes
     this.supports = engine.supports
     if (engine.compactRange !== undefined)
       this.compactRange = (cf, start, end) => this.#afterFlush(() => engine.compactRange!(cf, start, end))
@@ -134,7 +134,9 @@ class WriteBackEngine implements KvEngine {
       batchBytes += changeOverheadBytes + change.key.length + (change.type === 'put' ? change.value.length : 0)
     }
     const dirtyBytes = this.#dirtyBytes + batchBytes
-    if (options.sync || this.#bypassCount > 0 || batchBytes > maxBatchBytes || dirtyBytes > 2 * flushBytes)
+    // A large batch gains nothing from buffering.
+    const isTooLarge = batchBytes > this.#flushBytes / 2 || dirtyBytes > 2 * this.#flushBytes
+    if (options.sync || this.#bypassCount > 0 || isTooLarge)
       return this.#bypass(() => this.#engine.write(batch, options))
     this.#checkOpen()
     this.#checkNotPoisoned()
@@ -212,7 +214,7 @@ class WriteBackEngine implements KvEngine {
 
   #scheduleFlush(): void {
     if (this.#isFlushing || this.#isEmpty || this.#failure !== undefined) return
-    if (this.#dirtyBytes >= flushBytes || this.#waiters.length > 0) void this.#flush()
+    if (this.#dirtyBytes >= this.#flushBytes || this.#waiters.length > 0) void this.#flush()
     else this.#timer ??= this.#clock.after(this.#maxDelayMs, () => void this.#flush())
   }
 

@@ -9,6 +9,7 @@ import {
   type KvEngine,
   type MemoryLockTable,
   type MethodBinding,
+  MiB,
   type PlacementDriver,
   sleep,
   unlimitedAdmission,
@@ -34,6 +35,7 @@ import {
   StoreTransport,
   storeGenerationKey,
   storeIdentKey,
+  type WriteBackEngineOptions,
 } from '@stratakv/raftstore'
 import {
   ClusterClock,
@@ -82,8 +84,15 @@ import type { Store } from './store.ts'
 /** Maximum size of one write that persists in-memory locks before a leader transfer or merge. */
 const maxHandoverWriteBytes = KiB(512)
 
-/** How long applied writes are buffered before they go to the engine. The Raft log has made them durable already. */
-const writeBackDelayMs = 200
+function writeBackOptions({ capacityBytes }: DiskSpace): WriteBackEngineOptions {
+  return {
+    // The Raft log has made the writes durable already.
+    maxDelayMs: 200,
+    // A B-tree logs a page or two for each scattered key, and then needs that space again for the checkpoint. So a flush
+    // can take 50 times its size, which must fit into the reserve of a small disk.
+    flushBytes: Math.min(MiB(1), capacityBytes / 256),
+  }
+}
 
 const appliedWriteCheck = is.having({ changes: is.array })
 
@@ -315,7 +324,10 @@ async function openReplication(
   const logger = withComponent(context.logger, 'raftstore')
   const cacheOptions = { maxBytes: budgets.maxRecordCacheBytes, rawVersions: rawVersionKeyRange(apiVersion) }
   const buffered = directory
-    ? openWriteBackEngine({ engine: deps.engine, clock }, { maxDelayMs: writeBackDelayMs })
+    ? openWriteBackEngine(
+        { engine: deps.engine, clock },
+        writeBackOptions(await diskShare(fileSystem, directory.path, config)),
+      )
     : deps.engine
   const onCloseError = (error: unknown) => {
     if (!(error instanceof EnginePoisonedError)) throw error

@@ -7,6 +7,7 @@ import {
   keyInRange,
   MaxTimestampNotSyncedError,
   type MaybePromise,
+  type Modify,
   type Timestamp,
 } from '@stratakv/core'
 import { encodeKey, InvalidTxnRequestError, type MvccError, MvccKeyTooLargeError, type MvccTxn } from '@stratakv/mvcc'
@@ -52,7 +53,7 @@ export function checkReferencedKey(key: Uint8Array, env: CommandEnv): void {
  * True if the changes to one key record a rollback without removing a lock. The key and the timestamp then come from the
  * request alone. A lock can always be removed, even if it exceeds the current limits.
  */
-export function isRollbackWithoutLock({ changes }: MvccTxn): boolean {
+export function isRollbackWithoutLock({ changes }: { readonly changes: readonly Modify[] }): boolean {
   return changes.some(({ cf }) => cf === 'write') && !changes.some(({ type, cf }) => type === 'delete' && cf === 'lock')
 }
 

@@ -35,7 +35,12 @@ export function batchRollbackCommand(request: BatchRollbackRequest): WriteComman
     purpose: 'release',
     context: request.context,
     keys,
-    processWrite: (reader, env) => rollBackKeys(reader, env, request, keys),
+    *processWrite(reader, env) {
+      const result = yield* rollBackKeys(reader, env, request, keys)
+      // Clients also roll back a prewrite that a full disk has rejected. Those records release nothing, and a client that
+      // keeps trying would use up the reserve with them.
+      return isRollbackWithoutLock(result) ? { ...result, addsData: true } : result
+    },
   })
 }
 

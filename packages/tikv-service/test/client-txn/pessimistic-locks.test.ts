@@ -51,6 +51,56 @@ describe('the locks of a pessimistic transaction', () => {
 
   const settle = <T>(promise: Promise<T>) => clock.settle(promise, settleMs)
 
+  it('are released by an abort, even if the function hangs', async () => {
+    const [holder, other, abort] = [connect(), connect(), new AbortController()]
+    let [isLocked, resume] = [false, () => {}]
+    const done = holder.txn(
+      async (txn) => {
+        await txn.lock(['a'])
+        isLocked = true
+        await new Promise<void>((resolve) => (resume = resolve))
+      },
+      { mode, signal: abort.signal },
+    )
+    const outcome = done.catch((error) => error)
+    await clock.advance(100)
+    expect(isLocked).toBe(true)
+    abort.abort()
+    await clock.advance(100)
+    await settle(other.txn((txn) => txn.lock(['a']), { mode, lockWaitTimeoutMs: 0 }))
+    resume()
+    expect(await settle(outcome)).toMatchObject({ name: 'CallAbortedError' })
+  })
+
+  it('do not make each of many optimistic writes poll for them', async () => {
+    let prewriteCount = 0
+    const client = connect((path) => void (path === tikvMethods.kvPrewrite.path && prewriteCount++))
+    const keys = Array.from({ length: 200 }, (_, index) => `key ${index}`)
+    const holder = await settle(connect().begin({ mode }))
+    await settle(holder.lock(keys))
+    const writes = Promise.all(keys.map((key) => client.txn((txn) => txn.put(key, 'v'), { lockAfterConflicts: 2 })))
+    await clock.advance(1000)
+    // On its own, each would have retried nine times.
+    expect(prewriteCount).toBeGreaterThanOrEqual(keys.length)
+    expect(prewriteCount).toBeLessThan(3 * keys.length)
+    await settle(holder.rollback())
+    await settle(writes)
+  })
+
+  it('do not make a write that they have blocked leave a rollback record', async () => {
+    const paths: string[] = []
+    const client = connect((path) => void paths.push(path))
+    const older = await settle(client.begin())
+    const holder = await settle(connect().begin({ mode }))
+    await settle(holder.lock(['a']))
+    older.put('a', 'v')
+    await expect(settle(older.commit())).rejects.toMatchObject({ name: 'WriteConflictError' })
+    await settle(holder.rollback())
+    await clock.advance(1000)
+    expect(paths).toContain(tikvMethods.kvPrewrite.path)
+    expect(paths).not.toContain(tikvMethods.kvBatchRollback.path)
+  })
+
   describe('with lockAfterConflicts', () => {
     const options = { lockAfterConflicts: 1, lockTtlMs: 3000 }
     /** Makes the first attempt conflict on `a`, and runs `retry` in the later ones. */
