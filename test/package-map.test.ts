@@ -18,10 +18,12 @@ const layerOf = new Map(mapRows.map(([layer, name]) => [name!, Number(layer)]))
 const mayImportProto = [
   'access-control/src',
   'admin/src/doctor/region-probe.ts',
+  'admin/src/maintenance/delete-keyspace.ts',
   'client/src',
   'coprocessor/src',
   'fault-injection/src',
   'grpc/src',
+  'keyspace-control/src',
   'pd-server/src/service',
   'raft/src/wire',
   'raftstore/src/state-records.ts',

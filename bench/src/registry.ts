@@ -28,6 +28,7 @@ import { recoveryBench } from './recovery/recovery.ts'
 import { requestCostBench } from './request-cost/request-cost.ts'
 import { scaleBench } from './scale/scale.ts'
 import { startBench } from './start/start.ts'
+import { tenantsBench } from './tenants/tenants.ts'
 import { tidbBench } from './tidb/tidb.ts'
 import { tsoBench } from './tso/tso.ts'
 import { wasmBench } from './wasm.ts'
@@ -37,6 +38,7 @@ export const benches: readonly Bench[] = [
   wasmBench,
   kvBench,
   accessBench,
+  tenantsBench,
   ycsbBench,
   coresBench,
   pausesBench,

@@ -87,16 +87,19 @@ afterAll(async () => {
 })
 
 /**
- * Sends `path` verbatim, without a token and with an unknown host name. A path for administrators then asks for the token
+ * Sends `path` verbatim, as Prometheus, without a token and with an unknown host name. A path for administrators then asks for the token
  * (401), and PD's API, which needs no token, rejects the host name (403).
  */
 function observedLevel(port: HttpPort, method: string, path: string): Promise<Level> {
   const [host, number] = endpoints[port]!.split(':')
   return new Promise((resolve, reject) => {
-    request({ agent, host, port: number, method, path, headers: { host: 'evil.example' } }, (response) => {
-      const { statusCode } = response.resume()
-      response.on('end', () => resolve(statusCode === 401 ? 'admin' : statusCode === 403 ? 'clients' : 'anyone'))
-    })
+    request(
+      { agent, host, port: number, method, path, headers: { host: 'evil.example', 'user-agent': 'Prometheus/2.53.0' } },
+      (response) => {
+        const { statusCode } = response.resume()
+        response.on('end', () => resolve(statusCode === 401 ? 'admin' : statusCode === 403 ? 'clients' : 'anyone'))
+      },
+    )
       .once('error', reject)
       .end()
   })

@@ -136,7 +136,7 @@ try {
     await cp(join(import.meta.dirname, name), join(installed, name))
   // The optional Rust backend is left out, as it is for users.
   const isWanted = ({ name }) =>
-    !/^(stratakv|@stratakv\/(file-io-native|admin|profiler|dashboard|status-server|fault-injection|access-control))$/.test(
+    !/^(stratakv|@stratakv\/(file-io-native|admin|profiler|dashboard|status-server|fault-injection|access-control|keyspace-control))$/.test(
       name,
     )
   const archives = (await packPublished(into)).filter(isWanted).map(({ path }) => path)

@@ -3,7 +3,7 @@
 /** The packages on the first page. The other entry points of a package follow its main one. */
 export const packageCategories = {
   'Build an application': 'kv client admin',
-  'Run a node': 'server status-server dashboard access-control coprocessor',
+  'Run a node': 'server status-server dashboard access-control keyspace-control coprocessor',
   'Interfaces and their implementations': 'core rocksdb-engine sqlite-engine memory file-io file-io-native',
   'Components that work alone':
     'raft raft-engine pd-scheduler flow-control pessimistic-lock api-v2 profiler wasm proto',
@@ -22,8 +22,10 @@ export const packageCategories = {
  */
 export const exportCategories = {
   'access-control': { Module: 'accessControl *' },
+  'keyspace-control': { Module: 'keyspaceControl *' },
   admin: {
     'Backup and restore': 'backUpCluster restoreCluster verifyBackup describeBackup backup/*',
+    Maintenance: 'collectGarbage deleteKeyspace maintenance/*',
     Diagnosis: 'inspectDataDirectory doctor/*',
     'Disaster recovery': 'removeFailedStores recovery/*',
   },

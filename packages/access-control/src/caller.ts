@@ -8,6 +8,7 @@ export type Level = (typeof level)[keyof typeof level]
 
 /** An identity with its grants, in the form that the rules need. It is immutable. */
 export class Caller {
+  readonly identity: string
   readonly grants: readonly Grant[]
   /** False with API V1, where all data counts as the keyspace `DEFAULT`. */
   readonly hasKeyspaces: boolean
@@ -18,7 +19,8 @@ export class Caller {
   readonly #roles = new Set<Role>()
   readonly #levels = new Map<number, Level>()
 
-  constructor(grants: readonly Grant[], hasKeyspaces: boolean) {
+  constructor(grants: readonly Grant[], hasKeyspaces: boolean, identity = '') {
+    this.identity = identity
     this.grants = grants.filter(({ keyspace }) => hasKeyspaces || (keyspace?.id ?? 0) === 0)
     this.hasKeyspaces = hasKeyspaces
     for (const { role, keyspace } of this.grants) {

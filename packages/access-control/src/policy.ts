@@ -110,7 +110,7 @@ export class PolicyCache {
     for (const [identity, text] of policy.grants) {
       const grants = parseGrants(text)
       if (grants === undefined) this.#deps.logger.error('ignoring malformed grants', { identity })
-      this.#callers.set(identity, new Caller(grants ?? [], policy.hasKeyspaces))
+      this.#callers.set(identity, new Caller(grants ?? [], policy.hasKeyspaces, identity))
     }
     this.#deps.onChange(policy, previous)
   }

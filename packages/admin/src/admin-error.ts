@@ -1,11 +1,15 @@
 import { CodedError } from '@stratakv/core'
 
-/** An inspection or a recovery cannot start, or has failed. */
+/** An inspection, a recovery or a maintenance task cannot start, or has failed. */
 export class AdminError extends CodedError<
   /** A recovery cannot be done with the given directories or files. Nothing was changed. */
   | 'ADMIN_RECOVERY'
   /** Unsafe recovery was rejected, has failed or was interrupted. It can be started again. */
   | 'ADMIN_RECOVERY_FAILED'
+  /** A store could not be made to free its space. The command can be repeated. */
+  | 'ADMIN_GC_INCOMPLETE'
+  /** Some keys of a keyspace could not be deleted. It is archived, and the command can be repeated. */
+  | 'ADMIN_DELETION_INCOMPLETE'
   /** The data directory does not exist. */
   | 'DOCTOR_DIRECTORY_NOT_FOUND'
 > {}

@@ -26,6 +26,8 @@ export {
   BackupCorruptedError,
   S3RequestError,
 } from './backup/errors.ts'
+export { forgetBackup } from './backup/follower-record.ts'
+export { type PruneDecision, type PruneOptions, pruneBackups } from './backup/prune-backups.ts'
 export type { KeyCounts, RestorePlan, RestoreSummary } from './backup/restore-backup.ts'
 export type { BackupMode, KeySelection } from './backup/scope.ts'
 export { inspectCluster } from './doctor/cluster-check.ts'
@@ -33,6 +35,8 @@ export type { DirectoryInfo, DoctorProgress, DoctorReport } from './doctor/direc
 export { type DoctorOptions, inspectDataDirectory } from './doctor/doctor.ts'
 export type { Finding, FindingCode, RepairKind } from './doctor/finding.ts'
 export type { RecordCounts } from './doctor/mvcc-record-checker.ts'
+export { collectGarbage, type GcOptions, type GcPlan } from './maintenance/collect-garbage.ts'
+export { deleteKeyspace } from './maintenance/delete-keyspace.ts'
 export { type ExportOptions, type ExportPlan, exportStore } from './recovery/export-store.ts'
 export {
   type FailedStoresPlan,

@@ -1,11 +1,13 @@
 import {
   type AppliedWrite,
   EpochNotMatchError,
+  type KeyRange,
   NotLeaderError,
   type Peer,
   type RegionChange,
   type RegionId,
   type RegionObserver,
+  ServerIsBusyError,
   type StrataError,
   type Telemetry,
   type Timestamp,
@@ -14,6 +16,7 @@ import { encodeKey, withReader } from '@stratakv/mvcc'
 import { CaptureMetrics } from './capture-metrics.ts'
 import type { ChangeQueue } from './change-queue.ts'
 import type { ChangeRow } from './change-row.ts'
+import { intersectRanges } from './change-scan.ts'
 import { type CaptureSource, type IncrementalScanOptions, IncrementalScanRunner } from './incremental-scan-runner.ts'
 import { rawRows } from './raw-rows.ts'
 import { Subscription, type SubscriptionRequest } from './subscription.ts'
@@ -85,6 +88,22 @@ export class ChangeCapture {
    */
   resolve(regionId: RegionId, timestamp: Timestamp): void {
     for (const subscription of this.#byRegion.get(regionId) ?? []) subscription.resolve(timestamp)
+  }
+
+  /** True if a subscription covers some of these user keys. */
+  isSubscribed(range: KeyRange): boolean {
+    return this.#subscriptionsTo(range).length > 0
+  }
+
+  /** Ends the subscriptions to user keys that have been deleted without Raft. Subscribing again then fails. */
+  onRangeDestroyed(range: KeyRange): void {
+    for (const subscription of this.#subscriptionsTo(range))
+      subscription.end(new ServerIsBusyError('the range has been destroyed'))
+  }
+
+  #subscriptionsTo(range: KeyRange): Subscription[] {
+    const all = [...this.#byRegion.values()].flatMap((subscriptions) => [...subscriptions])
+    return all.filter(({ request }) => intersectRanges(request.range, range) !== undefined)
   }
 
   async #initialize(subscription: Subscription): Promise<void> {

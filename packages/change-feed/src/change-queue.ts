@@ -25,6 +25,11 @@ const fractionUnderPressure = 1 / 16
  * the next page is read.
  */
 const scanHighWaterBytes = 4 * 1024 * 1024
+/**
+ * A stream may always hold this much, however much of the shared quota the others hold. Once half of that is used, it is
+ * also the high-water mark for scans.
+ */
+const guaranteedBytes = 256 * 1024
 /** Queued size at which rows are sent immediately instead of being batched. */
 const maxBatchBytes = 64 * 1024
 
@@ -58,13 +63,23 @@ export class ChangeQueue {
     return this.#reservedBytes
   }
 
+  /** True while scans must wait for the subscriber. */
+  get isFull(): boolean {
+    return !this.#isClosed && this.#queuedBytes >= (this.#isUnderPressure ? guaranteedBytes : scanHighWaterBytes)
+  }
+
+  get #isUnderPressure(): boolean {
+    const { usedBytes, limitBytes } = this.#options.sharedQuota
+    return usedBytes * 2 >= limitBytes
+  }
+
   /** Reserves memory for the rows of a write. Returns false, and reserves nothing, if a quota is exhausted. */
   tryReserve(sizeBytes: number): boolean {
     const { sharedQuota, maxStreamBytes } = this.#options
-    const isUnderPressure = sharedQuota.usedBytes * 2 >= sharedQuota.limitBytes
-    if (this.#reservedBytes + sizeBytes > maxStreamBytes * (isUnderPressure ? fractionUnderPressure : 1)) return false
-    if (!sharedQuota.tryAcquire(sizeBytes)) return false
-    this.#reservedBytes += sizeBytes
+    const totalBytes = this.#reservedBytes + sizeBytes
+    if (totalBytes > maxStreamBytes * (this.#isUnderPressure ? fractionUnderPressure : 1)) return false
+    if (totalBytes > guaranteedBytes && sharedQuota.usedBytes + sizeBytes > sharedQuota.limitBytes) return false
+    this.reserve(sizeBytes)
     return true
   }
 
@@ -84,7 +99,7 @@ export class ChangeQueue {
    * wait.
    */
   waitForCapacity(): Promise<void> | undefined {
-    if (this.#queuedBytes < scanHighWaterBytes || this.#isClosed) return undefined
+    if (!this.isFull) return undefined
     return new Promise((resolve) => this.#waiters.push(resolve))
   }
 
@@ -151,7 +166,7 @@ export class ChangeQueue {
   #release(sizeBytes: number): void {
     this.#queuedBytes -= sizeBytes
     this.unreserve(sizeBytes)
-    if (this.#queuedBytes >= scanHighWaterBytes) return
+    if (this.isFull) return
     const waiters = this.#waiters
     this.#waiters = []
     for (const resume of waiters) resume()

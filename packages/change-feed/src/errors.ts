@@ -8,7 +8,7 @@ export function congestedError(regionId: RegionId): ChangeFeedError {
   )
 }
 
-/** The checkpoint is below the GC safe point, so GC may have removed changes that were committed after it. */
+/** GC or a range deletion may have removed changes after the checkpoint. Those after `safePoint` still exist. */
 export class CheckpointBelowSafePointError extends StrataError {
   readonly code = 'CHANGE_FEED_CHECKPOINT_BELOW_SAFE_POINT'
   readonly regionId: RegionId

@@ -3,6 +3,7 @@ import {
   ApiVersionError,
   type Clock,
   EngineCorruptionError,
+  type KeyRange,
   type KvContext,
   type KvSnapshot,
   type LogIndex,
@@ -13,11 +14,13 @@ import {
 import { encodeKey, MvccCorruptionError } from '@stratakv/mvcc'
 import type { CaptureMetrics } from './capture-metrics.ts'
 import { ChangeFeedError } from './change-feed-error.ts'
+import type { ChangeQueue } from './change-queue.ts'
 import { rowBytes } from './change-row.ts'
 import { type ChangeScan, intersectRanges } from './change-scan.ts'
 import { CheckpointBelowSafePointError } from './errors.ts'
 import { RawScan } from './raw-scan.ts'
 import { ScanLimiter } from './scan-limiter.ts'
+import { Semaphore } from './semaphore.ts'
 import type { Subscription, SubscriptionRequest } from './subscription.ts'
 import { TransactionScan } from './transaction-scan.ts'
 
@@ -37,6 +40,11 @@ export interface CaptureSource {
    * Fetches the GC safe point from PD. Must send a new request, not reuse a cached value or a request in flight.
    */
   safePoint(): Promise<Timestamp>
+  /**
+   * Resolves to a timestamp after the last deletion that has destroyed versions in this range of user keys, or to 0. Must
+   * not be cached either. Default: there is none.
+   */
+  destroyedBefore?(range: KeyRange): Promise<Timestamp>
 }
 
 export interface IncrementalScanRunnerDeps extends CaptureSource {
@@ -55,11 +63,22 @@ export interface IncrementalScanOptions {
   readonly scanBytesPerSecond: number
 }
 
-/** Runs the incremental scans of new subscriptions, which find the changes since their checkpoints. */
+/** The scans of one stream that have not ended. */
+interface StreamScans {
+  count: number
+  /** Limits the snapshots that a subscriber can keep open by not reading. */
+  readonly slots: Semaphore
+}
+
+/**
+ * Runs the incremental scans of new subscriptions, which find the changes since their checkpoints. While a scan waits for
+ * its subscriber, it counts against no limit that other streams share.
+ */
 export class IncrementalScanRunner {
   readonly #deps: IncrementalScanRunnerDeps
   readonly #options: IncrementalScanOptions
   readonly #limiter: ScanLimiter
+  readonly #streams = new Map<ChangeQueue, StreamScans>()
   #totalScanCount = 0
 
   constructor(deps: IncrementalScanRunnerDeps, options: IncrementalScanOptions) {
@@ -77,23 +96,44 @@ export class IncrementalScanRunner {
    * @throws RegionError, CHANGE_FEED_SCAN_CORRUPTION, CheckpointBelowSafePointError
    */
   async run(subscription: Subscription, onBegin: () => void): Promise<void> {
-    if (this.#totalScanCount >= this.#options.maxScanCount)
-      throw new ServerIsBusyError('too many pending incremental scans')
+    const { queue } = subscription
+    if (this.#isAtLimit(queue)) throw new ServerIsBusyError('too many pending incremental scans')
+    const stream = this.#streams.get(queue) ?? { count: 0, slots: new Semaphore(this.#options.scanConcurrency) }
+    this.#streams.set(queue, stream)
+    stream.count++
     this.#totalScanCount++
+    await stream.slots.acquire()
+    await this.#limiter.slots.acquire()
     try {
-      await this.#limiter.acquire()
-      try {
-        this.#updateMetrics()
-        if (subscription.isEnded) return
-        onBegin()
-        await this.#scan(subscription)
-      } finally {
-        this.#limiter.release()
-      }
+      this.#updateMetrics()
+      if (queue.isFull) await this.#waitForSubscriber(queue)
+      if (subscription.isEnded) return
+      onBegin()
+      await this.#scan(subscription)
     } finally {
+      this.#limiter.slots.release()
+      stream.slots.release()
+      if (--stream.count === 0) this.#streams.delete(queue)
       this.#totalScanCount--
       this.#updateMetrics()
     }
+  }
+
+  #isAtLimit(ownQueue: ChangeQueue): boolean {
+    const { maxScanCount } = this.#options
+    if (this.#totalScanCount < maxScanCount) return false
+    let count = 0
+    for (const [queue, stream] of this.#streams) if (queue === ownQueue || !queue.isFull) count += stream.count
+    return count >= maxScanCount
+  }
+
+  /** Lets another scan have this one's slot until the subscriber has read some events. */
+  async #waitForSubscriber(queue: ChangeQueue): Promise<void> {
+    this.#limiter.slots.release()
+    this.#updateMetrics()
+    await queue.waitForCapacity()
+    await this.#limiter.slots.acquire()
+    this.#updateMetrics()
   }
 
   async #scan(subscription: Subscription): Promise<void> {
@@ -105,7 +145,7 @@ export class IncrementalScanRunner {
       subscription.onScanStart(index)
       // Fetch the safe point after taking the snapshot. This guarantees that any GC that affected the snapshot ran
       // with a safe point no higher than the fetched one.
-      const safePoint = await this.#fetchSafePoint()
+      const safePoint = await this.#fetchSafePoint(subscription.request.range)
       if (checkpoint < safePoint) throw new CheckpointBelowSafePointError(regionId, checkpoint, safePoint)
       await this.#read(subscription, snapshot)
     } finally {
@@ -115,9 +155,15 @@ export class IncrementalScanRunner {
     metrics.observeScan(clock.now() - startedAt)
   }
 
-  async #fetchSafePoint(): Promise<Timestamp> {
+  /** The lowest checkpoint from which all changes of the range still exist. */
+  async #fetchSafePoint(range: KeyRange): Promise<Timestamp> {
     try {
-      return await this.#deps.safePoint()
+      const [safePoint, destroyedBefore = 0n] = await Promise.all([
+        this.#deps.safePoint(),
+        this.#deps.destroyedBefore?.(range),
+      ])
+      if (destroyedBefore > safePoint) return destroyedBefore
+      return safePoint
     } catch (cause) {
       throw new ServerIsBusyError(`failed to get the GC safe point: ${String(cause)}`)
     }
@@ -135,7 +181,7 @@ export class IncrementalScanRunner {
         this.#deps.metrics.addScanBytes(readBytes)
         subscription.onScanRows(rows)
         timeSliceStart = await this.#limiter.throttle(timeSliceStart, readBytes)
-        await subscription.waitForCapacity()
+        if (subscription.queue.isFull) await this.#waitForSubscriber(subscription.queue)
       }
     } catch (error) {
       const isCorrupt =
@@ -174,7 +220,7 @@ export class IncrementalScanRunner {
   }
 
   #updateMetrics(): void {
-    this.#deps.metrics.setScanCounts(this.#totalScanCount, this.#limiter.runningCount)
+    this.#deps.metrics.setScanCounts(this.#totalScanCount, this.#limiter.slots.heldCount)
   }
 }
 

@@ -1,7 +1,8 @@
 import { type Clock, type Instant, sleep } from '@stratakv/core'
+import { Semaphore } from './semaphore.ts'
 
 export interface ScanLimiterOptions {
-  /** Maximum number of concurrent scans. Each holds an engine snapshot. */
+  /** Maximum number of concurrent scans. */
   readonly concurrency: number
   /** Bytes that all scans together may read in a second. */
   readonly bytesPerSecond: number
@@ -14,35 +15,14 @@ const timeSliceMs = 5
 export class ScanLimiter {
   readonly #clock: Clock
   readonly #options: ScanLimiterOptions
-  #runningCount = 0
-  #waiters: (() => void)[] = []
+  readonly slots: Semaphore
   /** The earliest time at which the bytes read so far no longer exceed the rate limit. */
   #throttledUntil: Instant = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, options: ScanLimiterOptions) {
     this.#clock = clock
     this.#options = options
-  }
-
-  get runningCount(): number {
-    return this.#runningCount
-  }
-
-  get waitingCount(): number {
-    return this.#waiters.length
-  }
-
-  /** Waits for a scan slot. Each call must be paired with `release`. */
-  async acquire(): Promise<void> {
-    if (this.#runningCount < this.#options.concurrency) this.#runningCount++
-    else await new Promise<void>((resolve) => this.#waiters.push(resolve))
-  }
-
-  release(): void {
-    const next = this.#waiters.shift()
-    // Hand the slot directly to the next scan.
-    if (next === undefined) this.#runningCount--
-    else next()
+    this.slots = new Semaphore(options.concurrency)
   }
 
   /**

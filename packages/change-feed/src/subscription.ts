@@ -56,8 +56,9 @@ export interface SubscriptionDeps {
  */
 export class Subscription {
   readonly request: SubscriptionRequest
+  /** The queue of the subscription's stream. */
+  readonly queue: ChangeQueue
   readonly #deps: SubscriptionDeps
-  readonly #queue: ChangeQueue
   #buffered: BufferedEvent[] = []
   /** Applied index of the scan's snapshot. `undefined` until the snapshot is taken. */
   #snapshotIndex: LogIndex | undefined
@@ -69,7 +70,7 @@ export class Subscription {
   constructor(request: SubscriptionRequest, deps: SubscriptionDeps) {
     this.request = request
     this.#deps = deps
-    this.#queue = deps.queue
+    this.queue = deps.queue
     this.#resolvedTs = request.checkpoint
   }
 
@@ -90,8 +91,8 @@ export class Subscription {
     const rows = this.#filter(allRows)
     if (rows.length === 0) return false
     const sizeBytes = sizeOf(rows)
-    if (!this.#queue.tryReserve(sizeBytes)) {
-      this.#queue.drop(this.request)
+    if (!this.queue.tryReserve(sizeBytes)) {
+      this.queue.drop(this.request)
       this.end(congestedError(this.request.regionId))
       return false
     }
@@ -116,7 +117,7 @@ export class Subscription {
     this.#snapshotIndex = index
     const isAfterSnapshot = (buffered: BufferedEvent) => buffered.type === 'resolved' || buffered.index > index
     for (const buffered of this.#buffered)
-      if (!isAfterSnapshot(buffered) && buffered.type === 'rows') this.#queue.unreserve(buffered.sizeBytes)
+      if (!isAfterSnapshot(buffered) && buffered.type === 'rows') this.queue.unreserve(buffered.sizeBytes)
     this.#buffered = this.#buffered.filter(isAfterSnapshot)
   }
 
@@ -125,19 +126,14 @@ export class Subscription {
     const rows = this.#filter(allRows)
     if (this.#isEnded || rows.length === 0) return
     const sizeBytes = sizeOf(rows)
-    this.#queue.reserve(sizeBytes)
-    this.#queue.push({ type: 'rows', subscription: this.request, index: 0, rows, sizeBytes })
-  }
-
-  /** Resolves when the scan may continue. Returns `undefined` if it need not wait. */
-  waitForCapacity(): Promise<void> | undefined {
-    return this.#queue.waitForCapacity()
+    this.queue.reserve(sizeBytes)
+    this.queue.push({ type: 'rows', subscription: this.request, index: 0, rows, sizeBytes })
   }
 
   onScanEnd(): void {
     if (this.#isEnded) return
     this.#isInitialized = true
-    this.#queue.push({ type: 'initialized', subscription: this.request })
+    this.queue.push({ type: 'initialized', subscription: this.request })
     this.#flush()
   }
 
@@ -149,10 +145,10 @@ export class Subscription {
   end(error?: StrataError): void {
     if (this.#isEnded) return
     this.#isEnded = true
-    for (const buffered of this.#buffered) if (buffered.type === 'rows') this.#queue.unreserve(buffered.sizeBytes)
+    for (const buffered of this.#buffered) if (buffered.type === 'rows') this.queue.unreserve(buffered.sizeBytes)
     this.#buffered = []
-    if (error === undefined) this.#queue.drop(this.request)
-    else this.#queue.push({ type: 'ended', subscription: this.request, error })
+    if (error === undefined) this.queue.drop(this.request)
+    else this.queue.push({ type: 'ended', subscription: this.request, error })
     this.#deps.onEnd()
   }
 
@@ -173,8 +169,8 @@ export class Subscription {
 
   #flushNext(): void {
     const next = this.#buffered.shift()!
-    if (next.type === 'resolved') this.#queue.resolve(this.request, next.timestamp)
-    else this.#queue.push({ ...next, subscription: this.request })
+    if (next.type === 'resolved') this.queue.resolve(this.request, next.timestamp)
+    else this.queue.push({ ...next, subscription: this.request })
   }
 
   /**
@@ -188,7 +184,7 @@ export class Subscription {
       const rows = await this.#deps.readOldValues(first.rows)
       if (this.#isEnded) return
       const sizeBytes = sizeOf(rows)
-      this.#queue.reserve(sizeBytes - first.sizeBytes)
+      this.queue.reserve(sizeBytes - first.sizeBytes)
       this.#buffered[0] = { ...first, rows, sizeBytes }
       this.#flushNext()
     } catch (error) {

@@ -172,15 +172,32 @@ describe('a scan', () => {
     for (const mutation of mutations) await transactions.commitOnePhase(1n, 2n, [mutation])
     const running = new TestStream(store)
     store.capture.subscribe(defaultRequest, running.queue)
-    const queued = await collectEvents(store)
-    const cancelled = await collectEvents(store, { epoch: { confVer: 1, version: 2 } })
-    cancelled.subscription.end()
+    const queued = store.capture.subscribe({ ...defaultRequest, requestId: 8 }, running.queue)
+    store.capture.subscribe({ ...defaultRequest, requestId: 9 }, running.queue).end()
+    await flushPromises()
     await store.regions.split(1, encodeKey(bytes('b')), { regionId: 4, peerIds: [5] })
     expect(running.read().map(({ type }) => type)).toEqual(['rows', 'rows', 'rows', 'rows', 'ended'])
     await flushPromises()
-    expect([running.read(), cancelled.stream.read()]).toEqual([[], []])
-    expect(queued.stream.read().flatMap(formatEvent)).toEqual(['ended: EpochNotMatchError'])
+    expect([queued.isEnded, running.read().flatMap(formatEvent)]).toEqual([true, ['ended: EpochNotMatchError']])
     expect([store.observerCount, store.memory.usedBytes]).toEqual([0, 0])
+  })
+
+  it('subscribers that do not read take neither the scan slots nor all memory from another', async () => {
+    const store = new CapturedStore({ scanConcurrency: 1, maxScanCount: 3, memoryBytes: 8 << 20 })
+    const transactions = new TestTransactions(store.regions)
+    for (let at = 0; at < 8; at++) await transactions.commitOnePhase(1n, 2n, [put(`k${at}`, 'v'.repeat(1 << 20))])
+    for (let count = 0; count < 8; count++) {
+      const { queue } = new TestStream(store)
+      for (const requestId of [1, 2, 3]) store.capture.subscribe({ ...defaultRequest, requestId }, queue)
+      await flushPromises()
+    }
+    expect(store.memory.usedBytes).toBeGreaterThan(store.memory.limitBytes)
+    const { lines, stream } = await collectEvents(store, { checkpoint: 2n })
+    await transactions.commitOnePhase(3n, 4n, [put('a', 'new')])
+    expect([...lines, ...stream.read().flatMap(formatEvent)]).toEqual([
+      'initialized',
+      'committed put a = new start 3 commit 4',
+    ])
   })
 
   it('an incremental scan reads the old value for a stale lock that is older than the latest commit', async () => {

@@ -73,7 +73,7 @@ export interface FileSystem {
   open(path: string, mode: OpenMode): Promise<File>
   /**
    * Creates the directory and any missing parents. Each is durable after `syncDirectory` on its parent. Does nothing if
-   * the directory exists.
+   * the directory exists. Where there are permissions, only its owner may use a new directory.
    * @throws FileExistsError if a file exists at `path`
    */
   createDirectory(path: string): Promise<void>

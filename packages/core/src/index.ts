@@ -118,6 +118,9 @@ export {
   apiVersionRecord,
   builtInGcServiceId,
   grantsPrefix,
+  keyspaceLimitKeys,
+  operatorSources,
+  tenantServicePrefix,
 } from './placement-driver.ts'
 export {
   type RaftLogChange,

@@ -3,6 +3,7 @@
 export { apiVersionNotMatchedError, malformedRawDataError, ttlNotEnabledError } from './api-version.ts'
 export { type Check, checkArgument, checkBytes, is, type Shape, type Violation, withDefaults } from './arguments.ts'
 export { assert, checksInvariants, unreachable } from './assert.ts'
+export { type BackupFollower, parseBackupFollower } from './backup-follower.ts'
 export { BatchIterator, type IteratorSource, type ScanRequest } from './batch-iterator.ts'
 export { ByteQuota } from './byte-quota.ts'
 export { enableCompileCache } from './compile-cache.ts'
@@ -22,8 +23,12 @@ export { withCatch, withFinally } from './maybe-promise.ts'
 export { getNewestVersion, seekNewestVersion } from './newest-version.ts'
 export { ParseError } from './parse-error.ts'
 export {
+  backupFollowersPrefix,
+  backupMarksPrefix,
+  backupSource,
   builtInGcCaller,
   externalGcMarkerKey,
+  rangeDeletionSource,
   rangeDeletionsPrefix,
   removedStoresPrefix,
   scatterRetryLimit,

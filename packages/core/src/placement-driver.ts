@@ -168,6 +168,24 @@ export const tidbServersPrefix = '/tidb/server/info/'
 export const builtInGcServiceId = 'stratakv-gc'
 /** Prefix of the cluster records in which the stores log their range deletions. The store's ID follows it. */
 export const rangeDeletionsPrefix = '/stratakv/range-deletions/'
+/** Prefix of the cluster records with the timestamps of each backup's newest checkpoints. The backup's ID follows it. */
+export const backupMarksPrefix = '/stratakv/backups/'
+/** Prefix of the cluster records with the checkpoint of a followed backup. A description of its keys follows it. */
+export const backupFollowersPrefix = '/stratakv/backup-followers/'
+/** The `request_source` of backups and restores. */
+export const backupSource = 'stratakv-backup'
+/** The `request_source` with which a store deletes the keys of a range one by one. */
+export const rangeDeletionSource = 'stratakv-range-deletion'
+/** The request sources to which the state and the limits of a keyspace do not apply. Access control denies them to tenants. */
+export const operatorSources: readonly string[] = [backupSource, rangeDeletionSource]
+/** The entries in the config of a keyspace that limit it. Each is a positive integer. The rates apply to each store. */
+export const keyspaceLimitKeys = {
+  sizeBytes: 'stratakv.size-quota',
+  readBytesPerSecond: 'stratakv.read-limit',
+  writeBytesPerSecond: 'stratakv.write-limit',
+} as const
+/** Prefix of the service safe points of tenants. The identity, a slash and the tenant's own ID follow it. */
+export const tenantServicePrefix = 'tenants/'
 /** Prefix of the cluster records in which PD notes when it removed a store. The store's ID follows it. */
 export const removedStoresPrefix = '/stratakv/removed-stores/'
 /** The cluster record with the API version, written by the most recently started store. */

@@ -11,6 +11,7 @@ const storePaths = new Set([
   'history',
   'memory/history',
   'slow',
+  'keyspaces',
   'profiles',
   'profiles/data',
   'profiles/files',

@@ -50,7 +50,7 @@ class NodeFileSystem implements FileSystem {
     checkArgument('mode', mode, openModeCheck)
     return withFileErrors(path, 'open', async () => {
       if (mode !== 'read') await this.#verifyLocks(path)
-      const handle = await openHandle(path, openFlags[mode])
+      const handle = await openHandle(path, openFlags[mode], privateFileMode)
       // Linux can open a directory for reading, and Windows also for writing; only the I/O would fail.
       if ((mode === 'read' || process.platform === 'win32') && (await handle.stat()).isDirectory()) {
         await handle.close()
@@ -62,7 +62,7 @@ class NodeFileSystem implements FileSystem {
 
   async createDirectory(path: string): Promise<void> {
     await this.#verifyLocks(path)
-    await withFileErrors(path, 'createDirectory', () => makeDirectories(path))
+    await withFileErrors(path, 'createDirectory', () => makeDirectories(path, privateDirectoryMode))
   }
 
   async list(path: string): Promise<DirectoryEntry[]> {
@@ -191,18 +191,22 @@ async function toDirectoryEntry(parent: string, entry: Dirent): Promise<Director
   }
 }
 
+/** Data is not encrypted, so other users must not be able to reach it. */
+const privateDirectoryMode = 0o700
+const privateFileMode = 0o600
+
 /**
  * Creates a directory and its missing parents. Does not use the `recursive` option of `mkdir`: on Node 20, that option
  * loops forever in locations where directories cannot be created, such as /proc.
  */
-async function makeDirectories(path: string): Promise<void> {
+async function makeDirectories(path: string, mode?: number): Promise<void> {
   try {
-    await mkdir(path)
+    await mkdir(path, mode)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'EEXIST' && (await stat(path)).isDirectory()) return
     if (code !== 'ENOENT' || dirname(path) === path) throw error
     await makeDirectories(dirname(path))
-    await mkdir(path)
+    await mkdir(path, mode)
   }
 }

@@ -80,7 +80,7 @@ export class ServerSecurity {
   /**
    * Returns the certificates for a new connection: the same object as before unless the files have changed. As in TiKV,
    * the files are checked for changes on every new connection, so no reload signal is needed. The check is cheap
-   * because new connections are rare. Open connections keep the old certificates.
+   * because new connections are rare. Open connections keep the old server certificate.
    */
   async secureContextOptions(): Promise<SecureContextOptions> {
     this.#pendingReload ??= this.#reloadIfChanged().finally(() => {

@@ -1,5 +1,5 @@
 import { createServer, type Server as NetServer, type Socket } from 'node:net'
-import type { Clock } from '@stratakv/core'
+import type { Clock, Timer } from '@stratakv/core'
 import { GrpcSetupError } from './grpc-setup-error.ts'
 import type { ServerSecurity } from './server-security.ts'
 import { createTlsAcceptor, type TlsAcceptor } from './tls-acceptor.ts'
@@ -12,6 +12,8 @@ const sniffBytes = 3
  * immediately after connecting, without waiting for the server.
  */
 const firstBytesTimeoutMs = 10_000
+/** How soon a connection is closed after the CA of its certificate has been removed. */
+const trustCheckIntervalMs = 2000
 
 export interface SharedPortHandlers {
   /** Takes over a connection that speaks HTTP/2. Nothing has been consumed from it. */
@@ -93,6 +95,14 @@ export async function listenShared(
     }
   })
   if (port !== undefined) await listen(server, host, port)
+  let trustTimer: Timer | undefined
+  const scheduleTrustCheck = () => {
+    trustTimer = clock.after(trustCheckIntervalMs, () => {
+      scheduleTrustCheck()
+      void tlsAcceptor!.closeUntrusted()
+    })
+  }
+  if (security?.requiresClientCertificate) scheduleTrustCheck()
   const address = server.address()
   const boundPort = typeof address === 'object' && address !== null ? address.port : 0
   return {
@@ -110,6 +120,7 @@ export async function listenShared(
       new Promise((resolve) => {
         // Not awaited: the `close` callback only runs once all open connections have ended.
         server.close()
+        trustTimer?.cancel()
         resolve()
       }),
     async destroyConnections() {

@@ -10,7 +10,7 @@ const checkIntervalMs = 10_000
 
 /**
  * Closes connections whose clients read none of their responses while the memory quota for responses is under pressure.
- * A client that is only slow, or whose unread responses are within its limit, stays connected.
+ * A client that is only slow stays connected.
  *
  * @returns a function that stops the checks
  */

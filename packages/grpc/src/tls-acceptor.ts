@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import type { SecureContextOptions, TLSSocket } from 'node:tls'
+import { isSignedBy, parseCertificates } from './certificate-trust.ts'
 import { nodeTls } from './node-modules.ts'
 import type { ServerSecurity } from './server-security.ts'
 
@@ -14,6 +15,8 @@ export interface TlsAcceptor {
   accept(socket: Socket): Promise<void>
   /** Checks that the client may use gRPC. If not, destroys the connection and returns false. */
   authorizeGrpc(socket: Socket): boolean
+  /** Reloads the files if they have changed, and destroys the connections whose CA they no longer have. Never rejects. */
+  closeUntrusted(): Promise<void>
 }
 
 export interface TlsAcceptorOptions {
@@ -58,7 +61,14 @@ export function createTlsAcceptor(
     if (rejectionReason !== undefined) reject(socket, rejectionReason)
     return rejectionReason === undefined
   }
+  /** The connections with a valid certificate, and the CA file against which that was last checked. */
+  const verified = new Map<TLSSocket, SecureContextOptions['ca']>()
   server.on('secureConnection', (socket) => {
+    if (security.commonNames(socket) !== undefined) {
+      // The file may have changed during the handshake.
+      verified.set(socket, undefined)
+      socket.once('close', () => verified.delete(socket))
+    }
     if (allowsUnauthenticated || authorize(socket)) onSecureConnection(socket)
   })
   // If the client's certificate is rejected, `error` only reports a closed connection. The cause is in
@@ -81,6 +91,17 @@ export function createTlsAcceptor(
         server.setSecureContext(latestOptions)
       }
       server.emit('connection', socket)
+    },
+    async closeUntrusted() {
+      if (verified.size === 0) return
+      const { ca } = await security.secureContextOptions()
+      const unchecked = [...verified].filter(([, checkedCa]) => checkedCa !== ca)
+      const authorities = unchecked.length === 0 ? [] : parseCertificates(`${ca}`)
+      for (const [socket] of unchecked) {
+        if (socket.destroyed) continue
+        if (isSignedBy(socket, authorities)) verified.set(socket, ca)
+        else reject(socket, 'the CA of the client certificate is no longer trusted')
+      }
     },
     authorizeGrpc: (socket) => !allowsUnauthenticated || authorize(socket as TLSSocket),
   }

@@ -53,12 +53,13 @@ export class UnreadResponses {
   }
 
   /**
-   * While the memory quota is under pressure (at least half used), the connections that are over their limit. Otherwise
-   * empty.
+   * While the memory quota is under pressure (at least half used), the connections that are over their limit. Once
+   * three quarters are used, all that have unread responses, because one client can open many connections.
    */
   get blockingConnections(): readonly string[] {
     if (!this.#isUnderPressure) return []
-    return [...this.#byConnection.keys()].filter((connection) => this.isOverLimit(connection))
+    const isNearlyFull = this.#unreadBytes * 4 >= this.#totalQuota.limitBytes * 3
+    return [...this.#byConnection.keys()].filter((connection) => isNearlyFull || this.isOverLimit(connection))
   }
 
   /** True when the connection has too many unread responses. `connection` is its `address:port`. */

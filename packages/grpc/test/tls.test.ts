@@ -57,13 +57,18 @@ async function files(name: string, issued: { cert: string; key: string }) {
   }
 }
 
-async function serve({ mutual = false, allowed = [] as readonly string[], http1AllowsUnauthenticated = false } = {}) {
+async function serve({
+  mutual = false,
+  allowed = [] as readonly string[],
+  http1AllowsUnauthenticated = false,
+  caPath = ca,
+} = {}) {
   const rejections: string[] = []
   const unusable: SecurityFilesError[] = []
   const own = await files('server', await authority.issue({ name: 'server' }))
   const security = await ServerSecurity.open(
     { onRejected: (_peer, reason) => rejections.push(reason), onReloadError: (error) => unusable.push(error) },
-    { ...own, ...(mutual ? { caPath: ca } : {}), allowedCommonNames: allowed },
+    { ...own, ...(mutual ? { caPath } : {}), allowedCommonNames: allowed },
   )
   const methods = [
     unary(get, (bytes) => bytes),
@@ -275,6 +280,27 @@ describe('TLS on the shared port', () => {
     expect(unusable).toHaveLength(2)
     expect(await echoed()).toHaveLength(3)
     expect(hasEnded).toBe(false)
+  })
+
+  it('closes the connections whose CA has been removed, and only those', async () => {
+    const caPath = await directory.write('changing-ca.pem', `${authority.cert}\n${foreign.cert}`)
+    const { address, rejections } = await serve({ mutual: true, caPath })
+    const open = async (name: string, issuer: Authority) => {
+      const stream = channel({ caPath: ca, ...(await files(name, await issuer.issue({ name }))) }).stream(address, chat)
+      const echo = () =>
+        new Promise((resolve) => {
+          stream.onMessage(resolve)
+          stream.write(message)
+        })
+      const ended = new Promise((resolve) => stream.onEnd(resolve))
+      await echo()
+      return { echo, ended }
+    }
+    const [kept, distrusted] = [await open('kept', authority), await open('distrusted', foreign)]
+    await writeFile(caPath, authority.cert)
+    await distrusted.ended
+    expect(await kept.echo()).toHaveLength(3)
+    expect(rejections).toEqual(['the CA of the client certificate is no longer trusted'])
   })
 
   it('fails to start with unusable files', async () => {

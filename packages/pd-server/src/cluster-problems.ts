@@ -1,6 +1,7 @@
 import { builtInGcServiceId, emptyBytes, physicalMs, type StoreId } from '@stratakv/core'
-import { formsQuorum } from '@stratakv/core/internal'
+import { backupFollowersPrefix, formsQuorum, parseBackupFollower } from '@stratakv/core/internal'
 import { formatGoDuration } from '@stratakv/pd-scheduler/internal'
+import { encodeText } from './persisted-values.ts'
 import type { EmbeddedPlacementDriver } from './placement-driver.ts'
 import { tidbServers } from './tidb-servers.ts'
 import { maxQuietOffsetMs } from './tso-clock.ts'
@@ -11,6 +12,7 @@ export const problemTypes = [
   'gc-blocked',
   'gc-abandoned',
   'clock-offset',
+  'backup-behind',
 ] as const
 
 /** A condition that the cluster cannot resolve by itself. */
@@ -32,7 +34,14 @@ const runbook = (anchor: string) => `docs/guides/recovery.md#${anchor}`
 
 /** Finds the problems of the cluster, most severe first. Scans all regions if a store with replicas is unreachable. */
 export function findClusterProblems(pd: EmbeddedPlacementDriver): ClusterProblem[] {
-  return [...lostQuorum(pd), ...stalledResolvedTs(pd), ...blockedGc(pd), ...abandonedGc(pd), ...clockOffset(pd)]
+  return [
+    ...lostQuorum(pd),
+    ...stalledResolvedTs(pd),
+    ...blockedGc(pd),
+    ...abandonedGc(pd),
+    ...clockOffset(pd),
+    ...backupsBehind(pd),
+  ]
 }
 
 function lostQuorum(pd: EmbeddedPlacementDriver): ClusterProblem[] {
@@ -101,4 +110,31 @@ function clockOffset({ clockOffsetMs, name }: EmbeddedPlacementDriver): ClusterP
   const message = `Timestamps are ${offset} ahead of the wall clock of the PD leader ${name}. Either that clock is behind, or a clock was ahead earlier.`
   const link = runbook('timestamps-are-ahead-of-the-clock')
   return [{ type: 'clock-offset', severity: 'warning', message, runbook: link, storeIds: [] }]
+}
+
+/** The keys that start with the prefix, whose last character `/` precedes `0`. */
+const followerKeys = {
+  key: encodeText(backupFollowersPrefix),
+  rangeEnd: encodeText(`${backupFollowersPrefix.slice(0, -1)}0`),
+}
+
+function backupsBehind(pd: EmbeddedPlacementDriver): ClusterProblem[] {
+  const decoder = new TextDecoder()
+  return pd.etcd.range(followerKeys, 0).entries.flatMap(({ key, value }) => {
+    const follower = parseBackupFollower(decoder.decode(value))
+    if (follower === undefined) return []
+    const lagMs = Math.max(0, pd.unixMs() - physicalMs(BigInt(follower.checkpoint)))
+    const age = formatGoDuration(1000 * Math.round(lagMs / 1000))
+    const isStopped = follower.state === 'stopped'
+    const faults = [
+      ...(isStopped || lagMs > follower.maxLagMs
+        ? [`${isStopped ? 'has stopped' : 'lags or has crashed'}, with a checkpoint that is ${age} old`]
+        : []),
+      ...follower.missing.map((each) => `lacks ${each}`),
+    ]
+    if (faults.length === 0) return []
+    const message = `The followed backup ${follower.id} of ${decoder.decode(key).slice(backupFollowersPrefix.length)} ${faults.join(', and ')}.`
+    const link = runbook('a-followed-backup-is-behind')
+    return [{ type: 'backup-behind', severity: 'warning', message, runbook: link, storeIds: [] } as const]
+  })
 }

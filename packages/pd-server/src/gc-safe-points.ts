@@ -1,4 +1,11 @@
-import { builtInGcServiceId, composeTimestamp, emptyBytes, physicalMs, type Timestamp } from '@stratakv/core'
+import {
+  builtInGcServiceId,
+  composeTimestamp,
+  emptyBytes,
+  physicalMs,
+  type Timestamp,
+  tenantServicePrefix,
+} from '@stratakv/core'
 import { builtInGcCaller, externalGcMarkerKey, tidbGcMarker } from '@stratakv/core/internal'
 import { invalidSafePointError, invalidServiceError, pdLimitError, tidbRegisteredError } from './errors.ts'
 import type { EtcdKv } from './etcd-kv.ts'
@@ -61,6 +68,7 @@ const externalGcKey = encodeText(externalGcMarkerKey)
 const maxClockSkewMs = 3000
 /** Maximum number of service safe points and barriers combined. */
 const maxServiceSafePoints = 4096
+const maxSafePointsPerTenant = 32
 /** Maximum length of a service or barrier id, in UTF-16 code units. */
 const maxServiceIdLength = 1024
 /** How long after TiDB's arrival PD waits for built-in GC to set its own service safe point. */
@@ -350,6 +358,7 @@ export class GcSafePoints {
     if (staged.size > limit && staged.size > this.#serviceSafePoints.size) {
       throw pdLimitError('service safe points', maxServiceSafePoints, staged.size)
     }
+    for (const id of staged.keys()) if (!this.#serviceSafePoints.has(id)) checkTenantLimits(id, [...staged.keys()])
     const changes: MetadataChange[] = []
     for (const id of this.#serviceSafePoints.keys()) {
       if (!staged.has(id)) changes.push({ key: metadataKeys.serviceSafePoint(id), value: undefined })
@@ -368,6 +377,17 @@ export class GcSafePoints {
   #unixSeconds(): bigint {
     return BigInt(Math.floor(this.#deps.unixMs() / 1000))
   }
+}
+
+/** Keeps one tenant, or all together, from using up the safe points that backups need too. */
+function checkTenantLimits(newId: string, ids: readonly string[]): void {
+  if (!newId.startsWith(tenantServicePrefix)) return
+  const check = (name: string, prefix: string, limit: number) => {
+    const { length } = ids.filter((id) => id.startsWith(prefix))
+    if (length > limit) throw pdLimitError(name, limit, length)
+  }
+  check('service safe points of one tenant', `${newId.split('/', 2).join('/')}/`, maxSafePointsPerTenant)
+  check('service safe points of all tenants', tenantServicePrefix, maxServiceSafePoints / 2)
 }
 
 function checkServiceId(id: string): void {

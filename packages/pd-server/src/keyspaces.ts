@@ -1,4 +1,4 @@
-import type { Clock } from '@stratakv/core'
+import { type Clock, keyspaceLimitKeys } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { isExactObject } from './argument-checks.ts'
 import { pdLimitError } from './errors.ts'
@@ -168,7 +168,7 @@ export class Keyspaces {
   }
 
   /**
-   * Changes config entries. They are for clients and tools; PD does not read them.
+   * Changes config entries. Except for the limits, they are for clients and tools.
    * @param expected preconditions: the value that each entry must currently have, or `undefined` if it must be absent
    * @throws PD_KEYSPACE_NOT_FOUND, PD_KEYSPACE_STATE, PD_KEYSPACE_CONFIG_CONFLICT, PD_INVALID_KEYSPACE
    */
@@ -284,6 +284,13 @@ export function checkKeyspaceName(name: string): void {
 function checkConfig(config: KeyspaceConfig): void {
   const { length } = JSON.stringify(config)
   if (length > maxConfigLength) throw pdLimitError('length of the config of a keyspace', maxConfigLength, length)
+  const limitKeys: readonly string[] = Object.values(keyspaceLimitKeys)
+  for (const [key, value] of Object.entries(config)) {
+    if (!key.startsWith('stratakv.')) continue
+    if (!limitKeys.includes(key)) throw invalidKeyspaceError(`${key} is not one of ${limitKeys.join(', ')}`)
+    if (!/^[1-9]\d{0,15}$/.test(value))
+      throw invalidKeyspaceError(`${key} must be a number of bytes, got ${JSON.stringify(value)}`)
+  }
   // In PD, this entry enables keyspace-level GC. It is rejected here, because per-keyspace safe points are not
   // implemented.
   if (config.gc_management_type === 'keyspace_level')

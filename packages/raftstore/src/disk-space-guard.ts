@@ -75,6 +75,6 @@ export class DiskSpaceGuard {
       (change) => change.type === 'put' && (change.cf === 'default' || change.cf === 'lock'),
     )
     if (!(addsData ?? putsData)) return undefined
-    return `only ${this.#availableBytes} bytes are free, below storage.reserve-space (${this.#getReserveBytes()}): free disk space or delete data`
+    return `only ${this.#availableBytes} bytes are free, below storage.reserve-space (${this.#getReserveBytes()}): free disk space, or delete data and run stratakv gc`
   }
 }

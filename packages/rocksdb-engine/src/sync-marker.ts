@@ -148,13 +148,13 @@ function checkVersion(path: string, bytes: Buffer): void {
 async function createDirectory(path: string): Promise<void> {
   const parent = dirname(path)
   try {
-    await mkdir(path)
+    await mkdir(path, 0o700)
   } catch (thrown) {
     const { code } = thrown as NodeJS.ErrnoException
     if (code === 'EEXIST') return
     if (code !== 'ENOENT' || parent === path) throw thrown
     await createDirectory(parent)
-    await mkdir(path).catch((error) => (error.code === 'EEXIST' ? undefined : Promise.reject(error)))
+    await mkdir(path, 0o700).catch((error) => (error.code === 'EEXIST' ? undefined : Promise.reject(error)))
   }
   await syncDirectory(parent)
 }

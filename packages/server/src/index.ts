@@ -53,6 +53,7 @@ export {
   type PortUrls,
   type SafeTsLookup,
   type StoreStatsSource,
+  type WatchLookup,
 } from './modules/module.ts'
 export { resolvedTs } from './modules/resolved-ts.ts'
 export type { Endpoints } from './node/assemble-node.ts'

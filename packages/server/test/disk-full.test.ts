@@ -158,6 +158,30 @@ describe('a full disk', () => {
 const expectNoInternalError = (error: unknown) => expect(error).toBeUndefined()
 
 describe('a nearly full disk', () => {
+  it.each([1, 2] as const)('accepts every kind of deletion with API V%i', async (version) => {
+    let availableBytes = MiB(500)
+    await using node = await StorageNode.open({
+      config: { 'storage.engine': 'memory', 'storage.reserve-space': MiB(64), 'pessimistic-txn.in-memory': false },
+      defaultApiVersion: version,
+      parts: { diskSpace: () => async () => ({ capacityBytes: MiB(1000), availableBytes }) },
+    })
+    const keyspace = version === 2 ? { id: 0, name: 'DEFAULT' } : undefined
+    await using client = node.store.createClient({ keyspace, retriesDiskFull: false })
+    await client.txn((txn) => txn.put('txn', 'value'))
+    await client.raw.batchPut(['r1', 'r2', 'r3'].map((key) => ({ key, value: 'value' })))
+    availableBytes = MiB(1)
+    await expect.poll(() => client.raw.put('new', 'value').catch(({ name }) => name)).toBe('DiskFullError')
+    await client.raw.delete('r1')
+    await client.raw.batchDelete(['r2'])
+    await client.raw.deleteRange({ prefix: 'r3' })
+    await client.txn((txn) => txn.lock(['txn']).then(() => txn.delete('txn')), { mode: 'pessimistic' })
+    expect(await Promise.all(['r1', 'r2', 'r3'].map((key) => client.raw.get(key)))).toEqual([
+      undefined,
+      undefined,
+      undefined,
+    ])
+  })
+
   it('is detected within a second: new data is rejected, transactions can finish, and freed space is detected too', async () => {
     const clock = simulatedClock()
     let space: DiskSpace = { capacityBytes: MiB(1000), availableBytes: MiB(500) }
@@ -210,7 +234,7 @@ describe('a nearly full disk', () => {
     for (const rejected of [await rawPutNow('s'), await prewrite('b', 20n), await prewrite('c', 21n, true)]) {
       expect(rejected.regionError?.diskFull).toEqual({
         storeId: [node.store.storeId],
-        reason: `only ${MiB(63)} bytes are free, below storage.reserve-space (${MiB(64)}): free disk space or delete data`,
+        reason: `only ${MiB(63)} bytes are free, below storage.reserve-space (${MiB(64)}): free disk space, or delete data and run stratakv gc`,
       })
     }
     const rollBack = (key: string, startVersion: bigint) =>

@@ -58,7 +58,19 @@ export function statusServer(): Module<void> {
           regionRoute(store),
           readyRoute(node, store),
           { method: 'GET', path: '/flow-control', handle: () => jsonResponse(200, flowReport(store.flowController)) },
-          { method: 'GET', path: '/slow', handle: () => jsonResponse(200, slowReport(store.slowCommands, stalls)) },
+          {
+            method: 'GET',
+            path: '/slow',
+            handle: () =>
+              jsonResponse(
+                200,
+                slowReport(
+                  store.slowCommands,
+                  stalls,
+                  node.module<KeyspaceNames>('keyspace-control')?.keyspaceOfRegion,
+                ),
+              ),
+          },
           ...(await startHistory(node, store, memory)),
         )
       })
@@ -137,4 +149,9 @@ function changeLogLevel(logger: Logger, body: string): HttpResponse {
     return textResponse(501, 'the log level is controlled by the embedding application\n')
   logger.setLevel(levelsByName.get(output['log-level'])!)
   return textResponse(200, '')
+}
+
+/** The API of the module `keyspace-control`. */
+interface KeyspaceNames {
+  keyspaceOfRegion(regionId: number): string | undefined
 }

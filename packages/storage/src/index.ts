@@ -70,6 +70,7 @@ export {
   type GcWorkerOptions,
   maxSafePointAgeMs,
 } from './gc/gc-worker.ts'
+export { collectGarbageMethod, reclaimSpaceMethod } from './gc/reclaim-methods.ts'
 export { SafePointGuard, type SafePointGuardDeps } from './gc/safe-point-guard.ts'
 export { type TtlCheckEvent, TtlChecker, type TtlCheckerDeps } from './gc/ttl-checker.ts'
 export {
@@ -80,7 +81,9 @@ export {
   type ResolvedLocks,
 } from './gc-coordinator.ts'
 export type { MaxTs, MaxTsDeps } from './max-ts.ts'
+export type { GuardedDeletion, GuardRangeDeletion } from './range-deletes.ts'
 export {
+  destroyedRangeReader,
   type RangeDeletion,
   RangeDeletionLog,
   type RangeDeletionLogDeps,

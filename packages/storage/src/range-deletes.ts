@@ -4,6 +4,7 @@ import {
   type ColumnFamily,
   compareBytes,
   emptyBytes,
+  type KeyRange,
   type Modify,
   type Region,
 } from '@stratakv/core'
@@ -13,17 +14,28 @@ import type { CommandCounter } from './command-counter.ts'
 import type { CommandScheduler } from './command-scheduler.ts'
 import { invalidRequestRangeError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
-import type { RangeDeletionLog } from './range-deletion-log.ts'
 import { checkBoundInRegion } from './region-snapshot.ts'
 import type { DeleteRangeRequest, UnsafeDestroyRangeRequest } from './request.ts'
 import { StorageError } from './storage-error.ts'
+
+/** A request to delete the versioned keys in a range of user keys. An empty `end` is the end of the request's region. */
+export interface GuardedDeletion extends KeyRange {
+  readonly command: 'delete_range' | 'raw_delete_range' | 'unsafe_destroy_range'
+  /** Checks the request against its region, and returns its end as an encoded key. @throws RegionError */
+  encodedEnd(): Promise<Uint8Array>
+  /** Removes all versions. @param onLateOutcome see `ExecuteOptions` */
+  destroy(onLateOutcome?: () => void): Promise<void>
+}
+
+/** Carries out a deletion, with `destroy` or in another way. */
+export type GuardRangeDeletion = (deletion: GuardedDeletion) => Promise<void>
 
 export interface RangeDeletesDeps {
   readonly apiVersion: ApiVersion
   readonly clock: Clock
   readonly scheduler: CommandScheduler
   readonly commandCounter: CommandCounter
-  readonly rangeDeletionLog?: Pick<RangeDeletionLog, 'record'> | undefined
+  readonly guardRangeDeletion?: GuardRangeDeletion | undefined
   destroyRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void>
 }
 
@@ -42,7 +54,7 @@ export class RangeDeletes {
     const start = encodeKey(startKey)
     const end = endKey.length === 0 ? emptyBytes : encodeKey(endKey)
     apiVersion.checkRanges(context.apiVersion ?? 0, 'txn', 'delete_range', [{ start, end }])
-    const command: WriteCommand<void> = {
+    const command: WriteCommand<Uint8Array> = {
       name: 'delete_range',
       kv: context.kv,
       latchKeys: [],
@@ -52,14 +64,20 @@ export class RangeDeletes {
       isHighPriority: false,
       process({ region }) {
         const deletions = buildRangeDeletions(region, start, end)
-        return { changes: notifyOnly ? [] : deletions, response: undefined }
+        return { changes: notifyOnly ? [] : deletions, response: end }
       },
     }
     const options = executeOptions(context, clock)
     const execute = async (onLateOutcome?: () => void) =>
       void (await scheduler.execute(command, { ...options, onLateOutcome }))
     const deletesNothing = notifyOnly || (endKey.length > 0 && compareBytes(startKey, endKey) >= 0)
-    await (deletesNothing ? execute() : this.#record(startKey, endKey, execute))
+    if (deletesNothing) return execute()
+    const process: WriteCommand<Uint8Array>['process'] = ({ region }) => {
+      buildRangeDeletions(region, start, end)
+      return { changes: [], response: end.length === 0 ? region.endKey : end }
+    }
+    const encodedEnd = () => scheduler.execute({ ...command, process }, options)
+    await this.#guard({ command: 'delete_range', start: startKey, end: endKey, encodedEnd, destroy: execute })
   }
 
   async unsafeDestroyRange({ startKey, endKey }: UnsafeDestroyRangeRequest): Promise<void> {
@@ -74,17 +92,20 @@ export class RangeDeletes {
     const order = compareBytes(start, end)
     if (order > 0) throw invalidRequestRangeError(start, end, emptyBytes, emptyBytes)
     if (order === 0) return
-    await this.#record(startKey, endKey, async () => {
+    const destroy = async () => {
       for (const cf of dataColumnFamilies) await this.#deps.destroyRange(cf, start, end)
+    }
+    await this.#guard({
+      command: 'unsafe_destroy_range',
+      start: startKey,
+      end: endKey,
+      encodedEnd: async () => end,
+      destroy,
     })
   }
 
-  #record(
-    start: Uint8Array,
-    end: Uint8Array,
-    deleteRange: (onLateOutcome?: () => void) => Promise<void>,
-  ): Promise<void> {
-    return this.#deps.rangeDeletionLog?.record({ start, end }, deleteRange) ?? deleteRange()
+  #guard(deletion: GuardedDeletion): Promise<void> {
+    return this.#deps.guardRangeDeletion?.(deletion) ?? deletion.destroy()
   }
 }
 

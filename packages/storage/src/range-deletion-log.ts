@@ -17,7 +17,7 @@ import { StorageError } from './storage-error.ts'
 
 /*
  * A range deletion removes versions without writing any, so neither a snapshot nor the change feed shows that it
- * happened. Each store therefore keeps a write-ahead log of its range deletions in PD, where backups look for them.
+ * happened. Each store therefore keeps a write-ahead log of its range deletions in PD, where backups and change feeds look for them.
  * `packages/admin/FORMAT.md` describes the record.
  */
 const recordFormat = 1
@@ -88,6 +88,33 @@ export async function readRemovedStores(records: ClusterRecords): Promise<Map<St
   return new Map(
     found.map(({ name, text }) => [Number(name.slice(removedStoresPrefix.length)), decodeRemoval(name, text)]),
   )
+}
+
+/**
+ * Creates a function that resolves to a timestamp after all recorded deletions in a range of user keys, or to 0. Each call
+ * uses a read that begins after it, which concurrent calls share.
+ */
+export function destroyedRangeReader(records: ClusterRecords): (range: KeyRange) => Promise<Timestamp> {
+  const read = async () => {
+    nextRead = undefined
+    const recorded = [...(await readRangeDeletions(records))].filter(([, { deletions }]) => deletions.length > 0)
+    const removed = recorded.length === 0 ? undefined : await readRemovedStores(records)
+    return recorded.flatMap(([storeId, { deletions }]) => {
+      const limit = removed!.get(storeId)?.removedTs ?? maxTimestamp
+      return deletions.map((each) => (each.beforeTs > limit ? { ...each, beforeTs: limit } : each))
+    })
+  }
+  let lastRead: Promise<unknown> = Promise.resolve()
+  let nextRead: Promise<RangeDeletion[]> | undefined
+  const startsBefore = (start: Uint8Array, end: Uint8Array) => end.length === 0 || compareBytes(start, end) < 0
+  return async (range) => {
+    nextRead ??= lastRead.then(read, read)
+    lastRead = nextRead
+    let latest = 0n
+    for (const { start, end, beforeTs } of await nextRead)
+      if (beforeTs > latest && startsBefore(start, range.end) && startsBefore(range.start, end)) latest = beforeTs
+    return latest
+  }
 }
 
 /** Records the range deletions of one store in PD. */

@@ -19,7 +19,7 @@ import type { CommandCounter } from './command-counter.ts'
 import type { CommandScheduler } from './command-scheduler.ts'
 import { invalidRequestRangeError, rawKeyTooLargeError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
-import type { RangeDeletionLog } from './range-deletion-log.ts'
+import type { GuardRangeDeletion } from './range-deletes.ts'
 import { atomicStoreCommand, compareAndSwapCommand } from './raw-commands.ts'
 import { visitRawEntries } from './raw-entries.ts'
 import { createRawReader, type RawReader } from './raw-reader.ts'
@@ -64,8 +64,7 @@ export interface RawStoreDeps {
   readonly readPool: ReadPool
   readonly checksum: Checksum
   readonly commandCounter: CommandCounter
-  /** Records the range deletions of versioned raw keys. */
-  readonly rangeDeletionLog?: Pick<RangeDeletionLog, 'record'> | undefined
+  readonly guardRangeDeletion?: GuardRangeDeletion | undefined
 }
 
 export interface RawStoreOptions extends ResponseLimits {
@@ -183,7 +182,7 @@ export class RawStore {
   }
 
   delete(request: RawDeleteRequest): Promise<void> {
-    return this.#write('raw_delete', request, request.forCas, [request.key], (cf) => [
+    return this.#write('raw_delete', asDeletion(request), request.forCas, [request.key], (cf) => [
       this.#deleteChange(cf, request.key),
     ])
   }
@@ -191,7 +190,7 @@ export class RawStore {
   /** Deletes all keys or none. */
   batchDelete(request: RawBatchDeleteRequest): Promise<void> {
     const { keys } = request
-    return this.#write('raw_batch_delete', request, request.forCas, keys, (cf) =>
+    return this.#write('raw_batch_delete', asDeletion(request), request.forCas, keys, (cf) =>
       keys.map((key) => this.#deleteChange(cf, key)),
     )
   }
@@ -255,8 +254,9 @@ export class RawStore {
     const write = (onLateOutcome?: () => void) =>
       scheduler.write('raw_delete_range', contextWithEpoch, changes, { ...options, firstKey: start, onLateOutcome })
     // Raw keys without versions have neither snapshots nor a change feed that the deletion could invalidate.
-    const log = apiVersion.rawVersions && this.#deps.rangeDeletionLog
-    await (log?.record({ start, end }, write) ?? write())
+    const guard = apiVersion.rawVersions && this.#deps.guardRangeDeletion
+    await (guard?.({ command: 'raw_delete_range', start, end, encodedEnd: async () => encodedEnd, destroy: write }) ??
+      write())
   }
 
   /**
@@ -276,7 +276,7 @@ export class RawStore {
           value: apiVersion.encodeRawValue(request.value, this.#expiresAt(request.ttlSeconds)),
         }
     const command = compareAndSwapCommand({
-      kv: context.kv,
+      kv: (request.deletes ? asDeletion(request) : request).context.kv,
       firstKey: key,
       change,
       previousValue,
@@ -501,4 +501,9 @@ export class RawStore {
 /** Returns a grouping key that is equal for gets that can share a snapshot. */
 function groupKey({ regionId, epoch, peer, term = 0, replicaRead = false }: KvContext, cf: ColumnFamily): string {
   return `${regionId} ${epoch?.version} ${epoch?.confVer} ${peer?.id} ${peer?.storeId} ${term} ${replicaRead} ${cf}`
+}
+
+/** With API V2 a deletion is a put of a tombstone, which a full disk must accept nevertheless. */
+function asDeletion({ context, cf = '' }: RawRequest): RawRequest {
+  return { cf, context: { ...context, kv: { ...context.kv, addsData: false } } }
 }

@@ -34,8 +34,7 @@ import { type ConcurrencyManager, createConcurrencyManager } from './concurrency
 import { executeOptions } from './execution-limits.ts'
 import { MaxTsSync } from './max-ts-sync.ts'
 import { withSnapshotMetrics } from './raft-metrics.ts'
-import { RangeDeletes } from './range-deletes.ts'
-import type { RangeDeletionLog } from './range-deletion-log.ts'
+import { type GuardRangeDeletion, RangeDeletes } from './range-deletes.ts'
 import type { RangeScanRequest } from './range-scan.ts'
 import { RawStore } from './raw.ts'
 import { RawVersionWriter } from './raw-version-writer.ts'
@@ -75,8 +74,8 @@ export interface StorageDeps {
    * clients have read them. Default: a 256 MiB quota that is not shared with other components.
    */
   readonly responseQuota?: ByteQuota
-  /** Records range deletions for backups. If omitted, the store cannot be backed up incrementally. */
-  readonly rangeDeletionLog?: Pick<RangeDeletionLog, 'record'> | undefined
+  /** Protects backups and change feeds from range deletions. If omitted, a range is always destroyed. */
+  readonly guardRangeDeletion?: GuardRangeDeletion | undefined
   /** The lock waiter manager. If omitted, requests do not wait and fail immediately on a locked key. */
   readonly waiterManager?: WaiterManager
   /**

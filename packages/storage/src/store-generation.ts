@@ -24,7 +24,7 @@ interface GenerationRecord {
   readonly rolledBackTs: Timestamp
 }
 
-const emptyMessage: MessageCodec<object> = { encode: () => emptyBytes, decode: () => ({}) }
+export const emptyMessage: MessageCodec<object> = { encode: () => emptyBytes, decode: () => ({}) }
 
 /** The StrataKV-specific RPC that calls {@link StoreGeneration.advance}. Its messages are empty. */
 export const advanceGenerationMethod: MethodDefinition<object, object> = {

@@ -167,6 +167,15 @@ groups:
           action: >-
             `stratakv pd status` shows what blocks it. Follow docs/guides/recovery.md#gc-is-blocked.
 
+      - alert: StrataKVBackupBehind
+        expr: stratakv_cluster_problem{type="backup-behind"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A followed backup has stopped, lags or lacks a keyspace"
+          action: >-
+            `stratakv pd status` names the backup. Follow docs/guides/recovery.md#a-followed-backup-is-behind.
+
       - alert: StrataKVGcAbandoned
         expr: stratakv_cluster_problem{type="gc-abandoned"} > 0
         for: 1h

@@ -4,6 +4,8 @@ import {
   backUpCluster,
   describeBackup,
   generateBackupKeyPair,
+  type PruneDecision,
+  pruneBackups,
   verifyBackup,
 } from '@stratakv/admin'
 import { fileBytesLimits } from '@stratakv/admin/internal'
@@ -25,6 +27,7 @@ import { rejectRepeatedFlags } from './flag-value.ts'
 import { type SelectionFlags, toKeySelection, withSelectionFlags } from './key-selection-flags.ts'
 import { createPrivateFile } from './private-file.ts'
 import { ProgressLine } from './progress-line.ts'
+import { type ConfirmationFlags, confirmPlan, withConfirmationFlags } from './recover/confirmation.ts'
 
 interface BackupFlags extends ClusterFlags, SelectionFlags {
   readonly recipient?: readonly string[]
@@ -36,6 +39,7 @@ interface BackupFlags extends ClusterFlags, SelectionFlags {
   readonly follow?: boolean
   readonly flushInterval?: string
   readonly retain?: string
+  readonly lockTimeout?: string
   readonly consistent: boolean
   readonly json?: boolean
 }
@@ -52,7 +56,7 @@ export function createProgressPrinter(): (progress: BackupProgress) => void {
   }
 }
 
-/** Defines `stratakv backup <dir>` and its subcommands `verify`, `status` and `keygen`. */
+/** Defines `stratakv backup <dir>` and its subcommands `verify`, `status`, `prune` and `keygen`. */
 export function backupCommand(): Command {
   const command = new Command('backup')
     .description(
@@ -70,7 +74,11 @@ export function backupCommand(): Command {
     .option('--follow', 'keep backing up changes until interrupted; takes a full backup first if there is none')
     .option('--flush-interval <duration>', 'time between two writes of captured changes, from 1s to 1m (default: 4s)')
     .option('--retain <duration>', 'keep later changes from GC for this long, so that --since can continue this backup')
-    .option('--no-consistent', 'take a full backup without the change feed and despite range deletions: not a snapshot')
+    .option(
+      '--lock-timeout <duration>',
+      'give up a keyspace whose transaction blocks the backup for this long (default: 1m, with --follow 10m)',
+    )
+    .option('--no-consistent', 'take a full backup without the change feed: not a snapshot')
     .option(
       '--file-size <size>',
       'target size of each data file; an interruption loses at most one file (default: 128MiB)',
@@ -97,6 +105,16 @@ export function backupCommand(): Command {
         .argument('<dir>', 'directory or S3 URL of a backup')
         .option('--json', 'print the result as one JSON object')
         .action(runStatus),
+    )
+    .addCommand(
+      withConfirmationFlags(new Command('prune'))
+        .description(
+          'Delete the backups that a retention period no longer needs. Never breaks a chain that it keeps. Asks first.',
+        )
+        .argument('<dir>', 'directory or S3 URL whose subdirectories are backups')
+        .requiredOption('--keep <duration>', 'the retention period, such as 30d')
+        .option('--json', 'print the result, or the plan of a dry run, as one JSON object')
+        .action(runPrune),
     )
     .addCommand(
       new Command('keygen')
@@ -132,7 +150,10 @@ function runBackup(directory: string, flags: BackupFlags): Promise<void> {
       at: at === undefined ? undefined : parseTimestampFlag(at),
       maxFileBytes: fileSize === undefined ? undefined : parseSizeFlag('--file-size', fileSize, fileBytesLimits),
       gcTtlSeconds: gcTtl === undefined ? undefined : parseSecondsFlag('--gc-ttl', gcTtl),
+      lockTimeoutSeconds:
+        flags.lockTimeout === undefined ? undefined : parseSecondsFlag('--lock-timeout', flags.lockTimeout),
       onProgress: createProgressPrinter(),
+      onRetry: (error) => process.stderr.write(`warning: ${error.message}. Retrying\n`),
     })
     process.stdout.write(formatBackupSummary('backed up', directory, summary, flags.json))
   })
@@ -145,6 +166,7 @@ function runVerify(directories: string[], flags: { identity?: string[] }, comman
     // `backup` also has a --json flag, so commander may have assigned it to the parent command.
     const { json } = command.optsWithGlobals<{ json?: boolean }>()
     process.stdout.write(formatBackupSummary('verified', directories.at(-1)!, summary, json))
+    if (summary.missing.length > 0) process.exitCode = 1
   })
 }
 
@@ -158,6 +180,29 @@ function runStatus(directory: string, _flags: object, command: Command): Promise
         ? formatJson({ directory, ...summary, lagSeconds })
         : `${formatBackupSummary('backup', directory, summary, false)}lag: ${lagSeconds.toFixed(1)} s\n`,
     )
+  })
+}
+
+function runPrune(directory: string, flags: ConfirmationFlags & { keep: string }, command: Command): Promise<void> {
+  return runInterruptibly(async () => {
+    const { json } = command.optsWithGlobals<{ json?: boolean }>()
+    const describe = ({ name, ts }: PruneDecision) => `${name}, which ends at ${formatTimestamp(ts)}`
+    const deletedOf = (backups: readonly PruneDecision[]) =>
+      backups.filter(({ keptBecause }) => keptBecause === undefined)
+    const confirm = (backups: readonly PruneDecision[]) => {
+      if (json && flags.dryRun) process.stdout.write(formatJson({ directory, backups }))
+      const changes = backups.map((each) =>
+        each.keptBecause ? `Keep ${describe(each)}: ${each.keptBecause}.` : `Delete ${describe(each)}.`,
+      )
+      const losses = deletedOf(backups).map(
+        ({ name }) => `The backup ${name}, and any backup outside ${directory} that continues it.`,
+      )
+      return confirmPlan(flags, { changes, losses }, json ? process.stderr : process.stdout)
+    }
+    const backups = await pruneBackups(directory, { keepSeconds: parseSecondsFlag('--keep', flags.keep), confirm })
+    if (backups === undefined) return
+    const names = deletedOf(backups).map(({ name }) => name)
+    process.stdout.write(json ? formatJson({ directory, backups }) : `deleted: ${names.join(', ') || 'nothing'}\n`)
   })
 }
 
@@ -190,6 +235,7 @@ export function formatBackupSummary(
   if (keyspaces.length > 0) lines.push(`keyspaces: ${keyspaces.join(', ')}`)
   if (summary.recipients.length > 0) lines.push(`encrypted to: ${summary.recipients.join(', ')}`)
   if (omissions.length > 0) lines.push(`left out: ${omissions.join(', and ')}`)
+  for (const each of summary.missing) lines.push(`MISSING: ${each}`)
   if (!isSnapshot) lines.push('not a snapshot: some keys have the values that they had when they were read')
   return `${lines.join('\n')}\n`
 }

@@ -1,4 +1,6 @@
+import { KeyspaceNotEnabledError } from '@stratakv/client'
 import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
+import { PdHttpClient } from '@stratakv/client/pd-http'
 import { type StoreMeta, systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
@@ -43,8 +45,15 @@ function abortTransactions(flags: LocksFlags): Promise<void> {
   return withErrorReporting(async () => {
     // A client without a keyspace would reach the locks of all.
     if (flags.abort === '') throw flagValueError('--abort', '', 'the name of a keyspace')
-    await using client = await connectDataClient({ ...flags, keyspace: flags.abort! })
-    const { resolvedCount } = await client.resolveLocksBefore(await client.timestamp(), {}, { force: true })
+    const pd = new PdHttpClient({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) })
+    let range = {}
+    await using client = await connectDataClient({ ...flags, keyspace: flags.abort! }).catch(async (error) => {
+      if (!(error instanceof KeyspaceNotEnabledError)) throw error
+      const { id } = await pd.callV2<{ id: number }>('GET', `/keyspaces/${flags.abort}`)
+      range = { prefix: Uint8Array.of(0x78, id >> 16, id >> 8, id) }
+      return connectDataClient({ ...flags, keyspace: '' })
+    })
+    const { resolvedCount } = await client.resolveLocksBefore(await client.timestamp(), range, { force: true })
     process.stdout.write(`removed ${resolvedCount} ${resolvedCount === 1 ? 'lock' : 'locks'}\n`)
   })
 }

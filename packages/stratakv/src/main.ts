@@ -8,6 +8,7 @@ import { dashboardCommand } from './dashboard-command.ts'
 import { keyCommands } from './data-command.ts'
 import { doctorCommand } from './doctor-command.ts'
 import { drainCommand } from './drain-command.ts'
+import { gcCommand } from './gc-command.ts'
 import { importCommand } from './import-command.ts'
 import { keyspaceCommand } from './keyspace-command.ts'
 import { locksCommand } from './locks-command.ts'
@@ -41,6 +42,7 @@ const program = new Command('stratakv')
   .addCommand(locksCommand())
   .addCommand(dashboardCommand())
   .addCommand(drainCommand())
+  .addCommand(gcCommand())
   .addCommand(keyspaceCommand())
   .addCommand(certCommand())
   .addCommand(accessCommand())

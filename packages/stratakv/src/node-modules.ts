@@ -5,6 +5,7 @@ import { accessControl } from '@stratakv/access-control'
 import { coprocessor } from '@stratakv/coprocessor'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { dashboard } from '@stratakv/dashboard'
+import { keyspaceControl } from '@stratakv/keyspace-control'
 import { defaultModules, type Module, type StorageNodeOptions } from '@stratakv/server'
 import { type ProfilerOptions, profiler, statusServer } from '@stratakv/status-server'
 import { Option } from 'commander'
@@ -19,7 +20,15 @@ export function pluginError(path: string, reason: string, options?: ErrorOptions
 
 /** The modules of every node that the `stratakv` CLI starts. */
 export function standardModules(profilerOptions?: ProfilerOptions): Module[] {
-  return [...defaultModules(), accessControl(), coprocessor(), statusServer(), profiler(profilerOptions), dashboard()]
+  return [
+    ...defaultModules(),
+    accessControl(),
+    keyspaceControl(),
+    coprocessor(),
+    statusServer(),
+    profiler(profilerOptions),
+    dashboard(),
+  ]
 }
 
 /** The repeatable option `--plugin`. */

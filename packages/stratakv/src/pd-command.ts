@@ -5,6 +5,7 @@ import { Command, Option } from 'commander'
 import { checkDataDirFlag, checkMetricsAddrFlag } from './flag-value.ts'
 import { nodeConfig } from './node-flags.ts'
 import { loadPlugins, pluginError, pluginOption } from './node-modules.ts'
+import { pdForgetBackupCommand } from './pd-forget-backup-command.ts'
 import { pdMembersCommand } from './pd-members-command.ts'
 import { pdResumeGcCommand } from './pd-resume-gc-command.ts'
 import { pdServerSettings, translatePdServerSettings } from './pd-server-settings.ts'
@@ -85,6 +86,7 @@ export function pdCommand(): Command {
     .addCommand(pdMembersCommand())
     .addCommand(pdStatusCommand())
     .addCommand(pdResumeGcCommand())
+    .addCommand(pdForgetBackupCommand())
 }
 
 function runPd(flags: PdFlags, command: Command): Promise<void> {

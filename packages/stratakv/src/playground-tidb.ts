@@ -128,7 +128,7 @@ export class PlaygroundTidb {
 
   async #spawn(pdAddress: string): Promise<void> {
     const { program, directory, sqlPort, statusPort } = this.#options
-    await mkdir(directory, { recursive: true })
+    await mkdir(directory, { recursive: true, mode: 0o700 })
     await writeFile(join(directory, 'tidb.toml'), configText)
     const flags = {
       config: 'tidb.toml',

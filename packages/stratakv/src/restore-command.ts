@@ -122,6 +122,7 @@ function describePlan(plan: RestorePlan): RecoveryPlan {
     .map((each) => `The current values of ${each.changedCount + each.deletedCount} ${each.description}.`)
   const warnings = [
     ...(backup.clusterId === clusterId ? [] : [`The backup is of another cluster: ${backup.clusterId}.`]),
+    ...backup.missing.map((each) => `The backup lacks ${each}. Those keys are left as they are.`),
     ...(backup.isSnapshot ? [] : ['The backup is not a snapshot at one timestamp.']),
   ]
   return { changes, losses, warnings }

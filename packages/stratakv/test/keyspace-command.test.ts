@@ -40,4 +40,14 @@ it('`stratakv keyspace` creates and changes keyspaces of a running cluster', asy
     { id: 0, name: 'DEFAULT', state: 'ENABLED' },
     { id: 1, name: 'orders', state: 'DISABLED', config: { owner: 'ann' } },
   ])
+  await run('limit', 'orders', '--size', '1GiB', '--write', '1MiB')
+  await run('limit', 'orders', '--write', 'none')
+  expect(await run('usage')).toMatchObject([
+    { name: 'DEFAULT' },
+    { name: 'orders', sizeBytes: 0, limits: { size: 2 ** 30 } },
+    { name: '(TiDB)' },
+  ])
+  await expect(run('tombstone', 'orders')).rejects.toMatchObject({ code: 1 })
+  await expect(run('delete', 'orders')).rejects.toMatchObject({ stderr: expect.stringContaining('pass --yes') })
+  expect(await run('delete', 'orders', '--yes')).toMatchObject([{ state: 'TOMBSTONE' }])
 })

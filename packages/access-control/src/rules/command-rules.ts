@@ -1,4 +1,4 @@
-import { emptyBytes, type MethodDefinition } from '@stratakv/core'
+import { emptyBytes, type MethodDefinition, operatorSources } from '@stratakv/core'
 import { regionToMessage, tikvMethods as tikv } from '@stratakv/proto'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { APIVersion, type Context, type RawCoprocessorRequest, ResolveLockResponse } from '@stratakv/proto/kvrpcpb'
@@ -84,6 +84,8 @@ function command<Req extends Request, Res extends Response>(
       const keyOwner = ownerOf(request)
       const granted = clusterLevel(caller, keyOwner, isUsedByGc)
       if (granted === level.write) return undefined
+      if (caller.isConfined && operatorSources.includes(request.context?.requestSource ?? ''))
+        return { denial: 'its request source is reserved' }
       const region = regions.get(request.context?.regionId ?? 0)
       const owner = keyOwner === noKeys ? (region?.owner ?? noOwner) : keyOwner
       const own = caller.hasKeyspaces ? caller.levelOf(owner) : level.none

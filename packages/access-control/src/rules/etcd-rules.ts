@@ -52,7 +52,8 @@ const ownPrefixes = ['/stratakv/', 'stratakv/']
 function isAllowed(access: Access, caller: Caller): boolean {
   const isRead = access.change === undefined
   if (isRead && access.start === safePointKey && access.end <= endOf(safePointKey)) return true
-  if (caller.has('backup') && isWithin(access, isRead ? '/stratakv/' : '/stratakv/backups/')) return true
+  const backupPrefixes = isRead ? ['/stratakv/'] : ['/stratakv/backups/', '/stratakv/backup-followers/']
+  if (caller.has('backup') && backupPrefixes.some((prefix) => isWithin(access, prefix))) return true
   return caller.has('tidb') && !ownPrefixes.some((prefix) => overlaps(access, prefix))
 }
 

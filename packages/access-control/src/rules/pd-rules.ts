@@ -1,6 +1,6 @@
-import { builtInGcServiceId, compareBytes } from '@stratakv/core'
+import { builtInGcServiceId, compareBytes, emptyBytes, physicalMs, tenantServicePrefix } from '@stratakv/core'
 import { keyspaceMethods as keyspaces, metaStorageMethods, pdMethods as pd } from '@stratakv/proto'
-import type { GetRegionRequest, GetRegionResponse } from '@stratakv/proto/pdpb'
+import type { GetRegionRequest, GetRegionResponse, UpdateServiceGCSafePointRequest } from '@stratakv/proto/pdpb'
 import { type Caller, level } from '../caller.ts'
 import { boundaryOf, ownerOfKey, ownerOfKeys, prefixOf, tidbOwner } from '../key-owner.ts'
 import { maskRegion, maskRoute } from '../region-mask.ts'
@@ -85,7 +85,7 @@ const tidbSplit: Rule<{ readonly splitKeys: readonly Uint8Array[] }, never> = {
   audit: auditOthers,
 }
 
-/** The safe points are shared by all keyspaces, so a tenant may neither advance them nor hold them back. */
+/** The safe points are shared by all keyspaces, so a tenant may not advance them. */
 function serviceRule<Req>(idOf: (request: Req) => string): Rule<Req, never> {
   const isGc = (request: Req) => ['gc_worker', builtInGcServiceId].includes(idOf(request))
   return {
@@ -95,6 +95,40 @@ function serviceRule<Req>(idOf: (request: Req) => string): Rule<Req, never> {
       isGc(request) && !caller.has('tidb') ? { denial: 'the safe point belongs to GC' } : undefined,
     audit: (request, caller) => (isGc(request) ? auditOthers(request, caller) : undefined),
   }
+}
+
+/** How far a tenant may hold back GC. */
+export interface RetentionLimit {
+  readonly maxRetentionMs: number
+  unixMs(): number
+}
+
+/** A client adds its renewal interval to the TTL, and its safe point is that much behind when it stops. */
+const renewalMarginMs = 125_000
+
+/** A tenant gets its own names, so that it cannot move or delete the safe point of another. */
+export function serviceSafePointRule({ maxRetentionMs: limitMs, unixMs }: RetentionLimit): MethodRule {
+  const idOf = ({ serviceId }: UpdateServiceGCSafePointRequest) => new TextDecoder().decode(serviceId)
+  const { check, audit } = serviceRule(idOf)
+  return rule(pd.updateServiceGCSafePoint, {
+    roles: everyRole,
+    limit:
+      "backup may not change GC's own safe points, and read and write only within security.access-control.max-retention",
+    check(request, caller, regions) {
+      if (caller.has('tidb') || caller.has('backup')) return check!(request, caller, regions)
+      if (!idOf(request).startsWith('changes/')) return { denial: 'it may hold back GC only for a change feed' }
+      const neededMs = Math.max(Number(request.ttl) * 1000, unixMs() - physicalMs(request.safePoint))
+      if (request.ttl > 0n && (limitMs === 0 || neededMs > limitMs + renewalMarginMs))
+        return {
+          denial: `its retention and its lag must be within security.access-control.max-retention, which is ${limitMs / 1000} s`,
+        }
+      const id = `${tenantServicePrefix}${encodeURIComponent(caller.identity)}/${idOf(request)}`
+      return { request: { ...request, serviceId: new TextEncoder().encode(id) } }
+    },
+    // They describe the lowest safe point, which may be that of another application.
+    mask: (response) => ({ ...response, serviceId: emptyBytes, ttl: 0n }),
+    audit: audit!,
+  })
 }
 
 const gcRules: readonly MethodRule[] = [
@@ -112,10 +146,8 @@ const gcRules: readonly MethodRule[] = [
     audit: (request, caller) => (request.target === 0n ? undefined : auditOthers(request, caller)),
     mask: (response) => ({ ...response, blockerDescription: '' }),
   }),
-  rule(
-    pd.updateServiceGCSafePoint,
-    serviceRule(({ serviceId }) => new TextDecoder().decode(serviceId)),
-  ),
+  // The module replaces this with a rule that has the node's limit.
+  serviceSafePointRule({ maxRetentionMs: 0, unixMs: () => 0 }),
   rule(
     pd.setGCBarrier,
     serviceRule(({ barrierId }) => barrierId),

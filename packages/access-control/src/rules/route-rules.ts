@@ -3,7 +3,7 @@ import { everyRole, type Rule } from './rule.ts'
 const pdResources = `admin checker cluster config gc hotspot keyvisual labels leader members operators region regions
   replication_mode scheduler-config schedulers stats status store stores trend`.replace(/\s+/g, '|')
 const statusResources =
-  `config continuous_profiling dashboard/api debug/pprof faults flow-control history locks log-level
+  `config continuous_profiling dashboard/api debug/pprof faults flow-control history keyspaces locks log-level
   memory profiles region slow`.replace(/\s+/g, '|')
 
 /** The first match applies. Each pattern is matched against `METHOD PATH`. */

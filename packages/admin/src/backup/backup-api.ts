@@ -1,11 +1,13 @@
 import { tmpdir } from 'node:os'
 import { types } from 'node:util'
+import { BackoffExhaustedError } from '@stratakv/client'
 import {
   type ApiVersionName,
   compareBytes,
   emptyBytes,
   InvalidArgumentError,
   type KeyRange,
+  sleep,
   type Timestamp,
 } from '@stratakv/core'
 import { checkArgument, is, withDefaults } from '@stratakv/core/internal'
@@ -17,9 +19,11 @@ import type { BackupProgress } from './backup-progress.ts'
 import { type BackupSummary, summarizeChain, summarizeLink } from './backup-summary.ts'
 import { type ClusterAccess, clusterAccessCheck, connectCluster, resolveAccess } from './cluster-connection.ts'
 import { keysCheck, parseIdentities, parseRecipients } from './encryption.ts'
-import { takeIncrementalBackup } from './incremental-backup.ts'
+import { S3RequestError } from './errors.ts'
+import { type IncrementalDeps, type IncrementalTaskOptions, takeIncrementalBackup } from './incremental-backup.ts'
 import { allKeys, contains } from './key-ranges.ts'
 import { keyspaceNamePattern } from './keyspace-catalog.ts'
+import { incompleteError, isDataError } from './missing-keyspaces.ts'
 import { defaultRestoreOptions, type RestorePlan, type RestoreSummary, restoreBackup } from './restore-backup.ts'
 import { type BackupMode, type KeySelection, modesOf, type Scope, selectScope, wholeCluster } from './scope.ts'
 import { defaultBackupOptions, fileBytesLimits, takeBackup } from './take-backup.ts'
@@ -70,7 +74,14 @@ export interface BackupOptions extends Omit<VerifyOptions, 'identities'>, KeySel
    * cluster's GC life time, or `gcTtlSeconds` with `follow`.
    */
   readonly retainSeconds?: number | undefined
-  /** With false, a full backup needs no change feed and tolerates range deletions, but is no snapshot. Default: true. */
+  /**
+   * How long a transaction may hold back the checkpoint of a backup of all keyspaces. Then its keyspace is given up, so that
+   * the others still get their backup. Default: 60, or 600 with `follow`.
+   */
+  readonly lockTimeoutSeconds?: number | undefined
+  /** With `follow`, called with each error after which the backup starts over from its checkpoint, as in an outage of S3. */
+  readonly onRetry?: ((error: Error) => void) | undefined
+  /** With false, a full backup needs no change feed and no records of range deletions, but is no snapshot. Default: true. */
   readonly consistent?: boolean | undefined
 }
 
@@ -103,6 +114,8 @@ export interface RestoreOptions extends VerifyOptions, KeySelection {
 /** A follower may be down over night without breaking its chain. TiCDC has the same default. */
 const followerGcTtlSeconds = 24 * 3600
 
+const retryDelayMs = 2000
+
 const dateCheck = is.satisfying(
   'a valid Date',
   (value) => types.isDate(value) && value.getTime() >= 0 && value.getTime() < 2 ** 46,
@@ -132,6 +145,8 @@ const backupOptionsCheck = is.options<BackupOptions>({
   flushIntervalMs: is.number(1, 60_000),
   retainSeconds: is.integer(1),
   consistent: is.boolean,
+  lockTimeoutSeconds: is.integer(1),
+  onRetry: is.function,
 })
 const restoreOptionsCheck = is.options<RestoreOptions>({
   ...clusterChecks,
@@ -157,7 +172,8 @@ const restoreOptionsCheck = is.options<RestoreOptions>({
  * may be a URL `s3://BUCKET/PREFIX`, with the optional parameters `endpoint`, `region` and `force-path-style`
  * @throws InvalidArgumentError, BACKUP_DIRECTORY, BACKUP_RESUME, BACKUP_FUTURE_TIMESTAMP,
  * BACKUP_SNAPSHOT_LOST, BACKUP_HISTORY_FORKED, BACKUP_SCAN_ORDER, BACKUP_CHAIN, BACKUP_RANGE_DELETED,
- * BACKUP_CHANGES_NOT_CAPTURED, S3RequestError, or an error of the client or the file system
+ * BACKUP_CHANGES_NOT_CAPTURED, S3RequestError, or an error of the client or the file system; BACKUP_INCOMPLETE at the end, if
+ * it had to give up a keyspace
  */
 export async function backUpCluster(
   cluster: ClusterAccess,
@@ -172,6 +188,7 @@ export async function backUpCluster(
   const isFull = parent === undefined && !follow
   rejectOptions(options, follow && parent !== undefined, ['at'], 'a backup that follows another one')
   rejectOptions(options, consistent === false, ['retainSeconds'], 'a backup that is not a snapshot')
+  rejectOptions(options, consistent === false, ['lockTimeoutSeconds'], 'a backup that is not a snapshot')
   rejectOptions(options, isFull, ['flushIntervalMs'], 'a full backup')
   rejectOptions(options, !isFull && consistent === false, ['consistent'], 'an incremental backup')
   const recipients = await parseRecipients(options.recipients)
@@ -191,14 +208,46 @@ export async function backUpCluster(
   if (recipients !== undefined && !contains(scope.range, allKeys))
     throw new InvalidArgumentError('options.recipients', 'cannot hide the bounds of a backup of a key range')
   const deps = { ...system, ...connection, fs: storage.fs, onProgress }
+  const lockTimeoutMs = 1000 * (options.lockTimeoutSeconds ?? (follow ? 600 : 60))
   const defaults = follow ? { ...defaultBackupOptions, gcTtlSeconds: followerGcTtlSeconds } : defaultBackupOptions
   const settings = withDefaults<
     Record<'maxFileBytes' | 'gcTtlSeconds' | 'flushIntervalMs', number> & { compress: boolean }
   >(defaults, options as object)
-  const task = { ...settings, directory: path, scope, recipients, version: productVersion }
+  const task = { ...settings, directory: path, scope, recipients, lockTimeoutMs, version: productVersion }
   if (isFull) await takeBackup(deps, task)
+  else if (follow) await followThroughOutages(deps, { ...task, since, follow }, options.onRetry)
   else await takeIncrementalBackup(deps, { ...task, since, follow })
-  return summarizeLink(await readLink(storage.fs, path))
+  const summary = summarizeLink(await readLink(storage.fs, path))
+  if (summary.missing.length > 0) throw incompleteError(summary.missing, 'It has all other keys, which can be restored')
+  return summary
+}
+
+/** An error before the first progress is not retried, because a wrong address looks like an outage. */
+async function followThroughOutages(
+  deps: IncrementalDeps,
+  task: IncrementalTaskOptions,
+  onRetry: BackupOptions['onRetry'],
+): Promise<void> {
+  let hasStarted = false
+  const onProgress = (progress: BackupProgress) => {
+    hasStarted = true
+    deps.onProgress?.(progress)
+  }
+  for (;;) {
+    try {
+      return await takeIncrementalBackup({ ...deps, onProgress }, task)
+    } catch (error) {
+      if (!hasStarted || !isOutage(error) || task.signal?.aborted) throw error
+      onRetry?.(error)
+    }
+    await sleep(deps.clock, retryDelayMs)
+    task.signal?.throwIfAborted()
+  }
+}
+
+function isOutage(error: unknown): error is Error {
+  if (error instanceof S3RequestError) return error.status === undefined || error.status === 429 || error.status >= 500
+  return error instanceof BackoffExhaustedError && !isDataError(error)
 }
 
 /** @throws InvalidArgumentError for an option that a backup with raw keys would ignore */
@@ -236,7 +285,8 @@ function rejectOptions<T>(options: T, condition: boolean, names: readonly (keyof
  * that case, list them all
  * @returns what was restored, or `undefined` if `options.confirm` has declined
  * @throws InvalidArgumentError, the errors of {@link verifyBackup}, RESTORE_TARGET, RESTORE_TARGET_NOT_EMPTY,
- * RESTORE_TIME, RESTORE_MISMATCH, or an error of the client or the file system
+ * RESTORE_TIME, RESTORE_MISMATCH, or an error of the client or the file system; BACKUP_INCOMPLETE if the backup lacks a
+ * selected keyspace, after all others have been restored
  */
 export async function restoreCluster(
   cluster: ClusterAccess,

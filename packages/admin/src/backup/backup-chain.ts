@@ -31,6 +31,8 @@ export interface BackupChain {
   readonly ts: Timestamp
   /** The keys that the chain has at `ts`. A log may cover fewer than its parent. */
   readonly scope: Scope
+  /** The keyspaces that the chain lacks at `ts`. */
+  readonly missing: Manifest['missing']
   /** ID of the newest backup. */
   readonly lastId: string
 }
@@ -130,7 +132,9 @@ export async function readChain(
   const { scope } = spans.at(-1)?.log ?? full
   if (to !== undefined && !isSnapshot({ ...full, scope }))
     throw restoreTimeError(ts, 'the backup is not a snapshot at one timestamp')
-  return { directory, full, spans, ts, scope, lastId: last.latest.id }
+  const gaps = [...full.missing, ...spans.flatMap(({ log, to }) => log.missing.filter(({ since }) => since < to))]
+  const missing = gaps.filter(({ owner }, index) => gaps.findIndex((each) => each.owner === owner) === index)
+  return { directory, full, spans, ts, scope, missing, lastId: last.latest.id }
 }
 
 /** A restore would not notice the changes that a gap leaves out. */

@@ -37,6 +37,8 @@ export class BackupError extends CodedError<
   | 'BACKUP_HISTORY_FORKED'
   /** The change feed may not show all changes of the keys. The checkpoints that were already durable remain valid. */
   | 'BACKUP_CHANGES_NOT_CAPTURED'
+  /** A keyspace could not be backed up. The backup, or the restore, is complete except for the keyspaces that it names. */
+  | 'BACKUP_INCOMPLETE'
   /** The requested time is outside of those that can be restored. Nothing was written. */
   | 'RESTORE_TIME'
 > {}

@@ -10,6 +10,10 @@ export interface BackupSafePointDeps {
   readonly cluster: Pick<Cluster, 'updateServiceSafePoint'>
 }
 
+export function serviceIdOf(backupId: string): string {
+  return `stratakv-backup-${backupId}`
+}
+
 /** The service GC safe point of one backup. It outlives the process by its TTL, so that the backup can resume. */
 export class BackupSafePoint {
   readonly #deps: BackupSafePointDeps
@@ -19,7 +23,7 @@ export class BackupSafePoint {
 
   constructor(deps: BackupSafePointDeps, backupId: string, ttlSeconds: number) {
     this.#deps = deps
-    this.#serviceId = `stratakv-backup-${backupId}`
+    this.#serviceId = serviceIdOf(backupId)
     this.#ttlSeconds = ttlSeconds
   }
 

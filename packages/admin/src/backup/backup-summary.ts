@@ -1,6 +1,7 @@
 import type { ApiVersionName, ClusterId, Timestamp } from '@stratakv/core'
 import type { ChainLink } from './backup-chain.ts'
 import { isSnapshot, type Manifest, totalChecksum } from './manifest.ts'
+import { describeMissing } from './missing-keyspaces.ts'
 import { omissionsOf } from './scope.ts'
 import type { VerifiedChain } from './verify-backup.ts'
 
@@ -27,6 +28,8 @@ export interface BackupSummary {
   readonly grants: Readonly<Record<string, string>>
   /** What the backup leaves out of its cluster, such as `raw keys`. Empty if it covers everything. */
   readonly omissions: readonly string[]
+  /** The keyspaces that the backup should have at `ts` but lacks, each with the reason. */
+  readonly missing: readonly string[]
   /** Number of pairs in the full backup, and the size of their keys and values. 0 for an incremental backup alone. */
   readonly count: number
   readonly bytes: number
@@ -44,10 +47,18 @@ export function summarizeLink({ full, log, latest }: ChainLink): BackupSummary {
   return summarize(described, { earliestTs: full?.ts ?? log!.since, changeCount: log?.changeCount ?? 0 })
 }
 
-export function summarizeChain({ full, spans, ts, scope, keyspaces, changeCount }: VerifiedChain): BackupSummary {
+export function summarizeChain({
+  full,
+  spans,
+  ts,
+  scope,
+  keyspaces,
+  missing,
+  changeCount,
+}: VerifiedChain): BackupSummary {
   const { clockOffsetMs, recipients, grants } = spans.at(-1)?.log ?? full
   return summarize(
-    { ...full, clockOffsetMs, recipients, grants, ts, scope, keyspaces },
+    { ...full, clockOffsetMs, recipients, grants, ts, scope, keyspaces, missing },
     { earliestTs: full.ts, changeCount },
   )
 }
@@ -56,6 +67,12 @@ function summarize(manifest: Manifest, changes: Pick<BackupSummary, 'earliestTs'
   const { id, clusterId, apiVersion, ts, clockOffsetMs, createdBy, recipients = [], grants = {} } = manifest
   const { count, bytes } = totalChecksum(manifest)
   const keyspaces = [...new Set(manifest.keyspaces.map(({ name }) => name))]
-  const coverage = { isSnapshot: isSnapshot(manifest), keyspaces, grants, omissions: omissionsOf(manifest) }
+  const coverage = {
+    isSnapshot: isSnapshot(manifest),
+    keyspaces,
+    grants,
+    omissions: omissionsOf(manifest),
+    missing: describeMissing(manifest),
+  }
   return { id, clusterId, apiVersion, ts, ...changes, clockOffsetMs, ...coverage, count, bytes, recipients, createdBy }
 }

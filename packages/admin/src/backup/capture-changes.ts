@@ -1,20 +1,24 @@
-import { type Clock, maxTimestamp, type Timestamp } from '@stratakv/core'
+import { type Clock, type KeyRange, maxTimestamp, RpcStatusError, rpcStatus, type Timestamp } from '@stratakv/core'
+import { BackupError } from './backup-error.ts'
 import type { ProgressListener } from './backup-progress.ts'
 import type { BackupSafePoint } from './backup-safe-point.ts'
 import type { ChangeLogWriter } from './change-log.ts'
 import type { Cluster, ClusterHistory, HistoryBatch } from './cluster.ts'
-import { readPdMetadata } from './manifest.ts'
-import { rangesOf } from './scope.ts'
+import { clip } from './key-ranges.ts'
+import { type MissingKeyspace, readPdMetadata } from './manifest.ts'
+import { liveRangesOf, mayOmitKeyspaces, rangesOfOwner } from './missing-keyspaces.ts'
 
 export interface CaptureDeps {
   readonly clock: Clock
   readonly cluster: Pick<Cluster, 'keyspaces' | 'records'>
-  readonly history: Pick<ClusterHistory, 'changes' | 'mark' | 'disconnectCount'>
+  readonly history: Pick<ClusterHistory, 'changes' | 'mark' | 'disconnectCount' | 'isLocked'>
   readonly writer: ChangeLogWriter
   readonly safePoint: BackupSafePoint
   /** Throws if the change feed may have missed something after this timestamp. */
   readonly check: (since: Timestamp) => Promise<void>
   readonly onProgress?: ProgressListener | undefined
+  /** Called at each flush, whether or not the checkpoint has advanced. */
+  readonly onFlush?: (() => Promise<void>) | undefined
 }
 
 export interface CaptureOptions {
@@ -24,6 +28,8 @@ export interface CaptureOptions {
   readonly flushIntervalMs: number
   /** The log is committed early once a file has this size. */
   readonly maxFileBytes: number
+  /** A keyspace whose locks hold back the checkpoint for this long is given up. Default: 60,000. */
+  readonly lockTimeoutMs?: number | undefined
   /** Ends the capture after a last commit. The call then resolves, with the log short of `until`. */
   readonly signal?: AbortSignal | undefined
 }
@@ -47,21 +53,76 @@ export async function captureChanges(deps: CaptureDeps, options: CaptureOptions)
   }
   report()
   while (!isDone()) {
-    await captureUntilDisconnect(deps, { ...options, until }, report)
+    const missing = await captureUntilDisconnect(deps, { ...options, until }, report).catch(async (error) => {
+      // The feed reports a destroyed range like a safe point. This throws the more precise error.
+      if (error instanceof BackupError && error.code === 'BACKUP_SNAPSHOT_LOST') await deps.check(writer.log.ts)
+      const blockers = isDataLoss(error) ? await findBlockers(deps, 'unreadable') : []
+      if (blockers.length === 0) throw error
+      return blockers
+    })
     await writer.discard()
+    if (missing.length > 0) await writer.omit(missing)
   }
 }
 
-/** Reads one subscription. After a disconnect, what it has buffered may belong to a history that was rolled back. */
+/** A change feed that is not blocked passes a timestamp well within this time. */
+const probeTimeoutMs = 10_000
+
+/** Finds the keyspaces that keep the feed from passing the log's checkpoint, by subscribing to each on its own. */
+async function findBlockers(
+  { clock, cluster, history, writer: { log } }: CaptureDeps,
+  reason: MissingKeyspace['reason'],
+): Promise<MissingKeyspace[]> {
+  if (!mayOmitKeyspaces(log)) return []
+  const probe = async (ranges: readonly KeyRange[]) => {
+    const feed = new AbortController()
+    const timer = clock.after(probeTimeoutMs, () => feed.abort())
+    try {
+      for await (const { checkpoint } of history.changes(ranges, log.ts, feed.signal))
+        if (checkpoint > log.ts + 1n) break
+      return undefined
+    } catch (error) {
+      return feed.signal.aborted ? 'locked' : isDataLoss(error) ? 'unreadable' : undefined
+    } finally {
+      timer.cancel()
+      feed.abort()
+    }
+  }
+  const blockers: MissingKeyspace[] = []
+  for (const { id: owner } of await cluster.keyspaces()) {
+    const ranges = rangesOfOwner(owner).flatMap((range) => clip(liveRangesOf(log), range))
+    // A feed also stalls while a region is unavailable, for which the backup waits.
+    const isSuspect = ranges.length > 0 && (reason === 'unreadable' || (await history.isLocked(ranges, log.ts + 2n)))
+    if (isSuspect && (await probe(ranges)) === reason) blockers.push({ owner, since: log.ts, reason })
+  }
+  return blockers
+}
+
+function isDataLoss(error: unknown): boolean {
+  if (error instanceof RpcStatusError) return error.status === rpcStatus.dataLoss
+  return error instanceof Error && isDataLoss(error.cause)
+}
+
+/**
+ * Reads one subscription. After a disconnect, what it has buffered may belong to a history that was rolled back.
+ * @returns the keyspaces that must be given up
+ */
 async function captureUntilDisconnect(
-  { clock, cluster, history, writer, safePoint, check }: CaptureDeps,
-  { until, flushIntervalMs, maxFileBytes, signal }: CaptureOptions & { readonly until: Timestamp },
+  deps: CaptureDeps,
+  {
+    until,
+    flushIntervalMs,
+    maxFileBytes,
+    lockTimeoutMs = 60_000,
+    signal,
+  }: CaptureOptions & { readonly until: Timestamp },
   report: () => void,
-): Promise<void> {
+): Promise<readonly MissingKeyspace[]> {
+  const { clock, cluster, history, writer, safePoint, check } = deps
   const { disconnectCount } = history
   const isConnected = () => history.disconnectCount === disconnectCount
   const feed = new AbortController()
-  const ranges = rangesOf(writer.log.apiVersion, writer.log.scope)
+  const ranges = liveRangesOf(writer.log)
   const batches = history.changes(ranges, writer.log.ts, feed.signal)[Symbol.asyncIterator]()
   const requestBatch = () => {
     const batch = batches.next()
@@ -71,6 +132,7 @@ async function captureUntilDisconnect(
   }
   let nextBatch = requestBatch()
   let checkpoint = writer.log.ts
+  let advancedAt = clock.now()
   try {
     while (checkpoint < until && !signal?.aborted && isConnected()) {
       using interval = startInterval(clock, Math.min(flushIntervalMs, safePoint.renewalIntervalMs), signal)
@@ -86,10 +148,17 @@ async function captureUntilDisconnect(
         await check(writer.log.ts)
         const metadata = await readPdMetadata(cluster, writer.log, checkpoint)
         if (isConnected()) await writer.commit({ ...mark, ...metadata, ts: checkpoint })
+        advancedAt = clock.now()
       }
       await safePoint.renewIfDue(writer.log.ts)
       report()
+      await deps.onFlush?.()
+      if (clock.now() - advancedAt < lockTimeoutMs) continue
+      const blockers = await findBlockers(deps, 'locked')
+      if (blockers.length > 0) return blockers
+      advancedAt = clock.now()
     }
+    return []
   } finally {
     feed.abort()
   }

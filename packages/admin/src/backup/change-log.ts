@@ -138,7 +138,9 @@ export class ChangeLogWriter implements AsyncDisposable {
   }
 
   /** Durably declares that all changes up to `checkpoint.ts` have been added. */
-  async commit(checkpoint: MarkTime & Pick<ChangeLog, 'ts' | 'keyspaces' | 'grants'>): Promise<void> {
+  async commit(
+    checkpoint: MarkTime & Pick<ChangeLog, 'ts' | 'keyspaces' | 'grants'> & Partial<Pick<ChangeLog, 'missing'>>,
+  ): Promise<void> {
     const { fs } = this.#deps
     assert(checkpoint.ts >= this.#log.ts, 'the checkpoint of a log must not move back')
     let log: ChangeLog = { ...this.#log, ...checkpoint }
@@ -155,6 +157,12 @@ export class ChangeLogWriter implements AsyncDisposable {
     }
     await writeHead(fs, this.#directory, logFileName, log)
     this.#log = log
+  }
+
+  /** Durably gives up keyspaces. There must be no uncommitted changes. */
+  omit(missing: ChangeLog['missing']): Promise<void> {
+    const isNew = ({ owner }: ChangeLog['missing'][number]) => !missing.some((each) => each.owner === owner)
+    return this.commit({ ...this.#log, missing: [...this.#log.missing.filter(isNew), ...missing] })
   }
 
   /** Removes the uncommitted changes, also those of an earlier process. */

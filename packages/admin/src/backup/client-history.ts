@@ -9,6 +9,7 @@ import {
   type StoreMeta,
   type Timestamp,
 } from '@stratakv/core'
+import { backupMarksPrefix } from '@stratakv/core/internal'
 import { readRangeDeletions, readRemovedStores, readRollbacks } from '@stratakv/storage'
 import type { BackupMark, ClusterHistory, HistoryBatch, LoggedChange, MarkTime } from './cluster.ts'
 import {
@@ -19,6 +20,7 @@ import {
 } from './errors.ts'
 import { clip } from './key-ranges.ts'
 import { type Clients, KeyRoute } from './key-router.ts'
+import { isDataError } from './missing-keyspaces.ts'
 
 export interface ClientHistoryDeps {
   readonly apiVersion: ApiVersionName
@@ -32,8 +34,6 @@ export interface ClientHistoryDeps {
   clockOffsetMs(): Promise<number>
 }
 
-/** The backup's ID follows it. The record lists the newest marks, oldest first. */
-const markPrefix = '/stratakv/backups/'
 /** Enough for a reader of a followed backup, whose mark is a few checkpoints old by the time that it is checked. */
 const maxMarkCount = 64
 const noRecords: ClusterRecords = { read: async () => [], replace: async () => false }
@@ -96,6 +96,16 @@ export class ClientHistory implements ClusterHistory {
     }
   }
 
+  async isLocked(ranges: readonly KeyRange[], ts: Timestamp): Promise<boolean> {
+    for (const range of ranges) {
+      const route = new KeyRoute(this.#deps.clients, this.#deps.apiVersion, range.start)
+      if (route.mode === 'raw') continue
+      const resolving = route.client.resolveLocksBefore(ts, route.clientRange(range))
+      if (await resolving.then(({ aliveCount }) => aliveCount > 0, isDataError)) return true
+    }
+    return false
+  }
+
   async mark(previous: BackupMark): Promise<MarkTime> {
     const { placementDriver, records, advanceGeneration } = this.#deps
     const clockOffsetMs = await this.#deps.clockOffsetMs()
@@ -108,7 +118,7 @@ export class ClientHistory implements ClusterHistory {
       const markTs = await placementDriver.timestamps(1)
       const record = await this.#readMark(previous)
       const text = [...marksOf(record), markTs].slice(-maxMarkCount).join(' ')
-      if (!(await records.replace(`${markPrefix}${previous.id}`, record?.revision ?? 0, text))) continue
+      if (!(await records.replace(`${backupMarksPrefix}${previous.id}`, record?.revision ?? 0, text))) continue
       this.#lastMarks.set(previous.id, markTs)
       return { ...offsets, markTs }
     }
@@ -120,7 +130,7 @@ export class ClientHistory implements ClusterHistory {
 
   /** A later mark is no substitute: copies of a backup share its ID, so one from before a rollback may have made it. */
   async #readMark({ id, markTs }: BackupMark): Promise<ClusterRecord | undefined> {
-    const [record] = await this.#records.read(`${markPrefix}${id}`)
+    const [record] = await this.#records.read(`${backupMarksPrefix}${id}`)
     const isKnown = markTs === 0n || marksOf(record).some((each) => each === markTs || each === this.#lastMarks.get(id))
     if (!isKnown) throw historyForkedError('PD has no record of the last checkpoint')
     return record
@@ -129,7 +139,7 @@ export class ClientHistory implements ClusterHistory {
   /** A backup cannot be continued once GC has passed it, so it needs its mark no longer. */
   async #removeExpiredMarks(): Promise<void> {
     const safePoint = await this.#deps.placementDriver.gcSafePoint()
-    for (const record of await this.#records.read(markPrefix))
+    for (const record of await this.#records.read(backupMarksPrefix))
       if (marksOf(record).every((markTs) => markTs < safePoint))
         await this.#records.replace(record.name, record.revision, undefined)
   }

@@ -12,7 +12,7 @@ import {
   rpcStatus,
   type StoreMeta,
 } from '@stratakv/core'
-import { type Check, embeddedClock, is } from '@stratakv/core/internal'
+import { backupSource, type Check, embeddedClock, is } from '@stratakv/core/internal'
 import { type GrpcRpcDeps, grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import type { Store } from '@stratakv/server'
@@ -68,12 +68,12 @@ export function resolveAccess(access: ClusterAccess): Origin & { readonly cluste
 }
 
 const nodeCheck = is.having({ store: is.implementing('Store', 'createClient') })
-const remoteCheck = is.object<RemoteCluster>({
+export const remoteClusterCheck = is.object<RemoteCluster>({
   endpoints: is.arrayOf(is.nonEmptyString),
   security: is.optional(is.record),
 })
 export const clusterAccessCheck: Check = is.anyOf(
-  remoteCheck,
+  remoteClusterCheck,
   nodeCheck,
   is.implementing('Database', 'transaction', 'subspace'),
   is.object({ dataDir: is.nonEmptyString }),
@@ -104,7 +104,7 @@ export async function connectCluster(
   let isConnected = false
   const deps = { clock, random, keepRetrying: () => isConnected && waitsForPd() }
   const connector = await openConnector(deps, access, mayCreate)
-  const options = { requestSource: 'stratakv-backup', raw: { maxBatchBytes: maxRawBatchBytes } }
+  const options = { requestSource: backupSource, raw: { maxBatchBytes: maxRawBatchBytes } }
   const clients = { v1: connector.createClient(options), v2: connector.createClient({ ...options, keyspace: '*' }) }
   const close = async () => {
     await Promise.all([clients.v1.close(), clients.v2.close()])

@@ -113,6 +113,8 @@ export interface ClusterHistory {
    * @throws BACKUP_SNAPSHOT_LOST, BACKUP_CHANGES_NOT_CAPTURED
    */
   changes(ranges: readonly KeyRange[], from: Timestamp, signal: AbortSignal): AsyncIterable<HistoryBatch>
+  /** True if a lock up to `ts` remains in these keys after an attempt to resolve it. False if they are unavailable. */
+  isLocked(ranges: readonly KeyRange[], ts: Timestamp): Promise<boolean>
   /** Adds a mark after `previous`. @throws BACKUP_HISTORY_FORKED if the mark is missing */
   mark(previous: BackupMark): Promise<MarkTime>
   /** @throws BACKUP_HISTORY_FORKED if the mark is missing */

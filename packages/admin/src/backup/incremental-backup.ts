@@ -8,7 +8,9 @@ import { captureChanges } from './capture-changes.ts'
 import { type ChangeLog, ChangeLogWriter, logFileName, logLockFileName, readChangeLog } from './change-log.ts'
 import type { ClusterHistory } from './cluster.ts'
 import { backupChainError, backupDirectoryError, backupResumeError, changesNotCapturedError } from './errors.ts'
+import { FollowerRecord } from './follower-record.ts'
 import { findSourceDifference, type Manifest, manifestFileName, progressFileName } from './manifest.ts'
+import { describeMissing, incompleteError, withoutMissing } from './missing-keyspaces.ts'
 import { rangesOf, type Scope } from './scope.ts'
 import {
   type BackupDeps,
@@ -60,21 +62,28 @@ export async function takeIncrementalBackup(deps: IncrementalDeps, task: Increme
     let log = await prepareLog(deps, options)
     await checkFilesExist(fs, directory, log)
     const safePoint = new BackupSafePoint(deps, log.id, options.gcTtlSeconds)
+    const record = follow ? new FollowerRecord({ ...deps, records: cluster.records }, task.flushIntervalMs) : undefined
     try {
       await safePoint.hold(log.ts)
       const isStarting = log.markTs === 0n
       log = { ...log, ...(await history.mark(log)) }
-      const check = (ts: bigint) => history.checkChanges(ranges, ts)
+      const check = (ts: bigint) => history.checkChanges(withoutMissing(ranges, log.missing), ts)
       await check(log.ts)
       // From here on, the log's own mark stands for that of its parent.
       if (isStarting && since !== undefined) await history.checkMark(since.latest)
       await using writer = await ChangeLogWriter.open(deps, options, log)
-      await captureChanges({ ...deps, writer, safePoint, check }, { ...options, until: log.until })
+      const onFlush = async () => {
+        log = writer.log
+        await record?.report(log, 'running')
+      }
+      await captureChanges({ ...deps, writer, safePoint, check, onFlush }, { ...options, until: log.until })
       log = writer.log
     } catch (error) {
       // The log can never continue, so it must not hold back GC.
       if (error instanceof BackupError && finalErrorCodes.includes(error.code)) await safePoint.release(log.ts)
       throw error
+    } finally {
+      await record?.report(log, 'stopped')
     }
     if (log.until !== undefined && log.ts < log.until) signal?.throwIfAborted()
     const retainSeconds = options.retainSeconds ?? (follow ? options.gcTtlSeconds : undefined)
@@ -145,7 +154,10 @@ async function prepareLog(deps: IncrementalDeps, options: IncrementalTaskOptions
   const { id, ts } = since.latest
   if (at !== undefined && ts > at) throw backupChainError(directory, `it would end at ${at}, before its start at ${ts}`)
   const parent = { id, location: referenceTo(directory, since.directory) }
-  return { ...emptyLog(requested, ts), parent, until: follow ? undefined : requested.ts }
+  const missing = since.latest.missing.filter(({ owner }) => (scope.owner ?? owner) === owner)
+  if (scope.owner !== undefined && missing.length > 0)
+    throw incompleteError(describeMissing({ ...since.latest, missing }), 'It cannot be continued for those keys')
+  return { ...emptyLog(requested, ts), missing, parent, until: follow ? undefined : requested.ts }
 }
 
 function checkResumable(

@@ -22,7 +22,8 @@ export const manifestFileName = 'backup.json'
 export const progressFileName = 'progress.json'
 export const lockFileName = 'LOCK'
 const product = 'stratakv-backup'
-const manifestFormat = 1
+/** Format 2 adds `missing`. Only a manifest that needs it has that format, so that 0.1.0 can read all others. */
+const manifestFormat = 2
 
 /** One data file of a backup. */
 export interface DataFileEntry {
@@ -42,6 +43,15 @@ export interface RecordedKeyspace extends Keyspace {
   readonly seenTs: Timestamp
 }
 
+/** A keyspace that a backup of the whole cluster has given up, so that the others still get theirs. */
+export interface MissingKeyspace {
+  readonly owner: number | 'tidb'
+  /** Its keys can be restored up to this timestamp. 0 if not at all. */
+  readonly since: Timestamp
+  /** It has no keys or values, because the manifest of an encrypted backup must not. */
+  readonly reason: 'unreadable' | 'locked'
+}
+
 /** Describes a backup and lists its files. While the backup is in progress, only finished files are listed. */
 export interface Manifest extends MarkTime {
   /** Random backup ID, in hex. */
@@ -58,6 +68,7 @@ export interface Manifest extends MarkTime {
   readonly scope: Scope
   /** The keyspaces in `scope`, oldest entry first. A log has another entry for each change of their settings. */
   readonly keyspaces: readonly RecordedKeyspace[]
+  readonly missing: readonly MissingKeyspace[]
   /** The records of access control by identity, as of the last checkpoint. Only a backup of all keyspaces has them. */
   readonly grants?: Readonly<Record<string, string>> | undefined
   /** Version of the software that took the backup. */
@@ -158,7 +169,7 @@ export function encodeManifest(manifest: Manifest, publicBytesOf: (key: Uint8Arr
   )
   return {
     product,
-    format: manifestFormat,
+    format: manifest.missing.length > 0 ? manifestFormat : 1,
     id: manifest.id,
     apiVersion: manifest.apiVersion,
     clusterId: manifest.clusterId.toString(),
@@ -171,6 +182,8 @@ export function encodeManifest(manifest: Manifest, publicBytesOf: (key: Uint8Arr
     maxClockOffsetMs: manifest.maxClockOffsetMs,
     scope: { owner, mode, start: toHex(range.start), end: toHex(range.end) },
     keyspaces: manifest.keyspaces.map((keyspace) => ({ ...keyspace, seenTs: keyspace.seenTs.toString() })),
+    missing:
+      manifest.missing.length > 0 ? manifest.missing.map((each) => ({ ...each, since: `${each.since}` })) : undefined,
     grants: manifest.grants,
     createdBy: manifest.createdBy,
     recipients: manifest.recipients,
@@ -202,7 +215,7 @@ export function decodeManifest(path: string, fields: Record<string, unknown>): M
   if (fields.product !== product) throw new BackupCorruptedError(path, 0, 'not a backup manifest')
   const format = reader.unsignedInteger('format')
   if (format > manifestFormat) throw backupTooNewError(path, format, manifestFormat)
-  if (format < manifestFormat) throw new BackupCorruptedError(path, 0, 'invalid field format')
+  if (format < 1) throw new BackupCorruptedError(path, 0, 'invalid field format')
   const { recipients } = fields
   const isRecipient = (key: unknown): key is string => typeof key === 'string' && recipientPattern.test(key)
   if (recipients !== undefined && !(Array.isArray(recipients) && recipients.every(isRecipient)))
@@ -220,6 +233,7 @@ export function decodeManifest(path: string, fields: Record<string, unknown>): M
     maxClockOffsetMs: reader.unsignedInteger('maxClockOffsetMs'),
     scope: decodeScope(reader.object('scope')),
     keyspaces: reader.objects('keyspaces').map(decodeKeyspace),
+    missing: format === 1 ? [] : reader.objects('missing').map(decodeMissing),
     grants: fields.grants === undefined ? undefined : reader.strings('grants'),
     createdBy: reader.string('createdBy'),
     recipients,
@@ -233,6 +247,14 @@ function decodeScope(reader: FieldReader): Scope {
     owner: isKeyspace ? reader.unsignedInteger('owner', maxKeyspaceId) : reader.oneOf('owner', ['tidb', undefined]),
     mode: reader.oneOf('mode', ['txn', 'raw', undefined]),
     range: { start: reader.hex('start'), end: reader.hex('end') },
+  }
+}
+
+function decodeMissing(reader: FieldReader): MissingKeyspace {
+  return {
+    owner: reader.fields.owner === 'tidb' ? 'tidb' : reader.unsignedInteger('owner', maxKeyspaceId),
+    since: reader.bigint('since'),
+    reason: reader.oneOf('reason', ['unreadable', 'locked']),
   }
 }
 

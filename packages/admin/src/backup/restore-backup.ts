@@ -8,6 +8,7 @@ import { type BackupSummary, summarizeChain } from './backup-summary.ts'
 import type { Keyspace, RestoreCluster } from './cluster.ts'
 import { restoreMismatchError, restoreTargetError, targetNotEmptyError } from './errors.ts'
 import { allKeys, clip, contains, withPrefix } from './key-ranges.ts'
+import { describeMissing, incompleteError } from './missing-keyspaces.ts'
 import { type Difference, findDifferences } from './restore-differences.ts'
 import { type ConflictPolicy, planKeyspaces } from './restore-keyspaces.ts'
 import { RestoreRecord } from './restore-record.ts'
@@ -137,6 +138,11 @@ export async function restoreBackup(
     throw restoreMismatchError(`${userKeyOf(key)} of the ${describeKeys(key)}`, kind === 'expiry' ? 'different' : kind)
   }
   await record.finish()
+  if (backup.missing.length > 0)
+    throw incompleteError(
+      backup.missing,
+      'All other keys were restored, and those of the target were left as they were',
+    )
   return { ...backup, isResumed, keys: written }
 }
 
@@ -153,7 +159,11 @@ async function prepareRestore(deps: RestoreDeps, options: RestoreTaskOptions) {
     const whole = await verifyChain(deps, unverified, signal)
     const { apiVersion } = whole.full
     const scope = selectScope({ ...whole, name: 'the backup', apiVersion }, selection)
-    const chain = { ...whole, scope, keyspaces: whole.keyspaces.filter(({ id }) => (scope.owner ?? id) === id) }
+    const keyspaces = whole.keyspaces.filter(({ id }) => (scope.owner ?? id) === id)
+    const missing = whole.missing.filter(({ owner }) => (scope.owner ?? owner) === owner)
+    const chain = { ...whole, scope, keyspaces, missing }
+    if (scope.owner !== undefined && missing.length > 0)
+      throw incompleteError(describeMissing(chain), 'Nothing was written')
     const placement = placeKeys({ ...chain, apiVersion }, { apiVersion: cluster.apiVersion, keyspaces: existing, into })
     const firstKey = await firstKeyIn(cluster, placement.segments)
     return { chain, placement, existing, record, isResumed: unfinished?.ts === chain.ts, firstKey }

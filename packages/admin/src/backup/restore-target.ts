@@ -3,6 +3,8 @@ import { type ApiVersionName, compareBytes, emptyBytes, InvalidArgumentError, ty
 import type { Keyspace } from './cluster.ts'
 import { restoreTargetError } from './errors.ts'
 import { clip, gapsOf, withPrefix } from './key-ranges.ts'
+import type { MissingKeyspace } from './manifest.ts'
+import { withoutMissing } from './missing-keyspaces.ts'
 import { modesOf, rangesOf, type Scope, tidbPrefix, tidbRanges } from './scope.ts'
 import type { KeyGroup } from './verify-backup.ts'
 
@@ -31,6 +33,7 @@ export interface RestoreSource {
   readonly keyspaces: readonly Keyspace[]
   /** The groups that have data. */
   readonly groups: readonly KeyGroup[]
+  readonly missing: readonly MissingKeyspace[]
 }
 
 export interface RestoreTarget {
@@ -45,6 +48,19 @@ export interface RestoreTarget {
  * @throws RESTORE_TARGET, InvalidArgumentError
  */
 export function placeKeys(source: RestoreSource, target: RestoreTarget): Placement {
+  const { segments, keyspaces } = placeAllKeys(source, target)
+  // The backup may have a part of a missing keyspace, and the target's keys in it must not be deleted.
+  const withoutMissingKeys = (segment: Segment): Segment[] => {
+    if (segment.source === undefined) return [segment]
+    const parts = withoutMissing([segment.source], source.missing)
+    // A segment with a prefix lies within one keyspace.
+    if (segment.sourcePrefixBytes + segment.targetPrefix.length > 0) return parts.length === 0 ? [] : [segment]
+    return parts.map((part) => ({ ...segment, source: part, target: part }))
+  }
+  return { segments: segments.flatMap(withoutMissingKeys), keyspaces }
+}
+
+function placeAllKeys(source: RestoreSource, target: RestoreTarget): Placement {
   const { apiVersion, scope } = source
   const { into } = target
   const ranges = rangesOf(apiVersion, scope)

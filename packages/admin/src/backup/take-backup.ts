@@ -1,5 +1,17 @@
 import { keyModeOf } from '@stratakv/api-v2'
-import { type Checksum, type Clock, emptyBytes, GiB, KiB, MiB, type Random, type Timestamp } from '@stratakv/core'
+import { BackoffExhaustedError } from '@stratakv/client'
+import {
+  type Checksum,
+  type Clock,
+  emptyBytes,
+  GiB,
+  type KeyRange,
+  KiB,
+  MiB,
+  type Random,
+  sleep,
+  type Timestamp,
+} from '@stratakv/core'
 import { BackupError } from './backup-error.ts'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { BackupSafePoint } from './backup-safe-point.ts'
@@ -24,8 +36,9 @@ import {
   readPdMetadata,
   writeManifest,
 } from './manifest.ts'
+import { isDataError, liveRangesOf, mayOmitKeyspaces, rangesOfOwner } from './missing-keyspaces.ts'
 import type { Pair } from './pair-checksum.ts'
-import { modesOf, rangesOf, type Scope } from './scope.ts'
+import { modesOf, type Scope } from './scope.ts'
 
 export interface BackupDeps {
   readonly fs: BackupStorage
@@ -60,6 +73,8 @@ export interface BackupTaskOptions {
   readonly retainSeconds?: number | undefined
   /** If false, the backup uses neither the change feed nor the records of range deletions. */
   readonly consistent?: boolean | undefined
+  /** See `CaptureOptions`. */
+  readonly lockTimeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
 }
 
@@ -185,11 +200,13 @@ export async function createManifest({ cluster, random }: BackupDeps, options: B
       'BACKUP_FUTURE_TIMESTAMP',
       `backup timestamp ${ts} is in the future: the current cluster timestamp is ${now}`,
     )
-  const empty = { markTs: 0n, clockOffsetMs: 0, maxClockOffsetMs: 0, keyspaces: [], files: [], recipients }
+  const empty = { markTs: 0n, clockOffsetMs: 0, maxClockOffsetMs: 0, keyspaces: [], missing: [], files: [], recipients }
   return { ...empty, id: randomId(random), clusterId, storeId, apiVersion, ts, consistent, scope, createdBy }
 }
 
 const minRawFileBytes = KiB(64)
+const deletionWaitMs = 250
+const maxDeletionWaitCount = 20
 
 class BackupTask {
   readonly #deps: BackupDeps
@@ -225,14 +242,15 @@ class BackupTask {
   async run(isResumed: boolean): Promise<Manifest> {
     const { fs, cluster } = this.#deps
     const { directory, retainSeconds } = this.#options
-    const { since } = this.#manifest
-    const existingLog = since === undefined ? undefined : await readChangeLog(fs, directory)
+    const existingLog = this.#manifest.since === undefined ? undefined : await readChangeLog(fs, directory)
     if (existingLog !== undefined) {
       const { ts, markTs } = existingLog
       this.#manifest = { ...this.#manifest, ts, ...(markTs > this.#manifest.markTs && { markTs }) }
     }
     await this.#safePoint.hold(this.#manifest.ts)
     await this.#mark()
+    if (!isResumed && this.#options.at === undefined) await this.#startAfterDeletions()
+    const { since } = this.#manifest
     // A resumed backup also rewrites the progress file here: the progress file must stop listing corrupted data files
     // before those data files are written again.
     await writeManifest(fs, directory, progressFileName, this.#manifest)
@@ -262,6 +280,23 @@ class BackupTask {
     return this.#manifest
   }
 
+  /**
+   * Once a backup has a mark, stores keep the history when they delete a range. This moves the snapshot behind the deletions
+   * that have begun before. If one stays open, the check at the end reports it.
+   */
+  async #startAfterDeletions(): Promise<void> {
+    for (let count = 0; count < maxDeletionWaitCount; count++) {
+      try {
+        return await this.#checkSnapshot()
+      } catch (error) {
+        if (!(error instanceof BackupError && error.code === 'BACKUP_RANGE_DELETED')) throw error
+      }
+      await sleep(this.#deps.clock, deletionWaitMs)
+      const ts = await this.#deps.cluster.timestamp()
+      this.#manifest = { ...this.#manifest, ts, ...(this.#manifest.since !== undefined && { since: ts }) }
+    }
+  }
+
   /** `undefined` unless the backup is to be a snapshot of a running cluster. */
   get #history(): ClusterHistory | undefined {
     return this.#manifest.consistent ? this.#deps.history : undefined
@@ -273,8 +308,8 @@ class BackupTask {
   }
 
   async #checkSnapshot(): Promise<void> {
-    const { apiVersion, scope, since, ts } = this.#manifest
-    await this.#history?.checkSnapshot(rangesOf(apiVersion, scope), since ?? ts)
+    const { since, ts } = this.#manifest
+    await this.#history?.checkSnapshot(liveRangesOf(this.#manifest), since ?? ts)
   }
 
   /** Removes data files, partial or complete, that an interruption left behind and the progress file does not list. */
@@ -289,9 +324,8 @@ class BackupTask {
 
   /** Scans the keys after the last file. Returns false if the keys of the unfinished file must be read again. */
   async #writeDataFiles(): Promise<boolean> {
-    const { cluster } = this.#deps
     const { directory, maxFileBytes, signal } = this.#options
-    const { apiVersion, scope, ts, since, files } = this.#manifest
+    const { ts, since, files } = this.#manifest
     const start = files.length === 0 ? emptyBytes : nextKey(files.at(-1)!.lastKey)
     const disconnectCount = this.#history?.disconnectCount
     let writer: DataFileWriter | undefined
@@ -311,10 +345,10 @@ class BackupTask {
       return true
     }
     try {
-      for (const range of clip(rangesOf(apiVersion, scope), { start, end: emptyBytes })) {
+      for (const range of clip(liveRangesOf(this.#manifest), { start, end: emptyBytes })) {
         const isRaw = since !== undefined && keyModeOf(range.start) === 'raw'
         hasRawKeys ||= isRaw
-        for await (const pairs of cluster.scan({ range, ts })) {
+        for await (const pairs of this.#scan(range)) {
           signal?.throwIfAborted()
           await this.#safePoint.renewIfDue(ts)
           if (mustRestart()) return false
@@ -340,6 +374,41 @@ class BackupTask {
     }
   }
 
+  /** After an error in the data, it goes on one keyspace at a time, to find out which ones it must give up. */
+  async *#scan(range: KeyRange): AsyncGenerator<readonly Pair[]> {
+    const { cluster } = this.#deps
+    const { ts } = this.#manifest
+    let { start } = range
+    try {
+      for await (const pairs of cluster.scan({ range, ts })) {
+        yield pairs
+        if (pairs.length > 0) start = nextKey(pairs.at(-1)!.key)
+      }
+      return
+    } catch (error) {
+      if (!isDataError(error) || !mayOmitKeyspaces(this.#manifest)) throw error
+    }
+    for (const owner of [...(await cluster.keyspaces()).map(({ id }) => id), 'tidb' as const]) {
+      const [own] = clip(rangesOfOwner(owner), { start, end: range.end })
+      if (own === undefined) continue
+      for (const unnamed of clip([range], { start, end: own.start })) yield* cluster.scan({ range: unnamed, ts })
+      start = own.end
+      if (this.#manifest.missing.some((each) => each.owner === owner)) continue
+      try {
+        yield* cluster.scan({ range: own, ts })
+      } catch (error) {
+        if (!isDataError(error)) throw error
+        const missing = {
+          owner,
+          since: 0n,
+          reason: error instanceof BackoffExhaustedError ? 'locked' : 'unreadable',
+        } as const
+        this.#manifest = { ...this.#manifest, missing: [...this.#manifest.missing, missing] }
+      }
+    }
+    for (const unnamed of clip([range], { start, end: range.end })) yield* cluster.scan({ range: unnamed, ts })
+  }
+
   /** Adds a finished data file to the list in the progress file. The change is durable when the promise resolves. */
   async #recordFile(entry: DataFileEntry): Promise<void> {
     const { fs } = this.#deps
@@ -352,11 +421,16 @@ class BackupTask {
   /** Appends the changes up to `until` to the log of a raw snapshot. */
   async #captureChanges(writer: ChangeLogWriter, until: Timestamp): Promise<void> {
     const { clock, cluster } = this.#deps
+    if (this.#manifest.missing.length > 0) await writer.omit(this.#manifest.missing)
     const check = () => this.#checkSnapshot()
     const deps = { clock, cluster, history: this.#history!, writer, safePoint: this.#safePoint, check }
     await captureChanges(deps, { ...this.#options, flushIntervalMs: defaultBackupOptions.flushIntervalMs, until })
     this.#options.signal?.throwIfAborted()
-    this.#manifest = { ...this.#manifest, ts: writer.log.ts }
+    this.#manifest = {
+      ...this.#manifest,
+      ts: writer.log.ts,
+      missing: writer.log.missing.map((each) => ({ ...each, since: 0n })),
+    }
   }
 }
 

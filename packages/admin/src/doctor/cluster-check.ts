@@ -18,6 +18,7 @@ const codes: Readonly<Record<string, FindingCode>> = {
   'gc-blocked': 'GC_BLOCKED',
   'gc-abandoned': 'GC_ABANDONED',
   'clock-offset': 'CLOCK_OFFSET',
+  'backup-behind': 'BACKUP_BEHIND',
 }
 
 /** Longer than the longest default election timeout, so that an election in progress is not reported. */

@@ -50,6 +50,7 @@ export type FindingCode =
   | 'GC_BLOCKED'
   | 'GC_ABANDONED'
   | 'CLOCK_OFFSET'
+  | 'BACKUP_BEHIND'
   | 'RESTORE_UNFINISHED'
   | 'CERTIFICATE_EXPIRES'
 

@@ -38,6 +38,7 @@ const manifest = {
   clockOffsetMs: 0,
   maxClockOffsetMs: 0,
   scope: { owner: 1, range: { start: bytes('a'), end: new Uint8Array() } },
+  missing: [],
   keyspaces: [
     {
       id: 1,
@@ -132,7 +133,7 @@ describe('the manifest', () => {
   }
 
   it('of a newer version is rejected with the version number', () => {
-    expect(() => decodeManifest('/b/backup.json', fieldsOf({ format: 2 }))).toThrow(
+    expect(() => decodeManifest('/b/backup.json', fieldsOf({ format: 3 }))).toThrow(
       expect.objectContaining({ code: 'BACKUP_TOO_NEW' }),
     )
   })

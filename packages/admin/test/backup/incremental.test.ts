@@ -3,6 +3,7 @@
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { keyspaceKey } from '@stratakv/api-v2'
 import { FileLockedError, maxTimestamp, physicalMs, systemClock, WriteOutcomeUnknownError } from '@stratakv/core'
 import { encodeKey } from '@stratakv/mvcc'
@@ -203,7 +204,7 @@ it('a raw API V2 backup is a snapshot although keys change during its scan', asy
   await expect(verifyBackup(at('raw'))).rejects.toThrow(/log\.json is corrupted: file is missing/)
 })
 
-describe('an operation that the change feed cannot see', () => {
+describe('a range deletion', () => {
   const range = { startKey: txnKey('a'), endKey: txnKey('b') }
   const deletions = {
     RawDeleteRange: ['raw', () => source.raw.deleteRange({ start: 'a', end: 'b' })],
@@ -221,28 +222,85 @@ describe('an operation that the change feed cannot see', () => {
     UnsafeDestroyRange: ['txn', () => internalsOf(source.store).storage.unsafeDestroyRange(range)],
   } as const
   for (const [name, [mode, deleteRange]] of Object.entries(deletions)) {
-    it(`${name} ends a chain, whether or not it is being followed`, async () => {
-      await (mode === 'raw' ? source.raw.put('a1', 'value') : put('a1', 'value'))
-      await backUp('full', { mode })
-      await backUp('outside', { mode, keyspace: 'DEFAULT', range: { start: Buffer.from('b') } })
-      const follower = follow(source, at('log'), { mode })
-      await follower.catchUp()
+    const write = (key: string, value: string) => (mode === 'raw' ? source.raw.put(key, value) : put(key, value))
+    const firstChange = (from: bigint) => source.changes({ kind: mode, from })[Symbol.asyncIterator]().next()
+
+    it(`${name} is in an incremental backup, with the writes before it`, async () => {
+      await write('b', 'outside')
+      await backUp('full')
+      const keys = Array.from({ length: 600 }, (_, index) => `a${index}`)
+      await Promise.all(keys.map((key) => write(key, 'value')))
+      const [before, content] = [await now(source), await contentOf(source, mode)]
+      // Stores prefetch the timestamps of raw writes. A checkpoint discards those that it passes.
+      await backUp('barrier')
       await deleteRange()
-      await expect(follower.done).rejects.toHaveProperty('code', 'BACKUP_RANGE_DELETED')
-      expect(await restored(at('log'))).toEqual({ a1: 'value' })
-      await expect(follow(source, at('log'), { mode }).done).rejects.toHaveProperty('code', 'BACKUP_RANGE_DELETED')
-      await expect(backUp('changes', { since: at('full') })).rejects.toHaveProperty('code', 'BACKUP_RANGE_DELETED')
-      await backUp('outside-changes', { since: at('outside') })
-      await backUp('new', { mode })
-      await backUp('new-changes', { since: at('new') })
+      expect(await contentOf(source, mode)).toEqual({ b: 'outside' })
+      await write('a1', 'later')
+      await backUp('changes', { since: at('full') })
+      expect(await restored(at('changes'), { to: before })).toEqual(content)
+      expect(await restored(at('changes'))).toEqual({ a1: 'later', b: 'outside' })
+    })
+
+    it(`${name} does not end a follower, or a full backup`, async () => {
+      await write('a1', 'value')
+      let isDeleting = true
+      const deleting = (async () => {
+        while (isDeleting) await deleteRange().then(() => setImmediate())
+      })()
+      await backUp('full').finally(() => (isDeleting = false))
+      await deleting
+      await write('a1', 'value')
+      const follower = follow(source, at('log'))
+      const before = await follower.catchUp()
+      await deleteRange()
+      await follower.catchUp()
+      expect([await restored(at('log'), { to: before }), await restored(at('log'))]).toEqual([{ a1: 'value' }, {}])
+    })
+
+    it(`${name} destroys the versions if nobody needs them, which a later change feed is told`, async () => {
+      await write('a1', 'value')
+      const from = await now(source)
+      await deleteRange()
+      await expect(firstChange(from)).rejects.toMatchObject({ name: 'ChangesExpiredError' })
+      const outside = source.changes({ kind: mode, from: 1n, start: 'b' })[Symbol.asyncIterator]().next()
+      await write('b', 'value')
+      await outside
+    })
+
+    it(`${name} reaches an open change feed`, async () => {
+      const changes = source.changes({ kind: mode, from: await now(source) })[Symbol.asyncIterator]()
+      const first = changes.next()
+      await write('a1', 'value')
+      await first
+      await deleteRange()
+      if (name === 'UnsafeDestroyRange')
+        await expect(changes.next()).rejects.toMatchObject({ name: 'ChangesExpiredError' })
+      else
+        expect((await changes.next()).value).toMatchObject({
+          key: Uint8Array.from(Buffer.from('a1')),
+          value: undefined,
+        })
     })
   }
+
+  it('ends a chain if a store has destroyed the range nevertheless, as 0.1.0 does', async () => {
+    await backUp('full')
+    await backUp('outside', { keyspace: 'DEFAULT', range: { start: Buffer.from('b') } })
+    const follower = follow(source, at('log'))
+    await follower.catchUp()
+    await (await openLog(900)).record({ start: range.startKey, end: range.endKey }, async () => {})
+    await expect(follower.done).rejects.toHaveProperty('code', 'BACKUP_RANGE_DELETED')
+    await expect(backUp('changes', { since: at('full') })).rejects.toHaveProperty('code', 'BACKUP_RANGE_DELETED')
+    await backUp('outside-changes', { since: at('outside') })
+    await backUp('new')
+    await backUp('new-changes', { since: at('new') })
+  })
 
   it('fails a full backup whose snapshot it has altered, unless it is in another keyspace', async () => {
     const past = { at: await now(source), keyspace: 'DEFAULT', mode: 'txn' } as const
     await internalsOf(source.store).storage.unsafeDestroyRange({ startKey: txnKey('a', 1), endKey: txnKey('b', 1) })
     await backUp('intact', past)
-    await internalsOf(source.store).storage.unsafeDestroyRange(range)
+    await (await openLog(900)).record({ start: range.startKey, end: range.endKey }, async () => {})
     await expect(backUp('altered', past)).rejects.toHaveProperty('code', 'BACKUP_RANGE_DELETED')
     await backUp('altered', { ...past, consistent: false })
     await expect(backUp('changes', { since: at('altered') })).rejects.toThrow(/is not a snapshot/)
@@ -284,7 +342,6 @@ describe('an operation that the change feed cannot see', () => {
 
   it('is possible from the crash of a store during a deletion until the store is removed', async () => {
     const log = await openLog(900)
-    const remove = await addStore(900)
     const crash = new WriteOutcomeUnknownError(1, 'failure')
     await expect(log.record({ start: range.startKey, end: range.endKey }, () => Promise.reject(crash))).rejects.toBe(
       crash,
@@ -294,7 +351,7 @@ describe('an operation that the change feed cannot see', () => {
       code: 'BACKUP_RANGE_DELETED',
       message: expect.stringContaining('once the deletion has ended'),
     })
-    await remove()
+    await (await addStore(900))()
     await expect(backUp('early', { at: ts, mode: 'txn' })).rejects.toMatchObject({
       code: 'BACKUP_RANGE_DELETED',
       message: expect.stringMatching(/in an empty directory$/),
@@ -318,7 +375,7 @@ describe('an operation that the change feed cannot see', () => {
         })
         return raftKv.write(...args)
       }
-      await backUp('before', { mode })
+      const before = await now(source)
       const context = { kv: { regionId }, apiVersion: 2, maxExecutionDurationMs: 500 } as const
       const request = { context, startKey: key('a'), endKey: key('b') }
       const deletion =
@@ -329,7 +386,7 @@ describe('an operation that the change feed cannot see', () => {
       expect(await readEnd()).toBe(maxTimestamp)
       commit()
       await expect.poll(readEnd).toBeLessThan(maxTimestamp)
-      await expect(backUp('changes', { since: at('before') })).rejects.toHaveProperty('code', 'BACKUP_RANGE_DELETED')
+      await expect.poll(readEnd).toBeGreaterThan(before)
       await backUp('full', { mode })
     },
   )

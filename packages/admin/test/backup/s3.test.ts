@@ -1,8 +1,11 @@
 // @module-tag long
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer, request as sendRequest } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { FileLockedError } from '@stratakv/core'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { backUpCluster, restoreCluster, verifyBackup } from '../../src/index.ts'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { backUpCluster, pruneBackups, restoreCluster, verifyBackup } from '../../src/index.ts'
 import { contentOf, follow, openNode, restored } from '../support/live-backup.ts'
 import { canRunS3Server, credentials, type S3Server, startS3Server } from '../support/s3-server.ts'
 
@@ -61,6 +64,34 @@ describe.skipIf(!canRunS3Server)('backups in S3 (skipped without micromamba)', (
     expect(await restored(url('log'))).toEqual({ key: '2' })
     await s3.client.putObject({ Bucket, Key: 'log/LOCK.log', Body: 'process 2 on elsewhere\n' })
     await expect(second.done).rejects.toThrow('is locked by process 2 on elsewhere')
+  })
+
+  it('are followed through an outage of S3 that outlasts the retries of a request, and are pruned', async () => {
+    let isDown = false
+    const proxy = createServer((request, response) => {
+      if (isDown) return void response.writeHead(503).end()
+      const { method, headers } = request
+      const forwarded = sendRequest(`${s3.endpoint}${request.url}`, { method, headers }, (reply) =>
+        reply.pipe(response.writeHead(reply.statusCode!, reply.headers)),
+      )
+      request.pipe(forwarded)
+    }).listen(0, '127.0.0.1')
+    await once(proxy, 'listening')
+    onTestFinished(() => void proxy.close().closeAllConnections())
+    await using source = await openNode()
+    await backUpCluster(source, url('pruned/old'))
+    const location = `s3://${Bucket}/pruned/live?endpoint=http://127.0.0.1:${(proxy.address() as AddressInfo).port}`
+    const onRetry = vi.fn(() => (isDown = false))
+    const follower = follow(source, location, { flushIntervalMs: 200, onRetry })
+    await follower.catchUp()
+    isDown = true
+    await source.raw.put('key', 'during the outage')
+    await follower.catchUp()
+    await follower.stop()
+    expect(onRetry).toHaveBeenCalled()
+    await pruneBackups(url('pruned'), { keepSeconds: 1 })
+    expect((await s3.client.listObjectsV2({ Bucket, Prefix: 'pruned/old/' })).Contents ?? []).toEqual([])
+    expect(await restored(url('pruned/live'))).toEqual({ key: 'during the outage' })
   })
 
   it('report a wrong prefix and wrong credentials', async () => {

@@ -89,6 +89,7 @@ describe('a backup', () => {
       async *changes() {
         for (;;) yield { changes: [], checkpoint: await cluster.timestamp() }
       },
+      isLocked: async () => false,
       mark: async () => ({ markTs: await cluster.timestamp(), clockOffsetMs: 0, maxClockOffsetMs: 0 }),
       checkMark: async () => {},
       checkSnapshot: async () => {},

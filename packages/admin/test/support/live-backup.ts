@@ -68,6 +68,7 @@ export function follow(node: StorageNode, directory: string, options: BackupOpti
   })
   return {
     done,
+    started: () => expect.poll(() => checkpoint > 0n, { interval: 5 }).toBe(true),
     /** Resolves to a timestamp after all earlier writes and before all later ones, once it is backed up. */
     async catchUp(): Promise<Timestamp> {
       const reach = (ts: Timestamp) =>

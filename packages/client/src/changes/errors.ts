@@ -2,18 +2,18 @@ import type { Timestamp } from '@stratakv/core'
 import { ClientError } from '../errors.ts'
 
 /**
- * The requested changes are below the GC safe point and may have been deleted. Read the keys again from a snapshot, and
+ * The requested changes may have been removed, by GC or by a range deletion. Read the keys again from a snapshot, and
  * subscribe from its timestamp.
  */
 export class ChangesExpiredError extends ClientError {
   readonly code = 'CLIENT_CHANGES_EXPIRED'
   /** The timestamp after which changes were requested. */
   readonly from: Timestamp
-  /** The GC safe point, from which changes are still available. */
+  /** The timestamp from which changes are still available: the GC safe point, or the end of the range deletion. */
   readonly safePoint: Timestamp
   constructor(from: Timestamp, safePoint: Timestamp, options?: ErrorOptions) {
     super(
-      `changes after ${from} may have been garbage collected: the GC safe point is ${safePoint}. Read the keys from a new snapshot and resume from its timestamp`,
+      `changes after ${from} may have been garbage collected, or destroyed by a range deletion: they are complete only after ${safePoint}. Read the keys from a new snapshot and resume from its timestamp`,
       options,
     )
     this.from = from

@@ -3,4 +3,5 @@ export { fetchClusterProblems, fetchClusterStatus, pdLostRunbook } from './clust
 export type { ClusterStatus, SchedulerStatus, StoreStatus } from './cluster-status-report.ts'
 export { DrainWatcher } from './drain-watcher.ts'
 export { sendHttpRequest } from './http-request.ts'
+export { fetchKeyspaceSize, type KeyspaceOwner } from './keyspace-size.ts'
 export { getStoreDrain, StoreDrainClient } from './store-drain-client.ts'

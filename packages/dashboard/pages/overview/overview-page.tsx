@@ -13,6 +13,7 @@ import { urlParam } from '../shell/url-state.ts'
 import { formatCount, formatMs } from '../ui/number-format.ts'
 import { Panel } from '../ui/panel.tsx'
 import { checkClusterHealth, type HealthFinding, type ProfileList } from './health-findings.ts'
+import { KeyspacesPanel } from './keyspaces-panel.tsx'
 
 export const overviewPage: Page = { name: 'overview', title: 'Overview', Content: Overview }
 
@@ -57,6 +58,7 @@ function Overview() {
           </>
         )}
       </Panel>
+      <KeyspacesPanel />
     </>
   )
 }

@@ -52,6 +52,7 @@ function SlowLogPage() {
                   ),
                 },
                 { title: 'Breakdown', cell: ({ breakdown }) => breakdown },
+                { title: 'Keyspace', cell: ({ keyspace }) => keyspace },
                 { title: 'Region', cell: ({ regionId }) => regionId, isNumber: true },
               ]}
               rows={entries.slice(0, maxRows).map((entry, index) => ({ ...entry, index }))}

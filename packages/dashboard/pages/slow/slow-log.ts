@@ -18,6 +18,7 @@ export interface SlowLogResponse {
     readonly unix_ms: number
     readonly command: string
     readonly region_id: number
+    readonly keyspace?: string
     readonly duration_ms: number
     /** The duration by stage, if it was recorded. */
     readonly waits: StageDurations | null
@@ -34,6 +35,7 @@ export interface SlowLogEntry {
   /** The command name, such as `raw_put`. Empty for a stall. */
   readonly command: string
   readonly regionId: number | undefined
+  readonly keyspace?: string | undefined
   /** A readable breakdown of the duration. */
   readonly breakdown: string
 }
@@ -42,11 +44,12 @@ export interface SlowLogEntry {
 export function slowLogEntries({ commands, stalls }: SlowLogResponse): readonly SlowLogEntry[] {
   return [
     ...commands.map(
-      ({ unix_ms, command, region_id, duration_ms, waits }): SlowLogEntry => ({
+      ({ unix_ms, command, region_id, keyspace, duration_ms, waits }): SlowLogEntry => ({
         kind: 'command',
         unixMs: unix_ms,
         durationMs: duration_ms,
         command,
+        keyspace,
         regionId: region_id === 0 ? undefined : region_id,
         breakdown: formatBreakdown(command, duration_ms, waits),
       }),

@@ -52,18 +52,38 @@ export interface HttpRejection {
  */
 export function checkHttpAccess(authRequest: HttpAuthRequest, policy: PortAccessPolicy): HttpRejection | undefined {
   const { method, access, credential } = authRequest
-  if (access === 'scrapers')
-    return policy.certificates === 'selected' && credential === 'nothing' ? unauthenticatedRejection : undefined
-  if (access === 'anyone' && !isMutation(method)) return undefined
+  if (access === 'scrapers' && policy.certificates === 'selected' && credential === 'nothing')
+    return unauthenticatedRejection
+  if (access === 'scrapers' || (access === 'anyone' && !isMutation(method))) return checkPublicHost(authRequest, policy)
   const crossSite = crossSiteReason(authRequest)
   if (crossSite !== undefined) return { status: 403, reason: crossSite }
-  if (access === 'anyone' || credential === 'token' || credential === 'certificate') return undefined
+  if (access === 'anyone') return checkPublicHost(authRequest, policy)
+  if (credential === 'token' || credential === 'certificate') return undefined
   if (credential === 'other-certificate') {
     return { status: 403, reason: 'certificate role error: the common name is not among security.cert-allowed-cn' }
   }
   const isAnonymousMutation = policy.certificates === 'none' && isMutation(method)
   if (access === 'admin' ? !policy.allowsAnonymous : isAnonymousMutation) return unauthenticatedRejection
-  const { host = '' } = authRequest.headers
+  return checkHost(authRequest, policy)
+}
+
+/** The user agents of metrics scrapers and health probes, which are often configured with another name of the node. */
+const monitorPattern =
+  /^(prometheus|kube-probe|vmagent|vm_promscrape|grafanaagent|alloy|otelcol|telegraf|datadog|blackbox|consul|envoy\/hc|elb-healthchecker|googlehc)/i
+
+/** For the routes that need no credential. With TLS, a browser rejects the node's certificate for a foreign name. */
+function checkPublicHost(authRequest: HttpAuthRequest, policy: PortAccessPolicy): HttpRejection | undefined {
+  const { headers, credential } = authRequest
+  // A page can set the user agent, but a browser always sends these two headers.
+  const isMonitor =
+    headers.host === undefined ||
+    (headers['accept-language'] === undefined && monitorPattern.test(headers['user-agent'] ?? ''))
+  return policy.certificates !== undefined || credential === 'token' || isMonitor
+    ? undefined
+    : checkHost(authRequest, policy)
+}
+
+function checkHost({ headers: { host = '' } }: HttpAuthRequest, policy: PortAccessPolicy): HttpRejection | undefined {
   if (isTrustedHost(host, policy.hostNames)) return undefined
   return {
     status: 403,

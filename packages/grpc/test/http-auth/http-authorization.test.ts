@@ -90,7 +90,7 @@ describe('a port that other machines can reach', () => {
       '/dashboard/',
       '/dashboard/sign-in',
     ]) {
-      expect(send(`GET ${path}`, { port: openPort, headers: { host: 'any.example' } }), path).toBeUndefined()
+      expect(send(`GET ${path}`, { port: openPort }), path).toBeUndefined()
     }
     expect(send('POST /dashboard/sign-in', { port: openPort })).toBeUndefined()
     expect(send('POST /dashboard/sign-in', { port: openPort, headers: { origin: 'http://evil.example' } })).toMatch(
@@ -146,3 +146,24 @@ describe('with TLS', () => {
     expect(send('POST /pd/api/v1/operators', { port: port('none'), credential: 'token' })).toBeUndefined()
   })
 })
+
+describe.each(['GET /metrics', 'GET /status', 'GET /config', 'GET /dashboard/', 'POST /dashboard/sign-in'])(
+  '%s with a foreign Host',
+  (request) => {
+    const withHeaders = (headers: object, options = {}) =>
+      send(request, { headers: { host: 'rebound.example', ...headers }, ...options })
+
+    it('is refused to a browser, even if the page sets the user agent', () => {
+      expect(withHeaders({ 'user-agent': 'Mozilla/5.0' })).toMatch(/^403 rebound.example is not a known host name/)
+      expect(withHeaders({ 'user-agent': 'Prometheus/2.53.0', 'accept-language': 'en' })).toMatch(/^403/)
+    })
+
+    it('is served to monitors, with the token, and with TLS', () => {
+      for (const agent of ['Prometheus/2.53.0', 'kube-probe/1.30', 'ELB-HealthChecker/2.0'])
+        expect(withHeaders({ 'user-agent': agent })).toBeUndefined()
+      expect(withHeaders({ host: undefined })).toBeUndefined()
+      expect(withHeaders({}, { credential: 'token' })).toBeUndefined()
+      expect(withHeaders({}, { port: { ...privatePort, certificates: 'none' } })).toBeUndefined()
+    })
+  },
+)

@@ -469,6 +469,14 @@ export class RaftStore {
     if (!this.#isStopped) await this.#spaceReclaimer.reclaim()
   }
 
+  /** Like `reclaimDiskSpace`, but compacts every range in which keys have been deleted. */
+  async reclaimAllDiskSpace(): Promise<void> {
+    await this.awaitApplied()
+    await this.reclaimLogSpace()
+    await this.#spaceReclaimer.reclaimAll()
+    if (!this.#isStopped) await this.reclaimLogSpace()
+  }
+
   /**
    * Starts to compact all Raft logs, and purges the files that earlier compactions have made obsolete. Does nothing if
    * the logs use less than `minBytes`.

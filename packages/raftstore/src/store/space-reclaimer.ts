@@ -153,6 +153,14 @@ export class SpaceReclaimer {
     await this.#compact(...best)
   }
 
+  /** Compacts all ranges with deleted keys, those with the most first, and one at a time to need little free space. */
+  async reclaimAll(): Promise<void> {
+    for (const [id] of [...this.#candidates].sort(([, left], [, right]) => right.keyCount - left.keyCount)) {
+      const candidate = this.#candidates.get(id)
+      if (candidate !== undefined && !this.#isClosed) await this.#compact(id, candidate)
+    }
+  }
+
   async #check(): Promise<void> {
     const { engine, clock } = this.#deps
     const { checkIntervalMs, minTombstones, tombstonesPercent, fullIntervalMs } = this.#options

@@ -1,4 +1,6 @@
-import { openCdcService } from '@stratakv/tikv-service'
+import { firstKeyFrom } from '@stratakv/client/internal'
+import { destroyedRangeReader } from '@stratakv/storage'
+import { type CdcService, openCdcService } from '@stratakv/tikv-service'
 import { duration, integer, size } from '../config/key-types.ts'
 import { internalsOf } from '../store/internal-store.ts'
 import { defineModule, type Module } from './module.ts'
@@ -40,6 +42,14 @@ export function cdc(): Module<void> {
     config: cdcKeys,
     setup(node) {
       const config = node.config.current
+      let capture: CdcService['capture'] | undefined
+      node.intercept({
+        isWatched: (next) => (range) => capture?.isSubscribed(range) || next(range),
+        destroyRange: (next) => async (cf, start, end) => {
+          await next(cf, start, end)
+          if (cf === 'write') capture?.onRangeDestroyed({ start: firstKeyFrom(start), end: firstKeyFrom(end) })
+        },
+      })
       node.beforeStart((opened) => {
         const store = internalsOf(opened)
         const manager = node.module<ResolvedTs>('resolved-ts')!.manager!
@@ -54,6 +64,7 @@ export function cdc(): Module<void> {
             kv: store.raftKv,
             apiVersion: store.apiVersion,
             resolvedTimestamps: manager.timestamps,
+            destroyedBefore: store.records ? destroyedRangeReader(store.records) : async () => 0n,
             trackRegions: () => manager.trackRegions(),
           },
           {
@@ -64,6 +75,7 @@ export function cdc(): Module<void> {
             scanBytesPerSecond: config['cdc.incremental-scan-speed-limit'],
           },
         )
+        capture = service.capture
         node.defer(() => service.close())
         node.defer(node.memory.track(() => service.memoryUsage()))
         node.service(service.methods)

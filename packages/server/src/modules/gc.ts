@@ -1,8 +1,23 @@
 import type { TikvClient } from '@stratakv/client'
 import type { RegionId } from '@stratakv/core'
-import { type Logger, physicalMs } from '@stratakv/core'
+import {
+  emptyBytes,
+  type Logger,
+  type MethodBinding,
+  physicalMs,
+  RpcStatusError,
+  rpcStatus,
+  unary,
+} from '@stratakv/core'
 import type { PdErrorLog } from '@stratakv/grpc'
-import { GcCoordinator, type GcEvent, GcWorker, TtlChecker } from '@stratakv/storage'
+import {
+  collectGarbageMethod,
+  GcCoordinator,
+  type GcEvent,
+  GcWorker,
+  reclaimSpaceMethod,
+  TtlChecker,
+} from '@stratakv/storage'
 import { DeletionLimiter } from '../embedded/deletion-limiter.ts'
 import { EmbeddedGcSchedule } from '../embedded/gc-schedule.ts'
 import { type InternalStore, internalsOf } from '../store/internal-store.ts'
@@ -35,6 +50,7 @@ export function gc(): Module<void> {
       })
       if (node.isEmbedded && node.dataDir !== undefined)
         node.intercept({ kv: (next, storeId) => limiter.wrap(next, storeId) })
+      if (!node.isEmbedded) node.beforeStart((opened) => node.service(reclaimMethods(node, internalsOf(opened))))
       node.onStart((started) => {
         store = internalsOf(started)
         const { embedded } = store
@@ -72,6 +88,26 @@ function createWorker({ telemetry, logger, defer }: GcContext, store: InternalSt
   })
   defer(() => worker.close())
   return worker
+}
+
+/** The store's part of `stratakv gc`. */
+function reclaimMethods(node: GcContext, store: InternalStore): MethodBinding[] {
+  let worker: GcWorker | undefined
+  let lastRun: Promise<unknown> = Promise.resolve()
+  const serve = (run: () => Promise<unknown>) => async () => {
+    lastRun = lastRun.then(run, run)
+    await lastRun.catch((cause: unknown) => {
+      throw new RpcStatusError(rpcStatus.unavailable, String(cause), { cause })
+    })
+    return {}
+  }
+  const collect = () => {
+    // The other worker polls, and would start a round only after two intervals.
+    worker ??= createWorker(node, store)
+    return worker.runRound(emptyBytes, async () => {})
+  }
+  const reclaim = () => store.raftStore.reclaimAllDiskSpace()
+  return [unary(collectGarbageMethod, serve(collect)), unary(reclaimSpaceMethod, serve(reclaim))]
 }
 
 function startTtlChecker({ telemetry, logger, config, defer }: GcContext, store: InternalStore): void {

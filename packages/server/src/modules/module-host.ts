@@ -56,6 +56,7 @@ const interceptorsCheck = is.options<Interceptors>({
   kv: is.function,
   safeTs: is.function,
   destroyRange: is.function,
+  isWatched: is.function,
   storeStats: is.function,
 })
 const logFileCheck = is.object<Parameters<ModuleContext['openLogFile']>[0]>({

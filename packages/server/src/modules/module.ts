@@ -8,6 +8,7 @@ import type {
   FileSystem,
   HttpHandler,
   HttpRoute,
+  KeyRange,
   Kv,
   LogFileOptions,
   Logger,
@@ -98,8 +99,13 @@ export interface Interceptors extends CommandInterceptors {
   readonly kv?: (next: Kv, storeId: StoreId) => Kv
   /** Wraps the lookup of the highest timestamp at which a replica can serve stale reads. By default it returns 0. */
   readonly safeTs?: (next: SafeTsLookup) => SafeTsLookup
-  /** Wraps UnsafeDestroyRange. That command bypasses Raft, so region observers are not notified of it. */
+  /** Wraps UnsafeDestroyRange where it bypasses Raft, so that region observers are not notified of it. */
   readonly destroyRange?: (next: DestroyRange) => DestroyRange
+  /**
+   * Wraps the check whether someone must learn of each key that is deleted in a range. If so, DeleteRange and, with API V2,
+   * RawDeleteRange delete the keys one by one. By default it returns false.
+   */
+  readonly isWatched?: (next: WatchLookup) => WatchLookup
   /** Wraps the source of the optional fields of store heartbeats. The store's own values take precedence. */
   readonly storeStats?: (next: StoreStatsSource) => StoreStatsSource
 }
@@ -109,6 +115,8 @@ export type StoreStatsSource = () => Partial<StoreStats>
 
 /** Returns the safe timestamp of a replica that has applied its log up to `appliedIndex`. */
 export type SafeTsLookup = (regionId: RegionId, appliedIndex: LogIndex) => Timestamp
+/** Takes a range of keys as clients send them. An empty end is unbounded. */
+export type WatchLookup = (range: KeyRange) => boolean
 /** Deletes the encoded keys in `[start, end)` from one column family of this store. */
 export type DestroyRange = (cf: ColumnFamily, start: Uint8Array, end: Uint8Array) => Promise<void>
 

@@ -59,7 +59,7 @@ import { pdWorkerOptions, raftStoreOptions } from '../config/raft-options.ts'
 import { clientTlsOptions } from '../config/security.ts'
 import { loadSplitOptions } from '../config/split-keys.ts'
 import type { DataDirectory } from '../data-directory/data-directory.ts'
-import type { DestroyRange, NodeContext, SafeTsLookup, StoreStatsSource } from '../modules/module.ts'
+import type { DestroyRange, NodeContext, SafeTsLookup, StoreStatsSource, WatchLookup } from '../modules/module.ts'
 import { createUnexpectedErrorLogger } from '../node/ports.ts'
 import { createPdHttpClient, type NodeRuntime } from '../node/runtime.ts'
 import { diskShare } from '../parts/disk-share.ts'
@@ -79,6 +79,7 @@ import { decodeDataChanges } from './data-changes.ts'
 import { EmbeddedClient } from './embedded-client.ts'
 import type { EmbeddedState, InternalStore } from './internal-store.ts'
 import { regionObserverCheck } from './observer-check.ts'
+import { RangeDeletionGuard } from './range-deletion-guard.ts'
 import type { Store } from './store.ts'
 
 /** Maximum size of one write that persists in-memory locks before a leader transfer or merge. */
@@ -131,7 +132,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   stack.defer(() => pdWorker?.close())
   stack.defer(deps.closePorts)
   limitShutdownTime(runtime, raftStore)
-  const { safePointGuard, ...commands } = await openCommands(runtime, deps, joined, replication)
+  const { safePointGuard, ...commands } = await openCommands(runtime, deps, joined, replication, () => store)
   const { storage } = commands
 
   await raftStore.waitForSoleVoterLeaders()
@@ -470,6 +471,7 @@ async function openCommands(
   deps: StoreDeps,
   { identity, apiVersion, rangeDeletionLog }: JoinedStore,
   raft: Replication,
+  store: () => Store,
 ) {
   const { parts, context, modules, stack, responseQuota, rpc } = runtime
   const { telemetry, config } = context
@@ -504,6 +506,10 @@ async function openCommands(
   const safePointGuard = stack.use(new SafePointGuard({ clock, placementDriver }, config.current['gc.life-time']))
   const slowCommands = new SlowCommandLog(clock, () => config.current['dashboard.slow-command-threshold'])
   const kv = modules.intercept<'kv', Store['kv']>('kv', raft.raftKv, identity.storeId)
+  const isWatched = modules.intercept<'isWatched', WatchLookup>('isWatched', () => false)
+  const hasPdHttp = parts.placementDriver === undefined
+  const guard =
+    rangeDeletionLog && stack.use(new RangeDeletionGuard({ log: rangeDeletionLog, store, hasPdHttp, isWatched }))
   storage = new Storage(
     {
       kv,
@@ -514,7 +520,7 @@ async function openCommands(
       admission,
       responseQuota,
       waiterManager,
-      rangeDeletionLog,
+      guardRangeDeletion: guard && ((deletion) => guard.run(deletion)),
       apiVersion,
       slowWrites: slowCommands,
       checkSafePoint: (timestamp) => safePointGuard.check(timestamp),

@@ -8,6 +8,8 @@ export interface SlowCommandReport {
   readonly command: string
   /** 0 if the command has no region. */
   readonly region_id: number
+  /** The name of the region's keyspace, if the node has the module `keyspace-control` and API V2. */
+  readonly keyspace?: string | undefined
   readonly duration_ms: number
   /** Wait times by stage; `null` for reads and for writes that never reached the storage layer. */
   readonly waits: {
@@ -30,10 +32,16 @@ export interface SlowReport {
 }
 
 /** Lists recent slow commands and event loop stalls. */
-export function slowReport(slowCommands: SlowCommandLog, stalls: LoopStallMonitor): SlowReport {
+export function slowReport(
+  slowCommands: SlowCommandLog,
+  stalls: LoopStallMonitor,
+  keyspaceOf: (regionId: number) => string | undefined = () => undefined,
+): SlowReport {
   return {
     command_threshold_ms: slowCommands.thresholdMs,
-    commands: slowCommands.list().map((command) => commandReport(slowCommands, command)),
+    commands: slowCommands
+      .list()
+      .map((command) => ({ ...commandReport(slowCommands, command), keyspace: keyspaceOf(command.regionId) })),
     stall_threshold_ms: stalls.thresholdMs,
     stalls: stalls.list().map(({ unixMs, durationMs }) => ({ unix_ms: unixMs, duration_ms: Math.round(durationMs) })),
   }

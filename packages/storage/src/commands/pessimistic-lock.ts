@@ -148,7 +148,8 @@ function* lockKeys(
     txn.putLock(key, lockFromMemory(lock))
     if (yielder.isPauseDue()) yield yielder.pause()
   }
-  const result = finalResult(txn.changes, locked)
+  // A full disk must accept the lock, which may be for a deletion. The prewrite of a value is rejected.
+  const result = { ...finalResult(txn.changes, locked), addsData: false }
   // As in TiKV, a lock that could not be kept in memory is acknowledged only when it is applied.
   return options.pipelined && !useInMemoryLocks ? { ...result, respondAt: 'proposed' } : result
 }

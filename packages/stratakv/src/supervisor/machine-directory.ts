@@ -118,7 +118,7 @@ export class MachineDirectory {
     const fs = createNodeFileSystem()
     const path = config['storage.data-dir']
     if ((await fs.stat(path))?.kind === 'file') throw foreignDataDirectoryError(path, 'it is a file')
-    const created = await mkdir(path, { recursive: true })
+    const created = await mkdir(path, { recursive: true, mode: 0o700 })
     const directory = new MachineDirectory(config, logger, await lockDirectory(fs, path))
     try {
       // A new directory is durable only once its parent is synced.
@@ -195,7 +195,7 @@ export class MachineDirectory {
         advice: 'Move one of the two stores away',
       })
     await this.#checkPd(config, ['', newFirstStore, ...stores.map(storeName)])
-    if (isNew || isSingleNode) await mkdir(`${this.path}/${newFirstStore}`, { recursive: true })
+    if (isNew || isSingleNode) await mkdir(`${this.path}/${newFirstStore}`, { recursive: true, mode: 0o700 })
     this.#state = state ?? { host: newHostLabel(), storeCount: Math.max(1, ...stores), removing: {} }
     await this.save({})
     const paths = Object.entries(config).flatMap(([key, value]) => (/(dir|path|filename)$/.test(key) ? `${value}` : []))
@@ -224,7 +224,7 @@ export class MachineDirectory {
       namedPaths.some((named) => `${resolve(named)}${sep}`.startsWith(`${resolve(path)}${sep}`))
     const move = async (from: string, names: readonly string[], to: string) => {
       if (names.length === 0) return
-      await mkdir(to, { recursive: true })
+      await mkdir(to, { recursive: true, mode: 0o700 })
       for (const name of names) await renameWithRetry(`${from}/${name}`, `${to}/${name}`)
       for (const path of [to, from]) await syncDirectory(path)
     }
@@ -264,7 +264,7 @@ export class MachineDirectory {
         await syncDirectory(parent)
       }
       if (this.#logPath !== '' && (await list(this.#logPath)).includes(store)) await discard(this.#logPath, store)
-      await mkdir(`${this.path}/${store}`, { recursive: true })
+      await mkdir(`${this.path}/${store}`, { recursive: true, mode: 0o700 })
       await discard(this.path, name)
       if (keptId === undefined) continue
       this.#logger.error(

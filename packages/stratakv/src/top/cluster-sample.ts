@@ -86,7 +86,8 @@ export async function sampleCluster({ clock, pd, security }: SampleDeps, signal?
   return { takenAt: clock.now(), stores: storeSamples, regions }
 }
 
-async function fetchMetrics(
+/** Returns an error message if it fails. */
+export async function fetchMetrics(
   address: string,
   security: ChannelSecurityOptions | undefined,
   signal: AbortSignal | undefined,

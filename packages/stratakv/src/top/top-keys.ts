@@ -3,7 +3,7 @@ import { columnCountOf, type TopSelection, topTables } from './top-render.ts'
 /** The initial selection: the store table, sorted by commands per second. */
 export const defaultSelection: TopSelection = { table: 'stores', column: 1 }
 
-export const topHelp = 'Tab or 1 2 3: stores, commands, regions   < >: sort by another column   q: quit'
+export const topHelp = 'Tab or 1-4: stores, commands, regions, keyspaces   < >: sort column   q: quit'
 
 /**
  * Splits terminal input into key presses. One chunk of input can contain several key presses if the user types quickly.
@@ -39,6 +39,7 @@ export function handleKey(selection: TopSelection, key: string): TopSelection | 
     case '1':
     case '2':
     case '3':
+    case '4':
       return { table: topTables[Number(key) - 1]!, column: 1 }
     case '>':
     case '\u001b[C':

@@ -1,10 +1,10 @@
 import { fromHex, toEscapedText } from '@stratakv/core/internal'
 import { formatTable } from '../table-format.ts'
 import type { RegionSample } from './cluster-sample.ts'
-import type { CommandRow, StoreRow, TopView } from './top-view.ts'
+import type { CommandRow, KeyspaceRow, StoreRow, TopView } from './top-view.ts'
 
-export type TopTable = 'stores' | 'commands' | 'regions'
-export const topTables: readonly TopTable[] = ['stores', 'commands', 'regions']
+export type TopTable = 'stores' | 'commands' | 'regions' | 'keyspaces'
+export const topTables: readonly TopTable[] = ['stores', 'commands', 'regions', 'keyspaces']
 
 export interface TopSelection {
   readonly table: TopTable
@@ -23,7 +23,7 @@ const formatCount = (value: number | undefined) =>
   value === undefined ? '-' : value.toFixed(value < 10 && !Number.isInteger(value) ? 1 : 0)
 const formatMs = (value: number | undefined) => (value === undefined ? '-' : `${formatCount(value)} ms`)
 
-function formatBytes(value: number | undefined): string {
+export function formatBytes(value: number | undefined): string {
   if (value === undefined) return '-'
   const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10))
   return `${formatCount(value / 1024 ** power)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`
@@ -74,8 +74,26 @@ const regionColumns: readonly Column<RegionSample>[] = [
   },
 ]
 
+const keyspaceColumns: readonly Column<KeyspaceRow>[] = [
+  { title: 'KEYSPACE', sortKey: ({ name }) => name, format: ({ name }) => name },
+  { title: 'REQUESTS/S', sortKey: (row) => row.requestsPerSecond, format: (row) => formatCount(row.requestsPerSecond) },
+  { title: 'READ/S', sortKey: (row) => row.readBytesPerSecond, format: (row) => formatBytes(row.readBytesPerSecond) },
+  {
+    title: 'WRITTEN/S',
+    sortKey: (row) => row.writtenBytesPerSecond,
+    format: (row) => formatBytes(row.writtenBytesPerSecond),
+  },
+  { title: 'SIZE', sortKey: (row) => row.sizeBytes, format: (row) => formatBytes(row.sizeBytes) },
+  {
+    title: 'REJECTED/S',
+    sortKey: (row) => row.rejectionsPerSecond,
+    format: (row) => formatCount(row.rejectionsPerSecond),
+  },
+]
+
 export function columnCountOf(table: TopTable): number {
-  return { stores: storeColumns, commands: commandColumns, regions: regionColumns }[table].length
+  return { stores: storeColumns, commands: commandColumns, regions: regionColumns, keyspaces: keyspaceColumns }[table]
+    .length
 }
 
 /** Renders the screen as lines of at most `width` characters. */
@@ -104,6 +122,7 @@ export function renderTop(
 function renderSelectedTable(view: TopView, { table, column }: TopSelection, width: number): string[] {
   if (table === 'stores') return renderTable(storeColumns, view.stores, column, width)
   if (table === 'commands') return renderTable(commandColumns, view.commands, column, width)
+  if (table === 'keyspaces') return renderTable(keyspaceColumns, view.keyspaces, column, width)
   return renderTable(regionColumns, view.regions, column, width)
 }
 

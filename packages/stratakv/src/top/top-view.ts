@@ -1,3 +1,4 @@
+import { keyspaceCounts, keyspaceSizeBytes, keyspacesIn } from '../keyspace-usage.ts'
 import type { ClusterSample, RegionSample, StoreSample } from './cluster-sample.ts'
 import type { Sample } from './metrics-text.ts'
 
@@ -15,6 +16,16 @@ export interface TopView {
   readonly stores: readonly StoreRow[]
   readonly commands: readonly CommandRow[]
   readonly regions: readonly RegionSample[]
+  readonly keyspaces: readonly KeyspaceRow[]
+}
+
+export interface KeyspaceRow {
+  readonly name: string
+  readonly requestsPerSecond: number
+  readonly readBytesPerSecond: number
+  readonly writtenBytesPerSecond: number
+  readonly rejectionsPerSecond: number
+  readonly sizeBytes: number
 }
 
 export interface StoreRow {
@@ -68,6 +79,7 @@ export function computeTopView(before: ClusterSample, after: ClusterSample): Top
     .map(({ commandsPerSecond: perSecond, ...rest }) => ({ perSecond, ...rest }))
     .filter(({ perSecond }) => perSecond > 0)
   const stores = after.stores.map((store, index) => storeRow(store, deltasByStore[index], seconds))
+  const samples = after.stores.flatMap(({ metrics }) => (typeof metrics === 'string' ? [] : metrics))
   return {
     seconds,
     ...commandStats(allDeltas, seconds),
@@ -76,6 +88,17 @@ export function computeTopView(before: ClusterSample, after: ClusterSample): Top
     stores,
     commands,
     regions: after.regions,
+    keyspaces: keyspacesIn(samples).map((name) => {
+      const { requests, readBytes, writtenBytes, rejections } = keyspaceCounts(allDeltas, name)
+      return {
+        name,
+        requestsPerSecond: requests / seconds,
+        readBytesPerSecond: readBytes / seconds,
+        writtenBytesPerSecond: writtenBytes / seconds,
+        rejectionsPerSecond: rejections / seconds,
+        sizeBytes: keyspaceSizeBytes(samples, name),
+      }
+    }),
   }
 }
 

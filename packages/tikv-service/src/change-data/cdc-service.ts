@@ -4,6 +4,7 @@ import {
   type Clock,
   type ClusterId,
   type Gauge,
+  type KeyRange,
   type Logger,
   type MemoryUsage,
   type MethodBinding,
@@ -35,12 +36,15 @@ export interface CdcServiceDeps {
   readonly resolvedTimestamps: Pick<ResolvedTimestamps, 'advance' | 'onAdvance' | 'resolvedTsOf'>
   /** Starts resolved-ts tracking for the store's regions. Idempotent. */
   trackRegions(): void
+  /** See `CaptureSource.destroyedBefore`. */
+  readonly destroyedBefore: (range: KeyRange) => Promise<Timestamp>
   readonly pdLog: Pick<PdErrorLog, 'recordFailure'>
 }
 
 /** The change data capture (CDC) service, `cdcpb.ChangeData`. */
 export interface CdcService {
   readonly methods: readonly MethodBinding[]
+  readonly capture: Pick<ChangeCapture, 'isSubscribed' | 'onRangeDestroyed'>
   /** The memory of unsent events, by subscriber. */
   memoryUsage(): MemoryUsage[]
   /** Stops advancing resolved timestamps. Idempotent. */
@@ -82,6 +86,7 @@ export function openCdcService(deps: CdcServiceDeps, options: CdcServiceOptions)
       apiVersion,
       snapshot: (context) => kv.snapshotWithIndex(context),
       safePoint: () => placementDriver.gcSafePoint(),
+      destroyedBefore: deps.destroyedBefore,
       leaderOf: (regionId) => kv.leaderOf(regionId),
       resolvedTs: (regionId) => resolvedTimestamps.resolvedTsOf(regionId),
       requestResolvedTs: () => advancer.expedite(),
@@ -109,6 +114,7 @@ export function openCdcService(deps: CdcServiceDeps, options: CdcServiceOptions)
   }
   const feeds = new Set<EventFeed>()
   return {
+    capture,
     methods: changeDataService({
       clock,
       clusterId,
