@@ -17,6 +17,7 @@ import {
   systemRandom,
 } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
+import { keyspaceControl } from '@stratakv/keyspace-control'
 import { healthMethods } from '@stratakv/proto'
 import { Context } from '@stratakv/proto/kvrpcpb'
 import { RequestHeader } from '@stratakv/proto/pdpb'
@@ -97,7 +98,7 @@ async function until(condition: () => Promise<boolean>): Promise<void> {
   while (!(await condition())) await sleep(systemClock(), 10)
 }
 
-export const modules = () => [...defaultModules(), accessControl(), coprocessor()]
+export const modules = () => [...defaultModules(), accessControl(), keyspaceControl(), coprocessor()]
 
 /** One node with access control, three keyspaces, and an identity that is named after each role. */
 export class SharedCluster implements AsyncDisposable {

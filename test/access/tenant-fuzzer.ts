@@ -19,6 +19,7 @@ import {
   pdMethods,
   tikvMethods,
 } from '@stratakv/proto'
+import { ChangeDataRequest } from '@stratakv/proto/cdcpb'
 import { batchedName } from '@stratakv/proto/internal'
 import { KvPair, Mutation } from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsRequest } from '@stratakv/proto/tikvpb'
@@ -35,6 +36,8 @@ const marker = 'ZQXJKVWY'
 const markerForms = [marker, Buffer.from(marker).toString('hex').toUpperCase(), [...bytes(marker)].join(', ')]
 const secretKey = (name: string) => `acct${marker}${name}`
 const [tellerCount, accountsPerTeller, attackerCount] = [4, 3, 48]
+
+const maxStalledCount = 40
 
 type Method = MethodDefinition<unknown, unknown>
 const asBytes = { encode: (message: Uint8Array) => message, decode: (message: Uint8Array) => message }
@@ -199,6 +202,23 @@ async function send(cluster: SharedCluster, method: Method, message: Uint8Array)
   })
 }
 
+/** Opens a stream that never reads. It stays open until the cluster closes, or until `maxStalledCount` newer ones exist. */
+function stall(
+  cluster: SharedCluster,
+  method: Method,
+  messages: readonly Uint8Array[],
+  stalled: { cancel(): void }[],
+): void {
+  const stream = cluster
+    .rpc('write')
+    .stream(cluster.addressOf(method), { ...method, request: asBytes, response: asBytes })
+  stream.onMessage(() => {})
+  stream.onEnd(() => {})
+  stream.pause()
+  for (const message of messages) stream.write(message)
+  if (stalled.push(stream) > maxStalledCount) stalled.shift()!.cancel()
+}
+
 /**
  * Sends `requestCount` requests while the victim runs transactions that never conflict with each other.
  * @throws AssertionError as soon as the attacker has learned or changed something
@@ -233,6 +253,8 @@ export async function fuzzTenant(
   })
   assert.deepEqual([prewritten.regionError, prewritten.errors], [undefined, []])
   generator.timestamps.push(standing.startVersion, standing.startVersion)
+  await using shop = await cluster.connect('write', 'shop')
+  for (let index = 0; index < 8; index++) await shop.txn((txn) => txn.put(`\0\0${index}`, new Uint8Array(1 << 20)))
 
   const { placementDriver, pdHttp, records } = cluster.node.store
   const sharedState = async () => [
@@ -266,6 +288,22 @@ export async function fuzzTenant(
     }
   }
 
+  const stalled: { cancel(): void }[] = []
+  /** A valid subscription to enough data to fill the stream. */
+  function subscription(requestId: number): Uint8Array {
+    const [start, end] = [txnKey('shop', ''), txnKey('blog', '')]
+    const { id: regionId, epoch: regionEpoch } = cluster.regionOf(start)
+    const fields = {
+      regionId,
+      regionEpoch,
+      requestId,
+      kvApi: 2,
+      startKey: encodeBytes(start),
+      endKey: encodeBytes(end),
+    } as const
+    return ChangeDataRequest.encode(ChangeDataRequest.create({ ...fields, checkpointTs: standing.startVersion }))
+  }
+
   async function attacker(): Promise<void> {
     while (isRunning()) {
       sentCount++
@@ -279,6 +317,11 @@ export async function fuzzTenant(
         method = tikvMethods.batchCommands
       }
       if (generator.oneIn(5)) message = generator.mangle(message, () => encode(first))
+      if (method.kind === 'bidi' && generator.oneIn(20)) {
+        if (generator.oneIn(4)) stall(cluster, changeDataMethods.eventFeed, [1, 2, 3].map(subscription), stalled)
+        else stall(cluster, method, [message], stalled)
+        continue
+      }
       const received = Buffer.concat(await send(cluster, method, message))
       if (received.includes('permission denied')) deniedCount++
       assert(!markerForms.some((form) => received.includes(form)), `${first.path} has revealed the marker`)

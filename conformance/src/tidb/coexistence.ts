@@ -27,6 +27,7 @@ import { poll, withTimeout } from '../poll.ts'
 import { commandPath } from '../process-startup.ts'
 import { Bank, checkBank } from './bank.ts'
 import { coexistenceFaults, rowBoundary } from './coexistence-faults.ts'
+import { checkDeletions } from './deletions.ts'
 import { check, type TidbSuite, type TidbSuiteContext } from './suite.ts'
 import { makeGcDue, maxGcRoundMs, readSafePoints, TidbGcLog } from './tidb-gc.ts'
 import { TidbServer } from './tidb-server.ts'
@@ -43,13 +44,14 @@ const config = `${serverConfig({ version: 'v2' })}[gc]\nlife-time = "60s"\nrun-i
 export const coexistenceSuite: TidbSuite = {
   name: 'coexistence',
   summary:
-    'TPC-C, a bank and a raw workload under faults for --seconds (1,200), and a restore of their backup; needs Go',
+    'TPC-C, a bank and a raw workload under faults for --seconds (1,200), a restore of their backup, and deletions under a follower; needs Go and micromamba',
   isDefault: false,
   async run(context) {
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-coexistence-'))
     const run = new Coexistence(context, directory, await buildGoTpc(), await buildPorcupine())
     console.log(`     coexistence: seed ${context.seed}; logs are in ${directory}, which is kept after a failure`)
     await run.checkRestore(await run.checkLoad())
+    await run.checkDeletions()
     if (context.reporter.exitCode === 0) await rm(directory, { recursive: true })
   },
 }
@@ -166,6 +168,13 @@ class Coexistence {
       assert(expected.state.size > 0, 'the backup was taken before the first write')
       return findDifferences(expected.state, await readState({ pd, clock }))
     })
+  }
+
+  /** It has a cluster of its own, because it moves the time ahead, and restores all data ten times. */
+  async checkDeletions(): Promise<void> {
+    await using source = await this.#startCluster('deletions')
+    const tidb = await source.startTidb()
+    await this.#check('deletions', () => checkDeletions({ ...source, tidb, seed: this.#context.seed, log: this.#log }))
   }
 
   /**

@@ -1,13 +1,16 @@
 // @module-tag long
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
-import { createServer, request as sendRequest } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { FileLockedError } from '@stratakv/core'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import {
+  canRunS3Server,
+  credentials,
+  type S3Server,
+  startS3Proxy,
+  startS3Server,
+} from '../../../../conformance/src/s3-server.ts'
 import { backUpCluster, pruneBackups, restoreCluster, verifyBackup } from '../../src/index.ts'
 import { contentOf, follow, openNode, restored } from '../support/live-backup.ts'
-import { canRunS3Server, credentials, type S3Server, startS3Server } from '../support/s3-server.ts'
 
 const Bucket = 'backups'
 
@@ -20,7 +23,7 @@ describe.skipIf(!canRunS3Server)('backups in S3 (skipped without micromamba)', (
   })
   afterAll(async () => {
     vi.unstubAllEnvs()
-    await s3?.stop()
+    await s3?.[Symbol.asyncDispose]()
   })
   const url = (prefix: string) => `s3://${Bucket}/${prefix}?endpoint=${s3.endpoint}`
 
@@ -67,24 +70,14 @@ describe.skipIf(!canRunS3Server)('backups in S3 (skipped without micromamba)', (
   })
 
   it('are followed through an outage of S3 that outlasts the retries of a request, and are pruned', async () => {
-    let isDown = false
-    const proxy = createServer((request, response) => {
-      if (isDown) return void response.writeHead(503).end()
-      const { method, headers } = request
-      const forwarded = sendRequest(`${s3.endpoint}${request.url}`, { method, headers }, (reply) =>
-        reply.pipe(response.writeHead(reply.statusCode!, reply.headers)),
-      )
-      request.pipe(forwarded)
-    }).listen(0, '127.0.0.1')
-    await once(proxy, 'listening')
-    onTestFinished(() => void proxy.close().closeAllConnections())
+    using proxy = await startS3Proxy(s3)
     await using source = await openNode()
     await backUpCluster(source, url('pruned/old'))
-    const location = `s3://${Bucket}/pruned/live?endpoint=http://127.0.0.1:${(proxy.address() as AddressInfo).port}`
-    const onRetry = vi.fn(() => (isDown = false))
+    const location = `s3://${Bucket}/pruned/live?endpoint=${proxy.endpoint}`
+    const onRetry = vi.fn(() => (proxy.isDown = false))
     const follower = follow(source, location, { flushIntervalMs: 200, onRetry })
     await follower.catchUp()
-    isDown = true
+    proxy.isDown = true
     await source.raw.put('key', 'during the outage')
     await follower.catchUp()
     await follower.stop()

@@ -2,6 +2,7 @@ import { execFile, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { createServer as createHttpServer, request as sendRequest } from 'node:http'
 import { type AddressInfo, createServer } from 'node:net'
 import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,10 +20,9 @@ export const canRunS3Server =
 
 export const credentials = { accessKeyId: 'backup', secretAccessKey: 'only-for-tests' }
 
-export interface S3Server {
+export interface S3Server extends AsyncDisposable {
   readonly endpoint: string
   readonly client: S3
-  stop(): Promise<void>
 }
 
 /** Starts SeaweedFS on loopback, with one bucket. It is installed from conda-forge on first use. */
@@ -65,13 +65,34 @@ export async function startS3Server(bucket: string): Promise<S3Server> {
   return {
     endpoint,
     client,
-    async stop() {
+    async [Symbol.asyncDispose]() {
       client.destroy()
       server.kill('SIGKILL')
       await exited
       await rm(directory, { recursive: true })
     },
   }
+}
+
+/** Starts a proxy on loopback that responds with HTTP 503 while `isDown` is set. */
+export async function startS3Proxy({
+  endpoint,
+}: S3Server): Promise<{ readonly endpoint: string; isDown: boolean } & Disposable> {
+  const server = createHttpServer((request, response) => {
+    if (proxy.isDown) return void response.writeHead(503).end()
+    const { method, headers } = request
+    const forwarded = sendRequest(`${endpoint}${request.url}`, { method, headers }, (reply) =>
+      reply.pipe(response.writeHead(reply.statusCode!, reply.headers)),
+    )
+    request.pipe(forwarded).on('error', () => response.destroy())
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const proxy = {
+    endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    isDown: false,
+    [Symbol.dispose]: () => server.close().closeAllConnections(),
+  }
+  return proxy
 }
 
 async function freePorts(count: number): Promise<number[]> {
