@@ -149,10 +149,12 @@ export class SharedCluster implements AsyncDisposable {
     return this.setRecord(accessModeRecord, mode)
   }
 
-  rpc(identity: string): Rpc {
+  /** @param connection names a connection of its own */
+  rpc(identity: string, connection = identity): Rpc {
     const deps = { clock: systemClock(), random: systemRandom() }
-    if (!this.#rpcs.has(identity)) this.#rpcs.set(identity, grpcRpc(deps, { security: this.certificates.of(identity) }))
-    return this.#rpcs.get(identity)!
+    if (!this.#rpcs.has(connection))
+      this.#rpcs.set(connection, grpcRpc(deps, { security: this.certificates.of(identity) }))
+    return this.#rpcs.get(connection)!
   }
 
   addressOf({ path }: { readonly path: string }): string {

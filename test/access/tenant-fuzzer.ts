@@ -210,7 +210,7 @@ function stall(
   stalled: { cancel(): void }[],
 ): void {
   const stream = cluster
-    .rpc('write')
+    .rpc('write', 'stalled')
     .stream(cluster.addressOf(method), { ...method, request: asBytes, response: asBytes })
   stream.onMessage(() => {})
   stream.onEnd(() => {})

@@ -149,6 +149,10 @@ async function deleteEverything(
 
   log("TiDB's GC may pass the DDL")
   await skipTime(cluster.pdAddress, await cache.timestamp(), skippedMs)
+  // The jump ends TiDB's lease on its schema.
+  await poll(clock, maxRecoveryMs, 'TiDB did not reload its schema', () =>
+    withSession((session) => session.execute('DELETE FROM indexed WHERE id = 0')),
+  )
   const isCollected = (session: SqlSession) =>
     makeGcDue(session).then(
       async () => Number(await session.value('SELECT COUNT(*) FROM mysql.gc_delete_range_done')) >= tables.length,

@@ -18,9 +18,9 @@ interface KeyspaceResponse {
 
 /** A request refreshes the settings in the background if they are this old. */
 const refreshAfterMs = 1000
-/** It waits for that if they are this old, but not for longer than `maxRefreshWaitMs`. */
+/** It waits for that if they are this old, but not for longer than `maxRefreshWaitMs`, and not while PD is failing. */
 const maxAgeMs = 2000
-const maxRefreshWaitMs = 200
+const maxRefreshWaitMs = 1000
 const sizeRefreshAfterMs = 5000
 /** How far PD's sizes may lag: a split check, and then a region heartbeat. */
 const sizeLagMs = 90_000
@@ -44,6 +44,7 @@ export class Tenant {
   readonly #owner: KeyspaceOwner
   #refreshedAt: Instant = Number.NEGATIVE_INFINITY
   #isRefreshing = false
+  #hasFailed = false
   #blocking: Promise<void> | undefined
   #addedBytes = 0
   /** The recent reports of PD, each minus `#addedBytes` at that time. Oldest first. */
@@ -78,14 +79,18 @@ export class Tenant {
     this.#refreshedAt = now
     this.#isRefreshing = true
     const { clock, logger } = this.#deps
-    const done = this.#load(now)
-      .catch((error) =>
-        logger.debug('failed to read a keyspace from PD', { keyspace: this.name, error: String(error) }),
-      )
-      .finally(() => {
-        this.#isRefreshing = false
-      })
-    if (ageMs < maxAgeMs || this.#owner === 'tidb') return undefined
+    const onEnd = (hasFailed: boolean) => {
+      this.#isRefreshing = false
+      this.#hasFailed = hasFailed
+    }
+    const done = this.#load(now).then(
+      () => onEnd(false),
+      (error) => {
+        onEnd(true)
+        logger.debug('failed to read a keyspace from PD', { keyspace: this.name, error: String(error) })
+      },
+    )
+    if (ageMs < maxAgeMs || this.#hasFailed || this.#owner === 'tidb') return undefined
     this.#blocking = new Promise((resolve) => {
       const end = () => {
         timer.cancel()

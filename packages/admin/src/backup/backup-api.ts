@@ -114,7 +114,8 @@ export interface RestoreOptions extends VerifyOptions, KeySelection {
 /** A follower may be down over night without breaking its chain. TiCDC has the same default. */
 const followerGcTtlSeconds = 24 * 3600
 
-const retryDelayMs = 2000
+/** The delay doubles up to this many seconds. */
+const maxRetryDelaySeconds = 16
 
 const dateCheck = is.satisfying(
   'a valid Date',
@@ -229,8 +230,10 @@ async function followThroughOutages(
   onRetry: BackupOptions['onRetry'],
 ): Promise<void> {
   let hasStarted = false
+  let delaySeconds = 1
   const onProgress = (progress: BackupProgress) => {
     hasStarted = true
+    delaySeconds = 1
     deps.onProgress?.(progress)
   }
   for (;;) {
@@ -240,8 +243,11 @@ async function followThroughOutages(
       if (!hasStarted || !isOutage(error) || task.signal?.aborted) throw error
       onRetry?.(error)
     }
-    await sleep(deps.clock, retryDelayMs)
-    task.signal?.throwIfAborted()
+    for (let count = 0; count < delaySeconds; count++) {
+      await sleep(deps.clock, 1000)
+      task.signal?.throwIfAborted()
+    }
+    delaySeconds = Math.min(2 * delaySeconds, maxRetryDelaySeconds)
   }
 }
 

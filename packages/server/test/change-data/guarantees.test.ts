@@ -236,7 +236,7 @@ describe('a feed', () => {
     expect((await follow({ from, prefix: 'b' })).error).toBeUndefined()
   })
 
-  it('delivers every raw write after its first batch, live and replayed, but no expiry or range deletion', async () => {
+  it('delivers every raw write after its first batch, live and replayed, also of a range deletion, but no expiry', async () => {
     const { clock, node, follow } = await openNode({ 'storage.api-version': 2 })
     // This fills the store's batch of timestamps before the feed starts.
     await node.raw.put('before', '1')
@@ -249,7 +249,10 @@ describe('a feed', () => {
     await node.raw.deleteRange({ prefix: 'before' })
     await clock.advance(5000)
     const replayed = await follow({ from: live.batches[0]!.checkpoint })
-    expect([live.keys, replayed.keys]).toEqual([[...'abcbc'], [...'abcbc']])
+    expect([live.keys, replayed.keys]).toEqual([
+      [...'abcbc', 'before'],
+      [...'abcbc', 'before'],
+    ])
   })
 })
 
