@@ -242,3 +242,11 @@ export function parentDirectory(path: string): string {
   if (isWindows && slash === 2 && path[1] === ':') return path.slice(0, 3)
   return slash < 0 ? '.' : slash === 0 ? '/' : path.slice(0, slash)
 }
+
+/**
+ * The permission bits that a new file or directory may have, given the mode of its parent. Data is not encrypted, so it
+ * is private to its owner. The exception is a group-writable setgid directory, which is how users share a database.
+ */
+export function creationMask(parentMode: number): number {
+  return (parentMode & 0o2020) === 0o2020 ? 0o770 : 0o700
+}

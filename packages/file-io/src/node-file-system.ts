@@ -13,7 +13,7 @@ import {
   type FileSystemSupports,
   type OpenMode,
 } from '@stratakv/core'
-import { checkArgument, is, openModeCheck } from '@stratakv/core/internal'
+import { checkArgument, creationMask, is, openModeCheck } from '@stratakv/core/internal'
 import { getErrno, toFileError } from './errno.ts'
 import { openHandle } from './file-handle.ts'
 import { lockFile } from './file-lock.ts'
@@ -50,7 +50,8 @@ class NodeFileSystem implements FileSystem {
     checkArgument('mode', mode, openModeCheck)
     return withFileErrors(path, 'open', async () => {
       if (mode !== 'read') await this.#verifyLocks(path)
-      const handle = await openHandle(path, openFlags[mode], privateFileMode)
+      const permissions = openFlags[mode] & constants.O_CREAT ? (await maskFor(path)) & 0o666 : undefined
+      const handle = await openHandle(path, openFlags[mode], permissions)
       // Linux can open a directory for reading, and Windows also for writing; only the I/O would fail.
       if ((mode === 'read' || process.platform === 'win32') && (await handle.stat()).isDirectory()) {
         await handle.close()
@@ -62,7 +63,7 @@ class NodeFileSystem implements FileSystem {
 
   async createDirectory(path: string): Promise<void> {
     await this.#verifyLocks(path)
-    await withFileErrors(path, 'createDirectory', () => makeDirectories(path, privateDirectoryMode))
+    await withFileErrors(path, 'createDirectory', () => makeDirectories(path, true))
   }
 
   async list(path: string): Promise<DirectoryEntry[]> {
@@ -191,22 +192,25 @@ async function toDirectoryEntry(parent: string, entry: Dirent): Promise<Director
   }
 }
 
-/** Data is not encrypted, so other users must not be able to reach it. */
-const privateDirectoryMode = 0o700
-const privateFileMode = 0o600
+/** If the parent cannot be read, the call that creates the file reports why. */
+async function maskFor(path: string): Promise<number> {
+  const parent = await stat(dirname(path)).catch(() => undefined)
+  return creationMask(parent?.mode ?? 0)
+}
 
 /**
  * Creates a directory and its missing parents. Does not use the `recursive` option of `mkdir`: on Node 20, that option
  * loops forever in locations where directories cannot be created, such as /proc.
  */
-async function makeDirectories(path: string, mode?: number): Promise<void> {
+async function makeDirectories(path: string, isPrivate = false): Promise<void> {
+  const make = async () => mkdir(path, isPrivate ? await maskFor(path) : undefined)
   try {
-    await mkdir(path, mode)
+    await make()
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'EEXIST' && (await stat(path)).isDirectory()) return
     if (code !== 'ENOENT' || dirname(path) === path) throw error
     await makeDirectories(dirname(path))
-    await mkdir(path, mode)
+    await make()
   }
 }

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import {
+  chmodSync,
   chownSync,
   cpSync,
   existsSync,
@@ -205,8 +206,9 @@ describe('with other threads and processes', { tags: 'long' }, () => {
     await (await opening).close()
   })
 
-  it('creates the files that the next owner writes to with the permissions of the umask', async () => {
+  it('creates the files that the next owner writes to with the permissions of the umask in a setgid directory', async () => {
     const directory = temporaryDirectory()
+    chmodSync(directory, 0o2770)
     const source = `import { open } from '${await bundledKv()}'; process.umask(2); await (await open('${directory}')).close()`
     await promisify(execFile)(process.execPath, ['--input-type=module', '-e', source])
     const engine = `kv/${readdirSync(join(directory, 'kv'))[0]}`

@@ -8,6 +8,7 @@ import { maxQuietOffsetMs } from './tso-clock.ts'
 
 export const problemTypes = [
   'quorum-lost',
+  'disk-full',
   'resolved-ts-stalled',
   'gc-blocked',
   'gc-abandoned',
@@ -36,6 +37,7 @@ const runbook = (anchor: string) => `docs/guides/recovery.md#${anchor}`
 export function findClusterProblems(pd: EmbeddedPlacementDriver): ClusterProblem[] {
   return [
     ...lostQuorum(pd),
+    ...fullDisks(pd),
     ...stalledResolvedTs(pd),
     ...blockedGc(pd),
     ...abandonedGc(pd),
@@ -64,6 +66,17 @@ function lostQuorum(pd: EmbeddedPlacementDriver): ClusterProblem[] {
   const message = `${lost.length} of ${regions.length} regions have lost their quorum and are unavailable. Unreachable stores: ${unreachable}.`
   const link = runbook('a-majority-of-stores-is-lost')
   return [{ type: 'quorum-lost', severity: 'critical', message, runbook: link, storeIds }]
+}
+
+/** A store reports no available space once it is below its reserve. */
+function fullDisks(pd: EmbeddedPlacementDriver): ClusterProblem[] {
+  const storeIds = pd
+    .storeRecords({ includeTombstones: false })
+    .filter(({ meta, stats }) => stats?.availableBytes === 0 && stats.capacityBytes > 0 && pd.isStoreReachable(meta.id))
+    .map(({ meta }) => meta.id)
+  if (storeIds.length === 0) return []
+  const message = `Free disk space is below storage.reserve-space, so new data is rejected. Stores: ${storeIds.join(', ')}.`
+  return [{ type: 'disk-full', severity: 'critical', message, runbook: runbook('a-disk-is-full'), storeIds }]
 }
 
 /** The reachable stores whose last heartbeat has this field, and its highest value as text. */

@@ -30,3 +30,13 @@ it.each([
     await pd.close()
   },
 )
+
+it('reports a store that has no space for new data, until it has some again', async () => {
+  const { pd } = await sampleDriver()
+  await pd.bootstrap(storeMeta(1), region(2, wholeRange))
+  await pd.storeHeartbeat({ ...stats(1), availableBytes: 0 })
+  expect(findClusterProblems(pd)).toMatchObject([{ type: 'disk-full', severity: 'critical', storeIds: [1] }])
+  await pd.storeHeartbeat(stats(1))
+  expect(findClusterProblems(pd)).toEqual([])
+  await pd.close()
+})

@@ -1,10 +1,10 @@
 import { fsync } from 'node:fs'
-import { constants, type FileHandle, mkdir, open, readdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { constants, type FileHandle, mkdir, open, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { crc32 } from 'node:zlib'
 import { EngineCorruptionError, SyncedWritesLostError } from '@stratakv/core'
-import { checkArgument, createCorruptionError, is } from '@stratakv/core/internal'
+import { checkArgument, createCorruptionError, creationMask, is } from '@stratakv/core/internal'
 
 const syncMarkerName = 'STRATAKV-SYNCED'
 const magic = 'SKVROCKS'
@@ -147,14 +147,15 @@ function checkVersion(path: string, bytes: Buffer): void {
  */
 async function createDirectory(path: string): Promise<void> {
   const parent = dirname(path)
+  const make = async () => mkdir(path, creationMask((await stat(parent)).mode))
   try {
-    await mkdir(path, 0o700)
+    await make()
   } catch (thrown) {
     const { code } = thrown as NodeJS.ErrnoException
     if (code === 'EEXIST') return
     if (code !== 'ENOENT' || parent === path) throw thrown
     await createDirectory(parent)
-    await mkdir(path, 0o700).catch((error) => (error.code === 'EEXIST' ? undefined : Promise.reject(error)))
+    await make().catch((error) => (error.code === 'EEXIST' ? undefined : Promise.reject(error)))
   }
   await syncDirectory(parent)
 }

@@ -14,6 +14,7 @@ import { findUnavailableRanges } from './region-probe.ts'
 
 const codes: Readonly<Record<string, FindingCode>> = {
   'quorum-lost': 'QUORUM_LOST',
+  'disk-full': 'DISK_FULL',
   'resolved-ts-stalled': 'RESOLVED_TS_STALLED',
   'gc-blocked': 'GC_BLOCKED',
   'gc-abandoned': 'GC_ABANDONED',

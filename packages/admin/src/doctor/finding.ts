@@ -46,6 +46,7 @@ export type FindingCode =
   | 'PD_UNAVAILABLE'
   | 'STORE_REMOVED'
   | 'QUORUM_LOST'
+  | 'DISK_FULL'
   | 'RESOLVED_TS_STALLED'
   | 'GC_BLOCKED'
   | 'GC_ABANDONED'

@@ -11,7 +11,10 @@ export interface ClusterStatus {
 
 /** A condition that the cluster cannot resolve by itself. */
 export interface ClusterProblem {
-  /** `quorum-lost`, `resolved-ts-stalled`, `gc-blocked`, `gc-abandoned`, `clock-offset` or `backup-behind`. Later versions may add types. */
+  /**
+   * `quorum-lost`, `disk-full`, `resolved-ts-stalled`, `gc-blocked`, `gc-abandoned`, `clock-offset` or `backup-behind`.
+   * Later versions may add types.
+   */
   readonly type: string
   /** `critical` if requests fail now. */
   readonly severity: 'critical' | 'warning'
