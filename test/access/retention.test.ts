@@ -1,6 +1,8 @@
 // @module-tag slow
 import { composeTimestamp } from '@stratakv/core'
-import { pdMethods, tikvMethods } from '@stratakv/proto'
+import { changeDataMethods, pdMethods, tikvMethods } from '@stratakv/proto'
+import { ChangeDataRequest, ChangeDataRequest_KvAPI as KvApi } from '@stratakv/proto/cdcpb'
+import { encodeBytes } from '@stratakv/wasm'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { bytes, rawKey, SharedCluster } from './shared-cluster.ts'
 
@@ -50,4 +52,18 @@ it('a tenant cannot pass for a backup, to which its limits do not apply', async 
     .call('write', tikvMethods.rawGet, { context, key })
     .catch((error) => ({ error: error.message }))
   expect(response.error).toContain('its request source is reserved')
+})
+
+it('a tenant cannot subscribe to its disabled keyspace by leaving out the header of a tenant', async () => {
+  const { pdHttp } = cluster.node.store
+  await pdHttp.callV2('PUT', '/keyspaces/shop/state', { state: 'DISABLED' })
+  const { eventFeed } = changeDataMethods
+  const { id: regionId, epoch: regionEpoch } = cluster.regionOf(rawKey('shop', 'a'))
+  const [startKey, endKey] = [encodeBytes(rawKey('shop', 'a')), encodeBytes(rawKey('shop', 'b'))]
+  const stream = cluster.rpc('write').stream(cluster.addressOf(eventFeed), eventFeed)
+  stream.onMessage(() => {})
+  const ended = new Promise((resolve) => stream.onEnd(resolve))
+  stream.write(ChangeDataRequest.create({ regionId, regionEpoch, startKey, endKey, requestId: 1, kvApi: KvApi.RawKV }))
+  expect(await ended).toMatchObject({ message: 'keyspace shop is disabled' })
+  await pdHttp.callV2('PUT', '/keyspaces/shop/state', { state: 'ENABLED' })
 })

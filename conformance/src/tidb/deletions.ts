@@ -24,6 +24,7 @@ import type { TidbServer } from './tidb-server.ts'
 const clock = systemClock()
 const s3OutageMs = 120_000
 const restoreCount = 10
+const rowCount = 3000
 /** A raw write can be dated this much before it was made. */
 const rawPrefetchMs = 4000
 /** More than the ten minutes of history that TiDB keeps. */
@@ -102,7 +103,7 @@ async function deleteEverything(
     const session = await tidb.connect('test')
     return run(session).finally(() => session.close())
   }
-  const rows = Array.from({ length: 3000 }, (_, id) => `(${id}, ${randomBelow(random, 1e6)})`).join()
+  const rows = Array.from({ length: rowCount }, (_, id) => `(${id}, ${randomBelow(random, 1e6)})`).join()
   for (const table of tables)
     await withSession((session) =>
       session.execute(
@@ -137,6 +138,16 @@ async function deleteEverything(
   await withSession((session) =>
     session.execute('DROP TABLE dropped', 'TRUNCATE TABLE truncated', 'ALTER TABLE indexed DROP INDEX by_value'),
   )
+  const ranges = await withSession((session) => session.query('SELECT start_key, end_key FROM mysql.gc_delete_range'))
+  const countDroppedKeys = async () => {
+    const snapshot = await readers.v1.snapshot()
+    let count = 0
+    for (const [start, end] of ranges.map((row) => row.map((hex) => Buffer.from(`${hex}`, 'hex'))))
+      for await (const _ of snapshot.scan({ start: start!, end: end! }, { keyOnly: true })) count++
+    return count
+  }
+  // Two tables with their indexes, and one more index, less one deleted row.
+  assert.equal(await countDroppedKeys(), 5 * rowCount - 2)
   await step()
 
   log('S3 is down')
@@ -160,10 +171,8 @@ async function deleteEverything(
   for (const deadline = clock.now() + 2 * maxGcRoundMs; !(await withSession(isCollected)); await step())
     assert(clock.now() < deadline, "TiDB's GC did not delete the ranges")
   await step()
-  const count = (sample: Sample, kind: string) => Number.parseInt(sample.digests[kind]!, 10)
-  // Two tables with their indexes, and one more index.
-  assert(count(samples[0]!, 'tables') - count(samples.at(-1)!, 'tables') > 14_000, 'the dropped rows are still there')
-  assert.equal(count(samples.at(-1)!, 'txn'), 0, 'the deleted keyspace still has keys')
+  assert.equal(await countDroppedKeys(), 0, 'the dropped rows are still there')
+  assert.match(samples.at(-1)!.digests.txn!, /^0 /, 'the deleted keyspace still has keys')
   return samples
 }
 

@@ -10,6 +10,7 @@ import {
   type RpcStream,
   rpcStatus,
   StrataError,
+  tenantFeedHeader,
   textResponse,
   type UnaryHandler,
 } from '@stratakv/core'
@@ -215,6 +216,10 @@ export class Gate {
           throw new RpcStatusError(rpcStatus.permissionDenied, denialMessage(open.stream, path, verdict.denial))
         return respond(verdict.response)
       },
+      metadata: (name) =>
+        name === tenantFeedHeader && open.caller.isConfined && this.#deps.policy.isEnforced
+          ? 'true'
+          : open.stream.metadata(name),
       send: (message) => this.#mask(rule, message, open.caller),
     }
   }

@@ -7,6 +7,8 @@ export interface StreamGuard {
    * @throws RpcStatusError to end the stream
    */
   receive(message: unknown, respond: (message: unknown) => void): unknown
+  /** Returns a header for the handler. */
+  metadata(name: string): string | undefined
   /** Returns the message for the client. */
   send(message: unknown): unknown
 }
@@ -30,7 +32,7 @@ export function guardStream(stream: RpcStream<unknown, unknown>, guard: StreamGu
     peer: stream.peer,
     identity: stream.identity,
     signal: stream.signal,
-    metadata: (name) => stream.metadata(name),
+    metadata: (name) => guard.metadata(name),
     onMessage: (receive) =>
       stream.onMessage((given) => {
         const message = guard.receive(given, respond)

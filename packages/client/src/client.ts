@@ -9,6 +9,7 @@ import type {
   Telemetry,
   Timestamp,
 } from '@stratakv/core'
+import { operatorSources } from '@stratakv/core'
 import { checkArgument, is, type Shape, withDefaults } from '@stratakv/core/internal'
 import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import { type BatchTransportOptions, batchTransport, defaultBatchTransportOptions } from './batch-transport.ts'
@@ -273,6 +274,7 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
     scopes,
     sharesMessages,
     keyspaceId,
+    isTenant: typeof keyspaceId === 'number' && !operatorSources.includes(options.requestSource ?? ''),
     resolveLocks: (maxStartTs, range, signal) => txn.resolveLocksBefore(maxStartTs, range, { signal }),
     timestamp: (callOptions) => txn.timestamp(callOptions),
     checkNotInFuture: (name, timestamp, signal) => txn.checkNotInFuture(name, timestamp, signal),

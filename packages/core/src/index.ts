@@ -120,6 +120,7 @@ export {
   grantsPrefix,
   keyspaceLimitKeys,
   operatorSources,
+  tenantFeedHeader,
   tenantServicePrefix,
 } from './placement-driver.ts'
 export {

@@ -178,6 +178,11 @@ export const backupSource = 'stratakv-backup'
 export const rangeDeletionSource = 'stratakv-range-deletion'
 /** The request sources to which the state and the limits of a keyspace do not apply. Access control denies them to tenants. */
 export const operatorSources: readonly string[] = [backupSource, rangeDeletionSource]
+/**
+ * The header that marks the change feed of a tenant, which ends when its keyspace is disabled. Feeds of the whole cluster
+ * must not. Access control sets it for every tenant.
+ */
+export const tenantFeedHeader = 'stratakv-tenant-feed'
 /** The entries in the config of a keyspace that limit it. Each is a positive integer. The rates apply to each store. */
 export const keyspaceLimitKeys = {
   sizeBytes: 'stratakv.size-quota',

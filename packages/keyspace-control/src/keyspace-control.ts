@@ -16,6 +16,7 @@ import {
   type Store,
 } from '@stratakv/server'
 import { FairScheduler } from './fair-scheduler.ts'
+import { guardFeeds } from './feed-guard.ts'
 import { type MeteredCommand, meteredCommands, responseBytes } from './metered-commands.ts'
 import type { Tenant } from './tenant.ts'
 import { Tenants } from './tenants.ts'
@@ -57,6 +58,7 @@ export function keyspaceControl(): Module<KeyspaceControl | undefined> {
         handle: () => jsonResponse(200, { keyspaces: tenants.report() }),
       })
       node.intercept({
+        storeMethod: (next) => guardFeeds({ clock, tenants }, next),
         command(next, { path }) {
           const metered = meteredCommands.get(path)
           if (metered === undefined || (store !== undefined && store.apiVersion.name !== 'V2')) return next
@@ -143,8 +145,8 @@ function isOperator({ context }: CommandRequest): boolean {
 }
 
 function rejectionReason<Req>(tenant: Tenant, metered: MeteredCommand<Req>, request: Req): string | undefined {
-  const { name, state, estimatedBytes, quotaBytes } = tenant
-  if (state !== 'enabled') return `keyspace ${name} is ${state === 'tombstone' ? 'deleted' : state}`
+  const { name, disabledReason, estimatedBytes, quotaBytes } = tenant
+  if (disabledReason !== undefined) return disabledReason
   if (estimatedBytes < quotaBytes || !metered.addsData?.(request)) return undefined
   return `keyspace ${name} has reached its size quota of ${quotaBytes} bytes: delete data, or ask an operator to raise it`
 }

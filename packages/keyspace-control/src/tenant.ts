@@ -35,8 +35,8 @@ export class Tenant {
   readonly totals = { requestCount: 0, readBytes: 0, writtenBytes: 0, throttledCount: 0 }
   /** The ID in parentheses while PD has no record of the keyspace. */
   name: string
-  /** In lower case. */
-  state = 'enabled'
+  /** The error for its requests, unless the keyspace is enabled. */
+  disabledReason: string | undefined
   quotaBytes = Number.POSITIVE_INFINITY
   /** The size that PD last reported. */
   reportedBytes = 0
@@ -124,7 +124,8 @@ export class Tenant {
       })
     if (found === undefined) return
     this.name = found.name
-    this.state = found.state.toLowerCase()
+    const state = found.state === 'TOMBSTONE' ? 'deleted' : found.state.toLowerCase()
+    this.disabledReason = state === 'enabled' ? undefined : `keyspace ${found.name} is ${state}`
     this.quotaBytes = this.#limit(found, keyspaceLimitKeys.sizeBytes)
     for (const [limiter, key] of [
       [this.readLimiter, keyspaceLimitKeys.readBytesPerSecond],

@@ -96,3 +96,20 @@ it('applies the state of a keyspace to connected clients, but not to a backup', 
   await pdHttp.callV2('PUT', '/keyspaces/shop/state', { state: 'ENABLED' })
   await expect.poll(() => outcomeOf(shop.raw.get('key'))).toBe('ok')
 })
+
+it('ends the change feeds of a disabled keyspace, and rejects new ones, except those of a backup', async () => {
+  const { node, shop, blog, pdHttp } = await open()
+  const from = await shop.timestamp()
+  await using backup = node.store.createClient({ keyspace: { id: 1, name: 'shop' }, requestSource: backupSource })
+  const feedOf = (client: typeof shop) => client.changes({ from, kind: 'raw' })[Symbol.asyncIterator]()
+  const [shopFeed, blogFeed] = [feedOf(shop), feedOf(blog)]
+  await shop.raw.put('key', 'value')
+  await shopFeed.next()
+  const blogChange = blogFeed.next()
+  await pdHttp.callV2('PUT', '/keyspaces/shop/state', { state: 'DISABLED' })
+  expect(await outcomeOf(shopFeed.next())).toContain('keyspace shop is disabled')
+  expect(await outcomeOf(feedOf(shop).next())).toContain('keyspace shop is disabled')
+  expect(await outcomeOf(feedOf(backup).next())).toBe('ok')
+  await blog.raw.put('key', 'value')
+  expect(await outcomeOf(blogChange)).toBe('ok')
+})

@@ -39,6 +39,8 @@ export interface ChangeFeedDeps {
   /** Takes bytes from an RPC message and returns an array that the caller may keep and modify, copying if necessary. */
   readonly toOwned: (bytes: Uint8Array) => Uint8Array
   readonly resolveLocks: ResolveLocks
+  /** See `tenantFeedHeader`. */
+  readonly isTenant: boolean
 }
 
 export interface ChangeFeedOptions {
@@ -330,6 +332,7 @@ export class ChangeFeed implements SubscriptionOwner {
       rpc: this.#deps.rpc,
       address,
       lowLatency: this.#options.lowLatency,
+      isTenant: this.#deps.isTenant,
       onMessageDispatched: () => this.onProgress(stream),
       onEnd: () => {
         this.#streams.delete(streamKey)

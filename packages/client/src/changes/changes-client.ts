@@ -31,6 +31,8 @@ export interface ChangesClientDeps {
   readonly sharesMessages: boolean
   /** Undefined for API V1. */
   readonly keyspaceId: KeyspaceId | undefined
+  /** See `tenantFeedHeader`. */
+  readonly isTenant: boolean
   readonly resolveLocks: ResolveLocks
   readonly timestamp: (options: { readonly signal: AbortSignal | undefined }) => Promise<Timestamp>
   readonly checkNotInFuture: (name: string, timestamp: Timestamp, signal: AbortSignal) => Promise<void>

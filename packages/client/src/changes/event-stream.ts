@@ -1,4 +1,4 @@
-import type { Rpc, RpcCallStream, RpcStatusError, Timestamp } from '@stratakv/core'
+import { type Rpc, type RpcCallStream, type RpcStatusError, type Timestamp, tenantFeedHeader } from '@stratakv/core'
 import { changeDataMethods } from '@stratakv/proto'
 import { type ChangeDataEvent, ChangeDataRequest, type Event_Row, type Error as FeedError } from '@stratakv/proto/cdcpb'
 
@@ -19,6 +19,8 @@ export interface EventStreamDeps {
   readonly rpc: Rpc
   readonly address: string
   readonly lowLatency: boolean
+  /** See `tenantFeedHeader`. */
+  readonly isTenant: boolean
   /** Called after each message from the store, once its rows and timestamps have been dispatched. */
   readonly onMessageDispatched: () => void
   /** Called once when the stream ends, before the subscriptions are notified of the disconnect. */
@@ -37,8 +39,11 @@ export class EventStream {
   /** @throws ClosedError */
   constructor(deps: EventStreamDeps) {
     this.#deps = deps
-    const options = deps.lowLatency ? {} : { metadata: { 'stratakv-low-latency': 'false' } }
-    this.#call = deps.rpc.stream(deps.address, changeDataMethods.eventFeed, options)
+    const metadata = {
+      ...(!deps.lowLatency && { 'stratakv-low-latency': 'false' }),
+      ...(deps.isTenant && { [tenantFeedHeader]: 'true' }),
+    }
+    this.#call = deps.rpc.stream(deps.address, changeDataMethods.eventFeed, { metadata })
     this.#call.onMessage((message) => this.#receive(message))
     this.#call.onEnd((error) => this.#end(error))
   }
