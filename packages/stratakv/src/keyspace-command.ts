@@ -235,7 +235,9 @@ async function runDelete(name: string, flags: KeyspaceFlags & ConfirmationFlags)
       `Keyspace ${name} stops serving, and its open transactions are aborted. Its name and ID are never reused.`,
       ...(await findGrantees()).map((identity) => `${identity} loses its role on it.`),
     ],
-    losses: [`All its keys: about ${formatBytes(await fetchKeyspaceSize(pd, id))}. Existing backups keep them.`],
+    losses: [
+      `All its keys. PD estimates ${formatBytes(await fetchKeyspaceSize(pd, id))}, without recent writes. Existing backups keep them.`,
+    ],
   }
   if (!(await confirmPlan(flags, plan, flags.json ? process.stderr : process.stdout))) return
   for (const identity of await findGrantees())

@@ -1,11 +1,18 @@
-import { rmdir } from 'node:fs/promises'
+import { lstat, rmdir } from 'node:fs/promises'
 import { FileLockedError, FileNotFoundError, physicalMs, type Timestamp } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { systemDeps } from '../system-deps.ts'
 import { BackupError } from './backup-error.ts'
 import { openStorage } from './backup-location.ts'
 import { type BackupStorage, isS3 } from './backup-storage.ts'
-import { logFileName, logLockFileName, readChangeLog } from './change-log.ts'
+import {
+  type ChangeLog,
+  fullPageFileNames,
+  logFileName,
+  logLockFileName,
+  pageName,
+  readChangeLog,
+} from './change-log.ts'
 import {
   isDataFileName,
   lockFileName,
@@ -41,14 +48,16 @@ interface FoundBackup {
   /** The first timestamp that it covers, with its parents. */
   readonly firstTs: Timestamp
   readonly isUnfinished: boolean
+  readonly isLink: boolean
+  readonly hasAllFiles: boolean
 }
 
 const optionsCheck = is.object<PruneOptions>({ keepSeconds: is.integer(1), confirm: is.optional(is.function) })
 
 /**
  * Deletes the backups in the subdirectories of `directory` that the retention period no longer needs. For each cluster and
- * selection of keys, it keeps the backups that end within the period, the last one before it, unfinished ones, and all that
- * those continue. It cannot know of a backup elsewhere that continues one of these. Repeating it resumes it.
+ * selection of keys, it keeps the backups that end within the period, the last one before it, unfinished ones, symbolic
+ * links, and all that those continue. It cannot know of a backup elsewhere that continues one of these. Repeating it resumes it.
  *
  * @param directory a directory or S3 URL
  * @returns the decisions, oldest first, or `undefined` if `options.confirm` has declined
@@ -84,9 +93,7 @@ export async function pruneBackups(directory: string, options: PruneOptions): Pr
 
 /** Oldest first. */
 async function findBackups(fs: BackupStorage, root: string): Promise<FoundBackup[]> {
-  const entries = await fs
-    .list(root)
-    .catch((error) => (error instanceof FileNotFoundError ? [] : Promise.reject(error)))
+  const entries = await listIfPresent(fs, root)
   const found: FoundBackup[] = []
   for (const { name } of entries.filter(({ kind }) => kind === 'directory')) {
     const path = `${root}/${name}`
@@ -95,9 +102,34 @@ async function findBackups(fs: BackupStorage, root: string): Promise<FoundBackup
     const latest = log ?? full ?? progress
     if (latest === undefined) continue
     const isUnfinished = progress !== undefined || (log?.until !== undefined && log.ts < log.until)
-    found.push({ name, latest, parentId: log?.parent?.id, firstTs: full?.ts ?? log?.since ?? latest.ts, isUnfinished })
+    found.push({
+      name,
+      latest,
+      parentId: log?.parent?.id,
+      firstTs: full?.ts ?? log?.since ?? latest.ts,
+      isUnfinished,
+      isLink: !isS3(path) && (await lstat(path)).isSymbolicLink(),
+      hasAllFiles: await hasAllFiles(fs, path, full, log),
+    })
   }
   return found.sort((left, right) => Number(left.latest.ts - right.latest.ts))
+}
+
+function listIfPresent(fs: BackupStorage, directory: string) {
+  return fs.list(directory).catch((error) => (error instanceof FileNotFoundError ? [] : Promise.reject(error)))
+}
+
+/** Reads no data. A log has too many files to ask for the size of each. */
+async function hasAllFiles(fs: BackupStorage, path: string, full?: Manifest, log?: ChangeLog): Promise<boolean> {
+  if (full === undefined && log?.parent === undefined) return false
+  for (const { name, sizeBytes } of full?.files ?? [])
+    if ((await fs.stat(`${path}/${name}`))?.sizeBytes !== sizeBytes) return false
+  for (let index = 0; log !== undefined && index <= log.fullPageCount; index++) {
+    const present = new Set((await listIfPresent(fs, `${path}/${pageName(index + 1)}`)).map(({ name }) => name))
+    const needed = index < log.fullPageCount ? fullPageFileNames : log.files.map(({ name }) => name)
+    if (!needed.every((name) => present.has(name))) return false
+  }
+  return true
 }
 
 /** Returns the reason to keep each backup that has one, by name. */
@@ -106,19 +138,24 @@ function chooseKept(backups: readonly FoundBackup[], cutoffMs: number): Map<stri
   const sourceOf = ({ latest }: FoundBackup) => `${latest.clusterId} ${latest.storeId} ${formatScope(latest.scope)}`
   const timeOf = (ts: Timestamp, { latest }: FoundBackup) => physicalMs(ts) - latest.clockOffsetMs
   for (const backup of backups) {
-    if (backup.isUnfinished) reasons.set(backup.name, 'it is unfinished')
+    if (backup.isLink) reasons.set(backup.name, 'it is a symbolic link')
+    else if (backup.isUnfinished) reasons.set(backup.name, 'it is unfinished')
     else if (timeOf(backup.latest.ts, backup) >= cutoffMs) reasons.set(backup.name, 'it is within the period')
   }
   for (const backup of backups.filter(({ name }) => reasons.has(name))) keep(reasons, backup, '', backups)
-  const hasWholeChain = (backup: FoundBackup) =>
-    [backup, ...ancestorsOf(backup, backups)].some(({ parentId }) => parentId === undefined)
+  const isRestorable = (backup: FoundBackup) => {
+    const chain = [backup, ...ancestorsOf(backup, backups)]
+    return chain.some(({ parentId }) => parentId === undefined) && chain.every(({ hasAllFiles }) => hasAllFiles)
+  }
   for (const source of new Set(backups.map(sourceOf))) {
     const reaching = backups.filter(
       (each) => sourceOf(each) === source && !each.isUnfinished && timeOf(each.firstTs, each) <= cutoffMs,
     )
-    // One that lacks a keyspace or its parents does not replace an older one.
-    const lastUsable = reaching.findLast((each) => each.latest.missing.length === 0 && hasWholeChain(each))
-    for (const backup of [reaching.at(-1), lastUsable])
+    // A backup does not replace an older one that is better.
+    const restorable = reaching.filter(isRestorable)
+    const complete = restorable.filter(({ latest }) => latest.missing.length === 0)
+    const consistent = complete.filter(({ latest }) => latest.consistent)
+    for (const backup of [reaching, restorable, complete, consistent].map((kind) => kind.at(-1)))
       if (backup) keep(reasons, backup, 'it is the last one before the period', backups)
   }
   return reasons
@@ -126,6 +163,9 @@ function chooseKept(backups: readonly FoundBackup[], cutoffMs: number): Map<stri
 
 function keep(reasons: Map<string, string>, backup: FoundBackup, reason: string, all: readonly FoundBackup[]): void {
   if (!reasons.has(backup.name)) reasons.set(backup.name, reason)
+  // They may be two names of one directory.
+  for (const { name, latest } of all)
+    if (latest.id === backup.latest.id && !reasons.has(name)) reasons.set(name, `it is the same as ${backup.name}`)
   for (const { name } of ancestorsOf(backup, all))
     if (!reasons.has(name)) reasons.set(name, `${backup.name} continues it`)
 }
@@ -168,7 +208,7 @@ async function deleteUnlessLocked(fs: BackupStorage, path: string): Promise<bool
 
 async function removeIfEmpty(directory: string): Promise<void> {
   if (isS3(directory)) return
-  // It may hold other files, or be a link.
+  // It may hold other files.
   await rmdir(directory).catch((error) =>
     ['ENOTEMPTY', 'EEXIST', 'ENOTDIR'].includes(error.code) ? undefined : Promise.reject(error),
   )

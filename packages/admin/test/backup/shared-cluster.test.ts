@@ -1,6 +1,6 @@
 // @module-tag slow
 import { existsSync, statSync } from 'node:fs'
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { keyspaceKey } from '@stratakv/api-v2'
@@ -209,6 +209,35 @@ describe('pruning', () => {
     await follow(source, at('live'), { since: at('parent'), flushIntervalMs: 60_000 }).started()
     await backUp('new')
     expect(await prune(await instant())).toMatchObject({ live: 'it is in use', parent: 'live continues it' })
+  })
+
+  it('keeps a symbolic link and its target', async () => {
+    for (const name of ['a', 'b', 'c']) await backUp(name)
+    await symlink('a', at('pinned'))
+    await symlink('c', at('latest'))
+    expect(await prune(await instant())).toMatchObject({ a: 'it is the same as pinned', b: undefined })
+    for (const name of ['pinned', 'latest']) await verifyBackup(at(name))
+  })
+
+  it.each(['b/data-000001.skb', 'c/log-000001/data-000001.skb'])(
+    'keeps an older backup if the last chain has lost %s',
+    async (file) => {
+      await put('key', '1')
+      for (const name of ['a', 'b']) await backUp(name)
+      await put('key', '2')
+      await backUp('c', { since: at('b') })
+      await rm(at(file))
+      await prune(await instant())
+      expect(await restored(at(file.startsWith('b') ? 'a' : 'b'))).toEqual({ key: '1' })
+    },
+  )
+
+  it('keeps the last consistent backup', async () => {
+    for (const name of ['a', 'b']) await backUp(name)
+    await backUp('c', { consistent: false })
+    await prune(await instant())
+    expect(await readdir(root)).toEqual(expect.arrayContaining(['b', 'c']))
+    expect(existsSync(at('a'))).toBe(false)
   })
 
   it('deletes nothing if a manifest is damaged, because it may name a parent', async () => {
