@@ -28,9 +28,9 @@ export interface KeyspaceControl {
 }
 
 /**
- * The module `keyspace-control` counts the requests of each keyspace, shares an overloaded store between them, and applies
- * their state, size quota and bandwidth limits. TiDB's data counts as one keyspace. It serves the counts at `/keyspaces` on
- * the status port. It does nothing with API V1, or in an embedded database.
+ * The module `keyspace-control` shares a store between keyspaces. It counts their requests, schedules them fairly under
+ * overload, and applies their state, size quota and bandwidth limits. TiDB's data counts as one keyspace. It serves the
+ * counts at `/keyspaces` on the status port. It does nothing with API V1, or in an embedded database.
  */
 export function keyspaceControl(): Module<KeyspaceControl | undefined> {
   return defineModule({
