@@ -44,7 +44,7 @@ export class KeyRoute {
  * Only API V1 accepts a transactional API V1 read of a key that is not TiDB's, and the other versions name themselves in
  * the error. A TTL query would not be safe: TiKV 6.1 crashes on it when TTL is disabled.
  */
-export async function detectApiVersion({ v1 }: Clients): Promise<ApiVersionName> {
+export async function detectApiVersion({ v1 }: Pick<Clients, 'v1'>): Promise<ApiVersionName> {
   try {
     await (await v1.snapshot({ isolation: 'rc' })).get(Uint8Array.of(0))
     return 'V1'

@@ -7,6 +7,7 @@ import { APIVersion, Context, DeleteRangeRequest, RawDeleteRangeRequest } from '
 import { encodeBytes } from '@stratakv/wasm'
 import { AdminError } from '../admin-error.ts'
 import { type RemoteCluster, remoteClusterCheck } from '../backup/cluster-connection.ts'
+import { detectApiVersion } from '../backup/key-router.ts'
 import { KeyspaceCatalog, keyspaceStates } from '../backup/keyspace-catalog.ts'
 import { type AdminConnection, connectAdmin } from './admin-connection.ts'
 
@@ -40,11 +41,14 @@ export async function deleteKeyspace(cluster: RemoteCluster, name: string): Prom
     if (keyspaceStates.indexOf(keyspace.state) < keyspaceStates.indexOf(state))
       await catalog.put({ ...keyspace, state })
   }
-  // Once it is archived, nobody can enable it while its keys are being deleted.
-  await advanceTo('archived')
-  if (keyspace.state !== 'tombstone') await sleep(clock, stateDelayMs)
-  await client.resolveLocksBefore(await client.timestamp(), keyspaceRange('txn', keyspace.id), { force: true })
-  for (const mode of ['raw', 'txn'] as const) await deleteRange(connection, mode, keyspaceRange(mode, keyspace.id))
+  // With API V1, a keyspace has no keys, and those with its prefix belong to somebody else.
+  if ((await detectApiVersion({ v1: client })) === 'V2') {
+    // Once it is archived, nobody can enable it while its keys are being deleted.
+    await advanceTo('archived')
+    if (keyspace.state !== 'tombstone') await sleep(clock, stateDelayMs)
+    await client.resolveLocksBefore(await client.timestamp(), keyspaceRange('txn', keyspace.id), { force: true })
+    for (const mode of ['raw', 'txn'] as const) await deleteRange(connection, mode, keyspaceRange(mode, keyspace.id))
+  }
   await advanceTo('tombstone')
 }
 
