@@ -11,7 +11,11 @@ it("pauses a stream whose client does not read the guard's responses, for as lon
     pause: () => Object.assign(client, { isPaused: true }),
     resume: () => Object.assign(client, { isPaused: false }),
   } satisfies Partial<RpcStream<unknown, unknown>> as unknown as RpcStream<unknown, unknown>
-  const handler = guardStream(stream, { receive: (_, respond) => respond('denied'), send: (message) => message })
+  const handler = guardStream(stream, {
+    receive: (_, respond) => respond('denied'),
+    metadata: () => undefined,
+    send: (message) => message,
+  })
   handler.onMessage(() => {})
   const steps = [
     () => client.send('request'),

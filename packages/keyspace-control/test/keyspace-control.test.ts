@@ -99,9 +99,9 @@ it('applies the state of a keyspace to connected clients, but not to a backup', 
 
 it('ends the change feeds of a disabled keyspace, and rejects new ones, except those of a backup', async () => {
   const { node, shop, blog, pdHttp } = await open()
-  const from = await shop.timestamp()
   await using backup = node.store.createClient({ keyspace: { id: 1, name: 'shop' }, requestSource: backupSource })
-  const feedOf = (client: typeof shop) => client.changes({ from, kind: 'raw' })[Symbol.asyncIterator]()
+  const from = await backup.timestamp()
+  const feedOf = (client: Pick<typeof shop, 'changes'>) => client.changes({ from, kind: 'raw' })[Symbol.asyncIterator]()
   const [shopFeed, blogFeed] = [feedOf(shop), feedOf(blog)]
   await shop.raw.put('key', 'value')
   await shopFeed.next()
