@@ -58,10 +58,12 @@ describe('a node', () => {
       supports: rpc.supports,
       close: () => rpc.close(),
       stream: (...args) => rpc.stream(...args),
-      unary: (address, ...args) =>
-        isPdDown && address === pd
-          ? Promise.reject(new RpcStatusError(rpcStatus.unavailable, 'down'))
-          : rpc.unary(address, ...args),
+      async unary(address, ...args) {
+        const response = await rpc.unary(address, ...args)
+        // A request that was in flight when PD went down is lost too.
+        if (isPdDown && address === pd) throw new RpcStatusError(rpcStatus.unavailable, 'down')
+        return response
+      },
     })
     await using second = await StorageNode.open({
       modules: modules(),

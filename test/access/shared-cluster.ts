@@ -80,6 +80,7 @@ export class Certificates implements AsyncDisposable {
     return {
       'storage.engine': 'memory',
       'server.addr': '127.0.0.1:0',
+      'server.status-addr': '127.0.0.1:0',
       'embedded-pd.addr': '127.0.0.1:0',
       'security.ca-path': caPath,
       'security.cert-path': certPath,

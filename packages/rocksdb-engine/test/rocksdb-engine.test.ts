@@ -71,6 +71,9 @@ describe('a scan', () => {
       },
     ],
   ])('fills the block cache only if it asks for that: %s', async (_, read) => {
+    // The process has one cache, which earlier tests may have filled to its default size.
+    await engine.close()
+    engine = await openRocksdbEngine({ path, blockCacheBytes: MiB(4096) })
     await fill(4000, 200)
     const before = engine.stats!().blockCacheBytes
     await read(false)
