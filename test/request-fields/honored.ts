@@ -123,6 +123,8 @@ export const honored: Readonly<Record<string, string>> = {
   'pdpb.ScatterRegionRequest': 'header region_id group regions_id retry_limit',
   'pdpb.SplitRegionsRequest': 'header split_keys',
   'pdpb.SplitAndScatterRegionsRequest': 'header split_keys group retry_limit',
+  'pdpb.GetExternalTimestampRequest': 'header',
+  'pdpb.SetExternalTimestampRequest': 'header timestamp',
   'pdpb.GetGCSafePointRequest': 'header',
   'pdpb.UpdateGCSafePointRequest': 'header safe_point',
   'pdpb.UpdateServiceGCSafePointRequest': 'header service_id TTL safe_point',

@@ -12,7 +12,7 @@ import { getsPerSecond, RawGets } from './raw-gets.ts'
 import { prepareSysbench, runSysbench, threadCount } from './sysbench.ts'
 
 const scripts = ['oltp_point_select', 'oltp_update_non_index', 'oltp_read_write']
-/** Each `check` gives the same rows as its `sql`, but with a function that StrataKV leaves to TiDB. */
+/** Each `check` gives the same rows as its `sql`, but with other functions. */
 const queries = {
   aggregate: {
     sql: 'SELECT COUNT(*), SUM(k) FROM sbtest1 USE INDEX ()',
@@ -29,6 +29,9 @@ const queries = {
     check: "SELECT id FROM sbtest1 WHERE SUBSTRING(c, 1, 3) = '123'",
   },
 }
+
+/** Filters that select the same row in a thousand. Goal: the functions take at most 1.5 times the store's CPU time of the first. */
+const filters = { comparison: 'n = 7', arithmetic: 'n * 3 + 1 = 22', 'date-function': 'YEAR(d) = 2007' }
 
 /** `stratakv`, `unistore`, or another commit with its executable. */
 interface Build {
@@ -99,6 +102,7 @@ async function run(context: BenchContext): Promise<void> {
       assert.deepEqual(await rowsOf(sql), await rowsOf(check), `wrong result of ${sql}`)
       await compare(report, name, systems, settings, ({ session }) => repeatQuery(session, sql, settings.seconds / 2))
     }
+    if (isSelected('function')) await measureFunctions(report, systems, settings)
     if (isSelected('raw-get-p99'))
       await measureRawGets(
         report,
@@ -166,6 +170,28 @@ async function measureBoot(report: Report, binary: string, systems: readonly Sys
     value: median(boots.filter((boot) => boot.impl === impl).map(({ bootMs }) => bootMs)),
   }))
   reportSides(report, { case: 'first-boot', unit: 'ms', better: 'lower' }, sides)
+}
+
+async function measureFunctions(report: Report, systems: readonly System[], settings: Settings): Promise<void> {
+  const [ours] = systems as [System]
+  await ours.session.execute('CREATE TABLE dated (id INT PRIMARY KEY, n INT, d DATETIME)')
+  for (let first = 1; first <= settings.rowCount; first += 10_000) {
+    const rows = `SELECT id, id % 1000, MAKEDATE(2000 + id % 1000, 45) FROM sbtest1 WHERE id BETWEEN ${first} AND ${first + 9999}`
+    await ours.session.execute(`INSERT INTO dated ${rows}`)
+  }
+  const sides = Object.entries(filters).map(([name, filter]) => ({ name, filter, costsUs: [] as number[] }))
+  for (let round = 0; round <= 2 * settings.roundCount; round++) {
+    for (const { filter, costsUs } of rotateForRound(sides, round)) {
+      const sql = `SELECT id FROM dated WHERE ${filter}`
+      assert.equal((await ours.session.query(sql)).length, settings.rowCount / 1000, `wrong result of ${sql}`)
+      const before = cpuMicroseconds(ours.node!.pid)
+      const { eventCount } = await repeatQuery(ours.session, sql, settings.seconds / 2)
+      if (round > 0) costsUs.push((cpuMicroseconds(ours.node!.pid) - before) / eventCount)
+    }
+  }
+  const [plain, ...others] = sides.map(({ name, costsUs }) => ({ impl: name, value: median(costsUs) }))
+  for (const side of others)
+    reportSides(report, { case: `function/${side.impl}/store-cpu`, unit: 'µs', better: 'lower' }, [side, plain!])
 }
 
 async function repeatQuery(session: SqlSession, sql: string, seconds: number): Promise<Trial> {

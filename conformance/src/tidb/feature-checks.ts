@@ -177,27 +177,23 @@ const paging: FeatureCheck = async (session) => {
   }
 }
 
-/** The store adds rows to TiDB's own read of the blacklist. They must not reach statements that write. */
+/** The store returns only the stored rows of the blacklist, and an operator can use it as with TiKV. */
 const blacklist: FeatureCheck = async (session) => {
   await createTable(session, 100)
   const table = 'mysql.expr_pushdown_blacklist'
-  const isPushed = async (condition: string) =>
-    (await pushedOperators(session, `SELECT * FROM t USE INDEX () WHERE ${condition}`)).has('Selection')
+  const isPushed = async () =>
+    (await pushedOperators(session, 'SELECT * FROM t USE INDEX () WHERE k + 1 > 5')).has('Selection')
   const reload = 'ADMIN RELOAD expr_pushdown_blacklist'
-  assert.equal(await session.execute(`INSERT INTO ${table} VALUES ('nulleq', 'tikv', 'test')`, reload), 1)
-  assert.deepEqual([await isPushed('k <=> 1'), await isPushed('k = 1'), await isPushed('k + 1')], [false, true, false])
-  // TiDB's bootstrap has stored one row, for TiFlash.
-  assert.equal(await session.execute(`UPDATE ${table} SET reason = 'changed'`), 2)
-  assert.equal(await session.execute(`DELETE FROM ${table}`, reload), 2)
-  assert.deepEqual([await isPushed('k <=> 1'), await isPushed('k + 1')], [true, false])
-  await session.execute(
-    `ADMIN CHECK TABLE ${table}`,
-    'CREATE TABLE u (name CHAR(100) NOT NULL, store_type CHAR(100) NOT NULL)',
-  )
-  assert.deepEqual(await session.query('SELECT name, store_type FROM u'), [])
+  // TiDB's bootstrap has stored this row.
+  assert.deepEqual(await session.query(`SELECT name, store_type FROM ${table}`), [['date_add', 'tiflash']])
+  assert.equal(await isPushed(), true)
+  await session.execute(`INSERT INTO ${table} (name) VALUES ('plus')`, reload)
+  assert.equal(await isPushed(), false)
+  await session.execute(`DELETE FROM ${table} WHERE name = 'plus'`, reload)
+  assert.equal(await isPushed(), true)
 }
 
-/** TiDB loses a condition that is blacklisted only for TiKV if an index merge reads a virtual column. */
+/** TiDB loses a condition that only TiFlash can evaluate if an index merge reads a virtual column. */
 const indexMergeFilter: FeatureCheck = async (session) => {
   await session.execute(
     'CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, d DATE, j JSON, c INT, v INT AS (c * 10), KEY a (a), KEY b (b))',
@@ -248,15 +244,8 @@ const ddlHistory: FeatureCheck = async (session) => {
 /** What the guide lists as unsupported gives an error, and leaves the session usable. */
 const limits: FeatureCheck = async (session) => {
   await createTable(session, 100)
-  const cases = [
-    ['tidb_analyze_version = 1', 'ANALYZE TABLE t', /set tidb_analyze_version = 2/],
-    ['tidb_opt_projection_push_down = ON', 'SELECT k < 3, k = id FROM t USE INDEX ()', /projection_push_down/],
-  ] as const
-  for (const [setting, sql, message] of cases) {
-    await session.execute(`SET ${setting}`)
-    await assert.rejects(session.query(sql), message, setting)
-    await session.execute(`SET ${setting.split(' ')[0]} = DEFAULT`)
-  }
+  await session.execute('SET tidb_analyze_version = 1')
+  await assert.rejects(session.query('ANALYZE TABLE t'), /set tidb_analyze_version = 2/)
   assert.equal(await session.value(sumQuery), '450')
 }
 

@@ -10,8 +10,11 @@ export interface Difference {
   readonly ours: Outcome
   readonly unistore: Outcome
   readonly withoutPushdown: Outcome
+  /** False if StrataKV has returned other rows for the query's `equivalent`. */
+  readonly isConsistent: boolean
 }
 
+const [unknownError, dataTruncated, truncatedWrongValue, badNumber] = [1105, 1265, 1292, 8029]
 const cannotConvertString = 3854
 const inconsistentIndex = 8133
 
@@ -28,12 +31,25 @@ function losesRowsInLookup({ query: { table }, settings, withoutPushdown }: Diff
 /** Returns why a difference is not a fault of StrataKV, or `undefined` if it may be one. */
 export function explainDifference(difference: Difference): string | undefined {
   const { query, ours, unistore, withoutPushdown } = difference
+  if (!difference.isConsistent && isSameOutcome(ours, unistore))
+    return "not comparable: TiDB's planner loses or repeats rows of p, NOT p and p IS NULL, also on unistore"
   if (isSameOutcome(ours, unistore, query.roundedColumns))
     return 'differ by rounding: an average or a floating-point sum depends on how the rows are divided'
   if (losesRowsInLookup(difference))
     return 'not comparable: TiDB cannot look up a clustered TIMESTAMP key in a named time zone (error 8133 on unistore)'
   if (isSameOutcome(ours, withoutPushdown, query.roundedColumns))
     return `as without pushdown: ${likelyFaultOfUnistore(difference)}`
+  if (
+    failsWith(truncatedWrongValue, ours) &&
+    [badNumber, dataTruncated].some((errno) => failsWith(errno, withoutPushdown))
+  )
+    return 'fail in both, but TiDB reports a string that is not a DECIMAL as error 8029 or 1265, and not as 1292'
+  if (failsWith(unknownError, ours) && 'error' in unistore && unistore.error.errno > 3000)
+    return "fail in both, but TiDB passes on only some of a store's error numbers, and reports 1105 for the others"
+  if ('rows' in ours && 'error' in unistore && query.sql.includes(' LIMIT ') && !query.sql.includes('ORDER BY ('))
+    return 'not comparable: unistore fails on a row that the limit makes unnecessary'
+  if (failsWith(truncatedWrongValue, ours) && 'rows' in unistore && /(HOUR|MINUTE|SECOND)\(/.test(query.sql))
+    return 'as in TiKV: a strict write fails on an invalid TIME, which TiDB ignores in HOUR and its relatives'
   const failsToConvert = (outcome: Outcome) => failsWith(cannotConvertString, outcome)
   if ((failsToConvert(ours) && 'rows' in withoutPushdown) || (failsToConvert(withoutPushdown) && 'rows' in ours))
     return 'not comparable: TiDB fails to convert a string (error 3854) in a row that the other plan filters out first'

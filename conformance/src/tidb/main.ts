@@ -4,6 +4,7 @@ import { TestReporter } from '../test-reporter.ts'
 import { accessSuite } from './access.ts'
 import { coexistenceSuite } from './coexistence.ts'
 import { collationsSuite } from './collations.ts'
+import { coprTestSuite } from './copr-test.ts'
 import { gcSuite } from './gc.ts'
 import { largeScanSuite } from './large-scan.ts'
 import { randomSuite } from './random.ts'
@@ -16,6 +17,7 @@ import { weightTablesSuite } from './weight-tables.ts'
 const suites: readonly TidbSuite[] = [
   statementsSuite,
   randomSuite,
+  coprTestSuite,
   collationsSuite,
   gcSuite,
   accessSuite,

@@ -1,15 +1,20 @@
 import { type Random, randomBelow } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { chance, type Family, quote, randomText, several } from './column-types.ts'
+import { constantOf, type Expression, type Kind, randomExpression, randomKind } from './random-expression.ts'
 import { type Column, type RandomTable, randomValue } from './random-table.ts'
 
-/** A query with exactly one correct result, apart from the order of its rows and from rounding. */
+/** A statement with exactly one correct result, apart from the order of its rows and from rounding. */
 export interface RandomQuery {
   readonly sql: string
   readonly table: RandomTable
   readonly isOrdered: boolean
   /** The positions of averages and floating-point sums in the result. */
   readonly roundedColumns: readonly number[]
+  /** The calls of functions on the columns of `table`. */
+  readonly expressions: readonly Expression[]
+  /** A query that must have the same rows on the same store, whatever any other store returns. */
+  readonly equivalent?: string
 }
 
 /** A table with an access path, and the columns that a query may use. */
@@ -18,9 +23,11 @@ interface Source {
   readonly columns: readonly Column[]
   /** The columns of the chosen index, if any. */
   readonly keyColumns: readonly Column[]
+  /** Collects the calls that the query uses. Without it, the query uses none. */
+  readonly expressions?: Expression[]
 }
 
-type Shape = Omit<RandomQuery, 'table'>
+type Shape = Omit<RandomQuery, 'table' | 'expressions'>
 
 const comparisons = ['=', '=', '<>', '<', '<=', '>', '>=', '<=>']
 
@@ -37,28 +44,91 @@ const foreignConstants: Readonly<Record<Family, readonly string[]>> = {
   bit: ['0', '1', "b'1'", "x'61'", '255'],
 }
 
-/** Functions that StrataKV leaves to TiDB. `$` stands for a column. */
-const otherFunctions: Readonly<Record<Family, readonly string[]>> = {
-  integer: ['$ % 3 = 1', '$ & 1', '$ DIV 2 > 1', 'IFNULL($, 0) < 3', '$ IS TRUE', 'SIGN($) = 1', '$ / 2 > 1'],
-  decimal: ['ABS($) > 1', '$ IS FALSE', '-$ < 0', 'COALESCE($, 1) > 0.5', 'SIGN($) < 0'],
-  real: ['FLOOR($) = 1', 'ABS($) < 2', '$ IS NOT TRUE', 'CASE WHEN $ > 0 THEN 1 ELSE 0 END = 1'],
-  string: ['LENGTH($) > 2', "CONCAT($, 'a') > 'b'", "HEX($) LIKE '6%'", 'CHAR_LENGTH($) = 1', "STRCMP($, 'a') = 0"],
-  time: ['YEAR($) = 2021', 'MONTH($) > 6', "DATE_FORMAT($, '%d') = '07'", 'HOUR($) = 1'],
-  duration: ['HOUR($) > 12', 'TIME_TO_SEC($) < 0', 'MICROSECOND($) > 0'],
-  json: ["JSON_TYPE($) = 'ARRAY'", "JSON_EXTRACT($, '\\$.a') = 1", 'JSON_LENGTH($) > 1'],
-  enum: ['$ + 0 > 2', 'LENGTH($) = 1'],
-  bit: ['$ + 0 > 1', '$ & 1'],
-}
-
 export function randomQuery(random: Random, tables: readonly RandomTable[]): RandomQuery {
   const table = pick(random, tables)
-  const source = randomSource(random, table)
-  const kind = randomBelow(random, 100)
-  if (kind < 36) return { table, ...selection(random, source) }
-  if (kind < 58) return { table, ...topN(random, source) }
-  if (kind < 93) return { table, ...aggregation(random, source) }
-  if (kind < 96) return { table, ...limit(random, source) }
-  return { table, ...join(random, source, pick(random, tables)) }
+  const expressions: Expression[] = []
+  const source = { ...randomSource(random, table), expressions }
+  const shapes: readonly (readonly [percent: number, create: () => Shape])[] = [
+    [22, () => selection(random, source)],
+    [12, () => projection(random, source)],
+    [13, () => topN(random, source)],
+    [22, () => aggregation(random, source)],
+    [2, () => limit(random, source)],
+    [3, () => join(random, source, pick(random, tables))],
+    [4, () => subquery(random, source, pick(random, tables))],
+    [4, () => multipleIndexes(random, source, table)],
+    [9, () => write(random, source)],
+    [9, () => partitions(random, source)],
+  ]
+  let rest = randomBelow(random, 100)
+  const [, create] = shapes.find(([percent]) => {
+    rest -= percent
+    return rest < 0
+  })!
+  return { table, ...create(), expressions }
+}
+
+const unordered = (sql: string): Shape => ({ sql, isOrdered: false, roundedColumns: [] })
+
+function call(random: Random, { columns, expressions }: Source, kind: Kind = randomKind(random)): Expression {
+  const expression = randomExpression(random, columns, kind, pick(random, [1, 2, 2, 3]))
+  expressions!.push(expression)
+  return expression
+}
+
+/** The store evaluates it in sessions with `tidb_opt_projection_push_down`. */
+function projection(random: Random, source: Source): Shape {
+  return unordered(`SELECT id, ${call(random, source).sql} FROM ${source.sql}${where(random, source, 20)}`)
+}
+
+/** Every row makes a condition true, false or NULL (Rigger and Su, ternary logic partitioning). */
+function partitions(random: Random, source: Source): Shape {
+  const predicate = `(${condition(random, source, pick(random, [0, 0, 1]))})`
+  const equivalent = `SELECT id FROM ${source.sql}`
+  const parts = [predicate, `NOT ${predicate}`, `${predicate} IS NULL`].map((part) => `${equivalent} WHERE ${part}`)
+  return { ...unordered(parts.join(' UNION ALL ')), equivalent }
+}
+
+/** Without IGNORE, what would be a warning in a query is an error. */
+function write(random: Random, source: Source): Shape {
+  const ignore = chance(random, 30) ? ' IGNORE' : ''
+  const [name] = source.sql.split(' ')
+  const statement = chance(random, 50) ? `UPDATE${ignore} ${source.sql} SET id = id` : `DELETE${ignore} FROM ${name}`
+  return unordered(`${statement} WHERE ${condition(random, source, pick(random, [0, 0, 1]))}`)
+}
+
+function subquery(random: Random, source: Source, other: RandomTable): Shape {
+  const inner = { sql: `${other.name} AS b`, columns: other.columns, keyColumns: [] }
+  const outer = `SELECT id FROM (SELECT id, id % 7 AS k FROM ${source.sql}${where(random, source, 70)}) AS a WHERE`
+  const rows = `FROM ${inner.sql}${where(random, inner, 100)}`
+  return unordered(
+    pick(random, [
+      `${outer} id ${pick(random, ['IN', 'NOT IN'])} (SELECT id ${rows})`,
+      `${outer} EXISTS (SELECT 1 ${rows} AND b.id % 5 = a.k)`,
+      // TiDB sends a request for each outer row, with its value as a constant.
+      `${outer} id < 12 AND 1 < (SELECT COUNT(*) FROM ${inner.sql} WHERE b.id % 9 + a.k > 10)`,
+    ]),
+  )
+}
+
+/** An index merge, or a lookup in an expression index. */
+function multipleIndexes(
+  random: Random,
+  source: Source,
+  { name, columns, indexes, indexedExpression }: RandomTable,
+): Shape {
+  const whole = { ...source, sql: name, columns }
+  const select = `id, ${namesOf(someColumns(random, whole, 1, 2))} FROM ${name}`
+  const rest = chance(random, 70) ? ` AND (${condition(random, whole, 0)})` : ''
+  if (indexedExpression !== undefined && chance(random, 60))
+    return unordered(
+      `SELECT ${select} USE INDEX (e) WHERE ${indexedExpression} >= ${quote(randomText(random, 'utf8_bin'))}${rest}`,
+    )
+  const ranges = several(random, 2, 3, () => {
+    const column = pick(random, indexes).columns[0]!
+    return `${column.name} ${pick(random, ['=', '=', '<'])} ${randomValue(random, column)}`
+  })
+  return unordered(`SELECT /*+ USE_INDEX_MERGE(${name}) */ ${select} WHERE (${ranges.join(' OR ')})${rest}`)
 }
 
 function randomSource(random: Random, { name, columns, indexes }: RandomTable): Source {
@@ -84,13 +154,16 @@ function selection(random: Random, source: Source): Shape {
   return { sql, isOrdered: false, roundedColumns: [] }
 }
 
-function topN(random: Random, source: Source): Shape {
+function topN(random: Random, whole: Source): Shape {
+  // TiDB v6.1.0 asks the store to sort by a virtual column, which is not stored.
+  const source = { ...whole, columns: whole.columns.filter(({ name }) => !name.startsWith('virtual')) }
   const followsIndex = chance(random, 40)
   const keys = followsIndex ? source.keyColumns : someColumns(random, source, 1, 2)
   const direction = () => pick(random, ['', ' DESC'])
   const common = direction()
-  const order = [...new Set([...keys, source.columns[0]!])].map(
-    ({ name }) => `${name}${followsIndex ? common : direction()}`,
+  const computed = !followsIndex && chance(random, 40) ? [call(random, source).sql] : []
+  const order = [...computed, ...new Set([...keys, source.columns[0]!].map(({ name }) => name))].map(
+    (key) => `${key}${followsIndex ? common : direction()}`,
   )
   const columns = namesOf([...new Set([source.columns[0]!, ...keys, ...someColumns(random, source, 0, 2)])])
   const count = `${pick(random, [1, 2, 5, 10, 40])}${chance(random, 20) ? ' OFFSET 3' : ''}`
@@ -119,11 +192,15 @@ function aggregation(random: Random, source: Source): Shape {
     ({ type }) => type.family !== 'json',
   )
   const aggregates = several(random, keys.length === 0 ? 1 : 0, 3, () =>
-    aggregate(random, pick(random, source.columns)),
+    chance(random, 30) ? aggregateOfCall(random, source) : aggregate(random, pick(random, source.columns)),
   )
   const outputs = [...keys.map((column) => representative(column.name, column)), ...aggregates.map(({ sql }) => sql)]
   const hint = pick(random, ['', 'AGG_TO_COP()', 'AGG_TO_COP(), HASH_AGG()', 'AGG_TO_COP(), STREAM_AGG()'])
-  const grouping = keys.length === 0 ? '' : ` GROUP BY ${namesOf(keys)}`
+  const computed = chance(random, 15)
+    ? [call(random, source, pick(random, ['int', 'time', 'duration'] as const)).sql]
+    : []
+  const groups = [...keys.map(({ name }) => name), ...computed]
+  const grouping = groups.length === 0 ? '' : ` GROUP BY ${groups.join(', ')}`
   return {
     sql: `SELECT ${hint && `/*+ ${hint} */ `}${outputs.join(', ')} FROM ${source.sql}${where(random, source, 50)}${grouping}`,
     isOrdered: false,
@@ -150,8 +227,19 @@ function aggregate(random: Random, column: Column): { sql: string; isRounded: bo
   return exact(chance(random, 50) ? 'COUNT(*)' : `COUNT(${name})`)
 }
 
+function aggregateOfCall(random: Random, source: Source): { sql: string; isRounded: boolean } {
+  const name = pick(random, ['COUNT', 'MIN', 'MAX', 'SUM', 'AVG', 'BIT_AND', 'BIT_OR', 'BIT_XOR'])
+  // Equal strings or documents can differ, and a sum of doubles depends on its order.
+  const kinds: readonly Kind[] = /^(SUM|AVG)/.test(name)
+    ? ['int', 'decimal']
+    : ['int', 'decimal', 'real', 'time', 'duration']
+  const { sql, kind } = call(random, source, pick(random, name === 'COUNT' ? [...kinds, 'string', 'json'] : kinds))
+  // Adding 0 turns -0, which is equal to 0, into 0.
+  return { sql: `${name}(${sql}${kind === 'real' ? ' + 0e0' : ''})`, isRounded: name === 'AVG' || name === 'SUM' }
+}
+
 function where(random: Random, source: Source, percent: number): string {
-  return chance(random, percent) ? ` WHERE ${condition(random, source, pick(random, [0, 0, 1, 1, 2]))}` : ''
+  return chance(random, percent) ? ` WHERE (${condition(random, source, pick(random, [0, 0, 1, 1, 2]))})` : ''
 }
 
 function condition(random: Random, source: Source, depth: number): string {
@@ -166,6 +254,19 @@ function condition(random: Random, source: Source, depth: number): string {
 }
 
 function predicate(random: Random, source: Source): string {
+  if (source.expressions !== undefined && chance(random, 45)) {
+    const subject = call(random, source)
+    if (chance(random, 30)) return subject.sql
+    const constant = { ...subject, sql: constantOf(random, subject.kind), template: '', args: [] }
+    const sql = `(${subject.sql} ${pick(random, comparisons)} ${constant.sql})`
+    source.expressions.splice(-1, 1, {
+      sql,
+      kind: 'int',
+      template: '{same} {compare} {same}',
+      args: [subject, constant],
+    })
+    return sql
+  }
   const column =
     source.keyColumns.length > 0 && chance(random, 25) ? source.keyColumns[0]! : pick(random, source.columns)
   const { name, type } = column
@@ -173,14 +274,13 @@ function predicate(random: Random, source: Source): string {
   const value = () => operandFor(random, source, column)
   if (type.collation !== undefined && chance(random, type.family === 'string' ? 30 : 10))
     return `${name} ${not}LIKE ${likePattern(random, source, column)}`
-  const kind = randomBelow(random, 100)
+  const kind = randomBelow(random, 90)
   if (kind < 45) return `${name} ${pick(random, comparisons)} ${value()}`
   if (kind < 52) return `${value()} ${pick(random, comparisons)} ${name}`
   if (kind < 69) return `${name} ${not}IN (${several(random, 2, 5, value).join(', ')})`
   if (kind < 76) return `${name} ${not}BETWEEN ${value()} AND ${value()}`
   if (kind < 84) return `${name} IS ${not}NULL`
-  if (kind < 90) return `${not}${name}`
-  return pick(random, otherFunctions[type.family]).replace(/\\?\$/g, (match) => (match === '$' ? name : '$'))
+  return `${not}${name}`
 }
 
 /** Returns something to compare the column with: mostly one of its values, else another type or another column. */

@@ -20,6 +20,8 @@ export interface RandomTable {
   readonly name: string
   readonly columns: readonly Column[]
   readonly indexes: readonly Index[]
+  /** The expression of an index named `e`, if there is one. */
+  readonly indexedExpression: string | undefined
   /** Create and fill the table. They need an empty `sql_mode`, and the time zone UTC. */
   readonly statements: readonly string[]
   /** Split the table and its indexes into regions. */
@@ -42,6 +44,14 @@ export function randomTable(random: Random, name: string): RandomTable {
   const partitioning = chance(random, 25) ? pick(random, partitionings) : ''
   const { definitions, indexes, hasCommonHandle } = randomKeys(random, initial, partitioning !== '')
 
+  const virtual = chance(random, 35) ? [virtualColumn] : []
+  const source = pick(random, initial).name
+  definitions.push(...virtual.map(({ name }) => `${name} INT AS (LENGTH(${source}) + id % 3) VIRTUAL`))
+  const text = initial.find(({ type }) => type.sql.startsWith('VARCHAR') && type.collation!.startsWith('utf8'))
+  const indexedExpression =
+    text && chance(random, 50) ? `${pick(random, ['REVERSE', 'LOWER'])}(${text.name})` : undefined
+  if (indexedExpression !== undefined) definitions.push(`KEY e ((${indexedExpression}))`)
+
   const firstCount = added.length === 0 ? rowCount : Math.ceil(rowCount * 0.6)
   const changed = pick(random, columns.slice(1))
   const statements = [
@@ -61,7 +71,15 @@ export function randomTable(random: Random, name: string): RandomTable {
       : []),
   ]
   const regionCount = partitioning === '' ? pick(random, [1, 1, 1, 2, 2, 3, 3, 12]) : 1
-  return { name, columns, indexes, statements, splits: splits(random, name, regionCount, hasCommonHandle, indexes) }
+  const splitStatements = splits(random, name, regionCount, hasCommonHandle, indexes)
+  return { name, columns: [...columns, ...virtual], indexes, indexedExpression, statements, splits: splitStatements }
+}
+
+const virtualColumn: Column = {
+  name: 'virtual0',
+  type: { sql: 'INT', family: 'integer', literal: (random) => `${randomBelow(random, 12)}` },
+  isNullable: true,
+  commonValues: ['1', '2'],
 }
 
 const partitionings = [
@@ -124,7 +142,9 @@ function randomKeys(random: Random, columns: readonly Column[], isPartitioned: b
 
 function insert(random: Random, table: string, columns: readonly Column[], ids: readonly string[]): string[] {
   const rows = ids.map((id) => `(${[id, ...columns.slice(1).map((column) => randomValue(random, column))].join(', ')})`)
-  return rows.length === 0 ? [] : [`INSERT IGNORE INTO ${table} VALUES ${rows.join(', ')}`]
+  return rows.length === 0
+    ? []
+    : [`INSERT IGNORE INTO ${table} (${columns.map(({ name }) => name).join(', ')}) VALUES ${rows.join(', ')}`]
 }
 
 function splits(random: Random, table: string, count: number, hasCommonHandle: boolean, indexes: readonly Index[]) {

@@ -1,15 +1,18 @@
 import { type Random, seededRandom } from '@stratakv/core'
 import { pick } from '../pick.ts'
+import { Client } from './client.ts'
 import { chance } from './column-types.ts'
+import { type CallDifference, findDifferences } from './first-difference.ts'
 import { explainDifference } from './known-differences.ts'
 import { makeRepeatable, type Oracles, withOracles } from './oracles.ts'
-import { describeOutcome, isRefusal, isSameOutcome, type Outcome, outcomeOf, pushedOperators } from './outcome.ts'
+import { describeOutcome, isRefusal, isSameOutcome, outcomeOf } from './outcome.ts'
 import { type RandomQuery, randomQuery } from './random-query.ts'
 import { type RandomTable, randomTable } from './random-table.ts'
-import { SqlError, type SqlSession } from './sql-session.ts'
+import { countSignatures, reachedSignatureCount } from './reached-signatures.ts'
 import type { TidbSuite, TidbSuiteContext } from './suite.ts'
 import { TidbCluster } from './tidb-cluster.ts'
 import type { TidbServer } from './tidb-server.ts'
+import { explainCall } from './tikv-differences.ts'
 
 const defaultQueryCount = 3000
 const queriesPerRound = 1000
@@ -17,7 +20,9 @@ const tablesPerRound = 4
 /** The queries of a batch run on one connection, with the same session variables. */
 const queriesPerBatch = 25
 const concurrency = 6
-const maxPrintedFailures = 30
+const maxPrintedFailures = 200
+/** One plan in this many is inspected. */
+const planSampleInterval = 5
 
 const timeZones = [
   'UTC',
@@ -41,12 +46,12 @@ interface Batch {
 
 export const randomSuite: TidbSuite = {
   name: 'random',
-  summary: `random tables and queries, compared with unistore (--queries, default ${defaultQueryCount}; --seed)`,
+  summary: `random tables and statements, compared with unistore (--queries, default ${defaultQueryCount}; --seed)`,
   isDefault: true,
   async run(context) {
     const { binary, seed, queries = defaultQueryCount } = context
     console.log(`     random: seed ${seed}`)
-    const cluster = await TidbCluster.start({ binary, apiVersion: 2, nodeCount: 1 })
+    const cluster = await TidbCluster.start({ binary, apiVersion: 2, nodeCount: 1, serverArgs: countSignatures() })
     try {
       await makeRepeatable(cluster.tidb)
       await withOracles(binary, async (oracles) => {
@@ -62,53 +67,6 @@ export const randomSuite: TidbSuite = {
       await cluster.remove()
     }
   },
-}
-
-/** A connection that is opened again after TiDB has closed it, which it does when its planner panics. */
-class Client {
-  readonly #server: TidbServer
-  readonly #database: string
-  readonly #setup: readonly string[]
-  #session: SqlSession | undefined
-  #settings = ''
-
-  constructor(server: TidbServer, database: string, setup: readonly string[] = []) {
-    this.#server = server
-    this.#setup = setup
-    this.#database = database
-  }
-
-  async run(settings: string, { sql, isOrdered }: RandomQuery): Promise<Outcome> {
-    const outcome = await outcomeOf(await this.#sessionWith(settings), sql, isOrdered)
-    if ('error' in outcome) this.close()
-    return outcome
-  }
-
-  async pushedOperators(settings: string, { sql }: RandomQuery): Promise<ReadonlySet<string>> {
-    try {
-      return await pushedOperators(await this.#sessionWith(settings), sql)
-    } catch (error) {
-      if (!(error instanceof SqlError)) throw error
-      this.close()
-      return new Set()
-    }
-  }
-
-  close(): void {
-    this.#session?.close()
-    this.#session = undefined
-    this.#settings = ''
-  }
-
-  async #sessionWith(settings: string): Promise<SqlSession> {
-    if (this.#session === undefined) {
-      this.#session = await this.#server.connect(this.#database)
-      await this.#session.execute(...this.#setup)
-    }
-    if (settings !== this.#settings) await this.#session.execute(settings)
-    this.#settings = settings
-    return this.#session
-  }
 }
 
 class Comparison {
@@ -140,8 +98,7 @@ class Comparison {
     )
     const work = async (): Promise<void> => {
       const clients: Clients = {
-        // Unistore does not implement paging.
-        ours: new Client(ours, database, [`SET tidb_enable_paging = ${seed % 2}`]),
+        ours: new Client(ours, database),
         unistore: new Client(unistore, database),
         withoutPushdown: new Client(withoutPushdown, database),
       }
@@ -165,11 +122,13 @@ class Comparison {
       `${same} as on unistore: ${withRows} with rows, ${same - withRows - errors} empty, ${errors} with the same error`,
     )
     for (const [reason, count] of [...this.#explained].sort((a, b) => b[1] - a[1])) note(`${count} ${reason}`)
-    const pushed = `${either} with a filter or an aggregate (${filter} filters, ${aggregate} aggregates), ${topN} with TopN or Limit`
+    note(`${reachedSignatureCount()} signatures have reached the store in this run`)
+    const planCount = Math.floor(queries / planSampleInterval)
+    const pushed = `of ${planCount} plans, ${either} with a filter or an aggregate (${filter} filters, ${aggregate} aggregates), ${topN} with TopN or Limit`
     reporter[wrong === 0 ? 'pass' : 'fail']('random/results', `${wrong} unexplained differences`)
     reporter[refused === 0 ? 'pass' : 'fail']('random/refusals', `${refused} refused`)
     // More than half are expected. With far fewer, the comparison would say little about the coprocessor.
-    reporter[either >= queries / 4 ? 'pass' : 'fail']('random/pushdown', pushed)
+    reporter[either >= planCount / 4 ? 'pass' : 'fail']('random/pushdown', pushed)
   }
 
   async #load(server: TidbServer, database: string, tables: readonly RandomTable[], rowFormat: number) {
@@ -193,20 +152,31 @@ class Comparison {
 
   async #compare(clients: Clients, settings: string, query: RandomQuery, seed: number): Promise<void> {
     const counts = this.#counts
+    const { sql, isOrdered, equivalent } = query
+    // Unistore implements neither of these.
+    const ownSettings = `${settings}, tidb_enable_paging = ${seed % 2}, tidb_opt_projection_push_down = ${Number(seed % 4 > 0)}`
     const [ours, unistore] = await Promise.all([
-      clients.ours.run(settings, query),
-      clients.unistore.run(settings, query),
+      clients.ours.run(ownSettings, sql, isOrdered),
+      clients.unistore.run(settings, sql, isOrdered),
     ])
-    counts.queries++
-    if ('rows' in ours) this.#countPushdown(await clients.ours.pushedOperators(settings, query))
-    if (!isRefusal(ours) && isSameOutcome(ours, unistore)) {
+    if (++counts.queries % planSampleInterval === 0)
+      this.#countPushdown(await clients.ours.pushedOperators(ownSettings, sql))
+    const isConsistent =
+      equivalent === undefined ||
+      'error' in ours ||
+      isSameOutcome(ours, await clients.ours.run(ownSettings, equivalent))
+    if (!isRefusal(ours) && isConsistent && isSameOutcome(ours, unistore)) {
       counts.same++
       if ('error' in ours) counts.errors++
       else if (ours.rows.length > 0) counts.withRows++
       return
     }
-    const withoutPushdown = await clients.withoutPushdown.run(settings, query)
-    const reason = isRefusal(ours) ? undefined : explainDifference({ query, settings, ours, unistore, withoutPushdown })
+    const withoutPushdown = await clients.withoutPushdown.run(settings, sql, isOrdered)
+    let reason = explainDifference({ query, settings, ours, unistore, withoutPushdown, isConsistent })
+    const calls = reason === undefined ? await differingCalls(clients, settings, query) : []
+    const unknownCall = calls.find((difference) => explainCall(difference) === undefined)
+    if (calls.length > 0 && unknownCall === undefined) reason = explainCall(calls[0]!)
+    if (isRefusal(ours)) reason = undefined
     if (reason !== undefined) this.#explained.set(reason, (this.#explained.get(reason) ?? 0) + 1)
     else counts[isRefusal(ours) ? 'refused' : 'wrong']++
     if (!this.#context.isVerbose && (reason !== undefined || counts.refused + counts.wrong > maxPrintedFailures)) return
@@ -214,7 +184,8 @@ class Comparison {
       `${reason ?? 'UNEXPLAINED'} (--seed ${seed} --queries ${queriesPerRound})`,
       ...query.table.statements.filter((sql) => /^(CREATE|ALTER)/.test(sql)),
       settings,
-      query.sql,
+      `${sql}${isConsistent ? '' : ' does not return each row once'}`,
+      ...(unknownCall === undefined ? [] : [describeCall(unknownCall)]),
       `StrataKV: ${describeOutcome(ours, reason === undefined ? withoutPushdown : unistore)}`,
       `unistore: ${describeOutcome(unistore, ours)}`,
       `without pushdown: ${describeOutcome(withoutPushdown, ours)}`,
@@ -230,6 +201,27 @@ class Comparison {
     if (hasFilter || hasAggregate) this.#pushed.either++
     if (operators.has('TopN') || operators.has('Limit')) this.#pushed.topN++
   }
+}
+
+/** Evaluates each call of a query by itself, in the store and in TiDB. */
+async function differingCalls(clients: Clients, settings: string, query: RandomQuery): Promise<CallDifference[]> {
+  // A hint can force an aggregate into the store, but not a projection. Each group is one row.
+  const evaluateOn = (client: Client) => (expressions: readonly string[]) => {
+    const list = ['id', ...expressions].map((sql) => `MAX(${sql})`).join(', ')
+    return client.run(
+      settings,
+      `SELECT /*+ AGG_TO_COP() */ ${list} FROM ${query.table.name} USE INDEX () GROUP BY HEX(id)`,
+    )
+  }
+  const differences: CallDifference[] = []
+  for (const call of query.expressions)
+    differences.push(...(await findDifferences(call, evaluateOn(clients.ours), evaluateOn(clients.withoutPushdown))))
+  return differences
+}
+
+function describeCall({ call, values, ours, theirs }: CallDifference): string {
+  const types = call.args.map(({ kind }) => kind).join(', ')
+  return `CALL ${call.sql} of (${types}) ${JSON.stringify(values)} is ${JSON.stringify(ours)}, in TiDB ${JSON.stringify(theirs)}`
 }
 
 function randomSettings(random: Random): string {

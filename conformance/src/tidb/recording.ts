@@ -10,6 +10,7 @@ import { compareOutcomes, expectedOutcomes, runScripts } from './script.ts'
 import { scripts } from './statements.ts'
 import { check, type TidbSuite } from './suite.ts'
 import { TidbCluster } from './tidb-cluster.ts'
+import { withoutCoprocessorCache } from './tidb-server.ts'
 
 /** One line of the recording, without its `sql`. All bytes are in hex. */
 export interface RecordedRequest {
@@ -37,7 +38,13 @@ export const recordSuite: TidbSuite = {
     await writeFile(logPath, '')
     process.env.RECORDED_REQUESTS = logPath
     const serverArgs = ['--plugin', fileURLToPath(new URL('recorder-plugin.js', import.meta.url))]
-    const cluster = await TidbCluster.start({ binary, apiVersion: 1, nodeCount: 1, serverArgs })
+    const cluster = await TidbCluster.start({
+      binary,
+      apiVersion: 1,
+      nodeCount: 1,
+      serverArgs,
+      tidbConfig: withoutCoprocessorCache,
+    })
     try {
       await makeRepeatable(cluster.tidb)
       const session = await cluster.tidb.connect()

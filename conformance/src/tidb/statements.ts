@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { featureChecks } from './feature-checks.ts'
+import { functionScripts } from './function-scripts.ts'
 import { makeRepeatable, withOracles } from './oracles.ts'
 import { compareOutcomes, type ExpectedOutcomes, expectedOutcomes, runScripts } from './script.ts'
 import { check, type TidbSuite, type TidbSuiteContext } from './suite.ts'
@@ -8,7 +9,7 @@ import { TidbCluster } from './tidb-cluster.ts'
 import type { TidbServer } from './tidb-server.ts'
 import { typeScripts } from './type-scripts.ts'
 
-export const scripts = [...typeScripts, ...tableScripts]
+export const scripts = [...typeScripts, ...tableScripts, ...functionScripts]
 
 export const statementsSuite: TidbSuite = {
   name: 'statements',

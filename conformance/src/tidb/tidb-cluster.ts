@@ -1,7 +1,7 @@
 import { systemClock } from '@stratakv/core'
 import { MachineCluster } from '../machine-cluster.ts'
 import { StrataNode } from '../strata-node.ts'
-import { TidbServer } from './tidb-server.ts'
+import { needsNewerStores, TidbServer } from './tidb-server.ts'
 
 export interface TidbClusterOptions {
   /** The path of `tidb-server`. */
@@ -52,7 +52,8 @@ export class TidbCluster {
 
 function startStorage(options: TidbClusterOptions): Promise<StrataNode | MachineCluster> {
   const { apiVersion, nodeCount, serverArgs = [] } = options
-  const config = `[storage]\napi-version = ${apiVersion}\nenable-ttl = ${apiVersion === 2}\n${options.config ?? ''}`
+  const version = needsNewerStores(options.binary) ? '[server]\nadvertise-version = "6.5.0"\n' : ''
+  const config = `${version}[storage]\napi-version = ${apiVersion}\nenable-ttl = ${apiVersion === 2}\n${options.config ?? ''}`
   if (nodeCount === 1) return StrataNode.start({ config, serverArgs })
   return MachineCluster.start(`${options.topLevelConfig ?? ''}${config}`, systemClock(), serverArgs)
 }

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -17,6 +18,11 @@ export function findTidbServer(): string | undefined {
   return PATH.split(delimiter)
     .map((directory) => resolve(directory, 'tidb-server'))
     .find(existsSync)
+}
+
+/** True for a TiDB that does not start on stores of version 6.1. */
+export function needsNewerStores(binary: string): boolean {
+  return /^TiKV Min Version: v?6\.[2-9]/m.test(execFileSync(binary, ['-V'], { encoding: 'utf8' }))
 }
 
 /** A `tidbConfig` with which a repeated query scans again. Unistore does not support the cache, so comparisons need it. */

@@ -1,13 +1,11 @@
-import { type RpcCall, runSteps, ServerIsBusyError } from '@stratakv/core'
+import { type RpcCall, runSteps } from '@stratakv/core'
 import { type Request, Response } from '@stratakv/proto/coprocessor'
 import { ExecDetailsV2, ScanDetailV2, TimeDetail } from '@stratakv/proto/kvrpcpb'
 import { defineModule, keyTypes, type Module, type Store } from '@stratakv/server'
 import { coprocessorMetrics } from './coprocessor-metrics.ts'
 import { DataVersions } from './data-versions.ts'
-import { DagTask } from './executor/dag.ts'
 import { ScanLoop, type Task } from './executor/scan-loop.ts'
-import { parseTask } from './executor/task.ts'
-import { isBlacklistTable } from './pushdown-blacklist.ts'
+import type { Dialect } from './expression/evaluation.ts'
 
 const coprocessorKeys = {
   'server.end-point-request-max-handle-duration': keyTypes.online(
@@ -18,10 +16,16 @@ const coprocessorKeys = {
   ),
 } as const
 
+/** A newer TiDB refuses to start on stores of version 6.1, so the operator has set the version. TiKV-CDC needs only 6.2. */
+function dialectOf(advertisedVersion: string): Dialect {
+  const [major = 0, minor = 0] = advertisedVersion.match(/\d+/g)!.map(Number)
+  return major > 6 || (major === 6 && minor >= 3) ? '6.5' : '6.1'
+}
+
 /**
- * The module `coprocessor` serves `tikvpb.Tikv/Coprocessor` for TiDB v6.1. It runs table and index scans with filters,
- * limits and partial aggregates, ANALYZE and checksums. It tells TiDB to evaluate all other functions itself, so TiDB
- * needs no settings. A request that it cannot evaluate exactly gets an error.
+ * The module `coprocessor` serves `tikvpb.Tikv/Coprocessor` for TiDB. It runs table and index scans with filters,
+ * projections, limits and partial aggregates, ANALYZE and checksums, with all functions that TiDB v6.1 pushes down to TiKV.
+ * A request that it cannot evaluate exactly gets an error.
  */
 export function coprocessor(): Module<void> {
   return defineModule({
@@ -33,24 +37,15 @@ export function coprocessor(): Module<void> {
       const versions = new DataVersions(random)
       node.intercept({ destroyRange: versions.destroyRange })
       let store: Store
-      let client: ReturnType<Store['createClient']> | undefined
       node.beforeStart((opened) => {
         store = opened
-        node.defer(() => client?.close())
       })
-
-      const identifyBlacklist = async (task: DagTask, tableId: bigint) => {
-        client ??= store.createClient()
-        task.isBlacklistLoad = await isBlacklistTable(client, tableId).catch((error) => {
-          // TiDB retries this error. It must not start without the blacklist.
-          throw new ServerIsBusyError(`failed to read TiDB's schema: ${String(error)}`)
-        })
-      }
+      const dialect = dialectOf(config.current['server.advertise-version'])
+      // A node without TiDB never needs the executors and their functions.
+      let executors: typeof import('./executor/task.ts') | undefined
 
       const execute = async (task: Task, request: Request, { signal, peer }: RpcCall): Promise<Response> => {
         const startedAt = clock.now()
-        if (task instanceof DagTask && task.blacklistCandidate !== undefined)
-          await identifyBlacklist(task, task.blacklistCandidate)
         const { context } = request
         const version = request.startTs || task.startTs
         const timeoutMs = config.current['server.end-point-request-max-handle-duration']
@@ -58,7 +53,7 @@ export function coprocessor(): Module<void> {
         let loop: ScanLoop | undefined
         let waitMs = 0
         // TiDB keeps no range with a cached result, so it could not continue after a page.
-        const usesCache = request.isCacheEnabled && task instanceof DagTask && request.pagingSize === 0
+        const usesCache = request.isCacheEnabled && task.executors !== undefined && request.pagingSize === 0
         const versionBase = versions.base
         let cacheLastVersion = 0
         try {
@@ -74,7 +69,7 @@ export function coprocessor(): Module<void> {
             metrics.recordCacheHit()
             return Response.create({ isCacheHit: true, cacheLastVersion })
           }
-          const { data, range } = result
+          const { data, range, isVolatile } = result
           const totalMs = clock.now() - startedAt
           const { pairCount, pairBytes } = loop!
           metrics.recordSuccess(task, { waitMs, totalMs, keyCount: pairCount, responseBytes: data.length })
@@ -89,7 +84,7 @@ export function coprocessor(): Module<void> {
               processedVersionsSize: pairBytes,
             }),
           })
-          const canBeCached = cacheLastVersion > 0 && !loop!.scan.mayHaveNewerData
+          const canBeCached = cacheLastVersion > 0 && !isVolatile && !loop!.scan.mayHaveNewerData
           return Response.create({ data, range, execDetailsV2, cacheLastVersion, canBeCached })
         } finally {
           const durationMs = Math.round(clock.now() - startedAt)
@@ -108,7 +103,9 @@ export function coprocessor(): Module<void> {
       node.commands({
         async coprocessor(request, call) {
           try {
-            return await execute(parseTask(request, { random, checksum: store.checksum }), request, call)
+            executors ??= await import('./executor/task.ts')
+            const task = executors.parseTask(request, { clock, random, dialect, checksum: store.checksum })
+            return await execute(task, request, call)
           } catch (error) {
             metrics.recordFailure(error)
             throw error

@@ -9,7 +9,28 @@ export class CoprocessorError extends CodedError<
 > {}
 
 /** MySQL's error numbers. */
-export const mysqlError = { truncatedWrongValue: 1292, divisionByZero: 1365, dataOutOfRange: 1690 } as const
+export const mysqlError = {
+  unknown: 1105,
+  regexp: 1139,
+  zlibData: 1259,
+  truncatedWrongValue: 1292,
+  packetTooLarge: 1301,
+  divisionByZero: 1365,
+  dataTooLong: 1406,
+  scaleAbovePrecision: 1427,
+  dataOutOfRange: 1690,
+  invalidLogarithm: 3020,
+  invalidJsonText: 3140,
+  invalidJsonPath: 3143,
+  jsonPathWildcard: 3149,
+  jsonVacuousPath: 3153,
+  jsonTooDeep: 3157,
+  jsonNullKey: 3158,
+  cannotConvertString: 3854,
+  wrappedToSigned: 8030,
+  wrappedToUnsigned: 8031,
+  jsonKeyTooLong: 8129,
+} as const
 
 /** An error of the SQL statement, which TiDB reports to its client under the same number. */
 export class StatementError extends StrataError {
@@ -22,6 +43,11 @@ export class StatementError extends StrataError {
   }
 }
 
+/** @param type such as `BIGINT UNSIGNED` */
+export function outOfRange(type: string, expression: string): StatementError {
+  return new StatementError(mysqlError.dataOutOfRange, `${type} value is out of range in '${expression.slice(0, 200)}'`)
+}
+
 export function malformed(detail: string): CoprocessorError {
   return new CoprocessorError('COPROCESSOR_MALFORMED', `malformed coprocessor request or row: ${detail}`)
 }
@@ -29,6 +55,10 @@ export function malformed(detail: string): CoprocessorError {
 export function unsupported(detail: string): CoprocessorError {
   return new CoprocessorError('COPROCESSOR_UNSUPPORTED', `StrataKV's coprocessor does not support ${detail}`)
 }
+
+/** A request names a function only by its number. The default `store_type` avoids pingcap/tidb#58476. */
+export const blacklistAdvice =
+  "EXPLAIN shows its name in a step with the task cop[tikv]. To let TiDB evaluate it, run INSERT INTO mysql.expr_pushdown_blacklist (name) VALUES ('NAME'), and then ADMIN RELOAD EXPR_PUSHDOWN_BLACKLIST on every TiDB server"
 
 /** Returns a message field that a request must have. */
 export function required<T>(value: T | undefined, name: string): T {

@@ -2,8 +2,9 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Cell, toInt } from '../src/codec/datum.ts'
 import { DatumWriter } from '../src/codec/datum-writer.ts'
-import { compareDecimals } from '../src/codec/decimal.ts'
-import { TimeZone } from '../src/codec/time.ts'
+import { compareDecimals } from '../src/codec/decimal-math.ts'
+import { timeOf } from '../src/codec/time.ts'
+import { TimeZone } from '../src/codec/time-zone.ts'
 import { FmSketch } from '../src/executor/fm-sketch.ts'
 
 function roundTrip(write: (writer: DatumWriter) => void): Cell {
@@ -48,12 +49,7 @@ describe('datums', () => {
 })
 
 describe('a time zone', () => {
-  const pack = (text: string) => {
-    const [year, month, day, hour, minute, second] = text.split(/\D/).map(BigInt) as [bigint, ...bigint[]]
-    return toInt(
-      ((((year * 13n + month!) << 5n) | day!) << 41n) | (((hour! << 12n) | (minute! << 6n) | second!) << 24n),
-    )
-  }
+  const parse = (text: string) => timeOf(text.split(/\D/).map(Number))
 
   it.each([
     ['Europe/Berlin', 0, '2021-03-28 00:59:59', '2021-03-28 01:59:59'],
@@ -63,12 +59,13 @@ describe('a time zone', () => {
     ['', 50_400, '2020-02-28 12:00:00', '2020-02-29 02:00:00'],
     ['Asia/Tokyo', 0, '0-0-0 0:0:0', '0-0-0 0:0:0'],
   ])('%s %d converts %s to %s', (name, offset, utc, local) => {
-    expect(new TimeZone(name, offset).fromUtc(pack(utc))).toBe(pack(local))
+    expect(new TimeZone(name, offset).fromUtc(parse(utc))).toEqual(parse(local))
+    expect(new TimeZone(name, offset).toUtc(parse(local))).toEqual(parse(utc))
   })
 
   it('is rejected if its name is unknown, and never replaced by its offset', () => {
-    expect(new TimeZone('posix/Asia/Tokyo', 0).fromUtc(pack('2020-01-01 0:0:0'))).toBe(pack('2020-01-01 9:0:0'))
-    expect(() => new TimeZone('Moon/Base', 3600).fromUtc(pack('2020-01-01 0:0:0'))).toThrow(/time zone "Moon\/Base"/)
+    expect(new TimeZone('posix/Asia/Tokyo', 0).fromUtc(parse('2020-01-01 0:0:0'))).toEqual(parse('2020-01-01 9:0:0'))
+    expect(() => new TimeZone('Moon/Base', 3600).fromUtc(parse('2020-01-01 0:0:0'))).toThrow(/time zone "Moon\/Base"/)
   })
 })
 

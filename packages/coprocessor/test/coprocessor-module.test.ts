@@ -9,10 +9,9 @@ import { encodeBytes } from '@stratakv/wasm'
 import { describe, expect, it, vi } from 'vitest'
 import { serveTestNode } from '../../server/test/support/test-node.ts'
 import { coprocessor } from '../src/index.ts'
-import { blacklistedNames } from '../src/pushdown-blacklist.ts'
 import { resultValues } from './support/datums.ts'
 import type { Pair } from './support/recording.ts'
-import { call, column, int, limit, row, rowKey, select, sortable, text, varchar, where } from './support/requests.ts'
+import { call, column, int, limit, row, rowKey, select, text, varchar, where } from './support/requests.ts'
 
 async function start(config: Record<string, unknown> = {}, logger: Logger = silentLogger()) {
   let store!: Store
@@ -323,48 +322,5 @@ describe('a long request', () => {
       },
     )
     expect(await node.values(large)).toHaveLength(3)
-  })
-})
-
-describe('the pushdown blacklist', () => {
-  const char100 = { tp: 254, columnLen: 100 }
-  const load = (tableId: number) => select({ tableId, columns: [char100, char100], outputOffsets: [0, 1] })
-  const meta = (hash: string, field: string, info: object): Pair => ({
-    key: concatBytes(
-      Buffer.from('m'),
-      encodeBytes(Buffer.from(hash)),
-      sortable(2n ** 63n + 104n),
-      encodeBytes(Buffer.from(field)),
-    ),
-    value: Buffer.from(JSON.stringify(info)),
-  })
-
-  it('has every function that is not implemented completely', () => {
-    expect(blacklistedNames).toEqual(
-      expect.arrayContaining(['cast', 'plus', '/', 'period_add', 'json_extract', 'bit_or']),
-    )
-    for (const name of ['eq', 'nulleq', 'in', 'like', 'isnull', 'and', 'or', 'not', 'sum'])
-      expect(blacklistedNames).not.toContain(name)
-  })
-
-  it('is added only to the start of the system table, and never to a scan for DELETE', async () => {
-    await using node = await start()
-    await node.write([
-      meta('DBs', 'DB:1', { id: 1, db_name: { L: 'test' } }),
-      meta('DBs', 'DB:3', { id: 3, db_name: { L: 'mysql' } }),
-      meta('DB:3', 'Table:41', { name: { L: 'expr_pushdown_blacklist' } }),
-      meta('DB:3', 'Table:43', { name: { L: 'other' } }),
-      meta('DB:1', 'Table:70', { name: { L: 'expr_pushdown_blacklist' } }),
-      row(41, 1, 'eq', 'tidb'),
-    ])
-    const stored = ["'eq'", "'tidb'"]
-    expect(await node.values(load(41))).toEqual([
-      ...stored,
-      ...blacklistedNames.flatMap((name) => [`'${name}'`, "'tikv,tiflash,tidb'"]),
-    ])
-    expect(await node.values({ ...load(41), ranges: [{ start: rowKey(41, 1), end: rowKey(41, 9) }] })).toEqual(stored)
-    const columns = [char100, char100, { tp: 8, columnId: -1, pkHandle: true }]
-    expect(await node.values(select({ tableId: 41, columns, outputOffsets: [0, 1] }))).toEqual(stored)
-    for (const tableId of [43, 70]) expect(await node.values(load(tableId))).toEqual([])
   })
 })

@@ -86,7 +86,9 @@ describe('a filter', () => {
   })
 
   it('with an unknown function fails, even on an empty table', async () => {
-    await expect(run({ executors: [where(call(203, [int(1), int(1)]))] }, [])).rejects.toThrow(/signature 203/)
+    await expect(run({ executors: [where(call(213, [int(1), int(1)]))] }, [])).rejects.toThrow(
+      /signature 213.*INSERT INTO mysql.expr_pushdown_blacklist/,
+    )
   })
 })
 

@@ -480,6 +480,19 @@ describe('safe points', () => {
     await pd.close()
   })
 
+  it('keep an external timestamp that neither goes back nor passes the current time', async () => {
+    const { pd, call, header } = await sample()
+    const get = async () => (await call(pdMethods.getExternalTimestamp, { header })).timestamp
+    const set = async (timestamp: bigint) =>
+      (await call(pdMethods.setExternalTimestamp, { header, timestamp })).header?.error?.type
+    expect(await get()).toBe(0n)
+    const now = await pd.timestamps(1)
+    const outcomes = [await set(now), await set(now), await set(now - 1n), await set(2n ** 63n)]
+    expect(outcomes).toEqual([undefined, undefined, ErrorType.INVALID_VALUE, ErrorType.INVALID_VALUE])
+    expect(await get()).toBe(now)
+    await pd.close()
+  })
+
   it('return errors in the header in the GC state API', async () => {
     const { pd, call, header } = await sample()
     const late = await call(pdMethods.advanceGCSafePoint, AdvanceGCSafePointRequest.create({ header, target: 9n }))

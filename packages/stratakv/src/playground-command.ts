@@ -112,15 +112,6 @@ async function runIn(
   const isCluster = storeCount > 1 || useProcesses
   const storageConfig = flags.memory ? { 'storage.engine': 'memory' } : { 'storage.data-dir': directory }
   const access = flags.accessControl ? await preparePlaygroundAccess(join(directory, 'tls')) : undefined
-  const checkedConfig = nodeConfig({
-    modules: standardModules(),
-    defaults: { 'log.level': 'warn', ...(isCluster && fastTickDefaults), ...(access && { 'storage.api-version': 2 }) },
-    file: flags.config,
-    flags: { 'log.level': flags.logLevel, ...addressConfig(flags, storeCount), ...storageConfig, ...access?.config },
-  })
-  const { config } = checkedConfig
-  if (flags.tidb !== undefined && config['security.cert-path'] !== '')
-    throw new CommandError('STRATAKV_FLAG_CONFLICT', '--tidb does not support TLS: start tidb-server yourself')
   const tidb =
     flags.tidb === undefined
       ? undefined
@@ -133,6 +124,20 @@ async function runIn(
             statusPort: portOf(flags.basePort, storeCount, 2) ?? 10080,
           },
         )
+  const checkedConfig = nodeConfig({
+    modules: standardModules(),
+    defaults: {
+      'log.level': 'warn',
+      ...(isCluster && fastTickDefaults),
+      ...(access && { 'storage.api-version': 2 }),
+      ...tidb?.storeDefaults,
+    },
+    file: flags.config,
+    flags: { 'log.level': flags.logLevel, ...addressConfig(flags, storeCount), ...storageConfig, ...access?.config },
+  })
+  const { config } = checkedConfig
+  if (flags.tidb !== undefined && config['security.cert-path'] !== '')
+    throw new CommandError('STRATAKV_FLAG_CONFLICT', '--tidb does not support TLS: start tidb-server yourself')
   if (!isCluster) {
     const composition = { parts: {}, schedulers: [], modules: standardModules() }
     return runNode({ checkedConfig, composition, dataLocation, faults, tidb, onServe: access?.setUp })

@@ -50,6 +50,8 @@ function tidbError(message: string, options?: ErrorOptions): CommandError {
 
 /** The user's `tidb-server` as a child process of the playground. It listens only on loopback. */
 export class PlaygroundTidb {
+  /** The settings of the stores without which this TiDB would not start. */
+  readonly storeDefaults: { readonly 'server.advertise-version'?: string }
   readonly #deps: PlaygroundTidbDeps
   readonly #options: PlaygroundTidbOptions
   readonly #version: string
@@ -58,7 +60,12 @@ export class PlaygroundTidb {
   #onExit!: (status: string) => void
   #child: ChildProcess | undefined
 
-  private constructor(deps: PlaygroundTidbDeps, options: PlaygroundTidbOptions, version: string) {
+  private constructor(
+    deps: PlaygroundTidbDeps,
+    options: PlaygroundTidbOptions,
+    { version, needsNewerStores }: Release,
+  ) {
+    this.storeDefaults = needsNewerStores ? { 'server.advertise-version': '6.5.0' } : {}
     this.#deps = deps
     this.#options = options
     this.#version = version
@@ -70,10 +77,10 @@ export class PlaygroundTidb {
   /** Checks the program and the ports, so that a mistake shows before the cluster starts. @throws STRATAKV_TIDB */
   static async prepare(deps: PlaygroundTidbDeps, options: PlaygroundTidbOptions): Promise<PlaygroundTidb> {
     const program = basename(options.program) === options.program ? options.program : resolve(options.program)
-    const version = await readVersion(program)
+    const release = await readRelease(program)
     const [sqlPort, statusPort] = await checkPorts([options.sqlPort, options.statusPort])
     const directory = resolve(options.directory)
-    return new PlaygroundTidb(deps, { program, directory, sqlPort: sqlPort!, statusPort: statusPort! }, version)
+    return new PlaygroundTidb(deps, { program, directory, sqlPort: sqlPort!, statusPort: statusPort! }, release)
   }
 
   /** TiDB's part of the startup banner. */
@@ -181,7 +188,12 @@ export class PlaygroundTidb {
   }
 }
 
-async function readVersion(program: string): Promise<string> {
+interface Release {
+  readonly version: string
+  readonly needsNewerStores: boolean
+}
+
+async function readRelease(program: string): Promise<Release> {
   const advice = 'Pass the path of a tidb-server binary'
   const { stdout } = await promisify(execFile)(program, ['-V'], { timeout: versionTimeoutMs }).catch((cause) => {
     const reasons: Record<string, string> = { ENOENT: 'no such file', EACCES: 'not an executable file' }
@@ -190,7 +202,9 @@ async function readVersion(program: string): Promise<string> {
   })
   const version = /^Release Version: (\S+)/m.exec(stdout)?.[1]
   if (version === undefined) throw tidbError(`--tidb ${program}: -V prints no TiDB version. ${advice}`)
-  return version
+  // A build from source may have no release version, but always has this one.
+  const [, major = 0, minor = 0] = /^TiKV Min Version: v?(\d+)\.(\d+)/m.exec(stdout)?.map(Number) ?? []
+  return { version, needsNewerStores: major > 6 || (major === 6 && minor > 1) }
 }
 
 /** Checks that the ports are free, and replaces each 0 with a free port. */

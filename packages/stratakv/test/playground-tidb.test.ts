@@ -23,11 +23,11 @@ beforeEach(async () => {
 afterEach(() => rm(directory, { recursive: true }))
 
 /** Writes a program that has the flags of `tidb-server` and then runs `body`. `note` writes a file for the test. */
-async function fakeTidb(body: string): Promise<string> {
+async function fakeTidb(body: string, minStoreVersion = 'v3.0.0-60965b0'): Promise<string> {
   const path = join(directory, 'tidb-server.cjs')
   const source = `#!${process.execPath}
     const fs = require('node:fs')
-    if (process.argv[2] === '-V') return console.log('Release Version: v6.1.0')
+    if (process.argv[2] === '-V') return console.log('Release Version: v6.1.0\\nTiKV Min Version: ${minStoreVersion}')
     const flags = Object.fromEntries(process.argv.slice(2).map((flag) => flag.slice(1).split('=')))
     const note = (name, value) => fs.writeFileSync(__dirname + '/' + name, JSON.stringify(value))
     note('started', { pid: process.pid, flags, cwd: process.cwd(), config: fs.readFileSync(flags.config, 'utf8') })
@@ -63,6 +63,15 @@ describe('playground --tidb', { tags: 'long' }, () => {
     expect(await node.stop(signal)).toMatchObject({ code: 0 })
     expect(await noted('stopped')).toEqual({ pdStatus: 200 })
     expect(existsSync(cwd)).toBe(false)
+  })
+
+  it.each([
+    ['v3.0.0-60965b0', '6.1.0'],
+    ['6.2.0-alpha', '6.5.0'],
+  ])('lets the stores report a version that TiDB accepts, if it needs %s', async (needed, version) => {
+    await using node = await NodeProcess.start(options(await fakeTidb(serving, needed), '--memory'))
+    const response = await fetch(`http://${node.pd}/pd/api/v1/stores`)
+    expect(await response.json()).toMatchObject({ stores: [{ store: { version } }] })
   })
 
   it('fails with the log of a TiDB that exits while starting', async () => {

@@ -133,6 +133,8 @@ export function serviceSafePointRule({ maxRetentionMs: limitMs, unixMs }: Retent
 
 const gcRules: readonly MethodRule[] = [
   rule(pd.getGCSafePoint, { roles: everyRole }),
+  rule(pd.getExternalTimestamp, { roles: everyRole }),
+  rule(pd.setExternalTimestamp, { roles: ['admin', 'tidb'] }),
   rule(pd.getGCState, {
     roles: everyRole,
     // The names of the barriers are those of other applications.

@@ -1,5 +1,7 @@
 import { type Cell, flag, type Int } from './datum.ts'
 import { type Decimal, encodeDecimal } from './decimal.ts'
+import type { Duration } from './duration.ts'
+import type { Json } from './json.ts'
 
 /** Copying in a loop is faster than creating a view up to about this size. */
 const maxLoopBytes = 48
@@ -66,6 +68,19 @@ export class DatumWriter {
     this.#reserve(9)[this.length++] = flag.bytes
     this.#varint(2 * (end - start))
     this.raw(bytes, start, end)
+  }
+
+  duration({ micros }: Duration): void {
+    const buffer = this.#reserve(9)
+    buffer[this.length] = flag.duration
+    this.length = buffer.writeBigUInt64BE(BigInt.asUintN(64, BigInt(micros) * 1000n) ^ (1n << 63n), this.length + 1)
+  }
+
+  json({ type, payload }: Json): void {
+    const buffer = this.#reserve(2)
+    buffer[this.length++] = flag.json
+    buffer[this.length++] = type
+    this.raw(payload)
   }
 
   /** Writes a value without decoding it. */

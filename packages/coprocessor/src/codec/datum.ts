@@ -3,6 +3,7 @@ import { decodeBytes, MemcomparableError } from '@stratakv/wasm'
 import { malformed } from '../errors.ts'
 import { type Decimal, decimalSize, decodeDecimal } from './decimal.ts'
 import { jsonSize } from './json.ts'
+import { type Time, unpackTime } from './time.ts'
 import { readVarint, varintEnd, zigzagDecode } from './varint.ts'
 
 /** The first byte of a datum, TiDB's encoding of one value (`util/codec`). The last two are cells of row format 2. */
@@ -27,6 +28,18 @@ export type Int = number | bigint
 
 export function toInt(value: bigint): Int {
   return value >= -Number.MAX_SAFE_INTEGER && value <= Number.MAX_SAFE_INTEGER ? Number(value) : value
+}
+
+/** The integer with the same 64 bits. */
+export function reinterpret(value: Int, asUnsigned: boolean): Int {
+  if (typeof value === 'number' && (value >= 0 || !asUnsigned)) return value
+  return toInt(asUnsigned ? BigInt.asUintN(64, BigInt(value)) : BigInt.asIntN(64, BigInt(value)))
+}
+
+export const intRange = { min: -(2n ** 63n), max: 2n ** 63n - 1n, maxUnsigned: 2n ** 64n - 1n } as const
+
+export function fitsInt(value: bigint, isUnsigned: boolean): boolean {
+  return isUnsigned ? value >= 0n && value <= intRange.maxUnsigned : value >= intRange.min && value <= intRange.max
 }
 
 const scratch = new DataView(new ArrayBuffer(8))
@@ -120,6 +133,15 @@ export class Cell {
     if (this.flag !== flag.decimal) return { unscaled: BigInt(this.int()), scale: 0 }
     this.#checkSize(decimalSize(this.bytes, this.start))
     return decodeDecimal(this.bytes, this.start)
+  }
+
+  time(type: number, precision: number): Time {
+    const { bytes, start } = this
+    // The usual case needs no bigint.
+    if (this.flag === flag.littleUint && this.end - start === 8)
+      return unpackTime(littleEndianWord(bytes, start + 4), littleEndianWord(bytes, start), type, precision)
+    const bits = BigInt(this.int())
+    return unpackTime(Number(bits >> 32n), Number(bits & 0xffff_ffffn), type, precision)
   }
 
   /** The result may be a view of the row. */

@@ -1,4 +1,4 @@
-import { malformed, mysqlError, StatementError } from '../errors.ts'
+import { malformed, outOfRange } from '../errors.ts'
 
 /** The number `unscaled / 10^scale`. */
 export interface Decimal {
@@ -7,11 +7,22 @@ export interface Decimal {
 }
 
 /** MySQL's binary form stores nine digits in four bytes, and the remaining digits of each side in fewer. */
-const groupDigits = 9
+export const groupDigits = 9
 const groupSizes = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4]
+const groupFactors = groupSizes.map((_, digits) => 10 ** digits)
 /** TiDB computes with nine groups. */
 const maxGroups = 9
-const powersOfTen = Array.from({ length: groupDigits * maxGroups + 1 }, (_, exponent) => 10n ** BigInt(exponent))
+export const maxDigits = groupDigits * maxGroups
+const powersOfTen = Array.from({ length: maxDigits + 1 }, (_, exponent) => 10n ** BigInt(exponent))
+
+export function powerOfTen(exponent: number): bigint {
+  return powersOfTen[exponent] ?? 10n ** BigInt(exponent)
+}
+
+/** The room that an integer part leaves for the fraction. Negative if it does not fit itself. */
+export function maxScaleFor(integerDigits: number): number {
+  return (maxGroups - Math.ceil(Math.max(1, integerDigits) / groupDigits)) * groupDigits
+}
 
 const sizeOf = (digits: number) => Math.floor(digits / groupDigits) * 4 + groupSizes[digits % groupDigits]!
 
@@ -37,6 +48,9 @@ export function decodeDecimal(bytes: Uint8Array, start: number): Decimal {
   const scale = bytes[start + 1]!
   const first = start + 2
   const mask = bytes[first]! & 0x80 ? 0 : 0xff
+  // Up to 15 digits are exact in a number, which is much faster.
+  const isSmall = bytes[start]! <= 15
+  let small = 0
   let unscaled = 0n
   let at = first
   for (const digits of groupsOf(bytes[start]!, scale)) {
@@ -44,8 +58,10 @@ export function decodeDecimal(bytes: Uint8Array, start: number): Decimal {
     let group = 0
     for (const end = at + groupSizes[digits]!; at < end; at++)
       group = group * 256 + (bytes[at]! ^ mask ^ (at === first ? 0x80 : 0))
-    unscaled = unscaled * powersOfTen[digits]! + BigInt(group)
+    if (isSmall) small = small * groupFactors[digits]! + group
+    else unscaled = unscaled * powersOfTen[digits]! + BigInt(group)
   }
+  if (isSmall) unscaled = BigInt(small)
   return { unscaled: mask === 0 ? unscaled : -unscaled, scale }
 }
 
@@ -54,9 +70,8 @@ export function encodeDecimal(value: Decimal, minScale = 0): Uint8Array {
   const isNegative = value.unscaled < 0n
   const digits = (isNegative ? -value.unscaled : value.unscaled).toString().padStart(value.scale + 1, '0')
   const integerDigits = digits.length - value.scale
-  const maxScale = (maxGroups - Math.ceil(integerDigits / groupDigits)) * groupDigits
-  if (value.scale > maxScale)
-    throw new StatementError(mysqlError.dataOutOfRange, "DECIMAL value is out of range in 'sum'")
+  const maxScale = maxScaleFor(integerDigits)
+  if (value.scale > maxScale) throw outOfRange('DECIMAL', digits)
   const scale = Math.max(value.scale, Math.min(minScale, maxScale))
   const precision = integerDigits + scale
   const padded = digits.padEnd(precision, '0')
@@ -70,19 +85,4 @@ export function encodeDecimal(value: Decimal, minScale = 0): Uint8Array {
   }
   bytes[2]! ^= 0x80
   return Uint8Array.from(bytes)
-}
-
-function unscaledAt({ unscaled, scale }: Decimal, targetScale: number): bigint {
-  return scale >= targetScale ? unscaled : unscaled * powersOfTen[targetScale - scale]!
-}
-
-export function compareDecimals(left: Decimal, right: Decimal): number {
-  const a = unscaledAt(left, right.scale)
-  const b = unscaledAt(right, left.scale)
-  return a < b ? -1 : a > b ? 1 : 0
-}
-
-export function addDecimals(left: Decimal, right: Decimal): Decimal {
-  const scale = Math.max(left.scale, right.scale)
-  return { unscaled: unscaledAt(left, scale) + unscaledAt(right, scale), scale }
 }

@@ -46,7 +46,8 @@ export const collationId = {
   utf8mb4UnicodeCi: 224,
 } as const
 
-const unsignedFlag = 32
+/** The bits of a field type's flags that affect a value. */
+export const fieldFlag = { unsigned: 32, parseToJson: 1 << 18, boolean: 1 << 19 } as const
 
 /** How the values of a column type are represented and compared. */
 export type ValueType = 'null' | 'int' | 'real' | 'decimal' | 'string' | 'time' | 'duration' | 'json' | 'enum' | 'set'
@@ -76,5 +77,14 @@ export function valueTypeOf({ tp }: FieldType | ColumnInfo): ValueType {
 }
 
 export function isUnsigned({ flag }: FieldType | ColumnInfo): boolean {
-  return (flag & unsignedFlag) !== 0
+  return (flag & fieldFlag.unsigned) !== 0
+}
+
+export function isBinary({ collate }: FieldType): boolean {
+  return Math.abs(collate) === collationId.binary
+}
+
+/** The number of digits in the fraction of a second. */
+export function precisionOf({ tp, decimal }: FieldType): number {
+  return tp === mysqlType.date ? 0 : Math.min(Math.max(decimal, 0), 6)
 }

@@ -17,11 +17,16 @@ const rowFormat2 = 0x80
 /** Pseudo columns for the ID of a partition. */
 const partitionIdColumns = [-2, -3]
 
-/** The key-value pair that a scan has reached, as a row. A column is decoded only when it is asked for. */
-export interface Row {
-  load(pair: Pair): void
-  /** Returns a function that locates the column with this offset in the scan's list, in the current row. */
+/** The current row of an executor. */
+export interface Columns {
+  readonly columnCount: number
+  /** Returns a function that locates the column with this offset in the current row. */
   reader(offset: number): () => Cell
+}
+
+/** The key-value pair that a scan has reached, as a row. A column is decoded only when it is asked for. */
+interface Row extends Columns {
+  load(pair: Pair): void
 }
 
 /** The flag that row format 2 leaves out. */
@@ -101,6 +106,7 @@ function flipSign(cell: Cell, target: Uint8Array): Cell {
 }
 
 export class TableRow implements Row {
+  readonly columnCount: number
   readonly #columns: readonly ColumnInfo[]
   /** The columns of a clustered primary key. Empty if the handle is an integer. */
   readonly #primaryIds: readonly number[]
@@ -111,6 +117,7 @@ export class TableRow implements Row {
   #offsets: Map<number, number> | undefined
 
   constructor(columns: readonly ColumnInfo[], primaryIds: readonly number[]) {
+    this.columnCount = columns.length
     this.#columns = columns
     this.#primaryIds = primaryIds
   }
@@ -173,6 +180,7 @@ const binaryCollation = -collationId.binary
 
 /** The columns are those of the index, then those of the handle, and then possibly a partition ID. */
 export class IndexRow implements Row {
+  readonly columnCount: number
   readonly #columns: readonly ColumnInfo[]
   readonly #hasIntHandle: boolean
   readonly #cell = new Cell()
@@ -182,6 +190,7 @@ export class IndexRow implements Row {
   #layout: IndexLayout | undefined
 
   constructor(columns: readonly ColumnInfo[], primaryIds: readonly number[]) {
+    this.columnCount = columns.length
     this.#columns = columns
     this.#hasIntHandle = primaryIds.length === 0
   }

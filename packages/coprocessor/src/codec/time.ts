@@ -1,107 +1,128 @@
-import { unsupported } from '../errors.ts'
-import { type Int, toInt } from './datum.ts'
+import { mysqlType } from './field-type.ts'
+
+/** A DATE, DATETIME or TIMESTAMP in the session's zone. MySQL allows 0 as its month and its day. */
+export interface Time {
+  readonly year: number
+  readonly month: number
+  readonly day: number
+  readonly hour: number
+  readonly minute: number
+  readonly second: number
+  readonly micros: number
+  /** A `mysqlType`. It and the precision can differ from those of the expression, such as an IF, that returns the value. */
+  readonly type: number
+  /** The number of digits in the fraction of a second. */
+  readonly precision: number
+}
 
 const dayMs = 86_400_000
+/** `Date.UTC` takes the years up to 99 for 1900 to 1999. The calendar repeats after 400 years. */
+const calendarCycleMs = 146_097 * dayMs
+const unixEpochDayNumber = 719_528
+
+/** @param parts the year, month, day, hour, minute, second and microseconds, as far as they are not 0 */
+export function timeOf(parts: readonly number[], type: number = mysqlType.datetime, precision = 0): Time {
+  const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0, micros = 0] = parts
+  return { year, month, day, hour, minute, second, micros, type, precision }
+}
+
+export function dateOf({ year, month, day }: Time): Time {
+  return timeOf([year, month, day], mysqlType.date)
+}
 
 /**
- * Splits a packed DATE, DATETIME or TIMESTAMP. From its most significant bits, that is `year * 13 + month`, the day
- * (5 bits), the hour (5), the minute (6), the second (6) and the microseconds (24). Packed times sort like the times.
+ * Splits the two words of a packed time. From its most significant bits, that is `year * 13 + month`, the day (5 bits), the
+ * hour (5), the minute (6), the second (6) and the microseconds (24).
  */
-function unpack(packed: Int) {
-  const bits = BigInt(packed)
-  const date = Number(bits >> 41n)
-  const clock = Number((bits >> 24n) & 0x1ffffn)
-  const months = date >> 5
-  const [year, month, day] = [Math.floor(months / 13), months % 13, date & 31]
+export function unpackTime(high: number, low: number, type: number, precision: number): Time {
+  const months = high >>> 14
+  const clock = ((high & 0x1ff) << 8) | (low >>> 24)
   return {
-    year,
-    month,
-    day,
+    year: Math.floor(months / 13),
+    month: months % 13,
+    day: (high >>> 9) & 31,
     hour: clock >> 12,
     minute: (clock >> 6) & 63,
     second: clock & 63,
-    micros: bits & 0xffffffn,
+    micros: low & 0xff_ffff,
+    type,
+    precision,
   }
 }
 
-/** A time as MySQL's number `YYYYMMDDhhmmss.ffffff`, or a date as `YYYYMMDD`. */
-export function timeToReal(packed: Int, isDate: boolean): number {
-  const { year, month, day, hour, minute, second, micros } = unpack(packed)
-  const date = year * 10_000 + month * 100 + day
-  if (isDate) return date
-  return Number(`${date * 1e6 + hour * 10_000 + minute * 100 + second}.${String(micros).padStart(6, '0')}`)
+export function packTime({ year, month, day, hour, minute, second, micros }: Time): bigint {
+  const date = (year * 13 + month) * 32 + day
+  return (BigInt(date) << 41n) | (BigInt((hour << 12) | (minute << 6) | second) << 24n) | BigInt(micros)
 }
 
-/** A TIME in nanoseconds as MySQL's number `hhmmss.ffffff`. */
-export function durationToReal(nanos: Int): number {
-  const micros = Math.floor(Math.abs(Number(nanos)) / 1000)
-  const seconds = Math.floor(micros / 1e6)
-  const clock = Math.floor(seconds / 3600) * 10_000 + (Math.floor(seconds / 60) % 60) * 100 + (seconds % 60)
-  return Number(`${nanos < 0 ? '-' : ''}${clock}.${String(micros % 1e6).padStart(6, '0')}`)
+export function compareTimes(a: Time, b: Time): number {
+  const dateOrder = a.year - b.year || a.month - b.month || a.day - b.day
+  return dateOrder || a.hour - b.hour || a.minute - b.minute || a.second - b.second || a.micros - b.micros
 }
 
-/** Creating a format takes longer than most requests do. */
-const formats = new Map<string, Intl.DateTimeFormat>()
-const maxCachedFormats = 64
+export const zeroTime = timeOf([])
 
-function formatOf(name: string): Intl.DateTimeFormat {
-  let format = formats.get(name)
-  if (format !== undefined) return format
-  try {
-    // TiDB sends `System` if it cannot name the zone of its machine. Like TiKV, the store then uses its own.
-    // Some systems have a copy of each zone under `posix/`.
-    format = new Intl.DateTimeFormat('en-US', {
-      timeZone: name === 'System' ? undefined : name.replace(/^posix\//, ''),
-      timeZoneName: 'longOffset',
-    })
-  } catch {
-    throw unsupported(`the time zone ${JSON.stringify(name)}`)
-  }
-  if (formats.size === maxCachedFormats) formats.clear()
-  formats.set(name, format)
-  return format
+export function isZeroTime(time: Time): boolean {
+  return compareTimes(time, zeroTime) === 0
 }
 
-/** The time zone of a session. TIMESTAMP values are stored in UTC, but compared in this zone. */
-export class TimeZone {
-  readonly #name: string
-  readonly #fixedOffsetMs: number | undefined
-  /** Offsets by day since 1970, or `null` for a day on which the offset changes. */
-  readonly #offsetsMs = new Map<number, number | null>()
+export function hasZeroInDate({ month, day }: Time): boolean {
+  return month === 0 || day === 0
+}
 
-  /** @param name an IANA name, or empty for a zone with a fixed offset */
-  constructor(name: string, offsetSeconds: number) {
-    this.#name = name
-    this.#fixedOffsetMs = name === '' || name === 'UTC' || name === 'Etc/UTC' ? offsetSeconds * 1000 : undefined
-  }
+/** The start of the time's second, if it were in UTC. */
+export function toUnixMs({ year, month, day, hour, minute, second }: Time): number {
+  return Date.UTC(year + 400, month - 1, day, hour, minute, second) - calendarCycleMs
+}
 
-  /** Converts a packed time from UTC to this zone. The zero time stays zero. */
-  fromUtc(packed: Int): Int {
-    if (packed === 0 || this.#fixedOffsetMs === 0) return packed
-    const { year, month, day, hour, minute, second, micros } = unpack(packed)
-    const time = new Date(((hour * 60 + minute) * 60 + second) * 1000)
-    const unixMs = time.setUTCFullYear(year, month - 1, day)
-    time.setTime(unixMs + (this.#fixedOffsetMs ?? this.#offsetMs(unixMs)))
-    const date = ((time.getUTCFullYear() * 13 + time.getUTCMonth() + 1) << 5) | time.getUTCDate()
-    const clock = (time.getUTCHours() << 12) | (time.getUTCMinutes() << 6) | time.getUTCSeconds()
-    return toInt((BigInt(date) << 41n) | (BigInt(clock) << 24n) | micros)
-  }
+/** Returns `time` with the date and the clock that UTC has at `unixMs`. */
+export function atUnixMs({ micros, type, precision }: Time, unixMs: number): Time {
+  const date = new Date(unixMs)
+  const [year, month, day] = [date.getUTCFullYear(), date.getUTCMonth() + 1, date.getUTCDate()]
+  const [hour, minute, second] = [date.getUTCHours(), date.getUTCMinutes(), date.getUTCSeconds()]
+  return { year, month, day, hour, minute, second, micros, type, precision }
+}
 
-  #offsetMs(unixMs: number): number {
-    const day = Math.floor(unixMs / dayMs)
-    let offset = this.#offsetsMs.get(day)
-    if (offset === undefined) {
-      offset = this.#lookUp(day * dayMs)
-      if (offset !== this.#lookUp((day + 1) * dayMs)) offset = null
-      // The range of TIMESTAMP has 25,000 days.
-      if (this.#offsetsMs.size < 30_000) this.#offsetsMs.set(day, offset)
-    }
-    return offset ?? this.#lookUp(unixMs)
-  }
+/** Days since the start of the year 0, as TO_DAYS counts them. */
+export function dayNumber(year: number, month: number, day: number): number {
+  return (Date.UTC(year + 400, month - 1, day) - calendarCycleMs) / dayMs + unixEpochDayNumber
+}
 
-  #lookUp(unixMs: number): number {
-    const text = formatOf(this.#name).format(unixMs)
-    const [, sign, hours = 0, minutes = 0, seconds = 0] = /GMT(?:(.)(\d+):(\d+)(?::(\d+))?)?$/.exec(text)!
-    return (sign === '+' ? 1000 : -1000) * ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds))
-  }
+export function dateAtDayNumber(days: number): Time {
+  return dateOf(atUnixMs(zeroTime, (days - unixEpochDayNumber) * dayMs))
+}
+
+export function daysInMonth(year: number, month: number): number {
+  return dayNumber(year, month + 1, 1) - dayNumber(year, month, 1)
+}
+
+/** Rounds half up. The result may be a million. */
+export function roundMicros(micros: number, precision: number): number {
+  const unit = 10 ** (6 - precision)
+  return Math.round(micros / unit) * unit
+}
+
+/** Returns `undefined` if that would carry into the day after one with a zero in its date. */
+export function roundTime(time: Time, precision: number): Time | undefined {
+  if (time.type === mysqlType.date) return time
+  const micros = roundMicros(time.micros, precision)
+  if (micros < 1e6) return { ...time, micros, precision }
+  const next = atUnixMs({ ...time, micros: 0, precision }, toUnixMs(time) + 1000)
+  if (!hasZeroInDate(time)) return next
+  const isMidnight = next.hour + next.minute + next.second === 0
+  return isMidnight ? undefined : { ...next, year: time.year, month: time.month, day: time.day }
+}
+
+export function pad(value: number, digits = 2): string {
+  return `${value}`.padStart(digits, '0')
+}
+
+export function formatFraction(micros: number, precision: number): string {
+  return precision === 0 ? '' : `.${pad(micros, 6).slice(0, precision)}`
+}
+
+export function formatTime({ year, month, day, hour, minute, second, micros, type, precision }: Time): string {
+  const date = `${pad(year, 4)}-${pad(month)}-${pad(day)}`
+  if (type === mysqlType.date) return date
+  return `${date} ${pad(hour)}:${pad(minute)}:${pad(second)}${formatFraction(micros, precision)}`
 }

@@ -23,3 +23,10 @@ export function zigzagDecode(value: number | bigint): number | bigint {
   const decoded = (value >> 1n) ^ -(value & 1n)
   return Number.isSafeInteger(Number(decoded)) ? Number(decoded) : decoded
 }
+
+export function encodeVarint(value: number): Uint8Array {
+  const bytes: number[] = []
+  let rest = value
+  for (; rest >= 0x80; rest >>>= 7) bytes.push((rest & 0x7f) | 0x80)
+  return Uint8Array.of(...bytes, rest)
+}

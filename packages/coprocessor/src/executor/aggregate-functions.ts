@@ -1,14 +1,16 @@
 import type { Expr, FieldType } from '@stratakv/proto/tipb'
 import { flag } from '../codec/datum.ts'
 import { DatumWriter } from '../codec/datum-writer.ts'
-import { addDecimals, type Decimal } from '../codec/decimal.ts'
+import type { Decimal } from '../codec/decimal.ts'
+import { addDecimals, decimalOf, maxScale, zeroDecimal } from '../codec/decimal-math.ts'
 import { valueTypeOf } from '../codec/field-type.ts'
-import { required, unsupported } from '../errors.ts'
+import { blacklistAdvice, required, unsupported } from '../errors.ts'
 import type { Compiler } from '../expression/compiler.ts'
 import type { Evaluation } from '../expression/evaluation.ts'
 import { exprType } from '../expression/expr-type.ts'
-import { checkArity } from '../expression/functions.ts'
-import { comparatorOf, getterAs, type Operand, realGetter, retain, type Value } from '../expression/operand.ts'
+import { comparatorOf, getterAs, type Operand, retain, type Value } from '../expression/operand.ts'
+import { intGetter, realGetter } from '../expression/to-number.ts'
+import { atLeast, checkArity } from '../functions/scalar-function.ts'
 
 /** The partial result of one aggregate function for one group. TiDB merges the partial results. */
 export interface Accumulator {
@@ -58,9 +60,6 @@ function realSum({ args, evaluation }: Call): () => Accumulator {
   }
 }
 
-/** MySQL's limit on the digits after the decimal point. */
-const maxScale = 30
-
 function exactSum({ args, field }: Call): () => Accumulator {
   const arg = args[0]!
   const get = arg.type === 'decimal' ? getterAs(arg, 'decimal') : getterAs(arg, 'int')
@@ -68,21 +67,20 @@ function exactSum({ args, field }: Call): () => Accumulator {
     let isEmpty = true
     /** Integers are added here as long as the sum is exact. */
     let small = 0
-    let total: Decimal = { unscaled: 0n, scale: 0 }
+    let total: Decimal = zeroDecimal
     return {
       add() {
         const value = get()
         if (value === null) return 0
         isEmpty = false
         if (typeof value === 'number' && Number.isSafeInteger(small + value)) small += value
-        else total = addDecimals(total, typeof value === 'object' ? value : { unscaled: BigInt(value), scale: 0 })
+        else total = addDecimals(total, typeof value === 'object' ? value : decimalOf(value))
         return 0
       },
       write(writer) {
         if (isEmpty) writer.null()
         // The sum for an AVG has the scale of the average, so that TiDB's division has enough digits to round.
-        else
-          writer.decimal(addDecimals(total, { unscaled: BigInt(small), scale: 0 }), Math.min(field.decimal, maxScale))
+        else writer.decimal(addDecimals(total, decimalOf(small)), Math.min(field.decimal, maxScale))
       },
     }
   }
@@ -91,11 +89,18 @@ function exactSum({ args, field }: Call): () => Accumulator {
 const sum: AggregateFunction = (call) => (valueTypeOf(call.field) === 'decimal' ? exactSum(call) : realSum(call))
 
 const avg: AggregateFunction = (call) => {
-  const parts = [count(call), sum(call)]
+  const arg = call.args[0]!
+  // The count and the sum share one evaluation.
+  let value: Value | null = null
+  const shared = { ...call, args: [{ ...arg, get: () => value }] }
+  const parts = [count(shared), sum(shared)]
   return () => {
     const accumulators = parts.map((create) => create())
     return {
-      add: () => accumulators[0]!.add() + accumulators[1]!.add(),
+      add() {
+        value = arg.get()
+        return accumulators[0]!.add() + accumulators[1]!.add()
+      },
       write: (writer, column) => accumulators[column]!.write(writer, 0),
     }
   }
@@ -103,9 +108,9 @@ const avg: AggregateFunction = (call) => {
 
 const scratch = new DatumWriter()
 
-function datumOf(operand: Operand): Uint8Array {
+function datumOf(operand: Operand, value?: Value): Uint8Array {
   scratch.length = 0
-  operand.write(scratch)
+  operand.write(scratch, value)
   return scratch.take()
 }
 
@@ -125,7 +130,7 @@ function extreme(sign: number): AggregateFunction {
           if (value === null || (best !== null && sign * compare(value, best) <= 0)) return 0
           const { length } = datum
           best = retain(value)
-          datum = datumOf(arg)
+          datum = datumOf(arg, value)
           return 2 * (datum.length - length)
         },
         write: (writer) => writer.raw(datum),
@@ -149,8 +154,8 @@ const firstRow: AggregateFunction =
   }
 
 function bitwise(initial: bigint, combine: (left: bigint, right: bigint) => bigint): AggregateFunction {
-  return ({ args }) => {
-    const get = getterAs(args[0]!, 'int')
+  return ({ args, evaluation }) => {
+    const get = intGetter(args[0]!, false, evaluation)
     return () => {
       let bits = initial
       return {
@@ -165,32 +170,26 @@ function bitwise(initial: bigint, combine: (left: bigint, right: bigint) => bigi
   }
 }
 
-/**
- * The aggregate functions that TiDB pushes down, by their `ExprType`. Those with `integersOnly` cannot take every
- * argument, and so stay on the pushdown blacklist.
- */
-export const aggregateFunctions: ReadonlyMap<
-  number,
-  { name: string; compile: AggregateFunction; integersOnly?: true }
-> = new Map([
+/** The aggregate functions that TiDB pushes down, by their `ExprType`. */
+const aggregateFunctions: ReadonlyMap<number, { name: string; compile: AggregateFunction }> = new Map([
   [exprType.count, { name: 'count', compile: count }],
   [exprType.sum, { name: 'sum', compile: sum }],
   [exprType.avg, { name: 'avg', compile: avg }],
   [exprType.min, { name: 'min', compile: extreme(-1) }],
   [exprType.max, { name: 'max', compile: extreme(1) }],
   [exprType.first, { name: 'firstrow', compile: firstRow }],
-  [exprType.bitAnd, { name: 'bit_and', compile: bitwise(-1n, (left, right) => left & right), integersOnly: true }],
-  [exprType.bitOr, { name: 'bit_or', compile: bitwise(0n, (left, right) => left | right), integersOnly: true }],
-  [exprType.bitXor, { name: 'bit_xor', compile: bitwise(0n, (left, right) => left ^ right), integersOnly: true }],
+  [exprType.bitAnd, { name: 'bit_and', compile: bitwise(-1n, (left, right) => left & right) }],
+  [exprType.bitOr, { name: 'bit_or', compile: bitwise(0n, (left, right) => left | right) }],
+  [exprType.bitXor, { name: 'bit_xor', compile: bitwise(0n, (left, right) => left ^ right) }],
 ])
 
 export function compileAggregate(expr: Expr, compiler: Compiler): { columnCount: number; create: () => Accumulator } {
   const definition = aggregateFunctions.get(expr.tp)
-  if (definition === undefined) throw unsupported(`the aggregate function ${expr.tp}`)
+  if (definition === undefined) throw unsupported(`the aggregate function ${expr.tp}. ${blacklistAdvice}`)
   const { name } = definition
   if (expr.hasDistinct && ['count', 'sum', 'avg', 'bit_xor'].includes(name)) throw unsupported(`${name}(DISTINCT ...)`)
   const args = compiler.children(expr).map((child) => compiler.compile(child))
-  checkArity(name === 'count' ? undefined : 1, args.length)
+  checkArity(name === 'count' ? atLeast(1) : [1, 1], args.length)
   const field = required(expr.fieldType, 'the type of an aggregate')
   const create = definition.compile({ args, field, evaluation: compiler.evaluation })
   return { columnCount: name === 'avg' ? 2 : 1, create }

@@ -1,35 +1,57 @@
 import { concatBytes, FieldBudget, type KeyRange, type Steps, wait } from '@stratakv/core'
 import type { Request } from '@stratakv/proto/coprocessor'
-import { DAGRequest, type Executor, SelectResponse, type TableScan } from '@stratakv/proto/tipb'
+import {
+  DAGRequest,
+  type Executor,
+  type Projection,
+  type Selection,
+  SelectResponse,
+  type TableScan,
+} from '@stratakv/proto/tipb'
 import type { Pair } from '../codec/pair.ts'
 import { handleOffset, IndexRow, TableRow } from '../codec/row.ts'
 import { malformed, required, StatementError, unsupported } from '../errors.ts'
 import { Compiler } from '../expression/compiler.ts'
-import { Evaluation } from '../expression/evaluation.ts'
-import { truthGetter } from '../expression/operand.ts'
-import { blacklistedNames, blacklistStoreType, looksLikeBlacklistLoad } from '../pushdown-blacklist.ts'
+import { Evaluation, type EvaluationDeps } from '../expression/evaluation.ts'
+import { truthGetter } from '../expression/to-number.ts'
 import { AggregationSink } from './aggregation.ts'
+import { ProjectedRow } from './projection.ts'
 import type { ScanLoop, Task, TaskResult } from './scan-loop.ts'
 import { Output, type Sink } from './sink.ts'
 import { TopNSink } from './top-n.ts'
 
 /** By `ExecType`, with the names that they have in TiKV's metrics. */
-const executorNames = ['table_scan', 'index_scan', 'selection', 'hash_aggr', 'top_n', 'limit', 'stream_aggr'] as const
-/** The `ExecType` that TiDB sends only if `tidb_opt_projection_push_down` is on. */
-const projectionType = 11
+const executorNames = {
+  0: 'table_scan',
+  1: 'index_scan',
+  2: 'selection',
+  3: 'hash_aggr',
+  4: 'top_n',
+  5: 'limit',
+  6: 'stream_aggr',
+  11: 'projection',
+} as const
 /** An IN list of 100,000 values has about a million fields. */
 const maxFields = 2_500_000
 const zeroByte = Uint8Array.of(0)
 
-function nameOf({ tp }: Executor): (typeof executorNames)[number] {
-  if (tp === projectionType) throw unsupported('tidb_opt_projection_push_down')
-  const name = executorNames[tp]
+function nameOf({ tp }: Executor) {
+  const name = executorNames[tp as keyof typeof executorNames]
   if (name === undefined) throw unsupported(`the executor type ${tp}`)
   return name
 }
 
+/** True for an executor that handles each row by itself. */
+const isStage = (executor: Executor) => nameOf(executor) === 'selection' || nameOf(executor) === 'projection'
+
+interface Stage {
+  /** Returns false if the current row is filtered out. */
+  process(): boolean
+  passedCount: number
+}
+
 /**
- * A DAG request: a scan, any number of Selections, and possibly a Limit, a TopN or an aggregation. It follows
+ * A DAG request: a scan, any number of Selections and Projections, and possibly a Limit, a TopN or an aggregation. It follows
  * TiKV's `tidb_query_executors`, except that results are always datums, which TiDB accepts in place of chunks.
  */
 export class DagTask implements Task {
@@ -38,39 +60,34 @@ export class DagTask implements Task {
   readonly startTs: bigint
   readonly ranges: readonly KeyRange[]
   readonly reverse: boolean
-  /** The ID of the scanned table, if the request may be the one with which TiDB loads its pushdown blacklist. */
-  readonly blacklistCandidate: bigint | undefined
-  /** Set this to add the blacklist's rows to the result. */
-  isBlacklistLoad = false
+  readonly #deps: EvaluationDeps
   readonly #request: Request
   readonly #dag: DAGRequest
   readonly #budget = new FieldBudget(maxFields)
   readonly #source: Omit<TableScan, 'tableId'>
-  readonly #selections: readonly Executor[]
+  readonly #stages: readonly Executor[]
   readonly #last: Executor | undefined
 
-  constructor(request: Request) {
+  constructor(deps: EvaluationDeps, request: Request) {
     const dag = DAGRequest.decode(request.data, this.#budget)
     if (dag.isRpnExpr || dag.forceEncodeType) throw unsupported('is_rpn_expr and force_encode_type')
     const [first, ...rest] = dag.executors
     const scanName = nameOf(required(first, 'the scan'))
     if (scanName !== 'table_scan' && scanName !== 'index_scan') throw malformed('the first executor is not a scan')
-    this.#last = rest.length > 0 && nameOf(rest.at(-1)!) !== 'selection' ? rest.pop() : undefined
-    const misplaced = rest.find((executor) => nameOf(executor) !== 'selection')
+    this.#last = rest.length > 0 && !isStage(rest.at(-1)!) ? rest.pop() : undefined
+    const misplaced = rest.find((executor) => !isStage(executor))
     if (misplaced !== undefined) throw unsupported(`another executor after ${nameOf(misplaced)}`)
     const table = scanName === 'table_scan' ? required(first!.tblScan, 'the table scan') : undefined
     this.#source = table ?? required(first!.idxScan, 'the index scan')
+    this.#deps = deps
     this.#request = request
     this.#dag = dag
-    this.#selections = rest
+    this.#stages = rest
     this.kind = table === undefined ? 'index' : 'select'
     this.executors = dag.executors.map(nameOf)
     this.startTs = dag.startTsFallback
     this.reverse = this.#source.desc
     this.ranges = table?.primaryColumnIds.length === 0 ? request.ranges.map(narrowToHandle) : request.ranges
-    const isCandidate =
-      table !== undefined && dag.executors.length === 1 && looksLikeBlacklistLoad(table, request.ranges)
-    this.blacklistCandidate = isCandidate && dag.outputOffsets.join() === '0,1' ? table.tableId : undefined
   }
 
   *run(loop: ScanLoop): Steps<TaskResult> {
@@ -79,7 +96,7 @@ export class DagTask implements Task {
     } catch (error) {
       if (!(error instanceof StatementError)) throw error
       const response = SelectResponse.create({ error: { code: error.mysqlCode, msg: error.message } })
-      return { data: SelectResponse.encode(response), range: this.#pagedRange(undefined) }
+      return { data: SelectResponse.encode(response), range: this.#pagedRange(undefined), isVolatile: true }
     }
   }
 
@@ -87,14 +104,8 @@ export class DagTask implements Task {
     const startedAt = loop.clock.now()
     const { columns, primaryColumnIds } = this.#source
     const row = new (this.kind === 'index' ? IndexRow : TableRow)(columns, primaryColumnIds)
-    const evaluation = new Evaluation(this.#dag)
-    const compiler = new Compiler(row, columns.length, evaluation, this.#budget)
-    const filters = this.#selections.map(({ selection }) => ({
-      conditions: required(selection, 'the selection').conditions.map((expr) =>
-        truthGetter(compiler.compile(expr), evaluation),
-      ),
-      passedCount: 0,
-    }))
+    const evaluation = new Evaluation(this.#deps, this.#dag)
+    const { stages, compiler } = this.#compileStages(new Compiler(row, evaluation, this.#budget))
     const output = new Output(loop.scan)
     const sink = this.#createSink(compiler, output)
     const lastName = this.#last && nameOf(this.#last)
@@ -105,25 +116,25 @@ export class DagTask implements Task {
     let lastKey: Uint8Array | undefined
     const visit = (pair: Pair) => {
       row.load(pair)
-      for (const filter of filters) {
-        for (const condition of filter.conditions) if (condition() !== true) return true
-        filter.passedCount++
+      for (const stage of stages) {
+        if (!stage.process()) return true
+        stage.passedCount++
       }
       sink.add()
       if (output.rowCount < maxRows) return true
       if (output.rowCount < limit) lastKey = new Uint8Array(pair.key)
       return false
     }
-    const wantedCount = () => (filters.length === 0 ? maxRows - output.rowCount : Infinity)
+    const hasFilter = this.executors.includes('selection')
+    const wantedCount = () => (hasFilter ? Infinity : maxRows - output.rowCount)
     // The size of the request stands for the number of columns and functions.
     const workPerPair = 10 + (this.#request.data.length >> 3)
     if (maxRows > 0) yield* loop.run({ visit, wantedCount, meter: evaluation, workPerPair })
     let stepCount = 0
     for (const _ of sink.finish()) if (++stepCount % 64 === 0) yield* wait(loop.scan.pause())
-    if (this.isBlacklistLoad) writeBlacklist(output)
 
     const elapsedMs = loop.clock.now() - startedAt
-    const rowCounts = [loop.pairCount, ...filters.map(({ passedCount }) => passedCount), output.rowCount]
+    const rowCounts = [loop.pairCount, ...stages.map(({ passedCount }) => passedCount), output.rowCount]
     const summarize = (_: unknown, index: number) => ({
       timeProcessedNs: Math.round(1e6 * (index === 0 ? loop.readMs : elapsedMs)),
       numProducedRows: rowCounts[index],
@@ -136,7 +147,33 @@ export class DagTask implements Task {
       warningCount: evaluation.warningCount,
       executionSummaries: this.#dag.collectExecutionSummaries ? this.executors.map(summarize) : [],
     })
-    return { data, range: this.#pagedRange(lastKey) }
+    return { data, range: this.#pagedRange(lastKey), isVolatile: evaluation.isVolatile }
+  }
+
+  /** Also returns the compiler for the rows that leave the last stage. */
+  #compileStages(scanCompiler: Compiler): { stages: Stage[]; compiler: Compiler } {
+    const { evaluation } = scanCompiler
+    let compiler = scanCompiler
+    const compileSelection = ({ conditions }: Selection) => {
+      const getters = conditions.map((expr) => truthGetter(compiler.compile(expr), evaluation))
+      return () => getters.every((get) => get() === true)
+    }
+    const compileProjection = (projection: Projection) => {
+      const row = new ProjectedRow(projection, compiler)
+      compiler = new Compiler(row, evaluation, this.#budget)
+      return () => {
+        row.evaluate()
+        return true
+      }
+    }
+    const stages = this.#stages.map((executor) => ({
+      process:
+        nameOf(executor) === 'selection'
+          ? compileSelection(required(executor.selection, 'the selection'))
+          : compileProjection(required(executor.projection, 'the projection')),
+      passedCount: 0,
+    }))
+    return { stages, compiler }
   }
 
   #createSink(compiler: Compiler, output: Output): Sink {
@@ -180,11 +217,4 @@ function narrowToHandle(range: KeyRange): KeyRange {
   if (start.length !== last + 1 || end.length !== last + 1 || end[last] !== start[last]! + 1) return range
   for (let at = last - 1; at >= 0; at--) if (start[at] !== end[at]) return range
   return { start, end: concatBytes(start, zeroByte) }
-}
-
-function writeBlacklist(output: Output): void {
-  for (const name of blacklistedNames) {
-    for (const text of [name, blacklistStoreType]) output.writer.string(Buffer.from(text))
-    output.endRow()
-  }
 }

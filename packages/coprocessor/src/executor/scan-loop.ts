@@ -18,6 +18,8 @@ export interface TaskResult {
   readonly data: Uint8Array
   /** For a paging request, the range that has been read. */
   readonly range?: KeyRange | undefined
+  /** True if the same request on the same data may have another result, so that TiDB must not cache this one. */
+  readonly isVolatile?: boolean
 }
 
 export interface PairVisitor {

@@ -2,12 +2,14 @@ import type { FieldBudget } from '@stratakv/core'
 import { Expr, type FieldType } from '@stratakv/proto/tipb'
 import { Cell, flag } from '../codec/datum.ts'
 import { mysqlType } from '../codec/field-type.ts'
-import type { Row } from '../codec/row.ts'
-import { malformed, required, unsupported } from '../errors.ts'
+import type { Columns } from '../codec/row.ts'
+import { blacklistAdvice, malformed, required, unsupported } from '../errors.ts'
+import { scalarFunctions } from '../functions/function-table.ts'
+import { checkArity } from '../functions/scalar-function.ts'
+import { signatures } from '../functions/signatures.ts'
 import type { Evaluation } from './evaluation.ts'
 import { exprType } from './expr-type.ts'
-import { checkArity, logicalAnd, logicalOr, scalarFunctions } from './functions.ts'
-import { columnOperand, constantOperand, type Operand } from './operand.ts'
+import { callOperand, columnOperand, constantOperand, type Operand } from './operand.ts'
 
 /** The datum flag of each kind of constant. */
 const constantFlags: Readonly<Record<number, number>> = {
@@ -27,17 +29,15 @@ const constantFlags: Readonly<Record<number, number>> = {
 /** As TiKV's `end-point-recursion-limit`. A chain of ANDs or ORs counts as one level. */
 const maxDepth = 1000
 
-/** Turns TiDB's expressions into operands that evaluate them for the current row of a scan. */
+/** Turns TiDB's expressions into operands that evaluate them for the current row. */
 export class Compiler {
   readonly evaluation: Evaluation
-  readonly #row: Row
-  readonly #columnCount: number
+  readonly #row: Columns
   readonly #budget: FieldBudget
 
-  constructor(row: Row, columnCount: number, evaluation: Evaluation, budget: FieldBudget) {
+  constructor(row: Columns, evaluation: Evaluation, budget: FieldBudget) {
     this.evaluation = evaluation
     this.#row = row
-    this.#columnCount = columnCount
     this.#budget = budget
   }
 
@@ -50,7 +50,7 @@ export class Compiler {
   }
 
   column(offset: number): () => Cell {
-    if (offset < 0 || offset >= this.#columnCount) throw malformed(`the scan has no column ${offset}`)
+    if (offset < 0 || offset >= this.#row.columnCount) throw malformed(`a row has no column ${offset}`)
     return this.#row.reader(offset)
   }
 
@@ -60,25 +60,21 @@ export class Compiler {
 
   #call(expr: Expr, field: FieldType, depth: number): Operand {
     const definition = scalarFunctions.get(expr.sig)
-    if (definition === undefined)
-      throw unsupported(
-        `the function with the signature ${expr.sig}: add its name to mysql.expr_pushdown_blacklist, with the default store_type`,
-      )
+    if (definition === undefined) throw unsupported(`the function with the signature ${expr.sig}. ${blacklistAdvice}`)
     const args = this.#flatten(expr).map((child) => this.compile(child, depth + 1))
     checkArity(definition.arity, args.length)
-    const get = definition.compile({ args, field, evaluation: this.evaluation })
-    const type = definition.result ?? 'int'
-    const write: Operand['write'] = (writer) => {
-      const value = get()
-      if (value === null) writer.null()
-      else writer[type](value)
-    }
-    return { field, type, isConstant: false, get, write }
+    const { evaluation } = this
+    return callOperand(
+      field,
+      definition.result,
+      definition.compile({ args, field, metadata: expr.val, evaluation }),
+      evaluation,
+    )
   }
 
   /** Returns the arguments of a call. Those of nested ANDs, or of nested ORs, become one list. */
   #flatten(expr: Expr): Expr[] {
-    if (expr.sig !== logicalAnd && expr.sig !== logicalOr) return this.children(expr)
+    if (expr.sig !== signatures.LogicalAnd && expr.sig !== signatures.LogicalOr) return this.children(expr)
     const args: Expr[] = []
     for (const pending = [expr]; pending.length > 0; ) {
       const next = pending.pop()!

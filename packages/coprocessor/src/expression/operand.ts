@@ -1,29 +1,33 @@
 import { emptyBytes } from '@stratakv/core'
 import type { FieldType } from '@stratakv/proto/tipb'
-import { type Cell, flag, type Int, toInt } from '../codec/datum.ts'
+import { type Cell, flag, type Int, reinterpret } from '../codec/datum.ts'
 import type { DatumWriter } from '../codec/datum-writer.ts'
-import { compareDecimals, type Decimal } from '../codec/decimal.ts'
-import { collationId, isUnsigned, mysqlType, type ValueType, valueTypeOf } from '../codec/field-type.ts'
-import { compareJson, decodeJson } from '../codec/json.ts'
-import { durationToReal, timeToReal } from '../codec/time.ts'
+import type { Decimal } from '../codec/decimal.ts'
+import { compareDecimals, decimalOf } from '../codec/decimal-math.ts'
+import type { Duration } from '../codec/duration.ts'
+import { isUnsigned, mysqlType, precisionOf, type ValueType, valueTypeOf } from '../codec/field-type.ts'
+import { compareJson, decodeJson, type Json } from '../codec/json.ts'
+import { compareTimes, packTime, type Time } from '../codec/time.ts'
 import { malformed, unsupported } from '../errors.ts'
 import { collationOf } from './collation.ts'
 import type { Evaluation } from './evaluation.ts'
 
-/** A time is packed and in the session's zone, a duration is in nanoseconds, and an ENUM is its index. */
+/** An ENUM is its index. */
 export interface Values {
   null: never
   int: Int
   real: number
   decimal: Decimal
   string: Uint8Array
-  time: Int
-  duration: Int
-  json: Uint8Array
+  time: Time
+  duration: Duration
+  json: Json
   enum: Int
   set: Int
 }
 export type Value = Values[ValueType]
+/** The types that functions take and return. */
+export type ScalarType = Exclude<ValueType, 'null' | 'enum' | 'set'>
 /** Evaluates an expression for the current row. */
 export type Getter<T = Value> = () => T | null
 
@@ -33,11 +37,20 @@ export interface Operand {
   readonly type: ValueType
   readonly isConstant: boolean
   readonly get: Getter
-  /** Writes the value as TiDB expects it in a result. */
-  write(writer: DatumWriter): void
+  /**
+   * Writes the value as TiDB expects it in a result.
+   * @param value what `get` has returned for this row, if it was called, so that a function is not evaluated twice
+   */
+  write(writer: DatumWriter, value?: Value): void
+}
+
+function finite(value: number): number {
+  if (!Number.isFinite(value)) throw malformed('a floating-point number is not finite')
+  return value
 }
 
 function decoderOf(field: FieldType, evaluation: Evaluation): (cell: Cell) => Value {
+  const precision = precisionOf(field)
   switch (valueTypeOf(field)) {
     case 'int': {
       // The same bits are signed or unsigned according to the type, whatever their flag says.
@@ -45,27 +58,24 @@ function decoderOf(field: FieldType, evaluation: Evaluation): (cell: Cell) => Va
       return (cell) => reinterpret(cell.int(), false)
     }
     case 'real':
-      return field.tp === mysqlType.float ? (cell) => Math.fround(cell.real()) : (cell) => cell.real()
+      return field.tp === mysqlType.float ? (cell) => finite(Math.fround(cell.real())) : (cell) => finite(cell.real())
     case 'decimal':
       return (cell) => cell.decimal()
     case 'string':
       return (cell) => cell.string()
     case 'json':
-      return (cell) => cell.json()
+      return (cell) => decodeJson(cell.json())
+    case 'duration':
+      return (cell) => ({ micros: Math.trunc(Number(cell.int()) / 1000), precision })
     case 'time':
-      if (field.tp !== mysqlType.timestamp) return (cell) => cell.int()
+      if (field.tp !== mysqlType.timestamp) return (cell) => cell.time(field.tp, precision)
       return (cell) => {
         evaluation.work += 100
-        return evaluation.timeZone.fromUtc(reinterpret(cell.int(), true))
+        return evaluation.timeZone.fromUtc(cell.time(field.tp, precision))
       }
     default:
       return (cell) => cell.int()
   }
-}
-
-function reinterpret(value: Int, asUnsigned: boolean): Int {
-  if (typeof value === 'number' && (value >= 0 || !asUnsigned)) return value
-  return toInt(asUnsigned ? BigInt.asUintN(64, BigInt(value)) : BigInt.asIntN(64, BigInt(value)))
 }
 
 export function columnOperand(field: FieldType, locate: () => Cell, evaluation: Evaluation): Operand {
@@ -80,104 +90,96 @@ export function columnOperand(field: FieldType, locate: () => Cell, evaluation: 
 export function constantOperand(field: FieldType, cell: Cell, evaluation: Evaluation): Operand {
   const type = cell.flag === flag.null ? 'null' : valueTypeOf(field)
   // Unlike a FLOAT column, a constant of that type has not been rounded.
-  const value = type === 'null' ? null : type === 'real' ? cell.real() : decoderOf(field, evaluation)(cell)
+  const value = type === 'null' ? null : type === 'real' ? finite(cell.real()) : decoderOf(field, evaluation)(cell)
   return { field, type, isConstant: true, get: () => value, write: (writer) => writer.cell(cell) }
+}
+
+/** The result of a function. An integer is signed or unsigned according to `field`. */
+export function callOperand(field: FieldType, type: ScalarType, evaluate: Getter, { timeZone }: Evaluation): Operand {
+  const asUnsigned = isUnsigned(field) || field.tp === mysqlType.bit
+  const get = type === 'int' ? mapValue(evaluate as Getter<Int>, (value) => reinterpret(value, asUnsigned)) : evaluate
+  const encoders: { [Type in ScalarType]: (writer: DatumWriter, value: Values[Type]) => void } = {
+    int: (writer, value) => writer.int(value, asUnsigned),
+    real: (writer, value) => writer.real(value),
+    decimal: (writer, value) => writer.decimal(value, 0),
+    string: (writer, value) => writer.string(value),
+    time: (writer, value) =>
+      writer.int(packTime(field.tp === mysqlType.timestamp ? timeZone.toUtc(value) : value), true),
+    duration: (writer, value) => writer.duration(value),
+    json: (writer, value) => writer.json(value),
+  }
+  const encode = encoders[type] as (writer: DatumWriter, value: Value) => void
+  const write = (writer: DatumWriter, value = get()) => (value === null ? writer.null() : encode(writer, value))
+  return { field, type, isConstant: false, get, write }
 }
 
 /** Returns the operand's value as `type`. TiDB adds a cast wherever a conversion is more than this does. */
 export function getterAs<Type extends ValueType>(operand: Operand, type: Type): Getter<Values[Type]> {
-  const { get } = operand
+  const { get, field } = operand
   const convert = (map: (value: Int) => Value) => mapValue(get as Getter<Int>, map) as Getter<Values[Type]>
   if (operand.type === type || operand.type === 'null' || (operand.type === 'enum' && type === 'int'))
     return get as Getter<Values[Type]>
   if (operand.type === 'enum' && type === 'string') {
-    const { elems } = operand.field
     return convert((index) => {
-      if (index < 0 || index > elems.length) throw malformed(`the ENUM has no element ${index}`)
-      return elems[Number(index) - 1] ?? emptyBytes
+      if (index < 0 || index > field.elems.length) throw malformed(`the ENUM has no element ${index}`)
+      return field.elems[Number(index) - 1] ?? emptyBytes
     })
   }
-  if (operand.type === 'int' && type === 'decimal') return convert((value) => ({ unscaled: BigInt(value), scale: 0 }))
+  if (operand.type === 'int' && type === 'decimal') return convert(decimalOf)
+  if (operand.type === 'int' && type === 'string' && field.tp === mysqlType.bit) {
+    const start = field.flen > 0 && field.flen < 64 ? 8 - Math.ceil(field.flen / 8) : 0
+    return convert((bits) => {
+      const bytes = Buffer.alloc(8)
+      bytes.writeBigUInt64BE(BigInt.asUintN(64, BigInt(bits)))
+      return bytes.subarray(start)
+    })
+  }
   throw unsupported(`a value of type ${operand.type} in place of one of type ${type}`)
 }
 
-function mapValue<From, To>(get: Getter<From>, map: (value: From) => To): Getter<To> {
+/** Applies `map` to the values that are not NULL. */
+export function mapValue<From, To>(get: Getter<From>, map: (value: From) => To | null): Getter<To> {
   return () => {
     const value = get()
     return value === null ? null : map(value)
   }
 }
 
-const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
-/** The characters that `trim` removes, but that are not white space in text, or in a binary string. */
-const notSpaceInText = /\ufeff/g
-const notSpaceInBinary = /[^\S\t-\r ]/g
+/** How a value of each type becomes a `To`. */
+export type Conversions<To> = { readonly [Type in ScalarType]: (value: Values[Type]) => To | null }
 
-/** Like MySQL, uses the longest prefix that is a number. */
-function parseReal(bytes: Uint8Array, notSpace: RegExp, evaluation: Evaluation): number {
-  evaluation.work += 50 + bytes.length
-  const text = utf8.decode(bytes).replace(notSpace, '\ufffd').trim()
-  const prefix = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/i.exec(text)?.[0] ?? ''
-  const value = Number(prefix)
-  if (prefix.length < text.length || !Number.isFinite(value)) evaluation.truncated(text)
-  return Math.min(Math.max(value, -Number.MAX_VALUE), Number.MAX_VALUE)
-}
-
-/** Converts a value of any type to a DOUBLE, as the arguments of SUM and AVG are. */
-export function realGetter(operand: Operand, evaluation: Evaluation): Getter<number> {
-  switch (operand.type) {
-    case 'real':
-      return getterAs(operand, 'real')
-    case 'decimal':
-      return mapValue(getterAs(operand, 'decimal'), ({ unscaled, scale }) => Number(`${unscaled}e-${scale}`))
-    case 'string': {
-      const notSpace = Math.abs(operand.field.collate) === collationId.binary ? notSpaceInBinary : notSpaceInText
-      return mapValue(getterAs(operand, 'string'), (bytes) => parseReal(bytes, notSpace, evaluation))
-    }
-    case 'time':
-      return mapValue(getterAs(operand, 'time'), (packed) => timeToReal(packed, operand.field.tp === mysqlType.date))
-    case 'duration':
-      return mapValue(getterAs(operand, 'duration'), durationToReal)
-    case 'json':
-      return mapValue(getterAs(operand, 'json'), (bytes) => {
-        const value = decodeJson(bytes)
-        if (value instanceof Uint8Array) return parseReal(value, notSpaceInText, evaluation)
-        return typeof value === 'object' ? 0 : Number(value)
-      })
-    default:
-      return mapValue(operand.get, Number)
-  }
-}
-
-/** Evaluates a value of any type as a condition. */
-export function truthGetter(operand: Operand, evaluation: Evaluation): Getter<boolean> {
-  switch (operand.type) {
-    case 'decimal':
-      return mapValue(getterAs(operand, 'decimal'), ({ unscaled }) => unscaled !== 0n)
-    case 'string':
-      return mapValue(realGetter(operand, evaluation), (value) => value !== 0)
-    case 'json':
-      return mapValue(getterAs(operand, 'json'), (bytes) => ![0, 0n].includes(decodeJson(bytes) as number))
-    default:
-      return mapValue(operand.get, (value) => value !== 0)
-  }
+/** @param enumAs whether an ENUM stands for its index or its name */
+export function convert<To>(source: Operand, enumAs: 'int' | 'string', conversions: Conversions<To>): Getter<To> {
+  const { type } = source
+  const from = type === 'enum' || type === 'set' || type === 'null' ? enumAs : type
+  return mapValue<Value, To>(getterAs(source, from), conversions[from] as (value: Value) => To | null)
 }
 
 export type Comparator<T = Value> = (left: T, right: T) => number
 
 const compareNumbers: Comparator<Int> = (left, right) => (left < right ? -1 : left > right ? 1 : 0)
+const comparators: { readonly [Type in ValueType]?: Comparator<Values[Type]> } = {
+  decimal: compareDecimals,
+  time: compareTimes,
+  duration: (left, right) => left.micros - right.micros,
+  json: compareJson,
+}
 
 /** @param collate the collation ID of a field type; used only for strings */
 export function comparatorOf(type: ValueType, collate: number): Comparator {
-  if (type === 'string') return collationOf(collate).compare as Comparator
-  return (type === 'decimal' ? compareDecimals : type === 'json' ? compareJson : compareNumbers) as Comparator
+  return (type === 'string' ? collationOf(collate).compare : (comparators[type] ?? compareNumbers)) as Comparator
 }
+
+const isJson = (value: Value | null): value is Json => typeof value === 'object' && value !== null && 'payload' in value
 
 /** Copies a value that is kept beyond its row, because a view would keep a whole batch of rows in memory. */
 export function retain<T extends Value | null>(value: T): T {
-  return value instanceof Uint8Array ? (new Uint8Array(value) as T) : value
+  if (value instanceof Uint8Array) return new Uint8Array(value) as T
+  return isJson(value) ? ({ type: value.type, payload: new Uint8Array(value.payload) } as T) : value
 }
 
+/** The approximate size on the heap, in bytes. */
 export function sizeOf(value: Value | null): number {
-  return value instanceof Uint8Array ? value.length + 200 : 32
+  if (value instanceof Uint8Array) return value.length + 200
+  return isJson(value) ? value.payload.length + 200 : typeof value === 'object' ? 100 : 32
 }

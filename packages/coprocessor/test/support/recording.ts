@@ -6,6 +6,7 @@ import { Request } from '@stratakv/proto/coprocessor'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { ScanLoop, type TaskResult } from '../../src/executor/scan-loop.ts'
 import { parseTask } from '../../src/executor/task.ts'
+import type { EvaluationDeps } from '../../src/expression/evaluation.ts'
 
 export interface Pair {
   readonly key: Uint8Array
@@ -48,8 +49,9 @@ export function runOnPairs(
   request: Request,
   pairs: readonly Pair[],
   overrides?: Partial<RangeScan>,
+  deps?: Partial<EvaluationDeps>,
 ): MaybePromise<TaskResult> {
-  const task = parseTask(request, { random: seededRandom(1), checksum })
+  const task = parseTask(request, { clock: systemClock(), random: seededRandom(1), dialect: '6.1', checksum, ...deps })
   const sorted = pairs.toSorted((left, right) => compareBytes(left.key, right.key))
   const selected = task.ranges.flatMap(({ start, end }) =>
     sorted.filter(({ key }) => compareBytes(key, start) >= 0 && compareBytes(key, end) < 0),

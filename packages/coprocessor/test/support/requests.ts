@@ -50,18 +50,17 @@ export const where = (...conditions: Expr[]) => Executor.create({ tp: 2, selecti
 export const limit = (count: number) => Executor.create({ tp: 5, limit: { limit: BigInt(count) } })
 export const hashAgg = (spec: Partial<Aggregation>) => Executor.create({ tp: 3, aggregation: Aggregation.create(spec) })
 
-export interface Query extends Partial<Pick<DAGRequest, 'outputOffsets' | 'flags'>> {
+export interface Query extends Partial<DAGRequest> {
   readonly tableId?: number
   /** Default: a BIGINT and a VARCHAR. */
   readonly columns?: Partial<ColumnInfo>[]
   readonly desc?: boolean
-  readonly executors?: Executor[]
 }
 
 export function select({ tableId = 100, desc = false, executors = [], ...query }: Query = {}): Request {
-  const { columns = [{ tp: 8 }, { tp: 15, collation: -46 }], outputOffsets = [0], flags = 0 } = query
+  const { columns = [{ tp: 8 }, { tp: 15, collation: -46 }], outputOffsets = [0], ...settings } = query
   const infos = columns.map((info, index) => ColumnInfo.create({ columnId: index + 1, ...info }))
   const scan = Executor.create({ tblScan: TableScan.create({ tableId: BigInt(tableId), columns: infos, desc }) })
-  const data = DAGRequest.encode(DAGRequest.create({ executors: [scan, ...executors], outputOffsets, flags }))
+  const data = DAGRequest.encode(DAGRequest.create({ ...settings, executors: [scan, ...executors], outputOffsets }))
   return Request.create({ tp: 103, data, ranges: [tableRange(tableId)] })
 }

@@ -4,6 +4,7 @@ import { clusterBindings } from './cluster-methods.ts'
 import { etcdLeaseBindings } from './etcd-lease-methods.ts'
 import { etcdBindings } from './etcd-methods.ts'
 import { etcdWatchBinding } from './etcd-watch.ts'
+import { externalTimestampBindings } from './external-timestamp-methods.ts'
 import { gcBindings } from './gc-methods.ts'
 import { regionHeartbeatBinding, reportBucketsBinding } from './heartbeat-streams.ts'
 import { keyspaceBindings } from './keyspace-methods.ts'
@@ -34,6 +35,7 @@ export function pdBindings(pd: EmbeddedPlacementDriver, deps: PdServicesDeps): M
     ...regionBindings(pd),
     ...operatorBindings(pd, deps.clock),
     ...gcBindings(pd),
+    ...externalTimestampBindings(pd),
     tsoBinding(pd, deps.clock, deps.telemetry),
     regionHeartbeatBinding(pd),
     reportBucketsBinding(pd),

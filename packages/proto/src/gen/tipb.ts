@@ -11,8 +11,10 @@ export interface DAGRequest {
   flags: number
   outputOffsets: number[]
   maxWarningCount: bigint | undefined
+  sqlMode: bigint | undefined
   timeZoneName: string
   collectExecutionSummaries: boolean
+  maxAllowedPacket: bigint | undefined
   isRpnExpr: boolean
   forceEncodeType: boolean
 }
@@ -26,8 +28,10 @@ export const DAGRequest: MessageDefinition<DAGRequest> = {
     flags: init?.flags ?? 0,
     outputOffsets: init?.outputOffsets ?? [],
     maxWarningCount: init?.maxWarningCount,
+    sqlMode: init?.sqlMode,
     timeZoneName: init?.timeZoneName ?? '',
     collectExecutionSummaries: init?.collectExecutionSummaries ?? false,
+    maxAllowedPacket: init?.maxAllowedPacket,
     isRpnExpr: init?.isRpnExpr ?? false,
     forceEncodeType: init?.forceEncodeType ?? false,
   }),
@@ -37,10 +41,10 @@ export const DAGRequest: MessageDefinition<DAGRequest> = {
   writeTo: writeDAGRequest,
 }
 
-const DAGRequestFields: readonly number[] = [1, 2, 3, 4, 5, 7, 11, 12, 15, 18]
+const DAGRequestFields: readonly number[] = [1, 2, 3, 4, 5, 7, 9, 11, 12, 13, 15, 18]
 
 function readDAGRequest(reader: WireReader, end: number, into?: DAGRequest): DAGRequest {
-  const message: DAGRequest = into ?? { startTsFallback: 0n, executors: [], timeZoneOffset: 0, flags: 0, outputOffsets: [], maxWarningCount: undefined, timeZoneName: '', collectExecutionSummaries: false, isRpnExpr: false, forceEncodeType: false }
+  const message: DAGRequest = into ?? { startTsFallback: 0n, executors: [], timeZoneOffset: 0, flags: 0, outputOffsets: [], maxWarningCount: undefined, sqlMode: undefined, timeZoneName: '', collectExecutionSummaries: false, maxAllowedPacket: undefined, isRpnExpr: false, forceEncodeType: false }
   while (reader.pos < end) {
     const tag = reader.tag()
     switch (tag) {
@@ -69,11 +73,17 @@ function readDAGRequest(reader: WireReader, end: number, into?: DAGRequest): DAG
       case 56:
         message.maxWarningCount = reader.uint64()
         break
+      case 72:
+        message.sqlMode = reader.uint64()
+        break
       case 90:
         message.timeZoneName = reader.string()
         break
       case 96:
         message.collectExecutionSummaries = reader.bool()
+        break
+      case 104:
+        message.maxAllowedPacket = reader.uint64()
         break
       case 120:
         message.isRpnExpr = reader.bool()
@@ -98,6 +108,10 @@ function writeDAGRequest(writer: WireWriter, message: DAGRequest): void {
     writer.bool(message.isRpnExpr)
     writer.tag1(120)
   }
+  if (message.maxAllowedPacket !== undefined) {
+    writer.uint64(message.maxAllowedPacket)
+    writer.tag1(104)
+  }
   if (message.collectExecutionSummaries) {
     writer.bool(message.collectExecutionSummaries)
     writer.tag1(96)
@@ -105,6 +119,10 @@ function writeDAGRequest(writer: WireWriter, message: DAGRequest): void {
   if (message.timeZoneName !== '') {
     writer.string(message.timeZoneName)
     writer.tag1(90)
+  }
+  if (message.sqlMode !== undefined) {
+    writer.uint64(message.sqlMode)
+    writer.tag1(72)
   }
   if (message.maxWarningCount !== undefined) {
     writer.uint64(message.maxWarningCount)
@@ -145,6 +163,7 @@ export interface Executor {
   aggregation: Aggregation | undefined
   topN: TopN | undefined
   limit: Limit | undefined
+  projection: Projection | undefined
 }
 
 export const Executor: MessageDefinition<Executor> = {
@@ -157,6 +176,7 @@ export const Executor: MessageDefinition<Executor> = {
     aggregation: init?.aggregation,
     topN: init?.topN,
     limit: init?.limit,
+    projection: init?.projection,
   }),
   encode: (message) => encodeWith(writeExecutor, message),
   decode: (bytes, budget) => decodeWith('tipb.Executor', readExecutor, bytes, budget),
@@ -164,10 +184,10 @@ export const Executor: MessageDefinition<Executor> = {
   writeTo: writeExecutor,
 }
 
-const ExecutorFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7]
+const ExecutorFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 13]
 
 function readExecutor(reader: WireReader, end: number, into?: Executor): Executor {
-  const message: Executor = into ?? { tp: 0, tblScan: undefined, idxScan: undefined, selection: undefined, aggregation: undefined, topN: undefined, limit: undefined }
+  const message: Executor = into ?? { tp: 0, tblScan: undefined, idxScan: undefined, selection: undefined, aggregation: undefined, topN: undefined, limit: undefined, projection: undefined }
   while (reader.pos < end) {
     const tag = reader.tag()
     switch (tag) {
@@ -192,6 +212,9 @@ function readExecutor(reader: WireReader, end: number, into?: Executor): Executo
       case 58:
         message.limit = readLimit(reader, reader.end(), message.limit)
         break
+      case 106:
+        message.projection = readProjection(reader, reader.end(), message.projection)
+        break
       default:
         reader.skip(tag, ExecutorFields)
     }
@@ -201,6 +224,12 @@ function readExecutor(reader: WireReader, end: number, into?: Executor): Executo
 }
 
 function writeExecutor(writer: WireWriter, message: Executor): void {
+  if (message.projection !== undefined) {
+    const mark13 = writer.size
+    writeProjection(writer, message.projection)
+    writer.length(mark13)
+    writer.tag1(106)
+  }
   if (message.limit !== undefined) {
     const mark7 = writer.size
     writeLimit(writer, message.limit)
@@ -548,6 +577,49 @@ function writeSelection(writer: WireWriter, message: Selection): void {
   }
 }
 
+export interface Projection {
+  exprs: Expr[]
+}
+
+export const Projection: MessageDefinition<Projection> = {
+  typeName: 'tipb.Projection',
+  create: (init) => ({
+    exprs: init?.exprs ?? [],
+  }),
+  encode: (message) => encodeWith(writeProjection, message),
+  decode: (bytes, budget) => decodeWith('tipb.Projection', readProjection, bytes, budget),
+  readFrom: readProjection,
+  writeTo: writeProjection,
+}
+
+const ProjectionFields: readonly number[] = [1]
+
+function readProjection(reader: WireReader, end: number, into?: Projection): Projection {
+  const message: Projection = into ?? { exprs: [] }
+  while (reader.pos < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 10:
+        message.exprs.push(readExpr(reader, reader.end()))
+        break
+      default:
+        reader.skip(tag, ProjectionFields)
+    }
+  }
+  reader.close(end)
+  return message
+}
+
+function writeProjection(writer: WireWriter, message: Projection): void {
+  for (let at = message.exprs.length - 1; at >= 0; at--) {
+    const value = message.exprs[at]!
+    const mark1 = writer.size
+    writeExpr(writer, value)
+    writer.length(mark1)
+    writer.tag1(10)
+  }
+}
+
 export interface Aggregation {
   groupBy: Expr[]
   aggFunc: Expr[]
@@ -837,8 +909,10 @@ function writeExpr(writer: WireWriter, message: Expr): void {
 export interface FieldType {
   tp: number
   flag: number
+  flen: number
   decimal: number
   collate: number
+  charset: string
   elems: Uint8Array[]
 }
 
@@ -847,8 +921,10 @@ export const FieldType: MessageDefinition<FieldType> = {
   create: (init) => ({
     tp: init?.tp ?? 0,
     flag: init?.flag ?? 0,
+    flen: init?.flen ?? 0,
     decimal: init?.decimal ?? 0,
     collate: init?.collate ?? 0,
+    charset: init?.charset ?? '',
     elems: init?.elems ?? [],
   }),
   encode: (message) => encodeWith(writeFieldType, message),
@@ -857,10 +933,10 @@ export const FieldType: MessageDefinition<FieldType> = {
   writeTo: writeFieldType,
 }
 
-const FieldTypeFields: readonly number[] = [1, 2, 4, 5, 7]
+const FieldTypeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7]
 
 function readFieldType(reader: WireReader, end: number, into?: FieldType): FieldType {
-  const message: FieldType = into ?? { tp: 0, flag: 0, decimal: 0, collate: 0, elems: [] }
+  const message: FieldType = into ?? { tp: 0, flag: 0, flen: 0, decimal: 0, collate: 0, charset: '', elems: [] }
   while (reader.pos < end) {
     const tag = reader.tag()
     switch (tag) {
@@ -870,11 +946,17 @@ function readFieldType(reader: WireReader, end: number, into?: FieldType): Field
       case 16:
         message.flag = reader.uint32()
         break
+      case 24:
+        message.flen = reader.int32()
+        break
       case 32:
         message.decimal = reader.int32()
         break
       case 40:
         message.collate = reader.int32()
+        break
+      case 50:
+        message.charset = reader.string()
         break
       case 58:
         message.elems.push(reader.bytes())
@@ -893,6 +975,10 @@ function writeFieldType(writer: WireWriter, message: FieldType): void {
     writer.bytes(value)
     writer.tag1(58)
   }
+  if (message.charset !== '') {
+    writer.string(message.charset)
+    writer.tag1(50)
+  }
   if (message.collate !== 0) {
     writer.int32(message.collate)
     writer.tag1(40)
@@ -901,12 +987,56 @@ function writeFieldType(writer: WireWriter, message: FieldType): void {
     writer.int32(message.decimal)
     writer.tag1(32)
   }
+  if (message.flen !== 0) {
+    writer.int32(message.flen)
+    writer.tag1(24)
+  }
   if (message.flag !== 0) {
     writer.uint32(message.flag)
     writer.tag1(16)
   }
   if (message.tp !== 0) {
     writer.int32(message.tp)
+    writer.tag1(8)
+  }
+}
+
+export interface InUnionMetadata {
+  inUnion: boolean
+}
+
+export const InUnionMetadata: MessageDefinition<InUnionMetadata> = {
+  typeName: 'tipb.InUnionMetadata',
+  create: (init) => ({
+    inUnion: init?.inUnion ?? false,
+  }),
+  encode: (message) => encodeWith(writeInUnionMetadata, message),
+  decode: (bytes, budget) => decodeWith('tipb.InUnionMetadata', readInUnionMetadata, bytes, budget),
+  readFrom: readInUnionMetadata,
+  writeTo: writeInUnionMetadata,
+}
+
+const InUnionMetadataFields: readonly number[] = [1]
+
+function readInUnionMetadata(reader: WireReader, end: number, into?: InUnionMetadata): InUnionMetadata {
+  const message: InUnionMetadata = into ?? { inUnion: false }
+  while (reader.pos < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.inUnion = reader.bool()
+        break
+      default:
+        reader.skip(tag, InUnionMetadataFields)
+    }
+  }
+  reader.close(end)
+  return message
+}
+
+function writeInUnionMetadata(writer: WireWriter, message: InUnionMetadata): void {
+  if (message.inUnion) {
+    writer.bool(message.inUnion)
     writer.tag1(8)
   }
 }

@@ -91,7 +91,7 @@ export const configKeys = {
   ),
   'server.advertise-version': schema<string>(v.pipe(v.string(), v.regex(versionPattern)), {
     default: tikvVersion,
-    doc: 'The version that the store and the embedded PD report, for tools that check it. It adds no features. Set the same value on all nodes. TiKV does not have this key.',
+    doc: 'The version that the store and the embedded PD report, for tools that check it. From 6.3 on, the coprocessor also evaluates a few casts and JSON functions as a newer TiDB does. Set the same value on all nodes. TiKV does not have this key.',
     expected: 'a version from 6.1 on, such as "6.2.0" or "6.5.0-alpha"',
   }),
   'server.labels': labels(

@@ -1,0 +1,63 @@
+import { type Outcome, outcomeOf, pushedOperators } from './outcome.ts'
+import { SqlError, type SqlSession } from './sql-session.ts'
+import type { TidbServer } from './tidb-server.ts'
+
+/** A connection that is opened again after TiDB has closed it, which it does when its planner panics. */
+export class Client {
+  readonly #server: TidbServer
+  readonly #database: string
+  #session: SqlSession | undefined
+  #settings = ''
+
+  constructor(server: TidbServer, database: string) {
+    this.#server = server
+    this.#database = database
+  }
+
+  /**
+   * The outcome of an UPDATE or a DELETE is the number of its rows. It is rolled back.
+   * @param settings a SET statement, or empty
+   */
+  async run(settings: string, sql: string, isOrdered = false): Promise<Outcome> {
+    const session = await this.#sessionWith(settings)
+    const outcome = await (/^(UPDATE|DELETE)/.test(sql) ? tryWrite(session, sql) : outcomeOf(session, sql, isOrdered))
+    // TiDB sends the error of a panic before it closes the connection.
+    if ('error' in outcome && [0, 1105].includes(outcome.error.errno)) this.close()
+    return outcome
+  }
+
+  async pushedOperators(settings: string, sql: string): Promise<ReadonlySet<string>> {
+    try {
+      return await pushedOperators(await this.#sessionWith(settings), sql)
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error
+      this.close()
+      return new Set()
+    }
+  }
+
+  close(): void {
+    this.#session?.close()
+    this.#session = undefined
+    this.#settings = ''
+  }
+
+  async #sessionWith(settings: string): Promise<SqlSession> {
+    this.#session ??= await this.#server.connect(this.#database)
+    if (settings !== this.#settings) await this.#session.execute(settings)
+    this.#settings = settings
+    return this.#session
+  }
+}
+
+async function tryWrite(session: SqlSession, sql: string): Promise<Outcome> {
+  try {
+    // It takes no locks, for which other connections would wait.
+    return { rows: [[`${await session.execute('BEGIN OPTIMISTIC', sql)}`]] }
+  } catch (error) {
+    if (error instanceof SqlError) return { error }
+    throw error
+  } finally {
+    await session.execute('ROLLBACK').catch(() => {})
+  }
+}

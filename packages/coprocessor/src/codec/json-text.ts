@@ -1,0 +1,118 @@
+import { mysqlError, StatementError } from '../errors.ts'
+import { fitsInt } from './datum.ts'
+import { formatDuration } from './duration.ts'
+import {
+  checkDepth,
+  childAt,
+  contentOf,
+  countOf,
+  type Json,
+  jsonArray,
+  jsonDouble,
+  jsonInt,
+  jsonLiteral,
+  jsonObject,
+  jsonString,
+  keyAt,
+  type Meter,
+} from './json.ts'
+import { asBuffer, bytesOf, textOf } from './text.ts'
+import { formatTime } from './time.ts'
+
+function invalidText(reason: string): StatementError {
+  return new StatementError(mysqlError.invalidJsonText, `Invalid JSON text: ${reason.slice(0, 200)}`)
+}
+
+/** `JSON.parse` with the error of a statement. */
+export function parseJsonText(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch (error) {
+    throw invalidText((error as Error).message)
+  }
+}
+
+/** @throws StatementError */
+export function parseJson(bytes: Uint8Array, meter: Meter): Json {
+  meter.spend(100 + 10 * bytes.length)
+  const text = textOf(bytes)
+  parseJsonText(text)
+  // JSON.parse would round large integers and lose the difference between 1 and 1.0. So every number becomes a string
+  // that starts with `n`, and every string starts with `s`.
+  let isInString = false
+  const tagged = text.replace(/\\.|"|-?\d[\d.e+-]*/gi, (token) => {
+    if (token !== '"') return isInString ? token : `"n${token}"`
+    isInString = !isInString
+    return isInString ? '"s' : token
+  })
+  const encode = (value: unknown, depth: number): Json => {
+    checkDepth(depth)
+    if (typeof value === 'string')
+      return value[0] === 'n' ? parseNumber(value.slice(1)) : jsonString(bytesOf(value.slice(1)))
+    if (value === null || typeof value === 'boolean') return jsonLiteral(value)
+    if (Array.isArray(value))
+      return jsonArray(
+        value.map((element) => encode(element, depth + 1)),
+        meter,
+      )
+    const members = Object.entries(value as object)
+    return jsonObject(
+      members.map(([key, member]) => [bytesOf(key.slice(1)), encode(member, depth + 1)]),
+      meter,
+    )
+  }
+  return encode(JSON.parse(tagged), 0)
+}
+
+function parseNumber(text: string): Json {
+  if (/^-?\d{1,20}$/.test(text)) {
+    const value = BigInt(text)
+    if (fitsInt(value, value > 0n)) return jsonInt(value, !fitsInt(value, false))
+  }
+  if (!Number.isFinite(Number(text))) throw invalidText(`${text} is out of range`)
+  return jsonDouble(Number(text))
+}
+
+/** As TiKV prints it: `1.0`, `0.00001`, `1e16` and `1e-6`. */
+function formatDouble(value: number): string {
+  const size = Math.abs(value)
+  if (size >= 1e16 || (size > 0 && size < 1e-5)) return value.toExponential().replace('+', '')
+  return `${Object.is(value, -0) ? '-' : ''}${value}${Number.isInteger(value) ? '.0' : ''}`
+}
+
+export function formatJson(json: Json, meter: Meter, depth = 0): string {
+  checkDepth(depth)
+  meter.spend(50)
+  const quote = (bytes: Uint8Array) => {
+    meter.spend(3 * bytes.length)
+    return JSON.stringify(textOf(bytes))
+  }
+  const content = contentOf(json)
+  switch (content.kind) {
+    case 'null':
+      return 'null'
+    case 'boolean':
+    case 'number':
+      return typeof content.value === 'number' ? formatDouble(content.value) : `${content.value}`
+    case 'string':
+      return quote(content.value)
+    case 'opaque':
+      meter.spend(content.value.length)
+      return `"base64:type${content.columnType}:${asBuffer(content.value).toString('base64')}"`
+    case 'date':
+    case 'datetime':
+      return `"${formatTime(content.value)}"`
+    case 'duration':
+      return `"${formatDuration({ ...content.value, precision: 6 })}"`
+    default: {
+      const parts: string[] = []
+      for (let index = 0, count = countOf(json); index < count; index++) {
+        const key = content.kind === 'object' ? `${quote(keyAt(json, index))}: ` : ''
+        parts.push(key + formatJson(childAt(json, index), meter, depth + 1))
+      }
+      // Each level copies the text of those below it.
+      meter.spendBytes(json.payload.length)
+      return content.kind === 'object' ? `{${parts.join(', ')}}` : `[${parts.join(', ')}]`
+    }
+  }
+}

@@ -1,0 +1,173 @@
+import { type Matcher, RE2JS, RE2JSException } from 're2js'
+import { collationId } from '../codec/field-type.ts'
+import { bytesOf, characterCount, checkUtf8, skipCharacters, textOf } from '../codec/text.ts'
+import { mysqlError, StatementError, unsupported } from '../errors.ts'
+import type { Evaluation } from '../expression/evaluation.ts'
+import { type Getter, getterAs, mapValue } from '../expression/operand.ts'
+import { allValues, type Call, define, type FunctionFamily, onceIfConstant } from './scalar-function.ts'
+
+// RE2 is what TiDB uses too. One search takes time in proportion to the text times the size of the pattern.
+
+const caseInsensitiveCollations: readonly number[] = [
+  collationId.gbkChineseCi,
+  collationId.utf8GeneralCi,
+  collationId.utf8mb4GeneralCi,
+  collationId.utf8UnicodeCi,
+  collationId.utf8mb4UnicodeCi,
+]
+const matchFlags: Readonly<Record<string, number>> = { i: RE2JS.CASE_INSENSITIVE, m: RE2JS.MULTILINE, s: RE2JS.DOTALL }
+/** RE2 rejects nested repetitions whose counts multiply to more than this. */
+const maxRepeatCount = 1000
+/** Finding all matches can be quadratic, which shows only while it runs. */
+const maxSearchMs = 1000
+
+function regexpError(reason: string): StatementError {
+  return new StatementError(mysqlError.regexp, `Got error '${reason.slice(0, 200)}' from regexp`)
+}
+
+function compilePattern(source: string, matchType: string, { field, evaluation }: Call): RE2JS {
+  if (source === '') throw regexpError('Empty pattern is invalid')
+  let flags = caseInsensitiveCollations.includes(-field.collate) ? RE2JS.CASE_INSENSITIVE : 0
+  for (const letter of matchType) {
+    if (letter !== 'c' && matchFlags[letter] === undefined) throw regexpError('Invalid match type')
+    flags = letter === 'c' ? flags & ~RE2JS.CASE_INSENSITIVE : flags | matchFlags[letter]!
+  }
+  evaluation.spend(2000 + 200 * source.length)
+  // The compiler copies what is repeated.
+  const counts = [...source.matchAll(/(\d{1,4}),?\}/g)].map(([, count]) => Math.max(1, Number(count)))
+  evaluation.spend(
+    200 *
+      source.length *
+      Math.min(
+        counts.reduce((product, count) => product * count, 1),
+        maxRepeatCount,
+      ),
+  )
+  try {
+    return RE2JS.compile(source, flags)
+  } catch (error) {
+    throw error instanceof RE2JSException ? regexpError(error.message) : error
+  }
+}
+
+function patternGetter(call: Call, matchTypeIndex: number): Getter<RE2JS> {
+  const inputs = [call.args[1]!, ...call.args.slice(matchTypeIndex)]
+  const getters = inputs.map((input) => getterAs(input, 'string'))
+  return onceIfConstant(inputs, () => {
+    const [source, matchType = ''] = allValues(getters)?.map((bytes) => textOf(checkUtf8(bytes))) ?? []
+    return source === undefined ? null : compilePattern(source, matchType, call)
+  })
+}
+
+/** The text of a call from its start position on. */
+class Search {
+  /** The part before the position. */
+  readonly skipped: string
+  readonly text: string
+  readonly matcher: Matcher
+  readonly #evaluation: Evaluation
+
+  constructor(pattern: RE2JS, bytes: Uint8Array, position: number, evaluation: Evaluation) {
+    evaluation.spend(100 + bytes.length * pattern.programSize())
+    const start = skipCharacters(checkUtf8(bytes), 0, position - 1)
+    if (position < 1 || (position > 1 && start === bytes.length))
+      throw regexpError('Index out of bounds in regular expression search.')
+    this.skipped = textOf(bytes.subarray(0, start))
+    this.text = textOf(bytes.subarray(start))
+    this.matcher = pattern.matcher(this.text)
+    this.#evaluation = evaluation
+  }
+
+  /** Moves the matcher to each match, and yields its number, from 1. */
+  *matches(): Iterable<number> {
+    const { clock } = this.#evaluation.deps
+    const startedAt = clock.now()
+    for (let count = 0, previousEnd = -1; this.matcher.find(); previousEnd = this.matcher.end()) {
+      this.#evaluation.spend(200)
+      if (clock.now() - startedAt > maxSearchMs)
+        throw unsupported('a regular expression that takes this long for a single row')
+      // As in Go and Rust, an empty match right after another one does not count.
+      if (this.matcher.end() > previousEnd) yield ++count
+    }
+  }
+
+  moveTo(occurrence: number): boolean {
+    for (const count of this.matches()) if (count >= occurrence) return true
+    return false
+  }
+}
+
+/**
+ * Compiles the arguments that all functions share: the text, the pattern, optional integers from `firstNumber` on, of
+ * which the first is the position, and the match type.
+ */
+function searchGetter(call: Call, firstNumber: number, numberCount: number) {
+  const getText = getterAs(call.args[0]!, 'string')
+  const getPattern = patternGetter(call, firstNumber + numberCount)
+  const getters = call.args.slice(firstNumber, firstNumber + numberCount).map((arg) => getterAs(arg, 'int'))
+  return () => {
+    const bytes = getText()
+    const pattern = bytes && getPattern()
+    const numbers = pattern && allValues(getters)
+    if (numbers === null) return null
+    const [position = 1, ...options] = numbers.map(Number)
+    return { search: new Search(pattern!, bytes!, position, call.evaluation), position, options }
+  }
+}
+
+/** Expands `$1`, `${name}` and `$$`. A group that does not exist is empty. */
+function expand(template: string, matcher: Matcher, evaluation: Evaluation): string {
+  const names = matcher.pattern().namedGroups()
+  return template.replace(/\$(?:\$|(\w+)|\{(\w+)\})/g, (_, plain?: string, braced?: string) => {
+    const name = plain ?? braced
+    if (name === undefined) return '$'
+    const index = /^\d+$/.test(name) ? Number(name) : Object.hasOwn(names, name) ? names[name]! : Number.NaN
+    const text = (index <= matcher.groupCount() && matcher.group(index)) || ''
+    evaluation.spend(20 + 2 * text.length)
+    return text
+  })
+}
+
+function replace(search: Search, replacement: string, occurrence: number, evaluation: Evaluation): Uint8Array | null {
+  const { matcher, text } = search
+  let result = search.skipped
+  let copiedTo = 0
+  for (const count of search.matches()) {
+    if (count < occurrence) continue
+    evaluation.spend(2 * replacement.length)
+    // Like TiDB, it expands groups only when it replaces all matches.
+    result +=
+      text.slice(copiedTo, matcher.start()) +
+      (occurrence === 0 ? expand(replacement, matcher, evaluation) : replacement)
+    copiedTo = matcher.end()
+    if (occurrence !== 0) break
+  }
+  result += text.slice(copiedTo)
+  return evaluation.mayAllocate('regexp_replace', Buffer.byteLength(result)) ? bytesOf(result) : null
+}
+
+export const regexpFunctions = {
+  RegexpLikeSig: define([2, 3], 'int', (call) =>
+    mapValue(searchGetter(call, 2, 0), ({ search }) => Number(search.moveTo(1))),
+  ),
+  RegexpSubstrSig: define([2, 5], 'string', (call) =>
+    mapValue(searchGetter(call, 2, 2), ({ search, options: [occurrence = 1] }) =>
+      search.moveTo(occurrence) ? bytesOf(search.matcher.group()!) : null,
+    ),
+  ),
+  RegexpInStrSig: define([2, 6], 'int', (call) =>
+    mapValue(searchGetter(call, 2, 3), ({ search, position, options: [occurrence = 1, returnsEnd = 0] }) => {
+      if (returnsEnd !== 0 && returnsEnd !== 1) throw regexpError('return_option must be 1 or 0')
+      if (!search.moveTo(occurrence)) return 0
+      const before = search.text.slice(0, returnsEnd ? search.matcher.end() : search.matcher.start())
+      return position + characterCount(bytesOf(before))
+    }),
+  ),
+  RegexpReplaceSig: define([3, 6], 'string', (call) => {
+    const getReplacement = getterAs(call.args[2]!, 'string')
+    return mapValue(searchGetter(call, 3, 2), ({ search, options: [occurrence = 0] }) => {
+      const replacement = getReplacement()
+      return replacement && replace(search, textOf(checkUtf8(replacement)), occurrence, call.evaluation)
+    })
+  }),
+} satisfies FunctionFamily

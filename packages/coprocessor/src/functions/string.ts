@@ -1,0 +1,156 @@
+import { emptyBytes, MiB } from '@stratakv/core'
+import { type Int, reinterpret } from '../codec/datum.ts'
+import { asBuffer, bytesOf, characterCount, checkUtf8, skipCharacters } from '../codec/text.ts'
+import type { Evaluation } from '../expression/evaluation.ts'
+import { getterAs } from '../expression/operand.ts'
+import { allValues, atLeast, type Call, define, type FunctionFamily, strict } from './scalar-function.ts'
+
+const space = 0x20
+/** The size of a MEDIUMBLOB. */
+const maxSpaces = MiB(16)
+
+/** TiDB and TiKV take every position and length for signed. */
+const signed = (value: Int) => Number(reinterpret(value, false))
+
+/** How a function counts: the bytes of a binary string, or the characters of text. */
+interface Units {
+  count(bytes: Uint8Array, evaluation: Evaluation): number
+  /** The offset after `count` units from the offset `start`. */
+  skip(bytes: Uint8Array, start: number, count: number): number
+}
+
+const byteUnits: Units = { count: ({ length }) => length, skip: (_, start, count) => start + count }
+const characterUnits: Units = {
+  count(bytes, evaluation) {
+    evaluation.spend(10 + bytes.length)
+    return characterCount(checkUtf8(bytes))
+  },
+  skip: skipCharacters,
+}
+
+/** @param position from 1, or from -1 at the end */
+function substring(
+  units: Units,
+  bytes: Uint8Array,
+  position: number,
+  length: number,
+  { evaluation }: Call,
+): Uint8Array {
+  if (position === 0 || length <= 0) return emptyBytes
+  const count = units.count(bytes, evaluation)
+  const skipped = position < 0 ? count + position : position - 1
+  if (skipped < 0 || skipped >= count) return emptyBytes
+  const start = units.skip(bytes, 0, skipped)
+  return bytes.subarray(start, units.skip(bytes, start, length))
+}
+
+const substringFrom = (units: Units) =>
+  strict(['string', 'int'], 'string', (bytes, position, call) =>
+    substring(units, bytes, signed(position), bytes.length, call),
+  )
+const substringOfLength = (units: Units) =>
+  strict(['string', 'int', 'int'], 'string', (bytes, position, length, call) =>
+    substring(units, bytes, signed(position), signed(length), call),
+  )
+const right = (units: Units) =>
+  strict(['string', 'int'], 'string', (bytes, count, { evaluation }) =>
+    signed(count) <= 0
+      ? emptyBytes
+      : bytes.subarray(units.skip(bytes, 0, Math.max(0, units.count(bytes, evaluation) - Number(count)))),
+  )
+
+function join(name: string, parts: readonly Uint8Array[], evaluation: Evaluation): Uint8Array | null {
+  const size = parts.reduce((sum, { length }) => sum + length, 0)
+  return evaluation.mayAllocate(name, size) ? Buffer.concat(parts, size) : null
+}
+
+function replace(bytes: Uint8Array, from: Uint8Array, to: Uint8Array, { evaluation }: Call): Uint8Array | null {
+  if (from.length === 0) return bytes
+  // The search is quadratic in the worst case, for long patterns.
+  evaluation.spendBytes(bytes.length * (1 + (from.length >> 8)))
+  const source = asBuffer(bytes)
+  const parts: Uint8Array[] = []
+  let start = 0
+  for (let at = source.indexOf(from); at >= 0; at = source.indexOf(from, start)) {
+    evaluation.spend(100)
+    parts.push(bytes.subarray(start, at), to)
+    start = at + from.length
+  }
+  return start === 0 ? bytes : join('replace', [...parts, bytes.subarray(start)], evaluation)
+}
+
+function reverseCharacters(bytes: Uint8Array, { evaluation }: Call): Uint8Array {
+  evaluation.spend(10 + 2 * bytes.length)
+  const result = new Uint8Array(checkUtf8(bytes).length)
+  for (let start = 0, end = 0; start < bytes.length; start = end) {
+    end = skipCharacters(bytes, start, 1)
+    for (let at = start; at < end; at++) result[bytes.length - end + at - start] = bytes[at]!
+  }
+  return result
+}
+
+function trim(side: 'left' | 'right') {
+  return strict(['string'], 'string', (bytes, { evaluation }) => {
+    let [start, end] = [0, bytes.length]
+    if (side === 'left') while (bytes[start] === space) start++
+    else while (end > 0 && bytes[end - 1] === space) end--
+    evaluation.spend(start + bytes.length - end)
+    return bytes.subarray(start, end)
+  })
+}
+
+export const stringFunctions = {
+  Length: strict(['string'], 'int', ({ length }) => length),
+  BitLength: strict(['string'], 'int', ({ length }) => 8 * length),
+  CharLength: strict(['string'], 'int', ({ length }) => length),
+  CharLengthUTF8: strict(['string'], 'int', (bytes, { evaluation }) => characterUnits.count(bytes, evaluation)),
+  ASCII: strict(['string'], 'int', (bytes) => bytes[0] ?? 0),
+  Substring2Args: substringFrom(byteUnits),
+  Substring2ArgsUTF8: substringFrom(characterUnits),
+  Substring3Args: substringOfLength(byteUnits),
+  Substring3ArgsUTF8: substringOfLength(characterUnits),
+  Right: right(byteUnits),
+  RightUTF8: right(characterUnits),
+  LTrim: trim('left'),
+  RTrim: trim('right'),
+  Replace: strict(['string', 'string', 'string'], 'string', replace),
+  Reverse: strict(['string'], 'string', (bytes, { evaluation }) => {
+    evaluation.spendBytes(bytes.length)
+    return new Uint8Array(bytes).reverse()
+  }),
+  ReverseUTF8: strict(['string'], 'string', reverseCharacters),
+  HexIntArg: strict(['int'], 'string', (value) =>
+    bytesOf(BigInt.asUintN(64, BigInt(value)).toString(16).toUpperCase()),
+  ),
+  HexStrArg: strict(['string'], 'string', (bytes, { evaluation }) => {
+    evaluation.spend(2 * bytes.length)
+    return evaluation.mayAllocate('hex', 2 * bytes.length)
+      ? bytesOf(asBuffer(bytes).toString('hex').toUpperCase())
+      : null
+  }),
+  Space: strict(['int'], 'string', (count, { evaluation }) => {
+    const size = Math.max(0, signed(count))
+    return evaluation.mayAllocate('space', size) && size <= maxSpaces ? Buffer.alloc(size, space) : null
+  }),
+  Concat: define(atLeast(1), 'string', ({ args, evaluation }) => {
+    const getters = args.map((arg) => getterAs(arg, 'string'))
+    return () => {
+      const parts = allValues(getters)
+      return parts && join('concat', parts, evaluation)
+    }
+  }),
+  ConcatWS: define(atLeast(2), 'string', ({ args, evaluation }) => {
+    const [getSeparator, ...getters] = args.map((arg) => getterAs(arg, 'string'))
+    return () => {
+      const separator = getSeparator!()
+      if (separator === null) return null
+      const parts = getters.map((get) => get()).flatMap((part) => (part === null ? [] : [separator, part]))
+      return join('concat_ws', parts.slice(1), evaluation)
+    }
+  }),
+  Elt: define(atLeast(2), 'string', ({ args: [index, ...choices] }) => {
+    const getIndex = getterAs(index!, 'int')
+    const getters = choices.map((choice) => getterAs(choice, 'string'))
+    return () => getters[Number(getIndex() ?? 0) - 1]?.() ?? null
+  }),
+} satisfies FunctionFamily

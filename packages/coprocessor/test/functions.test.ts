@@ -1,0 +1,229 @@
+import { MiB, systemClock } from '@stratakv/core'
+import { DAGRequest, Executor, Expr, FieldType, InUnionMetadata, SelectResponse } from '@stratakv/proto/tipb'
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { decimalToReal, divideDecimals, formatDecimal, parseDecimal } from '../src/codec/decimal-math.ts'
+import type { EvaluationDeps } from '../src/expression/evaluation.ts'
+import { formatReal } from '../src/expression/to-string.ts'
+import { type SignatureName, signatures } from '../src/functions/signatures.ts'
+import { resultValues } from './support/datums.ts'
+import { readRecordings, runOnPairs } from './support/recording.ts'
+import { column, int, limit, type Query, row, select, text, where } from './support/requests.ts'
+
+// `recorded-requests.test.ts` has the results that TiDB agrees with. These are the cases that it cannot record.
+
+const typeOf = (tp: number, fields: Partial<FieldType> = {}) =>
+  FieldType.create({ tp, flen: -1, decimal: -1, ...fields })
+const [bigint, double, decimal, json] = [typeOf(8), typeOf(5), typeOf(246), typeOf(245)]
+const [datetime, time] = [typeOf(12, { decimal: 0 }), typeOf(11, { decimal: 0 })]
+const string = typeOf(253, { collate: -46, charset: 'utf8mb4' })
+const flags = { query: 2 + 32 + 64 + 128, strictDelete: 16, deleteIgnore: 2 + 16 + 128 + 256 }
+const used = new Set<number>()
+
+function call(name: SignatureName, fieldType: FieldType, ...args: Expr[]): Expr {
+  used.add(signatures[name])
+  return Expr.create({ tp: 10_000, sig: signatures[name], fieldType, children: args.map(Expr.encode) })
+}
+
+const project = (...exprs: Expr[]) => Executor.create({ tp: 11, projection: { exprs } })
+/** The type of its argument chooses the conversion. */
+const asText = (expr: Expr) => call('CastIntAsString', string, expr)
+const asTime = (value: string) => call('CastStringAsTime', datetime, text(value))
+const asJson = (value: string) => call('CastStringAsJson', { ...json, flag: 1 << 18 }, text(value))
+const asDecimal = (value: string, type = decimal) => call('CastStringAsDecimal', type, text(value))
+
+/** The value as text followed by the numbers of the warnings, or the number of the error. */
+async function evaluate(expr: Expr, query: Query = {}, deps: Partial<EvaluationDeps> = {}): Promise<string> {
+  const request = select({ flags: flags.query, executors: [project(asText(expr))], ...query })
+  const { data } = await runOnPairs(request, [row(100, 1, 1)], {}, deps)
+  const { error, warnings } = SelectResponse.decode(data)
+  if (error !== undefined) return `error ${error.code}`
+  const value = Buffer.from(resultValues(data)[0]!.replace(/^'|'$/g, ''), 'latin1').toString()
+  return [value, ...warnings.map(({ code }) => code)].join(' ')
+}
+
+describe('a problem with a value', () => {
+  it.each([
+    ['a division by zero', call('ModIntSignedSigned', bigint, int(1), int(0)), 'NULL 1365', 'error 1365'],
+    ['text after a number', call('CastStringAsInt', bigint, text('12x')), '12 1292', 'error 1292'],
+    ['a day that does not exist', asTime('2021-02-29'), 'NULL 1292', 'error 1292'],
+    ['a zero month', asTime('2021-00-01'), '2021-00-01 00:00:00', 'error 1292'],
+    ['a long string', call('CastStringAsString', { ...string, flen: 2 }, text('é😀x')), 'é😀 1406', 'error 1406'],
+    ['too many hours', call('CastStringAsDuration', time, text('839:00')), '838:59:59 1292', 'error 1292'],
+  ])('such as %s fails only a strict write', async (_, expr, lenient, strict) => {
+    expect(await evaluate(expr)).toBe(lenient)
+    expect(await evaluate(expr, { flags: flags.deleteIgnore })).toBe(lenient)
+    expect(await evaluate(expr, { flags: flags.strictDelete })).toBe(strict)
+  })
+
+  it('is reported according to the SQL mode, if the request has one', async () => {
+    const [strict, noZeroDate, allowInvalidDates] = [1n << 21n, 1n << 24n, 1n << 25n]
+    const remainder = call('ModIntSignedSigned', bigint, int(1), int(0))
+    expect(await evaluate(remainder, { flags: flags.strictDelete, sqlMode: strict })).toBe('NULL')
+    expect(await evaluate(asTime('0000-00-00'))).toBe('0000-00-00 00:00:00')
+    expect(await evaluate(asTime('0000-00-00'), { sqlMode: noZeroDate })).toBe('NULL 1292')
+    expect(await evaluate(asTime('2021-02-31'), { sqlMode: allowInvalidDates })).toBe('2021-02-31 00:00:00')
+  })
+
+  it('is clamped by a cast in a query, but fails arithmetic', async () => {
+    const narrow = asDecimal('9.99', { ...decimal, flen: 2, decimal: 1 })
+    expect(await evaluate(narrow)).toBe('9.9 1690')
+    expect(await evaluate(narrow, { flags: flags.strictDelete })).toBe('error 1690')
+    const largest = call('CastStringAsInt', bigint, text('9223372036854775807'))
+    expect(await evaluate(call('PlusInt', bigint, largest, int(1)))).toBe('error 1690')
+    expect(await evaluate(call('MinusInt', { ...bigint, flag: 32 }, int(0), int(1)))).toBe('error 1690')
+    expect(await evaluate(call('IfInt', bigint, int(0), call('PlusInt', bigint, largest, int(1)), int(5)))).toBe('5')
+  })
+})
+
+it.each([
+  ['CEIL of an integer', call('CeilIntToDec', decimal, int(-3)), '-3'],
+  ['FLOOR of an integer', call('FloorIntToDec', decimal, int(3)), '3'],
+  ['the truth of an integer', call('IntIsTrueWithNull', bigint, int(-3)), '1'],
+  ['PI', call('PI', double), '3.141592653589793'],
+  [
+    'a UNION',
+    { ...call('CastIntAsInt', { ...bigint, flag: 32 }, int(-1)), val: InUnionMetadata.encode({ inUnion: true }) },
+    '0',
+  ],
+  ['a tie', call('CastRealAsInt', { ...bigint, flag: 32 }, call('CastStringAsReal', double, text('2.5'))), '2'],
+  ['a zone', asTime('2021-03-14T01:30:00.5-05:00'), '2021-03-14 06:30:01'],
+  [
+    'GBK',
+    call(
+      'FromBinary',
+      { ...string, charset: 'gbk' },
+      call('ToBinary', string, { ...text('中a'), fieldType: { ...string, charset: 'gbk' } }),
+    ),
+    '中a',
+  ],
+  ['bytes that are not ASCII', call('FromBinary', { ...string, charset: 'ascii' }, text('é')), 'error 3854'],
+  [
+    'JSON numbers',
+    asJson('[1, 1.0, 1e16, 18446744073709551615, {"__proto__": "\\"1"}]'),
+    '[1, 1.0, 1e16, 18446744073709551615, {"__proto__": "\\"1"}]',
+  ],
+  ['invalid JSON', asJson('[1,]'), 'error 3140'],
+  ['a zero day', call('Date', typeOf(10), asTime('2021-05-00')), 'NULL 1292'],
+])('evaluates %s', async (_, expr, expected) => {
+  expect(await evaluate(expr)).toBe(expected)
+})
+
+describe('a function of the current time', () => {
+  const clock = Object.assign(Object.create(systemClock()), {
+    now: () => 0,
+    unixMs: () => Date.UTC(2021, 2, 14, 23, 30, 5, 678),
+  })
+
+  it.each([
+    [call('SysDateWithoutFsp', datetime), /^2021-03-15 00:30:05$/],
+    [call('SysDateWithFsp', datetime, int(2)), /^2021-03-15 00:30:05.67$/],
+    [call('CastDurationAsTime', datetime, call('CastIntAsDuration', time, int(-100))), /^2021-03-14 23:59:00$/],
+    [call('UUID', string), /^[\da-f]{8}-851d-11eb-[89ab][\da-f]{3}-[\da-f]{12}$/],
+  ])("uses the session's zone, and keeps the result out of TiDB's cache (%#)", async (expr, expected) => {
+    expect(await evaluate(expr, { timeZoneName: 'Europe/Berlin' }, { clock })).toMatch(expected)
+    expect((await runOnPairs(select({ executors: [project(expr)] }), [row(100, 1, 1)])).isVolatile).toBe(true)
+  })
+})
+
+describe('a newer TiDB', () => {
+  const extract = (path: string) => call('JsonExtractSig', json, asJson('[[7], 8, 9]'), text(path))
+
+  it.each([
+    [call('JsonTypeSig', string, call('CastTimeAsJson', json, asTime('2021-03-14'))), 'STRING', 'DATETIME'],
+    [call('CastJsonAsTime', datetime, asJson('20210314')), '2021-03-14 00:00:00', 'NULL 1292'],
+    [
+      call('CastStringAsJson', json, { ...text('a'), fieldType: typeOf(15, { collate: -63 }) }),
+      '"a"',
+      '"base64:type15:YQ=="',
+    ],
+    [extract('$[0][*]'), '7', '[7]'],
+    [extract('$[last-1 to last]'), 'error 3143', '[8, 9]'],
+  ])('has other results for some functions (%#)', async (expr, older, newer) => {
+    expect([await evaluate(expr), await evaluate(expr, {}, { dialect: '6.5' })]).toEqual([older, newer])
+  })
+
+  it.each([
+    [call('JsonContainsSig', bigint, asJson('{"a": [1, [2]], "b": 3}'), asJson('{"a": [2, 1]}')), '1'],
+    [call('JsonContainsSig', bigint, asJson('{"a": [1]}'), asJson('2'), text('$.a')), '0'],
+    [call('RegexpLikeSig', bigint, text('Abc'), text('^a')), '0'],
+    [call('RegexpLikeSig', { ...bigint, collate: -45 }, text('Abc'), text('^a')), '1'],
+    [call('RegexpLikeSig', bigint, text('Abc'), text('^a'), text('ci')), '1'],
+    [call('RegexpLikeSig', bigint, text('a'), text('(')), 'error 1139'],
+    [call('RegexpLikeSig', bigint, text(`${'a'.repeat(5000)}b`), text('^(a+)+$')), '0'],
+    [call('RegexpSubstrSig', string, text('😀1 22 333'), text('\\d+'), int(3), int(2)), '333'],
+    [call('RegexpInStrSig', bigint, text('😀a😀a'), text('a'), int(1), int(2), int(1)), '5'],
+    [call('RegexpInStrSig', bigint, text('a'), text('a'), int(2)), 'error 1139'],
+    [call('RegexpReplaceSig', string, text('ab cd'), text('(\\w)(\\w)'), text('$2$1')), 'ba dc'],
+    [call('RegexpReplaceSig', string, text('baac'), text('a*'), text('-')), '-b-c-'],
+    [call('RegexpReplaceSig', string, text('a a a'), text('a'), text('b'), int(2), int(2)), 'a a b'],
+  ])('pushes down more functions (%#)', async (expr, expected) => {
+    expect(await evaluate(expr, {}, { dialect: '6.5' })).toBe(expected)
+  })
+})
+
+describe('a large result', () => {
+  const spaces = (count: number) => call('Space', string, int(count))
+
+  it('is NULL beyond max_allowed_packet', async () => {
+    const grown = call('Replace', string, spaces(10_000), text(' '), spaces(10_000))
+    expect(await evaluate(grown)).toBe('NULL 1301')
+    expect(await evaluate(call('Concat', string, spaces(6), spaces(6)), { maxAllowedPacket: 10n })).toBe('NULL 1301')
+  })
+
+  it.each([
+    [
+      'many long strings',
+      call(
+        'CoalesceInt',
+        bigint,
+        ...Array(50)
+          .fill(call('CastStringAsTime', datetime, spaces(MiB(8))))
+          .map((arg) => call('Year', bigint, arg)),
+      ),
+    ],
+    [
+      'a path with many ways to match',
+      call('JsonExtractSig', json, asJson(`${'['.repeat(60)}${']'.repeat(60)}`), text(`$${'**[0]'.repeat(12)}.a`)),
+    ],
+    ['a pattern with large repetitions', call('RegexpLikeSig', bigint, text('a'), text('a{1000}'.repeat(200)))],
+  ])('is refused for %s', { tags: 'long' }, async (_, expr) => {
+    await expect(evaluate(expr)).rejects.toThrow(/would block the store/)
+  })
+})
+
+it('a Projection feeds the executors after it', async () => {
+  const doubled = project(column(1, string), call('MultiplyInt', bigint, column(0), int(2)))
+  const executors = [doubled, where(call('GTInt', bigint, column(1), int(2))), limit(2)]
+  const pairs = [1, 2, 3, 4].map((id) => row(100, id, id, `r${id}`))
+  const { data } = await runOnPairs(select({ executors, outputOffsets: [1, 0] }), pairs)
+  expect(resultValues(data)).toEqual(['4', "'r2'", '6', "'r3'"])
+})
+
+describe('numbers', () => {
+  it('keep their value through text and DECIMAL', () => {
+    fc.assert(
+      fc.property(fc.double({ min: 1e-40, max: 1e60, noNaN: true }), (value) => {
+        expect(Number(formatReal(-value))).toBe(-value)
+        expect(decimalToReal(parseDecimal(`${value}`).value)).toBe(value)
+      }),
+    )
+  })
+
+  it("are divided to MySQL's number of digits", () => {
+    const divide = (left: string, right: string) =>
+      formatDecimal(divideDecimals(parseDecimal(left).value, parseDecimal(right).value))
+    expect([divide('2', '3'), divide('-1.0', '0.3')]).toEqual(['0.666666666', '-3.333333333333333333'])
+  })
+})
+
+it('every signature is in this file or in a recorded request with rows', () => {
+  const collect = ({ tp, sig, children }: Expr): void => {
+    if (tp === 10_000) used.add(sig)
+    for (const child of children) collect(Expr.decode(child))
+  }
+  for (const { request } of readRecordings().filter(({ pairs }) => pairs.length > 0))
+    for (const { selection, projection, aggregation } of DAGRequest.decode(request.data).executors)
+      (selection?.conditions ?? projection?.exprs ?? aggregation?.aggFunc)?.forEach(collect)
+  expect(Object.entries(signatures).flatMap(([name, number]) => (used.has(number) ? [] : [name]))).toEqual([])
+})
