@@ -103,8 +103,9 @@ export class StrataNode {
 
   private async writeConfig(): Promise<void> {
     const server = `addr = "${this.storeAddress}"\nstatus-addr = "${this.statusAddress}"\n`
-    const { config = '' } = this.options
-    await writeFile(this.configPath, `[server]\n${server}[embedded-pd]\naddr = "${this.pdAddress}"\n${config}`)
+    // A table can appear only once.
+    const [, more = '', config] = /^(?:\[server\]\n([^[]*))?(.*)/s.exec(this.options.config ?? '')!
+    await writeFile(this.configPath, `[server]\n${server}${more}[embedded-pd]\naddr = "${this.pdAddress}"\n${config}`)
   }
 
   private arguments(): string[] {

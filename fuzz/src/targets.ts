@@ -6,7 +6,11 @@ import {
   backupManifestTarget,
   backupPairsTarget,
 } from '../../packages/admin/test/backup.fuzz.ts'
-import { coprocessorRequestTarget, coprocessorRowTarget } from '../../packages/coprocessor/test/requests.fuzz.ts'
+import {
+  coprocessorFunctionTarget,
+  coprocessorRequestTarget,
+  coprocessorRowTarget,
+} from '../../packages/coprocessor/test/requests.fuzz.ts'
 import { keyTarget, lockTarget, writeTarget } from '../../packages/mvcc/test/records.fuzz.ts'
 import { scannerTarget } from '../../packages/mvcc/test/scanner.fuzz.ts'
 import {
@@ -42,6 +46,7 @@ import { memcomparableTarget } from '../../wasm/test/memcomparable.fuzz.ts'
 export const targets: readonly FuzzTarget[] = [
   coprocessorRequestTarget,
   coprocessorRowTarget,
+  coprocessorFunctionTarget,
   ...wireTargets,
   lockTarget,
   writeTarget,

@@ -40,7 +40,7 @@ export function isSameOutcome(a: Outcome, b: Outcome, roundedColumns: readonly n
 }
 
 /** Allows one unit in the last of four or more decimal places, or the error of adding doubles in another order. */
-export function isClose(a: string | null, b: string | null): boolean {
+function isClose(a: string | null, b: string | null): boolean {
   if (a === null || b === null) return false
   const places = Math.max(4, /\.(\d+)$/.exec(a)?.[1]?.length ?? 0)
   return Math.abs(Number(a) - Number(b)) <= Math.max(1.01 * 10 ** -places, 1e-12 * Math.abs(Number(a)))

@@ -23,7 +23,7 @@ export function checkUtf8(bytes: Uint8Array): Uint8Array {
   throw new StatementError(mysqlError.unknown, 'encoding failed: a string is not valid UTF-8')
 }
 
-export const isContinuationByte = (byte: number) => (byte & 0xc0) === 0x80
+const isContinuationByte = (byte: number) => (byte & 0xc0) === 0x80
 
 export function characterCount(bytes: Uint8Array): number {
   let count = 0

@@ -1,3 +1,4 @@
+import type { Json } from '../codec/json.ts'
 import { collationOf } from '../expression/collation.ts'
 import { LikePattern } from '../expression/like.ts'
 import {
@@ -6,7 +7,6 @@ import {
   getterAs,
   type Operand,
   type ScalarType,
-  sizeOf,
   type Value,
 } from '../expression/operand.ts'
 import {
@@ -24,8 +24,9 @@ import {
 function meteredComparator(type: ScalarType, { field, evaluation }: Call) {
   const compare = comparatorOf(type, field.collate)
   if (type !== 'string' && type !== 'json') return compare
+  const byteCount = (value: Value) => (type === 'json' ? (value as Json).payload : (value as Uint8Array)).length
   return (left: Value, right: Value) => {
-    evaluation.spend((sizeOf(left) + sizeOf(right)) >> 4)
+    evaluation.spend(10 + byteCount(left) + byteCount(right))
     return compare(left, right)
   }
 }

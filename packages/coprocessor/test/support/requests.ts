@@ -8,7 +8,7 @@ const bigint = FieldType.create({ tp: 8 })
 export const varchar = (collation = 46) => FieldType.create({ tp: 15, collate: -collation })
 
 /** The sortable form of an integer in keys and constants. */
-export function sortable(value: number | bigint): Uint8Array {
+function sortable(value: number | bigint): Uint8Array {
   const bytes = Buffer.alloc(8)
   bytes.writeBigUInt64BE(BigInt.asUintN(64, BigInt(value)) ^ (1n << 63n))
   return new Uint8Array(bytes)
