@@ -29,10 +29,10 @@ const pushdown: FeatureCheck = async (session) => {
   const from = 'FROM t USE INDEX ()'
   const filter = "k IN (1, 2) AND NOT (s LIKE 'v%' OR s IS NULL) AND s <=> 'a'"
   assert.equal(await pushed(`SELECT * ${from} WHERE ${filter}`), 'Selection TableFullScan')
-  assert.equal(await pushed(`SELECT * ${from} WHERE k + 1 = 2`), 'TableFullScan')
+  assert.equal(await pushed(`SELECT * ${from} WHERE k + 1 = 2 LIMIT 1`), 'Limit Selection TableFullScan')
   assert.equal(await pushed(`SELECT * ${from} ORDER BY s LIMIT 1`), 'TableFullScan TopN')
   assert.equal(await pushed(`SELECT /*+ AGG_TO_COP() */ AVG(k), MIN(id) ${from} GROUP BY s`), 'HashAgg TableFullScan')
-  assert.equal(await pushed(`SELECT /*+ AGG_TO_COP() */ BIT_OR(k) ${from}`), 'TableFullScan')
+  assert.equal(await pushed(`SELECT /*+ AGG_TO_COP(), HASH_AGG() */ BIT_OR(k) ${from}`), 'HashAgg TableFullScan')
 }
 
 /** TiDB caches only the result of a request that took at least 5 ms. */
