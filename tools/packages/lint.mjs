@@ -222,7 +222,8 @@ try {
     check(`the sources of ${outsideModules.join(' and ')}, built outside against public entry points`, async () => {
       const directory = join(into, 'outsider')
       const outsider = new Consumer(directory)
-      await outsider.installFrom(consumer, ['@stratakv/server', 'stratakv', '@types/node'])
+      // `re2js` is the coprocessor's own dependency.
+      await outsider.installFrom(consumer, ['@stratakv/server', 'stratakv', '@types/node', 're2js'])
       return checkOutsideModules(outsider, directory, archives)
     }),
     check('an application, bundled with esbuild', () =>
