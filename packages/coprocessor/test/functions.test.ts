@@ -46,6 +46,7 @@ describe('a problem with a value', () => {
   it.each([
     ['a division by zero', call('ModIntSignedSigned', bigint, int(1), int(0)), 'NULL 1365', 'error 1365'],
     ['text after a number', call('CastStringAsInt', bigint, text('12x')), '12 1292', 'error 1292'],
+    ['an empty JSON string', call('CastJsonAsReal', double, asJson('""')), '0 1292', 'error 1292'],
     ['a day that does not exist', asTime('2021-02-29'), 'NULL 1292', 'error 1292'],
     ['a zero month', asTime('2021-00-01'), '2021-00-01 00:00:00', 'error 1292'],
     ['a long string', call('CastStringAsString', { ...string, flen: 2 }, text('é😀x')), 'é😀 1406', 'error 1406'],

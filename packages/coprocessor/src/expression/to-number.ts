@@ -100,6 +100,11 @@ export function realGetter(source: Operand, evaluation: Evaluation): Getter<numb
     time: (time) => decimalToReal(timeToDecimal(time)),
     duration: (duration) => decimalToReal(durationToDecimal(duration)),
     string: (bytes) => parseReal(bytes, source.field, evaluation),
+    jsonString(bytes) {
+      // Unlike an empty SQL string, this is not a valid 0.
+      if (trimmedText(bytes, source.field, evaluation) === '') evaluation.incorrectValue('DOUBLE', '')
+      return parseReal(bytes, source.field, evaluation)
+    },
   })
 }
 
