@@ -92,5 +92,6 @@ export function dataEndKey(originEnd: Uint8Array): Uint8Array {
 /** Strips the data prefix from a data key. Returns a view of the same bytes. */
 export function originKey(key: Uint8Array): Uint8Array {
   assert(key[0] === dataPrefix, 'a data key must begin with z')
-  return key.subarray(1)
+  // V8 keeps an array of up to 64 bytes in its heap. A view would move it out, which costs far more than a copy.
+  return key.length <= 64 && key.byteOffset === 0 ? key.slice(1) : key.subarray(1)
 }

@@ -28,7 +28,8 @@ const sizeOf = (digits: number) => Math.floor(digits / groupDigits) * 4 + groupS
 
 /** The size of the encoded decimal at `at`: its precision, its scale and its digits. */
 export function decimalSize(bytes: Uint8Array, at: number): number {
-  const [precision = 0, scale = 0] = [bytes[at], bytes[at + 1]]
+  const precision = bytes[at] ?? 0
+  const scale = bytes[at + 1] ?? 0
   if (precision === 0 || scale > precision || precision >= powersOfTen.length)
     throw malformed(`DECIMAL(${precision}, ${scale}) is not a valid type`)
   return 2 + sizeOf(precision - scale) + sizeOf(scale)
@@ -45,16 +46,18 @@ function groupsOf(precision: number, scale: number): number[] {
 
 /** The sign bit is set for a positive number, and a negative one has all other bits inverted. */
 export function decodeDecimal(bytes: Uint8Array, start: number): Decimal {
+  const precision = bytes[start]!
   const scale = bytes[start + 1]!
   const first = start + 2
   const mask = bytes[first]! & 0x80 ? 0 : 0xff
   // Up to 15 digits are exact in a number, which is much faster.
-  const isSmall = bytes[start]! <= 15
+  const isSmall = precision <= 15
   let small = 0
   let unscaled = 0n
-  let at = first
-  for (const digits of groupsOf(bytes[start]!, scale)) {
-    if (digits === 0) continue
+  // Only the first group of the integer part and the last one of the fraction can be short.
+  for (let rest = precision, at = first; rest > 0; ) {
+    const digits = rest > scale ? (rest - scale) % groupDigits || groupDigits : Math.min(rest, groupDigits)
+    rest -= digits
     let group = 0
     for (const end = at + groupSizes[digits]!; at < end; at++)
       group = group * 256 + (bytes[at]! ^ mask ^ (at === first ? 0x80 : 0))
