@@ -46,6 +46,8 @@ describe('a problem with a value', () => {
   it.each([
     ['a division by zero', call('ModIntSignedSigned', bigint, int(1), int(0)), 'NULL 1365', 'error 1365'],
     ['text after a number', call('CastStringAsInt', bigint, text('12x')), '12 1292', 'error 1292'],
+    ['a zero byte after a number', call('CastStringAsReal', double, text('12\0')), '12 1292', 'error 1292'],
+    ['the year 10000', asTime('9999-12-31 23:59:59.5'), 'NULL 1292', 'error 1292'],
     ['an empty JSON string', call('CastJsonAsReal', double, asJson('""')), '0 1292', 'error 1292'],
     ['a day that does not exist', asTime('2021-02-29'), 'NULL 1292', 'error 1292'],
     ['a zero month', asTime('2021-00-01'), '2021-00-01 00:00:00', 'error 1292'],
@@ -64,6 +66,13 @@ describe('a problem with a value', () => {
     expect(await evaluate(asTime('0000-00-00'))).toBe('0000-00-00 00:00:00')
     expect(await evaluate(asTime('0000-00-00'), { sqlMode: noZeroDate })).toBe('NULL 1292')
     expect(await evaluate(asTime('2021-02-31'), { sqlMode: allowInvalidDates })).toBe('2021-02-31 00:00:00')
+  })
+
+  it('is reported although an earlier argument is NULL', async () => {
+    const real = (value: string) => call('CastStringAsReal', double, text(value))
+    const [missing, overflow] = [call('Sqrt', double, real('-1')), call('Cot', double, real('0'))]
+    expect(await evaluate(call('PlusReal', double, missing, overflow))).toBe('error 1690')
+    expect(await evaluate(call('Replace', string, asText(missing), text('a'), asText(overflow)))).toBe('error 1690')
   })
 
   it('is clamped by a cast in a query, but fails arithmetic', async () => {
@@ -209,6 +218,11 @@ describe('numbers', () => {
         expect(decimalToReal(parseDecimal(`${value}`).value)).toBe(value)
       }),
     )
+  })
+
+  it('are equal in FIELD if their bits are', async () => {
+    const largest = call('CastIntAsInt', { ...bigint, flag: 32 }, int(-1))
+    expect(await evaluate(call('FieldInt', bigint, largest, int(1), int(-1)))).toBe('2')
   })
 
   it("are divided to MySQL's number of digits", () => {

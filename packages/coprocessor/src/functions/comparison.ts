@@ -1,3 +1,4 @@
+import { reinterpret } from '../codec/datum.ts'
 import type { Json } from '../codec/json.ts'
 import { collationOf } from '../expression/collation.ts'
 import { LikePattern } from '../expression/like.ts'
@@ -5,6 +6,7 @@ import {
   comparatorOf,
   type Getter,
   getterAs,
+  mapValue,
   type Operand,
   type ScalarType,
   type Value,
@@ -79,10 +81,13 @@ function inList(type: ScalarType): ScalarFunction {
   })
 }
 
-/** The position of the first argument among the others, or 0. */
+/** The position of the first argument among the others, or 0. As in MySQL, integers are equal if their bits are. */
 function positionIn(type: ScalarType): ScalarFunction {
   return define(atLeast(1), 'int', (call) => {
-    const [get, ...list] = call.args.map((arg): Getter => getterAs(arg, type))
+    const [get, ...list] = call.args.map(
+      (arg): Getter =>
+        type === 'int' ? mapValue(getterAs(arg, type), (value) => reinterpret(value, false)) : getterAs(arg, type),
+    )
     const compare = meteredComparator(type, call)
     return () => {
       const value = get!()

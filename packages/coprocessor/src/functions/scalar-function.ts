@@ -61,8 +61,8 @@ export function strict<const Types extends readonly ScalarType[], Result extends
     if (types.length === 2) {
       return () => {
         const left = first()
-        const right = left === null ? null : second()
-        return right === null ? null : run(left!, right, call)
+        const right = second()
+        return left === null || right === null ? null : run(left, right, call)
       }
     }
     return () => {
@@ -72,15 +72,10 @@ export function strict<const Types extends readonly ScalarType[], Result extends
   })
 }
 
-/** Stops at the first NULL, and then returns it. */
+/** NULL if one of the values is. As in TiKV, the others are still evaluated, and can warn or fail. */
 export function allValues<T>(getters: readonly Getter<T>[]): T[] | null {
-  const values: T[] = []
-  for (const get of getters) {
-    const value = get()
-    if (value === null) return null
-    values.push(value)
-  }
-  return values
+  const values = getters.map((get) => get())
+  return values.includes(null) ? null : (values as T[])
 }
 
 /** Evaluates `compute` only once if all of `inputs` are constants. Its errors then come with the first row. */
