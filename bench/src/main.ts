@@ -16,7 +16,7 @@ async function main(args: string[]): Promise<number> {
       json: { type: 'boolean' },
       quick: { type: 'boolean' },
       seed: { type: 'string' },
-      only: { type: 'string' },
+      only: { type: 'string', multiple: true },
       against: { type: 'string' },
     },
   })
@@ -41,7 +41,7 @@ async function main(args: string[]): Promise<number> {
     console.error(`--seed must be a non-negative integer, got ${values.seed}`)
     return 2
   }
-  const filters = values.only?.split(',')
+  const filters = values.only?.flatMap((words) => words.split(','))
   if (filters !== undefined && bench.hasSelectableCases !== true) {
     console.error(`${bench.name} does not support --only: it measures all its cases together`)
     return 2

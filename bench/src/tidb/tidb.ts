@@ -10,6 +10,7 @@ import type { Measurement, Report } from '../report.ts'
 import { median, rotateForRound } from '../rounds.ts'
 import { getsPerSecond, RawGets } from './raw-gets.ts'
 import { prepareSysbench, runSysbench, threadCount } from './sysbench.ts'
+import { generateTpch, runTpchQuery, tpchScale } from './tpch.ts'
 
 const scripts = ['oltp_point_select', 'oltp_update_non_index', 'oltp_read_write']
 /** Each `check` gives the same rows as its `sql`, but with other functions. */
@@ -64,7 +65,7 @@ const clock = systemClock()
 
 export const tidbBench: Bench = {
   name: 'tidb',
-  summary: 'boot, sysbench and table scans of an unmodified TiDB on one node, against TiDB on unistore',
+  summary: 'boot, sysbench, table scans and TPC-H of an unmodified TiDB on one node, against TiDB on unistore',
   hasSelectableCases: true,
   comparesBuilds: true,
   run,
@@ -74,7 +75,7 @@ async function run(context: BenchContext): Promise<void> {
   const { report, quick, seed, against, isSelected } = context
   const settings = { rowCount: quick ? 2000 : 100_000, roundCount: quick ? 1 : 3, seconds: quick ? 1 : 3 }
   const durability = 'StrataKV syncs every write; unistore has no network and no durable writes'
-  report.begin({ ...settings, threadCount, getsPerSecond, apiVersion: 2, durability })
+  report.begin({ ...settings, threadCount, getsPerSecond, tpchScale, apiVersion: 2, durability })
   const binary = findTidbServer()
   if (binary === undefined)
     return report.note('Skipped: TIDB_SERVER is not set, and there is no `tidb-server` on PATH.')
@@ -103,6 +104,7 @@ async function run(context: BenchContext): Promise<void> {
       await compare(report, name, systems, settings, ({ session }) => repeatQuery(session, sql, settings.seconds / 2))
     }
     if (isSelected('function')) await measureFunctions(report, systems, settings)
+    if (isSelected('tpch')) await measureTpch(report, systems, settings)
     if (isSelected('raw-get-p99'))
       await measureRawGets(
         report,
@@ -194,6 +196,46 @@ async function measureFunctions(report: Report, systems: readonly System[], sett
     reportSides(report, { case: `function/${side.impl}/store-cpu`, unit: 'µs', better: 'lower' }, [side, plain!])
 }
 
+/** Goal: all queries together take at most 2.5 times the CPU time on unistore. */
+async function measureTpch(report: Report, systems: readonly System[], { roundCount }: Settings): Promise<void> {
+  const tpch = await generateTpch()
+  if (tpch === undefined) return report.note('Skipped TPC-H: it needs `go`, and `tpchgen-cli` from PyPI or crates.io.')
+  for (const { session } of systems) await session.execute(...tpch.setup)
+  const sides = systems.map((system) => ({ system, costs: tpch.queries.map(() => ({ totalMs: 0, storeMs: 0 })) }))
+  const expected: string[][] = []
+  const countedRounds = 2 * roundCount
+  // The first round is not counted.
+  for (let round = 0; round <= countedRounds; round++) {
+    for (const [index, statements] of tpch.queries.entries()) {
+      for (const { system, costs } of rotateForRound(sides, round)) {
+        const before = cpuOf(system)
+        const rows = await runTpchQuery(system.session, statements)
+        const [tidbMs, storeMs] = cpuOf(system).map((us, at) => (us - before[at]!) / 1000 / countedRounds)
+        expected[index] ??= rows
+        assert.deepEqual(rows, expected[index], `the results of Q${index + 1} differ`)
+        if (round === 0) continue
+        costs[index]!.totalMs += tidbMs! + storeMs!
+        costs[index]!.storeMs += storeMs!
+      }
+    }
+  }
+  const reportSum = (name: string, start: number, end: number) => {
+    const values = sides.map(({ system, costs }) => {
+      const sumOf = (part: 'totalMs' | 'storeMs') => costs.slice(start, end).reduce((sum, cost) => sum + cost[part], 0)
+      const extraColumns = { 'store ms': system.node ? sumOf('storeMs').toFixed(0) : '' }
+      return { impl: system.impl, value: sumOf('totalMs'), extraColumns }
+    })
+    reportSides(report, { case: `tpch/${name}/cpu`, unit: 'ms', better: 'lower' }, values)
+  }
+  for (const index of tpch.queries.keys()) reportSum(`q${index + 1}`, index, index + 1)
+  reportSum('total', 0, tpch.queries.length)
+}
+
+/** The CPU time of TiDB and of the store so far, in microseconds. */
+function cpuOf({ tidb, node }: System) {
+  return [cpuMicroseconds(tidb.pid), node ? cpuMicroseconds(node.pid) : 0] as const
+}
+
 async function repeatQuery(session: SqlSession, sql: string, seconds: number): Promise<Trial> {
   const startedAt = clock.now()
   let eventCount = 0
@@ -210,7 +252,6 @@ async function compare(
   runTrial: (system: System, round: number) => Promise<Trial>,
 ): Promise<void> {
   const totals = systems.map((system) => ({ system, rates: [] as number[], eventCount: 0, tidbUs: 0, storeUs: 0 }))
-  const cpuOf = ({ tidb, node }: System) => [cpuMicroseconds(tidb.pid), node ? cpuMicroseconds(node.pid) : 0] as const
   for (let round = 0; round <= roundCount; round++) {
     for (const total of rotateForRound(totals, round)) {
       const before = cpuOf(total.system)
