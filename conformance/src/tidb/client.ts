@@ -27,19 +27,28 @@ export class Client {
   }
 
   async pushedOperators(settings: string, sql: string): Promise<ReadonlySet<string>> {
-    try {
-      return await pushedOperators(await this.#sessionWith(settings), sql)
-    } catch (error) {
-      if (!(error instanceof SqlError)) throw error
-      this.close()
-      return new Set()
-    }
+    return (await this.#attempt(settings, (session) => pushedOperators(session, sql))) ?? new Set()
+  }
+
+  /** Returns `undefined` if TiDB rejects the query. */
+  columnTypes(settings: string, sql: string): Promise<number[] | undefined> {
+    return this.#attempt(settings, (session) => session.columnTypes(sql))
   }
 
   close(): void {
     this.#session?.close()
     this.#session = undefined
     this.#settings = ''
+  }
+
+  async #attempt<T>(settings: string, use: (session: SqlSession) => Promise<T>): Promise<T | undefined> {
+    try {
+      return await use(await this.#sessionWith(settings))
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error
+      this.close()
+      return undefined
+    }
   }
 
   async #sessionWith(settings: string): Promise<SqlSession> {

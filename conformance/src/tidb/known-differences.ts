@@ -1,6 +1,8 @@
 import type { ColumnType } from './column-types.ts'
-import { isSameOutcome, type Outcome } from './outcome.ts'
+import type { CallComparison } from './first-difference.ts'
+import { isSameFailure, isSameOutcome, isSameUpToPrecision, type Outcome } from './outcome.ts'
 import type { RandomQuery } from './random-query.ts'
+import { explainCall, reasons } from './tikv-differences.ts'
 
 /** A query whose outcome on StrataKV is not the one on unistore. */
 export interface Difference {
@@ -14,7 +16,6 @@ export interface Difference {
   readonly isConsistent: boolean
 }
 
-const [unknownError, dataTruncated, truncatedWrongValue, badNumber] = [1105, 1265, 1292, 8029]
 const cannotConvertString = 3854
 const inconsistentIndex = 8133
 
@@ -28,6 +29,11 @@ function losesRowsInLookup({ query: { table }, settings, withoutPushdown }: Diff
   return hasTimestampKey && hasNamedTimeZone(settings) && failsWith(inconsistentIndex, withoutPushdown)
 }
 
+function hasBitsOfUnsignedDecimal({ table, expressions }: RandomQuery): boolean {
+  const names = table.columns.filter(({ type }) => /^DECIMAL.*UNSIGNED/.test(type.sql)).map(({ name }) => name)
+  return expressions.some(({ template, sql }) => template === '{int} | 0' && names.some((name) => sql.includes(name)))
+}
+
 /** Returns why a difference is not a fault of StrataKV, or `undefined` if it may be one. */
 export function explainDifference(difference: Difference): string | undefined {
   const { query, ours, unistore, withoutPushdown } = difference
@@ -39,21 +45,31 @@ export function explainDifference(difference: Difference): string | undefined {
     return 'not comparable: TiDB cannot look up a clustered TIMESTAMP key in a named time zone (error 8133 on unistore)'
   if (isSameOutcome(ours, withoutPushdown, query.roundedColumns))
     return `as without pushdown: ${likelyFaultOfUnistore(difference)}`
-  if (
-    failsWith(truncatedWrongValue, ours) &&
-    [badNumber, dataTruncated].some((errno) => failsWith(errno, withoutPushdown))
-  )
-    return 'fail in both, but TiDB reports a string that is not a DECIMAL as error 8029 or 1265, and not as 1292'
-  if (failsWith(unknownError, ours) && 'error' in unistore && unistore.error.errno > 3000)
-    return "fail in both, but TiDB passes on only some of a store's error numbers, and reports 1105 for the others"
+  if (isSameFailure(ours, withoutPushdown) || isSameFailure(ours, unistore))
+    return "fail in both, but TiDB has several numbers for the error, or reports a store's as 1105"
   if ('rows' in ours && 'error' in unistore && query.sql.includes(' LIMIT ') && !query.sql.includes('ORDER BY ('))
     return 'not comparable: unistore fails on a row that the limit makes unnecessary'
-  if (failsWith(truncatedWrongValue, ours) && 'rows' in unistore && /(HOUR|MINUTE|SECOND)\(/.test(query.sql))
-    return 'as in TiKV: a strict write fails on an invalid TIME, which TiDB ignores in HOUR and its relatives'
+  if ('rows' in ours && 'error' in withoutPushdown && withoutPushdown.error.reason.endsWith("DOUBLE value: ''"))
+    return 'as in TiKV: an empty string as a condition is false, also in a strict write'
+  if ('rows' in ours && hasBitsOfUnsignedDecimal(query))
+    return 'as in TiKV: BIT_AND, BIT_OR and BIT_XOR clamp an unsigned DECIMAL to the signed range'
   const failsToConvert = (outcome: Outcome) => failsWith(cannotConvertString, outcome)
   if ((failsToConvert(ours) && 'rows' in withoutPushdown) || (failsToConvert(withoutPushdown) && 'rows' in ours))
     return 'not comparable: TiDB fails to convert a string (error 3854) in a row that the other plan filters out first'
   return undefined
+}
+
+/** The same, after the calls of the statement have been compared one by one, and none differs for an unknown reason. */
+export function explainByCalls(calls: CallComparison, ours: Outcome, withoutPushdown: Outcome): string | undefined {
+  if (calls.differences.length > 0) return explainCall(calls.differences[0]!)
+  if (isSameUpToPrecision(ours, withoutPushdown))
+    return "differ in precision: TiDB shows a store's DECIMAL or time as its type says, but not always its own"
+  if (calls.hasLongProduct) return reasons.longDecimal
+  const failures = [ours, withoutPushdown].filter((outcome) => 'error' in outcome)
+  const isCommon = (failure: Outcome) => calls.commonFailures.some((common) => isSameOutcome(common, failure))
+  return failures.some(isCommon)
+    ? 'not comparable: a call fails for a row on both sides, and the order of evaluation decides whether it is reached'
+    : undefined
 }
 
 /** Only labels the difference. That unistore is wrong follows from the result without pushdown. */

@@ -39,6 +39,35 @@ export function isSameOutcome(a: Outcome, b: Outcome, roundedColumns: readonly n
   return a.rows.length === b.rows.length && a.rows.every((row, index) => isSameRow(row, b.rows[index]!))
 }
 
+/** Whether the store's side and TiDB's side both fail for the same reason, although the numbers may differ. */
+export function isSameFailure(ours: Outcome, theirs: Outcome): boolean {
+  if (!('error' in ours && 'error' in theirs) || isRefusal(ours)) return false
+  const [a, b] = [ours.error.errno, theirs.error.errno]
+  // TiDB has three numbers for a string that is not a DECIMAL, and passes on only some of a store's numbers.
+  return a === b || (a === 1292 && [1265, 8029].includes(b)) || (a === 1105 && ([1300, 1406].includes(b) || b > 3000))
+}
+
+/** The shortest text of a number, a date or a time. */
+export function withoutTrailingZeros(text: string): string {
+  return text.replace(/\.0*$|(?<=\.\d*?)0+$/, '').replace(/ 00:00:00$/, '')
+}
+
+/** Whether the values of two outcomes differ at most in trailing zeros, in the sign of 0, or in that one number is the other one rounded. */
+export function isSameUpToPrecision(a: Outcome, b: Outcome): boolean {
+  if ('error' in a || 'error' in b) return false
+  const shortest = (text: string) => withoutTrailingZeros(text).replace(/^-0$/, '0')
+  const isSame = (x: string | null, y: string | null) => {
+    if (x === null || y === null) return x === y
+    if (shortest(x) === shortest(y)) return true
+    const [xPlaces, yPlaces] = [x, y].map((text) => /\.(\d+)$/.exec(text)?.[1]?.length ?? 0) as [number, number]
+    return xPlaces !== yPlaces && Math.abs(Number(x) - Number(y)) <= 0.51 * 10 ** -Math.min(xPlaces, yPlaces)
+  }
+  return (
+    a.rows.length === b.rows.length &&
+    a.rows.every((row, index) => row.every((x, at) => isSame(x, b.rows[index]![at]!)))
+  )
+}
+
 /** Allows one unit in the last of four or more decimal places, or the error of adding doubles in another order. */
 function isClose(a: string | null, b: string | null): boolean {
   if (a === null || b === null) return false

@@ -70,20 +70,32 @@ export function randomQuery(random: Random, tables: readonly RandomTable[]): Ran
 
 const unordered = (sql: string): Shape => ({ sql, isOrdered: false, roundedColumns: [] })
 
-function call(random: Random, { columns, expressions }: Source, kind: Kind = randomKind(random)): Expression {
-  const expression = randomExpression(random, columns, kind, pick(random, [1, 2, 2, 3]))
-  expressions!.push(expression)
-  return expression
+function call(random: Random, { columns }: Source, kind: Kind = randomKind(random)): Expression {
+  return randomExpression(random, columns, kind, pick(random, [1, 2, 2, 3]))
+}
+
+const operand = (sql: string, kind: Kind = 'int'): Expression => ({ sql, kind, template: '', args: [] })
+
+/** Fills the placeholders of an operator that returns an integer. */
+function operator(template: string, ...args: readonly Expression[]): Expression {
+  const rest = [...args]
+  return { sql: `(${template.replace(/\{\w+\}/g, () => rest.shift()!.sql)})`, kind: 'int', template, args }
+}
+
+/** Records an expression, with the `conversion` that the clause applies to it, and returns its text. */
+function use({ expressions }: Source, expression: Expression, conversion?: string): string {
+  expressions?.push(conversion === undefined ? expression : operator(conversion, expression))
+  return expression.sql
 }
 
 /** The store evaluates it in sessions with `tidb_opt_projection_push_down`. */
 function projection(random: Random, source: Source): Shape {
-  return unordered(`SELECT id, ${call(random, source).sql} FROM ${source.sql}${where(random, source, 20)}`)
+  return unordered(`SELECT id, ${use(source, call(random, source))} FROM ${source.sql}${where(random, source, 20)}`)
 }
 
 /** Every row makes a condition true, false or NULL (Rigger and Su, ternary logic partitioning). */
 function partitions(random: Random, source: Source): Shape {
-  const predicate = `(${condition(random, source, pick(random, [0, 0, 1]))})`
+  const predicate = filter(random, source, pick(random, [0, 0, 1]), 'NOT {any}')
   const equivalent = `SELECT id FROM ${source.sql}`
   const parts = [predicate, `NOT ${predicate}`, `${predicate} IS NULL`].map((part) => `${equivalent} WHERE ${part}`)
   return { ...unordered(parts.join(' UNION ALL ')), equivalent }
@@ -94,7 +106,7 @@ function write(random: Random, source: Source): Shape {
   const ignore = chance(random, 30) ? ' IGNORE' : ''
   const [name] = source.sql.split(' ')
   const statement = chance(random, 50) ? `UPDATE${ignore} ${source.sql} SET id = id` : `DELETE${ignore} FROM ${name}`
-  return unordered(`${statement} WHERE ${condition(random, source, pick(random, [0, 0, 1]))}`)
+  return unordered(`${statement} WHERE ${filter(random, source, pick(random, [0, 0, 1]))}`)
 }
 
 function subquery(random: Random, source: Source, other: RandomTable): Shape {
@@ -119,7 +131,7 @@ function multipleIndexes(
 ): Shape {
   const whole = { ...source, sql: name, columns }
   const select = `id, ${namesOf(someColumns(random, whole, 1, 2))} FROM ${name}`
-  const rest = chance(random, 70) ? ` AND (${condition(random, whole, 0)})` : ''
+  const rest = chance(random, 70) ? ` AND ${filter(random, whole, 0)}` : ''
   if (indexedExpression !== undefined && chance(random, 60))
     return unordered(
       `SELECT ${select} USE INDEX (e) WHERE ${indexedExpression} >= ${quote(randomText(random, 'utf8_bin'))}${rest}`,
@@ -161,7 +173,7 @@ function topN(random: Random, whole: Source): Shape {
   const keys = followsIndex ? source.keyColumns : someColumns(random, source, 1, 2)
   const direction = () => pick(random, ['', ' DESC'])
   const common = direction()
-  const computed = !followsIndex && chance(random, 40) ? [call(random, source).sql] : []
+  const computed = !followsIndex && chance(random, 40) ? [use(source, call(random, source))] : []
   const order = [...computed, ...new Set([...keys, source.columns[0]!].map(({ name }) => name))].map(
     (key) => `${key}${followsIndex ? common : direction()}`,
   )
@@ -197,7 +209,7 @@ function aggregation(random: Random, source: Source): Shape {
   const outputs = [...keys.map((column) => representative(column.name, column)), ...aggregates.map(({ sql }) => sql)]
   const hint = pick(random, ['', 'AGG_TO_COP()', 'AGG_TO_COP(), HASH_AGG()', 'AGG_TO_COP(), STREAM_AGG()'])
   const computed = chance(random, 15)
-    ? [call(random, source, pick(random, ['int', 'time', 'duration'] as const)).sql]
+    ? [use(source, call(random, source, pick(random, ['int', 'time', 'duration'] as const)))]
     : []
   const groups = [...keys.map(({ name }) => name), ...computed]
   const grouping = groups.length === 0 ? '' : ` GROUP BY ${groups.join(', ')}`
@@ -233,40 +245,48 @@ function aggregateOfCall(random: Random, source: Source): { sql: string; isRound
   const kinds: readonly Kind[] = /^(SUM|AVG)/.test(name)
     ? ['int', 'decimal']
     : ['int', 'decimal', 'real', 'time', 'duration']
-  const { sql, kind } = call(random, source, pick(random, name === 'COUNT' ? [...kinds, 'string', 'json'] : kinds))
+  const kind = pick(random, name === 'COUNT' ? ([...kinds, 'string', 'json'] as const) : kinds)
+  const subject = call(random, source, kind)
+  const isSum = name === 'AVG' || name === 'SUM'
+  const arg = isSum && !isExact(subject) ? operator('CAST({any} AS DECIMAL(40, 10))', subject) : subject
+  const sql = use(source, arg, name.startsWith('BIT') ? '{int} | 0' : undefined)
   // Adding 0 turns -0, which is equal to 0, into 0.
-  return { sql: `${name}(${sql}${kind === 'real' ? ' + 0e0' : ''})`, isRounded: name === 'AVG' || name === 'SUM' }
+  return { sql: `${name}(${sql}${kind === 'real' ? ' + 0e0' : ''})`, isRounded: isSum }
+}
+
+/** Arithmetic on a value of any other kind returns a DOUBLE. */
+function isExact({ kind, template, args }: Expression): boolean {
+  return (kind === 'int' || kind === 'decimal') && (template.startsWith('CAST') || args.every(isExact))
 }
 
 function where(random: Random, source: Source, percent: number): string {
-  return chance(random, percent) ? ` WHERE (${condition(random, source, pick(random, [0, 0, 1, 1, 2]))})` : ''
+  return chance(random, percent) ? ` WHERE ${filter(random, source, pick(random, [0, 0, 1, 1, 2]))}` : ''
 }
 
-function condition(random: Random, source: Source, depth: number): string {
+function filter(random: Random, source: Source, depth: number, conversion = '{any} IS TRUE'): string {
+  return use(source, condition(random, source, depth), conversion)
+}
+
+function condition(random: Random, source: Source, depth: number): Expression {
   if (depth === 0) return predicate(random, source)
-  const operand = () => `(${condition(random, source, randomBelow(random, depth))})`
+  const inner = () => condition(random, source, randomBelow(random, depth))
   const kind = randomBelow(random, 20)
-  if (kind < 7) return `${operand()} AND ${operand()}`
-  if (kind < 15) return `${operand()} OR ${operand()}`
-  if (kind < 17) return `NOT ${operand()}`
-  if (kind < 18) return `${operand()} IS ${pick(random, ['', 'NOT '])}NULL`
-  return `${operand()} ${pick(random, ['=', '<=>', '<', 'XOR'])} ${operand()}`
+  if (kind < 7) return operator('{any} AND {any}', inner(), inner())
+  if (kind < 15) return operator('{any} OR {any}', inner(), inner())
+  if (kind < 17) return operator('NOT {any}', inner())
+  if (kind < 18) return operator(`{any} IS ${pick(random, ['', 'NOT '])}NULL`, inner())
+  return operator(`{any} ${pick(random, ['=', '<=>', '<', 'XOR'])} {any}`, inner(), inner())
 }
 
-function predicate(random: Random, source: Source): string {
-  if (source.expressions !== undefined && chance(random, 45)) {
-    const subject = call(random, source)
-    if (chance(random, 30)) return subject.sql
-    const constant = { ...subject, sql: constantOf(random, subject.kind), template: '', args: [] }
-    const sql = `(${subject.sql} ${pick(random, comparisons)} ${constant.sql})`
-    source.expressions.splice(-1, 1, {
-      sql,
-      kind: 'int',
-      template: '{same} {compare} {same}',
-      args: [subject, constant],
-    })
-    return sql
-  }
+function predicate(random: Random, source: Source): Expression {
+  if (source.expressions === undefined || chance(random, 55)) return operand(`(${columnPredicate(random, source)})`)
+  const subject = call(random, source)
+  if (chance(random, 30)) return subject
+  const constant = operand(constantOf(random, subject.kind), subject.kind)
+  return operator(`{same} ${pick(random, comparisons)} {same}`, subject, constant)
+}
+
+function columnPredicate(random: Random, source: Source): string {
   const column =
     source.keyColumns.length > 0 && chance(random, 25) ? source.keyColumns[0]! : pick(random, source.columns)
   const { name, type } = column

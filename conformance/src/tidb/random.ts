@@ -2,8 +2,8 @@ import { type Random, seededRandom } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { Client } from './client.ts'
 import { chance } from './column-types.ts'
-import { type CallDifference, findDifferences } from './first-difference.ts'
-import { explainDifference } from './known-differences.ts'
+import { CallComparison, type CallDifference } from './first-difference.ts'
+import { explainByCalls, explainDifference } from './known-differences.ts'
 import { makeRepeatable, type Oracles, withOracles } from './oracles.ts'
 import { describeOutcome, isRefusal, isSameOutcome, outcomeOf } from './outcome.ts'
 import { type RandomQuery, randomQuery } from './random-query.ts'
@@ -173,19 +173,21 @@ class Comparison {
     }
     const withoutPushdown = await clients.withoutPushdown.run(settings, sql, isOrdered)
     let reason = explainDifference({ query, settings, ours, unistore, withoutPushdown, isConsistent })
-    const calls = reason === undefined ? await differingCalls(clients, settings, query) : []
-    const unknownCall = calls.find((difference) => explainCall(difference) === undefined)
-    if (calls.length > 0 && unknownCall === undefined) reason = explainCall(calls[0]!)
+    const calls = new CallComparison(clients.ours, clients.withoutPushdown, settings, query)
+    if (reason === undefined) for (const call of query.expressions) await calls.compare(call)
+    const unknownCall = calls.differences.find((difference) => explainCall(difference) === undefined)
+    if (reason === undefined && unknownCall === undefined) reason = explainByCalls(calls, ours, withoutPushdown)
     if (isRefusal(ours)) reason = undefined
     if (reason !== undefined) this.#explained.set(reason, (this.#explained.get(reason) ?? 0) + 1)
     else counts[isRefusal(ours) ? 'refused' : 'wrong']++
     if (!this.#context.isVerbose && (reason !== undefined || counts.refused + counts.wrong > maxPrintedFailures)) return
+    const shownCall = unknownCall ?? calls.differences[0]
     const lines = [
       `${reason ?? 'UNEXPLAINED'} (--seed ${seed} --queries ${queriesPerRound})`,
       ...query.table.statements.filter((sql) => /^(CREATE|ALTER)/.test(sql)),
       settings,
       `${sql}${isConsistent ? '' : ' does not return each row once'}`,
-      ...(unknownCall === undefined ? [] : [describeCall(unknownCall)]),
+      ...(shownCall === undefined ? [] : [describeCall(shownCall)]),
       `StrataKV: ${describeOutcome(ours, reason === undefined ? withoutPushdown : unistore)}`,
       `unistore: ${describeOutcome(unistore, ours)}`,
       `without pushdown: ${describeOutcome(withoutPushdown, ours)}`,
@@ -203,25 +205,9 @@ class Comparison {
   }
 }
 
-/** Evaluates each call of a query by itself, in the store and in TiDB. */
-async function differingCalls(clients: Clients, settings: string, query: RandomQuery): Promise<CallDifference[]> {
-  // A hint can force an aggregate into the store, but not a projection. Each group is one row.
-  const evaluateOn = (client: Client) => (expressions: readonly string[]) => {
-    const list = ['id', ...expressions].map((sql) => `MAX(${sql})`).join(', ')
-    return client.run(
-      settings,
-      `SELECT /*+ AGG_TO_COP() */ ${list} FROM ${query.table.name} USE INDEX () GROUP BY HEX(id)`,
-    )
-  }
-  const differences: CallDifference[] = []
-  for (const call of query.expressions)
-    differences.push(...(await findDifferences(call, evaluateOn(clients.ours), evaluateOn(clients.withoutPushdown))))
-  return differences
-}
-
-function describeCall({ call, values, ours, theirs }: CallDifference): string {
-  const types = call.args.map(({ kind }) => kind).join(', ')
-  return `CALL ${call.sql} of (${types}) ${JSON.stringify(values)} is ${JSON.stringify(ours)}, in TiDB ${JSON.stringify(theirs)}`
+function describeCall({ call, args, isWrite, ours, theirs }: CallDifference): string {
+  const values = args.map(({ kind, value }) => `${kind} ${JSON.stringify(value)}`).join(', ')
+  return `CALL ${call.sql} of (${values})${isWrite ? ' in a write' : ''} is ${JSON.stringify(ours)}, in TiDB ${JSON.stringify(theirs)}`
 }
 
 function randomSettings(random: Random): string {

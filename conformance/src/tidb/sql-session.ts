@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer'
-import { type Connection, createConnection } from 'mysql2/promise'
+import { type Connection, createConnection, type FieldPacket } from 'mysql2/promise'
 
 /** The values of a row as the server sent them: UTF-8 text, `0x` and hex digits for other bytes, or null for NULL. */
 export type Row = readonly (string | null)[]
@@ -52,8 +52,13 @@ export class SqlSession {
    * @throws SqlError
    */
   async query(sql: string): Promise<Row[]> {
-    const result = await this.#run(sql)
+    const [result] = await this.#run(sql)
     return Array.isArray(result) ? (result as (Buffer | null)[][]).map((row) => row.map(textOf)) : []
+  }
+
+  /** Returns the type number in MySQL's protocol of each column of the result. @throws SqlError */
+  async columnTypes(sql: string): Promise<number[]> {
+    return (await this.#run(sql))[1].map(({ columnType }) => columnType!)
   }
 
   /** Returns the first value of the first row, and throws if it is missing or NULL. */
@@ -72,7 +77,7 @@ export class SqlSession {
   async execute(...statements: readonly string[]): Promise<number> {
     let affectedRows = 0
     for (const sql of statements)
-      affectedRows += ((await this.#run(sql)) as { affectedRows?: number }).affectedRows ?? 0
+      affectedRows += ((await this.#run(sql))[0] as { affectedRows?: number }).affectedRows ?? 0
     return affectedRows
   }
 
@@ -80,9 +85,9 @@ export class SqlSession {
     this.#connection.destroy()
   }
 
-  async #run(sql: string): Promise<unknown> {
+  async #run(sql: string): Promise<[unknown, FieldPacket[]]> {
     try {
-      return (await this.#connection.query(sql))[0]
+      return await this.#connection.query(sql)
     } catch (error) {
       throw new SqlError(sql, error as Error)
     }

@@ -1,5 +1,5 @@
-import type { CallDifference } from './first-difference.ts'
-import { isSameOutcome, type Outcome } from './outcome.ts'
+import { type CallDifference, mayExceedDecimal } from './first-difference.ts'
+import { isSameOutcome, type Outcome, withoutTrailingZeros } from './outcome.ts'
 import type { Expression, Kind } from './random-expression.ts'
 
 // The functions whose results differ between a store and TiDB itself. docs/guides/tidb.md lists them for users.
@@ -11,12 +11,15 @@ interface Argument {
   readonly value: string
 }
 
-interface Call extends CallDifference {
+/** SQL's NULL is the text `NULL`. */
+interface Call extends Omit<CallDifference, 'args' | 'ours' | 'theirs'> {
   readonly template: string
   readonly args: readonly Argument[]
+  readonly ours: string
+  readonly theirs: string
 }
 
-const reasons = {
+export const reasons = {
   library: 'as in TiKV: the last digits of a mathematical function depend on the library',
   zeroInDate: 'as in TiKV: functions of the calendar are NULL for a date with a zero month or day',
   zeroDate: 'as in TiKV: a conversion can return the zero date, because TiDB does not send the SQL mode',
@@ -26,14 +29,22 @@ const reasons = {
   negativeTie: 'as in TiKV: a negative TIME is rounded away from zero',
   invalidText: 'as in TiKV: a function of characters fails on bytes that are not UTF-8',
   largeJsonInteger: 'as in TiKV: a JSON integer above the signed range wraps around, and is not clamped',
-  timeType: 'as in TiKV: a time has the precision of its expression once it has left the store',
+  timeType: 'as in TiKV: a time has its own precision in the store, and that of its expression outside',
+  invalidClock: 'as in TiKV: HOUR to MICROSECOND of an invalid TIME fail in a strict write',
+  timeOverflow: 'as in TiKV: a time that is rounded up to the year 10000 is NULL',
+  zeroByte: 'as in TiKV: a zero byte after a number is reported like any other text',
+  bitAsText: 'as in TiKV: CONV reads the bytes of a BIT value as text',
+  nullArgument: 'not comparable: TiDB reports a problem with one argument although another is NULL',
+  longDecimal: "not comparable: a DECIMAL has more digits than its type, and TiDB's operators treat those differently",
   tidbBug: 'as in TiKV and MySQL: TiDB v6.1.0 has a bug in this function',
 } as const
 
-const hasZeroInDate = (text: string | null) => /^"?\d{4}-(00-\d\d|\d\d-00)/.test(text ?? '')
+const hasZeroInDate = (text: string) => /^"?\d{4}-(00-\d\d|\d\d-00)/.test(text)
 const isUsualTime = (text: string) => /^"?\d{4}-\d\d-\d\d( \d\d:\d\d:\d\d(\.\d+)?)?"?$/.test(text)
 const isUsualDuration = (text: string) => /^"?-?\d{1,3}:\d\d:\d\d(\.\d+)?"?$/.test(text)
-const instantOf = (text: string | null) => `${text}`.replace(/\.0*$|(?<=\.\d*?)0+$/, '').replace(/ 00:00:00$/, '')
+const isChoice = (template: string) => /^(IF|CASE|COALESCE)/.test(template)
+/** What is NULL with a warning in a query is an error in a strict write. */
+const isRejected = (result: string) => result === 'NULL' || result === 'error 1292'
 
 /** The arguments that the call converts to `kind`, explicitly or not. */
 function convertedTo(kind: 'time' | 'duration', { template, args }: Call): Argument[] {
@@ -42,37 +53,45 @@ function convertedTo(kind: 'time' | 'duration', { template, args }: Call): Argum
   const isCompared = /\{same\}|\{compare\}/.test(template) && args.some((arg) => arg.kind === kind)
   if (isCast && template.startsWith('CAST(CAST')) return args.map((arg) => ({ ...arg, kind: 'string' }))
   if (isCast && template.includes('+ 0')) return args.map((arg) => ({ ...arg, kind: 'decimal' }))
-  // IF and its relatives return a string if their branches have different types.
-  const isUsual = kind === 'time' ? isUsualTime : isUsualDuration
-  const actual = args.map(
-    (arg): Argument =>
-      arg.kind !== kind || arg.value === 'NULL' || isUsual(arg.value) ? arg : { ...arg, kind: 'string' },
+  return args.filter(
+    (arg) => arg.kind !== kind && arg.value !== 'NULL' && (isCast || isCompared || arg.wanted === kind),
   )
-  return actual.filter((arg) => arg.kind !== kind && (isCast || isCompared || arg.wanted === kind))
 }
 
-const rules: readonly (readonly [reason: string, applies: (call: Call) => boolean])[] = [
+type Rule = readonly [reason: string, applies: (call: Call) => boolean]
+
+/** Cases in which TiKV's source, and so the store, has another rule than TiDB. */
+const tikvRules: readonly Rule[] = [
   [
     reasons.library,
     ({ template, ours, theirs }) =>
       /^(LN|LOG|EXP|POW|A?SIN|A?COS|COT|ATAN|DEGREES|RADIANS)/.test(template) &&
-      Math.abs(Number(ours ?? 'NULL') - Number(theirs ?? 'NULL')) <= 1e-13 * Math.max(1, Math.abs(Number(ours))),
+      Math.abs(Number(ours) - Number(theirs)) <= 1e-13 * Math.max(1, Math.abs(Number(ours))),
   ],
   [
     reasons.zeroInDate,
     ({ template, args, ours }) =>
       /^(DATE|WEEK|MONTHNAME)/.test(template) &&
-      ours === null &&
+      isRejected(ours) &&
       // A YEAR becomes a date without a month.
       args.some(({ value }) => hasZeroInDate(value) || /^\d{4}$|^[0.]+$/.test(value)),
   ],
   [
     reasons.zeroDate,
-    (call) => convertedTo('time', call).some(({ value }) => /^[0 :.-]+$/.test(value) || hasZeroInDate(call.ours)),
+    (call) =>
+      isRejected(call.theirs) &&
+      [...convertedTo('time', call), ...convertedTo('duration', call)].some(
+        ({ value }) => /^[0 :.-]+$/.test(value) || hasZeroInDate(value),
+      ),
+  ],
+  [
+    reasons.zeroDate,
+    ({ template, args, theirs }) => template.includes('AS DATE') && hasZeroInDate(args[0]!.value) && isRejected(theirs),
   ],
   [
     reasons.unusualTime,
-    (call) => convertedTo('time', call).some(({ kind, value }) => kind !== 'int' && !isUsualTime(value)),
+    (call) =>
+      convertedTo('time', call).some(({ kind, value }) => !['int', 'duration'].includes(kind) && !isUsualTime(value)),
   ],
   [
     reasons.unusualTime,
@@ -82,13 +101,51 @@ const rules: readonly (readonly [reason: string, applies: (call: Call) => boolea
       ),
   ],
   [
+    reasons.invalidClock,
+    (call) =>
+      /^(HOUR|MINUTE|SECOND|MICROSECOND)/.test(call.template) &&
+      /^error (1292|1690)/.test(call.ours) &&
+      call.theirs === 'NULL' &&
+      convertedTo('duration', call).length > 0,
+  ],
+  [
+    reasons.timeOverflow,
+    ({ template, args, ours }) =>
+      template.includes('AS DATETIME') && isRejected(ours) && args[0]!.value.startsWith('9999-12-31 23:59:59.'),
+  ],
+  [
     reasons.timeType,
-    ({ call, ours, theirs }) => ['time', 'duration'].includes(call.kind) && instantOf(ours) === instantOf(theirs),
+    ({ call, args, ours, theirs }) =>
+      [call, ...args].some(({ kind }) => kind === 'time' || kind === 'duration') &&
+      ours.includes(':') &&
+      withoutTrailingZeros(ours) === withoutTrailingZeros(theirs),
+  ],
+  [
+    reasons.timeType,
+    ({ call, args }) =>
+      args.some(({ kind, value }, index) => {
+        const { template } = call.args[index]!
+        // TiDB also turns a DATE with a zero month into a DATETIME.
+        return ['time', 'duration'].includes(kind) && (isChoice(template) || (template !== '' && hasZeroInDate(value)))
+      }),
+  ],
+  [
+    reasons.nullArgument,
+    ({ args, ours, theirs }) =>
+      ours === 'NULL' && theirs.startsWith('error') && args.some(({ value }) => value === 'NULL'),
+  ],
+  [reasons.zeroByte, ({ args, ours }) => ours === 'error 1292' && args.some(({ value }) => /[\d.]\0/.test(value))],
+  [
+    reasons.bitAsText,
+    ({ template, args }) => template.startsWith('CONV') && args[0]!.kind === 'int' && !/^-?\d\d+$/.test(args[0]!.value),
   ],
   [
     reasons.negativeTie,
     ({ template, args }) =>
-      /^CAST/.test(template) && args[0]!.kind === 'duration' && /^-.*\.\d*50*$/.test(args[0]!.value),
+      args.some(
+        ({ kind, wanted, value }) =>
+          kind === 'duration' && (template.startsWith('CAST') || wanted !== 'duration') && /^-.*\.\d*50*$/.test(value),
+      ),
   ],
   [
     reasons.jsonText,
@@ -100,26 +157,54 @@ const rules: readonly (readonly [reason: string, applies: (call: Call) => boolea
     reasons.largeJsonInteger,
     ({ args }) => args.some(({ kind, value }) => kind === 'json' && /^\d{19,20}$/.test(value)),
   ],
+  [reasons.longDecimal, ({ kind, args }) => kind === 'decimal' && mayExceedDecimal(args.map(({ value }) => value))],
+  [
+    reasons.longDecimal,
+    ({ call, args }) =>
+      args.some(({ value }, index) => call.args[index]!.template.includes('*') && /^-?0\.0{30}$/.test(value)),
+  ],
   [reasons.quotient, ({ call }) => call.args.some(hasQuotient)],
   [
     reasons.invalidText,
     ({ template, ours, theirs }) =>
-      /^(CHAR_LENGTH|MID|REVERSE|RIGHT|SUBSTRING)/.test(template) && ours === 'error 1105' && theirs === 'rows',
+      /^(CHAR_LENGTH|MID|REVERSE|RIGHT|SUBSTRING)/.test(template) &&
+      ours === 'error 1105' &&
+      !theirs.startsWith('error'),
   ],
+]
+
+/** Cases in which TiDB is wrong by any standard. */
+const tidbBugs: readonly Rule[1][] = [
   // It ignores the path if the document is a scalar.
-  [
-    reasons.tidbBug,
-    ({ template, args, ours }) => template.startsWith('JSON_LENGTH') && ours === null && !/^[[{]/.test(args[0]!.value),
-  ],
-  // It formats small seconds with an exponent, and then fails to parse them.
-  [
-    reasons.tidbBug,
-    ({ template, ours, theirs }) => template.startsWith('MAKETIME') && ours === 'rows' && theirs === 'error 1292',
-  ],
+  ({ template, args, ours }) => template.startsWith('JSON_LENGTH') && ours === 'NULL' && !/^[[{]/.test(args[0]!.value),
+  // It formats small seconds with an exponent, and -0 with a sign, and then fails to parse them.
+  ({ template, args }) => template.startsWith('MAKETIME') && Math.abs(Number(args[2]!.value)) < 1e-4,
   // It returns infinity.
-  [reasons.tidbBug, ({ template, ours }) => template.startsWith('DEGREES') && ours === 'error 1690'],
+  ({ template, ours }) => template.startsWith('DEGREES') && ours === 'error 1690',
+  ({ template, args }) => template.startsWith('RADIANS') && Math.abs(Number(args[0]!.value)) > 5e307,
+  // It rounds in the session's zone, and fails in the hour that daylight saving time skips.
+  ({ template, args, theirs }) =>
+    template.includes('AS DATETIME') && isRejected(theirs) && / 02:\d\d:\d\d\.\d*[1-9]/.test(args[0]!.value),
+  // It keeps digits of a TIME that the type of the result hides.
+  ({ template, args, ours, theirs }) =>
+    template.includes('AS DATETIME') &&
+    args[0]!.kind === 'duration' &&
+    Math.abs(Date.parse(`${ours}Z`) - Date.parse(`${theirs}Z`)) <= 500,
   // It takes a negative factor of an unsigned number for unsigned, and so misses or invents an overflow.
-  [reasons.tidbBug, ({ template, ours }) => template === '{int} * {int}' && ours === 'error 1690'],
+  ({ template, args, ours }) =>
+    template.includes('} * {') && ours === 'error 1690' && args.some(({ value }) => value.startsWith('-')),
+  // Its logarithm and cotangent are wrong for subnormal numbers.
+  ({ template, args }) =>
+    /^(LN|LOG|COT)/.test(template) &&
+    args.some(({ value }) => Number(value) !== 0 && Math.abs(Number(value)) < 2.3e-308),
+  // The sum of the position and the length overflows.
+  ({ template, args, theirs }) =>
+    template.startsWith('MID') && theirs === '' && /^92233720368547758\d\d$/.test(args[1]!.value),
+  // The date keeps a time of day, which its type hides.
+  ({ template, args, ours, theirs }) =>
+    template === 'CAST({any} AS DATE)' &&
+    args[0]!.kind === 'duration' &&
+    ours === `${theirs.slice(0, 10)} 00:00:00.000000`,
 ]
 
 function hasQuotient({ template, kind, args }: Expression): boolean {
@@ -128,16 +213,17 @@ function hasQuotient({ template, kind, args }: Expression): boolean {
 
 /** Returns why a call has another result in the store than in TiDB, or `undefined` if that may be a fault of StrataKV. */
 export function explainCall(difference: CallDifference): string | undefined {
-  const { template, args } = difference.call
-  const wanted = [...template.matchAll(/\{(any|same|int|decimal|real|string|time|duration|json)\}/g)].map(
-    ([, kind]) => kind!,
-  )
-  const described = args.map(({ kind }, index) => ({
+  const { template } = difference.call
+  const wanted = [...template.matchAll(/\{(any|same|int|decimal|real|string|time|duration|json)\}/g)]
+  const args = difference.args.map(({ kind, value }, index) => ({
     kind,
-    wanted: wanted[index]!,
-    value: difference.values[index] ?? 'NULL',
+    wanted: wanted[index]![1]!,
+    value: value ?? 'NULL',
   }))
-  return rules.find(([, applies]) => applies({ ...difference, template, args: described }))?.[0]
+  const call = { ...difference, template, args, ours: difference.ours ?? 'NULL', theirs: difference.theirs ?? 'NULL' }
+  return tidbBugs.some((applies) => applies(call))
+    ? reasons.tidbBug
+    : tikvRules.find(([, applies]) => applies(call))?.[0]
 }
 
 /** The same for a query of tikv/copr-test, of which only the text is known. */

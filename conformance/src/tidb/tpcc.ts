@@ -14,10 +14,12 @@ const maxCommandMs = 3_600_000
 const anomalyPattern =
   /other error|assertion|inconsisten|Duplicate entry|no rows in result|Error 9006|BelowSafePoint|^panic/i
 
-/** Builds go-tpc, at the version that is pinned in its module. @returns the path of the executable */
+/** The directory of the Go module that pins the version of go-tpc. */
+export const goTpcModule = join(import.meta.dirname, '..', '..', 'go-tpc')
+
+/** Builds go-tpc. @returns the path of the executable */
 export function buildGoTpc(): Promise<string> {
-  const root = join(import.meta.dirname, '..', '..')
-  return buildGo(join(root, 'go-tpc'), 'github.com/pingcap/go-tpc/cmd/go-tpc', join(root, '.bin', 'go-tpc'))
+  return buildGo(goTpcModule, 'github.com/pingcap/go-tpc/cmd/go-tpc', join(goTpcModule, '..', '.bin', 'go-tpc'))
 }
 
 /** go-tpc's TPC-C with one warehouse. go-tpc exits with 0 after most failures, so its output decides. */
