@@ -52,8 +52,8 @@ export function coprocessor(): Module<void> {
         const options = { context, version, ranges: task.ranges, reverse: task.reverse, timeoutMs, signal }
         let loop: ScanLoop | undefined
         let waitMs = 0
-        // TiDB keeps no range with a cached result, so it could not continue after a page.
-        const usesCache = request.isCacheEnabled && task.executors !== undefined && request.pagingSize === 0
+        // Only a TiDB that keeps the range of a page with its rows enables the cache for one.
+        const usesCache = request.isCacheEnabled && task.executors !== undefined
         const versionBase = versions.base
         let cacheLastVersion = 0
         try {

@@ -138,7 +138,7 @@ describe("TiDB's coprocessor cache", () => {
       expect(await sendAsLeader(node, cached(cacheLastVersion))).toMatchObject({ isCacheHit: false, canBeCached: true })
   })
 
-  it('gets no result that would differ at a later timestamp, and no page', async () => {
+  it('gets no result that would differ at a later timestamp', async () => {
     await using node = await start()
     await node.write(rows(3))
     const canBeCached = async (fields: Partial<Request>, context?: Partial<kvrpcpb.Context>) => {
@@ -149,7 +149,8 @@ describe("TiDB's coprocessor cache", () => {
     const startTs = await node.now()
     await node.write([row(100, 4, 4, '')])
     expect(await canBeCached({})).toBe(true)
-    for (const fields of [{ startTs }, { pagingSize: 2 }, { isCacheEnabled: false }, { ranges: [handles(1, 2)] }])
+    expect(await canBeCached({ pagingSize: 2 })).toBe(true)
+    for (const fields of [{ startTs }, { isCacheEnabled: false }, { ranges: [handles(1, 2)] }])
       expect(await canBeCached(fields)).toBe(false)
     const beforeLock = await node.now()
     await node.lock(row(100, 5, 5, ''))

@@ -164,7 +164,7 @@ describe('a newer TiDB', () => {
     [call('RegexpSubstrSig', string, text('😀1 22 333'), text('\\d+'), int(3), int(2)), '333'],
     [call('RegexpInStrSig', bigint, text('😀a😀a'), text('a'), int(1), int(2), int(1)), '5'],
     [call('RegexpInStrSig', bigint, text('a'), text('a'), int(2)), 'error 1139'],
-    [call('RegexpReplaceSig', string, text('ab cd'), text('(\\w)(\\w)'), text('$2$1')), 'ba dc'],
+    [call('RegexpReplaceSig', string, text('ab cd'), text('(\\w)(\\w)'), text('$2$$')), '$2$$ $2$$'],
     [call('RegexpReplaceSig', string, text('baac'), text('a*'), text('-')), '-b-c-'],
     [call('RegexpReplaceSig', string, text('a a a'), text('a'), text('b'), int(2), int(2)), 'a a b'],
   ])('pushes down more functions (%#)', async (expr, expected) => {
@@ -179,6 +179,17 @@ describe('a large result', () => {
     const grown = call('Replace', string, spaces(10_000), text(' '), spaces(10_000))
     expect(await evaluate(grown)).toBe('NULL 1301')
     expect(await evaluate(call('Concat', string, spaces(6), spaces(6)), { maxAllowedPacket: 10n })).toBe('NULL 1301')
+  })
+
+  it('is computed for two million replacements', async () => {
+    expect(await evaluate(call('Length', bigint, call('Replace', string, spaces(2e6), text(' '), text('ab'))))).toBe(
+      '4000000',
+    )
+  })
+
+  it('is computed for a long JSON array that contains itself', async () => {
+    const ones = asJson(JSON.stringify(Array(20_000).fill(1)))
+    expect(await evaluate(call('JsonContainsSig', bigint, ones, ones), {}, { dialect: '6.5' })).toBe('1')
   })
 
   it.each([

@@ -81,7 +81,7 @@ export function selectJson(document: Json, { legs }: JsonPath, meter: Meter): Js
   const found: Json[] = []
   const visit = (json: Json, position: number, depth: number): void => {
     checkDepth(depth)
-    meter.spend(30)
+    meter.spend(80)
     const leg = legs[position]
     if (leg === undefined) return void found.push(json)
     const count = countOf(json)

@@ -1,6 +1,7 @@
 import { mysqlType } from '../codec/field-type.ts'
 import {
   checkDepth,
+  childAt,
   childrenOf,
   compareJson,
   contentOf,
@@ -105,14 +106,19 @@ function merge(documents: readonly Json[], meter: Meter, depth: number): Json {
 
 function contains(json: Json, candidate: Json, meter: Meter, depth: number): boolean {
   checkDepth(depth)
-  meter.spend(20 * (1 + countOf(json) + countOf(candidate)))
+  meter.spend(150 + 50 * countOf(candidate))
   const recurse = (outer: Json | undefined, inner: Json) =>
     outer !== undefined && contains(outer, inner, meter, depth + 1)
   if (isObject(json))
     return isObject(candidate) && membersOf(candidate).every(([key, value]) => recurse(memberOf(json, key), value))
-  if (!isArray(json)) return compareJson(json, candidate) === 0
+  if (!isArray(json)) {
+    meter.spendBytes(Math.min(json.payload.length, candidate.payload.length))
+    return compareJson(json, candidate) === 0
+  }
   if (isArray(candidate)) return childrenOf(candidate).every((element) => recurse(json, element))
-  return childrenOf(json).some((element) => recurse(element, candidate))
+  for (let index = 0, count = countOf(json); index < count; index++)
+    if (recurse(childAt(json, index), candidate)) return true
+  return false
 }
 
 function modify(kind: 'set' | 'insert') {

@@ -115,19 +115,7 @@ function searchGetter(call: Call, firstNumber: number, numberCount: number) {
   }
 }
 
-/** Expands `$1`, `${name}` and `$$`. A group that does not exist is empty. */
-function expand(template: string, matcher: Matcher, evaluation: Evaluation): string {
-  const names = matcher.pattern().namedGroups()
-  return template.replace(/\$(?:\$|(\w+)|\{(\w+)\})/g, (_, plain?: string, braced?: string) => {
-    const name = plain ?? braced
-    if (name === undefined) return '$'
-    const index = /^\d+$/.test(name) ? Number(name) : Object.hasOwn(names, name) ? names[name]! : Number.NaN
-    const text = (index <= matcher.groupCount() && matcher.group(index)) || ''
-    evaluation.spend(20 + 2 * text.length)
-    return text
-  })
-}
-
+/** The replacement is literal, as in TiDB. TiKV 6.5 expands `$1`, but later versions do not. */
 function replace(search: Search, replacement: string, occurrence: number, evaluation: Evaluation): Uint8Array | null {
   const { matcher, text } = search
   let result = search.skipped
@@ -135,10 +123,7 @@ function replace(search: Search, replacement: string, occurrence: number, evalua
   for (const count of search.matches()) {
     if (count < occurrence) continue
     evaluation.spend(2 * replacement.length)
-    // Like TiDB, it expands groups only when it replaces all matches.
-    result +=
-      text.slice(copiedTo, matcher.start()) +
-      (occurrence === 0 ? expand(replacement, matcher, evaluation) : replacement)
+    result += text.slice(copiedTo, matcher.start()) + replacement
     copiedTo = matcher.end()
     if (occurrence !== 0) break
   }

@@ -1,5 +1,6 @@
 import { emptyBytes, MiB } from '@stratakv/core'
 import { type Int, reinterpret } from '../codec/datum.ts'
+import { DatumWriter } from '../codec/datum-writer.ts'
 import { asBuffer, bytesOf, characterCount, checkUtf8, skipCharacters } from '../codec/text.ts'
 import type { Evaluation } from '../expression/evaluation.ts'
 import { getterAs } from '../expression/operand.ts'
@@ -68,15 +69,23 @@ function replace(bytes: Uint8Array, from: Uint8Array, to: Uint8Array, { evaluati
   if (from.length === 0) return bytes
   // The search is quadratic in the worst case, for long patterns.
   evaluation.spendBytes(bytes.length * (1 + (from.length >> 8)))
-  const source = asBuffer(bytes)
-  const parts: Uint8Array[] = []
+  // For short distances, a string is searched far faster than a buffer.
+  const [source, pattern] = [asBuffer(bytes).toString('latin1'), asBuffer(from).toString('latin1')]
+  let count = 0
+  for (let at = source.indexOf(pattern); at >= 0; at = source.indexOf(pattern, at + from.length), count++)
+    evaluation.spend(10)
+  if (count === 0) return bytes
+  const size = bytes.length + count * (to.length - from.length)
+  if (!evaluation.mayAllocate('replace', size)) return null
+  const writer = new DatumWriter(size)
   let start = 0
-  for (let at = source.indexOf(from); at >= 0; at = source.indexOf(from, start)) {
-    evaluation.spend(100)
-    parts.push(bytes.subarray(start, at), to)
+  for (let at = source.indexOf(pattern); at >= 0; at = source.indexOf(pattern, start)) {
+    writer.raw(bytes, start, at)
+    writer.raw(to)
     start = at + from.length
   }
-  return start === 0 ? bytes : join('replace', [...parts, bytes.subarray(start)], evaluation)
+  writer.raw(bytes, start)
+  return writer.view()
 }
 
 function reverseCharacters(bytes: Uint8Array, { evaluation }: Call): Uint8Array {
