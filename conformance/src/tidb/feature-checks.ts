@@ -167,12 +167,14 @@ const uncommittedWrites: FeatureCheck = async (session, connect) => {
 /** TiDB 6.1 uses paging for an index lookup below a LIMIT. The root filter makes it read many pages. */
 const paging: FeatureCheck = async (session) => {
   await createTable(session, 2000)
+  // A newer TiDB pages every scan by default, and does not show that in the plan.
+  const pagesAll = (await session.value('SELECT @@tidb_enable_paging')) === '1'
   await session.execute('SET tidb_enable_paging = ON')
   const matching = Array.from({ length: 2000 }, (_, id) => id).filter((id) => id % 20 === 7 || id % 20 === 2)
   const ascending = matching.sort((a, b) => (a % 10) - (b % 10) || a - b).map(String)
   for (const direction of ['ASC', 'DESC']) {
     const sql = `SELECT id FROM t USE INDEX (k) WHERE k > 0 AND CONCAT(s, '') IN ('v7', 'v2') ORDER BY k ${direction} LIMIT 250`
-    assert.match((await session.query(`EXPLAIN ${sql}`)).join('\n'), /paging:true/)
+    if (!pagesAll) assert.match((await session.query(`EXPLAIN ${sql}`)).join('\n'), /paging:true/)
     assert.deepEqual((await session.query(sql)).flat(), direction === 'ASC' ? ascending : ascending.toReversed())
   }
 }

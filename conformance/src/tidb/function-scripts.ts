@@ -19,7 +19,7 @@ const operands = Object.entries({
   d: 'id / 8',
   r: 'id - 0.5e0',
   s: "CONCAT(id - 2, '2')",
-  t: 'CAST(20210100 + id AS DATETIME)',
+  t: 'CAST(20210100 + id AS DATETIME(3))',
   du: 'MAKETIME(id - 3, 0, 0)',
   j: 'JSON_ARRAY(12, id = 3)',
 })
@@ -29,9 +29,8 @@ const onEveryType = operands.flatMap(([column, other]) => [
   `${column} IN (${other}, ${column}), IF(id > 2, ${column}, ${other}), CASE WHEN id = 1 THEN ${other} WHEN i THEN ${column} END`,
   `IFNULL(${column}, ${other}), COALESCE(${column}, ${other})`,
   // TiDB takes aggregates that differ only in the type of a cast for the same one, so each needs its own statement.
-  ...['SIGNED', 'DOUBLE', 'DECIMAL(16, 1)', 'CHAR', 'DATETIME(1)']
-    .filter((type) => column !== 'du' || type !== 'DATETIME(1)')
-    .map((type) => `CAST(${column} AS ${type})`),
+  ...['SIGNED', 'DOUBLE', 'DECIMAL(16, 1)', 'CHAR'].map((type) => `CAST(${column} AS ${type})`),
+  ...(column === 'du' ? [] : [`CAST(${column} AS DATETIME)`]),
   ...(column === 's' ? [] : [`CAST(${column} AS JSON)`]),
   ...(column === 'j' ? [] : [`CAST(${column} AS TIME(1)), ${column} IS NULL`]),
 ])
@@ -88,6 +87,8 @@ export const functionScripts: readonly Script[] = [
     statements: [
       ...setup,
       ...[...onEveryType, ...onNumbers, ...others].map((list) => evaluateInStore(list)),
+      // A newer TiDB shows its own zero date without a fraction, and one from a store with the fraction of its type.
+      ...['d', 's', 't'].map((column) => evaluateInStore(`CAST(${column} AS DATETIME(1))`, 'WHERE id <> 4')),
       evaluateInStore('CAST(s AS JSON), CAST(j AS TIME)', 'WHERE id BETWEEN 4 AND 5'),
       "SELECT id FROM f WHERE CONCAT(g COLLATE gbk_bin, x'd6d0') = '中a中' OR CAST(REVERSE(b) AS CHAR CHARACTER SET latin1) = '3-'",
       'SELECT /*+ AGG_TO_COP() */ BIT_AND(i), BIT_OR(d), BIT_XOR(s), SUM(d * id), AVG(i / 3), MIN(DATE(t)), MAX(-r) FROM f',

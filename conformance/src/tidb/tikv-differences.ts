@@ -185,6 +185,8 @@ const tidbBugs: readonly Rule[1][] = [
   // It rounds in the session's zone, and fails in the hour that daylight saving time skips.
   ({ template, args, theirs }) =>
     template.includes('AS DATETIME') && isRejected(theirs) && / 02:\d\d:\d\d\.\d*[1-9]/.test(args[0]!.value),
+  // In the second before that hour, it skips the hour.
+  ({ template, args }) => template.includes('AS DATETIME') && / 01:59:59\.[5-9]/.test(args[0]!.value),
   // It keeps digits of a TIME that the type of the result hides.
   ({ template, args, ours, theirs }) =>
     template.includes('AS DATETIME') &&
