@@ -51,7 +51,15 @@ export class Client {
     }
   }
 
-  async #sessionWith(settings: string): Promise<SqlSession> {
+  #sessionWith(settings: string): Promise<SqlSession> {
+    return this.#prepare(settings).catch(async (error: unknown) => {
+      this.close()
+      await this.#server.recoverUnistore(error)
+      return this.#prepare(settings)
+    })
+  }
+
+  async #prepare(settings: string): Promise<SqlSession> {
     this.#session ??= await this.#server.connect(this.#database)
     if (settings !== this.#settings) await this.#session.execute(settings)
     this.#settings = settings

@@ -93,7 +93,7 @@ class Comparison {
       batches.push({ settings, queries })
     }
     const { ours, unistore, withoutPushdown } = this.#servers
-    const sessions = await Promise.all(
+    await Promise.all(
       [ours, unistore, withoutPushdown].map((server) => this.#load(server, database, tables, rowFormat)),
     )
     const work = async (): Promise<void> => {
@@ -107,8 +107,11 @@ class Comparison {
       for (const client of Object.values(clients)) client.close()
     }
     await Promise.all(Array.from({ length: concurrency }, work))
-    await Promise.all(sessions.map((session) => session.execute(`DROP DATABASE ${database}`)))
-    for (const session of sessions) session.close()
+    for (const server of [ours, unistore, withoutPushdown]) {
+      const client = new Client(server, 'test')
+      await client.run('', `DROP DATABASE ${database}`)
+      client.close()
+    }
     this.#counts.tables += tables.length
   }
 
@@ -147,7 +150,7 @@ class Comparison {
       session.close()
     }
     await Promise.all(tables.map(load))
-    return admin
+    admin.close()
   }
 
   async #compare(clients: Clients, settings: string, query: RandomQuery, seed: number): Promise<void> {

@@ -48,6 +48,7 @@ export class TidbServer {
   readonly #log = new LogTail(12)
   readonly #sessions = new Set<SqlSession>()
   #program: ChildProgram | undefined
+  #recovery: Promise<void> | undefined
 
   private constructor(directory: string, ports: readonly number[], options: TidbServerOptions) {
     this.#directory = directory
@@ -116,6 +117,20 @@ export class TidbServer {
       if (failure !== undefined) throw new ProgramFailedError('tidb-server', `${failure}\n${this.#log.text}`)
       await sleep(clock, pollIntervalMs)
     }
+  }
+
+  /** Unistore runs inside TiDB, and some requests make it panic. @throws `cause` if TiDB runs on StrataKV */
+  async recoverUnistore(cause: unknown): Promise<void> {
+    if (this.#options.pdAddress !== undefined) throw cause
+    const recover = async () => {
+      const session = await SqlSession.open(this.port, 'mysql').catch(() => undefined)
+      if (session !== undefined) return session.close()
+      console.log(`     TiDB on unistore has crashed, and is restarted:\n${this.#log.text}`)
+      await this.stop('SIGKILL')
+      await this.restart()
+    }
+    this.#recovery ??= recover().finally(() => (this.#recovery = undefined))
+    await this.#recovery
   }
 
   /** Closes the connections, sends the signal and waits for the process to exit. */
