@@ -34,6 +34,17 @@ function hasBitsOfUnsignedDecimal({ table, expressions }: RandomQuery): boolean 
   return expressions.some(({ template, sql }) => template === '{int} | 0' && names.some((name) => sql.includes(name)))
 }
 
+function agreesByColumn({ query, ours, unistore, withoutPushdown }: Difference): boolean {
+  if ('error' in ours || ours.rows.length === 0) return false
+  const columnOf = (outcome: Outcome, at: number): Outcome =>
+    'rows' in outcome ? { rows: outcome.rows.map((row) => [row[at]!]) } : outcome
+  return ours.rows[0]!.every((_, at) =>
+    [unistore, withoutPushdown].some((oracle) =>
+      isSameOutcome(columnOf(ours, at), columnOf(oracle, at), query.roundedColumns.includes(at) ? [0] : []),
+    ),
+  )
+}
+
 /** Returns why a difference is not a fault of StrataKV, or `undefined` if it may be one. */
 export function explainDifference(difference: Difference): string | undefined {
   const { query, ours, unistore, withoutPushdown } = difference
@@ -45,6 +56,8 @@ export function explainDifference(difference: Difference): string | undefined {
     return 'not comparable: TiDB cannot look up a clustered TIMESTAMP key in a named time zone (error 8133 on unistore)'
   if (isSameOutcome(ours, withoutPushdown, query.roundedColumns))
     return `as without pushdown: ${likelyFaultOfUnistore(difference)}`
+  if (agreesByColumn(difference))
+    return 'as without pushdown in some columns, and as on unistore in the others: the oracles contradict each other'
   if (isSameFailure(ours, withoutPushdown) || isSameFailure(ours, unistore))
     return "fail in both, but TiDB has several numbers for the error, or reports a store's as 1105"
   if ('rows' in ours && 'error' in unistore && query.sql.includes(' LIMIT ') && !query.sql.includes('ORDER BY ('))
