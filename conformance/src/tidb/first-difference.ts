@@ -98,22 +98,24 @@ export class CallComparison {
     }
     // If the maximum of one group overflows its DECIMAL type, TiDB moves the values of the others to wrong rows.
     const isByRow = isWrite || kind === 'decimal' || all.some((outcome) => 'error' in outcome)
+    const isDueToArgument = async (outcomes: readonly Outcome[], id: string) =>
+      outcomes.some((outcome) => 'error' in outcome) && this.#hasFailingArgument(call, `HEX(id) = '${id}'`, isWrite)
     const inputs = await this.#argumentRows(call)
     for (const [id, ...values] of new Map(inputs.map((row) => [JSON.stringify(row.slice(1)), row])).values()) {
       const outcomes = isByRow ? await evaluate(`HEX(id) = '${id}'`) : all
       const [ours = null, theirs = null] = outcomes.map((outcome) => resultOf(outcome, id!))
       const args = values.map((value, index) => ({ kind: argKinds[index]!, value }))
       if (isSameFailure(...outcomes)) this.commonFailures.push(...outcomes)
-      else if (ours !== theirs && !(isWrite && (await this.#hasFailingArgument(call, `HEX(id) = '${id}'`))))
+      else if (ours !== theirs && !(await isDueToArgument(outcomes, id!)))
         this.differences.push({ call, kind: kind!, args, isWrite, ours, theirs })
     }
   }
 
-  /** In a write, some functions of TiDB return NULL in place of the error of an argument. */
-  async #hasFailingArgument({ args }: Expression, filter: string): Promise<boolean> {
+  /** Some functions of TiDB return NULL in place of the error of an argument. */
+  async #hasFailingArgument({ args }: Expression, filter: string, isWrite: boolean): Promise<boolean> {
     for (const arg of args.filter(({ template }) => template !== '')) {
-      if (isSameFailure(...(await this.#evaluate(arg.sql, filter, true)))) return true
-      if (await this.#hasFailingArgument(arg, filter)) return true
+      if (isSameFailure(...(await this.#evaluate(arg.sql, filter, isWrite)))) return true
+      if (await this.#hasFailingArgument(arg, filter, isWrite)) return true
     }
     return false
   }
