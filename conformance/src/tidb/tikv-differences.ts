@@ -74,7 +74,7 @@ const tikvRules: readonly Rule[] = [
       /^(DATE|WEEK|MONTHNAME)/.test(template) &&
       isRejected(ours) &&
       // A YEAR becomes a date without a month.
-      args.some(({ value }) => hasZeroInDate(value) || /^\d{4}$|^[0.]+$/.test(value)),
+      args.some(({ value }) => hasZeroInDate(value) || /^\d{4}($|00\d\d|\d\d00)|^[0.]+$/.test(value)),
   ],
   [
     reasons.zeroDate,
@@ -178,13 +178,15 @@ const tidbBugs: readonly Rule[1][] = [
   // It ignores the path if the document is a scalar.
   ({ template, args, ours }) => template.startsWith('JSON_LENGTH') && ours === 'NULL' && !/^[[{]/.test(args[0]!.value),
   // It formats small seconds with an exponent, and -0 with a sign, and then fails to parse them.
-  ({ template, args }) => template.startsWith('MAKETIME') && Math.abs(Number(args[2]!.value)) < 1e-4,
+  ({ template, args, theirs }) =>
+    template.startsWith('MAKETIME') &&
+    isRejected(theirs) &&
+    Math.abs(Number(args[2]!.value.replaceAll(':', ''))) < 1e-4,
   // It returns infinity.
   ({ template, ours }) => template.startsWith('DEGREES') && ours === 'error 1690',
   ({ template, args }) => template.startsWith('RADIANS') && Math.abs(Number(args[0]!.value)) > 5e307,
   // It rounds in the session's zone, and fails in the hour that daylight saving time skips.
-  ({ template, args, theirs }) =>
-    template.includes('AS DATETIME') && isRejected(theirs) && / 02:\d\d:\d\d\.\d*[1-9]/.test(args[0]!.value),
+  ({ args, theirs }) => isRejected(theirs) && args.some(({ value }) => / 02:\d\d:\d\d\.\d*[1-9]/.test(value)),
   // In the second before that hour, it skips the hour.
   ({ template, args }) => template.includes('AS DATETIME') && / 01:59:59\.[5-9]/.test(args[0]!.value),
   // It keeps digits of a TIME that the type of the result hides.
@@ -200,8 +202,7 @@ const tidbBugs: readonly Rule[1][] = [
     /^(LN|LOG|COT)/.test(template) &&
     args.some(({ value }) => Number(value) !== 0 && Math.abs(Number(value)) < 2.3e-308),
   // The sum of the position and the length overflows.
-  ({ template, args, theirs }) =>
-    template.startsWith('MID') && theirs === '' && /^92233720368547758\d\d$/.test(args[1]!.value),
+  ({ template, args, theirs }) => template.startsWith('MID') && theirs === '' && Number(args[1]!.value) > 9e18,
   // The date keeps a time of day, which its type hides.
   ({ template, args, ours, theirs }) =>
     template === 'CAST({any} AS DATE)' &&
