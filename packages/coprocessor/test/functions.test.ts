@@ -4,11 +4,12 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decimalToReal, divideDecimals, formatDecimal, parseDecimal } from '../src/codec/decimal-math.ts'
 import type { EvaluationDeps } from '../src/expression/evaluation.ts'
+import { exprType } from '../src/expression/expr-type.ts'
 import { formatReal } from '../src/expression/to-string.ts'
 import { type SignatureName, signatures } from '../src/functions/signatures.ts'
 import { resultValues } from './support/datums.ts'
 import { readRecordings, runOnPairs } from './support/recording.ts'
-import { column, int, limit, type Query, row, select, text, where } from './support/requests.ts'
+import { aggregate, column, hashAgg, int, limit, type Query, row, select, text, where } from './support/requests.ts'
 
 // `recorded-requests.test.ts` has the results that TiDB agrees with. These are the cases that it cannot record.
 
@@ -117,6 +118,89 @@ it.each([
   ['a zero day', call('Date', typeOf(10), asTime('2021-05-00')), 'NULL 1292'],
 ])('evaluates %s', async (_, expr, expected) => {
   expect(await evaluate(expr)).toBe(expected)
+})
+
+// docs/guides/tidb.md has this table for users.
+describe('unlike TiDB, and as TiKV', () => {
+  const asDuration = (value: string) => call('CastStringAsDuration', { ...time, decimal: 1 }, text(value))
+  const asReal = (value: string) => call('CastStringAsReal', double, text(value))
+  const third = call('DivideDecimal', { ...decimal, decimal: 4 }, asDecimal('1'), asDecimal('3'))
+  const notUtf8 = { ...text(''), val: Uint8Array.of(0x61, 0xff) }
+  const bits = { ...text('12'), fieldType: typeOf(16, { flen: 16, flag: 32 }) }
+
+  it.each([
+    ['WEEKOFYEAR of a zero day', call('WeekOfYear', bigint, asTime('2021-05-00')), 'NULL 1292'],
+    ['WEEK of a zero day', call('WeekWithoutMode', bigint, asTime('2021-05-00')), 'NULL 1292'],
+    ['MONTHNAME of a zero day', call('MonthName', string, asTime('2021-05-00')), 'NULL 1292'],
+    ['unusual text as a date', asTime('0-2.5abc'), 'NULL 1292'],
+    ['a JSON array as a TIME', call('CastJsonAsDuration', time, asJson('[1]')), 'NULL 1292'],
+    ['DEGREES of a huge number', call('Degrees', double, asReal('1e308')), 'error 1690'],
+    ['JSON_LENGTH of a missing path', call('JsonLengthSig', bigint, asJson('1'), text('$.a')), 'NULL'],
+    ['a large JSON integer', call('CastJsonAsInt', bigint, asJson('18446744073709551615')), '-1'],
+    ['a quotient as JSON', call('CastDecimalAsJson', json, third), '0.333333333'],
+    ['a negative tie', call('CastDurationAsDuration', time, asDuration('-00:00:00.5')), '-00:00:01'],
+    ['0 as a DATETIME(1)', call('CastIntAsTime', { ...datetime, decimal: 1 }, int(0)), '0000-00-00 00:00:00.0'],
+    [
+      'a TIME from IF',
+      call('IfDuration', { ...time, decimal: 3 }, int(1), asDuration('1'), asDuration('2')),
+      '00:00:01.0',
+    ],
+    ['CONV of a BIT value', call('Conv', string, bits, int(10), int(16)), 'C'],
+    ['a time in a skipped hour', asTime('2021-03-14 01:59:59.5'), '2021-03-14 02:00:00'],
+  ])('evaluates %s', async (_, expr, expected) => {
+    expect(await evaluate(expr, { timeZoneName: 'America/New_York' })).toBe(expected)
+  })
+
+  it('rounds a TIME that becomes a DATETIME', async () => {
+    expect(await evaluate(call('CastDurationAsTime', datetime, asDuration('00:00:00.5')))).toMatch(/ 00:00:01$/)
+  })
+
+  it.each([
+    call('CharLengthUTF8', bigint, notUtf8),
+    call('ReverseUTF8', string, notUtf8),
+    call('RightUTF8', string, notUtf8, int(1)),
+    call('Substring2ArgsUTF8', string, notUtf8, int(1)),
+  ])('fails on text that is not UTF-8 (%#)', async (expr) => {
+    expect(await evaluate(expr)).toBe('error 1105')
+  })
+
+  it('fails a strict write for HOUR of an invalid TIME, but not for an empty string as a condition', async () => {
+    expect(await evaluate(call('Hour', bigint, asDuration('x')), { flags: flags.strictDelete })).toBe('error 1292')
+    const request = select({ flags: flags.strictDelete, executors: [where(column(1, string))] })
+    expect(resultValues((await runOnPairs(request, [row(100, 1, 1, ''), row(100, 2, 2, '1')])).data)).toEqual(['2'])
+  })
+
+  it('clamps an unsigned DECIMAL to the signed range in BIT_OR', async () => {
+    const aggFunc = [aggregate(exprType.bitOr, asDecimal('1e30', { ...decimal, flag: 32 }))]
+    const { data } = await runOnPairs(select({ flags: flags.query, executors: [hashAgg({ aggFunc })] }), [
+      row(100, 1, 1),
+    ])
+    expect(resultValues(data)).toEqual(['9223372036854775807'])
+  })
+})
+
+describe('a long key does not block the store', () => {
+  const ids = Array.from({ length: 32 }, (_, id) => 10 + id)
+
+  async function run(executor: Executor, textOf: (id: number) => string) {
+    let pauseCount = 0
+    const pairs = ids.map((id) => row(100, id, id, textOf(id)))
+    const { data } = await runOnPairs(select({ executors: [executor] }), pairs, { pause: () => void pauseCount++ })
+    return { values: resultValues(data), pauseCount }
+  }
+
+  it('in TopN, which pauses between its comparisons', async () => {
+    const topN = { orderBy: [{ expr: column(1, string), desc: true }], limit: 16n }
+    const { values, pauseCount } = await run(Executor.create({ tp: 4, topN }), (id) => `${id}`.padStart(20_000))
+    expect(values).toEqual(ids.slice(16).reverse().map(String))
+    expect(pauseCount).toBeGreaterThan(4 * ids.length)
+  })
+
+  it('in MAX, where it is compared with many short ones', async () => {
+    const max = hashAgg({ aggFunc: [aggregate(exprType.max, column(1, string), string)] })
+    const { pauseCount } = await run(max, (id) => (id === ids[0] ? 'z'.padEnd(20_000) : 'a'))
+    expect(pauseCount).toBeGreaterThanOrEqual(ids.length - 1)
+  })
 })
 
 describe('a function of the current time', () => {

@@ -51,7 +51,7 @@ export class AggregationSink implements Sink {
     this.#columns = outputOffsets.map((offset) => columns[offset]!)
   }
 
-  add(): void {
+  add(): undefined {
     for (const operand of this.#groupBy) {
       operand.write(this.#keyWriter)
       if (this.#keyWriter.length > MiB(256)) throw malformed('a group key is too large')

@@ -1,4 +1,4 @@
-import { concatBytes, FieldBudget, type KeyRange, type Steps, wait } from '@stratakv/core'
+import { concatBytes, FieldBudget, type KeyRange, type Steps } from '@stratakv/core'
 import type { Request } from '@stratakv/proto/coprocessor'
 import {
   DAGRequest,
@@ -106,7 +106,7 @@ export class DagTask implements Task {
     const row = new (this.kind === 'index' ? IndexRow : TableRow)(columns, primaryColumnIds)
     const evaluation = new Evaluation(this.#deps, this.#dag)
     const { stages, compiler } = this.#compileStages(new Compiler(row, evaluation, this.#budget))
-    const output = new Output(loop.scan)
+    const output = new Output(loop.scan, evaluation)
     const sink = this.#createSink(compiler, output)
     const lastName = this.#last && nameOf(this.#last)
     const limit = lastName === 'limit' ? Number(required(this.#last!.limit, 'the limit').limit) : Infinity
@@ -120,8 +120,8 @@ export class DagTask implements Task {
         if (!stage.process()) return true
         stage.passedCount++
       }
-      sink.add()
-      if (output.rowCount < maxRows) return true
+      const remainingSteps = sink.add()
+      if (output.rowCount < maxRows) return remainingSteps ?? true
       if (output.rowCount < limit) lastKey = new Uint8Array(pair.key)
       return false
     }
@@ -130,8 +130,7 @@ export class DagTask implements Task {
     // The size of the request stands for the number of columns and functions.
     const workPerPair = 10 + (this.#request.data.length >> 3)
     if (maxRows > 0) yield* loop.run({ visit, wantedCount, meter: evaluation, workPerPair })
-    let stepCount = 0
-    for (const _ of sink.finish()) if (++stepCount % 64 === 0) yield* wait(loop.scan.pause())
+    yield* loop.runWithPauses(sink.finish(), evaluation)
 
     const elapsedMs = loop.clock.now() - startedAt
     const rowCounts = [loop.pairCount, ...stages.map(({ passedCount }) => passedCount), output.rowCount]
@@ -193,7 +192,7 @@ export class DagTask implements Task {
     }
     if (name === 'top_n') return new TopNSink(required(last!.topN, 'the TopN'), compiler, output, writeRow)
     if (name !== 'limit') throw malformed('only the first executor can be a scan')
-    const add = () => {
+    const add = (): undefined => {
       writeRow()
       output.endRow()
     }

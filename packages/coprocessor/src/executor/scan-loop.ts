@@ -23,8 +23,8 @@ export interface TaskResult {
 }
 
 export interface PairVisitor {
-  /** Returns false to stop. The pair and its bytes are valid only during the call. */
-  visit(pair: Pair): boolean
+  /** Returns false to stop, or steps that must run before the next pair. The pair and its bytes are valid only during the call. */
+  visit(pair: Pair): boolean | Iterable<void>
   /** The number of further pairs that are likely to be needed. Default: all. */
   wantedCount?(): number
   /** Counts computation in steps of roughly 10 ns, in addition to `workPerPair`. */
@@ -40,6 +40,7 @@ const targetBatchMs = 0.5
 const minTimedBatchCount = 16
 /** The clock is read after this much work. */
 const workPerPauseCheck = 20_000
+const minWorkPerStep = 100
 
 /** Feeds the pairs of a scan to a visitor, in batches, and yields to the event loop between them. */
 export class ScanLoop {
@@ -71,7 +72,9 @@ export class ScanLoop {
         const valueBytes = pair.valueEnd - pair.valueStart
         this.pairCount++
         this.pairBytes += pair.keyEnd - pair.keyStart + valueBytes
-        if (!visitor.visit(pair)) return
+        const outcome = visitor.visit(pair)
+        if (outcome === false) return
+        if (outcome !== true) yield* this.runWithPauses(outcome, meter)
         meter.work += workPerPair * (1 + (valueBytes >> 8))
         if (meter.work < workPerPauseCheck) continue
         meter.work = 0
@@ -80,6 +83,16 @@ export class ScanLoop {
       const fittingCount = Math.ceil((maxBatchBytes * batch.count) / (this.pairBytes - bytesBefore + 1))
       const timelyCount = Math.ceil((targetBatchMs * batch.count) / (this.clock.now() - startedAt))
       count = Math.min(2 * count, maxBatchCount, fittingCount, Math.max(minTimedBatchCount, timelyCount))
+    }
+  }
+
+  /** Runs all steps, and yields to the event loop between them. See `PairVisitor.meter`. */
+  *runWithPauses(steps: Iterable<void>, meter: { work: number }): Steps<void> {
+    for (const _ of steps) {
+      meter.work += minWorkPerStep
+      if (meter.work < workPerPauseCheck) continue
+      meter.work = 0
+      yield* wait(this.scan.pause())
     }
   }
 }

@@ -2,11 +2,12 @@ import type { RangeScan } from '@stratakv/core'
 import { KiB } from '@stratakv/core'
 import type { Chunk } from '@stratakv/proto/tipb'
 import { DatumWriter } from '../codec/datum-writer.ts'
+import type { Evaluation } from '../expression/evaluation.ts'
 
 /** The last executor of a request. It receives the rows that pass the filters, and writes the result. */
 export interface Sink {
-  /** Consumes the current row. */
-  add(): void
+  /** Consumes the current row. If that can take long, it returns the remaining steps, between which the caller can pause. */
+  add(): Iterable<void> | undefined
   /** Writes the rows that it has held back. It yields between rows, so that the caller can pause. */
   finish(): Iterable<void>
 }
@@ -18,9 +19,11 @@ export class Output {
   readonly writer = new DatumWriter(1024)
   rowCount = 0
   readonly #memory: Pick<RangeScan, 'charge'>
+  readonly #meter: Pick<Evaluation, 'work'>
   readonly #chunks: Chunk[] = []
 
-  constructor(memory: Pick<RangeScan, 'charge'>) {
+  constructor(memory: Pick<RangeScan, 'charge'>, meter: Pick<Evaluation, 'work'>) {
+    this.#meter = meter
     this.#memory = memory
   }
 
@@ -41,6 +44,7 @@ export class Output {
     this.rowCount++
     if (this.writer.length < chunkBytes) return
     this.charge(this.writer.length)
+    this.#meter.work += this.writer.length >> 3
     this.#chunks.push({ rowsData: this.writer.take() })
   }
 

@@ -1,7 +1,7 @@
 import type { TopN } from '@stratakv/proto/tipb'
 import { required } from '../errors.ts'
 import type { Compiler } from '../expression/compiler.ts'
-import { type Comparator, comparatorOf, type Getter, retain, sizeOf, type Value } from '../expression/operand.ts'
+import { type Comparator, type Getter, meteredComparator, retain, sizeOf, type Value } from '../expression/operand.ts'
 import type { Output, Sink } from './sink.ts'
 
 interface Entry {
@@ -12,7 +12,10 @@ interface Entry {
   readonly size: number
 }
 
-/** Keeps the first `limit` rows in an order, in a heap with the last of them at its root. */
+/**
+ * Keeps the first `limit` rows in an order, in a heap with the last of them at its root. A key can have many megabytes,
+ * so the heap yields between its comparisons.
+ */
 export class TopNSink implements Sink {
   readonly #output: Output
   readonly #writeRow: () => void
@@ -26,24 +29,24 @@ export class TopNSink implements Sink {
     this.#output = output
     this.#writeRow = writeRow
     this.#limit = Number(limit)
+    const { evaluation } = compiler
     this.#order = orderBy.map(({ expr, desc }) => {
       const { get, type, field } = compiler.compile(required(expr, 'a sort key'))
-      return { get, compare: comparatorOf(type, field.collate), sign: desc ? -1 : 1 }
+      return { get, compare: meteredComparator(type, { field, evaluation }), sign: desc ? -1 : 1 }
     })
   }
 
-  add(): void {
+  add(): Iterable<void> | undefined {
     const heap = this.#heap
     const keys = this.#order.map(({ get }) => get())
     const isFull = heap.length >= this.#limit
-    if (isFull && (heap.length === 0 || this.#compareKeys(keys, heap[0]!.keys) >= 0)) return
+    if (isFull && (heap.length === 0 || this.#compareKeys(keys, heap[0]!.keys) >= 0)) return undefined
     this.#writeRow()
     const row = this.#output.writer.take()
     const size = keys.reduce<number>((sum, key) => sum + sizeOf(key), sizeOf(row))
     this.#output.charge(isFull ? size - heap[0]!.size : size)
     const entry = { keys: keys.map(retain), sequence: this.#sequence++, row, size }
-    if (isFull) this.#siftDown(entry, heap.length)
-    else this.#siftUp(entry)
+    return isFull ? this.#siftDown(entry, heap.length) : this.#siftUp(entry)
   }
 
   *finish(): Iterable<void> {
@@ -51,8 +54,7 @@ export class TopNSink implements Sink {
     for (let length = heap.length - 1; length > 0; length--) {
       const entry = heap[length]!
       heap[length] = heap[0]!
-      this.#siftDown(entry, length)
-      yield
+      yield* this.#siftDown(entry, length)
     }
     for (const { row } of heap) {
       this.#output.writer.raw(row)
@@ -75,19 +77,25 @@ export class TopNSink implements Sink {
     return (this.#compareKeys(left.keys, right.keys) || left.sequence - right.sequence) > 0
   }
 
-  #siftUp(entry: Entry): void {
+  *#siftUp(entry: Entry): Iterable<void> {
     const heap = this.#heap
     let at = heap.length
-    for (; at > 0 && this.#isAfter(entry, heap[(at - 1) >> 1]!); at = (at - 1) >> 1) heap[at] = heap[(at - 1) >> 1]!
+    for (let parent = (at - 1) >> 1; at > 0; at = parent, parent = (at - 1) >> 1) {
+      yield
+      if (!this.#isAfter(entry, heap[parent]!)) break
+      heap[at] = heap[parent]!
+    }
     heap[at] = entry
   }
 
   /** Replaces the root of the heap in the first `length` entries. */
-  #siftDown(entry: Entry, length: number): void {
+  *#siftDown(entry: Entry, length: number): Iterable<void> {
     const heap = this.#heap
     let at = 0
     for (let child = 1; child < length; at = child, child = 2 * at + 1) {
+      yield
       if (child + 1 < length && this.#isAfter(heap[child + 1]!, heap[child]!)) child++
+      yield
       if (!this.#isAfter(heap[child]!, entry)) break
       heap[at] = heap[child]!
     }

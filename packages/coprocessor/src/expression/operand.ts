@@ -170,6 +170,20 @@ export function comparatorOf(type: ValueType, collate: number): Comparator {
   return (type === 'string' ? collationOf(collate).compare : (comparators[type] ?? compareNumbers)) as Comparator
 }
 
+/** Comparing strings or documents takes time in proportion to their size, which a function can make large. */
+export function meteredComparator(
+  type: ValueType,
+  { field, evaluation }: { readonly field: FieldType; readonly evaluation: Evaluation },
+): Comparator {
+  const compare = comparatorOf(type, field.collate)
+  if (type !== 'string' && type !== 'json') return compare
+  const byteCount = (value: Value) => (type === 'json' ? (value as Json).payload : (value as Uint8Array)).length
+  return (left, right) => {
+    evaluation.spend(10 + byteCount(left) + byteCount(right))
+    return compare(left, right)
+  }
+}
+
 const isJson = (value: Value | null): value is Json => typeof value === 'object' && value !== null && 'payload' in value
 
 /** Copies a value that is kept beyond its row, because a view would keep a whole batch of rows in memory. */

@@ -1,5 +1,4 @@
 import { reinterpret } from '../codec/datum.ts'
-import type { Json } from '../codec/json.ts'
 import { collationOf } from '../expression/collation.ts'
 import { LikePattern } from '../expression/like.ts'
 import {
@@ -7,13 +6,13 @@ import {
   type Getter,
   getterAs,
   mapValue,
+  meteredComparator,
   type Operand,
   type ScalarType,
   type Value,
 } from '../expression/operand.ts'
 import {
   atLeast,
-  type Call,
   define,
   type FunctionFamily,
   forEachType,
@@ -21,17 +20,6 @@ import {
   type ScalarFunction,
   strict,
 } from './scalar-function.ts'
-
-/** Comparing strings or documents takes time in proportion to their size, which a function can make large. */
-function meteredComparator(type: ScalarType, { field, evaluation }: Call) {
-  const compare = comparatorOf(type, field.collate)
-  if (type !== 'string' && type !== 'json') return compare
-  const byteCount = (value: Value) => (type === 'json' ? (value as Json).payload : (value as Uint8Array)).length
-  return (left: Value, right: Value) => {
-    evaluation.spend(10 + byteCount(left) + byteCount(right))
-    return compare(left, right)
-  }
-}
 
 /** @param isNullSafe true for `<=>` */
 function comparison(accepts: (order: number) => boolean, isNullSafe = false) {
