@@ -19,6 +19,13 @@ export class Client {
    * @param settings a SET statement, or empty
    */
   async run(settings: string, sql: string, isOrdered = false): Promise<Outcome> {
+    const outcome = await this.#runOnce(settings, sql, isOrdered)
+    // Some index lookups crash unistore, which also ends the statements of all other connections.
+    const hasCrashed = this.#server.usesUnistore && 'error' in outcome && outcome.error.errno === 0
+    return hasCrashed ? this.#runOnce(settings, withoutIndexes(sql), isOrdered) : outcome
+  }
+
+  async #runOnce(settings: string, sql: string, isOrdered: boolean): Promise<Outcome> {
     const session = await this.#sessionWith(settings)
     const outcome = await (/^(UPDATE|DELETE)/.test(sql) ? tryWrite(session, sql) : outcomeOf(session, sql, isOrdered))
     // TiDB sends the error of a panic before it closes the connection.
@@ -65,6 +72,11 @@ export class Client {
     this.#settings = settings
     return this.#session
   }
+}
+
+/** Makes a random statement scan its tables. */
+function withoutIndexes(sql: string): string {
+  return sql.replace(/((?:FROM|UPDATE|IGNORE) t\d(?: AS b)?)\b(?: USE INDEX \(.*?\))?/g, '$1 USE INDEX ()')
 }
 
 async function tryWrite(session: SqlSession, sql: string): Promise<Outcome> {

@@ -1,8 +1,6 @@
 import type { ColumnType } from './column-types.ts'
-import type { CallComparison } from './first-difference.ts'
-import { isSameFailure, isSameOutcome, isSameUpToPrecision, type Outcome } from './outcome.ts'
+import { isSameFailure, isSameOutcome, type Outcome } from './outcome.ts'
 import type { RandomQuery } from './random-query.ts'
-import { explainCall, reasons } from './tikv-differences.ts'
 
 /** A query whose outcome on StrataKV is not the one on unistore. */
 export interface Difference {
@@ -20,18 +18,13 @@ const cannotConvertString = 3854
 const inconsistentIndex = 8133
 
 const failsWith = (errno: number, outcome: Outcome) => 'error' in outcome && outcome.error.errno === errno
-const hasNamedTimeZone = (settings: string) => /time_zone = '\w+\//.test(settings)
+export const hasNamedTimeZone = (settings: string) => /time_zone = '\w+\//.test(settings)
 
 /** TiDB's own index lookup misses rows of such a table on every store. It notices that only if nothing is pushed down. */
 function losesRowsInLookup({ query: { table }, settings, withoutPushdown }: Difference): boolean {
   const key = /PRIMARY KEY \((\w+).*?\) CLUSTERED/.exec(table.statements[0]!)?.[1]
   const hasTimestampKey = table.columns.some(({ name, type }) => name === key && type.sql.startsWith('TIMESTAMP'))
   return hasTimestampKey && hasNamedTimeZone(settings) && failsWith(inconsistentIndex, withoutPushdown)
-}
-
-function hasBitsOfUnsignedDecimal({ table, expressions }: RandomQuery): boolean {
-  const names = table.columns.filter(({ type }) => /^DECIMAL.*UNSIGNED/.test(type.sql)).map(({ name }) => name)
-  return expressions.some(({ template, sql }) => template === '{int} | 0' && names.some((name) => sql.includes(name)))
 }
 
 function agreesByColumn({ query, ours, unistore, withoutPushdown }: Difference): boolean {
@@ -60,29 +53,32 @@ export function explainDifference(difference: Difference): string | undefined {
     return 'as without pushdown in some columns, and as on unistore in the others: the oracles contradict each other'
   if (isSameFailure(ours, withoutPushdown) || isSameFailure(ours, unistore))
     return "fail in both, but TiDB has several numbers for the error, or reports a store's as 1105"
-  if ('rows' in ours && 'error' in unistore && query.sql.includes(' LIMIT ') && !query.sql.includes('ORDER BY ('))
-    return 'not comparable: unistore fails on a row that the limit makes unnecessary'
-  if ('rows' in ours && 'error' in withoutPushdown && withoutPushdown.error.reason.endsWith("DOUBLE value: ''"))
-    return 'as in TiKV: an empty string as a condition is false, also in a strict write'
-  if ('rows' in ours && hasBitsOfUnsignedDecimal(query))
-    return 'as in TiKV: BIT_AND, BIT_OR and BIT_XOR clamp an unsigned DECIMAL to the signed range'
   const failsToConvert = (outcome: Outcome) => failsWith(cannotConvertString, outcome)
   if ((failsToConvert(ours) && 'rows' in withoutPushdown) || (failsToConvert(withoutPushdown) && 'rows' in ours))
     return 'not comparable: TiDB fails to convert a string (error 3854) in a row that the other plan filters out first'
   return undefined
 }
 
-/** The same, after the calls of the statement have been compared one by one, and none differs for an unknown reason. */
-export function explainByCalls(calls: CallComparison, ours: Outcome, withoutPushdown: Outcome): string | undefined {
-  if (calls.differences.length > 0) return explainCall(calls.differences[0]!)
-  if (isSameUpToPrecision(ours, withoutPushdown))
-    return "differ in precision: TiDB shows a store's DECIMAL or time as its type says, but not always its own"
-  if (calls.hasLongProduct) return reasons.longDecimal
-  const failures = [ours, withoutPushdown].filter((outcome) => 'error' in outcome)
-  const isCommon = (failure: Outcome) => calls.commonFailures.some((common) => isSameOutcome(common, failure))
-  return failures.some(isCommon)
-    ? 'not comparable: a call fails for a row on both sides, and the order of evaluation decides whether it is reached'
-    : undefined
+/** If a bug of TiDB's planner may have caused the difference, returns the statement in a form that avoids the bug. */
+export function avoidPlannerBug({
+  query,
+  settings,
+  ours,
+}: Difference): { reason: string; query: RandomQuery; settings: string } | undefined {
+  const definition = query.table.statements[0]!
+  const hasPanicked = 'error' in ours && ours.error.reason.startsWith('runtime error')
+  if (hasPanicked && /, id\) CLUSTERED/.test(definition) && query.sql.includes('GROUP BY')) {
+    const sql = query.sql.replace(/^SELECT (\/\*.*?\*\/ )?/, 'SELECT /*+ AGG_TO_COP(), HASH_AGG() */ ')
+    const reason = 'equal with HASH_AGG: TiDB panics if it puts a StreamAgg into the index lookup of a clustered table'
+    return { reason, query: { ...query, sql }, settings }
+  }
+  const aggregatesCall = /(COUNT|MIN|MAX|SUM|AVG|BIT_\w+)\(\(|GROUP BY .*\(/.test(query.sql)
+  if (aggregatesCall && definition.includes('PARTITION BY') && settings.includes("'static'")) {
+    const reason =
+      'equal with dynamic pruning: TiDB changes the types in an aggregate when it copies it to each partition'
+    return { reason, query, settings: settings.replace("'static'", "'dynamic'") }
+  }
+  return undefined
 }
 
 /** Only labels the difference. That unistore is wrong follows from the result without pushdown. */

@@ -64,6 +64,9 @@ const generic = lines(`
   CASE WHEN {any} THEN {own} WHEN {int} THEN {own} END ; CASE {same} WHEN {same} THEN {own} ELSE {own} END
 `)
 
+/** True for a function that returns one of its arguments. */
+export const isChoice = (template: string) => /^(IF|CASE|COALESCE)/.test(template)
+
 const templates: Readonly<Record<Kind, readonly string[]>> = {
   int: lines(`
     {int} + {int} ; {int} - {int} ; {int} * {int} ; {int} % {int} ; -{int} ; ABS({int}) ; CEIL({int}) ; FLOOR({int}) ; ROUND({int})

@@ -1,7 +1,7 @@
-import { type Random, randomBelow } from '@stratakv/core'
+import { type Random, randomBelow, seededRandom } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { chance, type Family, quote, randomText, several } from './column-types.ts'
-import { constantOf, type Expression, type Kind, randomExpression, randomKind } from './random-expression.ts'
+import { constantOf, type Expression, isChoice, type Kind, randomExpression, randomKind } from './random-expression.ts'
 import { type Column, type RandomTable, randomValue } from './random-table.ts'
 
 /** A statement with exactly one correct result, apart from the order of its rows and from rounding. */
@@ -15,6 +15,8 @@ export interface RandomQuery {
   readonly expressions: readonly Expression[]
   /** A query that must have the same rows on the same store, whatever any other store returns. */
   readonly equivalent?: string
+  /** The same statement, with a first condition on the rows of `table`. */
+  restrictTo(rowFilter: string): RandomQuery
 }
 
 /** A table with an access path, and the columns that a query may use. */
@@ -25,9 +27,10 @@ interface Source {
   readonly keyColumns: readonly Column[]
   /** Collects the calls that the query uses. Without it, the query uses none. */
   readonly expressions?: Expression[]
+  readonly rowFilter?: string | undefined
 }
 
-type Shape = Omit<RandomQuery, 'table' | 'expressions'>
+type Shape = Omit<RandomQuery, 'table' | 'expressions' | 'restrictTo'>
 
 const comparisons = ['=', '=', '<>', '<', '<=', '>', '>=', '<=>']
 
@@ -45,9 +48,14 @@ const foreignConstants: Readonly<Record<Family, readonly string[]>> = {
 }
 
 export function randomQuery(random: Random, tables: readonly RandomTable[]): RandomQuery {
+  return queryOf(randomBelow(random, 2 ** 31), tables)
+}
+
+function queryOf(seed: number, tables: readonly RandomTable[], rowFilter?: string): RandomQuery {
+  const random = seededRandom(seed)
   const table = pick(random, tables)
   const expressions: Expression[] = []
-  const source = { ...randomSource(random, table), expressions }
+  const source = { ...randomSource(random, table), expressions, rowFilter }
   const shapes: readonly (readonly [percent: number, create: () => Shape])[] = [
     [22, () => selection(random, source)],
     [12, () => projection(random, source)],
@@ -65,7 +73,7 @@ export function randomQuery(random: Random, tables: readonly RandomTable[]): Ran
     rest -= percent
     return rest < 0
   })!
-  return { table, ...create(), expressions }
+  return { table, ...create(), expressions, restrictTo: (filter) => queryOf(seed, tables, filter) }
 }
 
 const unordered = (sql: string): Shape => ({ sql, isOrdered: false, roundedColumns: [] })
@@ -96,9 +104,9 @@ function projection(random: Random, source: Source): Shape {
 /** Every row makes a condition true, false or NULL (Rigger and Su, ternary logic partitioning). */
 function partitions(random: Random, source: Source): Shape {
   const predicate = filter(random, source, pick(random, [0, 0, 1]), 'NOT {any}')
-  const equivalent = `SELECT id FROM ${source.sql}`
-  const parts = [predicate, `NOT ${predicate}`, `${predicate} IS NULL`].map((part) => `${equivalent} WHERE ${part}`)
-  return { ...unordered(parts.join(' UNION ALL ')), equivalent }
+  const select = (part?: string) => `SELECT id FROM ${source.sql}${whereClause(source, part)}`
+  const parts = [predicate, `NOT ${predicate}`, `${predicate} IS NULL`].map(select)
+  return { ...unordered(parts.join(' UNION ALL ')), equivalent: select() }
 }
 
 /** Without IGNORE, what would be a warning in a query is an error. */
@@ -106,7 +114,7 @@ function write(random: Random, source: Source): Shape {
   const ignore = chance(random, 30) ? ' IGNORE' : ''
   const [name] = source.sql.split(' ')
   const statement = chance(random, 50) ? `UPDATE${ignore} ${source.sql} SET id = id` : `DELETE${ignore} FROM ${name}`
-  return unordered(`${statement} WHERE ${filter(random, source, pick(random, [0, 0, 1]))}`)
+  return unordered(`${statement}${whereClause(source, filter(random, source, pick(random, [0, 0, 1])))}`)
 }
 
 function subquery(random: Random, source: Source, other: RandomTable): Shape {
@@ -131,16 +139,17 @@ function multipleIndexes(
 ): Shape {
   const whole = { ...source, sql: name, columns }
   const select = `id, ${namesOf(someColumns(random, whole, 1, 2))} FROM ${name}`
-  const rest = chance(random, 70) ? ` AND ${filter(random, whole, 0)}` : ''
-  if (indexedExpression !== undefined && chance(random, 60))
-    return unordered(
-      `SELECT ${select} USE INDEX (e) WHERE ${indexedExpression} >= ${quote(randomText(random, 'utf8_bin'))}${rest}`,
-    )
+  const rest = chance(random, 70) ? filter(random, whole, 0) : undefined
+  if (indexedExpression !== undefined && chance(random, 60)) {
+    const range = `${indexedExpression} >= ${quote(randomText(random, 'utf8_bin'))}`
+    return unordered(`SELECT ${select} USE INDEX (e)${whereClause(whole, range, rest)}`)
+  }
   const ranges = several(random, 2, 3, () => {
     const column = pick(random, indexes).columns[0]!
     return `${column.name} ${pick(random, ['=', '=', '<'])} ${randomValue(random, column)}`
   })
-  return unordered(`SELECT /*+ USE_INDEX_MERGE(${name}) */ ${select} WHERE (${ranges.join(' OR ')})${rest}`)
+  const union = `(${ranges.join(' OR ')})`
+  return unordered(`SELECT /*+ USE_INDEX_MERGE(${name}) */ ${select}${whereClause(whole, union, rest)}`)
 }
 
 function randomSource(random: Random, { name, columns, indexes }: RandomTable): Source {
@@ -208,9 +217,7 @@ function aggregation(random: Random, source: Source): Shape {
   )
   const outputs = [...keys.map((column) => representative(column.name, column)), ...aggregates.map(({ sql }) => sql)]
   const hint = pick(random, ['', 'AGG_TO_COP()', 'AGG_TO_COP(), HASH_AGG()', 'AGG_TO_COP(), STREAM_AGG()'])
-  const computed = chance(random, 15)
-    ? [use(source, call(random, source, pick(random, ['int', 'time', 'duration'] as const)))]
-    : []
+  const computed = chance(random, 15) ? [use(source, computedGroupKey(random, source))] : []
   const groups = [...keys.map(({ name }) => name), ...computed]
   const grouping = groups.length === 0 ? '' : ` GROUP BY ${groups.join(', ')}`
   return {
@@ -218,6 +225,13 @@ function aggregation(random: Random, source: Source): Shape {
     isOrdered: false,
     roundedColumns: aggregates.flatMap(({ isRounded }, index) => (isRounded ? [keys.length + index] : [])),
   }
+}
+
+function computedGroupKey(random: Random, source: Source): Expression {
+  const key = call(random, source, pick(random, ['int', 'time', 'duration'] as const))
+  // If these choose between a TIMESTAMP and a DATETIME, TiDB groups the first by its time in UTC, and so mixes them up.
+  const isMixed = key.kind === 'time' && isChoice(key.template)
+  return isMixed ? { ...operator('CAST({any} AS DATETIME(6))', key), kind: 'time' } : key
 }
 
 /** Any of the strings that are equal in a collation may stand for a group or be its minimum, so compare weights. */
@@ -260,7 +274,13 @@ function isExact({ kind, template, args }: Expression): boolean {
 }
 
 function where(random: Random, source: Source, percent: number): string {
-  return chance(random, percent) ? ` WHERE ${filter(random, source, pick(random, [0, 0, 1, 1, 2]))}` : ''
+  const depth = pick(random, [0, 0, 1, 1, 2])
+  return whereClause(source, chance(random, percent) ? filter(random, source, depth) : undefined)
+}
+
+function whereClause({ rowFilter }: Source, ...conditions: readonly (string | undefined)[]): string {
+  const present = [rowFilter, ...conditions].filter((sql) => sql !== undefined)
+  return present.length === 0 ? '' : ` WHERE ${present.join(' AND ')}`
 }
 
 function filter(random: Random, source: Source, depth: number, conversion = '{any} IS TRUE'): string {

@@ -2,17 +2,17 @@ import { type Random, seededRandom } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { Client } from './client.ts'
 import { chance } from './column-types.ts'
-import { CallComparison, type CallDifference } from './first-difference.ts'
-import { explainByCalls, explainDifference } from './known-differences.ts'
+import type { Difference } from './known-differences.ts'
 import { makeRepeatable, type Oracles, withOracles } from './oracles.ts'
-import { describeOutcome, isRefusal, isSameOutcome, outcomeOf } from './outcome.ts'
+import { describeOutcome, isRefusal, outcomeOf } from './outcome.ts'
 import { type RandomQuery, randomQuery } from './random-query.ts'
 import { type RandomTable, randomTable } from './random-table.ts'
 import { countSignatures, reachedSignatureCount } from './reached-signatures.ts'
+import { type Clients, StatementComparison } from './statement-comparison.ts'
 import type { TidbSuite, TidbSuiteContext } from './suite.ts'
 import { TidbCluster } from './tidb-cluster.ts'
 import type { TidbServer } from './tidb-server.ts'
-import { explainCall } from './tikv-differences.ts'
+import type { CallDifference } from './tikv-differences.ts'
 
 const defaultQueryCount = 3000
 const queriesPerRound = 1000
@@ -36,7 +36,6 @@ const timeZones = [
 ]
 
 type Servers = Oracles & { readonly ours: TidbServer }
-type Clients = Record<keyof Servers, Client>
 
 interface Batch {
   /** A SET statement. */
@@ -155,45 +154,28 @@ class Comparison {
 
   async #compare(clients: Clients, settings: string, query: RandomQuery, seed: number): Promise<void> {
     const counts = this.#counts
-    const { sql, isOrdered, equivalent } = query
+    const { sql } = query
     // Unistore implements neither of these.
-    const ownSettings = `${settings}, tidb_enable_paging = ${seed % 2}, tidb_opt_projection_push_down = ${Number(seed % 4 > 0)}`
-    const [ours, unistore] = await Promise.all([
-      clients.ours.run(ownSettings, sql, isOrdered),
-      clients.unistore.run(settings, sql, isOrdered),
-    ])
+    const ownVariables = `tidb_enable_paging = ${seed % 2}, tidb_opt_projection_push_down = ${Number(seed % 4 > 0)}`
+    const comparison = new StatementComparison(clients, ownVariables)
+    const { ours, difference } = await comparison.run(query, settings)
     if (++counts.queries % planSampleInterval === 0)
-      this.#countPushdown(await clients.ours.pushedOperators(ownSettings, sql))
-    const isConsistent =
-      equivalent === undefined ||
-      'error' in ours ||
-      isSameOutcome(ours, await clients.ours.run(ownSettings, equivalent))
-    if (!isRefusal(ours) && isConsistent && isSameOutcome(ours, unistore)) {
+      this.#countPushdown(await clients.ours.pushedOperators(`${settings}, ${ownVariables}`, sql))
+    if (difference === undefined) {
       counts.same++
       if ('error' in ours) counts.errors++
       else if (ours.rows.length > 0) counts.withRows++
       return
     }
-    const withoutPushdown = await clients.withoutPushdown.run(settings, sql, isOrdered)
-    let reason = explainDifference({ query, settings, ours, unistore, withoutPushdown, isConsistent })
-    const calls = new CallComparison(clients.ours, clients.withoutPushdown, settings, query)
-    if (reason === undefined) for (const call of query.expressions) await calls.compare(call)
-    const unknownCall = calls.differences.find((difference) => explainCall(difference) === undefined)
-    if (reason === undefined && unknownCall === undefined) reason = explainByCalls(calls, ours, withoutPushdown)
-    if (isRefusal(ours)) reason = undefined
+    const { reason, call, remainder } = await comparison.explain(difference)
     if (reason !== undefined) this.#explained.set(reason, (this.#explained.get(reason) ?? 0) + 1)
     else counts[isRefusal(ours) ? 'refused' : 'wrong']++
     if (!this.#context.isVerbose && (reason !== undefined || counts.refused + counts.wrong > maxPrintedFailures)) return
-    const shownCall = unknownCall ?? calls.differences[0]
     const lines = [
       `${reason ?? 'UNEXPLAINED'} (--seed ${seed} --queries ${queriesPerRound})`,
       ...query.table.statements.filter((sql) => /^(CREATE|ALTER)/.test(sql)),
-      settings,
-      `${sql}${isConsistent ? '' : ' does not return each row once'}`,
-      ...(shownCall === undefined ? [] : [describeCall(shownCall)]),
-      `StrataKV: ${describeOutcome(ours, reason === undefined ? withoutPushdown : unistore)}`,
-      `unistore: ${describeOutcome(unistore, ours)}`,
-      `without pushdown: ${describeOutcome(withoutPushdown, ours)}`,
+      ...describeDifference(remainder ?? difference, reason !== undefined),
+      ...(call === undefined ? [] : [describeCall(call)]),
     ]
     console.log(`     random: ${lines.join('\n       ')}`)
   }
@@ -206,6 +188,17 @@ class Comparison {
     if (hasFilter || hasAggregate) this.#pushed.either++
     if (operators.has('TopN') || operators.has('Limit')) this.#pushed.topN++
   }
+}
+
+function describeDifference(difference: Difference, isExplained: boolean): string[] {
+  const { query, settings, ours, unistore, withoutPushdown, isConsistent } = difference
+  return [
+    settings,
+    `${query.sql}${isConsistent ? '' : ' does not return each row once'}`,
+    `StrataKV: ${describeOutcome(ours, isExplained ? unistore : withoutPushdown)}`,
+    `unistore: ${describeOutcome(unistore, ours)}`,
+    `without pushdown: ${describeOutcome(withoutPushdown, ours)}`,
+  ]
 }
 
 function describeCall({ call, args, isWrite, ours, theirs }: CallDifference): string {

@@ -75,6 +75,10 @@ export class TidbServer {
     }
   }
 
+  get usesUnistore(): boolean {
+    return this.#options.pdAddress === undefined
+  }
+
   get pid(): number {
     return this.#program?.pid ?? 0
   }
@@ -121,7 +125,7 @@ export class TidbServer {
 
   /** Unistore runs inside TiDB, and some requests make it panic. @throws `cause` if TiDB runs on StrataKV */
   async recoverUnistore(cause: unknown): Promise<void> {
-    if (this.#options.pdAddress !== undefined) throw cause
+    if (!this.usesUnistore) throw cause
     const recover = async () => {
       const session = await SqlSession.open(this.port, 'mysql').catch(() => undefined)
       if (session !== undefined) return session.close()

@@ -1,8 +1,22 @@
-import { type CallDifference, mayExceedDecimal } from './first-difference.ts'
 import { isSameOutcome, type Outcome, withoutTrailingZeros } from './outcome.ts'
-import type { Expression, Kind } from './random-expression.ts'
+import { type Expression, isChoice, type Kind } from './random-expression.ts'
 
 // The functions whose results differ between a store and TiDB itself. docs/guides/tidb.md lists them for users.
+
+/** A call, with the values of its arguments in one row. The kinds are those that TiDB has derived. */
+export interface CallInRow {
+  readonly call: Expression
+  readonly kind: Kind
+  readonly args: readonly { readonly kind: Kind; readonly value: string | null }[]
+}
+
+/** A call that has different results in the store and in TiDB, although its arguments have the same values. */
+export interface CallDifference extends CallInRow {
+  readonly isWrite: boolean
+  /** A value, or `error` and its number. In a write, a value is only `NULL` or `not NULL`. */
+  readonly ours: string | null
+  readonly theirs: string | null
+}
 
 /** An argument of a call, and the kind that the call wants in its place. */
 interface Argument {
@@ -34,6 +48,10 @@ export const reasons = {
   timeOverflow: 'as in TiKV: a time that is rounded up to the year 10000 is NULL',
   zeroByte: 'as in TiKV: a zero byte after a number is reported like any other text',
   bitAsText: 'as in TiKV: CONV reads the bytes of a BIT value as text',
+  emptyCondition: 'as in TiKV: an empty string as a condition is false, also in a strict write',
+  unsignedBits: 'as in TiKV: BIT_AND, BIT_OR and BIT_XOR clamp an unsigned DECIMAL to the signed range',
+  commonFailure: 'not comparable: a call fails for a row on both sides, and the plan decides whether it is reached',
+  repeatedHour: 'not comparable: in the hour that occurs twice, an index orders TIMESTAMP values unlike TiDB',
   nullArgument: 'not comparable: TiDB reports a problem with one argument although another is NULL',
   longDecimal: "not comparable: a DECIMAL has more digits than its type, and TiDB's operators treat those differently",
   tidbBug: 'as in TiKV and MySQL: TiDB v6.1.0 has a bug in this function',
@@ -42,20 +60,44 @@ export const reasons = {
 const hasZeroInDate = (text: string) => /^"?\d{4}-(00-\d\d|\d\d-00)/.test(text)
 const isUsualTime = (text: string) => /^"?\d{4}-\d\d-\d\d( \d\d:\d\d:\d\d(\.\d+)?)?"?$/.test(text)
 const isUsualDuration = (text: string) => /^"?-?\d{1,3}:\d\d:\d\d(\.\d+)?"?$/.test(text)
-const isChoice = (template: string) => /^(IF|CASE|COALESCE)/.test(template)
+const isZeroDate = (text: string) => text.startsWith('0000-00-00')
+const isComparison = (template: string) => /\{same\}|\{compare\}|\} [<=>]+ \{any/.test(template)
 /** What is NULL with a warning in a query is an error in a strict write. */
 const isRejected = (result: string) => result === 'NULL' || result === 'error 1292'
+
+/** True if arithmetic on these numbers can need more than the 65 digits of a DECIMAL, or its nine groups of nine. */
+function mayExceedDecimal(args: CallInRow['args']): boolean {
+  const parts = args.flatMap(({ value }) => value?.match(/\d+/g) ?? [])
+  const groupCount = parts.reduce((sum, { length }) => sum + Math.ceil(length / 9), 0)
+  return parts.join('').length > 65 || groupCount > 9
+}
 
 /** The arguments that the call converts to `kind`, explicitly or not. */
 function convertedTo(kind: 'time' | 'duration', { template, args }: Call): Argument[] {
   const isCast = (kind === 'time' ? /AS DATE/ : /AS TIME\(/).test(template)
   // A comparison converts all of its arguments to the type of one of them.
-  const isCompared = /\{same\}|\{compare\}/.test(template) && args.some((arg) => arg.kind === kind)
+  const isCompared = isComparison(template) && args.some((arg) => arg.kind === kind)
   if (isCast && template.startsWith('CAST(CAST')) return args.map((arg) => ({ ...arg, kind: 'string' }))
   if (isCast && template.includes('+ 0')) return args.map((arg) => ({ ...arg, kind: 'decimal' }))
   return args.filter(
     (arg) => arg.kind !== kind && arg.value !== 'NULL' && (isCast || isCompared || arg.wanted === kind),
   )
+}
+
+function hasUnusualTime(call: Call): boolean {
+  return (
+    convertedTo('time', call).some(({ kind, value }) => !['int', 'duration'].includes(kind) && !isUsualTime(value)) ||
+    convertedTo('duration', call).some(
+      ({ kind, value }) => ['string', 'json'].includes(kind) && !isUsualDuration(value),
+    )
+  )
+}
+
+/** The JSON arguments that the call takes as text. A date or a time is parsed from the text. */
+function jsonAsText({ template, kind, args }: Call): Argument[] {
+  if (/^JSON_(?!UNQUOTE)/.test(template)) return []
+  const takesText = ['string', 'time', 'duration'].includes(kind) || /^(LENGTH|CAST\(CAST)/.test(template)
+  return args.filter((arg) => arg.kind === 'json' && (takesText || ['string', 'time', 'duration'].includes(arg.wanted)))
 }
 
 type Rule = readonly [reason: string, applies: (call: Call) => boolean]
@@ -89,17 +131,16 @@ const tikvRules: readonly Rule[] = [
     ({ template, args, theirs }) => template.includes('AS DATE') && hasZeroInDate(args[0]!.value) && isRejected(theirs),
   ],
   [
-    reasons.unusualTime,
+    reasons.zeroDate,
     (call) =>
-      convertedTo('time', call).some(({ kind, value }) => !['int', 'duration'].includes(kind) && !isUsualTime(value)),
-  ],
-  [
-    reasons.unusualTime,
-    (call) =>
-      convertedTo('duration', call).some(
-        ({ kind, value }) => ['string', 'json'].includes(kind) && !isUsualDuration(value),
+      // A number below 1 is the zero date, which TiDB rejects, or to which it adds the fraction.
+      convertedTo('time', call).some(({ kind, value }) =>
+        call.kind === 'time' && !isComparison(call.template)
+          ? isZeroDate(call.ours) && (isRejected(call.theirs) || isZeroDate(call.theirs))
+          : (kind === 'decimal' || kind === 'real') && Math.abs(Number(value)) < 1,
       ),
   ],
+  [reasons.unusualTime, (call) => hasUnusualTime(call) && (isRejected(call.ours) || isComparison(call.template))],
   [
     reasons.invalidClock,
     (call) =>
@@ -147,17 +188,16 @@ const tikvRules: readonly Rule[] = [
           kind === 'duration' && (template.startsWith('CAST') || wanted !== 'duration') && /^-.*\.\d*50*$/.test(value),
       ),
   ],
+  [reasons.jsonText, (call) => jsonAsText(call).some(({ value }) => /\d|\\u/.test(value))],
   [
     reasons.jsonText,
-    ({ template, args }) =>
-      // These take the document as it is, and not as text.
-      !/^JSON_(?!UNQUOTE)/.test(template) && args.some(({ kind, value }) => kind === 'json' && /\d|\\u/.test(value)),
+    ({ call, ours, theirs }) => call.sql.includes('AS JSON') && ours === 'DOUBLE' && theirs.endsWith('INTEGER'),
   ],
   [
     reasons.largeJsonInteger,
     ({ args }) => args.some(({ kind, value }) => kind === 'json' && /^\d{19,20}$/.test(value)),
   ],
-  [reasons.longDecimal, ({ kind, args }) => kind === 'decimal' && mayExceedDecimal(args.map(({ value }) => value))],
+  [reasons.longDecimal, ({ kind, args }) => kind === 'decimal' && mayExceedDecimal(args)],
   [
     reasons.longDecimal,
     ({ call, args }) =>
@@ -179,9 +219,7 @@ const tidbBugs: readonly Rule[1][] = [
   ({ template, args, ours }) => template.startsWith('JSON_LENGTH') && ours === 'NULL' && !/^[[{]/.test(args[0]!.value),
   // It formats small seconds with an exponent, and -0 with a sign, and then fails to parse them.
   ({ template, args, theirs }) =>
-    template.startsWith('MAKETIME') &&
-    isRejected(theirs) &&
-    Math.abs(Number(args[2]!.value.replaceAll(':', ''))) < 1e-4,
+    template.startsWith('MAKETIME') && isRejected(theirs) && Math.abs(numberOf(args[2]!)) < 1e-4,
   // It returns infinity.
   ({ template, ours }) => template.startsWith('DEGREES') && ours === 'error 1690',
   ({ template, args }) => template.startsWith('RADIANS') && Math.abs(Number(args[0]!.value)) > 5e307,
@@ -210,6 +248,10 @@ const tidbBugs: readonly Rule[1][] = [
     ours === `${theirs.slice(0, 10)} 00:00:00.000000`,
 ]
 
+function numberOf({ kind, value }: Argument): number {
+  return Number.parseFloat(kind === 'duration' ? value.replaceAll(':', '') : value)
+}
+
 function hasQuotient({ template, kind, args }: Expression): boolean {
   return kind === 'decimal' && (template.includes('/') || args.some(hasQuotient))
 }
@@ -229,7 +271,27 @@ export function explainCall(difference: CallDifference): string | undefined {
     : tikvRules.find(([, applies]) => applies(call))?.[0]
 }
 
-/** The same for a query of tikv/copr-test, of which only the text is known. */
+/** Returns why a statement may differ in this row, although the call by itself does not. */
+export function explainHiddenDifference(
+  { call: { template }, kind, args }: CallInRow,
+  isStrict: boolean,
+): string | undefined {
+  // The MAX with which a call is evaluated drops the extra digits on both sides.
+  if (kind === 'decimal' && /[*/]/.test(template) && mayExceedDecimal(args)) return reasons.longDecimal
+  // These templates stand for the conversions of an aggregate and of a WHERE clause, which are not quite the same.
+  if (template === '{int} | 0' && args[0]!.kind === 'decimal' && Number(args[0]!.value) >= 2 ** 63)
+    return reasons.unsignedBits
+  const isCondition = /IS TRUE|^NOT| AND /.test(template)
+  if (
+    isStrict &&
+    isCondition &&
+    args.some(({ kind, value }) => kind === 'string' && /^\s*(\0|$)/.test(value ?? 'NULL'))
+  )
+    return reasons.emptyCondition
+  return undefined
+}
+
+/** Like `explainCall`, for a query of tikv/copr-test, of which only the text is known. */
 export function explainCoprTestDifference(
   outcomes: { readonly sql: string } & Readonly<Record<'ours' | 'unistore' | 'withoutPushdown', Outcome>>,
 ): string | undefined {

@@ -1,0 +1,181 @@
+import type { Client } from './client.ts'
+import { isSameFailure, isSameOutcome, type Outcome } from './outcome.ts'
+import type { Expression, Kind } from './random-expression.ts'
+import type { RandomQuery } from './random-query.ts'
+import type { Row } from './sql-session.ts'
+import {
+  type CallDifference,
+  type CallInRow,
+  explainCall,
+  explainHiddenDifference,
+  reasons,
+} from './tikv-differences.ts'
+
+/** By the type numbers of MySQL's protocol. The others are strings. */
+const typesByKind: Readonly<Partial<Record<Kind, readonly number[]>>> = {
+  int: [1, 2, 3, 8, 9, 13, 16],
+  decimal: [0, 246],
+  real: [4, 5],
+  time: [7, 10, 12],
+  duration: [11],
+  json: [245],
+}
+const kindOf = (type: number) =>
+  (Object.entries(typesByKind).find(([, types]) => types.includes(type))?.[0] ?? 'string') as Kind
+
+/** A time can have parts that its type hides, but that an outer call sees. */
+function inFull(sql: string, kind: Kind): string {
+  return kind === 'time' ? `CAST(${sql} AS DATETIME(6))` : kind === 'duration' ? `CAST(${sql} AS TIME(6))` : sql
+}
+
+/** The local times of the random tables that occur twice, because daylight saving time ends. */
+const repeatedHours: Readonly<Record<string, RegExp>> = {
+  'America/New_York': /^2021-11-07 01:/,
+  'Europe/Berlin': /^2021-10-31 02:/,
+  'Australia/Lord_Howe': /^2021-04-04 01:[3-5]/,
+}
+
+/**
+ * Evaluates each call of a statement by itself, in the store and in TiDB, from the inside out. A row in which a call
+ * differs or fails is excluded, and the outer calls are compared on the other rows.
+ */
+export class CallComparison {
+  readonly differences: CallDifference[] = []
+  /** The reason for each excluded row, by `HEX(id)`. */
+  readonly excludedRows = new Map<string, string>()
+  /** The errors of calls in the excluded rows. */
+  readonly failures = { ours: [] as Outcome[], theirs: [] as Outcome[] }
+  /** A difference without a known cause. It ends the comparison. */
+  unexplained: CallDifference | undefined
+  readonly #clients: readonly [ours: Client, theirs: Client]
+  readonly #settings: string
+  readonly #query: RandomQuery
+  /** `DELETE` or `DELETE IGNORE`, if the statement is a write. */
+  readonly #write: string | undefined
+
+  constructor(ours: Client, theirs: Client, settings: string, query: RandomQuery) {
+    this.#clients = [ours, theirs]
+    // With static pruning, TiDB derives wrong types for the argument of an aggregate over partitions.
+    this.#settings = `${settings}, tidb_partition_prune_mode = 'dynamic'`
+    this.#query = query
+    const write = /^(?:UPDATE|DELETE)( IGNORE|)/.exec(query.sql)
+    this.#write = write === null ? undefined : `DELETE${write[1]}`
+  }
+
+  /** A condition for the rows that are not excluded. Unlike one on `id` itself, it does not change the ranges of a scan. */
+  get rowFilter(): string {
+    const ids = [...this.excludedRows.keys()].map((id) => `'${id}'`)
+    return ids.length === 0 ? 'TRUE' : `HEX(id) NOT IN (${ids})`
+  }
+
+  async run(): Promise<void> {
+    for (const call of this.#query.expressions) await this.#compare(call)
+    await this.#excludeRepeatedHour()
+  }
+
+  async #compare(call: Expression): Promise<void> {
+    for (const arg of call.args) await this.#compare(arg)
+    if (call.template === '' || this.unexplained !== undefined) return
+    const types = await this.#clients[1].columnTypes(
+      this.#settings,
+      `SELECT ${[call, ...call.args].map(({ sql }) => sql)} FROM ${this.#query.table.name} LIMIT 0`,
+    )
+    if (types === undefined) return
+    const [kind, ...argKinds] = types.map(kindOf) as [Kind, ...Kind[]]
+    const rows = new Map<string, CallInRow>()
+    for (const [id, ...values] of await this.#valuesOf(call.args.map(({ sql }) => sql)))
+      rows.set(id!, { call, kind, args: argKinds.map((kind, at) => ({ kind, value: values[at] ?? null })) })
+    await this.#compareRows(inFull(call.sql, kind), rows, false)
+    if (this.#write !== undefined) await this.#compareRows(call.sql, rows, true)
+    for (const [id, row] of rows) this.#exclude(id, explainHiddenDifference(row, this.#write === 'DELETE'))
+  }
+
+  async #compareRows(sql: string, rows: ReadonlyMap<string, CallInRow>, isWrite: boolean): Promise<void> {
+    const all = await this.#evaluate(sql, this.rowFilter, isWrite)
+    if ('rows' in all[0] && isSameOutcome(...all)) return
+    const reasonsByValues = new Map<string, string | undefined>()
+    for (const [id, row] of rows) {
+      if (this.excludedRows.has(id)) continue
+      // If the maximum of one group overflows its DECIMAL type, TiDB moves the values of the others to wrong rows.
+      const isByRow = isWrite || row.kind === 'decimal' || all.some((outcome) => 'error' in outcome)
+      // A computed argument can have digits that its type hides, or fail and so look like NULL.
+      const isExact = row.args.every(({ value }, at) => value !== null && row.call.args[at]!.template === '')
+      const key = isByRow && isExact ? JSON.stringify(row.args) : id
+      if (!reasonsByValues.has(key)) {
+        const outcomes = isByRow ? await this.#evaluate(sql, `HEX(id) = '${id}'`, isWrite) : all
+        reasonsByValues.set(key, this.#compareRow(id, row, outcomes, isWrite))
+      }
+      this.#exclude(id, reasonsByValues.get(key))
+    }
+  }
+
+  /** Returns the reason to exclude the row, if there is one. */
+  #compareRow(
+    id: string,
+    row: CallInRow,
+    outcomes: [ours: Outcome, theirs: Outcome],
+    isWrite: boolean,
+  ): string | undefined {
+    if ('error' in outcomes[0]) this.failures.ours.push(outcomes[0])
+    if ('error' in outcomes[1]) this.failures.theirs.push(outcomes[1])
+    if (isSameFailure(...outcomes)) return reasons.commonFailure
+    const [ours = null, theirs = null] = outcomes.map((outcome) => {
+      if ('error' in outcome) return `error ${outcome.error.errno}`
+      if (isWrite) return outcome.rows[0]![0] === '0' ? 'not NULL' : 'NULL'
+      return outcome.rows.find(([other]) => other === id)?.[1]
+    })
+    if (ours === theirs) return undefined
+    const difference = { ...row, isWrite, ours, theirs }
+    const reason = explainCall(difference)
+    this.differences.push(difference)
+    if (reason === undefined) this.unexplained ??= difference
+    return reason
+  }
+
+  /** An index has TIMESTAMP values in the order of UTC, but TiDB takes that for the order of the local times. */
+  async #excludeRepeatedHour(): Promise<void> {
+    const { table, sql } = this.#query
+    const hour = repeatedHours[/time_zone = '(.*?)'/.exec(this.#settings)![1]!]
+    const names = table.indexes
+      .filter(({ name }) => name === '`PRIMARY`' || !sql.includes('USE INDEX ()'))
+      .flatMap(({ columns }) => columns)
+      .filter(({ name, type }) => type.sql.startsWith('TIMESTAMP') && sql.includes(name))
+      .map(({ name }) => name)
+    if (hour === undefined || names.length === 0) return
+    for (const [id, ...times] of await this.#valuesOf(names))
+      if (times.some((time) => hour.test(time ?? ''))) this.#exclude(id!, reasons.repeatedHour)
+  }
+
+  #exclude(id: string, reason: string | undefined): void {
+    if (reason !== undefined && !this.excludedRows.has(id)) this.excludedRows.set(id, reason)
+  }
+
+  #evaluate(sql: string, filter: string, isWrite: boolean): Promise<[ours: Outcome, theirs: Outcome]> {
+    const run = (client: Client) =>
+      isWrite
+        ? client.run(this.#settings, `${this.#write} FROM ${this.#query.table.name} WHERE ${filter} AND ${sql} IS NULL`)
+        : this.#select(client, [sql], filter)
+    return Promise.all([run(this.#clients[0]), run(this.#clients[1])])
+  }
+
+  /** The ID of each row that is not excluded, followed by TiDB's values unless one of them fails. */
+  async #valuesOf(expressions: readonly string[]): Promise<readonly Row[]> {
+    const rowsOf = async (list: readonly string[], filter: string) => {
+      const outcome = await this.#select(this.#clients[1], list, filter)
+      return 'rows' in outcome ? outcome.rows : undefined
+    }
+    const all = await rowsOf(expressions, this.rowFilter)
+    if (all !== undefined) return all
+    const rows: Row[] = []
+    for (const row of (await rowsOf([], this.rowFilter)) ?? [])
+      rows.push((await rowsOf(expressions, `HEX(id) = '${row[0]}'`))?.[0] ?? row)
+    return rows
+  }
+
+  /** A hint can force an aggregate into the store, but not a projection. Each group is one row. */
+  #select(client: Client, expressions: readonly string[], filter: string): Promise<Outcome> {
+    const list = ['HEX(id)', ...expressions].map((sql) => `MAX(${sql})`).join(', ')
+    const rows = `${this.#query.table.name} USE INDEX () WHERE ${filter}`
+    return client.run(this.#settings, `SELECT /*+ AGG_TO_COP() */ ${list} FROM ${rows} GROUP BY HEX(id)`)
+  }
+}
