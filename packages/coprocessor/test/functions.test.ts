@@ -271,9 +271,24 @@ describe('a large result', () => {
     )
   })
 
-  it('is computed for a long JSON array that contains itself', async () => {
-    const ones = asJson(JSON.stringify(Array(20_000).fill(1)))
-    expect(await evaluate(call('JsonContainsSig', bigint, ones, ones), {}, { dialect: '6.5' })).toBe('1')
+  it('is computed for a long pattern that almost matches everywhere', async () => {
+    const pattern = call('Concat', string, spaces(100_000), text('x'), spaces(100_000))
+    const subject = call('Concat', string, spaces(1e6), pattern)
+    expect(await evaluate(call('Length', bigint, call('Replace', string, subject, pattern, text(''))))).toBe('1000000')
+  })
+
+  it.each([
+    ['7', '1'],
+    ['7.0', '1'],
+    ['"7"', '0'],
+  ])('is computed for a long JSON array that is searched for its elements and %s', async (last, expected) => {
+    const numbers = [...Array(5000).keys()]
+    const contains = call('JsonContainsSig', bigint, asJson(`[${numbers}]`), asJson(`[${numbers}, ${last}]`))
+    expect(await evaluate(contains, {}, { dialect: '6.5' })).toBe(expected)
+  })
+
+  it('is computed for a large regular expression that matches a long text early', async () => {
+    expect(await evaluate(call('RegexpLikeSig', bigint, spaces(1e6), text('^[ a-z]{1,200}')))).toBe('1')
   })
 
   it.each([
@@ -292,9 +307,25 @@ describe('a large result', () => {
       call('JsonExtractSig', json, asJson(`${'['.repeat(60)}${']'.repeat(60)}`), text(`$${'**[0]'.repeat(12)}.a`)),
     ],
     ['a pattern with large repetitions', call('RegexpLikeSig', bigint, text('a'), text('a{1000}'.repeat(200)))],
+    [
+      'a pattern with wide ranges in any case',
+      call('RegexpLikeSig', bigint, text('a'), text(`(?i)${'[B-\u{1e900}]'.repeat(20_000)}`)),
+    ],
+    ['a quadratic search for all matches', call('RegexpReplaceSig', string, spaces(1e6), text(' *x| '), text(''))],
   ])('is refused for %s', { tags: 'long' }, async (_, expr) => {
     await expect(evaluate(expr)).rejects.toThrow(/would block the store/)
   })
+})
+
+it('REPLACE finds the same occurrences as replaceAll', async () => {
+  const letters = (maxLength: number) =>
+    fc.string({ unit: fc.constantFrom('a', 'b'), minLength: 1, maxLength, size: 'max' })
+  await fc.assert(
+    fc.asyncProperty(letters(200), letters(7), async (subject, pattern) => {
+      const replaced = await evaluate(call('Replace', string, text(subject), text(pattern), text('-')))
+      expect(replaced).toBe(subject.replaceAll(pattern, '-'))
+    }),
+  )
 })
 
 it('a Projection feeds the executors after it', async () => {

@@ -1,3 +1,4 @@
+import { type Context, createContext, Script } from 'node:vm'
 import { type Clock, MiB, type Random } from '@stratakv/core'
 import type { DAGRequest, SqlError } from '@stratakv/proto/tipb'
 import type { Meter } from '../codec/json.ts'
@@ -29,6 +30,12 @@ const maxWarnings = 64
 const maxResultBytes = MiB(64)
 /** A row cannot be interrupted. This keeps it from blocking the store for more than about a second, or allocating 200 MB. */
 const maxWorkPerRow = 100_000_000
+const workPerMs = 100_000
+const tooMuchWork = () =>
+  unsupported('an expression that needs this much time or memory for a single row, because it would block the store')
+
+/** Only a script can be given a timeout. */
+let interruptible: { readonly script: Script; readonly context: Context } | undefined
 
 /**
  * The line of TiDB that the store serves. Requests do not tell, but a few functions have changed their results in 6.2 and
@@ -88,10 +95,31 @@ export class Evaluation implements Meter {
 
   spend(steps: number): void {
     this.work += steps
-    if (this.work > maxWorkPerRow)
-      throw unsupported(
-        'an expression that needs this much time or memory for a single row, because it would block the store',
-      )
+    if (this.work > maxWorkPerRow) throw tooMuchWork()
+  }
+
+  /** Runs code that cannot count its steps, and spends the time that it takes. */
+  measure<T>(run: () => T): T {
+    const { clock } = this.deps
+    const startedAt = clock.now()
+    const result = run()
+    this.spend(Math.ceil((clock.now() - startedAt) * workPerMs))
+    return result
+  }
+
+  /** Like `measure`, but ends `run` at any point once the row has no time left. That costs the start of a thread. */
+  measureWithTimeout<T>(run: () => T): T {
+    interruptible ??= { script: new Script('run()'), context: createContext() }
+    const { script, context } = interruptible
+    const timeout = 1 + Math.max(0, Math.floor((maxWorkPerRow - this.work) / workPerMs))
+    context.run = run
+    try {
+      return this.measure(() => script.runInContext(context, { timeout, displayErrors: false }))
+    } catch (error) {
+      throw (error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT' ? tooMuchWork() : error
+    } finally {
+      context.run = undefined
+    }
   }
 
   spendBytes(byteCount: number): void {

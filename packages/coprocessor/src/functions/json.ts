@@ -18,7 +18,7 @@ import {
 } from '../codec/json.ts'
 import { editJson, type JsonPath, parseJsonPath, selectJson } from '../codec/json-path.ts'
 import { parseJsonText } from '../codec/json-text.ts'
-import { bytesOf, checkUtf8, textOf } from '../codec/text.ts'
+import { asBuffer, bytesOf, checkUtf8, textOf } from '../codec/text.ts'
 import { malformed, mysqlError, StatementError } from '../errors.ts'
 import type { Evaluation } from '../expression/evaluation.ts'
 import { type Getter, getterAs, mapValue, type Operand } from '../expression/operand.ts'
@@ -104,6 +104,19 @@ function merge(documents: readonly Json[], meter: Meter, depth: number): Json {
   )
 }
 
+/** Searching an array once for each of this many values costs more than indexing it. */
+const minIndexedCount = 8
+const maxIndexedBytes = 256
+
+/** Returns a test for whether a short value is an element of the array, with the same bytes. */
+function indexElements(array: Json, meter: Meter): (value: Json) => boolean {
+  meter.spend(200 * countOf(array))
+  const isShort = ({ payload }: Json) => payload.length <= maxIndexedBytes
+  const keyOf = ({ type, payload }: Json) => `${type} ${asBuffer(payload).toString('latin1')}`
+  const keys = new Set(childrenOf(array).filter(isShort).map(keyOf))
+  return (value) => isShort(value) && keys.has(keyOf(value))
+}
+
 function contains(json: Json, candidate: Json, meter: Meter, depth: number): boolean {
   checkDepth(depth)
   meter.spend(150 + 50 * countOf(candidate))
@@ -115,7 +128,10 @@ function contains(json: Json, candidate: Json, meter: Meter, depth: number): boo
     meter.spendBytes(Math.min(json.payload.length, candidate.payload.length))
     return compareJson(json, candidate) === 0
   }
-  if (isArray(candidate)) return childrenOf(candidate).every((element) => recurse(json, element))
+  if (isArray(candidate)) {
+    const isElement = countOf(candidate) < minIndexedCount ? undefined : indexElements(json, meter)
+    return childrenOf(candidate).every((element) => isElement?.(element) || recurse(json, element))
+  }
   for (let index = 0, count = countOf(json); index < count; index++)
     if (recurse(childAt(json, index), candidate)) return true
   return false

@@ -1,7 +1,7 @@
 import { type Matcher, RE2JS, RE2JSException } from 're2js'
 import { collationId } from '../codec/field-type.ts'
 import { bytesOf, characterCount, checkUtf8, skipCharacters, textOf } from '../codec/text.ts'
-import { mysqlError, StatementError, unsupported } from '../errors.ts'
+import { mysqlError, StatementError } from '../errors.ts'
 import type { Evaluation } from '../expression/evaluation.ts'
 import { type Getter, getterAs, mapValue } from '../expression/operand.ts'
 import { allValues, type Call, define, type FunctionFamily, onceIfConstant } from './scalar-function.ts'
@@ -18,8 +18,8 @@ const caseInsensitiveCollations: readonly number[] = [
 const matchFlags: Readonly<Record<string, number>> = { i: RE2JS.CASE_INSENSITIVE, m: RE2JS.MULTILINE, s: RE2JS.DOTALL }
 /** RE2 rejects nested repetitions whose counts multiply to more than this. */
 const maxRepeatCount = 1000
-/** Finding all matches can be quadratic, which shows only while it runs. */
-const maxSearchMs = 1000
+/** Up to this product of the sizes of the text and the pattern, even finding all matches, which is quadratic, needs no timeout. */
+const maxShortSearchSize = 10_000
 
 function regexpError(reason: string): StatementError {
   return new StatementError(mysqlError.regexp, `Got error '${reason.slice(0, 200)}' from regexp`)
@@ -44,7 +44,8 @@ function compilePattern(source: string, matchType: string, { field, evaluation }
       ),
   )
   try {
-    return RE2JS.compile(source, flags)
+    // Even a short pattern can take long: ignoring case visits every character of a range.
+    return evaluation.measureWithTimeout(() => RE2JS.compile(source, flags))
   } catch (error) {
     throw error instanceof RE2JSException ? regexpError(error.message) : error
   }
@@ -66,9 +67,11 @@ class Search {
   readonly text: string
   readonly matcher: Matcher
   readonly #evaluation: Evaluation
+  readonly #isShort: boolean
 
   constructor(pattern: RE2JS, bytes: Uint8Array, position: number, evaluation: Evaluation) {
-    evaluation.spend(100 + bytes.length * pattern.programSize())
+    evaluation.spend(100 + 2 * bytes.length)
+    this.#isShort = bytes.length * pattern.programSize() <= maxShortSearchSize
     const start = skipCharacters(checkUtf8(bytes), 0, position - 1)
     if (position < 1 || (position > 1 && start === bytes.length))
       throw regexpError('Index out of bounds in regular expression search.')
@@ -78,22 +81,21 @@ class Search {
     this.#evaluation = evaluation
   }
 
-  /** Moves the matcher to each match, and yields its number, from 1. */
-  *matches(): Iterable<number> {
-    const { clock } = this.#evaluation.deps
-    const startedAt = clock.now()
-    for (let count = 0, previousEnd = -1; this.matcher.find(); previousEnd = this.matcher.end()) {
-      this.#evaluation.spend(200)
-      if (clock.now() - startedAt > maxSearchMs)
-        throw unsupported('a regular expression that takes this long for a single row')
-      // As in Go and Rust, an empty match right after another one does not count.
-      if (this.matcher.end() > previousEnd) yield ++count
+  /** Moves the matcher to each match, and calls `isLast` with its number, from 1. Returns whether that has returned true. */
+  visitMatches(isLast: (count: number) => boolean): boolean {
+    const { matcher } = this
+    const run = () => {
+      for (let count = 0, previousEnd = -1; matcher.find(); previousEnd = matcher.end()) {
+        // As in Go and Rust, an empty match right after another one does not count.
+        if (matcher.end() > previousEnd && isLast(++count)) return true
+      }
+      return false
     }
+    return this.#isShort ? this.#evaluation.measure(run) : this.#evaluation.measureWithTimeout(run)
   }
 
   moveTo(occurrence: number): boolean {
-    for (const count of this.matches()) if (count >= occurrence) return true
-    return false
+    return this.visitMatches((count) => count >= occurrence)
   }
 }
 
@@ -120,13 +122,13 @@ function replace(search: Search, replacement: string, occurrence: number, evalua
   const { matcher, text } = search
   let result = search.skipped
   let copiedTo = 0
-  for (const count of search.matches()) {
-    if (count < occurrence) continue
-    evaluation.spend(2 * replacement.length)
+  search.visitMatches((count) => {
+    if (count < occurrence) return false
+    evaluation.spend(50 + 2 * replacement.length)
     result += text.slice(copiedTo, matcher.start()) + replacement
     copiedTo = matcher.end()
-    if (occurrence !== 0) break
-  }
+    return occurrence !== 0
+  })
   result += text.slice(copiedTo)
   return evaluation.mayAllocate('regexp_replace', Buffer.byteLength(result)) ? bytesOf(result) : null
 }

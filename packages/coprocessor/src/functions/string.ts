@@ -65,21 +65,40 @@ function join(name: string, parts: readonly Uint8Array[], evaluation: Evaluation
   return evaluation.mayAllocate(name, size) ? Buffer.concat(parts, size) : null
 }
 
+/**
+ * Returns a function that finds the next occurrence of `pattern` from an offset on, or -1 (Knuth, Morris and Pratt).
+ * The `indexOf` of strings and of buffers takes quadratic time for some long patterns.
+ */
+function searcher(bytes: Uint8Array, pattern: Uint8Array): (start: number) => number {
+  // For each prefix of the pattern, the length of its longest proper suffix that is also a prefix.
+  const borders = new Int32Array(pattern.length)
+  const extend = (matchLength: number, byte: number) => {
+    let length = matchLength
+    while (length > 0 && pattern[length] !== byte) length = borders[length - 1]!
+    return pattern[length] === byte ? length + 1 : 0
+  }
+  for (let at = 1; at < pattern.length; at++) borders[at] = extend(borders[at - 1]!, pattern[at]!)
+  return (start) => {
+    for (let at = start, length = 0; at < bytes.length; at++) {
+      length = extend(length, bytes[at]!)
+      if (length === pattern.length) return at + 1 - length
+    }
+    return -1
+  }
+}
+
 function replace(bytes: Uint8Array, from: Uint8Array, to: Uint8Array, { evaluation }: Call): Uint8Array | null {
-  if (from.length === 0) return bytes
-  // The search is quadratic in the worst case, for long patterns.
-  evaluation.spendBytes(bytes.length * (1 + (from.length >> 8)))
-  // For short distances, a string is searched far faster than a buffer.
-  const [source, pattern] = [asBuffer(bytes).toString('latin1'), asBuffer(from).toString('latin1')]
+  if (from.length === 0 || from.length > bytes.length) return bytes
+  evaluation.spend(10 + bytes.length + 2 * from.length)
+  const find = searcher(bytes, from)
   let count = 0
-  for (let at = source.indexOf(pattern); at >= 0; at = source.indexOf(pattern, at + from.length), count++)
-    evaluation.spend(10)
+  for (let at = find(0); at >= 0; at = find(at + from.length), count++) evaluation.spend(10)
   if (count === 0) return bytes
   const size = bytes.length + count * (to.length - from.length)
   if (!evaluation.mayAllocate('replace', size)) return null
   const writer = new DatumWriter(size)
   let start = 0
-  for (let at = source.indexOf(pattern); at >= 0; at = source.indexOf(pattern, start)) {
+  for (let at = find(0); at >= 0; at = find(start)) {
     writer.raw(bytes, start, at)
     writer.raw(to)
     start = at + from.length
