@@ -96,7 +96,7 @@ export class StoresInfo {
     if (clusterVersion !== undefined && !isCompatibleVersion(clusterVersion, version)) {
       throw invalidStoreError(
         incoming.id,
-        `version "${incoming.version}" is older than the cluster version ${releaseSeries(clusterVersion)}`,
+        `version "${incoming.version}" is older than the cluster version ${releaseSeries(clusterVersion)}: check server.advertise-version, or lower PD's cluster-version`,
       )
     }
     const newAddresses = addressesOf(incoming).filter(

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -110,6 +111,10 @@ async function runIn(
   const faults = parseFaultFlags(flags)
   const useProcesses = flags.processes === true
   const isCluster = storeCount > 1 || useProcesses
+  if (!isCluster && existsSync(join(directory, 'store-1'))) {
+    const message = `${directory} holds a cluster: pass the --stores or --processes with which it was created`
+    throw new CommandError('STRATAKV_FLAG_CONFLICT', message)
+  }
   const storageConfig = flags.memory ? { 'storage.engine': 'memory' } : { 'storage.data-dir': directory }
   const access = flags.accessControl ? await preparePlaygroundAccess(join(directory, 'tls')) : undefined
   const tidb =
@@ -138,6 +143,7 @@ async function runIn(
   const { config } = checkedConfig
   if (flags.tidb !== undefined && config['security.cert-path'] !== '')
     throw new CommandError('STRATAKV_FLAG_CONFLICT', '--tidb does not support TLS: start tidb-server yourself')
+  tidb?.checkStoreVersion(config['server.advertise-version'])
   if (!isCluster) {
     const composition = { parts: {}, schedulers: [], modules: standardModules() }
     return runNode({ checkedConfig, composition, dataLocation, faults, tidb, onServe: access?.setUp })

@@ -83,6 +83,13 @@ export class PlaygroundTidb {
     return new PlaygroundTidb(deps, { program, directory, sqlPort: sqlPort!, statusPort: statusPort! }, release)
   }
 
+  /** From 6.3 on, stores evaluate some functions as a newer TiDB does, which an older one cannot read. @throws STRATAKV_TIDB */
+  checkStoreVersion(storeVersion: string): void {
+    const [major = 0, minor = 0] = storeVersion.match(/\d+/g)!.map(Number)
+    if ('server.advertise-version' in this.storeDefaults || major < 6 || (major === 6 && minor < 3)) return
+    throw tidbError(`server.advertise-version = "${storeVersion}" is for a newer TiDB than ${this.#version}: remove it`)
+  }
+
   /** TiDB's part of the startup banner. */
   get banner(): string {
     const { sqlPort, directory } = this.#options
@@ -204,7 +211,10 @@ async function readRelease(program: string): Promise<Release> {
   if (version === undefined) throw tidbError(`--tidb ${program}: -V prints no TiDB version. ${advice}`)
   // A build from source may have no release version, but always has this one.
   const [, major = 0, minor = 0] = /^TiKV Min Version: v?(\d+)\.(\d+)/m.exec(stdout)?.map(Number) ?? []
-  return { version, needsNewerStores: major > 6 || (major === 6 && minor > 1) }
+  return {
+    version: version === 'None' ? 'a build from source' : version,
+    needsNewerStores: major > 6 || (major === 6 && minor > 1),
+  }
 }
 
 /** Checks that the ports are free, and replaces each 0 with a free port. */

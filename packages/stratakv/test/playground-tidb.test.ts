@@ -2,7 +2,7 @@
 // @module-tag slow
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -72,6 +72,19 @@ describe('playground --tidb', { tags: 'long' }, () => {
     await using node = await NodeProcess.start(options(await fakeTidb(serving, needed), '--memory'))
     const response = await fetch(`http://${node.pd}/pd/api/v1/stores`)
     expect(await response.json()).toMatchObject({ stores: [{ store: { version } }] })
+  })
+
+  it('rejects the setting for a newer TiDB', async () => {
+    const config = join(directory, 'config.toml')
+    await writeFile(config, '[server]\nadvertise-version = "6.5.0"\n')
+    const { stderr } = await NodeProcess.run(options(await fakeTidb('process.exit(3)'), '--memory', '--config', config))
+    expect(stderr).toContain('is for a newer TiDB than v6.1.0')
+  })
+
+  it('names the missing flag for the directory of a cluster', async () => {
+    await mkdir(join(directory, 'store-1'))
+    const { stderr } = await NodeProcess.run(options(await fakeTidb(serving), '--dir', directory))
+    expect(stderr).toContain('holds a cluster: pass the --stores or --processes')
   })
 
   it('fails with the log of a TiDB that exits while starting', async () => {
