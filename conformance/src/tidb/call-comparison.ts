@@ -1,4 +1,4 @@
-import type { Client } from './client.ts'
+import type { Client, Clients } from './client.ts'
 import { isSameFailure, isSameOutcome, type Outcome } from './outcome.ts'
 import type { Expression, Kind } from './random-expression.ts'
 import type { RandomQuery } from './random-query.ts'
@@ -10,6 +10,8 @@ import {
   explainHiddenDifference,
   reasons,
 } from './tikv-differences.ts'
+
+type Subject = Pick<CallInRow, 'call' | 'kind'>
 
 /** By the type numbers of MySQL's protocol. The others are strings. */
 const typesByKind: Readonly<Partial<Record<Kind, readonly number[]>>> = {
@@ -47,14 +49,14 @@ export class CallComparison {
   readonly failures = { ours: [] as Outcome[], theirs: [] as Outcome[] }
   /** A difference without a known cause. It ends the comparison. */
   unexplained: CallDifference | undefined
-  readonly #clients: readonly [ours: Client, theirs: Client]
+  readonly #clients: Clients
   readonly #settings: string
   readonly #query: RandomQuery
   /** `DELETE` or `DELETE IGNORE`, if the statement is a write. */
   readonly #write: string | undefined
 
-  constructor(ours: Client, theirs: Client, settings: string, query: RandomQuery) {
-    this.#clients = [ours, theirs]
+  constructor(clients: Clients, settings: string, query: RandomQuery) {
+    this.#clients = clients
     // With static pruning, TiDB derives wrong types for the argument of an aggregate over partitions.
     this.#settings = `${settings}, tidb_partition_prune_mode = 'dynamic'`
     this.#query = query
@@ -76,7 +78,7 @@ export class CallComparison {
   async #compare(call: Expression): Promise<void> {
     for (const arg of call.args) await this.#compare(arg)
     if (call.template === '' || this.unexplained !== undefined) return
-    const types = await this.#clients[1].columnTypes(
+    const types = await this.#clients.withoutPushdown.columnTypes(
       this.#settings,
       `SELECT ${[call, ...call.args].map(({ sql }) => sql)} FROM ${this.#query.table.name} LIMIT 0`,
     )
@@ -85,13 +87,13 @@ export class CallComparison {
     const rows = new Map<string, CallInRow>()
     for (const [id, ...values] of await this.#valuesOf(call.args.map(({ sql }) => sql)))
       rows.set(id!, { call, kind, args: argKinds.map((kind, at) => ({ kind, value: values[at] ?? null })) })
-    await this.#compareRows(inFull(call.sql, kind), rows, false)
-    if (this.#write !== undefined) await this.#compareRows(call.sql, rows, true)
+    await this.#compareRows({ call, kind }, rows, false)
+    if (this.#write !== undefined) await this.#compareRows({ call, kind }, rows, true)
     for (const [id, row] of rows) this.#exclude(id, explainHiddenDifference(row, this.#write === 'DELETE'))
   }
 
-  async #compareRows(sql: string, rows: ReadonlyMap<string, CallInRow>, isWrite: boolean): Promise<void> {
-    const all = await this.#evaluate(sql, this.rowFilter, isWrite)
+  async #compareRows(subject: Subject, rows: ReadonlyMap<string, CallInRow>, isWrite: boolean): Promise<void> {
+    const all = await this.#evaluateBoth(subject, this.rowFilter, isWrite)
     if ('rows' in all[0] && isSameOutcome(...all)) return
     const reasonsByValues = new Map<string, string | undefined>()
     for (const [id, row] of rows) {
@@ -102,34 +104,37 @@ export class CallComparison {
       const isExact = row.args.every(({ value }, at) => value !== null && row.call.args[at]!.template === '')
       const key = isByRow && isExact ? JSON.stringify(row.args) : id
       if (!reasonsByValues.has(key)) {
-        const outcomes = isByRow ? await this.#evaluate(sql, `HEX(id) = '${id}'`, isWrite) : all
-        reasonsByValues.set(key, this.#compareRow(id, row, outcomes, isWrite))
+        const outcomes = isByRow ? await this.#evaluateBoth(subject, `HEX(id) = '${id}'`, isWrite) : all
+        reasonsByValues.set(key, await this.#compareRow(id, row, outcomes, isWrite))
       }
       this.#exclude(id, reasonsByValues.get(key))
     }
   }
 
   /** Returns the reason to exclude the row, if there is one. */
-  #compareRow(
+  async #compareRow(
     id: string,
     row: CallInRow,
     outcomes: [ours: Outcome, theirs: Outcome],
     isWrite: boolean,
-  ): string | undefined {
+  ): Promise<string | undefined> {
     if ('error' in outcomes[0]) this.failures.ours.push(outcomes[0])
     if ('error' in outcomes[1]) this.failures.theirs.push(outcomes[1])
     if (isSameFailure(...outcomes)) return reasons.commonFailure
-    const [ours = null, theirs = null] = outcomes.map((outcome) => {
+    const resultOf = (outcome: Outcome) => {
       if ('error' in outcome) return `error ${outcome.error.errno}`
       if (isWrite) return outcome.rows[0]![0] === '0' ? 'not NULL' : 'NULL'
-      return outcome.rows.find(([other]) => other === id)?.[1]
-    })
-    if (ours === theirs) return undefined
-    const difference = { ...row, isWrite, ours, theirs }
-    const reason = explainCall(difference)
+      return outcome.rows.find(([other]) => other === id)?.[1] ?? null
+    }
+    const difference = { ...row, isWrite, ours: resultOf(outcomes[0]), theirs: resultOf(outcomes[1]) }
+    if (difference.ours === difference.theirs) return undefined
     this.differences.push(difference)
-    if (reason === undefined) this.unexplained ??= difference
-    return reason
+    const reason = explainCall(difference)
+    if (reason !== undefined) return reason
+    const onUnistore = await this.#evaluate(this.#clients.unistore, row, `HEX(id) = '${id}'`, isWrite)
+    if (resultOf(onUnistore) === difference.ours) return reasons.asUnistore
+    this.unexplained ??= difference
+    return undefined
   }
 
   /** An index has TIMESTAMP values in the order of UTC, but TiDB takes that for the order of the local times. */
@@ -150,18 +155,25 @@ export class CallComparison {
     if (reason !== undefined && !this.excludedRows.has(id)) this.excludedRows.set(id, reason)
   }
 
-  #evaluate(sql: string, filter: string, isWrite: boolean): Promise<[ours: Outcome, theirs: Outcome]> {
-    const run = (client: Client) =>
-      isWrite
-        ? client.run(this.#settings, `${this.#write} FROM ${this.#query.table.name} WHERE ${filter} AND ${sql} IS NULL`)
-        : this.#select(client, [sql], filter)
-    return Promise.all([run(this.#clients[0]), run(this.#clients[1])])
+  #evaluateBoth(subject: Subject, filter: string, isWrite: boolean): Promise<[ours: Outcome, theirs: Outcome]> {
+    const evaluate = (client: Client) => this.#evaluate(client, subject, filter, isWrite)
+    return Promise.all([evaluate(this.#clients.ours), evaluate(this.#clients.withoutPushdown)])
+  }
+
+  #evaluate(client: Client, { call, kind }: Subject, filter: string, isWrite: boolean): Promise<Outcome> {
+    if (isWrite) return client.run(this.#settings, `${this.#write} ${this.#from(filter)} AND ${call.sql} IS NULL`)
+    // A hint can force an aggregate into the store, but not a projection. Each group is one row.
+    const list = `MAX(HEX(id)), MAX(${inFull(call.sql, kind)})`
+    return client.run(this.#settings, `SELECT /*+ AGG_TO_COP() */ ${list} ${this.#from(filter)} GROUP BY HEX(id)`)
   }
 
   /** The ID of each row that is not excluded, followed by TiDB's values unless one of them fails. */
   async #valuesOf(expressions: readonly string[]): Promise<readonly Row[]> {
     const rowsOf = async (list: readonly string[], filter: string) => {
-      const outcome = await this.#select(this.#clients[1], list, filter)
+      const outcome = await this.#clients.withoutPushdown.run(
+        this.#settings,
+        `SELECT ${['HEX(id)', ...list]} ${this.#from(filter)}`,
+      )
       return 'rows' in outcome ? outcome.rows : undefined
     }
     const all = await rowsOf(expressions, this.rowFilter)
@@ -172,10 +184,7 @@ export class CallComparison {
     return rows
   }
 
-  /** A hint can force an aggregate into the store, but not a projection. Each group is one row. */
-  #select(client: Client, expressions: readonly string[], filter: string): Promise<Outcome> {
-    const list = ['HEX(id)', ...expressions].map((sql) => `MAX(${sql})`).join(', ')
-    const rows = `${this.#query.table.name} USE INDEX () WHERE ${filter}`
-    return client.run(this.#settings, `SELECT /*+ AGG_TO_COP() */ ${list} FROM ${rows} GROUP BY HEX(id)`)
+  #from(filter: string): string {
+    return `FROM ${this.#query.table.name} USE INDEX () WHERE ${filter}`
   }
 }

@@ -2,6 +2,9 @@ import { type Outcome, outcomeOf, pushedOperators } from './outcome.ts'
 import { SqlError, type SqlSession } from './sql-session.ts'
 import type { TidbServer } from './tidb-server.ts'
 
+/** A connection to TiDB on StrataKV, and to each of the oracles. */
+export type Clients = Readonly<Record<'ours' | 'unistore' | 'withoutPushdown', Client>>
+
 /** A connection that is opened again after TiDB has closed it, which it does when its planner panics. */
 export class Client {
   readonly #server: TidbServer

@@ -213,7 +213,7 @@ function aggregation(random: Random, source: Source): Shape {
     ({ type }) => type.family !== 'json',
   )
   const aggregates = several(random, keys.length === 0 ? 1 : 0, 3, () =>
-    chance(random, 30) ? aggregateOfCall(random, source) : aggregate(random, pick(random, source.columns)),
+    chance(random, 30) ? aggregateOfCall(random, source) : aggregate(random, source),
   )
   const outputs = [...keys.map((column) => representative(column.name, column)), ...aggregates.map(({ sql }) => sql)]
   const hint = pick(random, ['', 'AGG_TO_COP()', 'AGG_TO_COP(), HASH_AGG()', 'AGG_TO_COP(), STREAM_AGG()'])
@@ -239,7 +239,8 @@ function representative(sql: string, { type }: Column): string {
   return type.family === 'string' && type.collation !== 'binary' ? `HEX(WEIGHT_STRING(${sql}))` : sql
 }
 
-function aggregate(random: Random, column: Column): { sql: string; isRounded: boolean } {
+function aggregate(random: Random, source: Source): { sql: string; isRounded: boolean } {
+  const column = pick(random, source.columns)
   const { name, type } = column
   const kind = pick(random, ['COUNT', 'COUNT', 'MIN', 'MIN', 'MAX', 'MAX', 'SUM', 'SUM', 'AVG', 'other'])
   const exact = (sql: string) => ({ sql, isRounded: false })
@@ -247,6 +248,7 @@ function aggregate(random: Random, column: Column): { sql: string; isRounded: bo
   if (kind === 'other' && type.family === 'integer') return exact(`BIT_XOR(${name})`)
   if (kind === 'other' && type.family !== 'json') return exact(`COUNT(DISTINCT ${name})`)
   if ((kind === 'SUM' || kind === 'AVG') && !type.hasWideRange) {
+    if (type.family === 'decimal') use(source, operand(name, 'decimal'), '{decimal} + 0')
     const isExact = kind === 'SUM' && ['integer', 'decimal', 'real'].includes(type.family)
     return { sql: `${kind}(${name})`, isRounded: !isExact }
   }
@@ -263,7 +265,7 @@ function aggregateOfCall(random: Random, source: Source): { sql: string; isRound
   const subject = call(random, source, kind)
   const isSum = name === 'AVG' || name === 'SUM'
   const arg = isSum && !isExact(subject) ? operator('CAST({any} AS DECIMAL(40, 10))', subject) : subject
-  const sql = use(source, arg, name.startsWith('BIT') ? '{int} | 0' : undefined)
+  const sql = use(source, arg, name.startsWith('BIT') ? '{int} | 0' : isSum ? '{decimal} + 0' : undefined)
   // Adding 0 turns -0, which is equal to 0, into 0.
   return { sql: `${name}(${sql}${kind === 'real' ? ' + 0e0' : ''})`, isRounded: isSum }
 }

@@ -1,11 +1,9 @@
 import { CallComparison } from './call-comparison.ts'
-import type { Client } from './client.ts'
+import type { Clients } from './client.ts'
 import { avoidPlannerBug, type Difference, explainDifference, hasNamedTimeZone } from './known-differences.ts'
 import { isRefusal, isSameOutcome, isSameUpToPrecision, type Outcome } from './outcome.ts'
 import type { RandomQuery } from './random-query.ts'
 import type { CallDifference } from './tikv-differences.ts'
-
-export type Clients = Readonly<Record<'ours' | 'unistore' | 'withoutPushdown', Client>>
 
 interface Explanation {
   /** Why the difference is not a fault of StrataKV, or `undefined` if it may be one. */
@@ -52,7 +50,7 @@ export class StatementComparison {
     const directReason = explainDifference(difference)
     if (directReason !== undefined) return { reason: directReason }
 
-    const calls = new CallComparison(this.#clients.ours, this.#clients.withoutPushdown, settings, query)
+    const calls = new CallComparison(this.#clients, settings, query)
     await calls.run()
     if (calls.unexplained !== undefined) return { reason: undefined, call: calls.unexplained }
     const [reason] = calls.excludedRows.values()

@@ -50,12 +50,16 @@ export const reasons = {
   bitAsText: 'as in TiKV: CONV reads the bytes of a BIT value as text',
   emptyCondition: 'as in TiKV: an empty string as a condition is false, also in a strict write',
   unsignedBits: 'as in TiKV: BIT_AND, BIT_OR and BIT_XOR clamp an unsigned DECIMAL to the signed range',
+  asUnistore: 'as on unistore in some rows, and as without pushdown in the others: the oracles contradict each other',
   commonFailure: 'not comparable: a call fails for a row on both sides, and the plan decides whether it is reached',
   repeatedHour: 'not comparable: in the hour that occurs twice, an index orders TIMESTAMP values unlike TiDB',
   nullArgument: 'not comparable: TiDB reports a problem with one argument although another is NULL',
   longDecimal: "not comparable: a DECIMAL has more digits than its type, and TiDB's operators treat those differently",
   tidbBug: 'as in TiKV and MySQL: TiDB v6.1.0 has a bug in this function',
 } as const
+
+/** What a sum and its division add to a value. If that is too long, TiDB moves the averages to other groups. */
+const digitsOfAverage = { kind: 'decimal', value: '0.0000' } as const
 
 const hasZeroInDate = (text: string) => /^"?\d{4}-(00-\d\d|\d\d-00)/.test(text)
 const isUsualTime = (text: string) => /^"?\d{4}-\d\d-\d\d( \d\d:\d\d:\d\d(\.\d+)?)?"?$/.test(text)
@@ -139,6 +143,12 @@ const tikvRules: readonly Rule[] = [
           ? isZeroDate(call.ours) && (isRejected(call.theirs) || isZeroDate(call.theirs))
           : (kind === 'decimal' || kind === 'real') && Math.abs(Number(value)) < 1,
       ),
+  ],
+  [
+    reasons.zeroDate,
+    // The comparison of a column with constants is not taken apart.
+    ({ call, theirs }) =>
+      theirs === 'error 1292' && call.args.some(({ template, sql }) => template === '' && sql.includes("'0000-00-00")),
   ],
   [reasons.unusualTime, (call) => hasUnusualTime(call) && (isRejected(call.ours) || isComparison(call.template))],
   [
@@ -281,6 +291,7 @@ export function explainHiddenDifference(
   // These templates stand for the conversions of an aggregate and of a WHERE clause, which are not quite the same.
   if (template === '{int} | 0' && args[0]!.kind === 'decimal' && Number(args[0]!.value) >= 2 ** 63)
     return reasons.unsignedBits
+  if (template === '{decimal} + 0' && mayExceedDecimal([...args, digitsOfAverage])) return reasons.longDecimal
   const isCondition = /IS TRUE|^NOT| AND /.test(template)
   if (
     isStrict &&
