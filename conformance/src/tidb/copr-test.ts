@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Client } from './client.ts'
-import { makeRepeatable, type Oracles, withOracles } from './oracles.ts'
+import { makeRepeatable, type Oracles, synchronousStatistics, withOracles } from './oracles.ts'
 import { describeOutcome, isRefusal, isSameOutcome } from './outcome.ts'
 import { countSignatures, reachedSignatureCount } from './reached-signatures.ts'
 import type { TidbSuite, TidbSuiteContext } from './suite.ts'
@@ -25,7 +25,13 @@ export const coprTestSuite: TidbSuite = {
     const [setup, all] = [await readStatements(join(root, 'prepare')), await readStatements(join(root, 'sql'))]
     const count = Math.min(context.queries ?? all.length, all.length)
     const queries = Array.from({ length: count }, (_, index) => all[Math.floor((index * all.length) / count)]!)
-    const cluster = await TidbCluster.start({ binary, apiVersion: 2, nodeCount: 1, serverArgs: countSignatures() })
+    const cluster = await TidbCluster.start({
+      binary,
+      apiVersion: 2,
+      nodeCount: 1,
+      serverArgs: countSignatures(),
+      tidbConfig: synchronousStatistics,
+    })
     try {
       await makeRepeatable(cluster.tidb)
       await withOracles(binary, async (oracles) => {

@@ -72,6 +72,11 @@ export function avoidPlannerBug({
     const reason = 'equal with HASH_AGG: TiDB panics if it puts a StreamAgg into the index lookup of a clustered table'
     return { reason, query: { ...query, sql }, settings }
   }
+  if (query.sql.includes('USE_INDEX_MERGE') && query.sql.includes('virtual')) {
+    const sql = query.sql.replace(/USE_INDEX_MERGE\(\w+\)/, 'NO_INDEX_MERGE()')
+    const reason = 'equal without an index merge: TiDB loses a condition if one reads a virtual column'
+    return { reason, query: { ...query, sql }, settings }
+  }
   const aggregatesCall = /(COUNT|MIN|MAX|SUM|AVG|BIT_\w+)\(\(|GROUP BY .*\(/.test(query.sql)
   if (aggregatesCall && definition.includes('PARTITION BY') && settings.includes("'static'")) {
     const reason =

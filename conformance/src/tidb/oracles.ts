@@ -10,12 +10,15 @@ export interface Oracles {
 
 const aggregates = ['count', 'sum', 'avg', 'min', 'max', 'firstrow', 'bit_and', 'bit_or', 'bit_xor']
 
+/** A `tidbConfig`. By default, each server loads statistics at another time, and so has other plans and other planner bugs. */
+export const synchronousStatistics = '[performance]\nstats-lease = "0"\n'
+
 /** Starts the oracles, and removes them when `use` has finished. */
 export async function withOracles<T>(binary: string, use: (oracles: Oracles) => Promise<T>): Promise<T> {
-  const unistore = await TidbServer.start({ binary })
+  const unistore = await TidbServer.start({ binary, tidbConfig: synchronousStatistics })
   let withoutPushdown: TidbServer | undefined
   try {
-    withoutPushdown = await TidbServer.start({ binary })
+    withoutPushdown = await TidbServer.start({ binary, tidbConfig: synchronousStatistics })
     await disablePushdown(withoutPushdown)
     for (const server of [unistore, withoutPushdown]) await makeRepeatable(server)
     return await use({ unistore, withoutPushdown })

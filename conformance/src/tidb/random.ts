@@ -3,7 +3,7 @@ import { pick } from '../pick.ts'
 import { Client, type Clients } from './client.ts'
 import { chance } from './column-types.ts'
 import type { Difference } from './known-differences.ts'
-import { makeRepeatable, type Oracles, withOracles } from './oracles.ts'
+import { makeRepeatable, type Oracles, synchronousStatistics, withOracles } from './oracles.ts'
 import { describeOutcome, isRefusal, outcomeOf } from './outcome.ts'
 import { type RandomQuery, randomQuery } from './random-query.ts'
 import { type RandomTable, randomTable } from './random-table.ts'
@@ -50,7 +50,13 @@ export const randomSuite: TidbSuite = {
   async run(context) {
     const { binary, seed, queries = defaultQueryCount } = context
     console.log(`     random: seed ${seed}`)
-    const cluster = await TidbCluster.start({ binary, apiVersion: 2, nodeCount: 1, serverArgs: countSignatures() })
+    const cluster = await TidbCluster.start({
+      binary,
+      apiVersion: 2,
+      nodeCount: 1,
+      serverArgs: countSignatures(),
+      tidbConfig: synchronousStatistics,
+    })
     try {
       await makeRepeatable(cluster.tidb)
       await withOracles(binary, async (oracles) => {
