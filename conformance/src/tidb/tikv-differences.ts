@@ -61,7 +61,8 @@ export const reasons = {
 /** What a sum and its division add to a value. If that is too long, TiDB moves the averages to other groups. */
 const digitsOfAverage = { kind: 'decimal', value: '0.0000' } as const
 
-const hasZeroInDate = (text: string) => /^"?\d{4}-(00-\d\d|\d\d-00)/.test(text)
+/** For a date with delimiters, or the number `[YY]YYMMDD[hhmmss]` without its leading zeros. */
+const hasZeroInDate = (text: string) => /^"?\d{4}-(00-\d\d|\d\d-00)|^\d{1,4}(00\d\d|\d\d00)(\d{6})?(\.|$)/.test(text)
 const isUsualTime = (text: string) => /^"?\d{4}-\d\d-\d\d( \d\d:\d\d:\d\d(\.\d+)?)?"?$/.test(text)
 const isUsualDuration = (text: string) => /^"?-?\d{1,3}:\d\d:\d\d(\.\d+)?"?$/.test(text)
 const isZeroDate = (text: string) => text.startsWith('0000-00-00')
@@ -120,7 +121,7 @@ const tikvRules: readonly Rule[] = [
       /^(DATE|WEEK|MONTHNAME)/.test(template) &&
       isRejected(ours) &&
       // A YEAR becomes a date without a month.
-      args.some(({ value }) => hasZeroInDate(value) || /^\d{4}($|00\d\d|\d\d00)|^[0.]+$/.test(value)),
+      args.some(({ value }) => hasZeroInDate(value) || /^\d{4}$|^\d{1,2}00$|^[0.]+$/.test(value)),
   ],
   [
     reasons.zeroDate,
@@ -211,7 +212,7 @@ const tikvRules: readonly Rule[] = [
   [
     reasons.longDecimal,
     ({ call, args }) =>
-      args.some(({ value }, index) => call.args[index]!.template.includes('*') && /^-?0\.0{30}$/.test(value)),
+      args.some(({ value }, index) => call.args[index]!.sql.includes(' * ') && /\.\d{30}$/.test(value)),
   ],
   [reasons.quotient, ({ call }) => call.args.some(hasQuotient)],
   [
