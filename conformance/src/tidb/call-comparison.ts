@@ -1,5 +1,5 @@
 import type { Client, Clients } from './client.ts'
-import { isSameFailure, isSameOutcome, type Outcome } from './outcome.ts'
+import { isInternalError, isSameFailure, isSameOutcome, type Outcome } from './outcome.ts'
 import type { Expression, Kind } from './random-expression.ts'
 import type { RandomQuery } from './random-query.ts'
 import type { Row } from './sql-session.ts'
@@ -129,7 +129,7 @@ export class CallComparison {
     const difference = { ...row, isWrite, ours: resultOf(outcomes[0]), theirs: resultOf(outcomes[1]) }
     if (difference.ours === difference.theirs) return undefined
     this.differences.push(difference)
-    const reason = explainCall(difference)
+    const reason = 'rows' in outcomes[0] && isInternalError(outcomes[1]) ? reasons.tidbBug : explainCall(difference)
     if (reason !== undefined) return reason
     const onUnistore = await this.#evaluate(this.#clients.unistore, row, `HEX(id) = '${id}'`, isWrite)
     if (resultOf(onUnistore) === difference.ours) return reasons.asUnistore

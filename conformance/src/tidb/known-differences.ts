@@ -1,5 +1,5 @@
 import type { ColumnType } from './column-types.ts'
-import { isSameFailure, isSameOutcome, type Outcome } from './outcome.ts'
+import { isInternalError, isSameFailure, isSameOutcome, type Outcome } from './outcome.ts'
 import type { RandomQuery } from './random-query.ts'
 
 /** A query whose outcome on StrataKV is not the one on unistore. */
@@ -66,8 +66,7 @@ export function avoidPlannerBug({
   ours,
 }: Difference): { reason: string; query: RandomQuery; settings: string } | undefined {
   const definition = query.table.statements[0]!
-  const hasPanicked = 'error' in ours && ours.error.reason.startsWith('runtime error')
-  if (hasPanicked && /, id\) CLUSTERED/.test(definition) && query.sql.includes('GROUP BY')) {
+  if (isInternalError(ours) && /, id\) CLUSTERED/.test(definition) && query.sql.includes('GROUP BY')) {
     const sql = query.sql.replace(/^SELECT (\/\*.*?\*\/ )?/, 'SELECT /*+ AGG_TO_COP(), HASH_AGG() */ ')
     const reason = 'equal with HASH_AGG: TiDB panics if it puts a StreamAgg into the index lookup of a clustered table'
     return { reason, query: { ...query, sql }, settings }

@@ -26,6 +26,11 @@ export function isRefusal(outcome: Outcome): boolean {
   return 'error' in outcome && outcome.error.reason.includes('other error')
 }
 
+/** Whether TiDB has panicked, or has reached code that it does not implement. */
+export function isInternalError(outcome: Outcome): boolean {
+  return 'error' in outcome && /^runtime error|should never be called/.test(outcome.error.reason)
+}
+
 /**
  * Whether two outcomes have the same rows, or the same error number.
  *

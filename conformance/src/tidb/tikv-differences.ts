@@ -53,6 +53,7 @@ export const reasons = {
   asUnistore: 'as on unistore in some rows, and as without pushdown in the others: the oracles contradict each other',
   commonFailure: 'not comparable: a call fails for a row on both sides, and the plan decides whether it is reached',
   repeatedHour: 'not comparable: in the hour that occurs twice, an index orders TIMESTAMP values unlike TiDB',
+  afterNull: 'as in TiKV: an argument is converted, and can fail, although an earlier one is NULL',
   nullArgument: 'not comparable: TiDB reports a problem with one argument although another is NULL',
   longDecimal: "not comparable: a DECIMAL has more digits than its type, and TiDB's operators treat those differently",
   tidbBug: 'as in TiKV and MySQL: TiDB v6.1.0 has a bug in this function',
@@ -62,13 +63,18 @@ export const reasons = {
 const digitsOfAverage = { kind: 'decimal', value: '0.0000' } as const
 
 /** For a date with delimiters, or the number `[YY]YYMMDD[hhmmss]` without its leading zeros. */
-const hasZeroInDate = (text: string) => /^"?\d{4}-(00-\d\d|\d\d-00)|^\d{1,4}(00\d\d|\d\d00)(\d{6})?(\.|$)/.test(text)
+const hasZeroInDate = (text: string) =>
+  /^"?\d{4}-(00-\d\d|\d\d-00)|^\d{0,4}(00\d\d|\d\d00)(\d{6})?(\.|$)|^\d00(\d{6})?(\.|$)/.test(text)
 const isUsualTime = (text: string) => /^"?\d{4}-\d\d-\d\d( \d\d:\d\d:\d\d(\.\d+)?)?"?$/.test(text)
 const isUsualDuration = (text: string) => /^"?-?\d{1,3}:\d\d:\d\d(\.\d+)?"?$/.test(text)
 const isZeroDate = (text: string) => text.startsWith('0000-00-00')
 const isComparison = (template: string) => /\{same\}|\{compare\}|\} [<=>]+ \{any/.test(template)
 /** What is NULL with a warning in a query is an error in a strict write. */
 const isRejected = (result: string) => result === 'NULL' || result === 'error 1292'
+
+function isWithin(tolerance: number, ours: string, theirs: string): boolean {
+  return Math.abs(Number(ours) - Number(theirs)) <= tolerance * Math.max(1, Math.abs(Number(ours)))
+}
 
 /** True if arithmetic on these numbers can need more than the 65 digits of a DECIMAL, or its nine groups of nine. */
 function mayExceedDecimal(args: CallInRow['args']): boolean {
@@ -88,6 +94,10 @@ function convertedTo(kind: 'time' | 'duration', { template, args }: Call): Argum
     (arg) => arg.kind !== kind && arg.value !== 'NULL' && (isCast || isCompared || arg.wanted === kind),
   )
 }
+
+/** To another type, or from bytes to a character set. */
+const isConverted = ({ kind, wanted, value }: Argument) =>
+  value !== 'NULL' && (kind !== wanted || /^0x|\P{ASCII}/u.test(value))
 
 function hasUnusualTime(call: Call): boolean {
   return (
@@ -112,8 +122,15 @@ const tikvRules: readonly Rule[] = [
   [
     reasons.library,
     ({ template, ours, theirs }) =>
-      /^(LN|LOG|EXP|POW|A?SIN|A?COS|COT|ATAN|DEGREES|RADIANS)/.test(template) &&
-      Math.abs(Number(ours) - Number(theirs)) <= 1e-13 * Math.max(1, Math.abs(Number(ours))),
+      /^(LN|LOG|EXP|POW|A?SIN|A?COS|COT|ATAN|DEGREES|RADIANS)/.test(template) && isWithin(1e-13, ours, theirs),
+  ],
+  [
+    reasons.library,
+    // Go loses more digits where these functions are steep.
+    ({ template, args, ours, theirs }) =>
+      ((/^A(SIN|COS)/.test(template) && Math.abs(numberOf(args[0]!)) > 0.999) ||
+        (template.startsWith('COT') && Math.abs(Number(ours)) > 100)) &&
+      isWithin(1e-9, ours, theirs),
   ],
   [
     reasons.zeroInDate,
@@ -121,7 +138,7 @@ const tikvRules: readonly Rule[] = [
       /^(DATE|WEEK|MONTHNAME)/.test(template) &&
       isRejected(ours) &&
       // A YEAR becomes a date without a month.
-      args.some(({ value }) => hasZeroInDate(value) || /^\d{4}$|^\d{1,2}00$|^[0.]+$/.test(value)),
+      args.some(({ value }) => hasZeroInDate(value) || /^\d{4}$|^[0.]+$/.test(value)),
   ],
   [
     reasons.zeroDate,
@@ -186,6 +203,19 @@ const tikvRules: readonly Rule[] = [
     ({ args, ours, theirs }) =>
       ours === 'NULL' && theirs.startsWith('error') && args.some(({ value }) => value === 'NULL'),
   ],
+  [
+    reasons.afterNull,
+    ({ args, ours, theirs }) =>
+      ours.startsWith('error') &&
+      theirs === 'NULL' &&
+      args.some((arg, index) => isConverted(arg) && args.slice(0, index).some(({ value }) => value === 'NULL')),
+  ],
+  [
+    reasons.commonFailure,
+    // The text is both too large for an integer and not one.
+    ({ args, ours, theirs }) =>
+      ours === 'error 1292' && theirs === 'error 1690' && args.some(({ value }) => /^-?\d{19,}\D/.test(value)),
+  ],
   [reasons.zeroByte, ({ args, ours }) => ours === 'error 1292' && args.some(({ value }) => /[\d.]\0/.test(value))],
   [
     reasons.bitAsText,
@@ -231,6 +261,8 @@ const tidbBugs: readonly Rule[1][] = [
   // It formats small seconds with an exponent, and -0 with a sign, and then fails to parse them.
   ({ template, args, theirs }) =>
     template.startsWith('MAKETIME') && isRejected(theirs) && Math.abs(numberOf(args[2]!)) < 1e-4,
+  // It takes a year of one digit for one after 2000.
+  (call) => convertedTo('time', call).some(({ value }) => /^"?\s*\d\D+\d+\D+\d/.test(value)),
   // It returns infinity.
   ({ template, ours }) => template.startsWith('DEGREES') && ours === 'error 1690',
   ({ template, args }) => template.startsWith('RADIANS') && Math.abs(Number(args[0]!.value)) > 5e307,

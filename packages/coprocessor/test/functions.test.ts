@@ -133,6 +133,7 @@ describe('unlike TiDB, and as TiKV', () => {
     ['WEEK of a zero day', call('WeekWithoutMode', bigint, asTime('2021-05-00')), 'NULL 1292'],
     ['MONTHNAME of a zero day', call('MonthName', string, asTime('2021-05-00')), 'NULL 1292'],
     ['unusual text as a date', asTime('0-2.5abc'), 'NULL 1292'],
+    ['a year of one digit', asTime('1-2-5'), '0001-02-05 00:00:00'],
     ['a JSON array as a TIME', call('CastJsonAsDuration', time, asJson('[1]')), 'NULL 1292'],
     ['DEGREES of a huge number', call('Degrees', double, asReal('1e308')), 'error 1690'],
     ['JSON_LENGTH of a missing path', call('JsonLengthSig', bigint, asJson('1'), text('$.a')), 'NULL'],
