@@ -98,4 +98,23 @@ export const functionScripts: readonly Script[] = [
       'SELECT CONCAT(s, t, j), d * r + i FROM f WHERE id > 1',
     ],
   },
+  {
+    name: 'quotients',
+    statements: [
+      ...setup,
+      "ALTER TABLE f ADD COLUMN e ENUM('x', 'y') DEFAULT 'y'",
+      'ALTER TABLE f ADD COLUMN bits BIT(9) DEFAULT 257',
+      'ALTER TABLE f ADD COLUMN single FLOAT DEFAULT 0.1',
+      "ALTER TABLE f ADD COLUMN stamp TIMESTAMP(2) DEFAULT '2021-03-14 01:30:00.25'",
+      'SPLIT TABLE f BY (2), (3), (4)',
+      "SET time_zone = '+05:45'",
+      // If the sum of each region were rounded, the total would be 0.9999.
+      'SELECT /*+ AGG_TO_COP() */ SUM(id / (3 * id)) FROM f WHERE id < 4',
+      // Such results are chunks, with a layout for each type.
+      ...['i', 'u', 'd', 'r', 's', 'b', 't', 'DATE(t)', 'du', 'e', 'bits', 'single', 'stamp'].map(
+        (key) => `SELECT /*+ AGG_TO_COP() */ MAX(${key}), AVG(d / 8) FROM f GROUP BY ${key}`,
+      ),
+      'SELECT /*+ AGG_TO_COP() */ MAX(j), SUM(d / 8) FROM f GROUP BY HEX(id)',
+    ],
+  },
 ]

@@ -1,9 +1,9 @@
-import type { Expr, FieldType } from '@stratakv/proto/tipb'
+import { type Expr, FieldType } from '@stratakv/proto/tipb'
 import { flag } from '../codec/datum.ts'
 import { DatumWriter } from '../codec/datum-writer.ts'
 import type { Decimal } from '../codec/decimal.ts'
 import { addDecimals, decimalOf, maxScale, zeroDecimal } from '../codec/decimal-math.ts'
-import { valueTypeOf } from '../codec/field-type.ts'
+import { mysqlType, valueTypeOf } from '../codec/field-type.ts'
 import { blacklistAdvice, required, unsupported } from '../errors.ts'
 import type { Compiler } from '../expression/compiler.ts'
 import type { Evaluation } from '../expression/evaluation.ts'
@@ -183,7 +183,10 @@ const aggregateFunctions: ReadonlyMap<number, { name: string; compile: Aggregate
   [exprType.bitXor, { name: 'bit_xor', compile: bitwise(0n, (left, right) => left ^ right) }],
 ])
 
-export function compileAggregate(expr: Expr, compiler: Compiler): { columnCount: number; create: () => Accumulator } {
+const countField = FieldType.create({ tp: mysqlType.longLong })
+
+/** Returns the types of the result columns, and a function that creates the accumulator of a new group. */
+export function compileAggregate(expr: Expr, compiler: Compiler): { fields: FieldType[]; create: () => Accumulator } {
   const definition = aggregateFunctions.get(expr.tp)
   if (definition === undefined) throw unsupported(`the aggregate function ${expr.tp}. ${blacklistAdvice}`)
   const { name } = definition
@@ -192,5 +195,5 @@ export function compileAggregate(expr: Expr, compiler: Compiler): { columnCount:
   checkArity(name === 'count' ? atLeast(1) : [1, 1], args.length)
   const field = required(expr.fieldType, 'the type of an aggregate')
   const create = definition.compile({ args, field, evaluation: compiler.evaluation })
-  return { columnCount: name === 'avg' ? 2 : 1, create }
+  return { fields: name === 'avg' ? [countField, field] : [field], create }
 }

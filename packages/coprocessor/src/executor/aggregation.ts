@@ -1,5 +1,5 @@
 import { MiB } from '@stratakv/core'
-import type { Aggregation } from '@stratakv/proto/tipb'
+import type { Aggregation, FieldType } from '@stratakv/proto/tipb'
 import { Cell } from '../codec/datum.ts'
 import { DatumWriter } from '../codec/datum-writer.ts'
 import { datumOffsets } from '../codec/row.ts'
@@ -19,6 +19,8 @@ const objectBytes = 250
  * of the values is correct in every collation and time zone.
  */
 export class AggregationSink implements Sink {
+  /** The types of the result columns. */
+  readonly fields: readonly FieldType[]
   readonly #output: Output
   readonly #isStreaming: boolean
   readonly #groupBy: readonly Operand[]
@@ -44,11 +46,13 @@ export class AggregationSink implements Sink {
     const functions = spec.aggFunc.map((expr) => compileAggregate(expr, compiler))
     this.#functions = functions.map(({ create }) => create)
     const columns = [
-      ...functions.flatMap(({ columnCount }, index) => [0, 1].slice(0, columnCount).map((at) => [index, at] as const)),
+      ...functions.flatMap(({ fields }, index) => fields.map((_, at) => [index, at] as const)),
       ...this.#groupBy.keys(),
     ]
     if (outputOffsets.some((offset) => offset >= columns.length)) throw malformed('an output offset is out of range')
     this.#columns = outputOffsets.map((offset) => columns[offset]!)
+    const fields = [...functions.flatMap(({ fields }) => fields), ...this.#groupBy.map(({ field }) => field)]
+    this.fields = outputOffsets.map((offset) => fields[offset]!)
   }
 
   add(): undefined {

@@ -15,6 +15,7 @@ import { Compiler } from '../expression/compiler.ts'
 import { Evaluation, type EvaluationDeps } from '../expression/evaluation.ts'
 import { truthGetter } from '../expression/to-number.ts'
 import { AggregationSink } from './aggregation.ts'
+import { chunkEncoder } from './chunk-encoder.ts'
 import { ProjectedRow } from './projection.ts'
 import type { ScanLoop, Task, TaskResult } from './scan-loop.ts'
 import { Output, type Sink } from './sink.ts'
@@ -33,6 +34,8 @@ const executorNames = {
 } as const
 /** An IN list of 100,000 values has about a million fields. */
 const maxFields = 2_500_000
+const encodeTypes = { datums: 0, chunks: 1 } as const
+const littleEndian = 0
 const zeroByte = Uint8Array.of(0)
 
 function nameOf({ tp }: Executor) {
@@ -44,6 +47,10 @@ function nameOf({ tp }: Executor) {
 /** True for an executor that handles each row by itself. */
 const isStage = (executor: Executor) => nameOf(executor) === 'selection' || nameOf(executor) === 'projection'
 
+function acceptsChunks({ encodeType, chunkMemoryLayout }: DAGRequest): boolean {
+  return encodeType === encodeTypes.chunks && (chunkMemoryLayout?.endian ?? littleEndian) === littleEndian
+}
+
 interface Stage {
   /** Returns false if the current row is filtered out. */
   process(): boolean
@@ -52,7 +59,7 @@ interface Stage {
 
 /**
  * A DAG request: a scan, any number of Selections and Projections, and possibly a Limit, a TopN or an aggregation. It follows
- * TiKV's `tidb_query_executors`, except that results are always datums, which TiDB accepts in place of chunks.
+ * TiKV's `tidb_query_executors`, except that most results are datums, which TiDB accepts in place of chunks.
  */
 export class DagTask implements Task {
   readonly kind: Task['kind']
@@ -142,6 +149,7 @@ export class DagTask implements Task {
     const data = SelectResponse.encode({
       error: undefined,
       chunks: output.chunks(),
+      encodeType: output.encode === undefined ? encodeTypes.datums : encodeTypes.chunks,
       warnings: evaluation.warnings,
       warningCount: evaluation.warningCount,
       executionSummaries: this.#dag.collectExecutionSummaries ? this.executors.map(summarize) : [],
@@ -181,7 +189,12 @@ export class DagTask implements Task {
     const name = last === undefined ? 'limit' : nameOf(last)
     if (name === 'hash_aggr' || name === 'stream_aggr') {
       const spec = required(last!.aggregation, 'the aggregation')
-      return new AggregationSink(spec, name === 'stream_aggr', outputOffsets, compiler, output)
+      const sink = new AggregationSink(spec, name === 'stream_aggr', outputOffsets, compiler, output)
+      // TiDB rounds a datum to the scale of its type, and the errors of the partial sums would add up. The choice must not
+      // depend on the rows, because TiDB expects one format from all regions.
+      if (compiler.hasQuotient && acceptsChunks(this.#dag))
+        output.encode = chunkEncoder(sink.fields, compiler.evaluation)
+      return sink
     }
     const readers = outputOffsets.map((offset) => compiler.column(offset))
     const writeRow = () => {

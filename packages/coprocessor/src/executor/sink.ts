@@ -18,6 +18,8 @@ const chunkBytes = KiB(128)
 export class Output {
   readonly writer = new DatumWriter(1024)
   rowCount = 0
+  /** Converts the datums to another format. Set it before the first row. */
+  encode: ((datums: Uint8Array) => Uint8Array) | undefined
   readonly #memory: Pick<RangeScan, 'charge'>
   readonly #meter: Pick<Evaluation, 'work'>
   readonly #chunks: Chunk[] = []
@@ -43,12 +45,15 @@ export class Output {
   endRow(): void {
     this.rowCount++
     if (this.writer.length < chunkBytes) return
-    this.charge(this.writer.length)
-    this.#meter.work += this.writer.length >> 3
-    this.#chunks.push({ rowsData: this.writer.take() })
+    const datums = this.writer.take()
+    const rowsData = this.encode?.(datums) ?? datums
+    this.charge(rowsData.length)
+    this.#meter.work += rowsData.length >> 3
+    this.#chunks.push({ rowsData })
   }
 
   chunks(): Chunk[] {
-    return this.writer.length === 0 ? this.#chunks : [...this.#chunks, { rowsData: this.writer.view() }]
+    const datums = this.writer.view()
+    return datums.length === 0 ? this.#chunks : [...this.#chunks, { rowsData: this.encode?.(datums) ?? datums }]
   }
 }

@@ -32,6 +32,8 @@ const maxDepth = 1000
 /** Turns TiDB's expressions into operands that evaluate them for the current row. */
 export class Compiler {
   readonly evaluation: Evaluation
+  /** True once it has compiled a division of DECIMAL values, whose result has more digits than its type. */
+  hasQuotient = false
   readonly #row: Columns
   readonly #budget: FieldBudget
 
@@ -61,6 +63,7 @@ export class Compiler {
   #call(expr: Expr, field: FieldType, depth: number): Operand {
     const definition = scalarFunctions.get(expr.sig)
     if (definition === undefined) throw unsupported(`the function with the signature ${expr.sig}. ${blacklistAdvice}`)
+    this.hasQuotient ||= expr.sig === signatures.DivideDecimal
     const args = this.#flatten(expr).map((child) => this.compile(child, depth + 1))
     checkArity(definition.arity, args.length)
     const { evaluation } = this

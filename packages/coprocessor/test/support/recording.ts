@@ -13,7 +13,7 @@ export interface Pair {
   readonly value: Uint8Array
 }
 
-/** A request that TiDB has sent, the pairs that were visible to it, and the correct rows as concatenated datums. */
+/** A request that TiDB has sent, the pairs that were visible to it, and the correct rows as concatenated datums or chunks. */
 export interface Recording {
   readonly sql: string
   readonly request: Request

@@ -11,10 +11,12 @@ export interface DAGRequest {
   flags: number
   outputOffsets: number[]
   maxWarningCount: bigint | undefined
+  encodeType: number
   sqlMode: bigint | undefined
   timeZoneName: string
   collectExecutionSummaries: boolean
   maxAllowedPacket: bigint | undefined
+  chunkMemoryLayout: ChunkMemoryLayout | undefined
   isRpnExpr: boolean
   forceEncodeType: boolean
 }
@@ -28,10 +30,12 @@ export const DAGRequest: MessageDefinition<DAGRequest> = {
     flags: init?.flags ?? 0,
     outputOffsets: init?.outputOffsets ?? [],
     maxWarningCount: init?.maxWarningCount,
+    encodeType: init?.encodeType ?? 0,
     sqlMode: init?.sqlMode,
     timeZoneName: init?.timeZoneName ?? '',
     collectExecutionSummaries: init?.collectExecutionSummaries ?? false,
     maxAllowedPacket: init?.maxAllowedPacket,
+    chunkMemoryLayout: init?.chunkMemoryLayout,
     isRpnExpr: init?.isRpnExpr ?? false,
     forceEncodeType: init?.forceEncodeType ?? false,
   }),
@@ -41,10 +45,10 @@ export const DAGRequest: MessageDefinition<DAGRequest> = {
   writeTo: writeDAGRequest,
 }
 
-const DAGRequestFields: readonly number[] = [1, 2, 3, 4, 5, 7, 9, 11, 12, 13, 15, 18]
+const DAGRequestFields: readonly number[] = [1, 2, 3, 4, 5, 7, 8, 9, 11, 12, 13, 14, 15, 18]
 
 function readDAGRequest(reader: WireReader, end: number, into?: DAGRequest): DAGRequest {
-  const message: DAGRequest = into ?? { startTsFallback: 0n, executors: [], timeZoneOffset: 0, flags: 0, outputOffsets: [], maxWarningCount: undefined, sqlMode: undefined, timeZoneName: '', collectExecutionSummaries: false, maxAllowedPacket: undefined, isRpnExpr: false, forceEncodeType: false }
+  const message: DAGRequest = into ?? { startTsFallback: 0n, executors: [], timeZoneOffset: 0, flags: 0, outputOffsets: [], maxWarningCount: undefined, encodeType: 0, sqlMode: undefined, timeZoneName: '', collectExecutionSummaries: false, maxAllowedPacket: undefined, chunkMemoryLayout: undefined, isRpnExpr: false, forceEncodeType: false }
   while (reader.pos < end) {
     const tag = reader.tag()
     switch (tag) {
@@ -73,6 +77,9 @@ function readDAGRequest(reader: WireReader, end: number, into?: DAGRequest): DAG
       case 56:
         message.maxWarningCount = reader.uint64()
         break
+      case 64:
+        message.encodeType = reader.int32()
+        break
       case 72:
         message.sqlMode = reader.uint64()
         break
@@ -84,6 +91,9 @@ function readDAGRequest(reader: WireReader, end: number, into?: DAGRequest): DAG
         break
       case 104:
         message.maxAllowedPacket = reader.uint64()
+        break
+      case 114:
+        message.chunkMemoryLayout = readChunkMemoryLayout(reader, reader.end(), message.chunkMemoryLayout)
         break
       case 120:
         message.isRpnExpr = reader.bool()
@@ -108,6 +118,12 @@ function writeDAGRequest(writer: WireWriter, message: DAGRequest): void {
     writer.bool(message.isRpnExpr)
     writer.tag1(120)
   }
+  if (message.chunkMemoryLayout !== undefined) {
+    const mark14 = writer.size
+    writeChunkMemoryLayout(writer, message.chunkMemoryLayout)
+    writer.length(mark14)
+    writer.tag1(114)
+  }
   if (message.maxAllowedPacket !== undefined) {
     writer.uint64(message.maxAllowedPacket)
     writer.tag1(104)
@@ -123,6 +139,10 @@ function writeDAGRequest(writer: WireWriter, message: DAGRequest): void {
   if (message.sqlMode !== undefined) {
     writer.uint64(message.sqlMode)
     writer.tag1(72)
+  }
+  if (message.encodeType !== 0) {
+    writer.int32(message.encodeType)
+    writer.tag1(64)
   }
   if (message.maxWarningCount !== undefined) {
     writer.uint64(message.maxWarningCount)
@@ -151,6 +171,46 @@ function writeDAGRequest(writer: WireWriter, message: DAGRequest): void {
   }
   if (message.startTsFallback !== 0n) {
     writer.uint64(message.startTsFallback)
+    writer.tag1(8)
+  }
+}
+
+export interface ChunkMemoryLayout {
+  endian: number
+}
+
+export const ChunkMemoryLayout: MessageDefinition<ChunkMemoryLayout> = {
+  typeName: 'tipb.ChunkMemoryLayout',
+  create: (init) => ({
+    endian: init?.endian ?? 0,
+  }),
+  encode: (message) => encodeWith(writeChunkMemoryLayout, message),
+  decode: (bytes, budget) => decodeWith('tipb.ChunkMemoryLayout', readChunkMemoryLayout, bytes, budget),
+  readFrom: readChunkMemoryLayout,
+  writeTo: writeChunkMemoryLayout,
+}
+
+const ChunkMemoryLayoutFields: readonly number[] = [1]
+
+function readChunkMemoryLayout(reader: WireReader, end: number, into?: ChunkMemoryLayout): ChunkMemoryLayout {
+  const message: ChunkMemoryLayout = into ?? { endian: 0 }
+  while (reader.pos < end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 8:
+        message.endian = reader.int32()
+        break
+      default:
+        reader.skip(tag, ChunkMemoryLayoutFields)
+    }
+  }
+  reader.close(end)
+  return message
+}
+
+function writeChunkMemoryLayout(writer: WireWriter, message: ChunkMemoryLayout): void {
+  if (message.endian !== 0) {
+    writer.int32(message.endian)
     writer.tag1(8)
   }
 }
@@ -1047,6 +1107,7 @@ export interface SelectResponse {
   warnings: SqlError[]
   warningCount: number
   executionSummaries: ExecutorExecutionSummary[]
+  encodeType: number
 }
 
 export const SelectResponse: MessageDefinition<SelectResponse> = {
@@ -1057,6 +1118,7 @@ export const SelectResponse: MessageDefinition<SelectResponse> = {
     warnings: init?.warnings ?? [],
     warningCount: init?.warningCount ?? 0,
     executionSummaries: init?.executionSummaries ?? [],
+    encodeType: init?.encodeType ?? 0,
   }),
   encode: (message) => encodeWith(writeSelectResponse, message),
   decode: (bytes, budget) => decodeWith('tipb.SelectResponse', readSelectResponse, bytes, budget),
@@ -1064,10 +1126,10 @@ export const SelectResponse: MessageDefinition<SelectResponse> = {
   writeTo: writeSelectResponse,
 }
 
-const SelectResponseFields: readonly number[] = [1, 3, 4, 6, 8]
+const SelectResponseFields: readonly number[] = [1, 3, 4, 6, 8, 9]
 
 function readSelectResponse(reader: WireReader, end: number, into?: SelectResponse): SelectResponse {
-  const message: SelectResponse = into ?? { error: undefined, chunks: [], warnings: [], warningCount: 0, executionSummaries: [] }
+  const message: SelectResponse = into ?? { error: undefined, chunks: [], warnings: [], warningCount: 0, executionSummaries: [], encodeType: 0 }
   while (reader.pos < end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1086,6 +1148,9 @@ function readSelectResponse(reader: WireReader, end: number, into?: SelectRespon
       case 66:
         message.executionSummaries.push(readExecutorExecutionSummary(reader, reader.end()))
         break
+      case 72:
+        message.encodeType = reader.int32()
+        break
       default:
         reader.skip(tag, SelectResponseFields)
     }
@@ -1095,6 +1160,10 @@ function readSelectResponse(reader: WireReader, end: number, into?: SelectRespon
 }
 
 function writeSelectResponse(writer: WireWriter, message: SelectResponse): void {
+  if (message.encodeType !== 0) {
+    writer.int32(message.encodeType)
+    writer.tag1(72)
+  }
   for (let at = message.executionSummaries.length - 1; at >= 0; at--) {
     const value = message.executionSummaries[at]!
     const mark8 = writer.size
