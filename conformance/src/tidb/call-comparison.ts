@@ -1,6 +1,6 @@
 import type { Client, Clients } from './client.ts'
 import { isInternalError, isSameFailure, isSameOutcome, type Outcome } from './outcome.ts'
-import type { Expression, Kind } from './random-expression.ts'
+import { type Expression, isChoice, type Kind } from './random-expression.ts'
 import type { RandomQuery } from './random-query.ts'
 import type { Row } from './sql-session.ts'
 import {
@@ -25,8 +25,10 @@ const typesByKind: Readonly<Partial<Record<Kind, readonly number[]>>> = {
 const kindOf = (type: number) =>
   (Object.entries(typesByKind).find(([, types]) => types.includes(type))?.[0] ?? 'string') as Kind
 
-/** A time can have parts that its type hides, but that an outer call sees. */
-function inFull(sql: string, kind: Kind): string {
+function comparableForm({ sql, template }: Expression, kind: Kind): string {
+  // TiDB panics on the maximum of a computed BIT value.
+  if (kind === 'int' && isChoice(template)) return `${sql} + 0`
+  // A time can have parts that its type hides, but that an outer call sees.
   return kind === 'time' ? `CAST(${sql} AS DATETIME(6))` : kind === 'duration' ? `CAST(${sql} AS TIME(6))` : sql
 }
 
@@ -163,7 +165,7 @@ export class CallComparison {
   #evaluate(client: Client, { call, kind }: Subject, filter: string, isWrite: boolean): Promise<Outcome> {
     if (isWrite) return client.run(this.#settings, `${this.#write} ${this.#from(filter)} AND ${call.sql} IS NULL`)
     // A hint can force an aggregate into the store, but not a projection. Each group is one row.
-    const list = `MAX(HEX(id)), MAX(${inFull(call.sql, kind)})`
+    const list = `MAX(HEX(id)), MAX(${comparableForm(call, kind)})`
     return client.run(this.#settings, `SELECT /*+ AGG_TO_COP() */ ${list} ${this.#from(filter)} GROUP BY HEX(id)`)
   }
 

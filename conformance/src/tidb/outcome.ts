@@ -28,7 +28,7 @@ export function isRefusal(outcome: Outcome): boolean {
 
 /** Whether TiDB has panicked, or has reached code that it does not implement. */
 export function isInternalError(outcome: Outcome): boolean {
-  return 'error' in outcome && /^runtime error|should never be called/.test(outcome.error.reason)
+  return 'error' in outcome && /^runtime error|^Invalid byteSize|should never be called/.test(outcome.error.reason)
 }
 
 /**
