@@ -21,18 +21,21 @@ export interface PeerMessage {
   /** The merge target. Set together with `isTombstone` when the whole region was merged. */
   readonly mergedInto?: Region | undefined
   /**
-   * Set for an ExtraMessage (hibernation). `message` then carries only the sender's term and last index, and is not
+   * Set for an ExtraMessage. `message` then carries only the sender's term and last index, and is not
    * passed to Raft.
    */
   readonly extra?: ExtraMessageKind | undefined
+  /** With `stale-peer-response`: the peers of the region when the sender was removed. */
+  readonly checkPeers?: readonly Peer[] | undefined
   readonly message: Message
 }
 
 /**
  * `hibernate-request`: the leader asks a peer to hibernate. `hibernate-response`: the peer is now hibernating.
- * `wake-up`: the receiver must wake up. (raft_serverpb.ExtraMessageType.)
+ * `wake-up`: the receiver must wake up. `stale-peer-response`: the peer that was to wake up has been removed.
+ * (raft_serverpb.ExtraMessageType.)
  */
-export type ExtraMessageKind = 'wake-up' | 'hibernate-request' | 'hibernate-response'
+export type ExtraMessageKind = 'wake-up' | 'hibernate-request' | 'hibernate-response' | 'stale-peer-response'
 
 /**
  * Sends messages to other stores. The transport may drop messages, since Raft retransmits them. Neither method may

@@ -28,6 +28,8 @@ export class PeerTracker {
   /** The peers passed to `watchUnhealthy`. */
   #unhealthy = noPeers
   #onRecovered = () => {}
+  /** The peers that `wakeUpLaterPeers` has contacted since the last `wakeUpAll`. */
+  #laterPeers = noPeers
 
   constructor(replica: PeerTrackerContext, deps: PeerTrackerDeps) {
     this.#replica = replica
@@ -105,7 +107,25 @@ export class PeerTracker {
   wakeUpAll(): void {
     // An uninitialized replica knows only the peers that have sent it messages.
     const known = this.#replica.region.peers.length > 0 ? this.others : this.#activity.all
+    this.#laterPeers = noPeers
     for (const to of known) this.#deps.send(createExtraMessage(this.#replica, to, 'wake-up'))
+  }
+
+  /**
+   * Contacts the peers that a removed peer has named. If all that this replica knows are gone, only these can tell it that
+   * it was removed too, or that the region was merged, after which PD no longer knows it (TiKV's `check_stale_peers`).
+   */
+  wakeUpLaterPeers(peers: readonly Peer[]): void {
+    const { region, meta } = this.#replica
+    // An uninitialized replica has no epoch, so a peer that lags behind its addition would take it for removed.
+    if (region.peers.length === 0) return
+    const contacted = new Set([...this.#laterPeers, ...region.peers.map(({ id }) => id)])
+    this.#laterPeers = contacted
+    for (const to of peers) {
+      if (contacted.has(to.id) || to.storeId === meta.storeId) continue
+      contacted.add(to.id)
+      this.#deps.send(createExtraMessage(this.#replica, to, 'wake-up'))
+    }
   }
 
   /**

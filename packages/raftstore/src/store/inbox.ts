@@ -1,7 +1,7 @@
 import type { StoreId } from '@stratakv/core'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
-import { createMergedMessage, createTombstoneMessage, routeMessage } from './message-route.ts'
+import { createMergedMessage, createStalePeerResponse, createTombstoneMessage, routeMessage } from './message-route.ts'
 import type { ReplicaLifecycle } from './replica-lifecycle.ts'
 import type { ReplicaTable } from './replica-table.ts'
 import { findCreationBlocker } from './snapshot-overlaps.ts'
@@ -54,12 +54,13 @@ export class Inbox {
       if (this.#mayCreate(message)) lifecycle.create(message)
       else {
         replicas.addPendingVote(message)
-        this.#replyIfMerged(message)
+        this.#replyFromTombstone(message)
       }
     } else if (replica === undefined || route === 'drop') this.#droppedCount++
     else if (route === 'destroy') lifecycle.destroy(replica)
     else if (route === 'record-merge') replica.knownMergedInto = message.mergedInto
     else if (route === 'send-tombstone') transport.send(createTombstoneMessage(replica, message))
+    else if (message.extra === 'stale-peer-response') replica.peerTracker.wakeUpLaterPeers(message.checkPeers ?? [])
     else if (message.extra !== undefined) replica.hibernation.onExtraMessage(message, message.extra)
     else if (message.message.type !== 'snapshot') replica.step(message)
     else if (snapshots.canStep(message)) {
@@ -68,14 +69,17 @@ export class Inbox {
     } else snapshots.discard(message)
   }
 
-  /** Notifies the sender that its region was merged, if a local tombstone records that. */
-  #replyIfMerged(message: PeerMessage): void {
+  /** Tells the sender what a local tombstone records: that its region was merged, or that it has other peers by now. */
+  #replyFromTombstone(message: PeerMessage): void {
     this.#droppedCount++
     const { replicas, transport } = this.#deps
-    const { regionId, to, isTombstone } = message
+    const { regionId, to, epoch, extra, isTombstone } = message
     const tombstone = replicas.tombstone(regionId)
-    if (isTombstone || tombstone?.mergedInto === undefined || !replicas.isRemoved(regionId, to)) return
-    transport.send(createMergedMessage(tombstone.region, tombstone.mergedInto, message))
+    if (isTombstone || tombstone === undefined || !replicas.isRemoved(regionId, to)) return
+    const { region, mergedInto } = tombstone
+    if (mergedInto !== undefined) transport.send(createMergedMessage(region, mergedInto, message))
+    else if (extra === 'wake-up' && epoch.confVer < region.epoch.confVer)
+      transport.send(createStalePeerResponse(region, message))
   }
 
   /**

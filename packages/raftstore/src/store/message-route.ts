@@ -45,3 +45,11 @@ export function createMergedMessage(region: Region, mergedInto: Region, { from, 
   const message = newMessage('heartbeat', from.id, to.id, 0)
   return { regionId, from: to, to: from, epoch, range: undefined, isTombstone: true, mergedInto, message }
 }
+
+/** Builds the response of a removed peer, which names the peers that the sender can ask instead. */
+export function createStalePeerResponse(region: Region, { from, to }: PeerMessage): PeerMessage {
+  const { id: regionId, epoch, peers: checkPeers } = region
+  const message = newMessage('heartbeat', from.id, to.id, 0)
+  const extra = 'stale-peer-response'
+  return { regionId, from: to, to: from, epoch, range: undefined, isTombstone: false, extra, checkPeers, message }
+}

@@ -11,6 +11,7 @@ const extraTypes: Readonly<Record<ExtraMessageKind, ExtraMessageType>> = {
   'wake-up': ExtraMessageType.MsgRegionWakeUp,
   'hibernate-request': ExtraMessageType.MsgHibernateRequest,
   'hibernate-response': ExtraMessageType.MsgHibernateResponse,
+  'stale-peer-response': ExtraMessageType.MsgCheckStalePeerResponse,
 }
 const extraKindsByType = new Map(Object.entries(extraTypes).map(([extra, type]) => [type, extra as ExtraMessageKind]))
 
@@ -27,7 +28,7 @@ function peerMessageError(detail: string, options?: ErrorOptions): RaftstoreErro
  * @throws RAFT_RECORD for local Raft messages, which are never sent to another store
  */
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
-  const { regionId, from, to, epoch, range, isTombstone, mergedInto, extra } = message
+  const { regionId, from, to, epoch, range, isTombstone, mergedInto, extra, checkPeers = [] } = message
   return RaftMessage.encode(
     RaftMessage.create({
       regionId,
@@ -40,7 +41,7 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       // The full key range has two empty bounds, so on the wire it is indistinguishable from a missing range. A marker
       // in `extraCtx` therefore indicates that the message has a range.
       extraCtx: range === undefined ? noBytes : rangeMarker,
-      extraMsg: extra && ExtraMessage.create({ type: extraTypes[extra] }),
+      extraMsg: extra && ExtraMessage.create({ type: extraTypes[extra], checkPeers: checkPeers.map(peerToMessage) }),
       message: messageToProto(message.message),
     }),
   )
@@ -73,6 +74,7 @@ function fromRaftMessage(record: RaftMessage): PeerMessage {
   if (regionId === 0) throw peerMessageError('the region id is missing')
   if (fromPeer === undefined || toPeer === undefined) throw peerMessageError('the sender or the receiver is missing')
   if (message === undefined) throw peerMessageError('the message body is missing')
+  const checkPeers = extraMsg?.checkPeers.map((peer) => validatePeer(peerFromMessage(peer))) ?? []
   return {
     regionId,
     from: validatePeer(peerFromMessage(fromPeer)),
@@ -82,6 +84,7 @@ function fromRaftMessage(record: RaftMessage): PeerMessage {
     isTombstone,
     ...(mergeTarget && { mergedInto: regionFromMessage(mergeTarget) }),
     ...(extraMsg && { extra: parseExtraKind(extraMsg) }),
+    ...(checkPeers.length > 0 && { checkPeers }),
     message: messageFromProto(message),
   }
 }
@@ -93,8 +96,7 @@ function parseExtraKind({ type }: ExtraMessage): ExtraMessageKind {
 }
 
 function validatePeer(peer: Peer): Peer {
-  if (peer.id === 0 || peer.storeId === 0)
-    throw peerMessageError('the sender or the receiver has no peer id or no store id')
+  if (peer.id === 0 || peer.storeId === 0) throw peerMessageError('a peer has no peer id or no store id')
   return peer
 }
 

@@ -22,8 +22,9 @@ export interface StalePeerCheckerOptions {
  * the store's resolved timestamp.
  *
  * At every check, each leaderless replica contacts the other peers of its region, which tell it if it has been removed
- * or the region has been merged. Those peers may no longer exist either, so after `maxLeaderMissingMs` the checker
- * queries PD. It destroys the replica if PD has a newer epoch of the region that does not include the replica.
+ * or the region has been merged. A peer that has been removed itself names its successors. All their stores may be gone, so
+ * after `maxLeaderMissingMs` the checker queries PD.
+ * It destroys the replica if PD has a newer epoch of the region that does not include the replica.
  */
 export class StalePeerChecker {
   readonly #deps: StalePeerCheckerDeps

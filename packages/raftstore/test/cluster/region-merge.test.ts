@@ -282,6 +282,37 @@ describe('two adjacent regions', () => {
     await cluster.close()
   })
 
+  it('leave no stale source replica whose known peers have all been removed too', async () => {
+    const cluster = await startSplit({ storeCount: 4 })
+    const changePeer = async (type: 'add-node' | 'remove-node', storeId: number) => {
+      for (const regionId of [source, target]) {
+        const { peers } = cluster.leaderOf(regionId)!.replica.region
+        const added = { id: 100 * regionId + storeId, storeId, role: 'voter' } as const
+        const peer = peers.find((each) => each.storeId === storeId) ?? added
+        await change(cluster, regionId, { type: 'change-peers', changes: [{ type, peer }] })
+      }
+      await cluster.clock.advance(electionMs)
+    }
+    await cluster.crashStore(3)
+    await changePeer('add-node', 4)
+    await changePeer('remove-node', 2)
+    for (const regionId of [source, target]) await lead(cluster, regionId, 4)
+    await changePeer('remove-node', 3)
+    await changePeer('remove-node', 1)
+    await merge(cluster)
+    await cluster.clock.advance(electionMs)
+    expect([1, 2, 4].map((storeId) => regionOn(cluster, storeId, source))).toEqual([undefined, undefined, undefined])
+
+    await cluster.startStore(3)
+    // As the check for stale peers does. PD no longer knows the source.
+    for (const replica of cluster.store(3)!.store.replicas.values()) replica.peerTracker.wakeUpAll()
+    await cluster.clock.advance(4 * electionMs)
+    expect(regionOn(cluster, 3, source)).toBeUndefined()
+    expect(await valueOn(cluster, 3, 'a')).toBeUndefined()
+    expect(await valueOn(cluster, 4, 'a')).toEqual(text('1'))
+    await cluster.close()
+  })
+
   it('can be added, once merged, to a store that still has such a replica', async () => {
     const cluster = await startMergedWithout4()
     await cluster.crashStore(4)
