@@ -8,7 +8,7 @@ import { type CallInRow, explainCall, explainHiddenDifference, reasons } from '.
 /** A call whose arguments are columns of one kind. */
 function call(template: string, kind: Kind, argKind: Kind, ...values: string[]): CallInRow {
   const column = { sql: 'c0', kind: argKind, template: '', args: [] }
-  const args = values.map((value) => ({ kind: argKind, value }))
+  const args = values.map((value) => ({ kind: argKind, isBinary: false, value }))
   return { call: { sql: template, template, kind, args: values.map(() => column) }, kind, args }
 }
 

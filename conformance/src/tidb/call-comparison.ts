@@ -85,10 +85,11 @@ export class CallComparison {
       `SELECT ${[call, ...call.args].map(({ sql }) => sql)} FROM ${this.#query.table.name} LIMIT 0`,
     )
     if (types === undefined) return
-    const [kind, ...argKinds] = types.map(kindOf) as [Kind, ...Kind[]]
+    const kind = kindOf(types[0]!.type)
+    const argTypes = types.slice(1).map(({ type, isBinary }) => ({ kind: kindOf(type), isBinary }))
     const rows = new Map<string, CallInRow>()
     for (const [id, ...values] of await this.#valuesOf(call.args.map(({ sql }) => sql)))
-      rows.set(id!, { call, kind, args: argKinds.map((kind, at) => ({ kind, value: values[at] ?? null })) })
+      rows.set(id!, { call, kind, args: argTypes.map((type, at) => ({ ...type, value: values[at] ?? null })) })
     await this.#compareRows({ call, kind }, rows, false)
     if (this.#write !== undefined) await this.#compareRows({ call, kind }, rows, true)
     for (const [id, row] of rows) this.#exclude(id, explainHiddenDifference(row, this.#write === 'DELETE'))

@@ -1,5 +1,5 @@
 import { type Outcome, outcomeOf, pushedOperators } from './outcome.ts'
-import { SqlError, type SqlSession } from './sql-session.ts'
+import { type ResultType, SqlError, type SqlSession } from './sql-session.ts'
 import type { TidbServer } from './tidb-server.ts'
 
 /** A connection to TiDB on StrataKV, and to each of the oracles. */
@@ -41,7 +41,7 @@ export class Client {
   }
 
   /** Returns `undefined` if TiDB rejects the query. */
-  columnTypes(settings: string, sql: string): Promise<number[] | undefined> {
+  columnTypes(settings: string, sql: string): Promise<ResultType[] | undefined> {
     return this.#attempt(settings, (session) => session.columnTypes(sql))
   }
 

@@ -4,6 +4,15 @@ import { type Connection, createConnection, type FieldPacket } from 'mysql2/prom
 /** The values of a row as the server sent them: UTF-8 text, `0x` and hex digits for other bytes, or null for NULL. */
 export type Row = readonly (string | null)[]
 
+/** The type of a column in a result. */
+export interface ResultType {
+  /** Its number in MySQL's protocol. */
+  readonly type: number
+  readonly isBinary: boolean
+}
+
+const binaryCollation = 63
+
 /** The server answered a statement with an error, or closed the connection. */
 export class SqlError extends Error {
   override readonly name = 'SqlError'
@@ -56,9 +65,12 @@ export class SqlSession {
     return Array.isArray(result) ? (result as (Buffer | null)[][]).map((row) => row.map(textOf)) : []
   }
 
-  /** Returns the type number in MySQL's protocol of each column of the result. @throws SqlError */
-  async columnTypes(sql: string): Promise<number[]> {
-    return (await this.#run(sql))[1].map(({ columnType }) => columnType!)
+  /** Returns the type of each column of the result. @throws SqlError */
+  async columnTypes(sql: string): Promise<ResultType[]> {
+    return (await this.#run(sql))[1].map(({ columnType, characterSet }) => ({
+      type: columnType!,
+      isBinary: characterSet === binaryCollation,
+    }))
   }
 
   /** Returns the first value of the first row, and throws if it is missing or NULL. */

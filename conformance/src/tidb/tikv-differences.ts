@@ -7,7 +7,7 @@ import { type Expression, isChoice, type Kind } from './random-expression.ts'
 export interface CallInRow {
   readonly call: Expression
   readonly kind: Kind
-  readonly args: readonly { readonly kind: Kind; readonly value: string | null }[]
+  readonly args: readonly { readonly kind: Kind; readonly isBinary: boolean; readonly value: string | null }[]
 }
 
 /** A call that has different results in the store and in TiDB, although its arguments have the same values. */
@@ -21,6 +21,7 @@ export interface CallDifference extends CallInRow {
 /** An argument of a call, and the kind that the call wants in its place. */
 interface Argument {
   readonly kind: Kind
+  readonly isBinary: boolean
   readonly wanted: string
   readonly value: string
 }
@@ -60,7 +61,7 @@ export const reasons = {
 } as const
 
 /** What a sum and its division add to a value. If that is too long, TiDB moves the averages to other groups. */
-const digitsOfAverage = { kind: 'decimal', value: '0.0000' } as const
+const digitsOfAverage = { value: '0.0000' }
 
 /** For a date with delimiters, or the number `[YY]YYMMDD[hhmmss]` without its leading zeros. */
 const hasZeroInDate = (text: string) =>
@@ -77,7 +78,7 @@ function isWithin(tolerance: number, ours: string, theirs: string): boolean {
 }
 
 /** True if arithmetic on these numbers can need more than the 65 digits of a DECIMAL, or its nine groups of nine. */
-function mayExceedDecimal(args: CallInRow['args']): boolean {
+function mayExceedDecimal(args: readonly { readonly value: string | null }[]): boolean {
   const parts = args.flatMap(({ value }) => value?.match(/\d+/g) ?? [])
   const groupCount = parts.reduce((sum, { length }) => sum + Math.ceil(length / 9), 0)
   return parts.join('').length > 65 || groupCount > 9
@@ -263,6 +264,15 @@ const tidbBugs: readonly Rule[1][] = [
     template.startsWith('MAKETIME') && isRejected(theirs) && Math.abs(numberOf(args[2]!)) < 1e-4,
   // It takes a year of one digit for one after 2000.
   (call) => convertedTo('time', call).some(({ value }) => /^"?\s*\d\D+\d+\D+\d/.test(value)),
+  // It skips Unicode spaces around a number, also in a binary string.
+  ({ args, ours }) =>
+    args.some(
+      ({ isBinary, wanted, value }) =>
+        isBinary &&
+        wanted !== 'string' &&
+        /^\s*[\xa0\u3000]|[\xa0\u3000]\s*$/.test(value) &&
+        (/\d/.test(value) || isRejected(ours)),
+    ),
   // It returns infinity.
   ({ template, ours }) => template.startsWith('DEGREES') && ours === 'error 1690',
   ({ template, args }) => template.startsWith('RADIANS') && Math.abs(Number(args[0]!.value)) > 5e307,
@@ -303,8 +313,8 @@ function hasQuotient({ template, kind, args }: Expression): boolean {
 export function explainCall(difference: CallDifference): string | undefined {
   const { template } = difference.call
   const wanted = [...template.matchAll(/\{(any|same|int|decimal|real|string|time|duration|json)\}/g)]
-  const args = difference.args.map(({ kind, value }, index) => ({
-    kind,
+  const args = difference.args.map(({ value, ...type }, index) => ({
+    ...type,
     wanted: wanted[index]![1]!,
     value: value ?? 'NULL',
   }))
