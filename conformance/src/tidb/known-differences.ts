@@ -76,6 +76,10 @@ export function avoidPlannerBug({
     const reason = 'equal without an index merge: TiDB loses a condition if one reads a virtual column'
     return { reason, query: { ...query, sql }, settings }
   }
+  if ('error' in ours && ours.error.reason.startsWith('Invalid JSON text') && /ORDER BY \(.*JSON_/.test(query.sql)) {
+    const reason = 'equal without the limit: when TiDB copies a sort key for the store, it parses strings as JSON'
+    return { reason, query: { ...query, sql: query.sql.replace(/ LIMIT \d+( OFFSET \d+)?$/, '') }, settings }
+  }
   const aggregatesCall = /(COUNT|MIN|MAX|SUM|AVG|BIT_\w+)\(\(|GROUP BY .*\(/.test(query.sql)
   if (aggregatesCall && definition.includes('PARTITION BY') && settings.includes("'static'")) {
     const reason =
