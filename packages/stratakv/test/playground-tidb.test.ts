@@ -72,6 +72,8 @@ describe('playground --tidb', { tags: 'long' }, () => {
     await using node = await NodeProcess.start(options(await fakeTidb(serving, needed), '--memory'))
     const response = await fetch(`http://${node.pd}/pd/api/v1/stores`)
     expect(await response.json()).toMatchObject({ stores: [{ store: { version } }] })
+    // Disposing would kill the playground, which then cannot stop TiDB.
+    expect(await node.stop('SIGTERM')).toMatchObject({ code: 0 })
   })
 
   it('rejects the setting for a newer TiDB', async () => {
