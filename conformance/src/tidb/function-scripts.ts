@@ -69,16 +69,38 @@ const others = [
   "JSON_OBJECT('z', j, 'a', r), JSON_MERGE(j, j, JSON_OBJECT('a', id))",
 ]
 
-/** A hint can force an aggregate into the store, but not a projection. Each group is one row. */
-function evaluateInStore(list: string, where = ''): string {
+const expressionLists = [...onEveryType, ...onNumbers, ...others]
+
+function splitList(list: string): string[] {
   const expressions = ['']
   let depth = 0
   for (const token of list.match(/'[^']*'|./g)!) {
     depth += Number(token === '(') - Number(token === ')')
     expressions.push(token === ',' && depth === 0 ? '' : expressions.pop() + token)
   }
-  const outputs = ['id', ...expressions].map((expression) => `MAX(${expression.trim()})`)
+  return expressions.map((expression) => expression.trim())
+}
+
+/** A hint can force an aggregate into the store, but not a projection. Each group is one row. */
+function evaluateInStore(list: string, where = ''): string {
+  const outputs = ['id', ...splitList(list)].map((expression) => `MAX(${expression})`)
   return `SELECT /*+ AGG_TO_COP() */ ${outputs.join(', ')} FROM f ${where} GROUP BY HEX(id)`
+}
+
+/** The plan of each function in a filter, a sort key and an aggregate. The table is empty, so statistics play no part. */
+export const planScript: Script = {
+  name: 'plans',
+  acceptsOnlyUnistore: true,
+  statements: [
+    setup[0]!,
+    ...expressionLists
+      .flatMap(splitList)
+      .flatMap((expression) => [
+        `EXPLAIN SELECT id FROM f WHERE ${expression} LIMIT 10`,
+        `EXPLAIN SELECT id FROM f ORDER BY ${expression} LIMIT 10`,
+        `EXPLAIN SELECT AVG(${expression}) FROM f`,
+      ]),
+  ],
 }
 
 export const functionScripts: readonly Script[] = [
@@ -86,7 +108,7 @@ export const functionScripts: readonly Script[] = [
     name: 'functions',
     statements: [
       ...setup,
-      ...[...onEveryType, ...onNumbers, ...others].map((list) => evaluateInStore(list)),
+      ...expressionLists.map((list) => evaluateInStore(list)),
       // A newer TiDB shows its own zero date without a fraction, and one from a store with the fraction of its type.
       ...['d', 's', 't'].map((column) => evaluateInStore(`CAST(${column} AS DATETIME(1))`, 'WHERE id <> 4')),
       evaluateInStore('CAST(s AS JSON), CAST(j AS TIME)', 'WHERE id BETWEEN 4 AND 5'),

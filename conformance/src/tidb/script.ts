@@ -8,6 +8,8 @@ export interface Script {
   readonly name: string
   /** Default: 2. */
   readonly rowFormat?: 1 | 2
+  /** By default, the outcome of TiDB without pushdown is correct too. */
+  readonly acceptsOnlyUnistore?: boolean
   readonly statements: readonly string[]
 }
 
@@ -88,7 +90,8 @@ export function compareOutcomes(actual: ScriptOutcomes, expected: ExpectedOutcom
         `unistore: ${describeOutcome(unistore, ours)}`,
         `without pushdown: ${describeOutcome(withoutPushdown, ours)}`,
       ].join('\n       ')
-      if ('rows' in ours && isSameOutcome(ours, withoutPushdown)) unistoreErrors.push(description)
+      if (!script.acceptsOnlyUnistore && 'rows' in ours && isSameOutcome(ours, withoutPushdown))
+        unistoreErrors.push(description)
       else failures.push(description)
     }
   }

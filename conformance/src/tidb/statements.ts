@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { featureChecks } from './feature-checks.ts'
-import { functionScripts } from './function-scripts.ts'
+import { functionScripts, planScript } from './function-scripts.ts'
 import { makeRepeatable, withOracles } from './oracles.ts'
 import { compareOutcomes, type ExpectedOutcomes, expectedOutcomes, runScripts } from './script.ts'
 import { check, type TidbSuite, type TidbSuiteContext } from './suite.ts'
@@ -9,11 +9,11 @@ import { TidbCluster } from './tidb-cluster.ts'
 import type { TidbServer } from './tidb-server.ts'
 import { typeScripts } from './type-scripts.ts'
 
-export const scripts = [...typeScripts, ...tableScripts, ...functionScripts]
+export const scripts = [...typeScripts, ...tableScripts, ...functionScripts, planScript]
 
 export const statementsSuite: TidbSuite = {
   name: 'statements',
-  summary: 'SQL of our own, compared with unistore, on API V1 and V2, on one node and on three',
+  summary: 'SQL of our own and its plans, compared with unistore, on API V1 and V2, on one node and on three',
   isDefault: true,
   async run(context) {
     const { binary } = context
