@@ -1,5 +1,5 @@
 import { type Context, createContext, Script } from 'node:vm'
-import { type Clock, MiB, type Random } from '@stratakv/core'
+import { type Clock, MiB, type Random, ServerIsBusyError } from '@stratakv/core'
 import type { DAGRequest, SqlError } from '@stratakv/proto/tipb'
 import type { Meter } from '../codec/json.ts'
 import { atUnixMs, type Time, zeroTime } from '../codec/time.ts'
@@ -31,6 +31,8 @@ const maxResultBytes = MiB(64)
 /** A row cannot be interrupted. This keeps it from blocking the store for more than about a second, or allocating 200 MB. */
 const maxWorkPerRow = 100_000_000
 const workPerMs = 100_000
+/** Code that needs less CPU time than this is not to blame if it takes longer: the process was paused or throttled. */
+const maxShortRunMs = 250
 const tooMuchWork = () =>
   unsupported('an expression that needs this much time or memory for a single row, because it would block the store')
 
@@ -98,25 +100,33 @@ export class Evaluation implements Meter {
     if (this.work > maxWorkPerRow) throw tooMuchWork()
   }
 
-  /** Runs code that cannot count its steps, and spends the time that it takes. */
+  /** Runs short code that cannot count its steps, and spends the time that it takes. */
   measure<T>(run: () => T): T {
     const { clock } = this.deps
     const startedAt = clock.now()
     const result = run()
-    this.spend(Math.ceil((clock.now() - startedAt) * workPerMs))
+    this.spend(Math.ceil(Math.min(clock.now() - startedAt, maxShortRunMs) * workPerMs))
     return result
   }
 
-  /** Like `measure`, but ends `run` at any point once the row has no time left. That costs the start of a thread. */
+  /**
+   * Like `measure`, but ends `run` at any point once the row has no time left. That costs the start of a thread.
+   * @throws ServerIsBusyError if the time has passed while the process was hardly running, so that TiDB retries
+   */
   measureWithTimeout<T>(run: () => T): T {
     interruptible ??= { script: new Script('run()'), context: createContext() }
     const { script, context } = interruptible
     const timeout = 1 + Math.max(0, Math.floor((maxWorkPerRow - this.work) / workPerMs))
+    const runningMs = startRunningTime(this.deps.clock)
     context.run = run
     try {
-      return this.measure(() => script.runInContext(context, { timeout, displayErrors: false }))
+      const result: T = script.runInContext(context, { timeout, displayErrors: false })
+      this.spend(Math.ceil(runningMs() * workPerMs))
+      return result
     } catch (error) {
-      throw (error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT' ? tooMuchWork() : error
+      if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error
+      if (this.work / workPerMs + runningMs() > maxShortRunMs) throw tooMuchWork()
+      throw new ServerIsBusyError('the store got too little CPU time to evaluate an expression')
     } finally {
       context.run = undefined
     }
@@ -190,6 +200,16 @@ export class Evaluation implements Meter {
     if (this.#onDivisionByZero === 'fail') throw new StatementError(mysqlError.divisionByZero, 'Division by 0')
     if (this.#onDivisionByZero === 'warn') this.warn(mysqlError.divisionByZero, 'Division by 0')
     return null
+  }
+}
+
+/** Returns a function for the milliseconds that this thread has run since, at most. CPU time includes the other threads. */
+function startRunningTime(clock: Clock): () => number {
+  const startedAt = clock.now()
+  const usageAtStart = process.cpuUsage()
+  return () => {
+    const { user, system } = process.cpuUsage(usageAtStart)
+    return Math.min(clock.now() - startedAt, (user + system) / 1000)
   }
 }
 

@@ -1,6 +1,7 @@
 import { type Matcher, RE2JS, RE2JSException } from 're2js'
+import { DatumWriter } from '../codec/datum-writer.ts'
 import { collationId } from '../codec/field-type.ts'
-import { bytesOf, characterCount, checkUtf8, skipCharacters, textOf } from '../codec/text.ts'
+import { characterCount, checkUtf8, skipCharacters, textOf } from '../codec/text.ts'
 import { mysqlError, StatementError } from '../errors.ts'
 import type { Evaluation } from '../expression/evaluation.ts'
 import { type Getter, getterAs, mapValue } from '../expression/operand.ts'
@@ -63,8 +64,8 @@ function patternGetter(call: Call, matchTypeIndex: number): Getter<RE2JS> {
 /** The text of a call from its start position on. */
 class Search {
   /** The part before the position. */
-  readonly skipped: string
-  readonly text: string
+  readonly skipped: Uint8Array
+  readonly text: Uint8Array
   readonly matcher: Matcher
   readonly #evaluation: Evaluation
   readonly #isShort: boolean
@@ -75,8 +76,9 @@ class Search {
     const start = skipCharacters(checkUtf8(bytes), 0, position - 1)
     if (position < 1 || (position > 1 && start === bytes.length))
       throw regexpError('Index out of bounds in regular expression search.')
-    this.skipped = textOf(bytes.subarray(0, start))
-    this.text = textOf(bytes.subarray(start))
+    this.skipped = bytes.subarray(0, start)
+    // In a string, the library finds literals with `indexOf`, which is quadratic and which a timeout cannot interrupt.
+    this.text = new Uint8Array(bytes.buffer, bytes.byteOffset + start, bytes.length - start)
     this.matcher = pattern.matcher(this.text)
     this.#evaluation = evaluation
   }
@@ -118,19 +120,26 @@ function searchGetter(call: Call, firstNumber: number, numberCount: number) {
 }
 
 /** The replacement is literal, as in TiDB. TiKV 6.5 expands `$1`, but later versions do not. */
-function replace(search: Search, replacement: string, occurrence: number, evaluation: Evaluation): Uint8Array | null {
+function replace(
+  search: Search,
+  replacement: Uint8Array,
+  occurrence: number,
+  evaluation: Evaluation,
+): Uint8Array | null {
   const { matcher, text } = search
-  let result = search.skipped
+  const result = new DatumWriter()
+  result.raw(search.skipped)
   let copiedTo = 0
   search.visitMatches((count) => {
     if (count < occurrence) return false
     evaluation.spend(50 + 2 * replacement.length)
-    result += text.slice(copiedTo, matcher.start()) + replacement
+    result.raw(text, copiedTo, matcher.start())
+    result.raw(replacement)
     copiedTo = matcher.end()
     return occurrence !== 0
   })
-  result += text.slice(copiedTo)
-  return evaluation.mayAllocate('regexp_replace', Buffer.byteLength(result)) ? bytesOf(result) : null
+  result.raw(text, copiedTo)
+  return evaluation.mayAllocate('regexp_replace', result.length) ? result.view() : null
 }
 
 export const regexpFunctions = {
@@ -139,22 +148,22 @@ export const regexpFunctions = {
   ),
   RegexpSubstrSig: define([2, 5], 'string', (call) =>
     mapValue(searchGetter(call, 2, 2), ({ search, options: [occurrence = 1] }) =>
-      search.moveTo(occurrence) ? bytesOf(search.matcher.group()!) : null,
+      search.moveTo(occurrence) ? search.text.subarray(search.matcher.start(), search.matcher.end()) : null,
     ),
   ),
   RegexpInStrSig: define([2, 6], 'int', (call) =>
     mapValue(searchGetter(call, 2, 3), ({ search, position, options: [occurrence = 1, returnsEnd = 0] }) => {
       if (returnsEnd !== 0 && returnsEnd !== 1) throw regexpError('return_option must be 1 or 0')
       if (!search.moveTo(occurrence)) return 0
-      const before = search.text.slice(0, returnsEnd ? search.matcher.end() : search.matcher.start())
-      return position + characterCount(bytesOf(before))
+      const before = search.text.subarray(0, returnsEnd ? search.matcher.end() : search.matcher.start())
+      return position + characterCount(before)
     }),
   ),
   RegexpReplaceSig: define([3, 6], 'string', (call) => {
     const getReplacement = getterAs(call.args[2]!, 'string')
     return mapValue(searchGetter(call, 3, 2), ({ search, options: [occurrence = 0] }) => {
       const replacement = getReplacement()
-      return replacement && replace(search, textOf(checkUtf8(replacement)), occurrence, call.evaluation)
+      return replacement && replace(search, checkUtf8(replacement), occurrence, call.evaluation)
     })
   }),
 } satisfies FunctionFamily
