@@ -3,6 +3,7 @@
 export { apiVersionNotMatchedError, malformedRawDataError, ttlNotEnabledError } from './api-version.ts'
 export { type Check, checkArgument, checkBytes, is, type Shape, type Violation, withDefaults } from './arguments.ts'
 export { assert, checksInvariants, unreachable } from './assert.ts'
+export { type AsyncContext, captureContext, inBackground } from './async-context.ts'
 export { type BackupFollower, parseBackupFollower } from './backup-follower.ts'
 export { BatchIterator, type IteratorSource, type ScanRequest } from './batch-iterator.ts'
 export { ByteQuota } from './byte-quota.ts'
