@@ -9,6 +9,7 @@ export { BatchIterator, type IteratorSource, type ScanRequest } from './batch-it
 export { ByteQuota } from './byte-quota.ts'
 export { enableCompileCache } from './compile-cache.ts'
 export { maxCompressorRawBytes } from './compressor.ts'
+export { copyOptions } from './copy-options.ts'
 export { customCommandCheck } from './custom-command.ts'
 export { EntryBatch, maxSlabEntryBytes, Slab } from './entry-batch.ts'
 export { errorMessage, isError } from './errors.ts'
