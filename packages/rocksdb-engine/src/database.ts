@@ -1,4 +1,4 @@
-import { realpathSync } from 'node:fs'
+import { existsSync, realpathSync } from 'node:fs'
 import { readdir, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
@@ -12,7 +12,7 @@ import {
   sleep,
   systemClock,
 } from '@stratakv/core'
-import { EntryBatch, maxSlabEntryBytes, type ScanRequest, Slab } from '@stratakv/core/internal'
+import { assert, EntryBatch, maxSlabEntryBytes, type ScanRequest, Slab } from '@stratakv/core/internal'
 import { type Binding, loadBinding, type NativeColumnFamily, type NativeIterator } from './binding.ts'
 import { removeUnfinishedBlobFiles } from './blob-files.ts'
 import type { Settings } from './rocksdb-engine-options.ts'
@@ -241,6 +241,16 @@ export class Database {
       unflushedDatabases.delete(this.path)
     }
     for (const handle of handles) handle.close()
+  }
+
+  /**
+   * Releases a database that `close` could not, once its directory has been renamed. RocksDB cannot resume after most I/O
+   * errors, and the binding then closes a database only in order to delete its path, which now has no files.
+   */
+  abandon(): void {
+    assert(!existsSync(this.path), 'a database must be moved away before it is abandoned')
+    this.handles.default.destroy(false)
+    unflushedDatabases.delete(this.path)
   }
 
   #reserveKeyBuffer(length: number): Uint8Array {

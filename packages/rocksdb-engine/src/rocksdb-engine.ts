@@ -74,13 +74,13 @@ export function openRocksdbEngine(options: RocksdbEngineOptions): Promise<KvEngi
 interface OpenContext {
   /** True if the caller holds a lock that keeps other processes out. */
   readonly isLocked?: boolean
-  /** Runs at the end of `close`, if RocksDB has let go of the directory. */
-  readonly onClosed?: () => Promise<void>
+  /** Renames the directory at the end of `close`, and returns whether it has. That lets a failed database close too. */
+  readonly moveAway?: () => Promise<boolean>
 }
 
 export async function openEngine(
   options: RocksdbEngineOptions,
-  { isLocked, onClosed = async () => {} }: OpenContext = {},
+  { isLocked, moveAway = async () => false }: OpenContext = {},
 ): Promise<KvEngine> {
   checkArgument('options', options, rocksdbEngineOptionsCheck)
   const settings = withDefaults(options)
@@ -107,10 +107,14 @@ export async function openEngine(
     }
     database = new Database(settings)
     if (!settings.readOnly) removeUnfinishedBlobFiles(database)
-    return new RocksdbEngine(database, syncMarker, database.checkCommitNumber(syncedNumber), settings, onClosed)
+    return new RocksdbEngine(database, syncMarker, database.checkCommitNumber(syncedNumber), settings, moveAway)
   } catch (cause) {
     await syncMarker?.close()
-    database?.close()
+    try {
+      database?.close()
+    } catch {
+      if (await moveAway()) database?.abandon()
+    }
     throw fromRocksdbError(settings.path, 'open', cause)
   } finally {
     openingPaths.delete(absolutePath)
@@ -135,7 +139,7 @@ class RocksdbEngine implements KvEngine {
   readonly #context: ReadContext
   readonly #queue: WriteQueue
   readonly #pool: ReadPool
-  readonly #onClosed: () => Promise<void>
+  readonly #moveAway: () => Promise<boolean>
   #reportCorruption!: (error: EngineCorruptionError) => void
   #lastCompaction: Promise<unknown> = Promise.resolve()
   #closing: Promise<void> | undefined
@@ -145,9 +149,9 @@ class RocksdbEngine implements KvEngine {
     syncMarker: SyncMarker | undefined,
     commitNumber: number,
     settings: Settings,
-    onClosed: () => Promise<void>,
+    moveAway: () => Promise<boolean>,
   ) {
-    this.#onClosed = onClosed
+    this.#moveAway = moveAway
     this.#database = database
     this.#syncMarker = syncMarker
     this.corrupted = new Promise((resolve) => {
@@ -325,7 +329,7 @@ class RocksdbEngine implements KvEngine {
       }
       await this.#lastCompaction
       await this.#syncMarker?.close()
-      if (!this.#database.isOpen) await this.#onClosed()
+      if ((await this.#moveAway()) && this.#database.isOpen) this.#database.abandon()
     }
   }
 

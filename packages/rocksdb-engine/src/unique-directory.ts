@@ -41,5 +41,11 @@ export async function openInUniqueDirectory(options: RocksdbEngineOptions): Prom
       if (error.code === 'EXDEV') path = found
       else if (error.code !== 'ENOENT') throw fromRocksdbError(found, 'rename', error)
     })
-  return openEngine({ ...options, path }, { isLocked: true, onClosed: () => rename(path, closedPath).catch(() => {}) })
+  const moveAway = async () =>
+    path !== closedPath &&
+    rename(path, closedPath).then(
+      () => true,
+      () => false,
+    )
+  return openEngine({ ...options, path }, { isLocked: true, moveAway })
 }
