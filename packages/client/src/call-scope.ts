@@ -52,6 +52,8 @@ export interface CallScopeFactoryDeps {
   readonly telemetry: Telemetry
   /** See `ClientOptions.explainOutage`. */
   readonly explainOutage?: (() => string) | undefined
+  /** See `ClientOptions.checkRetryable`. */
+  readonly checkRetryable?: (() => void) | undefined
 }
 
 export interface CallScopeOptions {
@@ -190,6 +192,7 @@ class CallScopeImpl implements CallScope {
 
   async backoff(kind: BackoffKind, cause: Error, retryAfterMs = 0): Promise<void> {
     this.throwIfAborted()
+    this.#factory.deps.checkRetryable?.()
     this.#options.checkRetryable?.(cause)
     const state = this.#getBackoffState()
     const remainingMs = this.#options.maxBackoffMs - state.usedMs

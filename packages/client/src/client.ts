@@ -82,6 +82,8 @@ export interface ClientOptions {
   readonly localCommit?: LocalCommit | undefined
   /** For the embedded database: says who should have responded, in the error of a call that got no response. @internal */
   readonly explainOutage?: (() => string) | undefined
+  /** For the embedded database: called before each backoff, and ends the call by throwing. @internal */
+  readonly checkRetryable?: (() => void) | undefined
   readonly raw?: Partial<RawClientOptions>
   readonly txn?: Partial<TxnClientOptions>
   readonly regionCache?: Partial<RegionCacheOptions>
@@ -126,6 +128,7 @@ export const clientOptionsShape: Shape<ClientOptions> = {
   retriesDiskFull: is.boolean,
   localCommit: is.function,
   explainOutage: is.function,
+  checkRetryable: is.function,
 }
 const validOptions = is.options<ClientOptions>(clientOptionsShape)
 
@@ -237,7 +240,11 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}): Tik
   const transport = rpc.supports.prefersBatching
     ? batchTransport(deps, withDefaults(defaultBatchTransportOptions, options.batch))
     : directTransport(rpc)
-  const scopes = new CallScopeFactory({ ...deps, explainOutage: options.explainOutage })
+  const scopes = new CallScopeFactory({
+    ...deps,
+    explainOutage: options.explainOutage,
+    checkRetryable: options.checkRetryable,
+  })
   const sharesMessages = !rpc.supports.prefersBatching
   const slice = sharesMessages && deps.clock.immediate !== undefined ? new CallSlice(deps.clock) : undefined
   const dispatcher = new RegionDispatcher(

@@ -26,6 +26,8 @@ export interface MetadataStoreOptions {
    * that a rewrite costs at most half as much as the writes since the previous rewrite.
    */
   readonly rewriteAfterBytes: number
+  /** Called when a write has failed, after which all commits do. */
+  readonly onPoisoned?: ((error: Error) => void) | undefined
 }
 
 /** Maximum number of queued commits. Further ones fail with `PD_BUSY`. */
@@ -203,6 +205,7 @@ export class MetadataStore implements Metadata {
   #fail(cause: unknown, group: readonly PendingCommit[]): void {
     this.#poisonError = metadataPoisonedError(this.path, { cause })
     for (const commit of [...group, ...this.#pendingCommits.splice(0)]) commit.reject(this.#poisonError)
+    this.#options.onPoisoned?.(this.#poisonError)
   }
 
   #takeGroup(): PendingCommit[] {

@@ -33,7 +33,7 @@ export async function openPlacementDriver(
   const lock = await fs.lock(`${directory}/LOCK`)
   let metadata: MetadataStore | undefined
   try {
-    metadata = await MetadataStore.open(fs, { directory, rewriteAfterBytes })
+    metadata = await MetadataStore.open(fs, { directory, rewriteAfterBytes, onPoisoned: deps.onStorageFailed })
     if (metadata.get(groupKeys.applyState) !== undefined)
       throw new MemberError(
         'PD_GROUP_DIRECTORY',

@@ -93,6 +93,8 @@ export interface PlacementDriverDeps {
   readonly onClockOffset?: (offsetMs: number) => void
   /** Called when a TiDB server of a version other than `testedVersion` registers. Must not throw. */
   readonly onUntestedTidb?: (server: { address: string; version: string; testedVersion: string }) => void
+  /** Called when a standalone PD has failed to write. It then has to be opened again to issue more timestamps. */
+  readonly onStorageFailed?: ((error: Error) => void) | undefined
 }
 
 export interface PlacementDriverOptions {

@@ -1,8 +1,17 @@
 import { stat } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { inspect } from 'node:util'
-import type { ClientOptions, TikvClient } from '@stratakv/client'
-import { type Clock, InProcessServers, inProcessRpc, type Logger, type Rpc, silentLogger } from '@stratakv/core'
+import type { LocalCommit } from '@stratakv/client/internal'
+import {
+  type Clock,
+  InProcessServers,
+  inProcessRpc,
+  type Logger,
+  type Rpc,
+  silentLogger,
+  type Timestamp,
+} from '@stratakv/core'
+import { errorMessage } from '@stratakv/core/internal'
 import { lockFileName, socketFileName } from '../data-directory/data-directory.ts'
 import { DataDirectoryError } from '../data-directory/data-directory-error.ts'
 import type { DataSettings, SavedSettings } from '../data-directory/marker.ts'
@@ -75,22 +84,21 @@ async function checkSameUser(directory: string): Promise<void> {
   )
 }
 
-export function clientOptionsOf({ hasKeyspaces }: Greeting): ClientOptions {
-  return { keyspace: hasKeyspaces ? { id: 0, name: 'DEFAULT' } : undefined, retriesDiskFull: false }
-}
-
 /**
  * The node of an embedded database, which the openers in this thread share. It closes when the last one releases it.
  * Readers do not keep a writer's node open, because it would go on deleting data, with settings that nobody could change.
  */
 export class LocalNode {
   readonly store: InternalStore
-  readonly client: TikvClient
+  /** `undefined` if a module intercepts requests, because a local commit is not one. */
+  readonly commit: LocalCommit | undefined
   readonly greeting: Greeting
   /** Called when the node has failed or stepped down, and has closed so that any opener can take over. */
   readonly closeListeners = new Set<() => void>()
   /** The number of writes that the node has applied. */
   writeCount = 0
+  /** Why the node has closed, if it has failed. */
+  failure: Error | undefined
   readonly #runtime: NodeRuntime
   readonly #node: AssembledNode
   readonly #listener: DirectoryListener | undefined
@@ -123,14 +131,8 @@ export class LocalNode {
       components: composition.components,
       yieldsToWriters: role !== 'writer',
     }
-    // A local commit is not a request, so interceptors would not see it.
     const isIntercepted = runtime.modules.hasInterceptors('storeMethod', 'command', 'kvPrewrite')
-    this.client = runtime.stack.use(
-      store.createClient({
-        ...clientOptionsOf(this.greeting),
-        localCommit: isIntercepted ? undefined : localCommit(store),
-      }),
-    )
+    this.commit = isIntercepted ? undefined : localCommit(store)
     store.observe({ onWrite: () => void this.writeCount++ })
     listener?.serve({
       greeting: this.greeting,
@@ -139,7 +141,7 @@ export class LocalNode {
         if (role !== 'writer') void this.#abandon()
       },
     })
-    void node.failed.then(() => this.#abandon())
+    void node.failed.then((error) => this.#onFailed(error))
   }
 
   /**
@@ -216,6 +218,11 @@ export class LocalNode {
     return pdUnixMs(this.#runtime)
   }
 
+  /** Returns the last of `count` timestamps, or `undefined` if PD would have to wait for the disk. */
+  tryTimestamps(count: number): Timestamp | undefined {
+    return this.#runtime.pd.leader!()!.tryTimestamps(count)
+  }
+
   /** Reaches the store at `ownerAddress` without a socket. Calls fail with UNAVAILABLE when the node starts to close. */
   get rpc(): Rpc {
     if (this.#rpc === undefined) {
@@ -247,6 +254,13 @@ export class LocalNode {
       this.closeListeners.clear()
       for (const notify of listeners) notify()
     }
+  }
+
+  #onFailed(error: Error): void {
+    if (this.isClosed) return
+    this.failure = error
+    process.emitWarning(`the database's node has stopped: ${errorMessage(error)}`, { code: 'KV_NODE_FAILED' })
+    void this.#abandon()
   }
 
   /** Steps down without a caller to report an error to. The next owner recovers the files, or reports why it cannot. */

@@ -120,6 +120,8 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
     context.logger.warn(error.message)
     return new Promise<never>(() => {})
   })
+  // A server still has a use without timestamps, and an operator. An embedded database has neither, and restarts its node.
+  const pdFailed = embedding === undefined ? memberFailed : pd?.storageFailed
   return {
     store: opened.store,
     engineImplementation: engines.engineImplementation,
@@ -130,9 +132,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
       )
       return ports.serveSockets(ports.intercept([...opened.methods, ...pdMethods]), portStack)
     },
-    failed: Promise.race(
-      [opened.failed, memberFailed, diskFailed, access?.failed].filter((cause) => cause !== undefined),
-    ),
+    failed: Promise.race([opened.failed, pdFailed, diskFailed, access?.failed].filter((cause) => cause !== undefined)),
     serve() {
       served ??= withRetries(() => serve(runtime, { ports, portStack, pd, opened })).catch(async (error) => {
         await portStack.disposeAndLog()

@@ -39,6 +39,8 @@ import { createLeaderForwarder } from './leader-forwarding.ts'
 export interface NodePd {
   /** Set if the embedded PD has a single member. */
   readonly embedded?: EmbeddedPlacementDriver
+  /** Set with `embedded`. Resolves when that can no longer write its metadata. */
+  readonly storageFailed?: Promise<Error>
   /** Set if the embedded PD has several members. */
   readonly member?: PlacementDriverMember
   /** Waits until PD responds. @throws RpcStatusError CANCELLED if startup is aborted, PD_JOIN_LIST */
@@ -81,7 +83,9 @@ const loadServices = () => import('@stratakv/pd-server/service')
 
 async function openSingleMember(runtime: NodeRuntime, ports: Ports, directory: string): Promise<NodePd> {
   const { deps, options, logger } = pdArguments(runtime, directory)
-  const embedded = await openPlacementDriver(deps, options).catch((error) => {
+  let onStorageFailed: ((error: Error) => void) | undefined
+  const storageFailed = new Promise<Error>((resolve) => (onStorageFailed = resolve))
+  const embedded = await openPlacementDriver({ ...deps, onStorageFailed }, options).catch((error) => {
     throw error instanceof MemberError && error.code === 'PD_GROUP_DIRECTORY'
       ? new ConfigError(
           'SERVER_JOIN_MISSING',
@@ -102,6 +106,7 @@ async function openSingleMember(runtime: NodeRuntime, ports: Ports, directory: s
   })
   return {
     embedded,
+    storageFailed,
     connect: async () => embedded,
     withStartupRetries: (phase) => phase(),
     async serve(stack) {
