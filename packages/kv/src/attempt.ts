@@ -1,16 +1,8 @@
-import { type Transaction as ClientTransaction, type TikvClient, TransactionFinishedError } from '@stratakv/client'
+import type { Transaction as ClientTransaction, TikvClient } from '@stratakv/client'
 import { physicalMs } from '@stratakv/core'
 import { indexExpiry } from './expiry.ts'
 import type { ReadView } from './reader.ts'
 import { encodeRecord, formatVersion } from './record.ts'
-
-/** A write that happens only if its key has no value. */
-export interface ConditionalWrite {
-  readonly key: Buffer
-  readonly payload: Uint8Array
-  /** Called if the key was set. It may write further keys. */
-  onSet(): void
-}
 
 /** One attempt of a transaction, on stored bytes. All subspaces of the transaction share it. */
 export class Attempt implements ReadView {
@@ -20,7 +12,6 @@ export class Attempt implements ReadView {
   readonly readKeys: Uint8Array[] = []
   /** The keys whose last write has a TTL, by their bytes as a string. */
   #expiring: Map<string, { readonly key: Buffer; readonly expiresAtMs: number }> | undefined
-  #conditional: ConditionalWrite[] | undefined
   readonly writtenKeys: Uint8Array[] = []
 
   constructor(txn: ClientTransaction) {
@@ -47,33 +38,6 @@ export class Attempt implements ReadView {
   delete(key: Buffer): void {
     this.source.delete(key)
     this.#onWrite(key, undefined)
-  }
-
-  /**
-   * Defers the write, and the read that it needs, to `applyConditional`. The key must not have a TTL. If it has a value, it is
-   * neither checked for conflicts nor locked, so the transaction cannot delay whoever deletes it.
-   */
-  setIfAbsent(write: ConditionalWrite): void {
-    const { state, startTs } = this.source
-    if (state !== 'active') throw new TransactionFinishedError(startTs, state)
-    this.#conditional ??= []
-    this.#conditional.push(write)
-  }
-
-  /** Call it before `commit`. Returns `undefined` if there is nothing to do. */
-  applyConditional(signal: AbortSignal | undefined): Promise<void> | undefined {
-    const writes = this.#conditional
-    if (writes === undefined) return undefined
-    const keys = writes.map(({ key }) => key)
-    return this.source.batchGet(keys, { signal }).then((values) => {
-      const written = new Set<string>()
-      for (const [index, { key, payload, onSet }] of writes.entries()) {
-        if (values[index] !== undefined || written.has(key.toString('latin1'))) continue
-        written.add(key.toString('latin1'))
-        this.set(key, payload, undefined)
-        onSet()
-      }
-    })
   }
 
   #onWrite(key: Buffer, expiresAtMs: number | undefined): void {

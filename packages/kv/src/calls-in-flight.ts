@@ -1,7 +1,7 @@
 import { type Clock, ClosedError, type Timer } from '@stratakv/core'
 
-/** How long `drain` waits for the function of a transaction, which may itself be waiting for `close`. */
-const callbackTimeoutMs = 5000
+/** How long `drain` waits for an import or the function of a transaction, which may never end or be waiting for `close`. */
+const gracePeriodMs = 5000
 /** `drain` gives up when no write has succeeded for this long. It exceeds the 40 s for which a call is retried. */
 const stallTimeoutMs = 45_000
 
@@ -10,9 +10,9 @@ type KeepAliveClock = Pick<Required<Clock>, 'after' | 'keepAlive'>
 /** The writes and transactions that have been called and have not ended. They keep the process alive. */
 export class CallsInFlight {
   readonly #clock: KeepAliveClock
-  readonly #abandon = new AbortController()
-  /** Starts the timeout of each function that is running. */
-  readonly #callbacks = new Set<() => void>()
+  /** Each starts a grace period. */
+  readonly #drainListeners = new Set<() => void>()
+  #isAbandoned = false
   #count = 0
   #releaseProcess: (() => void) | undefined
   #endDrain: (() => void) | undefined
@@ -22,13 +22,9 @@ export class CallsInFlight {
     this.#clock = clock
   }
 
-  /** Aborted when `drain` has ended. Nothing may commit afterwards. */
-  get abandoned(): AbortSignal {
-    return this.#abandon.signal
-  }
-
-  get count(): number {
-    return this.#count
+  /** True when `drain` has ended. Nothing may commit afterwards. */
+  get isAbandoned(): boolean {
+    return this.#isAbandoned
   }
 
   enter(): void {
@@ -42,26 +38,33 @@ export class CallsInFlight {
   }
 
   onProgress(): void {
-    if (this.#endDrain === undefined || this.abandoned.aborted) return
+    if (this.#endDrain === undefined || this.#isAbandoned) return
     this.#stallTimer?.cancel()
     this.#stallTimer = this.#clock.after(stallTimeoutMs, this.#endDrain)
   }
 
-  /** Settles like the result of an application's function, or rejects with ClosedError if that takes too long for `drain`. */
-  awaitCallback<T>(result: PromiseLike<T>): Promise<T> {
+  /** Calls `expire` once `drain` has waited for the caller for the grace period. The result cancels that. */
+  afterGracePeriod(expire: (error: ClosedError) => void): () => void {
     let timer: Timer | undefined
-    let startTimeout: () => void
-    return new Promise<T>((resolve, reject) => {
-      startTimeout = () => {
-        timer = this.#clock.after(callbackTimeoutMs, () => reject(new ClosedError('database')))
-      }
-      if (this.#endDrain === undefined) this.#callbacks.add(startTimeout)
-      else startTimeout()
-      result.then(resolve, reject)
-    }).finally(() => {
+    const start = () => {
+      timer = this.#clock.after(gracePeriodMs, () => expire(new ClosedError('database')))
+    }
+    if (this.#endDrain === undefined) this.#drainListeners.add(start)
+    else start()
+
+    return () => {
       timer?.cancel()
-      this.#callbacks.delete(startTimeout)
-    })
+      this.#drainListeners.delete(start)
+    }
+  }
+
+  /** Settles like the result of an application's function, or rejects with ClosedError after the grace period. */
+  awaitCallback<T>(result: PromiseLike<T>): Promise<T> {
+    let cancel: () => void
+    return new Promise<T>((resolve, reject) => {
+      cancel = this.afterGracePeriod(reject)
+      result.then(resolve, reject)
+    }).finally(() => cancel())
   }
 
   /** Waits for the calls for as long as they make progress. Call it once. */
@@ -70,10 +73,10 @@ export class CallsInFlight {
       await new Promise<void>((resolve) => {
         this.#endDrain = resolve
         this.onProgress()
-        for (const startTimeout of this.#callbacks) startTimeout()
+        for (const start of this.#drainListeners) start()
       })
     }
     this.#stallTimer?.cancel()
-    this.#abandon.abort()
+    this.#isAbandoned = true
   }
 }

@@ -3,12 +3,10 @@ import {
   type Transaction as ClientTransaction,
   type TikvClient,
   TransactionRolledBackError,
-  WriteConflictError,
 } from '@stratakv/client'
 import type { WriteTarget } from '@stratakv/client/internal'
 import { ClosedError, physicalMs } from '@stratakv/core'
 import { Attempt } from './attempt.ts'
-import { CallOrder, type Ticket } from './call-order.ts'
 import { CallsInFlight } from './calls-in-flight.ts'
 import { clock } from './clock.ts'
 import { ReadOnlyError } from './errors.ts'
@@ -16,14 +14,18 @@ import { fairRetries } from './fair-retries.ts'
 import { FeedPool } from './feed-pool.ts'
 import { applyIncrements, type Increment } from './increment.ts'
 import type { ReadView } from './reader.ts'
-import { RetryQueues } from './retry-queues.ts'
-import { maxWeight, WriteLimiter, WriteSlot } from './write-limiter.ts'
+import { Write, WriteScheduler } from './write-scheduler.ts'
 
 /** What a database needs of a client. A `TikvClient`, a `StorageNode` and the result of its `keyspace` all have it. */
 export type Backend = Pick<TikvClient, 'txn' | 'snapshot' | 'changes' | 'import'>
 
+/** Each is called when an embedded database has failed, while its calls in flight are still being retried. */
+export type FaultListeners = Set<(error: unknown) => void>
+
+type Work<T> = (attempt: Attempt) => T | PromiseLike<T>
 /** Runs `work` in a transaction, again after each conflict, and commits it. */
-export type Transact = <T>(work: (attempt: Attempt) => T | Promise<T>) => Promise<T>
+export type Transact = <T>(work: Work<T>) => Promise<T>
+type Body<T> = (transact: Transact, write: Write) => Promise<T>
 
 /** Increments of one key that share a transaction. */
 interface IncrementBatch {
@@ -31,36 +33,31 @@ interface IncrementBatch {
   readonly results: ReturnType<typeof applyIncrements>
 }
 
+/** The increments of a batch are applied without a pause, and with the key locked. */
+const maxIncrementCount = 4096
+
 interface WriteOptions {
   readonly signal?: AbortSignal | undefined
   /** The size of the values, if it is known. */
   readonly sizeBytes?: number
 }
 
-interface TransactionOptions {
-  readonly signal?: AbortSignal | undefined
-  /** True for a queue's consumer, which must not wait behind other writes, and hands its jobs back during `close`. */
-  readonly isUrgent?: boolean
-}
-
-/** The state that a database shares with its subspaces. */
+/** The state that a database shares with its subspaces. write-scheduler.ts describes the path of a write. */
 export class Connection {
   readonly calls = new CallsInFlight(clock)
   readonly feeds: FeedPool
   /** Each ends a watch or a consumer. `close` waits for them. */
   readonly closeListeners = new Set<() => Promise<unknown>>()
+  readonly faultListeners: FaultListeners
   readonly #backend: Backend
   readonly #isReadOnly: boolean
-  readonly #retryQueues = new RetryQueues(clock)
-  readonly #limiter = new WriteLimiter(clock)
+  readonly #scheduler = new WriteScheduler(clock)
   /** By key, the increments that have not started and that no other write of the key has followed. */
   readonly #openIncrements = new Map<string, IncrementBatch>()
-  readonly #order = new CallOrder()
-  /** Set while a snapshot has no timestamp yet. Later transactions wait for it, so that it does not see their writes. */
-  #pendingSnapshots: Promise<unknown> | undefined
   #isClosed = false
 
-  constructor(backend: Backend, isReadOnly: boolean) {
+  constructor(backend: Backend, isReadOnly: boolean, faultListeners: FaultListeners = new Set()) {
+    this.faultListeners = faultListeners
     this.#isReadOnly = isReadOnly
     this.#backend = backend
     this.feeds = new FeedPool(backend)
@@ -90,88 +87,126 @@ export class Connection {
     const snapshot = this.backend.snapshot(signal && { signal })
     const release = clock.keepAlive()
     this.#openIncrements.clear()
-    const settled = Promise.all([this.#pendingSnapshots, snapshot.then(release, release)]).then(() => {
-      if (this.#pendingSnapshots === settled) this.#pendingSnapshots = undefined
-    })
-    this.#pendingSnapshots = settled
+
+    // Like a transaction, it holds later writes back until it has its timestamp.
+    const barrier = new Write(undefined)
+    this.#scheduler.admit(barrier)
+    const end = () => {
+      this.#scheduler.end(barrier)
+      release()
+    }
+    snapshot.then(end, end)
     return snapshot
   }
 
   /**
-   * Begins an application's call of `write`, `increment` or `transaction`: now, or in call order when fewer are in flight.
-   * @param begin must not throw
+   * Runs `body` after the earlier writes to `target`, and before the later ones. Its writes of other keys are
+   * not ordered. `body` must not wait for other writes.
    */
-  submit<T>(signal: AbortSignal | undefined, begin: () => Promise<T>): Promise<T> {
-    const isBusy = this.#limiter.isBusy || this.calls.count >= maxWeight
-    return isBusy ? this.#limiter.defer(begin, signal) : begin()
+  write<T>(target: WriteTarget, options: WriteOptions, body: Body<T>): Promise<T> {
+    if (this.#openIncrements.size > 0) this.#closeIncrements(target)
+    return this.#submit(new Write(target, options.signal, options.sizeBytes), body)
+  }
+
+  /** Runs an application's transaction, whose keys are unknown until `work` has run. */
+  transaction<T>(work: Work<T>, signal: AbortSignal | undefined): Promise<T> {
+    if (this.#openIncrements.size > 0) this.#openIncrements.clear()
+    const scheduler = this.#scheduler
+    const write = new Write(undefined, signal)
+    let awaitedKeys: readonly Uint8Array[] = []
+
+    const runAttempt = async (attempt: Attempt) => {
+      let result = work(attempt)
+      if (isThenable(result)) {
+        scheduler.declare(write, [])
+        scheduler.releaseSlot(write)
+        result = await this.calls.awaitCallback(result)
+      } else scheduler.declare(write, attempt.writtenKeys)
+
+      // A retry does not wait for the same keys again, because later writes could then starve it.
+      const newKeys = withoutKeys(attempt.writtenKeys, awaitedKeys)
+      awaitedKeys = awaitedKeys.concat(newKeys)
+      const turn = newKeys.length > 0 ? scheduler.waitForTurn(write, newKeys) : undefined
+      if (turn !== undefined) await (attempt.holdsLocks ? retryAfter(turn, attempt) : turn)
+      return result
+    }
+    return this.#submit(write, (transact) => transact(runAttempt))
   }
 
   /**
-   * Runs `body` after the earlier writes to `target`, and before the later ones. Its writes of other keys are
-   * not ordered. `body` must not wait for other calls on the database.
+   * Runs a transaction of a queue's consumer. It waits for no other write, because its leases would expire, and `close`
+   * leaves it to the consumer to wait for it.
    */
-  async write<T>(target: WriteTarget, options: WriteOptions, body: (transact: Transact) => Promise<T>): Promise<T> {
-    const { signal } = options
-    if (this.#openIncrements.size > 0) this.#closeIncrements(target)
-    const ticket = this.#order.enter(target)
-    const slot = new WriteSlot(options.sizeBytes)
-    this.calls.enter()
+  async urgentTransaction<T>(work: Work<T>): Promise<T> {
+    const write = new Write([])
     try {
-      if (this.#pendingSnapshots !== undefined) await this.#pendingSnapshots
-      const earlier = ticket.wait(signal)
-      if (earlier !== undefined) await earlier
-      const admitted = this.#limiter.acquire(slot, signal)
-      if (admitted !== undefined) await admitted
-      this.#checkMayCommit()
-      return await body((work) => this.#transact(work, signal, slot))
+      return await this.#transact(write, work)
     } finally {
-      this.#limiter.release(slot)
-      ticket.leave()
+      this.#scheduler.end(write)
+    }
+  }
+
+  /** It is not an async function, which would double the memory of a write that waits for a slot. */
+  #submit<T>(write: Write, body: Body<T>): Promise<T> {
+    this.calls.enter()
+    const slot = this.#scheduler.waitForSlot(write)
+    return slot === undefined ? this.#run(write, body) : slot.then(() => this.#run(write, body))
+  }
+
+  async #run<T>(write: Write, body: Body<T>): Promise<T> {
+    try {
+      write.throwIfAborted()
+      const turn = write.target && this.#scheduler.waitForTurn(write)
+      if (turn !== undefined) await turn
+      this.#checkMayCommit()
+      return await body((work) => this.#transact(write, work), write)
+    } finally {
+      this.#scheduler.end(write)
       this.calls.leave()
     }
   }
 
-  #transact<T>(
-    work: (attempt: Attempt) => T | Promise<T>,
-    signal: AbortSignal | undefined,
-    slot: WriteSlot,
-  ): Promise<T> {
+  #transact<T>(write: Write, work: Work<T>): Promise<T> {
     const runAttempt = async (txn: ClientTransaction) => {
+      this.#checkMayCommit()
       const attempt = new Attempt(txn)
       const result = await work(attempt)
-      const applied = attempt.applyConditional(signal)
-      if (applied !== undefined) await applied
-      await this.#commit(attempt, signal)
+
+      this.#checkMayCommit()
+      if (this.#isReadOnly && attempt.writtenKeys.length > 0) throw new ReadOnlyError()
+      this.#scheduler.takeSlot(write)
+      await attempt.commit(this.#backend, write.signal)
+      this.calls.onProgress()
       return result
     }
-    return this.#backend.txn(runAttempt, this.#txnOptions(signal, slot))
-  }
-
-  /** A write that waits for a lock makes room for the writes of other keys. */
-  #txnOptions(signal: AbortSignal | undefined, slot: WriteSlot) {
-    return { ...fairRetries, signal, onLockWait: () => this.#limiter.release(slot) }
+    const onLockWait = () => this.#scheduler.releaseSlot(write)
+    return this.#backend.txn(runAttempt, { ...fairRetries, signal: write.signal, onLockWait })
   }
 
   /** A call with a signal has a transaction of its own, which it may abort. */
   async increment(key: Buffer, increment: Increment, signal: AbortSignal | undefined): Promise<number> {
-    const backend = this.#backend
     const name = key.toString('latin1')
     let batch = signal === undefined ? this.#openIncrements.get(name) : undefined
     if (batch === undefined) {
       const increments: Increment[] = []
-      const results = this.write([key], { signal }, async () => {
+      const results = this.write([key], { signal }, async (_, write) => {
         // Lets the calls of the current tick join, and `batch` be set.
         await undefined
         if (this.#openIncrements.get(name) === batch) this.#openIncrements.delete(name)
-        const checkMayCommit = () => this.#checkMayCommit()
-        const applied = await applyIncrements(backend, key, increments, { signal, checkMayCommit })
+        const applied = await applyIncrements(this.#backend, key, increments, {
+          signal,
+          onLockWait: () => this.#scheduler.releaseSlot(write),
+          checkMayCommit: () => this.#checkMayCommit(),
+        })
         this.calls.onProgress()
         return applied
       })
       batch = { increments, results }
       if (signal === undefined) this.#openIncrements.set(name, batch)
     }
+
     const index = batch.increments.push(increment) - 1
+    if (batch.increments.length === maxIncrementCount) this.#openIncrements.delete(name)
     const result = (await batch.results)[index]!
     if (typeof result !== 'number') throw result.error
     return result
@@ -183,93 +218,26 @@ export class Connection {
     else for (const key of target) this.#openIncrements.delete(Buffer.from(key).toString('latin1'))
   }
 
-  /**
-   * Runs an application's transaction, whose keys are unknown until `work` has run. It commits after the earlier writes
-   * to them. Later writes wait for it only if `work` is synchronous, because otherwise it may be waiting for them.
-   */
-  async transaction<T>(work: (attempt: Attempt) => T | Promise<T>, options: TransactionOptions): Promise<T> {
-    const { signal, isUrgent = false } = options
-    if (this.#openIncrements.size > 0) this.#openIncrements.clear()
-    const ticket = isUrgent ? undefined : this.#order.reserve()
-    const slot = new WriteSlot()
-    let leaveQueue: (() => void) | undefined
-    let earlierKeys: readonly Uint8Array[] = []
-    const runAttempt = async (txn: ClientTransaction) => {
-      this.#checkMayCommit()
-      const attempt = new Attempt(txn)
-      const returned = work(attempt)
-      const isBatch = typeof (returned as Partial<Promise<T>> | undefined)?.then !== 'function'
-      ticket?.declare(isBatch ? attempt.writtenKeys : [])
-      // From here to the commit, the transaction may be waiting for other writes.
-      this.#limiter.release(slot)
-      const result = isBatch ? (returned as T) : await this.calls.awaitCallback(returned as Promise<T>)
-      await attempt.applyConditional(signal)
-      const newKeys = withoutKeys(attempt.writtenKeys, earlierKeys)
-      earlierKeys = earlierKeys.concat(newKeys)
-      if (ticket !== undefined && newKeys.length > 0) await waitForTurn(ticket, attempt, newKeys, signal)
-      this.#limiter.take(slot)
-      try {
-        await this.#commit(attempt, signal)
-      } catch (error) {
-        this.#limiter.release(slot)
-        leaveQueue?.()
-        // A batch already has its keys to itself, and the transactions in the queue may be waiting for it.
-        if (error instanceof WriteConflictError && !isBatch && !isUrgent)
-          leaveQueue = await this.#retryQueues.enter(error.key, signal)
-        throw error
-      }
-      return result
-    }
-    this.calls.enter()
-    try {
-      if (this.#pendingSnapshots !== undefined) await this.#pendingSnapshots
-      const admitted = isUrgent ? undefined : this.#limiter.acquire(slot, signal)
-      if (admitted !== undefined) await admitted
-      this.#checkMayCommit()
-      return await this.#backend.txn(runAttempt, this.#txnOptions(signal, slot))
-    } finally {
-      this.#limiter.release(slot)
-      ticket?.leave()
-      leaveQueue?.()
-      this.calls.leave()
-    }
-  }
-
-  async #commit(attempt: Attempt, signal: AbortSignal | undefined): Promise<void> {
-    this.#checkMayCommit()
-    if (this.#isReadOnly && attempt.writtenKeys.length > 0) throw new ReadOnlyError()
-    await attempt.commit(this.#backend, signal)
-    this.calls.onProgress()
-  }
-
   #checkMayCommit(): void {
-    if (this.calls.abandoned.aborted) throw new ClosedError('database')
+    if (this.calls.isAbandoned) throw new ClosedError('database')
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
-    await Promise.all([...this.closeListeners].map((end) => end()))
-    if (this.#limiter.isBusy) {
-      // This is the last call of the backlog, which it thus keeps `drain` waiting for.
-      this.calls.enter()
-      void this.#limiter.defer(async () => this.calls.leave(), undefined)
-    }
-    await this.calls.drain()
+    this.calls.enter()
+    const ended = Promise.all([...this.closeListeners].map((end) => end())).finally(() => this.calls.leave())
+    await Promise.all([ended, this.calls.drain()])
   }
 }
 
-/** An attempt must not wait with locks, because the other writes may be waiting for those. It is retried instead. */
-function waitForTurn(
-  ticket: Ticket,
-  attempt: Attempt,
-  keys: readonly Uint8Array[],
-  signal: AbortSignal | undefined,
-): Promise<unknown> | undefined {
-  const earlier = ticket.wait(signal, keys)
-  if (earlier === undefined || !attempt.holdsLocks) return earlier
-  return Promise.all([attempt.source.rollback(), earlier]).then(() => {
-    throw new TransactionRolledBackError(attempt.source.startTs, 'it made way for an earlier write')
-  })
+function isThenable<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
+  return typeof (value as Partial<PromiseLike<T>> | undefined)?.then === 'function'
+}
+
+/** Releases the attempt's locks, which the earlier writes may be waiting for, and runs it again after `turn`. */
+async function retryAfter(turn: Promise<void>, { source }: Attempt): Promise<never> {
+  await Promise.all([source.rollback(), turn])
+  throw new TransactionRolledBackError(source.startTs, 'it made way for an earlier write')
 }
 
 function withoutKeys(keys: readonly Uint8Array[], excluded: readonly Uint8Array[]): readonly Uint8Array[] {

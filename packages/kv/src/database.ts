@@ -1,10 +1,11 @@
 import { fileURLToPath } from 'node:url'
 import { originOf, withOrigin } from '@stratakv/client/internal'
 import { InvalidArgumentError } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, copyOptions, errorMessage, inBackground, is } from '@stratakv/core/internal'
 import { clock } from './clock.ts'
 import { type Codec, codecCheck, jsonCodec } from './codec.ts'
 import { type Backend, Connection } from './connection.ts'
+import { errorReporter } from './error-reporter.ts'
 import { ExpirySweeper } from './expiry.ts'
 import { Layout } from './layout.ts'
 import { type OpenOptions, openLocation, rejectNodeOptions } from './location.ts'
@@ -47,8 +48,8 @@ export class Database<Value = unknown> extends Subspace<Value> implements AsyncD
    * connections. Other handles of the same directory stay open. Later calls fail with ClosedError, and so may reads that
    * are in flight. Idempotent.
    *
-   * A transaction fails with ClosedError if its function runs for another 5 seconds, and all remaining writes do if none
-   * has succeeded for 45 seconds.
+   * An import or the function of a transaction that runs for another 5 seconds fails with ClosedError, and all remaining
+   * writes do if none has succeeded for 45 seconds.
    */
   async close(): Promise<void> {
     this.#closing ??= this.#release().finally(clock.keepAlive())
@@ -81,7 +82,6 @@ export async function open<Value = unknown>(
     return open(location.protocol === 'file:' ? fileURLToPath(location) : location.href, options)
   checkArgument('location', location, locationCheck)
   checkArgument('options', options, optionsCheck)
-  const { codec = jsonCodec as Codec<Value>, sweepIntervalMs = 1000, onSweepError: onError = warn } = options
   if (typeof location !== 'string' && (options.config !== undefined || options.client !== undefined)) {
     throw new InvalidArgumentError(
       'options',
@@ -95,13 +95,36 @@ export async function open<Value = unknown>(
       'must not have sweepIntervalMs or onSweepError with readOnly, which deletes no expired keys',
     )
   }
+
+  // The database outlives the request in which an application may happen to open it.
+  const copied = copyOpenOptions(options)
+  return await inBackground(() => openDatabase(location, copied))
+}
+
+/** Returns the options as they are now, with `onSweepError` bound to the caller's context. */
+export function copyOpenOptions<Options extends Omit<OpenOptions, 'codec'>>(options: Options): Options {
+  const { config, client, modules, parts, onSweepError } = options
+  return {
+    ...options,
+    config: copyOptions(config),
+    client: copyOptions(client),
+    modules: modules && [...modules],
+    parts: parts && { ...parts },
+    onSweepError: typeof onSweepError === 'function' ? errorReporter(onSweepError, warn) : onSweepError,
+  }
+}
+
+async function openDatabase<Value>(location: string | Backend, options: OpenOptions<Value>): Promise<Database<Value>> {
+  const { codec = jsonCodec as Codec<Value>, sweepIntervalMs = 1000, onSweepError: onError = warn } = options
   const owned =
     typeof location === 'string' ? await openLocation(location, options).finally(clock.keepAlive()) : undefined
   const client = owned ?? (location as Backend)
   const { embedded } = owned ?? {}
-  const connection = new Connection(client, options.readOnly ?? false)
+  const connection = new Connection(client, options.readOnly ?? false, owned?.faultListeners)
   const sweeps = !options.readOnly && Number.isFinite(sweepIntervalMs)
   const sweeper = sweeps ? new ExpirySweeper({ client, clock, embedded, onError }, sweepIntervalMs) : undefined
+  // Without a handler, the warning of the fault itself is enough.
+  if (sweeper && options.onSweepError) connection.faultListeners.add((error) => sweeper.report(error))
   const release = async () => {
     try {
       await Promise.all([connection.close(), sweeper?.close()])
@@ -117,5 +140,5 @@ export async function open<Value = unknown>(
 }
 
 function warn(error: Error): void {
-  process.emitWarning(`cannot delete expired keys, and will retry: ${error.message}`, { code: 'KV_SWEEP_FAILED' })
+  process.emitWarning(`cannot delete expired keys, and will retry: ${errorMessage(error)}`, { code: 'KV_SWEEP_FAILED' })
 }

@@ -80,8 +80,8 @@ export class ExpirySweeper {
   /** The position after the last entry that a module has not let us delete. The next full scan tries those again. */
   #afterRejected: Uint8Array | undefined
   #isFailing = false
-  /** For an embedded database: its write count before the last pass, and the next expiry if nothing was written since. */
-  #writeCount = -1
+  /** For an embedded database: its node and write count before the last pass, and the next expiry if nothing was written since. */
+  #lastSeen: { readonly node: object; readonly writeCount: number } | undefined
   #nextExpiryMs: number | undefined
 
   constructor(deps: ExpirySweeperDeps, intervalMs: number) {
@@ -113,13 +113,14 @@ export class ExpirySweeper {
       await this.#deleteExpired()
       if (this.#afterRejected === undefined) this.#isFailing = false
     } catch (error) {
-      this.#report(error)
+      this.report(error)
     } finally {
       if (!signal.aborted) this.#schedule()
     }
   }
 
-  #report(error: unknown): void {
+  /** Passes the first error after a successful pass to `onError`. */
+  report(error: unknown): void {
     if (!this.#closing.signal.aborted && !this.#isFailing) this.#deps.onError(error as Error)
     this.#isFailing = true
   }
@@ -144,7 +145,7 @@ export class ExpirySweeper {
           continue
         }
         this.#afterRejected = batch.position
-        this.#report(error)
+        this.report(error)
       }
       assert(batch !== undefined, 'a transaction that has reached its commit must have a batch')
       this.#position = batch.position
@@ -156,9 +157,12 @@ export class ExpirySweeper {
     const { embedded, client } = this.#deps
     if (embedded === undefined) return true
     const { local } = embedded
-    if (local === undefined) return false
-    if (local.writeCount !== this.#writeCount) {
-      this.#writeCount = local.writeCount
+    if (local === undefined) {
+      this.#lastSeen = undefined
+      return false
+    }
+    if (local !== this.#lastSeen?.node || local.writeCount !== this.#lastSeen.writeCount) {
+      this.#lastSeen = { node: local, writeCount: local.writeCount }
       this.#nextExpiryMs = undefined
       return true
     }

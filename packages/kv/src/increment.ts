@@ -1,5 +1,6 @@
 import type { TikvClient } from '@stratakv/client'
 import { InvalidArgumentError, physicalMs } from '@stratakv/core'
+import type { AsyncContext } from '@stratakv/core/internal'
 import { indexExpiry } from './expiry.ts'
 import type { Key } from './key.ts'
 import type { Layout } from './layout.ts'
@@ -10,6 +11,15 @@ export interface Increment {
   readonly layout: Layout<unknown, Key>
   readonly amount: number
   readonly ttlMs: number | undefined
+  /** The caller's, for its codec and schema. */
+  readonly context: AsyncContext
+}
+
+interface IncrementOptions {
+  readonly signal: AbortSignal | undefined
+  onLockWait(): void
+  /** Throws to prevent the commit. */
+  checkMayCommit(): void
 }
 
 /** The lock is held for one round trip, so a process that crashes meanwhile need not block the counter for long. */
@@ -18,14 +28,12 @@ const lockTtlMs = 2000
 /**
  * Applies increments of one key in order, in one pessimistic transaction, so that processes wait for each other in the
  * store instead of conflicting. Returns the new value or the error of each.
- *
- * @param checkMayCommit throws to prevent the commit
  */
 export function applyIncrements(
   backend: Pick<TikvClient, 'txn' | 'snapshot'>,
   key: Buffer,
   increments: readonly Increment[],
-  { signal, checkMayCommit }: { readonly signal: AbortSignal | undefined; checkMayCommit(): void },
+  { signal, onLockWait, checkMayCommit }: IncrementOptions,
 ): Promise<(number | { readonly error: unknown })[]> {
   return backend.txn(
     async (txn) => {
@@ -35,7 +43,7 @@ export function applyIncrements(
       const nowMs = physicalMs(version)
       let stored = previous === undefined || isExpired(previous, nowMs) ? undefined : previous
       let isChanged = false
-      const results = increments.map(({ layout, amount, ttlMs }) => {
+      const apply = ({ layout, amount, ttlMs }: Increment) => {
         try {
           const value = add(stored === undefined ? 0 : layout.decodeValue(key, stored), amount)
           const expiresAtMs = expiryOf(stored) ?? (ttlMs === undefined ? undefined : nowMs + ttlMs)
@@ -45,7 +53,9 @@ export function applyIncrements(
         } catch (error) {
           return { error }
         }
-      })
+      }
+      const results = increments.map((increment) => increment.context(() => apply(increment)))
+
       checkMayCommit()
       if (!isChanged) return results
       txn.put(key, stored!)
@@ -53,7 +63,7 @@ export function applyIncrements(
       if (expiresAtMs !== undefined && expiresAtMs !== expiryOf(previous)) indexExpiry(txn, key, expiresAtMs)
       return results
     },
-    { mode: 'pessimistic', lockTtlMs, signal },
+    { mode: 'pessimistic', lockTtlMs, signal, onLockWait },
   )
 }
 

@@ -8,7 +8,7 @@
 import { EventEmitter } from 'node:events'
 import { checkArgument, is } from '@stratakv/core/internal'
 import type { Key } from './key.ts'
-import type { Subspace, Transaction } from './subspace.ts'
+import type { Subspace } from './subspace.ts'
 
 /**
  * Stores Keyv's entries under the keys `[namespace, key]` of a subspace, which nothing else should use. Give each Keyv
@@ -49,19 +49,12 @@ export class KeyvStore extends EventEmitter {
 
   /** Sets all entries atomically. */
   async setMany(entries: readonly { key: string; value: unknown; ttl?: number | undefined }[]): Promise<boolean[]> {
-    const writes = entries.map(({ key, value, ttl }) => ({ key: this.#key(key), value, ttl }))
-    const write = (tx: Transaction) => {
-      for (const { key, value, ttl } of writes) {
-        if (ttl === undefined || ttl === Number.POSITIVE_INFINITY) tx.set(key, value)
-        else if (ttl <= 0) tx.delete(key)
-        else tx.set(key, value, { ttlMs: Math.ceil(ttl) })
-      }
-    }
-    await this.#subspace.inOrder(
-      writes.map(({ key }) => key),
-      (transaction) => transaction(write),
-    )
-    return entries.map(() => true)
+    const writes = entries.map(({ key, value, ttl }) => {
+      if (ttl === undefined || ttl === Number.POSITIVE_INFINITY) return { key: this.#key(key), value }
+      return ttl <= 0 ? { key: this.#key(key) } : { key: this.#key(key), value, ttlMs: Math.ceil(ttl) }
+    })
+    await this.#subspace.writeBatch(writes)
+    return writes.map(() => true)
   }
 
   /** Returns true if the key existed. */

@@ -36,9 +36,10 @@ const clearBatchSize = 256
 
 const keyAfter = (key: Uint8Array) => Buffer.concat([key, Uint8Array.of(0)])
 
-/** Converts Level's bounds to `[start, end)`. `gte` and `lte` take precedence, as abstract-level specifies. */
+/** Copies Level's bounds to `[start, end)`. `gte` and `lte` take precedence, as abstract-level specifies. */
 function toBounds({ gt, gte, lt, lte }: RangeOptions): { start: Uint8Array; end: Uint8Array | undefined } {
-  return { start: gte ?? (gt ? keyAfter(gt) : new Uint8Array(0)), end: lte ? keyAfter(lte) : lt }
+  const start = gte ? Buffer.from(gte) : gt ? keyAfter(gt) : new Uint8Array(0)
+  return { start, end: lte ? keyAfter(lte) : lt && Buffer.from(lt) }
 }
 
 async function* scan(snapshot: PendingSnapshot, start: Uint8Array, end: Uint8Array | undefined, reverse: boolean) {
@@ -58,14 +59,15 @@ class LevelSnapshot extends (AbstractSnapshot as unknown as new (options: object
 class LevelIterator extends AbstractIterator<unknown, Uint8Array, Uint8Array> {
   readonly #snapshot: PendingSnapshot
   readonly #options: RangeOptions
+  readonly #bounds: ReturnType<typeof toBounds>
   #entries: AsyncGenerator<Entry<Uint8Array, LevelKey>, void> | undefined
 
   constructor(db: unknown, options: RangeOptions, snapshot: PendingSnapshot) {
     super(db, options as object)
     this.#snapshot = snapshot
     this.#options = options
-    const { start, end } = toBounds(options)
-    this.#entries = scan(snapshot, start, end, options.reverse)
+    this.#bounds = toBounds(options)
+    this.#entries = scan(snapshot, this.#bounds.start, this.#bounds.end, options.reverse)
   }
 
   async _next(): Promise<[Uint8Array | undefined, Uint8Array | undefined] | undefined> {
@@ -75,7 +77,7 @@ class LevelIterator extends AbstractIterator<unknown, Uint8Array, Uint8Array> {
   }
 
   _seek(target: Uint8Array): void {
-    const { start, end } = toBounds(this.#options)
+    const { start, end } = this.#bounds
     const isInRange = Buffer.compare(target, start) >= 0 && (end === undefined || Buffer.compare(target, end) < 0)
     if (!isInRange) this.#entries = undefined
     else if (this.#options.reverse) this.#entries = scan(this.#snapshot, start, keyAfter(target), true)
@@ -141,16 +143,11 @@ export class KvLevel<KDefault = string, VDefault = string> extends AbstractLevel
 
   /** @internal */
   _batch(operations: readonly Operation[]): Promise<void> {
-    const writes = operations.map((operation) => ({
-      key: [Buffer.from(operation.key)] as const,
-      value: operation.type === 'put' ? Buffer.from(operation.value) : undefined,
-    }))
-    return this.#entries.transaction((tx) => {
-      for (const { key, value } of writes) {
-        if (value === undefined) tx.delete(key)
-        else tx.set(key, value)
-      }
-    })
+    return this.#entries.writeBatch(
+      operations.map((operation) =>
+        operation.type === 'put' ? { key: [operation.key], value: operation.value } : { key: [operation.key] },
+      ),
+    )
   }
 
   /** @internal */

@@ -7,7 +7,7 @@ import { enableCompileCache } from '@stratakv/core/internal'
 import type { Module, Parts } from '@stratakv/server'
 import { clock } from './clock.ts'
 import type { Codec } from './codec.ts'
-import type { Backend } from './connection.ts'
+import type { Backend, FaultListeners } from './connection.ts'
 import { ServerNotInstalledError } from './errors.ts'
 import { type ExpirySweeperDeps, indexKey } from './expiry.ts'
 
@@ -48,7 +48,8 @@ export interface OpenOptions<Value = unknown> {
   readonly onSweepError?: ((error: Error) => void) | undefined
 }
 
-type OwnedBackend = Backend & Pick<ExpirySweeperDeps, 'embedded'> & { close(): Promise<void> }
+type OwnedBackend = Backend &
+  Pick<ExpirySweeperDeps, 'embedded'> & { readonly faultListeners?: FaultListeners; close(): Promise<void> }
 
 const expectedLocation = "must be a directory, ':memory:', or a URL such as 'tikv://pd1:2379,pd2:2379'"
 
@@ -76,11 +77,21 @@ export async function openLocation(location: string, options: Omit<OpenOptions, 
     parts,
     readOnly,
   })
+  const ifAvailable = <T>(call: (client: TikvClient) => Promise<T>): Promise<T> => {
+    try {
+      embedded.checkAvailable()
+      return call(embedded.client)
+    } catch (error) {
+      return Promise.reject(error)
+    }
+  }
   return {
     embedded,
-    txn: (work, options) => embedded.client.txn(work, options),
-    snapshot: (options) => embedded.client.snapshot(options),
-    import: (pairs, options) => embedded.client.import(pairs, options),
+    faultListeners: embedded.faultListeners,
+    txn: (work, options) => ifAvailable((client) => client.txn(work, options)),
+    snapshot: (options) => ifAvailable((client) => client.snapshot(options)),
+    import: (pairs, options) => ifAvailable((client) => client.import(pairs, options)),
+    // A feed waits for a fault to pass, because it may be continuing earlier watches.
     changes: (options) => embedded.client.changes(options),
     close: () => embedded.close(),
   }

@@ -1,19 +1,26 @@
 import { ClosedError, type Instant, physicalMs, sleep, type Timer } from '@stratakv/core'
-import { checkArgument, errorMessage, is } from '@stratakv/core/internal'
+import { captureContext, checkArgument, errorMessage, inBackground, is, queueMicrotask } from '@stratakv/core/internal'
 import { clock } from './clock.ts'
-import { Delivery, type DeliveryDeps, type Job } from './delivery.ts'
-import { LeaseLostError } from './errors.ts'
-import { jobIsolation } from './job-isolation.ts'
-import { type Claimed, firstKey, type Lease, Leases, maxBackoffMs, type Outcome } from './queue-leases.ts'
-import {
-  interruptedAtMs,
-  type JobState,
-  type QueueTables,
-  type ScheduleKey,
-  type StoredJobState,
-  toJobState,
-} from './queue-tables.ts'
-import type { ChangeBatch } from './watch.ts'
+import { type Action, ConsumerState, type SuspectLock } from './consumer-state.ts'
+import type { Claimed, Lease, Step } from './consumer-step.ts'
+import { errorReporter } from './error-reporter.ts'
+import { DecodeError, SchemaValidationError } from './errors.ts'
+import { Leases, maxBackoffMs } from './queue-leases.ts'
+import { jobKeyOf, type QueueTables, toScheduledJob } from './queue-tables.ts'
+
+/** One delivery of a job. */
+export interface Job<Payload = unknown> {
+  /** The same for all deliveries. A generated ID is unique, so it can serve as an idempotency key. */
+  readonly id: string
+  readonly payload: Payload
+  /** 1 plus the number of attempts that have failed. A delivery that was handed back, or ended by a crash that has not been traced to it, does not count. */
+  readonly attempt: number
+  /**
+   * Aborted with a `TimeoutError` after `timeoutMs`, with LeaseLostError if the lease could not be renewed, and with ClosedError
+   * when the job is handed back. The handler should then stop within a second. Its result is ignored.
+   */
+  readonly signal: AbortSignal
+}
 
 /** The concurrency, timeouts and retries of a queue's consumer. */
 export interface ListenOptions {
@@ -32,7 +39,7 @@ export interface ListenOptions {
   readonly backoffMs?: number | undefined
   /**
    * Called with the job's ID when a handler fails, times out or loses its lease, and without one when the database fails.
-   * The consumer continues. Default: `process.emitWarning`.
+   * The consumer continues, unless the node or client under the database has been closed. Default: `process.emitWarning`.
    */
   readonly onError?: ((error: unknown, jobId?: string) => void) | undefined
 }
@@ -57,348 +64,171 @@ export const listenOptionsCheck = is.options<ListenOptions>({
 })
 const closeOptionsCheck = is.options<{ readonly timeoutMs?: number | undefined }>({ timeoutMs: is.number(0) })
 
-/** The watch reports new jobs. This finds those that have become due since they were written. */
-const pollIntervalMs = 1000
-const maxRetryDelayMs = 1000
-/** Once its jobs are aborted, `close` stops waiting when no transaction has succeeded for this long. */
-const handBackTimeoutMs = 5000
-/** Jobs that one transaction claims, and jobs that it records or renews. */
-const maxClaimCount = 64
-const maxUpdateCount = 512
+const watchRetryMs = 1000
+const suspectLock: SuspectLock = { holder: undefined }
 
-/** Times as fractions of a lease. */
-const tickShare = 1 / 8
-const renewalShare = 1 / 4
-const lossShare = 7 / 8
-/** A job counts as recent for `jobIsolation` for a lease, but at most this long. */
-const maxRecentMs = 10_000
-/** After so many leases, an interrupted job no longer keeps the next one waiting. */
-const maxAloneLeases = 10
-
-interface RunningJob<Payload> {
-  readonly delivery: Delivery<Payload>
-  readonly startedAt: Instant
-  readonly endRecent: () => void
-  /** The value of `#responsiveMs` before the last renewal that succeeded. `undefined` once the lease is lost. */
-  renewedAtMs: number | undefined
-}
-
-/** What one transaction does. */
-interface Step {
-  readonly ended: readonly (readonly [Lease, Outcome])[]
-  readonly renewals: readonly Lease[]
-  readonly claimCount: number
-  readonly claimsInterrupted: boolean
-  readonly checksInterrupted: boolean
-}
-
-/**
- * Runs one transaction at a time, which records the jobs that have ended, renews leases and claims new jobs.
- *
- * Finished jobs leave deleted keys at the head of the schedule until GC removes them. A consumer never scans them
- * twice, because it keeps a cursor. The watch moves the cursor back for a job that is committed behind it.
- */
+/** The driver of a {@link ConsumerState}: it connects that to the database, the clock and the handler. */
 export class QueueConsumer<Payload> implements Consumer {
   readonly #tables: QueueTables<Payload>
   readonly #leases: Leases
-  readonly #deliveryDeps: DeliveryDeps<Payload>
-  readonly #concurrency: number
-  readonly #leaseMs: number
-  readonly #onError: NonNullable<ListenOptions['onError']>
-  /** Resolves when the consumer has ended, or `close` has given up waiting for that. */
-  readonly #done: Promise<unknown>
-  /** The jobs that count against `concurrency`. */
-  readonly #running = new Map<Lease, RunningJob<Payload>>()
-  readonly #ended: (readonly [Lease, Outcome])[] = []
-  readonly #dueRenewals = new Set<Lease>()
-  #changes: AsyncIterator<ChangeBatch<StoredJobState, ScheduleKey>>
-  /** No job before this key is unknown to the watch. */
-  #cursor: ScheduleKey = firstKey
-  #mayHaveJobs = true
-  #hasInterrupted = false
-  #mustCheckInterrupted = true
-  /** The interrupted job for which this consumer holds `jobIsolation`, until its outcome is recorded. */
-  #alone: Lease | undefined
-  /**
-   * A clock that skips most of a time in which the event loop was blocked. The consumer then tries to renew its leases,
-   * which succeeds unless another has taken the jobs.
-   */
-  #responsiveMs = 0
-  #tickTimer: Timer | undefined
-  #pollTimer: Timer | undefined
-  #giveUp = () => {}
-  #giveUpTimer: Timer | undefined
-  #hasFailed = false
-  #resume = () => {}
-  #isClosed = false
+  readonly #state: ConsumerState
+  readonly #handler: (job: Job<Payload>) => unknown
+  readonly #report: (error: unknown, jobId?: string) => void
+  /** That of `listen`. */
+  readonly #context = captureContext()
+  readonly #jobControllers = new WeakMap<Lease, AbortController>()
+  readonly #closing = new AbortController()
+  readonly #closed: Promise<void>
+  #onClosed = () => {}
+  #wakeUp: { readonly at: Instant; readonly timer: Timer } | undefined
 
   constructor(tables: QueueTables<Payload>, handler: (job: Job<Payload>) => unknown, options: ListenOptions) {
-    const { concurrency = 1, visibilityTimeoutMs = 30_000, maxAttempts = 5, backoffMs = 1000, onError = warn } = options
+    const { concurrency = 1, visibilityTimeoutMs = 30_000, maxAttempts = 5, backoffMs = 1000 } = options
+    const timeoutMs = options.timeoutMs ?? Number.POSITIVE_INFINITY
+    const settings = { concurrency, visibilityTimeoutMs, maxAttempts, backoffMs, timeoutMs }
     this.#tables = tables
-    this.#leases = new Leases(tables as QueueTables<unknown>, { visibilityTimeoutMs, maxAttempts, backoffMs })
-    this.#concurrency = concurrency
-    this.#leaseMs = visibilityTimeoutMs
-    this.#onError = onError
-    this.#deliveryDeps = {
-      readPayload: (id) => tables.payloads.get([id]),
-      handler,
-      report: this.#report,
-      onEnd: this.#onEnd,
-      timeoutMs: options.timeoutMs ?? Number.POSITIVE_INFINITY,
-    }
-    const removeListener = tables.schedule.onClose(() => this.#close(0, 'database'))
-    this.#changes = this.#openWatch()
-    const release = clock.keepAlive()
-    jobIsolation.listeners.add(this.#wake)
-    const ended = Promise.all([this.#watch(), this.#run()]).finally(() => {
-      this.#giveUpTimer?.cancel()
-      jobIsolation.listeners.delete(this.#wake)
-      removeListener()
-      release()
-    })
-    this.#done = Promise.race([ended, new Promise<void>((resolve) => (this.#giveUp = resolve))])
+    this.#leases = new Leases(tables as QueueTables<unknown>, settings)
+    this.#state = new ConsumerState(settings, suspectLock)
+    this.#handler = handler
+    this.#report = errorReporter(options.onError, warn)
+
+    const unregister = tables.schedule.addConsumer(
+      () => this.#close(0, new ClosedError('database')),
+      (error) => this.#report(error),
+    )
+    this.#closed = new Promise<void>((resolve) => (this.#onClosed = resolve))
+      .finally(unregister)
+      .finally(clock.keepAlive())
+    void inBackground(() => this.#watch())
   }
 
   async close(options?: { readonly timeoutMs?: number | undefined }): Promise<void> {
     checkArgument('options', options, closeOptionsCheck)
-    await this.#close(options?.timeoutMs ?? 30_000, 'consumer')
+    await this.#close(options?.timeoutMs ?? 30_000, new ClosedError('consumer'))
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
 
-  async #close(timeoutMs: number, subject: string): Promise<void> {
-    this.#isClosed = true
-    this.#pollTimer?.cancel()
-    this.#wake()
-    const handBack = () => {
-      for (const { delivery } of this.#running.values()) delivery.abort(new ClosedError(subject), handedBack)
-      if (this.#giveUpTimer === undefined) this.#postponeGivingUp()
+  #close(timeoutMs: number, reason: ClosedError): Promise<void> {
+    this.#closing.abort()
+    this.#state.onClose(timeoutMs, reason, clock.now())
+    this.#advanceSoon()
+    return this.#closed
+  }
+
+  /** Call it after each event. Events that come together share a transaction, and no action runs inside another. */
+  #advanceSoon(): void {
+    inBackground(() => queueMicrotask(() => this.#advance()))
+  }
+
+  #advance(): void {
+    for (const action of this.#state.advance(clock.now())) this.#perform(action)
+
+    const at = this.#state.wakeAt
+    if (at === this.#wakeUp?.at) return
+    this.#wakeUp?.timer.cancel()
+    const wakeUp = () => {
+      this.#wakeUp = undefined
+      this.#advance()
     }
-    // At once, because a handler that uses the closed database fails, which must not count as an attempt.
-    if (timeoutMs === 0) handBack()
-    const timer = clock.after(timeoutMs, handBack)
-    await this.#changes.return?.()
-    await this.#done
-    timer.cancel()
-    this.#giveUpTimer?.cancel()
+    this.#wakeUp = Number.isFinite(at) ? { at, timer: clock.after(Math.max(1, at - clock.now()), wakeUp) } : undefined
   }
 
-  #postponeGivingUp(): void {
-    this.#giveUpTimer?.cancel()
-    this.#giveUpTimer = clock.after(handBackTimeoutMs, this.#giveUp)
+  #perform(action: Action): unknown {
+    switch (action.type) {
+      case 'transact':
+        return this.#transact(action.step)
+      case 'start':
+        return this.#context(() => this.#deliver(action.lease))
+      case 'abort':
+        return this.#context(() => this.#jobControllers.get(action.lease)?.abort(action.reason))
+      case 'report':
+        return this.#report(action.error, action.jobId)
+      case 'closed':
+        return this.#onClosed()
+    }
   }
 
-  #openWatch() {
-    return this.#tables.schedule.watch().batches()[Symbol.asyncIterator]()
+  async #transact({ outcomes, renewals, claim }: Step): Promise<void> {
+    let claimed: Claimed | undefined
+    let attemptCount = 0
+    try {
+      const result = await this.#tables.schedule.urgentTransaction(async (tx) => {
+        await this.#leases.record(tx, outcomes)
+        const renewed = await this.#leases.renew(tx, renewals)
+        // After a conflict with another consumer, the outcomes and renewals must not have to wait for a second one.
+        const mayClaim = attemptCount++ === 0 && claim !== undefined
+        claimed = mayClaim ? await this.#leases.claim(tx, claim, (job) => this.#state.owns(job)) : undefined
+        return { renewed, claimed }
+      })
+      this.#state.onCommitted(result, clock.now())
+    } catch (error) {
+      this.#state.onTransactionFailed(error, claimed?.leases ?? [], clock.now())
+      this.#onDatabaseError(error)
+    }
+    this.#advanceSoon()
+  }
+
+  async #deliver(lease: Lease): Promise<void> {
+    const { id, attempts } = lease.state
+    const handler = this.#handler
+    const controller = new AbortController()
+    this.#jobControllers.set(lease, controller)
+
+    let hasStarted = false
+    try {
+      const payload = await this.#tables.payloads.get(jobKeyOf(lease))
+      // Without a payload, another consumer has completed the job while this one was paused.
+      if (payload !== undefined && this.#state.onLoaded(lease, clock.now())) {
+        hasStarted = true
+        this.#advanceSoon()
+        await handler({ id, payload, attempt: attempts + 1, signal: controller.signal })
+      }
+      this.#state.onJobEnded(lease, { type: 'completed' })
+    } catch (error) {
+      if (hasStarted || error instanceof DecodeError || error instanceof SchemaValidationError) {
+        this.#state.onJobFailed(lease, error)
+      } else {
+        this.#state.onJobEnded(lease, { type: 'handed-back' })
+        this.#onDatabaseError(error)
+      }
+    }
+    this.#advanceSoon()
   }
 
   async #watch(): Promise<void> {
-    for (let isOpen = true; !this.#isClosed; isOpen = false) {
-      try {
-        if (!isOpen) {
-          this.#changes = this.#openWatch()
-          this.#cursor = firstKey
-          this.#mustCheckInterrupted = true
-        }
-        for await (const batch of { [Symbol.asyncIterator]: () => this.#changes }) this.#onChanges(batch)
-      } catch (error) {
-        await this.#onFailure(error)
-      }
-    }
-  }
-
-  #onChanges({ changes, checkpoint }: ChangeBatch<StoredJobState, ScheduleKey>): void {
-    const nowMs = physicalMs(checkpoint)
-    for (const { key, value } of changes) {
-      if (key[0] === interruptedAtMs) {
-        this.#mustCheckInterrupted = true
-        this.#wake()
-      } else if (value !== undefined) {
-        this.#cursor = lowerKey(this.#cursor, key)
-        if (key[0] <= nowMs) this.#poll()
-        else if (toJobState(key, value).lease === undefined && key[0] < nowMs + pollIntervalMs)
-          clock.after(key[0] - nowMs, this.#poll)
-      }
-    }
-  }
-
-  readonly #wake = (): void => this.#resume()
-
-  readonly #poll = (): void => {
-    this.#mayHaveJobs = true
-    this.#wake()
-  }
-
-  async #run(): Promise<void> {
-    while (!this.#isClosed || this.#running.size + this.#ended.length > 0) {
-      const step = this.#plan()
-      if (step === undefined) await new Promise<void>((resolve) => (this.#resume = resolve))
-      else await this.#execute(step)
-    }
-    jobIsolation.release(this)
-    this.#tickTimer?.cancel()
-  }
-
-  #plan(): Step | undefined {
-    const ended = this.#ended.splice(0, maxUpdateCount)
-    const renewals = [...this.#dueRenewals].slice(0, maxUpdateCount)
-    const hasUpdates = ended.length + renewals.length > 0
-    // After a failure, the claims may be what fails.
-    const mayClaim = !this.#isClosed && !(this.#hasFailed && hasUpdates)
-    const freeCount = mayClaim ? this.#concurrency - this.#running.size : 0
-    const wantsInterrupted = this.#hasInterrupted && freeCount > 0 && this.#alone === undefined
-    if (wantsInterrupted) jobIsolation.tryAcquire(this)
-    else if (this.#alone === undefined) jobIsolation.release(this)
-    const claimsInterrupted = wantsInterrupted && jobIsolation.holder === this && jobIsolation.isQuiet
-    const claimCount = this.#mayHaveJobs && jobIsolation.mayStart ? Math.min(freeCount, maxClaimCount) : 0
-    const checksInterrupted = claimsInterrupted || (this.#mustCheckInterrupted && !this.#isClosed)
-    if (!hasUpdates && claimCount === 0 && !checksInterrupted) return undefined
-    return { ended, renewals, claimCount, claimsInterrupted, checksInterrupted }
-  }
-
-  async #execute(step: Step): Promise<void> {
-    const { ended, renewals, claimCount, claimsInterrupted, checksInterrupted } = step
-    const start = this.#cursor
-    const startedAtMs = this.#responsiveMs
-    const endRecent = claimCount > 0 ? jobIsolation.addRecent() : undefined
-    // From here on, these three collect what the watch reports during the transaction.
-    this.#cursor = lastKey
-    if (claimCount > 0) this.#mayHaveJobs = false
-    if (checksInterrupted) this.#mustCheckInterrupted = false
-    const nothing: Claimed = { leases: [], next: start, hasMore: claimCount > 0 }
-    let claimed = nothing
-    let attemptCount = 0
-    try {
-      const renewed = await this.#tables.schedule.urgentTransaction(async (tx) => {
-        await this.#leases.record(tx, ended)
-        const keys = await this.#leases.renew(tx, renewals)
-        claimed = nothing
-        // After a conflict with another consumer, the outcomes and renewals must not have to wait for a second one.
-        const isFirst = attemptCount++ === 0
-        if (isFirst && claimCount > 0) claimed = await this.#leases.claimDue(tx, start, claimCount, this.#isOwn)
-        if (isFirst && claimsInterrupted) claimed = { ...nothing, leases: await this.#leases.claimInterrupted(tx) }
-        if (checksInterrupted) this.#hasInterrupted = await this.#leases.hasInterrupted(tx)
-        return keys
+    const { signal } = this.#closing
+    for (; !signal.aborted; await sleep(clock, watchRetryMs)) {
+      await this.#followSchedule(signal).catch((error) => {
+        if (!signal.aborted) this.#onDatabaseError(error)
       })
-      this.#hasFailed = false
-      if (this.#giveUpTimer !== undefined) this.#postponeGivingUp()
-      for (const lease of renewals) this.#onRenewed(lease, renewed.get(lease), startedAtMs)
-      for (const [lease] of ended) this.#endIsolation(lease)
-      for (const lease of claimed.leases) this.#start(lease, startedAtMs)
-      endRecent?.()
-    } catch (error) {
-      endRecent?.()
-      this.#hasFailed = true
-      this.#mustCheckInterrupted ||= checksInterrupted
-      // The claims may have been committed. If a closing consumer cannot write, its leases expire.
-      if (!this.#isClosed || this.#running.size > 0)
-        this.#ended.unshift(...ended, ...claimed.leases.map((lease) => [lease, handedBack] as const))
-      claimed = nothing
-      // The consumers of other databases must not wait for this one.
-      if (this.#alone === undefined) jobIsolation.release(this)
-      else if (!this.#running.has(this.#alone)) this.#endIsolation(this.#alone)
-      await this.#onFailure(error)
     }
-    this.#cursor = lowerKey(this.#cursor, claimed.next)
-    this.#mayHaveJobs ||= claimed.hasMore
-    if (claimCount === 0 || this.#isClosed) return
-    this.#pollTimer?.cancel()
-    this.#pollTimer = clock.after(pollIntervalMs, this.#poll)
   }
 
-  /** A lease that has ended while the event loop was blocked is about to be renewed, or to get its outcome. */
-  readonly #isOwn = ({ id, lease }: JobState): boolean =>
-    [...this.#running.keys(), ...this.#ended.map(([ended]) => ended)].some(
-      ({ state }) => state.id === id && state.lease === lease,
-    )
+  async #followSchedule(signal: AbortSignal): Promise<void> {
+    const { schedule } = this.#tables
+    const { cursor } = this.#state
+    const { timestamp: from } = await schedule.snapshot({ signal })
+    cursor.onWatchStarted(clock.now())
+    this.#advanceSoon()
 
-  #start(lease: Lease, renewedAtMs: number): void {
-    if (this.#isClosed) return void this.#ended.push([lease, handedBack])
-    if (lease.state.isAlone) this.#alone = lease
-    const delivery = new Delivery(this.#deliveryDeps, lease)
-    const endRecent = lease.state.isAlone ? () => {} : jobIsolation.addRecent()
-    this.#running.set(lease, { delivery, startedAt: clock.now(), endRecent, renewedAtMs })
-    if (this.#tickTimer === undefined) this.#scheduleTick()
-  }
-
-  readonly #onEnd = ({ lease }: Delivery<Payload>, outcome: Outcome): void => {
-    this.#running.get(lease)!.endRecent()
-    this.#running.delete(lease)
-    this.#dueRenewals.delete(lease)
-    this.#ended.push([lease, outcome])
-    this.#wake()
-  }
-
-  #endIsolation(lease: Lease): void {
-    if (lease !== this.#alone) return
-    this.#alone = undefined
-    jobIsolation.release(this)
-  }
-
-  #onRenewed(lease: Lease, key: ScheduleKey | undefined, renewedAtMs: number): void {
-    this.#dueRenewals.delete(lease)
-    if (key !== undefined) lease.keys = [key]
-    const job = this.#running.get(lease)
-    if (job?.renewedAtMs === undefined) return
-    if (key === undefined) this.#onLeaseLost(job)
-    else job.renewedAtMs = renewedAtMs
-  }
-
-  #onLeaseLost(job: RunningJob<Payload>): void {
-    const { lease } = job.delivery
-    const error = new LeaseLostError(lease.state.id, this.#leaseMs)
-    job.renewedAtMs = undefined
-    this.#dueRenewals.delete(lease)
-    if (job.delivery.abort(error, handedBack)) this.#report(error, lease.state.id)
-  }
-
-  #scheduleTick(): void {
-    const leaseMs = this.#leaseMs
-    const recentMs = Math.min(leaseMs, maxRecentMs)
-    const scheduledAt = clock.now()
-    this.#tickTimer = clock.after(Math.min(tickShare * leaseMs, recentMs), () => {
+    for await (const { changes, checkpoint } of schedule.watch([], { from, signal }).batches()) {
       const now = clock.now()
-      this.#responsiveMs += Math.min(now - scheduledAt, renewalShare * leaseMs)
-      for (const [lease, job] of this.#running) {
-        const runningMs = now - job.startedAt
-        if (runningMs >= recentMs) job.endRecent()
-        if (runningMs >= recentMs && lease === this.#alone) jobIsolation.resume(this)
-        if (runningMs >= maxAloneLeases * leaseMs) this.#endIsolation(lease)
-        if (job.renewedAtMs === undefined) continue
-        const ageMs = this.#responsiveMs - job.renewedAtMs
-        if (ageMs >= lossShare * leaseMs) this.#onLeaseLost(job)
-        else if (ageMs >= renewalShare * leaseMs) this.#dueRenewals.add(lease)
-      }
-      this.#tickTimer = undefined
-      if (this.#running.size > 0) this.#scheduleTick()
-      this.#wake()
-    })
-  }
-
-  async #onFailure(error: unknown): Promise<void> {
-    // The node or client that the database was opened on is closed.
-    if (error instanceof ClosedError) return void this.#close(0, 'database')
-    this.#report(error)
-    if (!this.#isClosed || this.#running.size > 0)
-      await sleep(clock, Math.min(maxRetryDelayMs, tickShare * this.#leaseMs))
-  }
-
-  readonly #report = (error: unknown, jobId?: string): void => {
-    try {
-      Promise.resolve(this.#onError(error, jobId)).catch(warn)
-    } catch (thrown) {
-      warn(thrown)
+      const pdNowMs = physicalMs(checkpoint)
+      for (const { key, value } of changes)
+        if (value !== undefined) cursor.onJobWritten(toScheduledJob({ key, value }), key[0] - pdNowMs, now)
+      this.#advanceSoon()
     }
   }
-}
 
-const lastKey: ScheduleKey = [Number.MAX_SAFE_INTEGER, '']
-const handedBack: Outcome = { type: 'handed-back' }
-
-function lowerKey(left: ScheduleKey, right: ScheduleKey): ScheduleKey {
-  return left[0] < right[0] || (left[0] === right[0] && left[1] <= right[1]) ? left : right
+  #onDatabaseError(error: unknown): void {
+    const isClosed = error instanceof ClosedError
+    if (!isClosed || !this.#closing.signal.aborted) this.#report(error)
+    // The application has closed the node or the client on which it had opened the database.
+    if (isClosed) void this.#close(0, error)
+  }
 }
 
 function warn(error: unknown, jobId?: string): void {

@@ -1,160 +1,184 @@
+import type { Claim, Claimed, Lease, Outcome } from './consumer-step.ts'
+import { JobIds } from './job-ids.ts'
 import {
-  interruptedAtMs,
-  type JobState,
+  jobKeyOf,
   type QueueTables,
+  type ScheduledJob,
   type ScheduleKey,
   type ScheduleTransaction,
-  toJobState,
+  suspectAtMs,
+  toScheduledJob,
 } from './queue-tables.ts'
+
+/*
+ * What happens to a job whose process crashes. Nobody renews its lease, so the job becomes due, and the consumer that finds it
+ * cannot tell whether it has caused the crash:
+ *
+ * 1. The first time, it is blameless, since most crashes are kills. It runs again at once, like any job.
+ * 2. The second time, it becomes a suspect. Suspects run in groups, one group at a time in each thread (see `SuspectLock`),
+ *    while all other jobs run as usual.
+ * 3. Each further crash halves its group.
+ * 4. A crash in a group of one counts as a failed attempt. After `maxAttempts` of those, the job is a dead letter.
+ *
+ * A job whose handler ends, with or without an error, is cleared.
+ */
 
 export const maxBackoffMs = 3_600_000
 
-/** A job that a consumer has claimed. It is the consumer's own as long as one of `keys` has this `state.lease`. */
-export interface Lease {
-  readonly state: JobState
-  /** Where the job waited, and goes if it is handed back. */
-  readonly origin: ScheduleKey
-  /** Where it is in the schedule. There are several candidates until a renewal is known to have committed. */
-  keys: readonly ScheduleKey[]
-}
-
-export type Outcome =
-  | { readonly type: 'completed' }
-  | { readonly type: 'failed'; readonly error: string }
-  | { readonly type: 'handed-back' }
-
-export interface Claimed {
-  readonly leases: readonly Lease[]
-  /** Where the next scan of the schedule starts. */
-  readonly next: ScheduleKey
-  readonly hasMore: boolean
-}
-
 export interface LeaseOptions {
+  readonly concurrency: number
   readonly visibilityTimeoutMs: number
   readonly maxAttempts: number
   readonly backoffMs: number
 }
 
-export const firstKey: ScheduleKey = [interruptedAtMs + 1, '']
-
-/** The steps of a consumer's transactions. Each may run again after a conflict. */
+/** The parts of a consumer's transactions. Each may run again after a conflict. */
 export class Leases {
   readonly #tables: QueueTables<unknown>
+  readonly #ids: JobIds
   readonly #options: LeaseOptions
 
   constructor(tables: QueueTables<unknown>, options: LeaseOptions) {
     this.#tables = tables
+    this.#ids = new JobIds(tables)
     this.#options = options
   }
 
   /** Ends the leases that are still the consumer's own, so recording an outcome twice is harmless. */
-  async record(tx: ScheduleTransaction, ended: readonly (readonly [Lease, Outcome])[]): Promise<void> {
-    const tables = this.#tables
-    const owned = await this.#deleteOwned(
-      tx,
-      ended.map(([lease]) => lease),
-    )
-    for (const [lease, outcome] of ended) {
-      if (!owned.has(lease)) continue
-      const { state, origin } = lease
-      if (outcome.type === 'completed') tx.in(tables.payloads).delete([state.id])
-      else if (outcome.type === 'handed-back') tables.addWaiting(tx, origin, state)
-      else {
-        const delayMs = Math.min(this.#options.backoffMs * 2 ** Math.min(state.attempts, 32), maxBackoffMs)
-        this.#charge(tx, [tx.startedAtMs + delayMs, origin[1]], state, outcome.error)
+  async record(tx: ScheduleTransaction, outcomes: ReadonlyMap<Lease, Outcome>): Promise<void> {
+    const owned = await this.#deleteOwned(tx, [...outcomes.keys()])
+    await Promise.all(owned.map((lease) => this.#recordOne(tx, lease, outcomes.get(lease)!)))
+  }
+
+  #recordOne(tx: ScheduleTransaction, lease: Lease, outcome: Outcome): Promise<void> | void {
+    const { id, sharesId, attempts } = lease.state
+    const [, sequence] = lease.key
+    switch (outcome.type) {
+      case 'completed':
+        tx.in(this.#tables.payloads).delete(jobKeyOf(lease))
+        return this.#ids.release(tx, id, sequence)
+      case 'handed-back':
+        return this.#tables.addWaiting(tx, lease)
+      case 'failed': {
+        const delayMs = Math.min(this.#options.backoffMs * 2 ** Math.min(attempts, 32), maxBackoffMs)
+        const key: ScheduleKey = [tx.startedAtMs + delayMs, sequence]
+        return this.#charge(tx, { key, state: { id, sharesId, attempts } }, outcome.error)
       }
     }
   }
 
-  /** Returns the new key of each lease that is still the consumer's own. */
-  async renew(tx: ScheduleTransaction, leases: readonly Lease[]): Promise<Map<Lease, ScheduleKey>> {
-    const renewed = new Map<Lease, ScheduleKey>()
-    for (const lease of await this.#deleteOwned(tx, leases)) {
-      const key = this.#leaseKey(tx, lease.origin)
-      tx.set(key, lease.state)
-      lease.keys = [...lease.keys, key]
-      renewed.set(lease, key)
-    }
-    return renewed
+  /** Renews the leases that are still the consumer's own, and returns them. */
+  async renew(tx: ScheduleTransaction, leases: readonly Lease[]): Promise<Set<Lease>> {
+    const owned = await this.#deleteOwned(tx, leases)
+    for (const lease of owned) this.#extend(tx, lease)
+    return new Set(owned)
   }
 
-  /** Claims the due jobs from `start` on. Those whose lease has ended are set aside as interrupted, unless it `isOwn`. */
-  async claimDue(
-    tx: ScheduleTransaction,
-    start: ScheduleKey,
-    limit: number,
-    isOwn: (state: JobState) => boolean,
-  ): Promise<Claimed> {
+  /** @param isOwn true for an expired lease that this consumer is about to renew or end */
+  async claim(tx: ScheduleTransaction, claim: Claim, isOwn: (job: ScheduledJob) => boolean): Promise<Claimed> {
+    const suspects = claim.includesSuspects ? await this.#claimSuspects(tx, claim.count) : []
+    const limit = claim.count - suspects.length
     const end: ScheduleKey = [tx.startedAtMs + 1, '']
-    const due = []
-    for await (const entry of tx.list([], { start, end, limit })) due.push(entry)
-    const leases: Lease[] = []
-    for (const { key, value } of due) {
-      const state = toJobState(key, value)
-      if (state.lease !== undefined && isOwn(state)) continue
-      if (state.lease === undefined) {
-        leases.push(this.#claim(tx, key, state))
-        continue
-      }
-      tx.delete(key)
-      const interruptedKey: ScheduleKey = [interruptedAtMs, key[1]]
-      if (state.isAlone) this.#charge(tx, interruptedKey, state, interruptedMessage)
-      // Another job may have caused the crash, even before this one had started.
-      else this.#tables.addWaiting(tx, interruptedKey, state)
+    const due = await toJobs(tx.list([], { start: claim.start, end, limit }))
+
+    const leases = [...suspects]
+    for (const job of due.filter((job) => job.state.lease !== undefined && !isOwn(job))) {
+      tx.delete(job.key)
+      if (job.state.wasInterrupted) await this.#suspect(tx, job)
+      else leases.push(this.#lease(tx, { key: job.key, state: { ...job.state, wasInterrupted: true } }))
     }
-    const hasMore = due.length === limit
-    return { leases, next: hasMore ? due.at(-1)!.key : end, hasMore }
+
+    const waiting = due.filter(({ state }) => state.lease === undefined)
+    const { jobs, isComplete } = await this.#ids.acquire(tx, waiting)
+    for (const job of jobs) leases.push(this.#claimWaiting(tx, job))
+
+    const hasMore = !isComplete || due.length === limit
+    const next = hasMore ? (due.at(isComplete ? -1 : 0)?.key ?? claim.start) : end
+    return { leases, next, hasMore, nextDueInMs: await findNextDue(tx, claim.lookAheadMs) }
   }
 
-  async hasInterrupted(tx: ScheduleTransaction): Promise<boolean> {
-    return (await tx.count([interruptedAtMs], { limit: 1, checkConflicts: false })) > 0
+  /** Steps 2 to 4. */
+  async #suspect(tx: ScheduleTransaction, { key: [, sequence], state }: ScheduledJob): Promise<void> {
+    const groupSize = Math.ceil((state.groupSize ?? this.#options.concurrency) / 2)
+    const suspect: ScheduledJob = { key: [suspectAtMs, sequence], state: { ...state, groupSize } }
+    if (state.groupSize === 1) await this.#charge(tx, suspect, crashMessage)
+    else this.#tables.addWaiting(tx, suspect)
   }
 
-  /** Claims the oldest interrupted job, which the caller must run alone. */
-  async claimInterrupted(tx: ScheduleTransaction): Promise<Lease[]> {
-    for await (const { key, value } of tx.list([interruptedAtMs], { limit: 1 }))
-      return [this.#claim(tx, key, { ...toJobState(key, value), isAlone: true })]
-    return []
+  /** Claims as many of the oldest suspects as each of them allows in its group. */
+  async #claimSuspects(tx: ScheduleTransaction, limit: number): Promise<Lease[]> {
+    const group: ScheduledJob[] = []
+    let maxSize = limit
+    for (const job of await toJobs(tx.list([suspectAtMs], { limit, checkConflicts: false }))) {
+      maxSize = Math.min(maxSize, job.state.groupSize ?? 1)
+      if (group.length >= maxSize) break
+      group.push(job)
+    }
+    return group.map(({ key, state }) =>
+      this.#claimWaiting(tx, { key, state: { ...state, wasInterrupted: true, groupSize: group.length } }),
+    )
   }
 
-  #claim(tx: ScheduleTransaction, origin: ScheduleKey, waiting: JobState): Lease {
-    const state = { ...waiting, lease: tx.version }
-    const key = this.#leaseKey(tx, origin)
-    this.#tables.removeWaiting(tx, origin, state.id)
-    tx.set(key, state)
-    return { state, origin, keys: [key] }
+  #claimWaiting(tx: ScheduleTransaction, job: ScheduledJob): Lease {
+    this.#tables.removeWaiting(tx, job.key, jobKeyOf(job))
+    return this.#lease(tx, job)
   }
 
-  #leaseKey(tx: ScheduleTransaction, [, sequence]: ScheduleKey): ScheduleKey {
-    return [tx.startedAtMs + this.#options.visibilityTimeoutMs, sequence]
+  #lease(tx: ScheduleTransaction, { key, state }: ScheduledJob): Lease {
+    const lease: Lease = { key, state: { ...state, lease: tx.version }, candidateKeys: [] }
+    this.#extend(tx, lease)
+    return lease
   }
 
-  /** Counts a failed attempt. The job then waits at `retryKey`, or becomes a dead letter. */
-  #charge(tx: ScheduleTransaction, retryKey: ScheduleKey, { id, attempts: before }: JobState, error: string): void {
-    const attempts = before + 1
-    if (attempts < this.#options.maxAttempts) this.#tables.addWaiting(tx, retryKey, { id, attempts })
-    else tx.in(this.#tables.deadLetters).set([id], { attempts, error })
+  #extend(tx: ScheduleTransaction, lease: Lease): void {
+    const key: ScheduleKey = [tx.startedAtMs + this.#options.visibilityTimeoutMs, lease.key[1]]
+    tx.set(key, lease.state)
+    lease.candidateKeys.push(key)
   }
 
-  async #deleteOwned(tx: ScheduleTransaction, leases: readonly Lease[]): Promise<Set<Lease>> {
-    const owned = new Set<Lease>()
-    if (leases.length === 0) return owned
-    const candidates = leases.flatMap((lease) => lease.keys.map((key) => ({ lease, key })))
+  /** Counts a failed attempt. The job then waits at its key, or becomes a dead letter. */
+  async #charge(tx: ScheduleTransaction, job: ScheduledJob, error: string): Promise<void> {
+    const { key, state } = job
+    const attempts = state.attempts + 1
+    if (attempts < this.#options.maxAttempts) return this.#tables.addWaiting(tx, { key, state: { ...state, attempts } })
+
+    tx.in(this.#tables.deadLetters).set(jobKeyOf(job), { attempts, error })
+    await this.#ids.release(tx, state.id, key[1])
+  }
+
+  async #deleteOwned(tx: ScheduleTransaction, leases: readonly Lease[]): Promise<Lease[]> {
+    if (leases.length === 0) return []
+    const candidates = leases.flatMap((lease) => lease.candidateKeys.map((key) => ({ lease, key })))
     // Deleting a key checks it for conflicts, and a lease that is lost never comes back.
-    const states = await tx.getMany(
+    const values = await tx.getMany(
       candidates.map(({ key }) => key),
       { checkConflicts: false },
     )
+
+    const owned = new Set<Lease>()
     for (const [index, { lease, key }] of candidates.entries()) {
-      const stored = states[index]
-      if (stored === undefined || toJobState(key, stored).lease !== lease.state.lease) continue
+      const value = values[index]
+      if (typeof value !== 'object' || value.lease !== lease.state.lease) continue
       tx.delete(key)
       owned.add(lease)
     }
-    return owned
+    return [...owned]
   }
 }
 
-const interruptedMessage =
-  'the lease ended while the job ran alone: its process crashed, was blocked for the visibility timeout, or could not reach the database'
+async function toJobs(entries: ReturnType<ScheduleTransaction['list']>): Promise<ScheduledJob[]> {
+  const jobs: ScheduledJob[] = []
+  for await (const entry of entries) jobs.push(toScheduledJob(entry))
+  return jobs
+}
+
+async function findNextDue(tx: ScheduleTransaction, withinMs: number): Promise<number | undefined> {
+  if (withinMs === 0) return undefined
+  const nowMs = tx.startedAtMs
+  const options = { start: [nowMs + 1], end: [nowMs + withinMs], limit: 1, checkConflicts: false }
+  for await (const [dueAtMs] of tx.keys([], options)) return dueAtMs - nowMs
+  return undefined
+}
+
+const crashMessage =
+  'the lease kept ending while the job ran: its process crashed, was blocked for the visibility timeout, or could not reach the database'

@@ -4,68 +4,100 @@ import type { Subspace, Transaction } from './subspace.ts'
 
 /**
  * When a job is due, in Unix ms, and a unique string that orders the jobs of one millisecond. A running job is due again when
- * its lease ends.
+ * its lease ends. A job keeps its sequence wherever it moves.
  */
 export type ScheduleKey = readonly [dueAtMs: number, sequence: string]
 
-/** The due time of a job that was interrupted, probably by a crash. Such jobs are retried one at a time. */
-export const interruptedAtMs = 0
+/** The due time of a job that is suspected of crashing its process. See queue-leases.ts. */
+export const suspectAtMs = 0
+/** The due time of a job that waits for the end of another with its ID. See job-ids.ts. */
+export const blockedAtMs = Number.MAX_SAFE_INTEGER
+
+/** A job's key in all tables but the schedule. */
+export type JobKey = readonly [id: string] | readonly [id: string, sequence: string]
 
 export interface JobState {
   readonly id: string
+  /** True if its `JobKey` has the sequence, because other jobs may have the same ID. */
+  readonly sharesId?: true | undefined
   /** The number of attempts that have failed. */
   readonly attempts: number
   /** Set while the job is running: the version of the transaction that claimed it. */
-  readonly lease?: string
-  /** True if it is running alone, and so is to blame for a crash. */
-  readonly isAlone?: boolean
+  readonly lease?: string | undefined
+  /** True if a lease has expired since its handler last ended. */
+  readonly wasInterrupted?: true | undefined
+  /** Only for a suspect: the number of suspects in its running group, or while it waits, the limit for that. */
+  readonly groupSize?: number | undefined
 }
 
 /** Version 0.1.0 stored only the number of attempts. */
 export type StoredJobState = JobState | number
 
-export function toJobState([, sequence]: ScheduleKey, stored: StoredJobState): JobState {
-  return typeof stored === 'number' ? { id: sequence, attempts: stored } : stored
+export interface ScheduledJob {
+  readonly key: ScheduleKey
+  readonly state: JobState
+}
+
+/** The job that has started under an ID, and the one that is blocked by it, as their sequences. */
+export interface IdHolder {
+  readonly sequence: string
+  readonly blocked?: string
 }
 
 export type ScheduleTransaction = Transaction<StoredJobState, ScheduleKey>
+export type AnyTransaction = Pick<Transaction, 'in' | 'startedAtMs' | 'version'>
+
+export function toScheduledJob({ key, value }: { key: ScheduleKey; value: StoredJobState }): ScheduledJob {
+  return { key, state: typeof value === 'number' ? { id: key[1], attempts: value } : value }
+}
+
+export function jobKeyOf({ key, state }: ScheduledJob): JobKey {
+  return state.sharesId ? [state.id, key[1]] : [state.id]
+}
 
 /** The keys of a queue. See FORMAT.md. A job has a payload, and either an entry in the schedule or a dead letter. */
 export class QueueTables<Payload> {
-  readonly payloads: Subspace<Payload, readonly [id: string]>
+  readonly payloads: Subspace<Payload, JobKey>
   readonly schedule: Subspace<StoredJobState, ScheduleKey>
   /** Where each job that is not running is in the schedule, unless its ID implies that. */
-  readonly waiting: Subspace<ScheduleKey, readonly [id: string]>
-  readonly deadLetters: Subspace<{ readonly attempts: number; readonly error: string }, readonly [id: string]>
+  readonly waiting: Subspace<ScheduleKey, JobKey>
+  readonly deadLetters: Subspace<{ readonly attempts: number; readonly error: string }, JobKey>
+  readonly holders: Subspace<IdHolder, readonly [id: string]>
+  /** It never has a value. Transactions delete a key of it in order to conflict with each other. */
+  readonly guards: Subspace<never, readonly [id: string]>
 
   constructor(subspace: Subspace<Payload>) {
-    const options = { codec: jsonCodec, schema: anyValue }
+    const table = <Value, K extends readonly (string | number)[]>(name: string) =>
+      subspace.subspace<Value, K>([name], { codec: jsonCodec, schema: anyValue })
     this.payloads = subspace.subspace(['payloads'])
-    this.schedule = subspace.subspace<StoredJobState, ScheduleKey>(['schedule'], options)
-    this.waiting = subspace.subspace<ScheduleKey, readonly [string]>(['waiting'], options)
-    this.deadLetters = subspace.subspace<{ attempts: number; error: string }, readonly [string]>(['dead'], options)
+    this.schedule = table('schedule')
+    this.waiting = table('waiting')
+    this.deadLetters = table('dead')
+    this.holders = table('holders')
+    this.guards = table('guards')
   }
 
-  /** Makes a job wait at `key`. */
-  addWaiting(tx: Pick<Transaction, 'in'>, key: ScheduleKey, { id, attempts }: JobState): void {
-    tx.in(this.schedule).set(key, { id, attempts })
-    if (!isImplied(key, id)) tx.in(this.waiting).set([id], key)
+  /** Makes a job wait at its key, without a lease. */
+  addWaiting(tx: AnyTransaction, job: ScheduledJob): void {
+    tx.in(this.schedule).set(job.key, { ...job.state, lease: undefined })
+    if (!isImplied(job.key, job.state.id)) tx.in(this.waiting).set(jobKeyOf(job), job.key)
   }
 
   /** Undoes `addWaiting`. */
-  removeWaiting(tx: Pick<Transaction, 'in'>, key: ScheduleKey, id: string): void {
+  removeWaiting(tx: AnyTransaction, key: ScheduleKey, jobKey: JobKey): void {
     tx.in(this.schedule).delete(key)
-    if (!isImplied(key, id)) tx.in(this.waiting).delete([id])
+    if (!isImplied(key, jobKey[0])) tx.in(this.waiting).delete(jobKey)
   }
 
-  /** Returns where a job waits. `undefined` if it is running, is a dead letter or does not exist. */
-  async findWaiting(tx: Pick<Transaction, 'in'>, id: string): Promise<ScheduleKey | undefined> {
-    const key = (await tx.in(this.waiting).get([id])) ?? impliedKey(id)
-    if (key === undefined) return undefined
-    const stored = await tx.in(this.schedule).get(key)
-    if (stored === undefined) return undefined
-    const state = toJobState(key, stored)
-    return state.id === id && state.lease === undefined ? key : undefined
+  /** Deletes a waiting job with its payload. */
+  deleteWaiting(tx: AnyTransaction, key: ScheduleKey, jobKey: JobKey): void {
+    this.removeWaiting(tx, key, jobKey)
+    tx.in(this.payloads).delete(jobKey)
+  }
+
+  moveWaiting(tx: AnyTransaction, job: ScheduledJob, dueAtMs: number): void {
+    this.removeWaiting(tx, job.key, jobKeyOf(job))
+    this.addWaiting(tx, { key: [dueAtMs, job.key[1]], state: job.state })
   }
 }
 
@@ -73,7 +105,7 @@ export class QueueTables<Payload> {
  * A generated ID is the job's sequence, which begins with the version of its transaction. So it gives the key of a job
  * that was enqueued without a delay, which spares most jobs two of their eight writes.
  */
-function impliedKey(id: string): ScheduleKey | undefined {
+export function impliedKey(id: string): ScheduleKey | undefined {
   const version = /^([0-9a-f]{16})-[0-9a-f]{10}$/.exec(id)?.[1]
   return version === undefined ? undefined : [physicalMs(BigInt(`0x${version}`)), id]
 }

@@ -9,24 +9,33 @@
  */
 import { InvalidArgumentError, physicalMs } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
-import type { Job } from './delivery.ts'
 import { DecodeError, SchemaValidationError } from './errors.ts'
+import { JobIds } from './job-ids.ts'
 import type { Key } from './key.ts'
-import { type Consumer, type ListenOptions, listenOptionsCheck, QueueConsumer } from './queue-consumer.ts'
-import { interruptedAtMs, QueueTables, type ScheduleKey, toJobState } from './queue-tables.ts'
+import { type Consumer, type Job, type ListenOptions, listenOptionsCheck, QueueConsumer } from './queue-consumer.ts'
+import {
+  type AnyTransaction,
+  blockedAtMs,
+  type JobKey,
+  jobKeyOf,
+  QueueTables,
+  type ScheduledJob,
+  suspectAtMs,
+  toScheduledJob,
+} from './queue-tables.ts'
 import type { Snapshot, Subspace, Transaction } from './subspace.ts'
 
-export type { Job } from './delivery.ts'
 export { LeaseLostError } from './errors.ts'
-export type { Consumer, ListenOptions } from './queue-consumer.ts'
+export type { Consumer, Job, ListenOptions } from './queue-consumer.ts'
 
 /** When a job is delivered, and under which ID. */
 export interface EnqueueOptions {
   /** The job is not delivered before this many milliseconds have passed on PD's clock. Default: 0. */
   readonly delayMs?: number | undefined
   /**
-   * An ID of 1 to 1,000 characters. Nothing is added while a job with this ID is waiting, running or a dead letter.
-   * Default: a new unique ID.
+   * An ID of 1 to 1,000 characters. It deduplicates the jobs that have not started: of those with one ID, only the first is
+   * delivered. A job that has started, has completed or is a dead letter does not count, but the new job starts only once
+   * that one has completed or become a dead letter. Default: a new unique ID, which takes no part in this.
    */
   readonly id?: string | undefined
 }
@@ -53,12 +62,6 @@ const enqueueOptionsCheck = is.options<EnqueueOptions>({ delayMs: is.integer(0, 
 /** Distinguishes and orders the jobs of one transaction. */
 let jobCount = 0
 
-type AnyTransaction = Pick<Transaction, 'in' | 'startedAtMs' | 'version'>
-
-function newScheduleKey(tx: AnyTransaction, delayMs: number): ScheduleKey {
-  return [tx.startedAtMs + delayMs, `${tx.version}-${(jobCount++).toString(16).padStart(10, '0')}`]
-}
-
 /**
  * A job is delivered until a handler completes it, so a handler must tolerate duplicates. Jobs start in the order in
  * which they become due, but retries and concurrent handlers may reorder them. A queue needs no closing.
@@ -67,76 +70,73 @@ function newScheduleKey(tx: AnyTransaction, delayMs: number): ScheduleKey {
  */
 export class Queue<Payload = unknown> {
   readonly #tables: QueueTables<Payload>
+  readonly #ids: JobIds
 
   /** @param subspace holds the queue, and must hold nothing else. Its codec and schema apply to the payloads. */
   constructor(subspace: Subspace<Payload>) {
     checkArgument('subspace', subspace, is.implementing('Subspace', 'transaction', 'subspace'))
     this.#tables = new QueueTables(subspace)
+    this.#ids = new JobIds(this.#tables as QueueTables<unknown>)
   }
 
-  /** Adds a job, and resolves to its ID once it is durable. @throws the errors of a write */
+  /** Adds a job, and resolves to its ID once it is durable. The payload is copied at the call. @throws the errors of a write */
   enqueue(payload: Payload, options?: EnqueueOptions & { readonly id?: undefined }): Promise<string>
-  /** Resolves to `undefined` if the queue already has a job with `options.id`, which stays as it is. */
+  /** Resolves to `undefined` if a job with `options.id` has yet to start. That one stays as it is. */
   enqueue(payload: Payload, options?: EnqueueOptions): Promise<string | undefined>
   async enqueue(payload: Payload, options?: EnqueueOptions): Promise<string | undefined> {
     checkArgument('options', options, enqueueOptionsCheck)
-    const copied = { ...options }
-    const add = (tx: AnyTransaction) => this.#add(tx, payload, copied)
-    const { id, isAdded } = await (copied.id === undefined
-      ? this.#tables.schedule.transaction(add)
-      : this.#change(copied.id, add))
-    return isAdded ? id : undefined
+    const { id, delayMs } = options ?? {}
+    const encoded = this.#encode(payload)
+    const add = (tx: AnyTransaction) => this.#add(tx, encoded, { id, delayMs })
+
+    if (id === undefined) return await this.#tables.payloads.inOrder([], (transaction) => transaction(add))
+    return await this.#change(id, async (tx) => ((await this.#ids.reserve(tx, id)) ? add(tx) : undefined))
   }
 
   /**
-   * Adds a job if `tx` commits and the queue has none with `options.id`, and returns the ID. `tx` may belong to any subspace
-   * of the same database.
+   * Adds a job if `tx` commits, and returns its ID. `tx` may belong to any subspace of the same database, and gets no
+   * conflicts from this. If the job is a duplicate by `options.id`, the one that is delivered instead starts after the commit.
    */
   enqueueIn<Value, K extends Key>(tx: Transaction<Value, K>, payload: Payload, options?: EnqueueOptions): string {
     checkArgument('tx', tx, is.implementing('Transaction', 'in'))
     checkArgument('options', options, enqueueOptionsCheck)
-    return this.#add(tx, payload, options).id
+    return this.#add(tx, this.#encode(payload), options)
   }
 
-  /** Runs a transaction in call order with the others for this job. */
+  /** Runs a transaction in call order with the others for this ID. */
   #change<T>(id: string, work: (tx: AnyTransaction) => T | Promise<T>): Promise<T> {
     checkArgument('id', id, idCheck)
-    return this.#tables.payloads.inOrder([[id]], (transaction) => transaction(work))
+    return this.#tables.guards.inOrder([[id]], (transaction) => transaction(work))
   }
 
-  /** `isAdded` is final only after the commit. */
-  #add(tx: AnyTransaction, payload: Payload, options: EnqueueOptions | undefined): { id: string; isAdded: boolean } {
+  #encode(payload: Payload): Uint8Array {
     if (payload === undefined) throw new InvalidArgumentError('payload', 'must not be undefined')
-    const key = newScheduleKey(tx, options?.delayMs ?? 0)
-    const job = { id: options?.id ?? key[1], isAdded: false }
-    const schedule = () => {
-      this.#tables.addWaiting(tx, key, { id: job.id, attempts: 0 })
-      job.isAdded = true
-    }
-    const payloads = tx.in(this.#tables.payloads)
-    if (options?.id !== undefined) payloads.setIfAbsent([job.id], payload, schedule)
-    else {
-      payloads.set([job.id], payload)
-      schedule()
-    }
-    return job
+    return this.#tables.payloads.encodeValue(payload)
   }
 
-  /** Deletes a job that is waiting or delayed. Resolves to false if it is running, is a dead letter or does not exist. */
+  #add(tx: AnyTransaction, payload: Uint8Array, { id, delayMs = 0 }: EnqueueOptions = {}): string {
+    const sequence = `${tx.version}-${(jobCount++).toString(16).padStart(10, '0')}`
+    const job = newJob(id === undefined ? [sequence] : [id, sequence], tx.startedAtMs + delayMs)
+    tx.in(this.#tables.payloads).setEncoded(jobKeyOf(job), payload)
+    this.#tables.addWaiting(tx, job)
+    return job.state.id
+  }
+
+  /** Deletes the waiting and delayed jobs with this ID. Resolves to false if there is none. A running job continues. */
   async cancel(id: string): Promise<boolean> {
-    const tables = this.#tables
-    return await this.#change(id, async (tx) => {
-      const key = await tables.findWaiting(tx, id)
-      if (key === undefined) return false
-      tables.removeWaiting(tx, key, id)
-      tx.in(tables.payloads).delete([id])
-      return true
+    checkArgument('id', id, idCheck)
+    return await this.#tables.guards.inOrder([[id]], async (transaction) => {
+      let batch = await transaction((tx) => this.#ids.cancel(tx, id))
+      const isFound = batch.count > 0
+      while (batch.hasMore) batch = await transaction((tx) => this.#ids.cancel(tx, id))
+      return isFound
     })
   }
 
   /**
    * Calls `handler` for each job, until the result or the database is closed. The job is completed when the handler
-   * returns or resolves, and retried if it throws, rejects or times out.
+   * returns or resolves, and retried if it throws, rejects or times out. It and `options.onError` run in the
+   * `AsyncLocalStorage` context of this call.
    *
    * @throws InvalidArgumentError, ClosedError, ReadOnlyError
    */
@@ -146,21 +146,28 @@ export class Queue<Payload = unknown> {
     return new QueueConsumer(this.#tables, handler, options)
   }
 
-  /** Iterates over the jobs at one moment, in the order of `dueAtMs`. Those that a crash has interrupted come first. */
+  /**
+   * Iterates over the jobs at one moment, in the order of `dueAtMs`. The suspects of a crash come first, and the jobs that
+   * wait for another with their ID come last.
+   */
   async *list(): AsyncGenerator<QueuedJob<Payload>> {
     const snapshot = await this.#tables.schedule.snapshot()
     const nowMs = physicalMs(snapshot.timestamp)
-    for await (const { key, value, version } of snapshot.list()) {
-      const { id, attempts, lease } = toJobState(key, value)
-      const dueAtMs = key[0] === interruptedAtMs ? physicalMs(BigInt(`0x${version}`)) : key[0]
+    for await (const entry of snapshot.list()) {
+      const job = toScheduledJob(entry)
+      if (await this.#ids.isDuplicate(snapshot, job)) continue
+
+      const { id, attempts, lease } = job.state
+      const isSetAside = job.key[0] === suspectAtMs || job.key[0] === blockedAtMs
+      const dueAtMs = isSetAside ? physicalMs(BigInt(`0x${entry.version}`)) : job.key[0]
       const state = lease !== undefined ? 'running' : dueAtMs > nowMs ? 'delayed' : 'waiting'
-      yield { id, payload: await this.#readPayload(snapshot, id), state, attempts, dueAtMs }
+      yield { id, payload: await this.#readPayload(snapshot, jobKeyOf(job)), state, attempts, dueAtMs }
     }
   }
 
   /** The number of jobs that are due, delayed or running. It reads them all. */
-  count(): Promise<number> {
-    return this.#tables.schedule.count()
+  async count(): Promise<number> {
+    return await this.#ids.count(await this.#tables.schedule.snapshot())
   }
 
   /**
@@ -170,35 +177,50 @@ export class Queue<Payload = unknown> {
   async *deadLetters(): AsyncGenerator<{ id: string; payload: Payload | undefined; attempts: number; error: string }> {
     const snapshot = await this.#tables.deadLetters.snapshot()
     for await (const { key, value } of snapshot.list())
-      yield { id: key[0], payload: await this.#readPayload(snapshot, key[0]), ...value }
+      yield { id: key[0], payload: await this.#readPayload(snapshot, key), ...value }
   }
 
-  async #readPayload(snapshot: Pick<Snapshot, 'in'>, id: string): Promise<Payload | undefined> {
+  async #readPayload(snapshot: Pick<Snapshot, 'in'>, key: JobKey): Promise<Payload | undefined> {
     try {
-      return await snapshot.in(this.#tables.payloads).get([id])
+      return await snapshot.in(this.#tables.payloads).get(key)
     } catch (error) {
       if (error instanceof DecodeError || error instanceof SchemaValidationError) return undefined
       throw error
     }
   }
 
-  /** Enqueues a dead letter again, with all its attempts. Resolves to false if there is no such dead letter. */
-  retry(id: string): Promise<boolean> {
-    return this.#removeDeadLetter(id, (tx) => this.#tables.addWaiting(tx, newScheduleKey(tx, 0), { id, attempts: 0 }))
-  }
-
-  /** Deletes a dead letter. Resolves to false if there is no such dead letter. */
-  discard(id: string): Promise<boolean> {
-    return this.#removeDeadLetter(id, (tx) => tx.in(this.#tables.payloads).delete([id]))
-  }
-
-  async #removeDeadLetter(id: string, then: (tx: AnyTransaction) => void): Promise<boolean> {
+  /**
+   * Enqueues the oldest dead letter with this ID again, with all its attempts. Resolves to false, and changes nothing, if
+   * there is none or if another job with the ID has yet to start.
+   */
+  async retry(id: string): Promise<boolean> {
     return await this.#change(id, async (tx) => {
-      const deadLetters = tx.in(this.#tables.deadLetters)
-      if ((await deadLetters.get([id])) === undefined) return false
-      deadLetters.delete([id])
-      then(tx)
+      const key = await this.#findDeadLetter(tx, id)
+      if (key === undefined || !(await this.#ids.reserve(tx, id))) return false
+      tx.in(this.#tables.deadLetters).delete(key)
+      this.#tables.addWaiting(tx, newJob(key, tx.startedAtMs))
       return true
     })
   }
+
+  /** Deletes the oldest dead letter with this ID. Resolves to false if there is none. */
+  async discard(id: string): Promise<boolean> {
+    return await this.#change(id, async (tx) => {
+      const key = await this.#findDeadLetter(tx, id)
+      if (key === undefined) return false
+      tx.in(this.#tables.deadLetters).delete(key)
+      tx.in(this.#tables.payloads).delete(key)
+      return true
+    })
+  }
+
+  async #findDeadLetter(tx: AnyTransaction, id: string): Promise<JobKey | undefined> {
+    for await (const key of tx.in(this.#tables.deadLetters).keys([id], { limit: 1 })) return key
+    return undefined
+  }
+}
+
+function newJob([id, sequence]: JobKey, dueAtMs: number): ScheduledJob {
+  if (sequence === undefined) return { key: [dueAtMs, id], state: { id, attempts: 0 } }
+  return { key: [dueAtMs, sequence], state: { id, sharesId: true, attempts: 0 } }
 }

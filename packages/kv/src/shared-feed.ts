@@ -1,5 +1,6 @@
 import { type Change, type ChangeBatch, ChangesExpiredError, type TikvClient } from '@stratakv/client'
 import { MiB, type Timestamp } from '@stratakv/core'
+import { inBackground } from '@stratakv/core/internal'
 import { clock } from './clock.ts'
 import type { ByteRange } from './layout.ts'
 import type { Subscription } from './subscription.ts'
@@ -44,7 +45,7 @@ export class SharedFeed {
     this.#deps = deps
     this.range = range
     this.checkpoint = from
-    void this.#run()
+    void inBackground(() => this.#run())
   }
 
   get isPaused(): boolean {

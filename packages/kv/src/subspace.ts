@@ -1,23 +1,17 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import {
-  CallAbortedError,
-  type Snapshot as ClientSnapshot,
-  DiskFullError,
-  type ImportOptions,
-  type KeyValue,
-} from '@stratakv/client'
-import { iterableCheck } from '@stratakv/client/internal'
+import { type Snapshot as ClientSnapshot, DiskFullError, type ImportOptions } from '@stratakv/client'
 import { InvalidArgumentError, sleep, type Timestamp } from '@stratakv/core'
-import { checkArgument, is, type Shape } from '@stratakv/core/internal'
+import { captureContext, checkArgument, is, type Shape } from '@stratakv/core/internal'
 import type { Attempt } from './attempt.ts'
 import { clock } from './clock.ts'
 import { type Codec, codecCheck, type UniversalCodec } from './codec.ts'
 import { type Connection, type Transact, viewOf } from './connection.ts'
 import { VersionMismatchError } from './errors.ts'
+import { importEntries } from './import.ts'
 import type { Key, KeyPrefix } from './key.ts'
 import { type Entry, Layout } from './layout.ts'
 import { type CallOptions, callOptionsCheck, callShape, Reader, type ReadView } from './reader.ts'
-import { encodeRecord, expiryOf, isExpired, payloadOf, versionOf } from './record.ts'
+import { isExpired, versionOf } from './record.ts'
 import { type Watch, type WatchOptions, watch, watchOptionsCheck } from './watch.ts'
 
 /** How a subspace encodes and validates its values. */
@@ -67,18 +61,6 @@ const writeOptionsCheck = is.options<WriteOptions>(writeShape)
 const setWriteOptionsCheck = is.options<SetOptions & WriteOptions>({ ...setShape, ...writeShape })
 const incrementOptionsCheck = is.options<SetOptions & CallOptions>({ ...setShape, ...callShape })
 const amountCheck = is.integer(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)
-const importOptionsCheck = is.options<Omit<ImportOptions, 'commit'>>({
-  ...callShape,
-  sortBufferBytes: is.integer(1),
-  concurrency: is.integer(1),
-  onProgress: is.function,
-})
-const importEntryCheck = is.object<Entry>({
-  key: is.array,
-  value: () => undefined,
-  version: is.optional(is.string),
-  expiresAtMs: is.optional(is.unsigned),
-})
 const subspaceOptionsCheck = is.options<SubspaceOptions>({
   codec: codecCheck,
   schema: is.satisfying(
@@ -128,13 +110,12 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
 
   /** Sets `key` to `value`, and resolves to the new version. Both are copied before the call returns. */
   set(key: K, value: Value, options?: SetOptions & WriteOptions): Promise<string> {
-    // An async function would double the memory of a call in the backlog.
+    // An async function would double the memory of a write that waits for a slot.
     try {
       const bytes = this.layout.encodeKey('key', key)
-      const payload = Buffer.from(this.layout.encodeValue(value))
+      const payload = this.encodeValue(value)
       checkArgument('options', options, setWriteOptionsCheck)
-      const copied = options && { ...options }
-      return this.#submit(options?.signal, () => this.#write(bytes, payload, copied))
+      return this.#write(bytes, payload, options)
     } catch (error) {
       return Promise.reject(error)
     }
@@ -144,31 +125,58 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
   async delete(key: K, options?: WriteOptions): Promise<void> {
     const bytes = this.layout.encodeKey('key', key)
     checkArgument('options', options, writeOptionsCheck)
-    const copied = options && { ...options }
-    await this.#submit(options?.signal, () => this.#write(bytes, undefined, copied))
+    await this.#write(bytes, undefined, options)
   }
 
-  #submit<T>(signal: AbortSignal | undefined, begin: () => Promise<T>): Promise<T> {
+  /** Validates and copies a value for `Transaction.setEncoded`. @internal */
+  encodeValue(value: Value): Buffer {
+    return Buffer.from(this.layout.encodeValue(value))
+  }
+
+  /** @throws ClosedError, ReadOnlyError */
+  get #writable(): Connection {
     this.#connection.checkWritable()
-    return this.#connection.submit(signal, begin)
+    return this.#connection
   }
 
   /** Deletes the key if there is no payload. Resolves to the version. */
   #write(key: Buffer, payload: Buffer | undefined, options: SetOptions & WriteOptions = {}): Promise<string> {
     const { signal, ifVersion, ttlMs } = options
-    const write = (attempt: Attempt) => {
-      if (payload === undefined) attempt.delete(key)
-      else attempt.set(key, payload, ttlMs)
-      return attempt.version
-    }
-    const writeIfUnchanged = async (attempt: Attempt) => {
-      const stored = await attempt.source.get(key, { signal })
-      const version = stored === undefined || isExpired(stored, attempt.nowMs) ? null : versionOf(stored)
-      if (version !== ifVersion) throw new VersionMismatchError(ifVersion!, version)
-      return write(attempt)
-    }
-    return this.#connection.write([key], { signal, sizeBytes: payload?.length ?? 0 }, (transact) =>
-      transact(ifVersion === undefined ? write : writeIfUnchanged),
+    return this.#writable.write([key], { signal, sizeBytes: payload?.length ?? 0 }, (transact) => {
+      const write = (attempt: Attempt) => {
+        if (payload === undefined) attempt.delete(key)
+        else attempt.set(key, payload, ttlMs)
+        return attempt.version
+      }
+      if (ifVersion === undefined) return transact(write)
+
+      return transact(async (attempt) => {
+        const stored = await attempt.source.get(key, { signal })
+        const version = stored === undefined || isExpired(stored, attempt.nowMs) ? null : versionOf(stored)
+        if (version !== ifVersion) throw new VersionMismatchError(ifVersion, version)
+        return write(attempt)
+      })
+    })
+  }
+
+  /** Atomically sets the keys that have a `value` property, and deletes the others. All is copied at the call. @internal */
+  async writeBatch(writes: readonly ({ readonly key: K; readonly value?: Value } & SetOptions)[]): Promise<void> {
+    const encoded = writes.map((write) => {
+      const { ttlMs } = write
+      checkArgument('options', { ttlMs }, setOptionsCheck)
+      const payload = 'value' in write ? this.encodeValue(write.value as Value) : undefined
+      return { key: this.layout.encodeKey('key', write.key), payload, ttlMs }
+    })
+    const keys = encoded.map(({ key }) => key)
+    const sizeBytes = encoded.reduce((sum, { payload }) => sum + (payload?.length ?? 0), 0)
+
+    await this.#writable.write(keys, { sizeBytes }, (transact) =>
+      transact((attempt) => {
+        for (const { key, payload, ttlMs } of encoded) {
+          if (payload === undefined) attempt.delete(key)
+          else attempt.set(key, payload, ttlMs)
+        }
+      }),
     )
   }
 
@@ -186,7 +194,7 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
     checkArgument('options', options, incrementOptionsCheck)
     const layout = this.layout as Layout<unknown, Key>
     const { ttlMs, signal } = options ?? {}
-    return await this.#submit(signal, () => this.#connection.increment(bytes, { layout, amount, ttlMs }, signal))
+    return await this.#writable.increment(bytes, { layout, amount, ttlMs, context: captureContext() }, signal)
   }
 
   /**
@@ -212,7 +220,7 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
         position = await retryWhileDiskFull(() => transact((attempt) => deleteBatch(attempt, from)))
       }
     }
-    await this.#submit(signal, () => this.#connection.write({ start, end }, { signal }, deleteAll))
+    await this.#writable.write({ start, end }, { signal }, deleteAll)
   }
 
   /**
@@ -222,54 +230,13 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
    *
    * **An import is not atomic.** It commits up to 2,048 keys at a time, in no particular order. Readers see it in part,
    * and an error leaves it in part. Repeating it is harmless. Later writes can overtake it, so await it before them.
+   * The entries are read as it proceeds. It fails with ClosedError if it is still running 5 seconds after `close`.
    */
   async import(
     entries: Iterable<Omit<Entry<Value, K>, 'version'>> | AsyncIterable<Omit<Entry<Value, K>, 'version'>>,
     options?: Omit<ImportOptions, 'commit'>,
   ): Promise<number> {
-    checkArgument('entries', entries, iterableCheck)
-    checkArgument('options', options, importOptionsCheck)
-    const [connection, layout] = [this.#connection, this.layout]
-    connection.checkWritable()
-    async function* encode() {
-      let index = 0
-      for await (const entry of entries) {
-        const name = `entries[${index++}]`
-        if (index % 1024 === 0) connection.calls.onProgress()
-        checkArgument(name, entry, importEntryCheck)
-        const key = layout.encodeKey(`${name}.key`, entry.key)
-        const payload = layout.encodeValue(entry.value, `${name}.value`)
-        yield { key, value: encodeRecord({ payload, version: 0n, expiresAtMs: entry.expiresAtMs }) }
-      }
-    }
-    const commit = (pairs: readonly KeyValue[]) =>
-      connection.write(
-        pairs.map(({ key }) => key),
-        { signal: options?.signal },
-        (transact) =>
-          transact((attempt) => {
-            for (const { key, value } of pairs) {
-              const expiresAtMs = expiryOf(value)
-              attempt.set(
-                Buffer.from(key.buffer, key.byteOffset, key.length),
-                payloadOf(value),
-                expiresAtMs === undefined ? undefined : expiresAtMs - attempt.nowMs,
-              )
-            }
-          }),
-      )
-    // Other databases in this thread may keep the client open.
-    const { abandoned } = connection.calls
-    const signal = AbortSignal.any(options?.signal ? [options.signal, abandoned] : [abandoned])
-    connection.calls.enter()
-    try {
-      return await connection.backend.import(encode(), { ...options, signal, commit })
-    } catch (error) {
-      if (error instanceof CallAbortedError && !options?.signal?.aborted) connection.checkOpen()
-      throw error
-    } finally {
-      connection.calls.leave()
-    }
+    return await importEntries(this.#connection, this.layout, entries, options)
   }
 
   /**
@@ -281,15 +248,14 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
     target: readonly K[] | { readonly start: Key; readonly end: Key },
     body: (transaction: <R>(work: (tx: Transaction<Value, K>) => R | Promise<R>) => Promise<R>) => Promise<T>,
   ): Promise<T> {
-    const [connection, layout] = [this.#connection, this.layout]
+    const connection = this.#writable
+    const { layout } = this
     const encoded =
       'start' in target
         ? { start: layout.prefixed('start', target.start), end: layout.prefixed('end', target.end) }
         : target.map((key) => layout.encodeKey('key', key))
-    return await this.#submit(undefined, () =>
-      connection.write(encoded, {}, (transact) =>
-        body((work) => transact((attempt) => work(new Transaction(connection, layout, attempt)))),
-      ),
+    return await connection.write(encoded, {}, (transact) =>
+      body((work) => transact((attempt) => work(new Transaction(connection, layout, attempt)))),
     )
   }
 
@@ -297,6 +263,7 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
    * Runs `work` in a transaction, commits it, and returns the result of `work`. If `work` throws, nothing is written.
    * After a conflict `work` runs again, so it must have no effects outside `tx`. After two, it runs with the keys of the
    * previous attempt locked, for which it waits its turn. If that takes 50 seconds, it fails with KeyLockedError.
+   * Each attempt runs in the `AsyncLocalStorage` context of this call.
    *
    * The isolation level is snapshot isolation, plus a check at commit that no key that was read has changed. That
    * includes keys that `get` found missing, but not keys that are inserted into a listed range (phantoms).
@@ -307,24 +274,28 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
     const connection = this.#connection
     const signal = options?.signal
     connection.checkOpen()
-    return await connection.submit(signal, () =>
-      connection.transaction((attempt) => work(new Transaction(connection, this.layout, attempt)), { signal }),
-    )
+    return await connection.transaction((attempt) => work(new Transaction(connection, this.layout, attempt)), signal)
   }
 
-  /** Like `transaction`, but it waits for no other call, and still works in a listener of `onClose`. @internal */
+  /** Like `transaction`, but it waits for no other call, and still works during `close`. @internal */
   urgentTransaction<T>(work: (tx: Transaction<Value, K>) => Promise<T>): Promise<T> {
     const connection = this.#connection
-    return connection.transaction((attempt) => work(new Transaction(connection, this.layout, attempt)), {
-      isUrgent: true,
-    })
+    return connection.urgentTransaction((attempt) => work(new Transaction(connection, this.layout, attempt)))
   }
 
-  /** Makes the database's `close` wait for `listener`. The result removes it. @throws ClosedError, ReadOnlyError @internal */
-  onClose(listener: () => Promise<unknown>): () => void {
-    this.#connection.checkWritable()
-    this.#connection.closeListeners.add(listener)
-    return () => this.#connection.closeListeners.delete(listener)
+  /**
+   * Registers a queue's consumer until the result is called. The database's `close` waits for `onClose`.
+   * @throws ClosedError, ReadOnlyError
+   * @internal
+   */
+  addConsumer(onClose: () => Promise<unknown>, onFault: (error: unknown) => void): () => void {
+    const { closeListeners, faultListeners } = this.#writable
+    closeListeners.add(onClose)
+    faultListeners.add(onFault)
+    return () => {
+      closeListeners.delete(onClose)
+      faultListeners.delete(onFault)
+    }
   }
 
   /** Returns a read-only view of the current data. It is readable for the GC life time, and needs no closing. */
@@ -397,10 +368,9 @@ export class Transaction<Value = unknown, K extends Key = Key> extends Reader<Va
     this.#attempt.set(bytes, this.layout.encodeValue(value), options?.ttlMs)
   }
 
-  /** At the commit, sets `key` and calls `onSet`, unless the key has a value. @internal */
-  setIfAbsent(key: K, value: Value, onSet: () => void): void {
-    const bytes = this.layout.encodeKey('key', key)
-    this.#attempt.setIfAbsent({ key: bytes, payload: Buffer.from(this.layout.encodeValue(value)), onSet })
+  /** Like `set`, for the result of `Subspace.encodeValue`. @internal */
+  setEncoded(key: K, payload: Uint8Array): void {
+    this.#attempt.set(this.layout.encodeKey('key', key), payload, undefined)
   }
 
   /** Deletes `key`. A missing key is not an error. */

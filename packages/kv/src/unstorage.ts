@@ -5,11 +5,12 @@
  * @example
  * const storage = createStorage({ driver: kvDriver(db.subspace(['storage'])) })
  */
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, copyOptions, inBackground, is } from '@stratakv/core/internal'
 import type { Driver, TransactionOptions } from 'unstorage'
 import { textCodec } from './codec.ts'
-import { type Database, open } from './database.ts'
-import type { Key } from './key.ts'
+import { copyOpenOptions, type Database, open } from './database.ts'
+import { errorReporter } from './error-reporter.ts'
+import { decodeKey, encodeKey, type Key } from './key.ts'
 import type { OpenOptions } from './location.ts'
 import type { SetOptions, Subspace } from './subspace.ts'
 
@@ -24,6 +25,8 @@ export interface KvDriverOptions {
 const ttlCheck = is.optional(is.nonNegative)
 const optionsCheck = is.options<KvDriverOptions>({ ttl: ttlCheck, onWatchError: is.function })
 
+const warn = (error: Error) => process.emitWarning(error)
+
 const toKey = (key: string): Key => key.split(':')
 /** A base is empty or ends with a colon. */
 const toPrefix = (base = ''): Key => base.split(':').filter((segment) => segment !== '')
@@ -35,7 +38,8 @@ const toPrefix = (base = ''): Key => base.split(':').filter((segment) => segment
 export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}): Driver {
   checkArgument('subspace', subspace, is.implementing('Subspace', 'transaction', 'subspace'))
   checkArgument('options', options, optionsCheck)
-  const { ttl: defaultTtl, onWatchError = (error) => process.emitWarning(error) } = options
+  const defaultTtl = options.ttl
+  const onWatchError = errorReporter(options.onWatchError, warn)
   const items = subspace.subspace([], { codec: textCodec })
   const watches = new Set<() => Promise<void>>()
   const toSetOptions = ({ ttl = defaultTtl }: TransactionOptions = {}): SetOptions => {
@@ -48,8 +52,9 @@ export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}): Dri
     hasItem: async (key) => (await items.get(toKey(key))) !== undefined,
     getItem: async (key) => (await items.get(toKey(key))) ?? null,
     async getItems(requests) {
-      const values = await items.getMany(requests.map(({ key }) => toKey(key)))
-      return requests.map(({ key }, index) => ({ key, value: values[index] ?? null }))
+      const keys = requests.map(({ key }) => key)
+      const values = await items.getMany(keys.map(toKey))
+      return keys.map((key, index) => ({ key, value: values[index] ?? null }))
     },
     async getMeta(key) {
       return items.transaction(async (tx) => {
@@ -59,10 +64,14 @@ export function kvDriver(subspace: Subspace, options: KvDriverOptions = {}): Dri
       })
     },
     setItem: async (key, value, setOptions) => void (await items.set(toKey(key), value, toSetOptions(setOptions))),
-    setItems: (writes, common) =>
-      items.transaction((tx) => {
-        for (const write of writes) tx.set(toKey(write.key), write.value, toSetOptions({ ...common, ...write.options }))
-      }),
+    setItems: async (writes, common) =>
+      items.writeBatch(
+        writes.map(({ key, value, options }) => ({
+          key: toKey(key),
+          value,
+          ...toSetOptions({ ...common, ...options }),
+        })),
+      ),
     removeItem: (key) => items.delete(toKey(key)),
     async getKeys(base) {
       const keys: string[] = []
@@ -109,16 +118,29 @@ export default function openingDriver(
 ): Driver {
   checkArgument('options', options, is.having({ location: is.nonEmptyString, prefix: is.optional(is.array) }))
   // Nitro passes its own key `driver` too.
-  const { location, prefix = ['unstorage'], ttl, onWatchError, driver: _, ...openOptions } = { driver: '', ...options }
+  const {
+    location,
+    prefix = ['unstorage'],
+    ttl,
+    onWatchError,
+    driver: _,
+    ...openOptions
+  } = { driver: '', ...copyOpenOptions(options) }
   checkArgument('options', { ttl, onWatchError }, optionsCheck)
+  const driverOptions = { ttl, onWatchError: errorReporter(onWatchError, warn) }
+  const ownPrefix = decodeKey(encodeKey(prefix))
+
   let opening: Promise<{ db: Database; driver: Driver }> | undefined
   const opened = () => {
-    opening ??= open(location, openOptions)
-      .then((db) => ({ db, driver: kvDriver(db.subspace(prefix), { ttl, onWatchError }) }))
-      .catch((error) => {
+    opening ??= inBackground(async () => {
+      try {
+        const db = await open(location, openOptions)
+        return { db, driver: kvDriver(db.subspace(ownPrefix), driverOptions) }
+      } catch (error) {
         opening = undefined
         throw error
-      })
+      }
+    })
     return opening
   }
   const methods = [
@@ -135,8 +157,10 @@ export default function openingDriver(
   ] as const
   const forward =
     (name: (typeof methods)[number]) =>
-    async (...args: unknown[]) =>
-      Reflect.apply((await opened()).driver[name]!, undefined, args)
+    async (...args: unknown[]) => {
+      const copies = copyOptions(args)
+      return Reflect.apply((await opened()).driver[name]!, undefined, copies)
+    }
   return {
     ...(Object.fromEntries(methods.map((name) => [name, forward(name)])) as unknown as Driver),
     name: 'stratakv',

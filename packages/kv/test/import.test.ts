@@ -2,6 +2,7 @@ import { open, ReadOnlyError } from '@stratakv/kv'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { collect, openDatabase } from './open-database.ts'
+import { holdTimers } from './support/timers.ts'
 
 it('copies a list with its expiry times, and gives each key a later version', async () => {
   const { db, advance, storedKeyCount } = await openDatabase()
@@ -53,10 +54,31 @@ it('ends at an abort or a close while the input is idle, and closes the input wh
   await expect.poll(() => continuations.length).toBe(2)
   stop.abort()
   expect(await aborted).toBe('CallAbortedError')
-  await db.close()
-  expect(await closed).toBe('ClosedError')
+  const endGracePeriod = holdTimers(5000)
+  const closing = db.close()
+  endGracePeriod()
+  expect(await Promise.race([closed, new Promise(setImmediate)])).toBe('ClosedError')
+  await closing
   for (const resume of continuations) resume()
   await expect.poll(() => closedCount).toBe(2)
+})
+
+it('ends with the grace period of close although it makes progress, and writes nothing afterwards', async () => {
+  const { db, storedKeyCount } = await openDatabase()
+  function* endless() {
+    for (let index = 0; ; index++) yield { key: [index], value: index }
+  }
+  const endGracePeriod = holdTimers(5000)
+  let reportedCount = 0
+  const onProgress = ({ count }: { count: number }) => {
+    reportedCount = count
+    if (count > 100) endGracePeriod()
+  }
+  const imported = db.import(endless(), { sortBufferBytes: 1000, onProgress }).catch((error) => error.name)
+
+  await db.close()
+  expect(await imported).toBe('ClosedError')
+  expect(await storedKeyCount()).toBe(reportedCount)
 })
 
 it('names the entry whose value cannot be stored', async () => {

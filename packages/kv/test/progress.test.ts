@@ -2,10 +2,10 @@
 import { EventEmitter, once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Backend, type Key, open, type Subspace, type Transaction } from '@stratakv/kv'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { clock } from '../src/clock.ts'
+import { describe, expect, it } from 'vitest'
 import { collect, openDatabase } from './open-database.ts'
 import { temporaryDirectory } from './support/opener.ts'
+import { holdTimers } from './support/timers.ts'
 
 const range = (count: number) => Array.from({ length: count }, (_, index) => index)
 
@@ -66,7 +66,7 @@ describe('a hot key', () => {
     let attemptCount = 0
     const events = new EventEmitter()
     const work = async (tx: Transaction) => {
-      for (const key of keys) tx.set(key, 'holder')
+      for (const key of keys) tx.set(key, 0)
       if (++attemptCount <= 2) return void (await db.set(keys[0]!, attemptCount))
       events.emit('locked')
       await once(events, 'release')
@@ -76,19 +76,17 @@ describe('a hot key', () => {
     return { done, release: () => events.emit('release') }
   }
 
-  it('does not let the writes that wait for locks use up the limit of writes in flight', async () => {
+  it.each(['set', 'increment'] as const)('does not let a %s that waits for a lock keep its slot', async (method) => {
     const { db } = await openDatabase()
     const keys = range(300).map((index) => ['locked', index])
     const { done, release } = await holdLocks(db, keys)
-    // Without its timer, the limiter never stops counting a write by itself.
-    const after = vi.spyOn(clock, 'after').mockReturnValue({ cancel() {} })
-    onTestFinished(() => after.mockRestore())
-    const waiting = keys.map((key) => db.set(key, 'waiter'))
+    // The scheduler must not need its timeout for outages.
+    holdTimers(1000)
+    const waiting = keys.map((key) => db[method](key, 7))
     await db.set(['other'], 0)
-    after.mockRestore()
     release()
     await Promise.all([done, ...waiting])
-    expect(await db.getMany(keys)).toEqual(keys.map(() => 'waiter'))
+    expect(await db.getMany(keys)).toEqual(keys.map(() => 7))
   })
 
   it('is released when the transaction that has locked it is aborted, even if its function hangs', async () => {
@@ -134,6 +132,7 @@ describe('the event loop', () => {
       import: (pairs, options) => node.import(pairs, options),
     }
     await using db = await open(backend)
+    holdTimers(1000)
     const abort = new AbortController()
     const writes = range(1500).flatMap((n) => [
       db.set([n], n),
@@ -151,21 +150,26 @@ describe('the event loop', () => {
 })
 
 describe('close', () => {
-  it('finishes the writes that were called before it, however long that takes, and rejects later ones at once', async () => {
+  it('finishes the writes that were called before it, and rejects later ones at once', async () => {
     const directory = temporaryDirectory()
     const db = await open(directory)
     let isClosed = false
     async function* slowEntries() {
       for (const index of range(3))
-        yield await new Promise<never>((resolve) => setTimeout(resolve, 2000, { key: ['i', index], value: 0 }))
+        yield await new Promise<{ key: Key; value: number }>((resolve) =>
+          setImmediate(resolve, { key: ['i', index], value: 0 }),
+        )
     }
     const calls = [...range(300).map((index) => db.set(['k'], index)), db.increment(['k']), db.import(slowEntries())]
     const hung = db.transaction(() => new Promise(() => {})).catch(({ name }) => name)
+    const endGracePeriod = holdTimers(5000)
     const closed = db.close().then(() => (isClosed = true))
     for (const call of [db.set(['k'], 0), db.get(['k']), db.increment(['k']), db.import([]), db.transaction(() => {})])
       await expect(call).rejects.toMatchObject({ name: 'ClosedError' })
+    await Promise.all(calls)
     expect(isClosed).toBe(false)
-    await Promise.all([closed, ...calls])
+    endGracePeriod()
+    await closed
     await using reopened = await open(directory)
     expect([await hung, await reopened.get(['k']), await reopened.count(['i'])]).toEqual(['ClosedError', 300, 3])
   })

@@ -3,26 +3,9 @@ import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Backend, open } from '@stratakv/kv'
 import { type Job, LeaseLostError, Queue } from '@stratakv/kv/queue'
-import { expect, it, onTestFinished } from 'vitest'
-import { z } from 'zod'
+import { expect, it } from 'vitest'
 import { collect, openDatabase } from './open-database.ts'
-
-async function openQueue() {
-  const opened = await openDatabase()
-  const queue = new Queue(opened.db.subspace(['jobs'], { schema: z.string() }))
-  const errors: unknown[] = []
-  const jobs: Job<string>[] = []
-  const listen = (handler: (job: Job<string>) => unknown, options: object = {}) => {
-    const consumer = queue.listen((job) => jobs.push(job) && handler(job), {
-      onError: (error) => errors.push(error),
-      ...options,
-    })
-    onTestFinished(() => consumer.close())
-    return consumer
-  }
-  const drained = () => expect.poll(() => queue.count(), { interval: 10 }).toBe(0)
-  return { ...opened, queue, errors, jobs, listen, drained, payloads: () => jobs.map(({ payload }) => payload) }
-}
+import { openQueue } from './support/open-queue.ts'
 
 it('delivers the jobs of committed transactions in order, and leaves nothing behind', async () => {
   const { db, queue, listen, drained, payloads, storedKeyCount } = await openQueue()
@@ -115,50 +98,7 @@ it('keeps a job whose handler blocks the event loop for longer than its lease', 
   expect([jobs.length, errors]).toEqual([1, []])
 })
 
-it('retries interrupted jobs one at a time across queues, and counts only an attempt that ran alone', async () => {
-  const { db, queue, listen, drained, jobs } = await openQueue()
-  const other = new Queue<string>(db.subspace(['other']))
-  const crashed = { a: {}, b: {}, guilty: { isAlone: true, attempts: 4 }, unlucky: { isAlone: true, attempts: 1 } }
-  await db.transaction((tx) => {
-    for (const name of ['jobs', 'other']) {
-      for (const [id, state] of Object.entries(crashed)) {
-        tx.set([name, 'payloads', id], id)
-        tx.set([name, 'schedule', 1000, id], { id, attempts: 0, lease: 'gone', ...state })
-      }
-    }
-  })
-  let runningCount = 0
-  const company: number[] = []
-  const handle = async () => {
-    company.push(runningCount++)
-    await sleep(20)
-    runningCount--
-  }
-  listen(handle, { concurrency: 8 })
-  await using _consumer = other.listen(handle, { concurrency: 8 })
-  await drained()
-  await expect.poll(() => other.count()).toBe(0)
-  expect(company).toEqual([0, 0, 0, 0, 0, 0])
-  expect(jobs.map(({ id, attempt }) => `${id} ${attempt}`)).toEqual(['a 1', 'b 1', 'unlucky 3'])
-  expect(await collect(queue.deadLetters())).toMatchObject([{ id: 'guilty', attempts: 5 }])
-})
-
-it('does not let a hung job keep interrupted ones waiting, or the reverse', async () => {
-  const { db, queue, listen, payloads } = await openQueue()
-  await queue.enqueue('hangs')
-  listen(({ signal }) => once(signal, 'abort'), { concurrency: 3, visibilityTimeoutMs: 2000 })
-  await expect.poll(payloads).toEqual(['hangs'])
-  await db.transaction((tx) => {
-    tx.set(['jobs', 'payloads', 'x'], 'interrupted')
-    tx.set(['jobs', 'schedule', 1000, 'x'], { id: 'x', attempts: 0, lease: 'gone' })
-  })
-  await expect.poll(payloads).toContain('interrupted')
-  await queue.enqueue('new')
-  await expect.poll(payloads).toContain('new')
-  await db.close()
-})
-
-it('deduplicates by ID until the job is gone, and lists and cancels jobs', async () => {
+it('deduplicates by ID until the job starts, and lists and cancels jobs', async () => {
   const { db, queue, listen, jobs, drained, storedKeyCount } = await openQueue()
   const results = await Promise.all(['1', '2', '3'].map((payload) => queue.enqueue(payload, { id: 'z' })))
   expect(results.filter(Boolean)).toEqual(['z'])
@@ -179,7 +119,6 @@ it('deduplicates by ID until the job is gone, and lists and cancels jobs', async
     { id: 'z', payload: `${results.indexOf('z') + 1}`, state: 'running' },
     { id: later, state: 'delayed' },
   ])
-  expect(await queue.enqueue('again', { id: 'z' })).toBeUndefined()
   expect(await Promise.all(['z', 'x', later, 'unknown'].map((id) => queue.cancel(id)))).toEqual([
     false,
     true,
@@ -202,7 +141,7 @@ it('runs the calls for one ID in call order', async () => {
 })
 
 it('completes a job while a transaction that holds locks adds its duplicate', async () => {
-  const { db, queue, listen, drained } = await openQueue()
+  const { db, queue, listen, drained, payloads } = await openQueue()
   await queue.enqueue('first', { id: 'a' })
   let attemptCount = 0
   await db.transaction(async (tx) => {
@@ -213,6 +152,7 @@ it('completes a job while a transaction that holds locks adds its duplicate', as
     await drained()
   })
   expect(attemptCount).toBe(3)
+  await expect.poll(payloads).toEqual(['first', 'second'])
 })
 
 it('survives an onError that rejects', async () => {

@@ -190,6 +190,7 @@ export class LockAcquisition {
     if (blocking === undefined) return
     const failure = new KeyLockedError(blocking.key, blocking.lockVersion)
     if (clock.now() >= deadline) throw failure
+    this.#txn.onLockWait?.()
     if (clock.now() - sentAt < minStoreWaitMs) await scope.backoff('txn-lock-fast', failure)
   }
 

@@ -108,7 +108,7 @@ export interface RunOptions<Mode extends TransactionMode = 'optimistic'> extends
    * later than its `startTs`. `lockWaitTimeoutMs` and `lockTtlMs` apply to these locks. Default: never.
    */
   readonly lockAfterConflicts?: number | undefined
-  /** For the embedded database: called before an optimistic transaction waits to write a locked key. @internal */
+  /** For the embedded database: called when the transaction has to wait to write or lock a key. @internal */
   readonly onLockWait?: (() => void) | undefined
 }
 

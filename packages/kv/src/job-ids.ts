@@ -1,0 +1,147 @@
+import type { Entry } from './layout.ts'
+import {
+  type AnyTransaction,
+  blockedAtMs,
+  type IdHolder,
+  impliedKey,
+  type JobKey,
+  type QueueTables,
+  type ScheduledJob,
+  type ScheduleKey,
+  toScheduledJob,
+} from './queue-tables.ts'
+import { type Snapshot, Transaction } from './subspace.ts'
+
+/*
+ * The jobs under an ID that the application has chosen are:
+ *
+ * - at most one holder, which has started, and has neither completed nor become a dead letter;
+ * - the pending jobs, which have not started. The first of them starts once there is no holder, and is blocked if it is
+ *   due earlier. The others are its duplicates, which the API does not show.
+ *
+ * An application's transaction always adds its job, under keys of its own. It cannot drop a duplicate, because the job that it
+ * sees may start before it commits, and a check for that would make it conflict with consumers and other producers. A consumer
+ * deletes the duplicates instead. Those that it sees are committed, so the job that it starts sees their transactions.
+ */
+
+/** The duplicates that one transaction deletes. */
+const maxDeleteCount = 2048
+
+export function hasChosenId({ key, state }: ScheduledJob): boolean {
+  return state.id !== key[1]
+}
+
+/** The steps of transactions that concern all jobs under an ID. */
+export class JobIds {
+  readonly #tables: QueueTables<unknown>
+
+  constructor(tables: QueueTables<unknown>) {
+    this.#tables = tables
+  }
+
+  /** Returns false if `id` has a pending job. Of concurrent transactions that get true, only one commits. */
+  async reserve(tx: AnyTransaction, id: string): Promise<boolean> {
+    const { pending } = await this.#read(tx, id, 1)
+    if (pending.length === 0) tx.in(this.#tables.guards).delete([id])
+    return pending.length === 0
+  }
+
+  async isDuplicate(snapshot: Pick<Snapshot, 'in'>, job: ScheduledJob): Promise<boolean> {
+    if (!job.state.sharesId || job.state.lease !== undefined) return false
+    const { holder, pending } = await this.#read(snapshot, job.state.id, 1)
+    return job.key[1] !== holder?.sequence && job.key[1] !== pending[0]?.value[1]
+  }
+
+  /** The number of jobs in the schedule, without duplicates. */
+  async count(snapshot: Pick<Snapshot, 'in'>): Promise<number> {
+    const started = new Set<string>()
+    for await (const { value } of snapshot.in(this.#tables.holders).list()) started.add(value.sequence)
+
+    const pendingIds = new Set<string>()
+    let otherCount = 0
+    for await (const entry of snapshot.in(this.#tables.schedule).list()) {
+      const job = toScheduledJob(entry)
+      if (hasChosenId(job) && !started.has(job.key[1])) pendingIds.add(job.state.id)
+      else otherCount++
+    }
+    return otherCount + pendingIds.size
+  }
+
+  /**
+   * Returns those of the `due` jobs that hold their ID or need none, which the caller must claim. The others are deleted as
+   * duplicates or blocked, or if `isComplete` is false, left for the next transaction.
+   */
+  async acquire(
+    tx: AnyTransaction,
+    due: readonly ScheduledJob[],
+  ): Promise<{ jobs: ScheduledJob[]; isComplete: boolean }> {
+    const tables = this.#tables
+    const ids = [...new Set(due.filter(hasChosenId).map(({ state }) => state.id))]
+    const limit = 1 + Math.ceil(maxDeleteCount / ids.length)
+    const holding = new Set<string>()
+    let isComplete = true
+
+    for (const { id, holder, pending } of await Promise.all(ids.map((id) => this.#read(tx, id, limit)))) {
+      if (holder !== undefined) holding.add(holder.sequence)
+      for (const duplicate of pending.slice(1)) tables.deleteWaiting(tx, duplicate.value, duplicate.key)
+      if (pending.length === limit) {
+        isComplete = false
+        continue
+      }
+
+      const first = due.find(({ key }) => key[1] === pending[0]?.value[1])
+      if (first === undefined) continue
+      const sequence = first.key[1]
+      tx.in(tables.holders).set([id], holder === undefined ? { sequence } : { ...holder, blocked: sequence })
+      if (holder === undefined) holding.add(sequence)
+      else tables.moveWaiting(tx, first, blockedAtMs)
+    }
+    return { jobs: due.filter((job) => !hasChosenId(job) || holding.has(job.key[1])), isComplete }
+  }
+
+  /** Call it when a job leaves the schedule. If it was the holder, the job that it has blocked becomes due. */
+  async release(tx: AnyTransaction, id: string, sequence: string): Promise<void> {
+    if (id === sequence) return
+    const tables = this.#tables
+    const holder = await tx.in(tables.holders).get([id])
+    if (holder?.sequence !== sequence) return
+    tx.in(tables.holders).delete([id])
+
+    // The blocked job may have been cancelled.
+    const blocked = holder.blocked && (await tx.in(tables.schedule).getEntry([blockedAtMs, holder.blocked]))
+    if (blocked) tables.moveWaiting(tx, toScheduledJob(blocked), tx.startedAtMs)
+  }
+
+  /** Deletes jobs with `id` that are not running. Duplicates go first, so that none takes the place of its original. */
+  async cancel(tx: AnyTransaction, id: string): Promise<{ count: number; hasMore: boolean }> {
+    const tables = this.#tables
+    const { entries, cursor } = await tx.in(tables.waiting).page([id], { limit: maxDeleteCount, reverse: true })
+    for (const { key, value } of entries) tables.deleteWaiting(tx, value, key)
+
+    const holder = await tx.in(tables.holders).get([id], { checkConflicts: false })
+    if (holder && entries.some(({ value }) => value[1] === holder.sequence)) await this.release(tx, id, holder.sequence)
+
+    const key = impliedKey(id)
+    const implied = key && (await tx.in(tables.schedule).getEntry(key))
+    const isWaiting = implied !== undefined && toScheduledJob(implied).state.id === id
+    if (isWaiting) tables.deleteWaiting(tx, implied.key, [id])
+    return { count: entries.length + Number(isWaiting), hasMore: cursor !== undefined }
+  }
+
+  /** Returns the holder of `id`, and its first pending jobs. A caller that depends on one of them writes its key. */
+  async #read(
+    source: Pick<Snapshot, 'in'> | AnyTransaction,
+    id: string,
+    limit: number,
+  ): Promise<{ id: string; holder: IdHolder | undefined; pending: Entry<ScheduleKey, JobKey>[] }> {
+    const { holders, waiting } = this.#tables
+    const options = source instanceof Transaction ? { checkConflicts: false } : {}
+    // The holder may be waiting too, and so may a job for which this ID was generated.
+    const [holder, { entries }] = await Promise.all([
+      source.in(holders).get([id], options),
+      source.in(waiting).page([id], { ...options, limit: limit + 2 }),
+    ])
+    const pending = entries.filter(({ value: [, sequence] }) => sequence !== holder?.sequence && sequence !== id)
+    return { id, holder, pending: pending.slice(0, limit) }
+  }
+}
