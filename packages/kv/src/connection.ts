@@ -3,6 +3,7 @@ import {
   type Transaction as ClientTransaction,
   type TikvClient,
   TransactionRolledBackError,
+  WriteConflictError,
 } from '@stratakv/client'
 import type { WriteTarget } from '@stratakv/client/internal'
 import { ClosedError, physicalMs } from '@stratakv/core'
@@ -14,7 +15,8 @@ import { fairRetries } from './fair-retries.ts'
 import { FeedPool } from './feed-pool.ts'
 import { applyIncrements, type Increment } from './increment.ts'
 import type { ReadView } from './reader.ts'
-import { Write, WriteScheduler } from './write-scheduler.ts'
+import { Write } from './write.ts'
+import { WriteScheduler } from './write-scheduler.ts'
 
 /** What a database needs of a client. A `TikvClient`, a `StorageNode` and the result of its `keyspace` all have it. */
 export type Backend = Pick<TikvClient, 'txn' | 'snapshot' | 'changes' | 'import'>
@@ -114,12 +116,14 @@ export class Connection {
     const scheduler = this.#scheduler
     const write = new Write(undefined, signal)
     let awaitedKeys: readonly Uint8Array[] = []
+    let isAsynchronous = false
 
     const runAttempt = async (attempt: Attempt) => {
       let result = work(attempt)
       if (isThenable(result)) {
+        isAsynchronous = true
         scheduler.declare(write, [])
-        scheduler.releaseSlot(write)
+        scheduler.slots.release(write)
         result = await this.calls.awaitCallback(result)
       } else scheduler.declare(write, attempt.writtenKeys)
 
@@ -130,7 +134,8 @@ export class Connection {
       if (turn !== undefined) await (attempt.holdsLocks ? retryAfter(turn, attempt) : turn)
       return result
     }
-    return this.#submit(write, (transact) => transact(runAttempt))
+    const onConflict = (key: Uint8Array) => (isAsynchronous ? scheduler.waitToRetry(write, key) : undefined)
+    return this.#submit(write, () => this.#transact(write, runAttempt, onConflict))
   }
 
   /**
@@ -149,7 +154,7 @@ export class Connection {
   /** It is not an async function, which would double the memory of a write that waits for a slot. */
   #submit<T>(write: Write, body: Body<T>): Promise<T> {
     this.calls.enter()
-    const slot = this.#scheduler.waitForSlot(write)
+    const slot = this.#scheduler.slots.acquire(write)
     return slot === undefined ? this.#run(write, body) : slot.then(() => this.#run(write, body))
   }
 
@@ -166,7 +171,7 @@ export class Connection {
     }
   }
 
-  #transact<T>(write: Write, work: Work<T>): Promise<T> {
+  #transact<T>(write: Write, work: Work<T>, onConflict?: (key: Uint8Array) => Promise<void> | undefined): Promise<T> {
     const runAttempt = async (txn: ClientTransaction) => {
       this.#checkMayCommit()
       const attempt = new Attempt(txn)
@@ -174,12 +179,17 @@ export class Connection {
 
       this.#checkMayCommit()
       if (this.#isReadOnly && attempt.writtenKeys.length > 0) throw new ReadOnlyError()
-      this.#scheduler.takeSlot(write)
-      await attempt.commit(this.#backend, write.signal)
+      this.#scheduler.slots.take(write)
+      try {
+        await attempt.commit(this.#backend, write.signal)
+      } catch (error) {
+        if (error instanceof WriteConflictError) await onConflict?.(error.key)
+        throw error
+      }
       this.calls.onProgress()
       return result
     }
-    const onLockWait = () => this.#scheduler.releaseSlot(write)
+    const onLockWait = () => this.#scheduler.slots.release(write)
     return this.#backend.txn(runAttempt, { ...fairRetries, signal: write.signal, onLockWait })
   }
 
@@ -195,7 +205,7 @@ export class Connection {
         if (this.#openIncrements.get(name) === batch) this.#openIncrements.delete(name)
         const applied = await applyIncrements(this.#backend, key, increments, {
           signal,
-          onLockWait: () => this.#scheduler.releaseSlot(write),
+          onLockWait: () => this.#scheduler.slots.release(write),
           checkMayCommit: () => this.#checkMayCommit(),
         })
         this.calls.onProgress()

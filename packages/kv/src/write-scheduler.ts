@@ -1,9 +1,9 @@
-import { setMaxListeners } from 'node:events'
-import { CallAbortedError } from '@stratakv/client'
-import { WriteOrder, type WriteTarget, type WriteTurn } from '@stratakv/client/internal'
-import { type Clock, KiB, type Timer, yieldToEventLoop } from '@stratakv/core'
-import { assert, inBackground } from '@stratakv/core/internal'
+import { WriteOrder } from '@stratakv/client/internal'
+import type { Clock } from '@stratakv/core'
+import { assert } from '@stratakv/core/internal'
 import { Fifo } from './fifo.ts'
+import { Slots } from './slots.ts'
+import type { Write } from './write.ts'
 
 /*
  * The path of a write. Each write of an application waits for three things, in this order:
@@ -16,7 +16,8 @@ import { Fifo } from './fifo.ts'
  *    After two, it queues for locks in the store, which is fair across processes: see `fairRetries`.
  *
  * An asynchronous function may await other writes, so its transaction declares no keys. It still waits for the earlier
- * writes before it commits, but no write waits for its turn to end.
+ * writes before it commits, but no write waits for its turn to end. Many of these can therefore conflict on one key, so
+ * their retries take that key's only slot. Otherwise n of them would need on the order of n² attempts or lock requests.
  *
  * These waits cannot form a cycle:
  *
@@ -27,94 +28,32 @@ import { Fifo } from './fifo.ts'
  * - A transaction that holds locks waits for neither a slot nor a turn: it exceeds the limit, or rolls back.
  * - The store detects deadlocks among locks.
  *
- * Only an application can close a cycle: with a function that holds locks, and awaits a write that needs one of them. That
- * write fails like any that waits too long for a lock.
- *
- * A waiting write is resumed through its own promise, and thus in its caller's asynchronous context.
+ * Only an application can close a cycle: with a function that is being retried for a key, and awaits another write that
+ * needs that key. `Slots` treats it like any slow holder, and a wait for its locks fails like any that takes too long.
  */
 
 /** The capacity for writes in flight. With more, their garbage outlives the young generation, and the heap grows. */
 const maxWeight = 128
-/** A write weighs 1, and 1 more for every so many bytes. */
-const bytesPerWeight = KiB(32)
-/** How much of what waits starts in each iteration of the event loop. */
-const weightPerIteration = 32
-/**
- * If no slot has become free for this long, the stores of their holders are unavailable, and the holders lose them.
- * Otherwise the writes to other stores would wait for the 40 s of their retries, and so would the report of an outage.
- */
-const outageMs = 1000
 
-/** One call, from when it is made until it ends. Only the scheduler changes it. */
-export class Write {
-  /** The keys whose later writes wait for this one. `undefined` until they are declared. */
-  target: WriteTarget | undefined
-  readonly signal: AbortSignal | undefined
-  readonly weight: number
-  /** `new`: it has never had a slot. `admitted`: it is in the `WriteOrder`, or in line to enter it. */
-  state: 'new' | 'admitted' | 'ended' = 'new'
-  /** Set once it is in the `WriteOrder`. */
-  turn: WriteTurn | undefined
-  /** Ends its wait for a slot, or to enter the `WriteOrder`. */
-  resume: (() => void) | undefined
-
-  /** @param sizeBytes the size of its values, if that is known */
-  constructor(target: WriteTarget | undefined, signal?: AbortSignal, sizeBytes = 0) {
-    this.target = target
-    this.signal = signal
-    this.weight = 1 + Math.floor(sizeBytes / bytesPerWeight)
-    // Many calls may share one signal.
-    if (signal !== undefined) setMaxListeners(0, signal)
-  }
-
-  throwIfAborted(): void {
-    if (this.signal?.aborted) throw new CallAbortedError(this.signal.reason)
-  }
-}
-
-/** Steps 1 and 2 for the writes of one database. A method returns `undefined` instead of a promise if there is no wait. */
+/** What the writes of one database wait for in this process. A method returns no promise if there is no wait. */
 export class WriteScheduler {
+  /** Step 1. */
+  readonly slots: Slots
   readonly #clock: Clock
-  readonly #slotQueue = new Fifo<Write>()
-  readonly #slotHolders = new Set<Write>()
   /** The admitted writes that are not in `#order` yet, oldest first. The first has not declared its keys. */
   readonly #entering = new Fifo<Write>()
   readonly #order = new WriteOrder()
-  /** The sum of the weights of `#slotHolders`. */
-  #usedWeight = 0
-  #isGrantScheduled = false
-  #outageTimer: Timer | undefined
+  /** By `Write.conflictKey`. */
+  readonly #retries = new Map<string, { readonly slots: Slots; writeCount: number }>()
 
   constructor(clock: Clock) {
     this.#clock = clock
+    this.slots = new Slots(clock, maxWeight, (write) => {
+      if (write.state === 'new') this.admit(write)
+    })
   }
 
-  /** Step 1. It also resolves when the write is aborted. */
-  waitForSlot(write: Write): Promise<void> | undefined {
-    if (write.signal?.aborted) return undefined
-    if (this.#slotQueue.first === undefined && this.#usedWeight < maxWeight / 2) return void this.takeSlot(write)
-
-    this.#slotQueue.push(write)
-    this.#scheduleGrant()
-    return suspend(write)
-  }
-
-  /** Takes a slot at once, even beyond the limit. Idempotent. */
-  takeSlot(write: Write): void {
-    if (this.#slotHolders.has(write)) return
-    this.#slotHolders.add(write)
-    this.#usedWeight += write.weight
-    if (write.state === 'new') this.admit(write)
-  }
-
-  /** Idempotent. */
-  releaseSlot(write: Write): void {
-    if (!this.#slotHolders.delete(write)) return
-    this.#usedWeight -= write.weight
-    this.#scheduleGrant()
-  }
-
-  /** Gives the write its place in the order. `takeSlot` does that too. */
+  /** Gives the write its place in the order. Its first slot does that too. */
   admit(write: Write): void {
     assert(write.state === 'new', 'a write must be admitted only once')
     write.state = 'admitted'
@@ -143,67 +82,42 @@ export class WriteScheduler {
   waitForTurn(write: Write, undeclaredKeys?: readonly Uint8Array[]): Promise<void> | undefined {
     const { turn, signal } = write
     write.throwIfAborted()
-    if (turn === undefined) return suspend(write).then(() => this.waitForTurn(write, undeclaredKeys))
+    if (turn === undefined) return write.suspend().then(() => this.waitForTurn(write, undeclaredKeys))
 
     const hasDeclared = undeclaredKeys === undefined || turn.hashes.length > 0
     const earlier = hasDeclared ? turn.wait(signal) : this.#order.waitFor(undeclaredKeys, signal)
     if (earlier === undefined) return undefined
 
-    this.releaseSlot(write)
-    return earlier.then(() => this.waitForSlot(write)).then(() => write.throwIfAborted())
+    this.slots.release(write)
+    return earlier.then(() => this.slots.acquire(write)).then(() => write.throwIfAborted())
+  }
+
+  /** Call it when a transaction with an asynchronous function has conflicted on `key`, and has rolled back. */
+  waitToRetry(write: Write, key: Uint8Array): Promise<void> | undefined {
+    this.slots.release(write)
+    this.#endRetry(write)
+
+    write.conflictKey = Buffer.from(key).toString('latin1')
+    const retries = this.#retries.get(write.conflictKey) ?? { slots: new Slots(this.#clock, 1), writeCount: 0 }
+    this.#retries.set(write.conflictKey, retries)
+    retries.writeCount++
+    return retries.slots.acquire(write)
   }
 
   /** Call it once for each write, however it has ended. */
   end(write: Write): void {
     write.state = 'ended'
-    this.releaseSlot(write)
+    this.slots.release(write)
+    this.#endRetry(write)
     if (write.turn === undefined) this.declare(write, [])
     else this.#order.leave(write.turn)
   }
 
-  #scheduleGrant(): void {
-    if (this.#isGrantScheduled || this.#slotQueue.first === undefined) return
-    this.#isGrantScheduled = true
-    void inBackground(() => yieldToEventLoop(this.#clock).then(() => this.#grantSlots()))
+  #endRetry(write: Write): void {
+    if (write.conflictKey === undefined) return
+    const retries = this.#retries.get(write.conflictKey)
+    assert(retries !== undefined, 'the slots of a key must exist while a retry uses them')
+    retries.slots.release(write)
+    if (--retries.writeCount === 0) this.#retries.delete(write.conflictKey)
   }
-
-  #grantSlots(): void {
-    this.#isGrantScheduled = false
-    if (this.#usedWeight < maxWeight) {
-      this.#outageTimer?.cancel()
-      this.#outageTimer = undefined
-    }
-
-    const limit = Math.min(maxWeight, this.#usedWeight + weightPerIteration)
-    while (this.#usedWeight < limit) {
-      const write = this.#slotQueue.shift()
-      if (write === undefined) return
-      if (write.state === 'ended') continue
-      this.takeSlot(write)
-      write.resume?.()
-    }
-
-    if (this.#usedWeight < maxWeight) this.#scheduleGrant()
-    else this.#outageTimer ??= this.#clock.after(outageMs, () => this.#revokeSlots())
-  }
-
-  #revokeSlots(): void {
-    this.#outageTimer = undefined
-    for (const write of this.#slotHolders) this.releaseSlot(write)
-  }
-}
-
-/** Resolves when `write.resume` is called, or the write is aborted. */
-function suspend(write: Write): Promise<void> {
-  const { signal } = write
-  if (signal === undefined) return new Promise((resolve) => (write.resume = resolve))
-
-  return new Promise((resolve) => {
-    const resume = () => {
-      signal.removeEventListener('abort', resume)
-      resolve()
-    }
-    write.resume = resume
-    signal.addEventListener('abort', resume)
-  })
 }
