@@ -11,7 +11,7 @@ import {
   type Telemetry,
   type Timer,
 } from '@stratakv/core'
-import { queueMicrotask, setImmediate } from '@stratakv/core/internal'
+import { inBackground, queueMicrotask, setImmediate } from '@stratakv/core/internal'
 import { tikvMethods } from '@stratakv/proto'
 import {
   BatchCommandsRequest,
@@ -231,7 +231,7 @@ class BatchConnection {
     const schedule = this.#inFlight.size === 0 ? queueMicrotask : setImmediate
     schedule(() => {
       this.#isFlushScheduled = false
-      this.#flush()
+      inBackground(() => this.#flush())
     })
   }
 
@@ -370,7 +370,7 @@ class BatchConnection {
     if (deadline >= this.#timerDeadline) return
     this.#stopTimer()
     this.#timerDeadline = deadline
-    this.#timer = this.#deps.clock.after(deadline - now, () => this.#expire())
+    this.#timer = inBackground(() => this.#deps.clock.after(deadline - now, () => this.#expire()))
   }
 
   #stopTimer(): void {

@@ -7,6 +7,7 @@ import {
   rpcStatus,
   type Telemetry,
 } from '@stratakv/core'
+import { inBackground } from '@stratakv/core/internal'
 import { type BackoffKind, backoffConfigs, backoffMs, requestedBackoffMs } from './backoff-config.ts'
 import { BackoffExhaustedError, type BackoffStep, CallAbortedError, CallTimeoutError } from './errors.ts'
 import type { WriteTurn } from './write-order.ts'
@@ -255,7 +256,8 @@ export async function retryPdRequest<T>(
   for (;;) {
     scope.throwIfAborted()
     try {
-      return await scope.withinBudget(request())
+      // Calls share PD requests, and a PD in this process has queues and timers of its own.
+      return await scope.withinBudget(inBackground(request))
     } catch (error) {
       throwIfFinal(error)
       await scope.backoff('pd-rpc', wrapError(error))

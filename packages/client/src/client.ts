@@ -132,6 +132,24 @@ export const clientOptionsShape: Shape<ClientOptions> = {
 }
 const validOptions = is.options<ClientOptions>(clientOptionsShape)
 
+/** Copies the nested settings too, so that the caller may reuse its objects. */
+export function copyClientOptions(options: ClientOptions): ClientOptions {
+  const { keyspace, raw, txn = {}, regionCache, batch } = options
+  const { background, lockResolver } = txn
+  return {
+    ...options,
+    keyspace: typeof keyspace === 'object' ? { id: keyspace.id, name: keyspace.name } : keyspace,
+    raw: { ...raw },
+    txn: {
+      ...txn,
+      ...(background && { background: { ...background } }),
+      ...(lockResolver && { lockResolver: { ...lockResolver } }),
+    },
+    regionCache: { ...regionCache },
+    batch: { ...batch },
+  }
+}
+
 /**
  * A client for one cluster. Use a single instance per application, so that all calls share its region and store caches.
  */
@@ -173,7 +191,8 @@ export interface TikvClient extends AsyncDisposable {
    * are split and scattered in advance, and the writes slow down when a store is busy.
    *
    * **An import is not atomic.** It commits up to 2,048 keys of one region at a time, in no particular order. Readers see
-   * it in part, and an error leaves it in part, with no write in flight. Repeating it is harmless.
+   * it in part, and an error leaves it in part, with no write in flight. Repeating it is harmless. The input is read while the
+   * import runs, and each pair is copied when it is read.
    *
    * @throws InvalidArgumentError, the errors of `txn`, and whatever the input throws
    */
@@ -236,6 +255,10 @@ export interface TikvClient extends AsyncDisposable {
 export function createClient(deps: ClientDeps, options: ClientOptions = {}): TikvClient {
   checkArgument('deps', deps, validDeps)
   checkArgument('options', options, validOptions)
+  return assembleClient({ ...deps }, copyClientOptions(options))
+}
+
+function assembleClient(deps: ClientDeps, options: ClientOptions): TikvClient {
   const { rpc, telemetry } = deps
   const transport = rpc.supports.prefersBatching
     ? batchTransport(deps, withDefaults(defaultBatchTransportOptions, options.batch))

@@ -25,11 +25,13 @@ export function createCustomCaller(
   ): Promise<Output> => {
     checkArgument('command', command, customCommandCheck)
     checkArgument('options', options, validCallOptions)
-    const { name, kind = 'txn', isIdempotent = false } = command
+    const { name, kind = 'txn', isIdempotent = false, output } = command
     slab ??= new ByteSlab()
     const startKey = slab.copyArgument('key', key)
-    const data = command.input.encode(input)
-    checkBytes('command.input.encode()', data)
+    const encoded = command.input.encode(input)
+    checkBytes('command.input.encode()', encoded)
+    // A codec may return the input itself, or a buffer that it reuses.
+    const data = slab.copy(encoded)
     const ranges = [{ startKey, endKey: concatBytes(startKey, Uint8Array.of(0)) }]
     const request = RawCoprocessorRequest.create({ coprName: name, ranges, data })
     const rpc = {
@@ -46,7 +48,7 @@ export function createCustomCaller(
         request,
       )
       if (response.error !== '') throw serverError(name, response.error)
-      return command.output.decode(response.data)
+      return output.decode(response.data)
     })
   }
 }

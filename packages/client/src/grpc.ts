@@ -19,7 +19,7 @@ import {
 import { checkArgument, is } from '@stratakv/core/internal'
 import { type GrpcRpcDeps, type GrpcRpcOptions, grpcRpc, validGrpcRpcOptions } from '@stratakv/grpc/channel'
 import { PdClient, validEndpoints } from '@stratakv/grpc/pd-client'
-import { type ClientOptions, clientOptionsShape, createClient, type TikvClient } from './client.ts'
+import { type ClientOptions, clientOptionsShape, copyClientOptions, createClient, type TikvClient } from './client.ts'
 import { withOrigin } from './client-origin.ts'
 import { findKeyspace } from './keyspace/find-keyspace.ts'
 
@@ -70,9 +70,13 @@ export async function connect(options: ConnectOptions): Promise<TikvClient> {
     telemetry = noTelemetry(),
     clock = systemClock(),
     openSocket,
-    ...clientOptions
+    ...otherOptions
   } = options
   checkEndpoints(pd, grpc?.security !== undefined)
+  const clientOptions = copyClientOptions(otherOptions)
+  const security = grpc?.security && { ...grpc.security }
+  const origin = { cluster: { endpoints: [...pd], security }, keyspace: keyspaceName }
+
   const random = systemRandom()
   const rpc = grpcRpc({ clock, random, openSocket }, grpc)
   const placementDriver = new PdClient({ rpc, clock, random }, { endpoints: pd, failFast: true })
@@ -98,7 +102,6 @@ export async function connect(options: ConnectOptions): Promise<TikvClient> {
     closing ??= client.close().finally(disconnect)
     return closing
   }
-  const origin = { cluster: { endpoints: [...pd], security: grpc?.security }, keyspace: keyspaceName }
   return withOrigin({ ...client, close, [Symbol.asyncDispose]: close }, () => origin)
 }
 

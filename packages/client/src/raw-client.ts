@@ -237,10 +237,11 @@ export class RawClient {
       const ttls = pairs.some(({ ttlSeconds }) => ttlSeconds) ? pairs.map((pair) => pair.ttlSeconds ?? 0) : []
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
       const keys = copies.map(({ key }) => key)
+      const guard = this.#isSuspect(cf, keys, options) ? this.#guard(options) : undefined
       await this.#deps.calls.awaitWriteTurn(scope, keys)
       // The requests of a batch are concurrent, so only the last pair of each key is sent.
       const positions = lastPositions(keys, scope.writeTurn!.hashes)
-      if (this.#isSuspect(cf, keys, options)) await this.#guard(options).checkKeys(kinds.batchPut.name, cf, keys)
+      if (guard !== undefined) await guard.checkKeys(kinds.batchPut.name, cf, keys)
       const bytesOf = (index: number) => copies[index]!.key.length + copies[index]!.value.length
       const send = async (childScope: CallScope, { region, indexes }: RawChunk) => {
         const request: kvrpcpb.RawBatchPutRequest = {
@@ -266,9 +267,9 @@ export class RawClient {
     return this.#run(kinds.batchDelete, options, async (scope) => {
       const keyBytes = this.#writeSlab.copyKeys(keys)
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
+      const guard = this.#isSuspect(cf, keyBytes, options) ? this.#guard(options) : undefined
       await this.#deps.calls.awaitWriteTurn(scope, keyBytes)
-      if (this.#isSuspect(cf, keyBytes, options))
-        await this.#guard(options).checkKeys(kinds.batchDelete.name, cf, keyBytes)
+      if (guard !== undefined) await guard.checkKeys(kinds.batchDelete.name, cf, keyBytes)
       await this.#sendInChunks(scope, keyBytes, zeroSize, async (childScope, { region, indexes }) => {
         const request = { context: undefined, keys: indexes.map((index) => keyBytes[index]!), cf, forCas }
         const response = await this.#deps.requests.callRegion(childScope, this.#batchDelete, region, request)
@@ -331,8 +332,9 @@ export class RawClient {
     checkArgument('range', range, keyRangeInputCheck)
     return this.#run(kinds.deleteRange, options, async (scope) => {
       const [byteRange, cf] = [rangeToDelete(this.#callSlab, range, options), this.#cf(options)]
+      const guard = this.#isGuarded(options) ? this.#guard(options) : undefined
       await this.#deps.calls.awaitWriteTurn(scope, byteRange)
-      if (this.#isGuarded(options)) await this.#guard(options).checkRange(kinds.deleteRange.name, byteRange)
+      if (guard !== undefined) await guard.checkRange(kinds.deleteRange.name, byteRange)
       return this.#rangeExecutor.deleteRange(scope, kinds.deleteRange, byteRange, cf)
     })
   }
@@ -449,8 +451,10 @@ export class RawClient {
   ): MaybePromise<Response> {
     const { key, cf } = request
     let ready = this.#deps.calls.awaitWriteTurn(scope, [key])
-    if (this.#isGuarded(options) && hasTxnLayout(cf, key))
-      ready = Promise.resolve(ready).then(() => this.#guard(options).checkKeys(kind.name, cf, [key]))
+    if (this.#isGuarded(options) && hasTxnLayout(cf, key)) {
+      const guard = this.#guard(options)
+      ready = Promise.resolve(ready).then(() => guard.checkKeys(kind.name, cf, [key]))
+    }
     if (ready === undefined) return this.#deps.requests.callKey(scope, command, key, request)
     return ready.then(() => this.#deps.requests.callKey(scope, command, key, request))
   }

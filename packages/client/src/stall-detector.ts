@@ -7,6 +7,7 @@ import {
   type StoreId,
   type Timer,
 } from '@stratakv/core'
+import { inBackground } from '@stratakv/core/internal'
 import type { RegionRoute } from './region-route.ts'
 import type { StoreEntry } from './store-cache.ts'
 import type { StoreReachability } from './store-reachability.ts'
@@ -57,7 +58,7 @@ export class StallDetector {
 
   add(attempt: Attempt): void {
     this.#recent.add(attempt)
-    if (this.#timer === undefined) this.#schedule()
+    if (this.#timer === undefined) inBackground(() => this.#schedule())
     if (attempt.proxy !== undefined) this.#checkForwarded(attempt)
   }
 

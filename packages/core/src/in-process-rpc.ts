@@ -1,5 +1,6 @@
 import { checkArgument, is } from './arguments.ts'
 import { assert } from './assert.ts'
+import { inBackground } from './async-context.ts'
 import type { Clock, Timer } from './clock.ts'
 import { ClosedError, StrataError } from './errors.ts'
 import {
@@ -113,7 +114,8 @@ export interface InProcessRpcDeps {
 /**
  * Creates an {@link Rpc} that calls in-process handlers directly, without encoding messages. If a handler returns
  * synchronously, the call returns the response synchronously too, even if the deadline passed while the handler ran.
- * Signals, timers and promises are created only for calls that need them.
+ * Signals, timers and promises are created only for calls that need them. As over a network, a handler does not run in
+ * the caller's asynchronous context.
  */
 export function inProcessRpc(deps: InProcessRpcDeps, servers: InProcessServers): Rpc {
   checkArgument('deps', deps, inProcessRpcDepsCheck)
@@ -148,7 +150,7 @@ class InProcessRpc implements Rpc {
     const call = new UnaryCall(options)
     let response: MaybePromise<unknown>
     try {
-      response = binding.handle(request, call)
+      response = inBackground(() => binding.handle(request, call))
     } catch (error) {
       throw toStatusError(error)
     }
@@ -173,7 +175,7 @@ class InProcessRpc implements Rpc {
       assert(binding.style === 'stream', 'a unary method must be called with unary()')
       // Register the call before the handler runs, because the handler may end it or close the server.
       if (!stream.isFinished) server.calls.set(stream, this)
-      stream.run(binding, options)
+      inBackground(() => stream.run(binding, options))
     }
     return stream as RpcCallStream<Req, Res>
   }

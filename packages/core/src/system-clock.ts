@@ -1,3 +1,4 @@
+import { inBackground } from './async-context.ts'
 import type { Clock, Instant, Timer } from './clock.ts'
 import { clearTimeout, performance, setImmediate, setTimeout } from './timers.ts'
 
@@ -45,7 +46,7 @@ let keepAliveCount = 0
 let keepAliveTimer: NodeJS.Timeout | undefined
 
 function keepAlive(): () => void {
-  keepAliveTimer ??= setTimeout(() => keepAliveTimer!.refresh(), maxTimeoutMs)
+  keepAliveTimer ??= inBackground(() => setTimeout(() => keepAliveTimer!.refresh(), maxTimeoutMs))
   if (keepAliveCount++ === 0) keepAliveTimer.ref()
   return releaseProcess
 }

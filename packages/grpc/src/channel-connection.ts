@@ -12,6 +12,7 @@ import {
   rpcStatus,
   type Timer,
 } from '@stratakv/core'
+import { inBackground } from '@stratakv/core/internal'
 import { tlsConnectOptions } from './channel-security.ts'
 import { deferSessionDestroy } from './defer-session-destroy.ts'
 import { nodeHttp2, nodeTls } from './node-modules.ts'
@@ -86,7 +87,7 @@ export class ChannelConnection {
     if (this.#session !== undefined) this.#assign(waiter, this.#session)
     else if (this.#connecting !== undefined) this.#connecting.waiters.push(waiter)
     else if (!skipBackoff && this.#deps.clock.now() < this.#retryAt) waiter.onConnectError(this.#connectError())
-    else this.#connect(waiter)
+    else inBackground(() => this.#connect(waiter))
   }
 
   close(): void {
@@ -191,7 +192,8 @@ export class ChannelConnection {
       session.setLocalWindowSize(connectionWindowBytes)
       this.#session = session
       this.#keepAlive(session, socket)
-      for (const each of attempt.waiters) this.#assign(each, session)
+      // The session's listeners keep `attempt` alive, which must not retain the first calls.
+      for (const each of attempt.waiters.splice(0)) this.#assign(each, session)
     })
     const detachSession = () => {
       if (this.#session !== session) return

@@ -8,6 +8,7 @@ import {
   rpcStatus,
   type Timer,
 } from '@stratakv/core'
+import { inBackground } from '@stratakv/core/internal'
 import { pdMethods } from '@stratakv/proto'
 import { type GetMembersResponse, type Member, RequestHeader } from '@stratakv/proto/pdpb'
 import { identifyCluster } from './pd-cluster-id.ts'
@@ -162,7 +163,7 @@ export class PdMembers {
       .then(
         (leader) => {
           this.#lastFailedSearch = undefined
-          this.#scheduleRefresh()
+          inBackground(() => this.#scheduleRefresh())
           return leader
         },
         (cause) => {

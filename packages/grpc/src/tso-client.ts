@@ -13,7 +13,7 @@ import {
   type Timer,
   type Timestamp,
 } from '@stratakv/core'
-import { logicalCount, queueMicrotask } from '@stratakv/core/internal'
+import { inBackground, logicalCount, queueMicrotask } from '@stratakv/core/internal'
 import { pdMethods } from '@stratakv/proto'
 import { RequestHeader, type TsoRequest, type TsoResponse } from '@stratakv/proto/pdpb'
 import { PdClientError } from './pd-client-error.ts'
@@ -150,7 +150,7 @@ export class TsoClient {
     this.#isFlushScheduled = true
     queueMicrotask(() => {
       this.#isFlushScheduled = false
-      this.#flush()
+      inBackground(() => this.#flush())
     })
   }
 

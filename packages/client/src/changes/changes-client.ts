@@ -1,4 +1,5 @@
 import { type Clock, ClosedError, compareBytes, type PlacementDriver, type Rpc, type Timestamp } from '@stratakv/core'
+import { inBackground } from '@stratakv/core/internal'
 import { ByteSlab, toByteRange } from '../bytes.ts'
 import { type CallScopeFactory, retryPdRequest } from '../call-scope.ts'
 import { BackoffExhaustedError, InvalidArgumentError, RouteUnknownError } from '../errors.ts'
@@ -62,7 +63,8 @@ export class ChangesClient {
     // Copy the options, because iterations start later and the caller may modify the object before then.
     const optionsCopy = { ...options, retention: options.retention && { ...options.retention } }
     const sources = changeSources(range, optionsCopy.kind, this.#deps.keyspaceId)
-    const batches = () => iterateBatches((signal) => this.#open(sources, optionsCopy, signal), optionsCopy.signal)
+    const batches = () =>
+      iterateBatches((signal) => inBackground(() => this.#open(sources, optionsCopy, signal)), optionsCopy.signal)
     return {
       batches() {
         return { [Symbol.asyncIterator]: batches }

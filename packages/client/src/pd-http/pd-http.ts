@@ -62,7 +62,7 @@ export class PdHttpClient {
       throw new InvalidArgumentError('options.endpoints', 'has the scheme https, but TLS is off; set options.security')
     this.#send = send
     this.#addresses = endpoints.map((endpoint) => endpoint.replace(/^https?:\/\//, '').replace(/\/+$/, ''))
-    this.#security = security
+    this.#security = security && { ...security }
   }
 
   /** GETs the JSON at a path under `/pd/api/v1`. @throws PdHttpUnreachableError, PdHttpStatusError */
@@ -103,6 +103,8 @@ export class PdHttpClient {
   async #call(call: Pick<HttpRequestOptions, 'method' | 'path' | 'body' | 'signal'>): Promise<string> {
     const { status, text } = await this.#sendToAnyMember({
       ...call,
+      // The body is serialized later, and again for each member that is tried.
+      body: call.body === undefined ? undefined : JSON.parse(JSON.stringify(call.body)),
       security: this.#security,
       timeoutMs: requestTimeoutMs,
     })

@@ -9,7 +9,7 @@ import {
   StaleCommandError,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
-import { assert } from '@stratakv/core/internal'
+import { assert, inBackground } from '@stratakv/core/internal'
 import { encodeKeys, MvccError } from '@stratakv/mvcc'
 import { prewriteCommand } from '@stratakv/storage'
 import type { InternalStore } from '../store/internal-store.ts'
@@ -47,7 +47,9 @@ export function localCommit(store: InternalStore): LocalCommit {
     const [primary, txnSize] = [toStored(plan.primary), mutations.length]
     try {
       const request = { context, mutations, primary, startTs, lockTtlMs, txnSize, minCommitTs, tryOnePhase: true }
-      const { locked, onePhaseCommitTs } = await store.storage.execute(prewriteCommand(request), context)
+      const { locked, onePhaseCommitTs } = await inBackground(() =>
+        store.storage.execute(prewriteCommand(request), context),
+      )
       hasWarned = false
       assert(locked.length === 0 || onePhaseCommitTs === 0n, 'a local commit that meets a lock must have no effect')
       return locked.length > 0 ? 'no-effect' : onePhaseCommitTs || 'unknown'

@@ -11,7 +11,7 @@ import {
   systemClock,
   systemRandom,
 } from '@stratakv/core'
-import { ByteQuota, is, loggerCheck } from '@stratakv/core/internal'
+import { ByteQuota, inBackground, is, loggerCheck } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { ClusterToken, constantTimeEqual, sessionCookie } from '@stratakv/grpc/internal'
 import { createMemoryClusterRecords, createMemoryDisk } from '@stratakv/memory'
@@ -106,10 +106,14 @@ export interface NodeRuntime {
 }
 
 /** Creates the runtime and passes it to `assemble`. If anything throws, all that has been opened is released. */
-export async function withRuntime<T>(
-  options: NodeOptions & { readonly parts?: Parts; readonly configFile?: string },
-  assemble: (runtime: NodeRuntime) => Promise<T>,
-): Promise<T> {
+export function withRuntime<T>(options: RuntimeOptions, assemble: (runtime: NodeRuntime) => Promise<T>): Promise<T> {
+  // A node outlives the request that happens to open it.
+  return inBackground(() => startRuntime(options, assemble))
+}
+
+type RuntimeOptions = NodeOptions & { readonly parts?: Parts; readonly configFile?: string }
+
+async function startRuntime<T>(options: RuntimeOptions, assemble: (runtime: NodeRuntime) => Promise<T>): Promise<T> {
   const { modules = defaultModules(), logger: givenLogger = silentLogger() } = options
   const parts = { ...options.parts }
   const schema = configSchema(modules)

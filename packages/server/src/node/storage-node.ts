@@ -14,7 +14,7 @@ import type {
 import { originOf, withOrigin } from '@stratakv/client/internal'
 import type { CustomCommand } from '@stratakv/core'
 import { ClosedError, InvalidArgumentError, type PlacementDriver } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, inBackground, is } from '@stratakv/core/internal'
 import { kernelVariant } from '@stratakv/wasm/internal'
 import type { Config } from '../config/keys.ts'
 import type { Module } from '../modules/module.ts'
@@ -210,7 +210,7 @@ export class StorageNode implements AsyncDisposable {
    */
   async changeConfig(values: Readonly<Record<string, unknown>>): Promise<void> {
     if (this.#runtime.closing.aborted) throw new ClosedError('storage node')
-    return this.#runtime.context.config.change(values)
+    return inBackground(() => this.#runtime.context.config.change(values))
   }
 
   /**
@@ -222,7 +222,7 @@ export class StorageNode implements AsyncDisposable {
    */
   async serve(): Promise<Endpoints> {
     if (this.#runtime.closing.aborted) throw new ClosedError('storage node')
-    return this.#node.serve()
+    return inBackground(() => this.#node.serve())
   }
 
   /**

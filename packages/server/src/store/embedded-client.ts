@@ -12,7 +12,7 @@ import {
   type Rpc,
   type Telemetry,
 } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, inBackground, is } from '@stratakv/core/internal'
 import { ConfigError } from '../config/config-error.ts'
 import { CompositionError } from '../node/errors.ts'
 import type { Store } from './store.ts'
@@ -125,7 +125,11 @@ export class EmbeddedClient {
     this.#localRpcs.push(localRpc)
     let isServing = false
     const local = () => {
-      if (!isServing) servers.serve(inProcessAddress, methods())
+      if (!isServing)
+        servers.serve(
+          inProcessAddress,
+          inBackground(() => methods()),
+        )
       isServing = true
       return localRpc
     }
