@@ -1,7 +1,7 @@
 import type { Compressor } from '@stratakv/core'
 import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import { lz4Bytes } from './gen/lz4.ts'
-import { trackLinearMemory } from './linear-memories.ts'
+import { allocateLinearMemory, trackLinearMemory } from './linear-memories.ts'
 import { assertAcceleration, checkPlausibleLength, lz4CompressBound } from './lz4-block.ts'
 import { decompressOrThrow, instantiateLz4 } from './lz4-kernels.ts'
 import { createReferenceCompressor } from './reference/compressor.ts'
@@ -40,7 +40,7 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
     'maxMemoryBytes must be at least 128 KiB and below 4 GiB',
   )
   const api = webAssembly()
-  const memory = new api.Memory({ initial: 2 })
+  const memory = allocateLinearMemory(() => new api.Memory({ initial: 2 }))
   const onGrown = trackLinearMemory(memory)
   const lz4 = instantiateLz4(new api.Module(lz4Bytes()), memory)
   const source = lz4.arenaStart.value

@@ -32,3 +32,16 @@ export class KernelMemoryError extends StrataError {
     this.maxMemoryBytes = maxMemoryBytes
   }
 }
+
+/** A WebAssembly memory cannot be created, usually because the address space of the process is limited. */
+export class AddressSpaceError extends StrataError {
+  readonly code = 'WASM_ADDRESS_SPACE'
+
+  constructor(cause: unknown) {
+    super(
+      'cannot allocate a WebAssembly memory, for which Node.js reserves up to 10 GB of address space: ' +
+        'run node with --disable-wasm-trap-handler --wasm-max-mem-pages=4096, or raise the limit of ulimit -v',
+      { cause },
+    )
+  }
+}

@@ -6,7 +6,7 @@
  */
 export { createChecksum } from './checksum.ts'
 export { type CompressorOptions, createCompressor } from './compressor.ts'
-export { KernelMemoryError, MemcomparableError } from './errors.ts'
+export { AddressSpaceError, KernelMemoryError, MemcomparableError } from './errors.ts'
 export { createKernels, type Kernels, type KernelsOptions, loadKernels } from './kernels.ts'
 export { lz4CompressBound } from './lz4-block.ts'
 export { type DecodedBytes, decodeBytes, encodeBytes, encodedLength } from './memcomparable.ts'

@@ -2,5 +2,5 @@
 
 export { kernelVariant } from './kernel-variant.ts'
 export { decodePackedKeys, encodeBatch } from './key-batches.ts'
-export { linearMemoryBytes } from './linear-memories.ts'
+export { allocateLinearMemory, linearMemoryBytes } from './linear-memories.ts'
 export { encodeBytesInto } from './memcomparable.ts'

@@ -2,7 +2,7 @@ import { assert, checkArgument, checkBytes, is } from '@stratakv/core/internal'
 import { KernelMemoryError, MemcomparableError } from './errors.ts'
 import { lz4Bytes } from './gen/lz4.ts'
 import { supportedKernelBytes } from './kernel-variant.ts'
-import { trackLinearMemory } from './linear-memories.ts'
+import { allocateLinearMemory, trackLinearMemory } from './linear-memories.ts'
 import { assertAcceleration, checkPlausibleLength, lz4CompressBound } from './lz4-block.ts'
 import { decompressOrThrow, instantiateLz4, type Lz4Kernels } from './lz4-kernels.ts'
 import { encodedLength } from './memcomparable.ts'
@@ -137,7 +137,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
     maxMemoryBytes >= minMemoryBytes && maxMemoryBytes <= memoryBytesLimit,
     'maxMemoryBytes must be between 128 KiB and 4 GiB - 64 KiB',
   )
-  const exports = new (webAssembly().Instance)(module).exports as KernelExports
+  const exports = allocateLinearMemory(() => new (webAssembly().Instance)(module)).exports as KernelExports
   exports.initialize()
   const { memory, crc32, crc32c, crc64, encodeBytes, decodeBytes, compare } = exports
   const onGrown = trackLinearMemory(memory)

@@ -1,5 +1,6 @@
+import { AddressSpaceError } from './errors.ts'
 import { keyBatchBytes } from './gen/key-batches.ts'
-import { trackLinearMemory } from './linear-memories.ts'
+import { allocateLinearMemory, trackLinearMemory } from './linear-memories.ts'
 import { encodeBytes, encodedLength } from './memcomparable.ts'
 import { type WasmMemory, webAssembly } from './web-assembly.ts'
 
@@ -21,15 +22,28 @@ const outputStart = inputStart + maxInputBytes
 const minKernelKeyCount = 16
 
 let instance: { readonly kernel: Exports; readonly bytes: Uint8Array; readonly words: Int32Array } | undefined
+/** A failed allocation is not repeated, because V8 runs several full garbage collections before it gives up. */
+let hasLoadFailed = false
 
 /** All callers share one instance, because calls are synchronous. */
 function load(): NonNullable<typeof instance> {
   if (instance !== undefined) return instance
   const { Instance, Module } = webAssembly()
-  const kernel = new Instance(new Module(keyBatchBytes())).exports as Exports
+  const kernel = allocateLinearMemory(() => new Instance(new Module(keyBatchBytes()))).exports as Exports
   trackLinearMemory(kernel.memory)
   instance = { kernel, bytes: new Uint8Array(kernel.memory.buffer), words: new Int32Array(kernel.memory.buffer) }
   return instance
+}
+
+/** The kernel is loaded by the first request that needs it, which must not fail for lack of address space. */
+function isKernelAvailable(): boolean {
+  try {
+    if (!hasLoadFailed) load()
+  } catch (error) {
+    if (!(error instanceof AddressSpaceError)) throw error
+    hasLoadFailed = true
+  }
+  return !hasLoadFailed
 }
 
 /** Copies as many keys from index `from` on into the kernel's memory as fit, and returns their number. */
@@ -50,7 +64,8 @@ function copyIn(keys: readonly Uint8Array[], from: number): number {
 export function encodeBatch(keys: readonly Uint8Array[]): Uint8Array[] {
   const encoded: Uint8Array[] = []
   while (encoded.length < keys.length) {
-    const count = keys.length - encoded.length < minKernelKeyCount ? 0 : copyIn(keys, encoded.length)
+    const usesKernel = keys.length - encoded.length >= minKernelKeyCount && isKernelAvailable()
+    const count = usesKernel ? copyIn(keys, encoded.length) : 0
     if (count === 0) {
       encoded.push(encodeBytes(keys[encoded.length]!))
       continue
@@ -70,10 +85,11 @@ export function encodeBatch(keys: readonly Uint8Array[]): Uint8Array[] {
  * Decodes `count` keys that lie back to back in `source`, and writes them back to back to `target`, which must be as long.
  *
  * @param lengths those of the encoded keys. They are replaced with those of the decoded keys.
- * @returns false, with nothing changed, if a key is malformed or has trailing bytes, or the input exceeds 1024 keys or 40 KiB
+ * @returns false, with nothing changed, if a key is malformed or has trailing bytes, the input exceeds 1024 keys or 40 KiB,
+ * or there is no address space for the kernel
  */
 export function decodePackedKeys(source: Uint8Array, lengths: Int32Array, count: number, target: Uint8Array): boolean {
-  if (count > maxCount || source.length > maxInputBytes) return false
+  if (count > maxCount || source.length > maxInputBytes || !isKernelAvailable()) return false
   const { kernel, bytes, words } = load()
   bytes.set(source, inputStart)
   for (let index = 0; index < count; index++) words[index] = lengths[index]!

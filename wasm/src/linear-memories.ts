@@ -1,7 +1,18 @@
+import { AddressSpaceError } from './errors.ts'
 import type { WasmMemory } from './web-assembly.ts'
 
 let totalBytes = 0
 let finalizer: FinalizationRegistry<{ bytes: number }> | undefined
+
+/** Calls `create`, which creates a memory or an instance that has one. @throws AddressSpaceError */
+export function allocateLinearMemory<T>(create: () => T): T {
+  try {
+    return create()
+  } catch (error) {
+    // Under Jest, the error may belong to another realm.
+    throw (error as Error).name === 'RangeError' ? new AddressSpaceError(error) : error
+  }
+}
 
 /**
  * Counts `memory` in {@link linearMemoryBytes} until it is garbage-collected, and returns a function to call after it has

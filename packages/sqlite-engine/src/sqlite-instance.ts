@@ -3,6 +3,7 @@ import { createRequire } from 'node:module'
 import { GiB, KiB, MiB, StrataError } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
 import '../wasm-file.cjs'
+import { allocateLinearMemory } from '@stratakv/wasm/internal'
 import { type WasmModule, type WasmTable, webAssembly } from './web-assembly.ts'
 
 /*
@@ -86,10 +87,13 @@ export class SqliteInstance {
   /** Any call into SQLite may grow the memory, which replaces these views. */
   bytes: Uint8Array
   view: DataView
-  readonly #memory = new webAssembly.Memory({
-    initial: initialBytes / wasmPageBytes,
-    maximum: maxBytes / wasmPageBytes,
-  })
+  readonly #memory = allocateLinearMemory(
+    () =>
+      new webAssembly.Memory({
+        initial: initialBytes / wasmPageBytes,
+        maximum: maxBytes / wasmPageBytes,
+      }),
+  )
 
   constructor() {
     const module = loadSqlite()

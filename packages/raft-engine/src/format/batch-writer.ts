@@ -6,7 +6,7 @@ import {
   putVarint,
   raftLogBatchTooLargeError,
 } from '@stratakv/core/internal'
-import { KernelMemoryError, type Kernels, lz4CompressBound } from '@stratakv/wasm'
+import { AddressSpaceError, KernelMemoryError, type Kernels, lz4CompressBound } from '@stratakv/wasm'
 import {
   type BatchCompression,
   batchChecksumBytes,
@@ -77,6 +77,7 @@ export class LogBatchWriter {
   readonly #options: LogBatchWriterOptions
   readonly #items = new BatchItems()
   #kernels: Kernels
+  #maxRetainedBytes = maxRetainedMemoryBytes
   /** Start of the batch that is being assembled. */
   #batchStart: number
   #entriesBytes = 0
@@ -238,12 +239,22 @@ export class LogBatchWriter {
 
   /** Discards all batches, sealed or not, and releases the memory if it exceeds 8 MiB. Invalidates all views. */
   reset(): void {
-    // WASM memory cannot shrink, so the instance is replaced.
-    if (this.memoryBytes > maxRetainedMemoryBytes) this.#kernels = this.#deps.createKernels()
+    if (this.memoryBytes > this.#maxRetainedBytes) this.#releaseMemory()
     this.#batchStart = this.#kernels.arenaStart
     this.#items.clear()
     this.#entriesBytes = 0
     this.#isOpen = false
+  }
+
+  /** WASM memory cannot shrink, so the instance is replaced. Without address space for another one, it stays in use. */
+  #releaseMemory(): void {
+    try {
+      this.#kernels = this.#deps.createKernels()
+    } catch (error) {
+      if (!(error instanceof AddressSpaceError)) throw error
+      // A failed allocation costs several full garbage collections, so it must not be repeated after every write.
+      this.#maxRetainedBytes = this.memoryBytes
+    }
   }
 
   #addKeyValue(regionId: RegionId, key: Uint8Array, value: Uint8Array | undefined): void {

@@ -1,0 +1,59 @@
+import { MiB } from '@stratakv/core'
+import { StorageNode } from '@stratakv/server'
+import { expect, it, vi } from 'vitest'
+import { temporaryDirectory } from './support/embedded.ts'
+
+type Constructor = new (...args: unknown[]) => object
+const { WebAssembly } = globalThis as unknown as { WebAssembly: Record<'Memory' | 'Instance', Constructor> }
+
+/** Imitates `ulimit -v`: only `maxCount` more memories can be created. Returns a spy on the attempts. */
+function limitMemories(maxCount: number) {
+  let count = 0
+  const allocate = vi.fn(() => {
+    if (++count > maxCount) throw new RangeError('could not allocate memory')
+  })
+  class Memory extends WebAssembly.Memory {
+    constructor(descriptor: object) {
+      allocate()
+      super(descriptor)
+    }
+  }
+  class Instance extends WebAssembly.Instance {
+    constructor(module: object, imports?: object) {
+      // Only our modules without imports define a memory.
+      if (imports === undefined) allocate()
+      super(module, imports)
+    }
+  }
+  const original = { Memory: WebAssembly.Memory, Instance: WebAssembly.Instance }
+  Object.assign(WebAssembly, { Memory, Instance })
+  return { allocate, [Symbol.dispose]: () => void Object.assign(WebAssembly, original) }
+}
+
+it.each(['auto', 'sqlite'] as const)(
+  'names the remedy whichever memory is missing, with the engine %s',
+  async (engine) => {
+    const options = { dataDir: temporaryDirectory(), config: { 'storage.engine': engine } }
+    for (let count = 0; ; count++) {
+      using _limit = limitMemories(count)
+      const outcome = await StorageNode.open(options).catch((error: Error) => error)
+      if (outcome instanceof StorageNode) return await outcome.close()
+      expect(outcome, `with ${count} memories`).toHaveProperty('code', 'WASM_ADDRESS_SPACE')
+      expect(outcome.message).toContain('--disable-wasm-trap-handler')
+    }
+  },
+)
+
+it('needs no further memory once it is open', async () => {
+  await using node = await StorageNode.open({ dataDir: temporaryDirectory() })
+  using limit = limitMemories(0)
+  const keys = Array.from({ length: 100 }, (_, index) => `key ${index}`)
+
+  await node.raw.put('large', new Uint8Array(MiB(5)))
+  await node.txn((txn) => keys.map((key) => txn.put(key, 'value')))
+  const scanned = []
+  for await (const pair of (await node.snapshot()).scan()) scanned.push(pair)
+
+  expect(scanned).toHaveLength(keys.length)
+  expect(limit.allocate, 'once for the Raft log, and once for the key kernel').toHaveBeenCalledTimes(2)
+})
