@@ -1,5 +1,4 @@
 import type { Transaction as ClientTransaction, TikvClient } from '@stratakv/client'
-import { physicalMs } from '@stratakv/core'
 import { indexExpiry } from './expiry.ts'
 import type { ReadView } from './reader.ts'
 import { encodeRecord, formatVersion } from './record.ts'
@@ -14,9 +13,9 @@ export class Attempt implements ReadView {
   #expiring: Map<string, { readonly key: Buffer; readonly expiresAtMs: number }> | undefined
   readonly writtenKeys: Uint8Array[] = []
 
-  constructor(txn: ClientTransaction) {
+  constructor(txn: ClientTransaction, nowMs: number) {
     this.source = txn
-    this.nowMs = physicalMs(txn.readTs)
+    this.nowMs = nowMs
   }
 
   /** Of two transactions that write one key, one reads after the other has committed. So these timestamps are in commit order. */

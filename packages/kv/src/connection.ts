@@ -6,7 +6,7 @@ import {
   WriteConflictError,
 } from '@stratakv/client'
 import type { WriteTarget } from '@stratakv/client/internal'
-import { ClosedError, physicalMs } from '@stratakv/core'
+import { ClosedError, physicalMs, type Timestamp } from '@stratakv/core'
 import { Attempt } from './attempt.ts'
 import { CallsInFlight } from './calls-in-flight.ts'
 import { clock } from './clock.ts'
@@ -44,6 +44,16 @@ interface WriteOptions {
   readonly sizeBytes?: number
 }
 
+interface ConnectionOptions {
+  readonly isReadOnly: boolean
+  readonly isEmbedded: boolean
+  readonly faultListeners?: FaultListeners | undefined
+}
+
+export interface SnapshotView extends ReadView {
+  readonly source: ClientSnapshot
+}
+
 /** The state that a database shares with its subspaces. write-scheduler.ts describes the path of a write. */
 export class Connection {
   readonly calls = new CallsInFlight(clock)
@@ -53,14 +63,17 @@ export class Connection {
   readonly faultListeners: FaultListeners
   readonly #backend: Backend
   readonly #isReadOnly: boolean
+  /** Under a read-only owner, timestamps lag by the time during which the directory was closed. */
+  readonly #mayHaveStaleTime: boolean
   readonly #scheduler = new WriteScheduler(clock)
   /** By key, the increments that have not started and that no other write of the key has followed. */
   readonly #openIncrements = new Map<string, IncrementBatch>()
   #isClosed = false
 
-  constructor(backend: Backend, isReadOnly: boolean, faultListeners: FaultListeners = new Set()) {
+  constructor(backend: Backend, { isReadOnly, isEmbedded, faultListeners = new Set() }: ConnectionOptions) {
     this.faultListeners = faultListeners
     this.#isReadOnly = isReadOnly
+    this.#mayHaveStaleTime = isReadOnly && isEmbedded
     this.#backend = backend
     this.feeds = new FeedPool(backend)
   }
@@ -99,6 +112,14 @@ export class Connection {
     }
     snapshot.then(end, end)
     return snapshot
+  }
+
+  /** Call it once for a snapshot, so that all its reads see the same keys. */
+  readonly viewOf = (source: ClientSnapshot): SnapshotView => ({ source, nowMs: this.#timeOf(source.timestamp) })
+
+  /** The time by which reads at a new timestamp judge expiry. */
+  #timeOf(timestamp: Timestamp): number {
+    return this.#mayHaveStaleTime ? Math.max(physicalMs(timestamp), clock.unixMs()) : physicalMs(timestamp)
   }
 
   /**
@@ -174,7 +195,7 @@ export class Connection {
   #transact<T>(write: Write, work: Work<T>, onConflict?: (key: Uint8Array) => Promise<void> | undefined): Promise<T> {
     const runAttempt = async (txn: ClientTransaction) => {
       this.#checkMayCommit()
-      const attempt = new Attempt(txn)
+      const attempt = new Attempt(txn, this.#timeOf(txn.readTs))
       const result = await work(attempt)
 
       this.#checkMayCommit()
@@ -255,8 +276,4 @@ function withoutKeys(keys: readonly Uint8Array[], excluded: readonly Uint8Array[
   const nameOf = (key: Uint8Array) => Buffer.from(key).toString('latin1')
   const names = new Set(excluded.map(nameOf))
   return keys.filter((key) => !names.has(nameOf(key)))
-}
-
-export function viewOf(snapshot: ClientSnapshot): ReadView {
-  return { source: snapshot, nowMs: physicalMs(snapshot.timestamp) }
 }

@@ -120,7 +120,11 @@ async function openDatabase<Value>(location: string | Backend, options: OpenOpti
     typeof location === 'string' ? await openLocation(location, options).finally(clock.keepAlive()) : undefined
   const client = owned ?? (location as Backend)
   const { embedded } = owned ?? {}
-  const connection = new Connection(client, options.readOnly ?? false, owned?.faultListeners)
+  const connection = new Connection(client, {
+    isReadOnly: options.readOnly ?? false,
+    isEmbedded: embedded !== undefined,
+    faultListeners: owned?.faultListeners,
+  })
   const sweeps = !options.readOnly && Number.isFinite(sweepIntervalMs)
   const sweeper = sweeps ? new ExpirySweeper({ client, clock, embedded, onError }, sweepIntervalMs) : undefined
   // Without a handler, the warning of the fault itself is enough.

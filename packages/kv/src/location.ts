@@ -34,7 +34,8 @@ export interface OpenOptions<Value = unknown> {
   readonly client?: Omit<ConnectOptions, 'pd' | 'keyspace' | 'clock' | 'openSocket'> | undefined
   /**
    * Makes writes fail with ReadOnlyError. A directory must hold a database, and may be on a read-only file system.
-   * The handle deletes neither old versions nor expired keys, and changes no saved setting. Default: false.
+   * The handle deletes neither old versions nor expired keys, and changes neither a saved setting nor the database's
+   * time. Default: false.
    */
   readonly readOnly?: boolean | undefined
   /** Converts values to bytes. Default: {@link jsonCodec}. */

@@ -152,7 +152,7 @@ export class Queue<Payload = unknown> {
    */
   async *list(): AsyncGenerator<QueuedJob<Payload>> {
     const snapshot = await this.#tables.schedule.snapshot()
-    const nowMs = physicalMs(snapshot.timestamp)
+    const { nowMs } = snapshot
     for await (const entry of snapshot.list()) {
       const job = toScheduledJob(entry)
       if (await this.#ids.isDuplicate(snapshot, job)) continue

@@ -1,11 +1,11 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import { type Snapshot as ClientSnapshot, DiskFullError, type ImportOptions } from '@stratakv/client'
+import { DiskFullError, type ImportOptions } from '@stratakv/client'
 import { InvalidArgumentError, sleep, type Timestamp } from '@stratakv/core'
 import { captureContext, checkArgument, is, type Shape } from '@stratakv/core/internal'
 import type { Attempt } from './attempt.ts'
 import { clock } from './clock.ts'
 import { type Codec, codecCheck, type UniversalCodec } from './codec.ts'
-import { type Connection, type Transact, viewOf } from './connection.ts'
+import type { Connection, SnapshotView, Transact } from './connection.ts'
 import { VersionMismatchError } from './errors.ts'
 import { importEntries } from './import.ts'
 import type { Key, KeyPrefix } from './key.ts'
@@ -105,7 +105,7 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
 
   /** @internal */
   protected view(signal: AbortSignal | undefined): Promise<ReadView> {
-    return this.#connection.backend.snapshot(signal && { signal }).then(viewOf)
+    return this.#connection.backend.snapshot(signal && { signal }).then(this.#connection.viewOf)
   }
 
   /** Sets `key` to `value`, and resolves to the new version. Both are copied before the call returns. */
@@ -301,7 +301,8 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
   /** Returns a read-only view of the current data. It is readable for the GC life time, and needs no closing. */
   async snapshot(options?: CallOptions): Promise<Snapshot<Value, K>> {
     checkArgument('options', options, callOptionsCheck)
-    return new Snapshot(this.#connection, this.layout, await this.#connection.snapshot(options?.signal))
+    const source = await this.#connection.snapshot(options?.signal)
+    return new Snapshot(this.#connection, this.layout, this.#connection.viewOf(source))
   }
 
   /** Streams the changes that any process makes to the keys that start with `prefix`, including `prefix` itself. */
@@ -394,29 +395,34 @@ export class Transaction<Value = unknown, K extends Key = Key> extends Reader<Va
 /** The data at one timestamp. */
 export class Snapshot<Value = unknown, K extends Key = Key> extends Reader<Value, K> {
   readonly #connection: Connection
-  readonly #source: ClientSnapshot
+  readonly #view: SnapshotView
 
   /** @internal */
-  constructor(connection: Connection, layout: Layout<Value, K>, source: ClientSnapshot) {
+  constructor(connection: Connection, layout: Layout<Value, K>, view: SnapshotView) {
     super(layout)
     this.#connection = connection
-    this.#source = source
+    this.#view = view
   }
 
   /** @internal */
   protected view(): ReadView {
     this.#connection.checkOpen()
-    return viewOf(this.#source)
+    return this.#view
+  }
+
+  /** The time by which this snapshot judges expiry, in Unix milliseconds. @internal */
+  get nowMs(): number {
+    return this.#view.nowMs
   }
 
   /** Pass it to `watch` as `from` to get exactly the changes that this snapshot lacks. */
   get timestamp(): Timestamp {
-    return this.#source.timestamp
+    return this.#view.source.timestamp
   }
 
   /** Returns this snapshot with the keys and values of another subspace of the same database. */
   in<OtherValue, OtherKey extends Key>(subspace: Subspace<OtherValue, OtherKey>): Snapshot<OtherValue, OtherKey> {
-    return new Snapshot(this.#connection, layoutOf(subspace, this.#connection), this.#source)
+    return new Snapshot(this.#connection, layoutOf(subspace, this.#connection), this.#view)
   }
 }
 

@@ -30,6 +30,8 @@ export interface ServiceSafePointRecord {
   readonly safePoint: Timestamp
   /** Expiry time in Unix seconds, or {@link neverExpires}. */
   readonly expiresAt: bigint
+  /** The TTL, if `expiresAt` was computed from a stale time: see {@link GcSafePoints.startPendingTtls}. */
+  readonly pendingTtlSeconds?: bigint
 }
 
 /** A service safe point as the GC state API represents it. */
@@ -82,6 +84,8 @@ export interface GcSafePointsDeps {
   readonly queue: SerialQueue
   /** Returns the current Unix time in ms, which is never less than the physical part of an issued timestamp. */
   unixMs(): number
+  /** True if `unixMs` may be far behind the real time. */
+  readonly isTimeStale: boolean
 }
 
 /**
@@ -210,17 +214,35 @@ export class GcSafePoints {
         staged.set(gcWorkerServiceId, { serviceId: gcWorkerServiceId, safePoint, expiresAt: neverExpires })
       }
       if (ttlSeconds > 0n && safePoint >= minServiceSafePoint(staged)!.safePoint) {
-        const expiresAt = ttlSeconds >= neverExpires - now ? neverExpires : now + ttlSeconds
+        const expiresAt = expiryAfter(ttlSeconds, now)
         if (serviceId === gcWorkerServiceId && expiresAt !== neverExpires) {
           throw invalidServiceError(serviceId, 'its safe point must not expire')
         }
-        staged.set(serviceId, { serviceId, safePoint, expiresAt })
+        staged.set(serviceId, {
+          serviceId,
+          safePoint,
+          expiresAt,
+          ...(this.#deps.isTimeStale && { pendingTtlSeconds: ttlSeconds }),
+        })
       }
       if (serviceId === gcWorkerServiceId && caller !== builtInGcCaller && safePoint > 0n)
         await this.#saveExternal(true)
       await this.#saveServiceSafePoints(staged)
       const lowest = minServiceSafePoint(staged)!
       return { lowest, ttlSeconds: remainingTtlSeconds(lowest.expiresAt, now) }
+    })
+  }
+
+  /** Restarts the TTLs that were set while the time was stale. They would otherwise expire as soon as it catches up. */
+  startPendingTtls(): Promise<void> {
+    return this.#deps.queue.run(() => {
+      const now = this.#unixSeconds()
+      const staged = new Map(this.#serviceSafePoints)
+      for (const { serviceId, safePoint, pendingTtlSeconds } of this.#serviceSafePoints.values()) {
+        if (pendingTtlSeconds === undefined) continue
+        staged.set(serviceId, { serviceId, safePoint, expiresAt: expiryAfter(pendingTtlSeconds, now) })
+      }
+      return this.#saveServiceSafePoints(staged)
     })
   }
 
@@ -305,7 +327,7 @@ export class GcSafePoints {
       }
       const now = this.#unixSeconds()
       const staged = this.#copyUnexpired(now)
-      const expiresAt = ttlSeconds >= neverExpires - now ? neverExpires : now + ttlSeconds
+      const expiresAt = expiryAfter(ttlSeconds, now)
       staged.set(id, { serviceId: id, safePoint: timestamp, expiresAt })
       await this.#saveServiceSafePoints(staged)
       return { id, timestamp, ttlSeconds: remainingTtlSeconds(expiresAt, now) }
@@ -420,6 +442,10 @@ function minServiceSafePoint(
   return lowest
 }
 
+function expiryAfter(ttlSeconds: bigint, now: bigint): bigint {
+  return ttlSeconds >= neverExpires - now ? neverExpires : now + ttlSeconds
+}
+
 function remainingTtlSeconds(expiresAt: bigint, now: bigint): bigint {
   return expiresAt === neverExpires ? neverExpires : expiresAt - now
 }
@@ -427,17 +453,24 @@ function remainingTtlSeconds(expiresAt: bigint, now: bigint): bigint {
 interface ServiceSafePointJson {
   readonly safePoint: string
   readonly expiresAt: string
+  readonly pendingTtlSeconds?: string | undefined
 }
 
 function encodeServiceSafePoint(service: ServiceSafePointRecord): Uint8Array {
   const json: ServiceSafePointJson = {
     safePoint: service.safePoint.toString(),
     expiresAt: service.expiresAt.toString(),
+    pendingTtlSeconds: service.pendingTtlSeconds?.toString(),
   }
   return encodeJson(json)
 }
 
 /** @throws TypeError */
 export function decodeServiceSafePoint(json: ServiceSafePointJson, serviceId: string): ServiceSafePointRecord {
-  return { serviceId, safePoint: parseDecimal(json.safePoint), expiresAt: parseDecimal(json.expiresAt) }
+  return {
+    serviceId,
+    safePoint: parseDecimal(json.safePoint),
+    expiresAt: parseDecimal(json.expiresAt),
+    ...(json.pendingTtlSeconds !== undefined && { pendingTtlSeconds: parseDecimal(json.pendingTtlSeconds) }),
+  }
 }

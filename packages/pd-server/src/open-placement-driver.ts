@@ -54,6 +54,7 @@ export async function openPlacementDriver(
       await lock.release()
     }
     const driver = new EmbeddedPlacementDriver(deps, options, withValidation(store), { releaseStorage })
+    if (!options.ignoresWallClock) await driver.gc.startPendingTtls()
     await driver.timestamps(1)
     return driver
   } catch (error) {

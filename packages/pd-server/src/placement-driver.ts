@@ -76,7 +76,7 @@ import { scatterWithRetries, splitRegionsAt } from './service/region-splits.ts'
 import { ServingTime } from './serving-time.ts'
 import { isStoreReachable, type StoreHeartbeatStats, type StoreRecord, storeLimit, storeStateName } from './stores.ts'
 import { testedTidbVersion, watchTidbServers } from './tidb-servers.ts'
-import { openTso, type TsoService } from './tso-service.ts'
+import { openTso, savedClockReading, type TsoService } from './tso-service.ts'
 import { UnsafeRecoveryController } from './unsafe-recovery/recovery-controller.ts'
 
 export interface PlacementDriverDeps {
@@ -91,6 +91,11 @@ export interface PlacementDriverDeps {
    * 0. Must not throw.
    */
   readonly onClockOffset?: (offsetMs: number) => void
+  /**
+   * Called when the wall clock moves PD's time forward by more than 5 seconds at once, which includes the time during
+   * which PD was stopped. Must not throw.
+   */
+  readonly onTimeJump?: ((jumpMs: number) => void) | undefined
   /** Called when a TiDB server of a version other than `testedVersion` registers. Must not throw. */
   readonly onUntestedTidb?: (server: { address: string; version: string; testedVersion: string }) => void
   /** Called when a standalone PD has failed to write. It then has to be opened again to issue more timestamps. */
@@ -121,6 +126,11 @@ export interface PlacementDriverOptions {
    * every member, because only the leader's schedulers run.
    */
   readonly schedulers?: readonly Scheduler[]
+  /**
+   * Makes PD's time continue from where it was last saved, so that a wrong clock cannot move it. It then lags by the time
+   * during which PD was stopped, so nothing may be written with a TTL. Only for a standalone PD. Default: false.
+   */
+  readonly ignoresWallClock?: boolean | undefined
   /** Key Visualizer options. */
   readonly keyVisualizer?: KeyVisualizerOptions
 }
@@ -150,6 +160,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   readonly clock: Clock
   /** Unix ms. */
   readonly startedAtMs: number
+  /** The time that the previous PD in this directory had reached, if it ran with `ignoresWallClock`. */
+  readonly previousStaleTimeMs: number | undefined
   /** @internal */
   readonly servingTime: ServingTime
   /** Scheduling options, which can change at run time. */
@@ -214,7 +226,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.#ids = new IdAllocator(savedIdEnd, (end) =>
       metadata.commit([{ key: metadataKeys.idWindowEnd, value: encodeDecimal(end) }]),
     )
-    this.#tso = openTso(deps, metadata, isFailover)
+    const { ignoresWallClock = false } = options
+    const reading = savedClockReading(values)
+    this.previousStaleTimeMs = reading?.isStale && reading.timeMs
+    this.#tso = openTso(deps, metadata, { isFailover, ignoresWallClock })
     this.#regionSaver = new RegionSaver(metadata, clock)
     this.etcd = new EtcdKv({ servingTime, random: deps.random, metadata, values, queue: this.#queue })
     this.records = etcdRecords(this.etcd)
@@ -224,6 +239,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       etcd: this.etcd,
       queue: this.#queue,
       unixMs: () => this.#tso.unixMs(),
+      isTimeStale: ignoresWallClock,
     })
     this.#cluster = new ClusterRegistry({
       metadata,

@@ -12,6 +12,8 @@ const maxFailoverMs = 30_000
 export interface ClockReading {
   readonly timeMs: number
   readonly unixMs: number
+  /** Set if PD ignored the wall clock, so that both times may be far behind: see `continuedClock`. */
+  readonly isStale?: true
 }
 
 /**
@@ -74,9 +76,19 @@ export function resumedTimeMs(saved: ClockReading, unixMs: number, isFailover: b
   return saved.timeMs + Math.floor(slewRate * Math.min(downtimeMs, saved.timeMs - unixMs))
 }
 
+/** Returns a clock whose wall time continues from `unixMs`, as if no time had passed since that was read. */
+export function continuedClock(clock: Clock, unixMs: number): Clock {
+  const startedAt = clock.now()
+  return {
+    now: () => clock.now(),
+    unixMs: () => unixMs + Math.floor(clock.now() - startedAt),
+    after: (delayMs, fire) => clock.after(delayMs, fire),
+  }
+}
+
 /** @throws TypeError */
-export function decodeClockReading({ timeMs, unixMs }: ClockReading): ClockReading {
+export function decodeClockReading({ timeMs, unixMs, isStale }: ClockReading): ClockReading {
   if (!isNonNegativeInteger(timeMs) || !isNonNegativeInteger(unixMs))
     throw new TypeError('its times must be non-negative integers')
-  return { timeMs, unixMs }
+  return { timeMs, unixMs, ...(isStale && { isStale }) }
 }

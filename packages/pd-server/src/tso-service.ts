@@ -12,7 +12,14 @@ import { invalidCountError, pdBusyError } from './errors.ts'
 import type { Metadata } from './metadata.ts'
 import { encodeDecimal, encodeJson, metadataKeys, PersistedValues } from './persisted-values.ts'
 import { defaultTsoOptions, TsoAllocator, type TsoResult } from './tso.ts'
-import { type ClockReading, decodeClockReading, maxQuietOffsetMs, resumedTimeMs, TsoClock } from './tso-clock.ts'
+import {
+  type ClockReading,
+  continuedClock,
+  decodeClockReading,
+  maxQuietOffsetMs,
+  resumedTimeMs,
+  TsoClock,
+} from './tso-clock.ts'
 
 export interface TsoServiceDeps {
   readonly clock: Clock
@@ -39,27 +46,43 @@ interface Waiter {
   reject(error: unknown): void
 }
 
+interface OpenTsoDeps extends Pick<TsoServiceDeps, 'clock' | 'telemetry' | 'onClockOffset'> {
+  readonly onTimeJump?: ((jumpMs: number) => void) | undefined
+}
+
+/** Returns the reading of the last window. A new or rebuilt PD has none. @throws PD_METADATA_VALUE */
+export function savedClockReading(values: PersistedValues): ClockReading | undefined {
+  const [reading] = values.decodeAll(metadataKeys.tsoClock, decodeClockReading)
+  return reading
+}
+
 /** Resumes the TSO after the window and the time in `metadata`. @throws PD_METADATA_VALUE */
 export function openTso(
-  { clock, telemetry, onClockOffset }: Pick<TsoServiceDeps, 'clock' | 'telemetry' | 'onClockOffset'>,
+  deps: OpenTsoDeps,
   metadata: Metadata,
-  isFailover: boolean,
+  options: { readonly isFailover: boolean; readonly ignoresWallClock: boolean },
 ): TsoService {
+  const { telemetry, onClockOffset, onTimeJump } = deps
   const values = new PersistedValues(metadata)
   const { tsoWindowEnd, tsoClock } = metadataKeys
   const savedEndMs = values.required(tsoWindowEnd, values.safeInteger(tsoWindowEnd))
-  const unixMs = clock.unixMs()
-  // A new or rebuilt PD has no reading.
-  const [saved = { timeMs: savedEndMs - defaultTsoOptions.windowMs, unixMs }] = values.decodeAll(
-    tsoClock,
-    decodeClockReading,
-  )
-  const timeMs = resumedTimeMs(saved, unixMs, isFailover)
-  const saveWindow = (endMs: number, reading: ClockReading) =>
-    metadata.commit([
+  const wallMs = deps.clock.unixMs()
+  const windowStartMs = savedEndMs === 0 ? wallMs : savedEndMs - defaultTsoOptions.windowMs
+  const saved = savedClockReading(values) ?? { timeMs: windowStartMs, unixMs: wallMs }
+
+  const clock = options.ignoresWallClock ? continuedClock(deps.clock, Math.min(saved.unixMs, saved.timeMs)) : deps.clock
+  const timeMs = resumedTimeMs(saved, clock.unixMs(), options.isFailover)
+
+  let steadyClock = continuedClock(clock, saved.timeMs)
+  const saveWindow = (endMs: number, reading: ClockReading) => {
+    const jumpMs = reading.unixMs - steadyClock.unixMs()
+    steadyClock = continuedClock(clock, reading.timeMs)
+    if (jumpMs > maxQuietOffsetMs) onTimeJump?.(jumpMs)
+    return metadata.commit([
       { key: tsoWindowEnd, value: encodeDecimal(endMs) },
-      { key: tsoClock, value: encodeJson(reading) },
+      { key: tsoClock, value: encodeJson(options.ignoresWallClock ? { ...reading, isStale: true } : reading) },
     ])
+  }
   return new TsoService(
     new TsoAllocator(defaultTsoOptions, savedEndMs, timeMs, clock.now()),
     { clock, telemetry, onClockOffset, saveWindow, checkLeadership: () => metadata.checkLeadership() },

@@ -5,6 +5,8 @@ import { dataCommands } from './data/data-commands.ts'
 import { connectDataClient, type DataFlags, withDataFlags } from './data/data-connection.ts'
 import { withErrorReporting } from './run-node.ts'
 
+const readOnlyCommands = ['get', 'scan', 'watch']
+
 /** `stratakv get`, `put`, `scan`, `delete` and `watch` access the keys of a cluster. */
 export function keyCommands(): Command[] {
   const commands = dataCommands({
@@ -12,7 +14,7 @@ export function keyCommands(): Command[] {
       withErrorReporting(async () => {
         const flags = command.opts<DataFlags>()
         exitOnBrokenPipe(process.stdout)
-        await using client = await connectDataClient(flags)
+        await using client = await connectDataClient(flags, { readOnly: readOnlyCommands.includes(command.name()) })
         await work(new DataClient(client, flags.raw ? 'raw' : 'txn'))
       }),
     write: (data) => process.stdout.write(data),

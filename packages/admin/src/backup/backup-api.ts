@@ -312,7 +312,7 @@ export async function restoreCluster(
   const origin = resolveAccess(cluster)
   if (origin.isReadOnly)
     throw new InvalidArgumentError('cluster', 'cannot be restored to, because it was opened with readOnly')
-  await using connection = await connectCluster({ ...system, mayCreate: true }, origin.cluster)
+  await using connection = await connectCluster({ ...system, mayWrite: true }, origin.cluster)
   // An embedded database would not see the keys of another keyspace.
   const ownKeyspace =
     'embedded' in origin.cluster && connection.cluster.apiVersion === 'V2' ? 'DEFAULT' : origin.keyspace

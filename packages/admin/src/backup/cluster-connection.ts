@@ -92,18 +92,18 @@ interface ConnectionDeps {
   readonly random: Random
   /** While it returns true, calls wait for an unavailable PD instead of failing. It does not apply to connecting. */
   readonly waitsForPd?: () => boolean
-  /** Whether a missing `dataDir` is created. Default: false. */
-  readonly mayCreate?: boolean
+  /** Whether `dataDir` is opened for writing, and created if it is missing. Default: false. */
+  readonly mayWrite?: boolean
 }
 
 /** @throws PdUnavailableError if no endpoint responds, or an error of the client */
 export async function connectCluster(
-  { clock, random, waitsForPd = () => false, mayCreate = false }: ConnectionDeps,
+  { clock, random, waitsForPd = () => false, mayWrite = false }: ConnectionDeps,
   access: ResolvedAccess,
 ): Promise<ClusterConnection> {
   let isConnected = false
   const deps = { clock, random, keepRetrying: () => isConnected && waitsForPd() }
-  const connector = await openConnector(deps, access, mayCreate)
+  const connector = await openConnector(deps, access, mayWrite)
   const options = { requestSource: backupSource, raw: { maxBatchBytes: maxRawBatchBytes } }
   const clients = { v1: connector.createClient(options), v2: connector.createClient({ ...options, keyspace: '*' }) }
   const close = async () => {
@@ -132,11 +132,11 @@ interface ClusterConnector
   close(): Promise<void>
 }
 
-function openConnector(deps: Parameters<typeof remoteConnector>[0], access: ResolvedAccess, mayCreate: boolean) {
+function openConnector(deps: Parameters<typeof remoteConnector>[0], access: ResolvedAccess, mayWrite: boolean) {
   if ('store' in access) return localConnector(access.store)
   if ('endpoints' in access) return remoteConnector(deps, access)
   if ('clientDeps' in access) return clientConnector(access.clientDeps)
-  return embeddedConnector(deps, access, mayCreate)
+  return embeddedConnector(deps, access, mayWrite)
 }
 
 /** Uses the connections of a client, and leaves them open. */
@@ -174,13 +174,13 @@ function localConnector(store: Store): ClusterConnector {
 async function embeddedConnector(
   deps: Parameters<typeof remoteConnector>[0],
   access: EmbeddedAccess,
-  mayCreate: boolean,
+  mayWrite: boolean,
 ): Promise<ClusterConnector> {
   const clock = embeddedClock()
   // A handle of its own keeps the node open, even if the application closes its database meanwhile.
   const opening =
     'dataDir' in access
-      ? EmbeddedDatabase.open(access.dataDir, { clock, isTool: true, mustExist: !mayCreate })
+      ? EmbeddedDatabase.open(access.dataDir, { clock, isTool: true, readOnly: !mayWrite })
       : access.embedded.reopen()
   const database = await opening.finally(clock.keepAlive())
   const { local, openSocket } = database

@@ -40,6 +40,8 @@ export interface Greeting {
   readonly components: readonly string[]
   /** True if the owner is a reader or a tool, and so steps down for a writer. */
   readonly yieldsToWriters?: boolean
+  /** True if the owner only reads. Its time is stale, so it also steps down for a tool that writes. */
+  readonly isReadOnly?: boolean
 }
 
 export interface SocketHandlers {

@@ -18,12 +18,14 @@ import type { DataSettings, SavedSettings } from '../data-directory/marker.ts'
 import { checkReaderSettings, splitSettings, toSavedSettings } from '../data-directory/saved-settings.ts'
 import type { Module } from '../modules/module.ts'
 import { type AssembledNode, assembleNode } from '../node/assemble-node.ts'
+import { CompositionError } from '../node/errors.ts'
 import { type NodeRuntime, withRuntime } from '../node/runtime.ts'
 import { productVersion } from '../node/version.ts'
 import type { Parts } from '../parts/parts.ts'
 import type { InternalStore } from '../store/internal-store.ts'
 import { clientMethods } from '../store/open-store.ts'
 import type { Composition } from './composition.ts'
+import { warnIfClockIsAhead } from './database-time.ts'
 import {
   type DirectoryListener,
   type Greeting,
@@ -46,7 +48,7 @@ export interface EmbeddedOptions {
   readonly mustExist?: boolean | undefined
   /**
    * The caller will not write, so a directory that cannot be written to is acceptable. As the owner, it removes no old
-   * versions, saves no settings, and steps down for a writer. Implies `mustExist`.
+   * versions, saves no settings, does not move the time, and steps down for whoever writes. Implies `mustExist`.
    */
   readonly readOnly?: boolean | undefined
   /** For a command that works on an application's directory. It removes no old versions, and steps down for a writer. */
@@ -55,11 +57,26 @@ export interface EmbeddedOptions {
 
 export type OpenerRole = 'writer' | 'reader' | 'tool'
 
-interface Opener {
+export interface Opener {
   readonly role: OpenerRole
+  /** True for a reader, and for a tool that only reads. */
+  readonly isReadOnly: boolean
   /** The settings that are saved in the directory apply to the keys that these lack. */
   readonly settings: Settings
   readonly composition: Composition
+}
+
+/** Whether `owner` has to step down for `opener`. @throws CompositionError if a tool cannot replace it */
+export function mustStepDown(owner: Greeting, opener: Opener): boolean {
+  if (opener.role === 'writer') return owner.yieldsToWriters === true
+  if (opener.isReadOnly || !owner.isReadOnly) return false
+
+  const missing = owner.components.find((name) => !opener.composition.components.includes(name))
+  if (missing === undefined) return true
+  throw new CompositionError(
+    missing,
+    `process ${owner.pid} has it, but has the directory open only for reading: open it for writing there first`,
+  )
 }
 
 /** The nodes of this thread, by the identity of their lock file. A path would not notice a replaced directory. */
@@ -111,7 +128,7 @@ export class LocalNode {
     runtime: NodeRuntime,
     node: AssembledNode,
     listener: DirectoryListener | undefined,
-    { settings, role, composition }: Opener,
+    { settings, role, isReadOnly, composition }: Opener,
   ) {
     const { store } = node
     this.#runtime = runtime
@@ -130,6 +147,7 @@ export class LocalNode {
       settings: role === 'tool' ? undefined : { ...settings, ...(engine !== 'custom' && { 'storage.engine': engine }) },
       components: composition.components,
       yieldsToWriters: role !== 'writer',
+      isReadOnly,
     }
     const isIntercepted = runtime.modules.hasInterceptors('storeMethod', 'command', 'kvPrewrite')
     this.commit = isIntercepted ? undefined : localCommit(store)
@@ -145,12 +163,12 @@ export class LocalNode {
   }
 
   /**
-   * Returns a new reference to the node that this thread has open in `directory`, if there is one. For a writer, the
-   * node of a reader or a tool steps down instead.
+   * Returns a new reference to the node that this thread has open in `directory`, if there is one. A node that has
+   * to step down for `opener` does that instead.
    */
-  static async find(directory: string, role: OpenerRole): Promise<LocalNode | undefined> {
+  static async find(directory: string, opener: Opener): Promise<LocalNode | undefined> {
     const node = nodesByLock.get((await lockIdentity(directory)) ?? '')
-    if (!node?.greeting.yieldsToWriters || role !== 'writer') return node?.retain(role)
+    if (node === undefined || !mustStepDown(node.greeting, opener)) return node?.retain(opener.role)
     await node.#abandon()
     return undefined
   }
@@ -195,7 +213,13 @@ export class LocalNode {
       }
       const node = await assembleNode(runtime, {
         onLocked,
+        ignoresWallClock: opener.isReadOnly,
+        onTimeJump:
+          directory === undefined
+            ? undefined
+            : (jumpMs) => warnIfClockIsAhead(directory, runtime.context.clock.unixMs(), jumpMs),
         unixMs: () => pdUnixMs(runtime),
+        previousStaleTimeMs: () => runtime.pd.leader!()!.previousStaleTimeMs,
         writeCount: () => local?.writeCount ?? 0,
         isSet: (key) => settings[key] !== undefined,
       })

@@ -18,6 +18,7 @@ import {
   reclaimSpaceMethod,
   TtlChecker,
 } from '@stratakv/storage'
+import { holdGcAfterStaleTime } from '../embedded/database-time.ts'
 import { DeletionLimiter } from '../embedded/deletion-limiter.ts'
 import { EmbeddedGcSchedule } from '../embedded/gc-schedule.ts'
 import { type InternalStore, internalsOf } from '../store/internal-store.ts'
@@ -51,6 +52,8 @@ export function gc(): Module<void> {
       if (node.isEmbedded && node.dataDir !== undefined)
         node.intercept({ kv: (next, storeId) => limiter.wrap(next, storeId) })
       if (!node.isEmbedded) node.beforeStart((opened) => node.service(reclaimMethods(node, internalsOf(opened))))
+      if (node.isEmbedded)
+        node.beforeStart((opened) => holdGcAfterStaleTime(internalsOf(opened), node.config.current['gc.life-time']))
       node.onStart((started) => {
         store = internalsOf(started)
         const { embedded } = store

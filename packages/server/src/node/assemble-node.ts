@@ -16,7 +16,7 @@ import { reachableAddress } from '../http/port-access.ts'
 import { selectEngine } from '../parts/default-engine.ts'
 import { openEngines } from '../parts/engines.ts'
 import { createPart } from '../parts/parts.ts'
-import { type NodePd, openEmbeddedPd, remotePd, transferPdLeadership } from '../pd/node-pd.ts'
+import { type NodePd, openEmbeddedPd, type PdTimeOptions, remotePd, transferPdLeadership } from '../pd/node-pd.ts'
 import type { EmbeddedState, InternalStore } from '../store/internal-store.ts'
 import { type OpenStore, openStore } from '../store/open-store.ts'
 import { watchAccessMode } from './access-mode.ts'
@@ -49,7 +49,7 @@ export interface AssembledNode {
 }
 
 /** What an embedded database adds to a node. */
-export interface Embedding extends EmbeddedState {
+export interface Embedding extends EmbeddedState, PdTimeOptions {
   /**
    * Runs as soon as the data directory is locked, and returns the settings to save in it. What it defers runs right
    * before the lock is released.
@@ -74,7 +74,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
   await setUpModules(runtime, { dataDir: directory?.path, hasStore: true, isEmbedded: embedding !== undefined })
 
   const ports = new Ports(runtime)
-  const pdOpening = openPd(runtime, ports, directory)
+  const pdOpening = openPd(runtime, ports, directory, embedding)
   // Other nodes may be refused by their PD or have to wait for it, and create no engine before that.
   const enginesOpening = (embedding === undefined ? pdOpening : Promise.resolve()).then(() =>
     openEngines(runtime, directory),
@@ -172,7 +172,7 @@ async function openDirectory({ parts, context, stack }: NodeRuntime): Promise<Da
 }
 
 /** Creates the `placementDriver` part. `pd` is `undefined` if a custom factory did not call `createDefault`. */
-async function openPd(runtime: NodeRuntime, ports: Ports, directory: DataDirectory | undefined) {
+async function openPd(runtime: NodeRuntime, ports: Ports, directory: DataDirectory | undefined, time?: PdTimeOptions) {
   const { parts, context, options } = runtime
   const { 'pd.endpoints': endpoints, 'embedded-pd.join': join } = context.config.current
   const checkNoSchedulers = () => {
@@ -186,7 +186,7 @@ async function openPd(runtime: NodeRuntime, ports: Ports, directory: DataDirecto
     pd =
       endpoints.length > 0
         ? remotePd(runtime, endpoints, async () => directory?.clusterId)
-        : await openEmbeddedPd(runtime, ports, directory?.placementDriverPath ?? '/pd')
+        : await openEmbeddedPd(runtime, ports, directory?.placementDriverPath ?? '/pd', time)
     return pd.connect()
   })
   runtime.pd.records = placementDriver.records ?? runtime.pd.records

@@ -21,7 +21,9 @@ import {
   MemberError,
   openPlacementDriver,
   PdMemberLogger,
+  type PlacementDriverDeps,
   PlacementDriverMember,
+  type PlacementDriverOptions,
   ReplicationReporter,
   readPlacementDriverRecords,
 } from '@stratakv/pd-server'
@@ -51,10 +53,18 @@ export interface NodePd {
   serve?(stack: DisposalStack): Promise<string>
 }
 
+/** How the PD of an embedded database treats the wall clock. */
+export type PdTimeOptions = Pick<PlacementDriverOptions, 'ignoresWallClock'> & Pick<PlacementDriverDeps, 'onTimeJump'>
+
 /** Opens an embedded PD with its metadata in `directory`. It has several members if `embedded-pd.join` is set. */
-export function openEmbeddedPd(runtime: NodeRuntime, ports: Ports, directory: string): Promise<NodePd> {
+export function openEmbeddedPd(
+  runtime: NodeRuntime,
+  ports: Ports,
+  directory: string,
+  time: PdTimeOptions = {},
+): Promise<NodePd> {
   const isMultiMember = runtime.context.config.current['embedded-pd.join'].length > 0
-  return isMultiMember ? openMember(runtime, ports, directory) : openSingleMember(runtime, ports, directory)
+  return isMultiMember ? openMember(runtime, ports, directory) : openSingleMember(runtime, ports, directory, time)
 }
 
 /** A PD that is reached over the network. @param expectedClusterId resolves to the cluster id, if it is known */
@@ -81,11 +91,19 @@ export function remotePd(
 /** Imported lazily, because a node without ports does not need PD's gRPC and HTTP APIs. */
 const loadServices = () => import('@stratakv/pd-server/service')
 
-async function openSingleMember(runtime: NodeRuntime, ports: Ports, directory: string): Promise<NodePd> {
+async function openSingleMember(
+  runtime: NodeRuntime,
+  ports: Ports,
+  directory: string,
+  { ignoresWallClock, onTimeJump }: PdTimeOptions,
+): Promise<NodePd> {
   const { deps, options, logger } = pdArguments(runtime, directory)
   let onStorageFailed: ((error: Error) => void) | undefined
   const storageFailed = new Promise<Error>((resolve) => (onStorageFailed = resolve))
-  const embedded = await openPlacementDriver({ ...deps, onStorageFailed }, options).catch((error) => {
+  const embedded = await openPlacementDriver(
+    { ...deps, onStorageFailed, onTimeJump },
+    { ...options, ignoresWallClock },
+  ).catch((error) => {
     throw error instanceof MemberError && error.code === 'PD_GROUP_DIRECTORY'
       ? new ConfigError(
           'SERVER_JOIN_MISSING',

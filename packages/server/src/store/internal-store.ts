@@ -9,6 +9,8 @@ import type { EmbeddedClientApi, Store } from './store.ts'
 export interface EmbeddedState {
   /** Returns PD's time in Unix ms, without the disk write that a timestamp may need. */
   unixMs(): number
+  /** Returns the time that PD had reached under the previous owner, if that was read-only. */
+  previousStaleTimeMs(): number | undefined
   /** Returns the number of writes that this node has applied. */
   writeCount(): number
   /** True if the application has chosen the value of a config key. */

@@ -27,13 +27,18 @@ export function withDataFlags(command: Command): Command {
  *
  * @throws PdUnavailableError if no endpoint responds, KeyspaceNotFoundError, KeyspaceNotEnabledError
  */
-export async function connectDataClient(flags: DataFlags): Promise<TikvClient> {
+export async function connectDataClient(flags: DataFlags, { readOnly = false } = {}): Promise<TikvClient> {
   if (flags.dataDir === undefined) {
     const security = toSecurityOptions(flags)
     return connectToKeyspace(flags, { pd: parseEndpoints(flags.pd), ...(security && { grpc: { security } }) })
   }
   if (flags.dataDir === '') throw flagValueError('--data-dir', '', 'a directory')
-  const database = await EmbeddedDatabase.open(flags.dataDir, { clock: systemClock(), isTool: true, mustExist: true })
+  const database = await EmbeddedDatabase.open(flags.dataDir, {
+    clock: systemClock(),
+    isTool: true,
+    mustExist: true,
+    readOnly,
+  })
   try {
     const client = await connectToKeyspace(flags, { pd: [ownerAddress], openSocket: database.openSocket })
     const close = () => client.close().finally(() => database.close())
