@@ -10,7 +10,7 @@ import type {
   Timestamp,
 } from '@stratakv/core'
 import { operatorSources } from '@stratakv/core'
-import { checkArgument, is, type Shape, withDefaults } from '@stratakv/core/internal'
+import { checkArgument, copyOptions, is, type Shape, withDefaults } from '@stratakv/core/internal'
 import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import { type BatchTransportOptions, batchTransport, defaultBatchTransportOptions } from './batch-transport.ts'
 import type { Bytes, KeyRangeInput } from './bytes.ts'
@@ -132,24 +132,6 @@ export const clientOptionsShape: Shape<ClientOptions> = {
 }
 const validOptions = is.options<ClientOptions>(clientOptionsShape)
 
-/** Copies the nested settings too, so that the caller may reuse its objects. */
-export function copyClientOptions(options: ClientOptions): ClientOptions {
-  const { keyspace, raw, txn = {}, regionCache, batch } = options
-  const { background, lockResolver } = txn
-  return {
-    ...options,
-    keyspace: typeof keyspace === 'object' ? { id: keyspace.id, name: keyspace.name } : keyspace,
-    raw: { ...raw },
-    txn: {
-      ...txn,
-      ...(background && { background: { ...background } }),
-      ...(lockResolver && { lockResolver: { ...lockResolver } }),
-    },
-    regionCache: { ...regionCache },
-    batch: { ...batch },
-  }
-}
-
 /**
  * A client for one cluster. Use a single instance per application, so that all calls share its region and store caches.
  */
@@ -255,7 +237,7 @@ export interface TikvClient extends AsyncDisposable {
 export function createClient(deps: ClientDeps, options: ClientOptions = {}): TikvClient {
   checkArgument('deps', deps, validDeps)
   checkArgument('options', options, validOptions)
-  return assembleClient({ ...deps }, copyClientOptions(options))
+  return assembleClient({ ...deps }, copyOptions(options))
 }
 
 function assembleClient(deps: ClientDeps, options: ClientOptions): TikvClient {

@@ -16,10 +16,10 @@ import {
   systemRandom,
   type Telemetry,
 } from '@stratakv/core'
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, copyOptions, is } from '@stratakv/core/internal'
 import { type GrpcRpcDeps, type GrpcRpcOptions, grpcRpc, validGrpcRpcOptions } from '@stratakv/grpc/channel'
 import { PdClient, validEndpoints } from '@stratakv/grpc/pd-client'
-import { type ClientOptions, clientOptionsShape, copyClientOptions, createClient, type TikvClient } from './client.ts'
+import { type ClientOptions, clientOptionsShape, createClient, type TikvClient } from './client.ts'
 import { withOrigin } from './client-origin.ts'
 import { findKeyspace } from './keyspace/find-keyspace.ts'
 
@@ -70,13 +70,9 @@ export async function connect(options: ConnectOptions): Promise<TikvClient> {
     telemetry = noTelemetry(),
     clock = systemClock(),
     openSocket,
-    ...otherOptions
-  } = options
+    ...clientOptions
+  } = copyOptions(options)
   checkEndpoints(pd, grpc?.security !== undefined)
-  const clientOptions = copyClientOptions(otherOptions)
-  const security = grpc?.security && { ...grpc.security }
-  const origin = { cluster: { endpoints: [...pd], security }, keyspace: keyspaceName }
-
   const random = systemRandom()
   const rpc = grpcRpc({ clock, random, openSocket }, grpc)
   const placementDriver = new PdClient({ rpc, clock, random }, { endpoints: pd, failFast: true })
@@ -102,6 +98,7 @@ export async function connect(options: ConnectOptions): Promise<TikvClient> {
     closing ??= client.close().finally(disconnect)
     return closing
   }
+  const origin = { cluster: { endpoints: pd, security: grpc?.security }, keyspace: keyspaceName }
   return withOrigin({ ...client, close, [Symbol.asyncDispose]: close }, () => origin)
 }
 
