@@ -6,7 +6,12 @@ import type { CallScope } from '../call-scope.ts'
 import { txnCommands } from './commands.ts'
 import { type CommitPlan, lockTtlMs, planCommit, splitBatches, writesLock } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
-import { ProtocolViolationError, SnapshotTooOldError, UndeterminedCommitError } from './errors.ts'
+import {
+  ProtocolViolationError,
+  SnapshotTooOldError,
+  TransactionRolledBackError,
+  UndeterminedCommitError,
+} from './errors.ts'
 import { fetchTimestamp } from './fetch-timestamp.ts'
 import { extractKeyError } from './key-error.ts'
 import type { LocalCommit } from './local-commit.ts'
@@ -106,7 +111,13 @@ export class Committer {
         await this.#commitInBackground(scope, prewritten.commitTs, this.#lockingMutations)
         return this.#cacheCommitTs(prewritten.commitTs)
       }
-      const { commitTs, rest } = await this.#commitPrimary(scope)
+      const { commitTs, rest } = await this.#commitPrimary(scope).catch((error) => {
+        // A prewrite succeeds on committed keys too, so only a rollback shows that the one-phase commit had no effect.
+        const isFinal = error instanceof TransactionRolledBackError || error instanceof UndeterminedCommitError
+        throw prewritten.mayHaveOnePhaseCommitted && !isFinal
+          ? new UndeterminedCommitError(this.#txn.startTs, error)
+          : error
+      })
       this.#cacheCommitTs(commitTs)
       await this.#commitInBackground(scope, commitTs, rest)
       if (!prewritten.mayHaveOnePhaseCommitted) return commitTs

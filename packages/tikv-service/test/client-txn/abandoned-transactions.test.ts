@@ -176,6 +176,25 @@ describe.each([{ allowsAsyncCommit: true }, { allowsAsyncCommit: false }])(
       expect((await settle(at.batchGet(['a', 'b']))).map(text)).toEqual(['v', 'v'])
     })
 
+    it('are undetermined if the second phase fails after a one-phase commit whose response was lost', async () => {
+      const regionError = errorpb.Error.create({ regionNotFound: { regionId: 1 } })
+      let prewriteCount = 0
+      const client = connect((path) => {
+        if (path === tikvMethods.kvCommit.path) return { type: 'respond', response: { regionError } }
+        if (path !== tikvMethods.kvPrewrite.path) return undefined
+        if (++prewriteCount === 1) return { type: 'lose-response' }
+        return prewriteCount === 2 ? { type: 'respond', response: { regionError } } : undefined
+      })
+      const txn = await settle(client.begin({ asyncCommit: false }))
+      txn.put('a', 'v')
+
+      const error = await settle(txn.commit().catch((failure) => failure))
+      expect(text(await settle(client.snapshot().then((snapshot) => snapshot.get('a'))))).toBe(
+        allowsAsyncCommit ? 'v' : undefined,
+      )
+      expect(error).toBeInstanceOf(UndeterminedCommitError)
+    })
+
     it('are undetermined when the deciding request never gets a response', async () => {
       const client = connect((path) => (path === tikvMethods.kvPrewrite.path ? { type: 'lose-response' } : undefined))
       const commit = async (offers: { asyncCommit: boolean; onePhaseCommit: boolean }) => {
