@@ -1,10 +1,11 @@
 // @module-tag rocksdb
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm, rmdir } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClosedError, type KeyChange } from '@stratakv/core'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
+import { findDatabaseDirectory, openInUniqueDirectory } from '../src/unique-directory.ts'
 
 it('closes with reads in flight: each resolves or rejects with ClosedError', async () => {
   const path = await mkdtemp(join(tmpdir(), 'rocksdb-closing-'))
@@ -49,4 +50,23 @@ it('closes with reads in flight: each resolves or rejects with ClosedError', asy
   } finally {
     await rm(path, { recursive: true })
   }
+})
+
+it('opens again with its data after an I/O error from which RocksDB cannot resume', async () => {
+  const path = await mkdtemp(join(tmpdir(), 'rocksdb-closing-'))
+  onTestFinished(() => rm(path, { recursive: true }))
+  const key = Uint8Array.of(1)
+  const engine = await openInUniqueDirectory({ path })
+  await engine.write([{ type: 'put', cf: 'default', key, value: key }], { sync: true })
+
+  // The flush at close cannot create the next WAL, as if there were no file descriptors.
+  const obstacles = Array.from({ length: 30 }, (_, index) => `${index + 10}.log`.padStart(10, '0'))
+  for (const name of obstacles) await mkdir(join(await findDatabaseDirectory(path), name))
+  await engine.close()
+  for (const name of obstacles) await rmdir(join(await findDatabaseDirectory(path), name))
+
+  const again = await openInUniqueDirectory({ path })
+  const value = await again.get('default', key)
+  await again.close()
+  expect(value).toEqual(key)
 })
