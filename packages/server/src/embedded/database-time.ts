@@ -37,9 +37,9 @@ export function warnIfClockIsAhead(directory: string, unixMs: number, jumpMs: nu
 function fileSystemTimeMs(directory: string): number | undefined {
   const path = join(directory, socketFileName)
   try {
-    // This changes nothing but the file's ctime.
-    chmodSync(path, statSync(path).mode)
-    return statSync(path).ctimeMs
+    // This changes nothing but the file's ctime. For `bigint`, see `listenInDirectory`.
+    chmodSync(path, Number(statSync(path, { bigint: true }).mode))
+    return Number(statSync(path, { bigint: true }).ctimeMs)
   } catch {
     return undefined
   }

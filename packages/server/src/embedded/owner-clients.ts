@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net'
 import { type ClientOptions, createClient, type TikvClient } from '@stratakv/client'
 import { type Clock, noTelemetry, type PlacementDriver, type Rpc, systemRandom } from '@stratakv/core'
-import { inBackground } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
 import { type Greeting, ownerAddress } from './directory-socket.ts'
@@ -62,8 +61,7 @@ export class OwnerClients {
       this.#localFirstPd(),
       {
         requestSource: 'embedded',
-        localCommit: (plan, options) =>
-          inBackground(() => this.#localNode()?.commit?.(plan, options)) ?? Promise.resolve('no-effect'),
+        localCommit: (plan, options) => this.#localNode()?.commit?.(plan, options) ?? Promise.resolve('no-effect'),
       },
     )
     return this.#localFirst
@@ -79,7 +77,7 @@ export class OwnerClients {
   #localFirstPd(): PlacementDriver {
     const call = async (name: string | symbol, args: unknown[]) => {
       const node = this.#localNode()
-      const callOn = (pd: PlacementDriver) => inBackground(() => Reflect.apply(Reflect.get(pd, name), pd, args))
+      const callOn = (pd: PlacementDriver) => Reflect.apply(Reflect.get(pd, name), pd, args)
       try {
         return await callOn(node?.store.placementDriver ?? this.#pd)
       } catch (error) {

@@ -75,16 +75,24 @@ function openDefaultBackend(logger: Logger, fallbackReason: string | undefined):
   }
 }
 
-/** Uses a dynamic import, because the package is an optional dependency. */
-const loadInstalledBackend: NativeBackendLoader = async (backend) => {
-  let native: typeof import('@stratakv/file-io-native')
+/** Resolves to `undefined` if this optional dependency is not installed. */
+async function importNativeBackend(): Promise<typeof import('@stratakv/file-io-native') | undefined> {
   try {
-    native = await import('@stratakv/file-io-native')
+    return await import('@stratakv/file-io-native')
   } catch (error) {
     // In a CommonJS bundle, the code has no `ERR_` prefix.
     if (!(isError(error) && 'code' in error && /MODULE_NOT_FOUND$/.test(`${error.code}`))) throw error
-    return { unavailableReason: '@stratakv/file-io-native is not installed' }
+    return undefined
   }
+}
+
+export async function preloadNativeBackend(): Promise<void> {
+  await importNativeBackend()
+}
+
+const loadInstalledBackend: NativeBackendLoader = async (backend) => {
+  const native = await importNativeBackend()
+  if (native === undefined) return { unavailableReason: '@stratakv/file-io-native is not installed' }
   try {
     const fs = native.openNativeFileSystem({ backend })
     return { fs, backend: fs.backend, fallbackReason: fs.fallback }

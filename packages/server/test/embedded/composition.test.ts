@@ -3,6 +3,7 @@ import { defaultModules, defineModule, keyTypes, type Module, type Parts } from 
 import type { EmbeddedOptions } from '@stratakv/server/internal/embedded'
 import { openSqliteEngine } from '@stratakv/sqlite-engine'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { LocalNode } from '../../src/embedded/local-node.ts'
 import { blames, recording } from '../support/composition.ts'
 import { openEmbedded, separateOpeners, temporaryDirectory } from '../support/embedded.ts'
 
@@ -84,6 +85,26 @@ it.each<[string, Partial<EmbeddedOptions>]>([
   await owner.close()
   await expect.poll(() => warn.mock.calls.join()).toContain('cannot take over')
   await expect(tool.get()).rejects.toEqual(blames(component, 'cannot take over'))
+})
+
+it('fails a call in flight as soon as an opener with other modules has taken over', async () => {
+  separateOpeners()
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const directory = temporaryDirectory()
+  const owner = await openEmbedded(directory, { modules })
+  const slow = await openEmbedded(directory, { modules })
+  const snapshot = await slow.database.client.snapshot()
+
+  let resume = () => {}
+  vi.mocked(LocalNode.find).mockReturnValueOnce(new Promise((resolve) => (resume = () => resolve(undefined))))
+  await owner.close()
+  await expect.poll(() => vi.mocked(LocalNode.find).mock.calls.length).toBe(3)
+  await openEmbedded(directory)
+  const calls = Promise.allSettled([slow.put(10), snapshot.get('key')])
+  resume()
+
+  expect(await calls).toEqual(Array(2).fill({ status: 'rejected', reason: blames('module limit', 'Pass the same') }))
 })
 
 it('rejects a route and a custom command, which nobody could call', async () => {
