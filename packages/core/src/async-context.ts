@@ -16,7 +16,8 @@ const AsyncResource = globalThis.process?.getBuiltinModule?.('node:async_hooks')
 export function captureContext(): AsyncContext {
   if (AsyncResource === undefined) return (run) => run()
   const resource = new AsyncResource('StrataKV')
-  return (run) => resource.runInAsyncScope(run)
+  // The inner resource keeps an `enterWith` in `run` from changing the context of later calls.
+  return (run) => resource.runInAsyncScope(() => new AsyncResource('StrataKV').runInAsyncScope(run))
 }
 
 /** The context of work that outlives the call that starts it, or that serves many calls. It has no stores. */

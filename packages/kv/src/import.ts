@@ -49,9 +49,7 @@ export async function importEntries<Value, K extends Key>(
   connection.calls.enter()
   const cancelGracePeriod = connection.calls.afterGracePeriod((error) => closing.abort(error))
   try {
-    // An application may reuse its array for the next batch.
-    const input = Array.isArray(entries) ? [...entries] : entries
-    return await connection.backend.import(encode(layout, input), { ...options, signal, commit })
+    return await connection.backend.import(encodeAll(layout, entries), { ...options, signal, commit })
   } catch (error) {
     if (error instanceof CallAbortedError) closing.signal.throwIfAborted()
     throw error
@@ -61,15 +59,20 @@ export async function importEntries<Value, K extends Key>(
   }
 }
 
-async function* encode<Value, K extends Key>(layout: Layout<Value, K>, entries: Entries<Value, K>) {
+/** An array is copied at the call, like any argument. Another input may not fit in memory, and is read as the import proceeds. */
+function encodeAll<Value, K extends Key>(layout: Layout<Value, K>, entries: Entries<Value, K>) {
   let index = 0
-  for await (const entry of entries) {
+  const encode = (entry: Omit<Entry<Value, K>, 'version'>): KeyValue => {
     const name = `entries[${index++}]`
     checkArgument(name, entry, importEntryCheck)
     const key = layout.encodeKey(`${name}.key`, entry.key)
     const payload = layout.encodeValue(entry.value, `${name}.value`)
-    yield { key, value: encodeRecord({ payload, version: 0n, expiresAtMs: entry.expiresAtMs }) }
+    return { key, value: encodeRecord({ payload, version: 0n, expiresAtMs: entry.expiresAtMs }) }
   }
+  async function* encodeLazily() {
+    for await (const entry of entries) yield encode(entry)
+  }
+  return Array.isArray(entries) ? Array.from(entries, encode) : encodeLazily()
 }
 
 function setAll(attempt: Attempt, pairs: readonly KeyValue[]): void {

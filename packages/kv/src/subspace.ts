@@ -230,7 +230,8 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
    *
    * **An import is not atomic.** It commits up to 2,048 keys at a time, in no particular order. Readers see it in part,
    * and an error leaves it in part. Repeating it is harmless. Later writes can overtake it, so await it before them.
-   * The entries are read as it proceeds. It fails with ClosedError if it is still running 5 seconds after `close`.
+   * An array is copied at the call, and any other input is read as the import proceeds.
+   * It fails with ClosedError if it is still running 5 seconds after `close`.
    */
   async import(
     entries: Iterable<Omit<Entry<Value, K>, 'version'>> | AsyncIterable<Omit<Entry<Value, K>, 'version'>>,

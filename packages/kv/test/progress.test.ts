@@ -76,7 +76,7 @@ describe('a hot key', () => {
     return { done, release: () => events.emit('release') }
   }
 
-  it.each(['set', 'increment'] as const)('does not let a %s that waits for a lock keep its slot', async (method) => {
+  it.each(['set', 'increment'] as const)('does not let %s keep its slot while it waits for a lock', async (method) => {
     const { db } = await openDatabase()
     const keys = range(300).map((index) => ['locked', index])
     const { done, release } = await holdLocks(db, keys)
