@@ -1,5 +1,6 @@
 import { MiB } from '@stratakv/core'
 import { StorageNode } from '@stratakv/server'
+import { encodeBytes } from '@stratakv/wasm'
 import { expect, it, vi } from 'vitest'
 import { temporaryDirectory } from './support/embedded.ts'
 
@@ -44,16 +45,23 @@ it.each(['auto', 'sqlite'] as const)(
   },
 )
 
-it('needs no further memory once it is open', async () => {
+it('keeps writing if the buffer of a large write cannot be replaced', async () => {
   await using node = await StorageNode.open({ dataDir: temporaryDirectory() })
   using limit = limitMemories(0)
-  const keys = Array.from({ length: 100 }, (_, index) => `key ${index}`)
-
   await node.raw.put('large', new Uint8Array(MiB(5)))
-  await node.txn((txn) => keys.map((key) => txn.put(key, 'value')))
-  const scanned = []
-  for await (const pair of (await node.snapshot()).scan()) scanned.push(pair)
+  for (const key of ['a', 'b', 'c']) await node.raw.put(key, 'value')
+  expect(limit.allocate).toHaveBeenCalledOnce()
+})
 
-  expect(scanned).toHaveLength(keys.length)
-  expect(limit.allocate, 'once for the Raft log, and once for the key kernel').toHaveBeenCalledTimes(2)
+it('encodes keys without the kernel if that cannot be loaded', async () => {
+  // Other tests share the module, and may have loaded its kernel.
+  const url = new URL('../../../wasm/src/key-batches.ts?copy', import.meta.url)
+  const { encodeBatch, decodePackedKeys }: typeof import('@stratakv/wasm/internal') = await import(url.href)
+  using limit = limitMemories(0)
+  const keys = Array.from({ length: 100 }, (_, index) => Uint8Array.of(index))
+  const encoded = keys.map((key) => encodeBytes(key))
+
+  expect(encodeBatch(keys)).toEqual(encoded)
+  expect(decodePackedKeys(encoded[0]!, Int32Array.of(9), 1, new Uint8Array(9))).toBe(false)
+  expect(limit.allocate).toHaveBeenCalledOnce()
 })

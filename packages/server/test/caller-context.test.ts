@@ -1,13 +1,16 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { readFileSync } from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
+import { compileFunction, runInNewContext } from 'node:vm'
 import { MixedDataError, type TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
 import { type HttpTransport, PdHttpClient } from '@stratakv/client/pd-http'
 import type { CustomCommand } from '@stratakv/core'
+import type * as core from '@stratakv/core/internal'
 import { type Module, StorageNode } from '@stratakv/server'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { transformSync } from 'esbuild'
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { defaultModules } from '../src/modules/default-modules.ts'
 import { inMemory, text } from './support/composition.ts'
 import { openEmbedded, temporaryDirectory } from './support/embedded.ts'
@@ -17,6 +20,7 @@ setFlagsFromString('--expose-gc')
 const gc: () => void = runInNewContext('gc')
 
 const storage = new AsyncLocalStorage<{ readonly name: string }>()
+afterAll(() => storage.disable())
 
 /** Runs functions as the requests of an application, and tells which of their contexts are still reachable. */
 class Requests {
@@ -86,11 +90,22 @@ describe("background work keeps no request's context alive", () => {
     expect(await requests.retained()).toEqual([])
   })
 
-  it('in a clock that was loaded during a request', async () => {
-    vi.resetModules()
-    const { inBackground, embeddedClock } = await storage.run({ name: 'load' }, () => import('@stratakv/core/internal'))
-    expect(inBackground(() => storage.getStore())).toBeUndefined()
+  it('if core is loaded during a request', async () => {
+    // Tests share their modules, so this evaluates a copy, as `require` would.
+    const source = readFileSync(new URL('../../core/src/async-context.ts', import.meta.url), 'utf8')
+    const { code } = transformSync(source, { loader: 'ts', format: 'cjs' })
+    const module = { exports: {} as typeof core }
+    const requests = new Requests()
+    await requests.run('load', () => compileFunction(code, ['module'])(module))
+    expect(await requests.retained()).toEqual([])
+    expect(module.exports.inBackground(() => storage.getStore())).toBeUndefined()
+  })
 
+  it('in the timer that keeps the process alive', async () => {
+    // Another test may have created the timer of the shared module.
+    const { embeddedClock }: typeof core = await import(
+      new URL('../../core/src/system-clock.ts?copy', import.meta.url).href
+    )
     const requests = new Requests()
     onTestFinished(await requests.run('keepAlive', () => embeddedClock().keepAlive()))
     expect(await requests.retained()).toEqual([])
