@@ -249,8 +249,12 @@ export class Database {
    */
   abandon(): void {
     assert(!existsSync(this.path), 'a database must be moved away before it is abandoned')
-    this.handles.default.destroy(false)
     unflushedDatabases.delete(this.path)
+    try {
+      this.handles.default.destroy(false)
+    } catch {
+      // It is closed by now. To delete a path, RocksDB creates it with a lock file, which fails while the fault lasts.
+    }
   }
 
   #reserveKeyBuffer(length: number): Uint8Array {

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { KvEngine } from '@stratakv/core'
@@ -19,7 +20,9 @@ export async function findDatabaseDirectory(parent: string): Promise<string> {
     if (error.code !== 'ENOENT') throw fromRocksdbError(parent, 'open', error)
     return []
   })
-  const name = names.find((each) => /^db(-[0-9a-f]+)?$/.test(each))
+  const candidates = names.filter((each) => /^db(-[0-9a-f]+)?$/.test(each))
+  // `Database.abandon` may leave a directory without a database.
+  const name = candidates.find((each) => existsSync(join(parent, each, 'CURRENT'))) ?? candidates[0]
   return name === undefined && names.includes('CURRENT') ? parent : join(parent, name ?? closedName)
 }
 

@@ -67,6 +67,10 @@ it('opens again with its data after an I/O error from which RocksDB cannot resum
 
   const again = await openInUniqueDirectory({ path })
   const value = await again.get('default', key)
+  const inUse = await findDatabaseDirectory(path)
+  await mkdir(join(path, 'db-0'))
+  const besideLeftover = await findDatabaseDirectory(path)
   await again.close()
+  expect(besideLeftover).toBe(inUse)
   expect(value).toEqual(key)
 })
