@@ -476,10 +476,7 @@ async function openCommands(
   const { parts, context, modules, stack, responseQuota, rpc } = runtime
   const { telemetry, config } = context
   const { placementDriver, checksum, embedded } = deps
-  // Under a read-only owner, PD's time is behind the wall clock, and would bring back raw values that have expired.
-  const timeSource = embedded
-    ? { timestamps: async () => composeTimestamp(Math.max(embedded.unixMs(), context.clock.unixMs()), 0) }
-    : placementDriver
+  const timeSource = embedded ? { timestamps: async () => composeTimestamp(embedded.unixMs(), 0) } : placementDriver
   const clock = stack.use(new ClusterClock({ clock: context.clock, placementDriver: timeSource }))
   await clock.start()
   // `storage.close` does not cancel the commands that wait for a lock or for flow control, so the lock manager and

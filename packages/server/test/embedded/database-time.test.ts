@@ -109,3 +109,14 @@ describe("the warning about a writer's clock", () => {
     expect(warnings.calls).toEqual([warning])
   })
 })
+
+it('counts a raw TTL from the timestamps of a reader, to which a backup adds it', async () => {
+  const directory = temporaryDirectory()
+  const writer = await openEmbedded(directory)
+  await writer.database.client.raw.put('key', 'value', { ttlSeconds: 30 * 86_400 })
+  await writer.close()
+
+  const clock = { ...systemClock(), unixMs: () => Date.now() + 20 * 86_400_000 }
+  const { database } = await openEmbedded(directory, { clock, isTool: true, readOnly: true })
+  expect(await database.client.raw.getKeyTtl('key')).toBeGreaterThan(29 * 86_400)
+})
