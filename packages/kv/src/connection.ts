@@ -21,8 +21,13 @@ import { WriteScheduler } from './write-scheduler.ts'
 /** What a database needs of a client. A `TikvClient`, a `StorageNode` and the result of its `keyspace` all have it. */
 export type Backend = Pick<TikvClient, 'txn' | 'snapshot' | 'changes' | 'import'>
 
-/** Each is called when an embedded database has failed, while its calls in flight are still being retried. */
-export type FaultListeners = Set<(error: unknown) => void>
+/** What a database knows about its embedded node. */
+export interface EmbeddedStatus {
+  /** Each is called when the node has failed, while the calls in flight are still being retried. */
+  readonly faultListeners: Set<(error: unknown) => void>
+  /** Under a read-only owner, timestamps lag by the time during which the directory was closed. */
+  readonly mayHaveStaleTime: boolean
+}
 
 type Work<T> = (attempt: Attempt) => T | PromiseLike<T>
 /** Runs `work` in a transaction, again after each conflict, and commits it. */
@@ -46,8 +51,7 @@ interface WriteOptions {
 
 interface ConnectionOptions {
   readonly isReadOnly: boolean
-  readonly isEmbedded: boolean
-  readonly faultListeners?: FaultListeners | undefined
+  readonly embedded: EmbeddedStatus | undefined
 }
 
 export interface SnapshotView extends ReadView {
@@ -60,20 +64,17 @@ export class Connection {
   readonly feeds: FeedPool
   /** Each ends a watch or a consumer. `close` waits for them. */
   readonly closeListeners = new Set<() => Promise<unknown>>()
-  readonly faultListeners: FaultListeners
+  readonly embedded: EmbeddedStatus | undefined
   readonly #backend: Backend
   readonly #isReadOnly: boolean
-  /** Under a read-only owner, timestamps lag by the time during which the directory was closed. */
-  readonly #mayHaveStaleTime: boolean
   readonly #scheduler = new WriteScheduler(clock)
   /** By key, the increments that have not started and that no other write of the key has followed. */
   readonly #openIncrements = new Map<string, IncrementBatch>()
   #isClosed = false
 
-  constructor(backend: Backend, { isReadOnly, isEmbedded, faultListeners = new Set() }: ConnectionOptions) {
-    this.faultListeners = faultListeners
+  constructor(backend: Backend, { isReadOnly, embedded }: ConnectionOptions) {
+    this.embedded = embedded
     this.#isReadOnly = isReadOnly
-    this.#mayHaveStaleTime = isReadOnly && isEmbedded
     this.#backend = backend
     this.feeds = new FeedPool(backend)
   }
@@ -119,7 +120,7 @@ export class Connection {
 
   /** The time by which reads at a new timestamp judge expiry. */
   #timeOf(timestamp: Timestamp): number {
-    return this.#mayHaveStaleTime ? Math.max(physicalMs(timestamp), clock.unixMs()) : physicalMs(timestamp)
+    return this.embedded?.mayHaveStaleTime ? Math.max(physicalMs(timestamp), clock.unixMs()) : physicalMs(timestamp)
   }
 
   /**

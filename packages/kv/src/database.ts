@@ -120,15 +120,11 @@ async function openDatabase<Value>(location: string | Backend, options: OpenOpti
     typeof location === 'string' ? await openLocation(location, options).finally(clock.keepAlive()) : undefined
   const client = owned ?? (location as Backend)
   const { embedded } = owned ?? {}
-  const connection = new Connection(client, {
-    isReadOnly: options.readOnly ?? false,
-    isEmbedded: embedded !== undefined,
-    faultListeners: owned?.faultListeners,
-  })
+  const connection = new Connection(client, { isReadOnly: options.readOnly ?? false, embedded })
   const sweeps = !options.readOnly && Number.isFinite(sweepIntervalMs)
   const sweeper = sweeps ? new ExpirySweeper({ client, clock, embedded, onError }, sweepIntervalMs) : undefined
   // Without a handler, the warning of the fault itself is enough.
-  if (sweeper && options.onSweepError) connection.faultListeners.add((error) => sweeper.report(error))
+  if (sweeper && options.onSweepError) embedded?.faultListeners.add((error) => sweeper.report(error))
   const release = async () => {
     try {
       await Promise.all([connection.close(), sweeper?.close()])

@@ -1,5 +1,5 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import { StrataError } from '@stratakv/core'
+import { InvalidArgumentError, StrataError } from '@stratakv/core'
 
 /** A value does not match its subspace's schema. If it was being written, nothing was written. */
 export class SchemaValidationError extends StrataError {
@@ -17,9 +17,15 @@ export class SchemaValidationError extends StrataError {
   }
 }
 
-/** A stored key is not a tuple, or the codec rejects a stored value. Another codec or program has probably written it. */
+/** A stored key is not a tuple, or a codec or schema throws on a stored value. Another codec or program has probably written it. */
 export class DecodeError extends StrataError {
   readonly code = 'KV_DECODE'
+}
+
+/** True if a read has failed in its codec or schema, and not in the database. */
+export function isUnreadableValue(error: unknown): boolean {
+  const isAsynchronousSchema = error instanceof InvalidArgumentError && error.argument === 'schema'
+  return error instanceof DecodeError || error instanceof SchemaValidationError || isAsynchronousSchema
 }
 
 /** The key does not have the version that `ifVersion` requires. Nothing was written. */

@@ -27,10 +27,6 @@ import { type Snapshot, Transaction } from './subspace.ts'
 /** The duplicates that one transaction deletes. */
 const maxDeleteCount = 2048
 
-export function hasChosenId({ key, state }: ScheduledJob): boolean {
-  return state.id !== key[1]
-}
-
 /** The steps of transactions that concern all jobs under an ID. */
 export class JobIds {
   readonly #tables: QueueTables<unknown>
@@ -61,7 +57,7 @@ export class JobIds {
     let otherCount = 0
     for await (const entry of snapshot.in(this.#tables.schedule).list()) {
       const job = toScheduledJob(entry)
-      if (hasChosenId(job) && !started.has(job.key[1])) pendingIds.add(job.state.id)
+      if (job.state.sharesId && !started.has(job.key[1])) pendingIds.add(job.state.id)
       else otherCount++
     }
     return otherCount + pendingIds.size
@@ -76,7 +72,7 @@ export class JobIds {
     due: readonly ScheduledJob[],
   ): Promise<{ jobs: ScheduledJob[]; isComplete: boolean }> {
     const tables = this.#tables
-    const ids = [...new Set(due.filter(hasChosenId).map(({ state }) => state.id))]
+    const ids = [...new Set(due.filter(({ state }) => state.sharesId).map(({ state }) => state.id))]
     const limit = 1 + Math.ceil(maxDeleteCount / ids.length)
     const holding = new Set<string>()
     let isComplete = true
@@ -96,12 +92,12 @@ export class JobIds {
       if (holder === undefined) holding.add(sequence)
       else tables.moveWaiting(tx, first, blockedAtMs)
     }
-    return { jobs: due.filter((job) => !hasChosenId(job) || holding.has(job.key[1])), isComplete }
+    return { jobs: due.filter((job) => !job.state.sharesId || holding.has(job.key[1])), isComplete }
   }
 
   /** Call it when a job leaves the schedule. If it was the holder, the job that it has blocked becomes due. */
-  async release(tx: AnyTransaction, id: string, sequence: string): Promise<void> {
-    if (id === sequence) return
+  async release(tx: AnyTransaction, [id, sequence]: JobKey): Promise<void> {
+    if (sequence === undefined) return
     const tables = this.#tables
     const holder = await tx.in(tables.holders).get([id])
     if (holder?.sequence !== sequence) return
@@ -119,7 +115,8 @@ export class JobIds {
     for (const { key, value } of entries) tables.deleteWaiting(tx, value, key)
 
     const holder = await tx.in(tables.holders).get([id], { checkConflicts: false })
-    if (holder && entries.some(({ value }) => value[1] === holder.sequence)) await this.release(tx, id, holder.sequence)
+    if (holder && entries.some(({ value }) => value[1] === holder.sequence))
+      await this.release(tx, [id, holder.sequence])
 
     const key = impliedKey(id)
     const implied = key && (await tx.in(tables.schedule).getEntry(key))
@@ -141,7 +138,7 @@ export class JobIds {
       source.in(holders).get([id], options),
       source.in(waiting).page([id], { ...options, limit: limit + 2 }),
     ])
-    const pending = entries.filter(({ value: [, sequence] }) => sequence !== holder?.sequence && sequence !== id)
+    const pending = entries.filter(({ key: [, sequence] }) => sequence !== undefined && sequence !== holder?.sequence)
     return { id, holder, pending: pending.slice(0, limit) }
   }
 }

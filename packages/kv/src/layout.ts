@@ -3,7 +3,7 @@ import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { InvalidArgumentError } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { type Codec, jsonCodec, textCodec } from './codec.ts'
-import { DecodeError, SchemaValidationError } from './errors.ts'
+import { DecodeError, isUnreadableValue, SchemaValidationError } from './errors.ts'
 import { decodeKey, decodeKeyFrom, encodeKeyArgument, type Key } from './key.ts'
 import { payloadOf } from './record.ts'
 
@@ -113,7 +113,14 @@ export class Layout<Value, K extends Key> {
     } catch (cause) {
       throw new DecodeError(`cannot decode the value of ${describeKey(key)}; check the subspace's codec`, { cause })
     }
-    return this.schema === undefined ? value : this.#validate(value, () => `the stored value of ${describeKey(key)}`)
+    if (this.schema === undefined) return value
+
+    try {
+      return this.#validate(value, () => `the stored value of ${describeKey(key)}`)
+    } catch (cause) {
+      if (isUnreadableValue(cause)) throw cause
+      throw new DecodeError(`the schema has thrown an error on the value of ${describeKey(key)}`, { cause })
+    }
   }
 
   #validate(value: unknown, subject: () => string): Value {

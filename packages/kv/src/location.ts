@@ -7,7 +7,7 @@ import { enableCompileCache } from '@stratakv/core/internal'
 import type { Module, Parts } from '@stratakv/server'
 import { clock } from './clock.ts'
 import type { Codec } from './codec.ts'
-import type { Backend, FaultListeners } from './connection.ts'
+import type { Backend, EmbeddedStatus } from './connection.ts'
 import { ServerNotInstalledError } from './errors.ts'
 import { type ExpirySweeperDeps, indexKey } from './expiry.ts'
 
@@ -50,7 +50,7 @@ export interface OpenOptions<Value = unknown> {
 }
 
 type OwnedBackend = Backend &
-  Pick<ExpirySweeperDeps, 'embedded'> & { readonly faultListeners?: FaultListeners; close(): Promise<void> }
+  Pick<ExpirySweeperDeps, 'embedded'> & { readonly embedded?: EmbeddedStatus; close(): Promise<void> }
 
 const expectedLocation = "must be a directory, ':memory:', or a URL such as 'tikv://pd1:2379,pd2:2379'"
 
@@ -88,7 +88,6 @@ export async function openLocation(location: string, options: Omit<OpenOptions, 
   }
   return {
     embedded,
-    faultListeners: embedded.faultListeners,
     txn: (work, options) => ifAvailable((client) => client.txn(work, options)),
     snapshot: (options) => ifAvailable((client) => client.snapshot(options)),
     import: (pairs, options) => ifAvailable((client) => client.import(pairs, options)),

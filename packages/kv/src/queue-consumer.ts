@@ -4,7 +4,7 @@ import { clock } from './clock.ts'
 import { type Action, ConsumerState, type SuspectLock } from './consumer-state.ts'
 import type { Claimed, Lease, Step } from './consumer-step.ts'
 import { errorReporter } from './error-reporter.ts'
-import { DecodeError, SchemaValidationError } from './errors.ts'
+import { isUnreadableValue } from './errors.ts'
 import { Leases, maxBackoffMs } from './queue-leases.ts'
 import { jobKeyOf, type QueueTables, toScheduledJob } from './queue-tables.ts'
 
@@ -188,7 +188,7 @@ export class QueueConsumer<Payload> implements Consumer {
       }
       this.#state.onJobEnded(lease, { type: 'completed' })
     } catch (error) {
-      if (hasStarted || error instanceof DecodeError || error instanceof SchemaValidationError) {
+      if (hasStarted || isUnreadableValue(error)) {
         this.#state.onJobFailed(lease, error)
       } else {
         this.#state.onJobEnded(lease, { type: 'handed-back' })

@@ -15,12 +15,12 @@ import {
  * cannot tell whether it has caused the crash:
  *
  * 1. The first time, it is blameless, since most crashes are kills. It runs again at once, like any job.
- * 2. The second time, it becomes a suspect. Suspects run in groups, one group at a time in each thread (see `SuspectLock`),
- *    while all other jobs run as usual.
+ * 2. The second time, it becomes a suspect. Suspects run in groups, one group at a time in each thread unless one
+ *    hangs (see `SuspectLock`), while all other jobs run as usual.
  * 3. Each further crash halves its group.
  * 4. A crash in a group of one counts as a failed attempt. After `maxAttempts` of those, the job is a dead letter.
  *
- * A job whose handler ends, with or without an error, is cleared.
+ * A job that fails in an ordinary way starts over at step 1. One that is handed back keeps its step.
  */
 
 export const maxBackoffMs = 3_600_000
@@ -51,18 +51,16 @@ export class Leases {
   }
 
   #recordOne(tx: ScheduleTransaction, lease: Lease, outcome: Outcome): Promise<void> | void {
-    const { id, sharesId, attempts } = lease.state
-    const [, sequence] = lease.key
     switch (outcome.type) {
       case 'completed':
         tx.in(this.#tables.payloads).delete(jobKeyOf(lease))
-        return this.#ids.release(tx, id, sequence)
+        return this.#ids.release(tx, jobKeyOf(lease))
       case 'handed-back':
         return this.#tables.addWaiting(tx, lease)
       case 'failed': {
-        const delayMs = Math.min(this.#options.backoffMs * 2 ** Math.min(attempts, 32), maxBackoffMs)
-        const key: ScheduleKey = [tx.startedAtMs + delayMs, sequence]
-        return this.#charge(tx, { key, state: { id, sharesId, attempts } }, outcome.error)
+        const delayMs = Math.min(this.#options.backoffMs * 2 ** Math.min(lease.state.attempts, 32), maxBackoffMs)
+        const state = { ...lease.state, wasInterrupted: undefined, groupSize: undefined }
+        return this.#charge(tx, { key: [tx.startedAtMs + delayMs, lease.key[1]], state }, outcome.error)
       }
     }
   }
@@ -93,7 +91,9 @@ export class Leases {
     for (const job of jobs) leases.push(this.#claimWaiting(tx, job))
 
     const hasMore = !isComplete || due.length === limit
-    const next = hasMore ? (due.at(isComplete ? -1 : 0)?.key ?? claim.start) : end
+    const last = isComplete ? due.at(-1)?.key : undefined
+    const rest: ScheduleKey = last === undefined ? claim.start : [last[0], `${last[1]}\0`]
+    const next = hasMore ? rest : end
     return { leases, next, hasMore, nextDueInMs: await findNextDue(tx, claim.lookAheadMs) }
   }
 
@@ -143,7 +143,7 @@ export class Leases {
     if (attempts < this.#options.maxAttempts) return this.#tables.addWaiting(tx, { key, state: { ...state, attempts } })
 
     tx.in(this.#tables.deadLetters).set(jobKeyOf(job), { attempts, error })
-    await this.#ids.release(tx, state.id, key[1])
+    await this.#ids.release(tx, jobKeyOf(job))
   }
 
   async #deleteOwned(tx: ScheduleTransaction, leases: readonly Lease[]): Promise<Lease[]> {

@@ -18,7 +18,7 @@ export type JobKey = readonly [id: string] | readonly [id: string, sequence: str
 
 export interface JobState {
   readonly id: string
-  /** True if its `JobKey` has the sequence, because other jobs may have the same ID. */
+  /** True if the application has chosen its ID. Other jobs may then have it too, so its `JobKey` has the sequence. */
   readonly sharesId?: true | undefined
   /** The number of attempts that have failed. */
   readonly attempts: number

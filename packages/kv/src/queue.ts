@@ -9,7 +9,7 @@
  */
 import { InvalidArgumentError, physicalMs } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
-import { DecodeError, SchemaValidationError } from './errors.ts'
+import { isUnreadableValue } from './errors.ts'
 import { JobIds } from './job-ids.ts'
 import type { Key } from './key.ts'
 import { type Consumer, type Job, type ListenOptions, listenOptionsCheck, QueueConsumer } from './queue-consumer.ts'
@@ -34,7 +34,8 @@ export interface EnqueueOptions {
   readonly delayMs?: number | undefined
   /**
    * An ID of 1 to 1,000 characters. It deduplicates the jobs that have not started: of those with one ID, only the first is
-   * delivered. A job that has started, has completed or is a dead letter does not count, but the new job starts only once
+   * delivered, by the start of their transactions.
+   * A job that has started, has completed or is a dead letter does not count, but the new job starts only once
    * that one has completed or become a dead letter. Default: a new unique ID, which takes no part in this.
    */
   readonly id?: string | undefined
@@ -184,7 +185,7 @@ export class Queue<Payload = unknown> {
     try {
       return await snapshot.in(this.#tables.payloads).get(key)
     } catch (error) {
-      if (error instanceof DecodeError || error instanceof SchemaValidationError) return undefined
+      if (isUnreadableValue(error)) return undefined
       throw error
     }
   }

@@ -51,7 +51,7 @@ export interface Page<Value = unknown, K extends Key = Key> {
 /** The data at one timestamp. */
 export interface ReadView {
   readonly source: Pick<ClientSnapshot, 'get' | 'batchGet' | 'scan' | 'reverseScan'>
-  /** The physical part of the timestamp, which decides whether a value has expired. */
+  /** Decides whether a value has expired. It is the physical part of the timestamp, unless that is stale. */
   readonly nowMs: number
 }
 

@@ -290,12 +290,12 @@ export class Subspace<Value = unknown, K extends Key = Key> extends Reader<Value
    * @internal
    */
   addConsumer(onClose: () => Promise<unknown>, onFault: (error: unknown) => void): () => void {
-    const { closeListeners, faultListeners } = this.#writable
+    const { closeListeners, embedded } = this.#writable
     closeListeners.add(onClose)
-    faultListeners.add(onFault)
+    embedded?.faultListeners.add(onFault)
     return () => {
       closeListeners.delete(onClose)
-      faultListeners.delete(onFault)
+      embedded?.faultListeners.delete(onFault)
     }
   }
 

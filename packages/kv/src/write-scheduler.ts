@@ -21,8 +21,8 @@ import type { Write } from './write.ts'
  *
  * These waits cannot form a cycle:
  *
- * - A write gives up its slot when it waits for an earlier write, for a lock or for an application's function. So the
- *   holders of slots wait only for PD and the stores.
+ * - A write gives up its slot when it waits for an earlier write, to write a locked key, or for an application's
+ *   function. So the holders of slots wait only for PD, the stores, and commits in flight on the keys that they read.
  * - A transaction that has not declared its keys is past step 1, and waits only for a timestamp.
  * - A turn waits only for the turns that were entered before it.
  * - A transaction that holds locks waits for neither a slot nor a turn: it exceeds the limit, or rolls back.
@@ -48,6 +48,7 @@ export class WriteScheduler {
 
   constructor(clock: Clock) {
     this.#clock = clock
+    // Admitting a write within its grant makes the order of turns that of the calls.
     this.slots = new Slots(clock, maxWeight, (write) => {
       if (write.state === 'new') this.admit(write)
     })
@@ -84,8 +85,8 @@ export class WriteScheduler {
     write.throwIfAborted()
     if (turn === undefined) return write.suspend().then(() => this.waitForTurn(write, undeclaredKeys))
 
-    const hasDeclared = undeclaredKeys === undefined || turn.hashes.length > 0
-    const earlier = hasDeclared ? turn.wait(signal) : this.#order.waitFor(undeclaredKeys, signal)
+    const hasDeclaredNone = Array.isArray(turn.target) && turn.target.length === 0
+    const earlier = hasDeclaredNone && undeclaredKeys ? this.#order.waitFor(undeclaredKeys, signal) : turn.wait(signal)
     if (earlier === undefined) return undefined
 
     this.slots.release(write)

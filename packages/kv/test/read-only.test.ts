@@ -1,7 +1,8 @@
-import { InvalidArgumentError } from '@stratakv/core'
+import { InvalidArgumentError, systemClock } from '@stratakv/core'
 import { type Database, open } from '@stratakv/kv'
 import { Queue } from '@stratakv/kv/queue'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { clock } from '../src/clock.ts'
 import { temporaryDirectory } from './support/opener.ts'
 
 it('rejects the options of expiry sweeps, which a reader never runs', async () => {
@@ -47,4 +48,16 @@ it('judges expiry by its own clock, and leaves the keys and jobs of others as th
   await using writer = await open(directory)
   expect(await writer.get(['session'])).toBe('ada')
   expect(await firstJob(writer)).toHaveProperty('state', 'delayed')
+})
+
+it('goes by the time of a writer that owns the directory', async () => {
+  const directory = temporaryDirectory()
+  const parts = { clock: () => systemClock() }
+  await using writer = await open(directory, { parts })
+  await using reader = await open(directory, { parts, readOnly: true })
+  await writer.set(['session'], 'ada', { ttlMs: 3_600_000 })
+
+  const wrongClock = vi.spyOn(clock, 'unixMs').mockReturnValue(Date.now() + 86_400_000)
+  onTestFinished(() => wrongClock.mockRestore())
+  expect(await reader.get(['session'])).toBe('ada')
 })
