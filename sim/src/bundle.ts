@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { build, type Plugin } from 'esbuild'
 import { applyPlantedBug, codeChangesOf } from './bugs/plant.ts'
 import type { PlantedBug } from './bugs/planted-bugs.ts'
+import { processCodePlugin } from './kv/bundle-process-code.ts'
 import { filesWithLimits, injectLimits } from './limits.ts'
 
 const root = join(import.meta.dirname, '..', '..')
@@ -15,12 +16,13 @@ const root = join(import.meta.dirname, '..', '..')
  */
 export async function bundleWorker(outfile: string, bug: PlantedBug | undefined): Promise<void> {
   const files = [...filesWithLimits, ...(bug === undefined ? [] : codeChangesOf(bug).map(({ file }) => file))]
-  const pending = new Map(files.map((file) => [join(root, 'packages', file), file]))
+  const filesByPath = new Map(files.map((file) => [join(root, 'packages', file), file]))
+  const pending = new Map(filesByPath)
   const rewrite: Plugin = {
     name: 'rewrite',
     setup(bundler) {
       bundler.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
-        const file = pending.get(path)
+        const file = filesByPath.get(path)
         if (file === undefined) return undefined
         pending.delete(path)
         const source = await readFile(path, 'utf8')
@@ -44,7 +46,7 @@ export async function bundleWorker(outfile: string, bug: PlantedBug | undefined)
     external: ['@datadog/pprof', 'fs-native-extensions'],
     banner: { js: "const require = (await import('node:module')).createRequire(import.meta.url);" },
     define: { 'process.env.STRATA_INVARIANTS': '"1"' },
-    plugins: [rewrite],
+    plugins: [processCodePlugin(root, rewrite), rewrite],
     logLevel: 'silent',
   })
   if (pending.size > 0) {

@@ -7,6 +7,8 @@ import type { SeedOptions, SeedReport } from './run-seed.ts'
 import { cpuSeconds, SeedRunner } from './seed-runner.ts'
 
 const usage = `npm run sim -- [options]
+  --kv            simulate processes that share a directory through @stratakv/kv, instead of a cluster;
+                  with --kept or --bugs, select only such seeds or bugs
   --seed N        the first seed (default: random; with --bugs: 1)
   --seeds N       number of seeds (default: 10; with --seed: 1; with --bugs: up to 500 per bug)
   --seconds S     run seeds for S seconds of real time
@@ -30,6 +32,7 @@ async function main(args: string[]): Promise<number> {
   const { values } = parseArgs({
     args,
     options: {
+      kv: booleanOption,
       seed: stringOption,
       seeds: stringOption,
       seconds: stringOption,
@@ -57,9 +60,12 @@ async function main(args: string[]): Promise<number> {
   const firstSeed = parsePositiveInteger('--seed', values.seed)
   const seedCount = parsePositiveInteger('--seeds', values.seeds)
   const seconds = parsePositiveInteger('--seconds', values.seconds)
+  if (values.kv)
+    rejectOptionsExcept('kv', 'seed', 'seeds', 'seconds', 'kept', 'keep-going', 'fault', 'rounds', 'bug', 'bugs', 'log')
+  const isSelected = (options: SeedOptions | undefined) => !values.kv || options?.kv === true
   if (values.bugs) {
-    rejectOptionsExcept('bugs', 'bug', 'seed', 'seeds')
-    const bugs = values.bug?.split(',').map(getBug) ?? plantedBugs
+    rejectOptionsExcept('bugs', 'bug', 'seed', 'seeds', 'kv')
+    const bugs = values.bug?.split(',').map(getBug) ?? plantedBugs.filter((bug) => isSelected(bug.seedOptions))
     const missed = await detectPlantedBugs(
       bugs,
       { firstSeed: firstSeed ?? 1, maxSeedCount: seedCount ?? 500 },
@@ -68,8 +74,9 @@ async function main(args: string[]): Promise<number> {
     console.log(missed.length === 0 ? `\nall ${bugs.length} bugs caught` : `\nnot caught: ${missed.join(', ')}`)
     return missed.length === 0 ? 0 : 1
   }
-  if (values.kept) rejectOptionsExcept('kept', 'keep-going', 'bug')
+  if (values.kept) rejectOptionsExcept('kept', 'keep-going', 'bug', 'kv')
   const options: SeedOptions = {
+    kv: values.kv,
     features: values.feature?.flatMap((names) => names.split(',')),
     without: values.without?.flatMap((names) => names.split(',')),
     only: values.only,
@@ -83,11 +90,13 @@ async function main(args: string[]): Promise<number> {
     for (let seed = start; seed < end && performance.now() < deadline; seed++) yield { seed, options }
   }
   const bug = values.bug === undefined ? undefined : getBug(values.bug)
+  if (bug?.seedOptions?.kv && !values.kv && !values.kept) throw new Error(`--bug ${bug.name} needs --kv`)
+  const runs = values.kept ? loadRegressionSeeds().filter((run) => isSelected(run.options)) : newSeeds()
   const runner = new SeedRunner({ bug })
   const reports: SeedReport[] = []
   let failedCount = 0
   try {
-    for (const run of values.kept ? loadRegressionSeeds() : newSeeds()) {
+    for (const run of runs) {
       const result = await runner.run(run.seed, { ...run.options, log: values.log })
       if ('digest' in result && result.violations.length === 0) {
         reports.push(result)
@@ -124,10 +133,10 @@ function parsePositiveInteger(name: string, text: string | undefined): number | 
 }
 
 function formatReplayCommand({ seed, options }: SeedRun, bug: PlantedBug | undefined): string {
-  const { features, without, only, fault, roundCount } = options
+  const { kv, features, without, only, fault, roundCount } = options
   const flags = { seed, feature: features, without, fault: fault && `"${fault}"`, rounds: roundCount, bug: bug?.name }
   const definedFlags = Object.entries(flags).filter(([, value]) => value !== undefined)
-  return `npm run sim -- ${definedFlags.map(([name, value]) => `--${name} ${value}`).join(' ')}${only ? ' --only' : ''}`
+  return `npm run sim -- ${kv ? '--kv ' : ''}${definedFlags.map(([name, value]) => `--${name} ${value}`).join(' ')}${only ? ' --only' : ''}`
 }
 
 function formatSummary({ features, simulatedMs, calls, messageCount, digest }: SeedReport): string {

@@ -23,6 +23,8 @@ import { simulatedKeyspace } from './world/region-keys.ts'
 import { SimulatedCluster, type SimulatedClusterOptions } from './world/simulated-cluster.ts'
 
 export interface SeedOptions extends FeatureSelection {
+  /** Simulates processes that share a directory through `@stratakv/kv`, instead of a cluster. It has no features. */
+  readonly kv?: boolean | undefined
   /** Number of rounds per seed; each round injects one fault. Default: 3. */
   readonly roundCount?: number | undefined
   /** The only fault to inject, by its name in the report. Default: any. */
@@ -44,7 +46,7 @@ export interface SeedReport {
   readonly calls: { readonly done: number; readonly failed: number; readonly unknown: number }
   readonly messageCount: number
   readonly snapshotCount: number
-  /** A digest of all messages between stores. It is the same for the same seed and code. */
+  /** A digest of all messages between stores, or with `kv` of all calls. It is the same for the same seed and code. */
   readonly digest: number
   /** Empty if the seed passed. */
   readonly violations: readonly string[]
@@ -132,7 +134,7 @@ function mergeClusterOptions(features: readonly FeatureInstance[], logger: Logge
  * Creates a logger that writes to standard error synchronously, so that lines logged just before a livelock are not
  * lost.
  */
-function stderrLogger(now: () => number): Logger {
+export function stderrLogger(now: () => number): Logger {
   const logAtLevel = (level: string) => (message: string, fields?: unknown) => {
     const details = fields === undefined ? '' : inspect(fields, { breakLength: Infinity })
     writeSync(2, `${now().toFixed(1)} ${level} ${message} ${details}\n`)

@@ -25,7 +25,8 @@ export async function detectPlantedBugs(
       missed.push(bug.name)
       return `NOT CAUGHT | ${error.message.replaceAll('\n', ' ')}`
     })
-    print(`| ${bug.name} | ${bug.seedOptions?.features?.join(', ') ?? 'random'} | ${outcome} |`)
+    const features = bug.seedOptions?.kv ? 'kv' : (bug.seedOptions?.features?.join(', ') ?? 'random')
+    print(`| ${bug.name} | ${features} | ${outcome} |`)
   }
   await baselineRunner.close()
   return missed
