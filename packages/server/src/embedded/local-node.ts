@@ -12,6 +12,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { errorMessage } from '@stratakv/core/internal'
+import { getErrno, toFileError } from '@stratakv/file-io/internal'
 import { lockFileName, socketFileName } from '../data-directory/data-directory.ts'
 import { DataDirectoryError } from '../data-directory/data-directory-error.ts'
 import type { DataSettings, SavedSettings } from '../data-directory/marker.ts'
@@ -85,6 +86,23 @@ const nodesByLock = new Map<string, LocalNode>()
 async function lockIdentity(directory: string): Promise<string | undefined> {
   const file = await stat(`${directory}/${lockFileName}`, { bigint: true }).catch(() => undefined)
   return file && `${file.dev}:${file.ino}`
+}
+
+const exhaustionErrnos = new Set(['EMFILE', 'ENFILE', 'ENOSPC', 'EDQUOT', 'ENOMEM', 'ENOBUFS'])
+
+/**
+ * Some file systems have no sockets, and say so with various errors. The database works there too, but other processes
+ * get an error.
+ *
+ * @throws if a resource is exhausted, because an owner without a socket would lock the others out after that has passed
+ */
+async function listenIfSupported(directory: string): Promise<DirectoryListener | undefined> {
+  try {
+    return await listenInDirectory(directory)
+  } catch (error) {
+    if (!exhaustionErrnos.has(getErrno(error) ?? '')) return undefined
+    throw toFileError(error, `${directory}/${socketFileName}`, 'listen')
+  }
 }
 
 /** Root may write to any directory, but the user of the database could not write to the files that root creates. */
@@ -205,8 +223,7 @@ export class LocalNode {
         const { capacityBytes } = await context.fileSystem.diskSpace(directory!)
         if (settings['storage.reserve-space'] === undefined)
           context.config.resolve({ 'storage.reserve-space': reserveBytesOf(capacityBytes) })
-        // Some file systems have no sockets. The database works there too, but other processes get an error.
-        listener = await listenInDirectory(directory!).catch(() => undefined)
+        listener = await listenIfSupported(directory!)
         stack.defer(() => listener?.close())
         if (listener !== undefined && process.geteuid?.() === 0) await checkSameUser(directory!)
         return role === 'writer' ? toSavedSettings('application', data) : saved
