@@ -361,4 +361,48 @@ export const plantedBugs: readonly PlantedBug[] = [
     replacement: 'undefined',
     seedOptions: { features: ['changes', 'slow-disks'], only: true, fault: 'slow disks' },
   },
+  {
+    name: 'kv-consumer-stops',
+    summary: "the owner's client closes with its node, so a restart of the node silently ends its queue consumers",
+    file: 'server/src/embedded/embedded-database.ts',
+    find: 'get client(): TikvClient {',
+    replacement: 'get client(): TikvClient { if (this.#localNode()) return this.#node.client;',
+    extraChanges: [
+      {
+        file: 'server/src/embedded/local-node.ts',
+        find: 'store.observe({',
+        replacement: `const keyspace = this.greeting.hasKeyspaces ? { id: 0, name: 'DEFAULT' } : undefined
+          this.client = runtime.stack.use(store.createClient({ keyspace, retriesDiskFull: false, localCommit: this.commit }))
+          store.observe({`,
+      },
+      {
+        file: 'kv/src/queue-consumer.ts',
+        find: '!isClosed || !this.#closing.signal.aborted',
+        replacement: '!isClosed',
+      },
+    ],
+    seedOptions: { kv: true },
+  },
+  {
+    name: 'kv-wrong-context',
+    summary: 'a write that has waited for a slot runs in the asynchronous context of the write that has freed one',
+    file: 'kv/src/connection.ts',
+    find: 'slot.then(() => this.#run(write, body))',
+    replacement: `new Promise((resolve) => {
+      write.resume = () => { write.resume = undefined; resolve(this.#run(write, body)) }
+    })`,
+    extraChanges: [
+      { file: 'kv/src/write-scheduler.ts', find: 'void inBackground(', replacement: 'void ((run) => run())(' },
+    ],
+    seedOptions: { kv: true },
+  },
+  {
+    name: 'kv-job-id-loses-job',
+    summary: 'a job that is enqueued under the ID of a running job is dropped as its duplicate',
+    file: 'kv/src/job-ids.ts',
+    find: 'tx.in(tables.holders).delete([id])',
+    replacement: `tx.in(tables.holders).delete([id])
+      for (const { key, value } of (await this.#read(tx, id, maxDeleteCount)).pending) tables.deleteWaiting(tx, value, key)`,
+    seedOptions: { kv: true },
+  },
 ]

@@ -42,6 +42,16 @@ export const faults: Readonly<Record<string, Fault>> = {
     for (const { process } of victims) process.descriptorErrorRate = 0
   },
 
+  /** The other faults rarely hit the socket of a new owner and spare all its files. */
+  async 'listen error'(context) {
+    const { socketFile, disk } = context.machine
+    // An owner takes any error but a lack of resources to mean that the file system has no sockets.
+    socketFile.listenError = pick(context.random, ['EMFILE', 'ENOSPC'])
+    disk.owner?.kill()
+    await hold(context)
+    socketFile.listenError = undefined
+  },
+
   async pause(context) {
     const { scheduler } = pickVictim(context).process
     scheduler.pause()

@@ -68,6 +68,8 @@ interface Listener {
 /** The Unix socket in the data directory. It is the only one, so paths are ignored. */
 export class SocketFile {
   messageCount = 0
+  /** While set, `listen` fails with this error code. */
+  listenError: string | undefined
   #listener: Listener | undefined
 
   /** Like `net.createServer`. */
@@ -75,7 +77,8 @@ export class SocketFile {
     const listener = { process, accept }
     const server = new EventEmitter()
     const bind = () => {
-      if (process.lacksDescriptor()) return server.emit('error', systemError('EMFILE', 'listen'))
+      const code = process.lacksDescriptor() ? 'EMFILE' : this.listenError
+      if (code !== undefined) return server.emit('error', systemError(code, 'listen'))
       this.#listener = listener
       return server.emit('listening')
     }
