@@ -1,4 +1,4 @@
-import { emptyBytes, MiB, physicalMs, type Timer } from '@stratakv/core'
+import { emptyBytes, type Instant, MiB, physicalMs, type Timer } from '@stratakv/core'
 import { errorMessage, fromHex, toHex } from '@stratakv/core/internal'
 import type { GcCoordinator, GcWorker } from '@stratakv/storage'
 import type { gcKeys } from '../modules/gc-keys.ts'
@@ -13,6 +13,8 @@ const minReclaimedLogBytes = MiB(2)
 const retryMs = 60_000
 /** Replaces `gc.life-time` and `gc.run-interval` while the disk is full. */
 const diskFullIntervalMs = 1000
+/** A new node keeps the usual history for this long, so that the watches that its start has interrupted can resume. */
+const resumeGraceMs = 5000
 /** The record in PD that has the encoded key at which an unfinished round continues, in hex. */
 const cursorRecord = '/stratakv/gc-cursor'
 
@@ -32,6 +34,7 @@ interface GcScheduleDeps {
  */
 export class EmbeddedGcSchedule {
   readonly #deps: GcScheduleDeps
+  readonly #startedAt: Instant
   #timer: Timer | undefined
   #running: Promise<void> | undefined
   #tickCount = 0
@@ -42,6 +45,7 @@ export class EmbeddedGcSchedule {
 
   constructor(deps: GcScheduleDeps) {
     this.#deps = deps
+    this.#startedAt = deps.node.clock.now()
     this.#schedule(tickMs)
   }
 
@@ -77,7 +81,8 @@ export class EmbeddedGcSchedule {
     const [cursor] = isFirst ? await records!.read(cursorRecord) : []
     if (cursor !== undefined) await this.#collect(fromHex(cursor.text))
 
-    const isFull = !embedded.isSet('gc.life-time') && diskSpace.availableBytes < config['storage.reserve-space']
+    const mayShorten = !embedded.isSet('gc.life-time') && node.clock.now() >= this.#startedAt + resumeGraceMs
+    const isFull = mayShorten && diskSpace.availableBytes < config['storage.reserve-space']
     const lifeTimeMs = isFull ? diskFullIntervalMs : config['gc.life-time']
     const runIntervalMs = isFull ? diskFullIntervalMs : config['gc.run-interval']
     const nowMs = embedded.unixMs()

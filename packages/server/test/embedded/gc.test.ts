@@ -1,3 +1,4 @@
+import { GiB, physicalMs } from '@stratakv/core'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { openEmbedded } from '../support/embedded.ts'
@@ -26,4 +27,18 @@ it.each([
   expect(await countVersionsAfter(8)).toBe(3)
   expect(await countVersionsAfter(12)).toBe(expectedCount)
   expect(await get()).toBe(3)
+})
+
+it('lets watches resume before a new node shortens the history on a full disk', async () => {
+  const clock = simulatedClock({ unixMs: 1_700_000_000_000 })
+  const startMs = clock.unixMs()
+  const parts = { diskSpace: () => async () => ({ capacityBytes: GiB(1), availableBytes: 0 }) }
+  const { database } = await openEmbedded(undefined, { clock, parts, config: { 'storage.reserve-space': '1MiB' } })
+  const safePointMs = async () => physicalMs(await database.local!.store.placementDriver.gcSafePoint())
+
+  await clock.advance(4000)
+  expect(await safePointMs()).toBeLessThan(startMs - 60_000)
+
+  await clock.advance(4000)
+  expect(await safePointMs()).toBeGreaterThan(startMs)
 })
