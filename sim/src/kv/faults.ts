@@ -25,6 +25,10 @@ export const faults: Readonly<Record<string, Fault>> = {
   'low disk space': (context) => limitSpace(context, 'low'),
   ENOSPC: (context) => limitSpace(context, 'full'),
 
+  async 'disk fills up'(context) {
+    for (const space of ['low', 'full', 'low'] as const) await limitSpace(context, space)
+  },
+
   async EIO(context) {
     const { disk } = context.machine
     disk.errorRate = pick(context.random, [0.01, 0.1, 1])
