@@ -391,9 +391,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     replacement: `new Promise((resolve) => {
       write.resume = () => { write.resume = undefined; resolve(this.#run(write, body)) }
     })`,
-    extraChanges: [
-      { file: 'kv/src/write-scheduler.ts', find: 'void inBackground(', replacement: 'void ((run) => run())(' },
-    ],
+    extraChanges: [{ file: 'kv/src/slots.ts', find: 'void inBackground(', replacement: 'void ((run) => run())(' }],
     seedOptions: { kv: true },
   },
   {
