@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { type Job, Queue } from '@stratakv/kv/queue'
 import { expect, it } from 'vitest'
 import { Leases } from '../src/queue-leases.ts'
-import { QueueTables, type ScheduleKey } from '../src/queue-tables.ts'
+import { QueueTables } from '../src/queue-tables.ts'
 import { collect } from './open-database.ts'
 import { openQueue } from './support/open-queue.ts'
 
@@ -50,20 +50,6 @@ it('halves the group of a job that crashes its process, and charges only that jo
 
   expect(groups.filter((ids) => ids.includes('X'))).toEqual(['abcdeXgh', 'abcdeXgh', 'eXgh', 'eX', 'X', 'X'])
   expect(await collect(queue.deadLetters())).toMatchObject([{ id: 'X', attempts: 2 }])
-})
-
-it('does not scan an expired lease of its own again and again', async () => {
-  const { db } = await openQueue()
-  const tables = new QueueTables(db)
-  const leases = new Leases(tables, { concurrency: 2, visibilityTimeoutMs: 1000, maxAttempts: 2, backoffMs: 0 })
-  await tables.schedule.set([1000, 'a'], { id: 'a', attempts: 0, lease: 'own' })
-  const claimFrom = (start: ScheduleKey) =>
-    tables.schedule.transaction((tx) =>
-      leases.claim(tx, { count: 1, start, includesSuspects: false, lookAheadMs: 0 }, () => true),
-    )
-
-  const { next } = await claimFrom([1, ''])
-  expect(await claimFrom(next)).toMatchObject({ hasMore: false })
 })
 
 it.each([

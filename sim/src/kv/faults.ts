@@ -49,7 +49,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   /** The other faults rarely hit the socket of a new owner and spare all its files. */
   async 'listen error'(context) {
     const { socketFile, disk } = context.machine
-    // An owner takes any error but a lack of resources to mean that the file system has no sockets.
+    // A new opener takes any error but a lack of resources to mean that the file system has no sockets.
     socketFile.listenError = pick(context.random, ['EMFILE', 'ENOSPC'])
     disk.owner?.kill()
     await hold(context)

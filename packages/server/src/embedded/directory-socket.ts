@@ -42,6 +42,8 @@ export interface Greeting {
   readonly yieldsToWriters?: boolean
   /** True if the owner only reads. Its time is stale, so it also steps down for a tool that writes. */
   readonly isReadOnly?: boolean
+  /** False if the file system has none, so that only the openers of the owner's thread get this greeting. */
+  readonly hasSocket?: boolean
 }
 
 export interface SocketHandlers {

@@ -62,6 +62,8 @@ export interface Opener {
   readonly role: OpenerRole
   /** True for a reader, and for a tool that only reads. */
   readonly isReadOnly: boolean
+  /** True if the previous owner had a socket. */
+  readonly hasSeenSocket: boolean
   /** The settings that are saved in the directory apply to the keys that these lack. */
   readonly settings: Settings
   readonly composition: Composition
@@ -94,13 +96,13 @@ const exhaustionErrnos = new Set(['EMFILE', 'ENFILE', 'ENOSPC', 'EDQUOT', 'ENOME
  * Some file systems have no sockets, and say so with various errors. The database works there too, but other processes
  * get an error.
  *
- * @throws if a resource is exhausted, because an owner without a socket would lock the others out after that has passed
+ * @throws if the error is known to be a fault, because an owner without a socket would lock the others out after it has passed
  */
-async function listenIfSupported(directory: string): Promise<DirectoryListener | undefined> {
+async function listenIfSupported(directory: string, { hasSeenSocket }: Opener): Promise<DirectoryListener | undefined> {
   try {
     return await listenInDirectory(directory)
   } catch (error) {
-    if (!exhaustionErrnos.has(getErrno(error) ?? '')) return undefined
+    if (!hasSeenSocket && !exhaustionErrnos.has(getErrno(error) ?? '')) return undefined
     throw toFileError(error, `${directory}/${socketFileName}`, 'listen')
   }
 }
@@ -166,6 +168,7 @@ export class LocalNode {
       components: composition.components,
       yieldsToWriters: role !== 'writer',
       isReadOnly,
+      hasSocket: listener !== undefined,
     }
     const isIntercepted = runtime.modules.hasInterceptors('storeMethod', 'command', 'kvPrewrite')
     this.commit = isIntercepted ? undefined : localCommit(store)
@@ -223,7 +226,7 @@ export class LocalNode {
         const { capacityBytes } = await context.fileSystem.diskSpace(directory!)
         if (settings['storage.reserve-space'] === undefined)
           context.config.resolve({ 'storage.reserve-space': reserveBytesOf(capacityBytes) })
-        listener = await listenIfSupported(directory!)
+        listener = await listenIfSupported(directory!, opener)
         stack.defer(() => listener?.close())
         if (listener !== undefined && process.geteuid?.() === 0) await checkSameUser(directory!)
         return role === 'writer' ? toSavedSettings('application', data) : saved

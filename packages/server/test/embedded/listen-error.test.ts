@@ -1,6 +1,6 @@
 import { Server } from 'node:net'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { openEmbedded, temporaryDirectory } from '../support/embedded.ts'
+import { openEmbedded, separateOpeners, temporaryDirectory } from '../support/embedded.ts'
 
 function failNextListen(code: string): void {
   const listen = vi.spyOn(Server.prototype, 'listen').mockImplementationOnce(() => {
@@ -22,4 +22,17 @@ it('opens a directory whose file system has no sockets', async () => {
   failNextListen('ENOTSUP')
   const { database } = await openEmbedded(temporaryDirectory())
   expect(database.local).toBeDefined()
+})
+
+it('does not take over without a socket after an I/O error', async () => {
+  separateOpeners()
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  onTestFinished(() => warn.mockRestore())
+  const directory = temporaryDirectory()
+  const owner = await openEmbedded(directory)
+  await openEmbedded(directory)
+
+  failNextListen('EIO')
+  await owner.close()
+  await expect.poll(() => warn.mock.calls).toEqual([[expect.stringContaining('EIO'), { code: 'KV_REOPEN_FAILED' }]])
 })
