@@ -44,11 +44,16 @@ export const notCached = Symbol('not cached')
 /** RocksDB checks every five seconds whether a full disk has space again, and cannot be resumed meanwhile. */
 const maxRecoveryWaitMs = 6000
 
+/** Returns the database at `path` if an earlier engine could not close it. */
+export function findUnflushedDatabase(path: string): Database | undefined {
+  return unflushedDatabases.size > 0 && existsSync(path) ? unflushedDatabases.get(realpathSync(path)) : undefined
+}
+
 /** Closes the database at `path` if an earlier engine could not, for example because the disk was full. */
 export async function closeUnflushedDatabase(path: string): Promise<void> {
   for (let waitedMs = 0; ; waitedMs += 100) {
     try {
-      const database = unflushedDatabases.get(realpathSync(path))
+      const database = findUnflushedDatabase(path)
       if (database === undefined) return
       removeUnfinishedBlobFiles(database)
       return database.close()
@@ -234,13 +239,11 @@ export class Database {
     blockCacheRequests.delete(this)
     if (blockCacheRequests.size > 0) this.native.config({ blockCacheSize: Math.max(...blockCacheRequests.values()) })
     const handles = Object.values(this.handles)
+    if (!this.isReadOnly) unflushedDatabases.set(this.path, this)
     // After an error such as a full disk, the binding can close a database only if it has been resumed first.
-    if (handles[0]?.getLastError()) {
-      unflushedDatabases.set(this.path, this)
-      handles[0].resume()
-      unflushedDatabases.delete(this.path)
-    }
+    if (handles[0]?.opened && handles[0].getLastError()) handles[0].resume()
     for (const handle of handles) handle.close()
+    unflushedDatabases.delete(this.path)
   }
 
   /**

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { KvEngine } from '@stratakv/core'
+import { findUnflushedDatabase } from './database.ts'
 import { openEngine } from './rocksdb-engine.ts'
 import type { RocksdbEngineOptions } from './rocksdb-engine-options.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
@@ -36,6 +37,20 @@ export async function openInUniqueDirectory(options: RocksdbEngineOptions): Prom
   const found = await findDatabaseDirectory(options.path)
   if (found === options.path) return openEngine(options, { isLocked: true })
   const closedPath = join(options.path, closedName)
+  const moveAway = async (path: string) =>
+    path !== closedPath &&
+    rename(path, closedPath).then(
+      () => true,
+      () => false,
+    )
+
+  // The fault that stopped the last engine may also have kept it from renaming its directory.
+  const failed = findUnflushedDatabase(found)
+  if (failed !== undefined && (await moveAway(found))) {
+    failed.abandon()
+    return openInUniqueDirectory(options)
+  }
+
   // A database that was not closed keeps its name: after an error, RocksDB may still have it open.
   let path = found === closedPath ? `${closedPath}-${randomBytes(4).toString('hex')}` : found
   if (path !== found)
@@ -44,11 +59,5 @@ export async function openInUniqueDirectory(options: RocksdbEngineOptions): Prom
       if (error.code === 'EXDEV') path = found
       else if (error.code !== 'ENOENT') throw fromRocksdbError(found, 'rename', error)
     })
-  const moveAway = async () =>
-    path !== closedPath &&
-    rename(path, closedPath).then(
-      () => true,
-      () => false,
-    )
-  return openEngine({ ...options, path }, { isLocked: true, moveAway })
+  return openEngine({ ...options, path }, { isLocked: true, moveAway: () => moveAway(path) })
 }

@@ -52,25 +52,30 @@ it('closes with reads in flight: each resolves or rejects with ClosedError', asy
   }
 })
 
-it('opens again with its data after an I/O error from which RocksDB cannot resume', async () => {
-  const path = await mkdtemp(join(tmpdir(), 'rocksdb-closing-'))
-  onTestFinished(() => rm(path, { recursive: true }))
-  const key = Uint8Array.of(1)
-  const engine = await openInUniqueDirectory({ path })
-  await engine.write([{ type: 'put', cf: 'default', key, value: key }], { sync: true })
+it.each([true, false])(
+  'opens again after an error from which RocksDB cannot resume, renamed at close: %s',
+  async (mayRename) => {
+    const path = await mkdtemp(join(tmpdir(), 'rocksdb-closing-'))
+    onTestFinished(() => rm(path, { recursive: true }))
+    const key = Uint8Array.of(1)
+    const engine = await openInUniqueDirectory({ path })
+    await engine.write([{ type: 'put', cf: 'default', key, value: key }], { sync: true })
 
-  // The flush at close cannot create the next WAL, as if there were no file descriptors.
-  const obstacles = Array.from({ length: 30 }, (_, index) => `${index + 10}.log`.padStart(10, '0'))
-  for (const name of obstacles) await mkdir(join(await findDatabaseDirectory(path), name))
-  await engine.close()
-  for (const name of obstacles) await rmdir(join(await findDatabaseDirectory(path), name))
+    // The flush at close cannot create the next WAL, as if there were no file descriptors.
+    const obstacles = Array.from({ length: 30 }, (_, index) => `${index + 10}.log`.padStart(10, '0'))
+    for (const name of obstacles) await mkdir(join(await findDatabaseDirectory(path), name))
+    if (!mayRename) await mkdir(join(path, 'db/obstacle'), { recursive: true })
+    await engine.close()
+    if (!mayRename) await rm(join(path, 'db'), { recursive: true })
+    for (const name of obstacles) await rmdir(join(await findDatabaseDirectory(path), name))
 
-  const again = await openInUniqueDirectory({ path })
-  const value = await again.get('default', key)
-  const inUse = await findDatabaseDirectory(path)
-  await mkdir(join(path, 'db-0'))
-  const besideLeftover = await findDatabaseDirectory(path)
-  await again.close()
-  expect(besideLeftover).toBe(inUse)
-  expect(value).toEqual(key)
-})
+    const again = await openInUniqueDirectory({ path })
+    const value = await again.get('default', key)
+    const inUse = await findDatabaseDirectory(path)
+    await mkdir(join(path, 'db-0'))
+    const besideLeftover = await findDatabaseDirectory(path)
+    await again.close()
+    expect(besideLeftover).toBe(inUse)
+    expect(value).toEqual(key)
+  },
+)
