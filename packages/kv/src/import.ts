@@ -1,7 +1,9 @@
 import { CallAbortedError, type ImportOptions, type KeyValue } from '@stratakv/client'
 import { iterableCheck } from '@stratakv/client/internal'
+import { yieldToEventLoop } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import type { Attempt } from './attempt.ts'
+import { clock } from './clock.ts'
 import type { Connection } from './connection.ts'
 import type { Key } from './key.ts'
 import type { Entry, Layout } from './layout.ts'
@@ -11,6 +13,8 @@ import { encodeRecord, expiryOf, payloadOf } from './record.ts'
 type Entries<Value, K extends Key> =
   | Iterable<Omit<Entry<Value, K>, 'version'>>
   | AsyncIterable<Omit<Entry<Value, K>, 'version'>>
+
+const entriesPerYield = 1024
 
 const importOptionsCheck = is.options<Omit<ImportOptions, 'commit'>>({
   ...callShape,
@@ -70,7 +74,11 @@ function encodeAll<Value, K extends Key>(layout: Layout<Value, K>, entries: Entr
     return { key, value: encodeRecord({ payload, version: 0n, expiresAtMs: entry.expiresAtMs }) }
   }
   async function* encodeLazily() {
-    for await (const entry of entries) yield encode(entry)
+    for await (const entry of entries) {
+      yield encode(entry)
+      // An input that never waits would keep the grace period of `close` from ending.
+      if (index % entriesPerYield === 0) await yieldToEventLoop(clock)
+    }
   }
   return Array.isArray(entries) ? Array.from(entries, encode) : encodeLazily()
 }

@@ -6,7 +6,13 @@
  * const level = new KvLevel(db.subspace(['level']), { valueEncoding: 'json' })
  */
 import { checkArgument, is } from '@stratakv/core/internal'
-import { type AbstractDatabaseOptions, AbstractIterator, AbstractLevel, AbstractSnapshot } from 'abstract-level'
+import {
+  AbstractChainedBatch,
+  type AbstractDatabaseOptions,
+  AbstractIterator,
+  AbstractLevel,
+  AbstractSnapshot,
+} from 'abstract-level'
 import { bytesCodec } from './codec.ts'
 import type { Entry } from './layout.ts'
 import type { Snapshot, Subspace } from './subspace.ts'
@@ -53,6 +59,32 @@ class LevelSnapshot extends (AbstractSnapshot as unknown as new (options: object
   constructor(options: object, pending: PendingSnapshot) {
     super(options)
     this.pending = pending
+  }
+}
+
+/** Unlike abstract-level's default, it copies the bytes of each operation when that is added. */
+class LevelChainedBatch extends (AbstractChainedBatch as unknown as new (db: object, options: object) => object) {
+  readonly #db: Pick<KvLevel, '_batch'>
+  readonly #operations: Operation[] = []
+
+  constructor(db: Pick<KvLevel, '_batch'>) {
+    super(db, { add: true })
+    this.#db = db
+  }
+
+  _add(operation: Operation): void {
+    const key = Buffer.from(operation.key)
+    this.#operations.push(
+      operation.type === 'put' ? { type: 'put', key, value: Buffer.from(operation.value) } : { type: 'del', key },
+    )
+  }
+
+  _clear(): void {
+    this.#operations.length = 0
+  }
+
+  _write(): Promise<void> {
+    return this.#db._batch(this.#operations)
   }
 }
 
@@ -148,6 +180,11 @@ export class KvLevel<KDefault = string, VDefault = string> extends AbstractLevel
         operation.type === 'put' ? { key: [operation.key], value: operation.value } : { key: [operation.key] },
       ),
     )
+  }
+
+  /** @internal */
+  _chainedBatch(): object {
+    return new LevelChainedBatch(this)
   }
 
   /** @internal */

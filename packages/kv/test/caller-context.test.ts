@@ -125,9 +125,12 @@ describe('an argument takes effect as it was at the call', () => {
     expect(await db.getMany([[1], [2]])).toEqual([{ value: 1 }, { value: 2 }])
   })
 
-  it("of Level's ranges", async () => {
+  it("of Level's chained batches and ranges", async () => {
     const level = new KvLevel<Uint8Array, string>((await openDatabase()).db, { keyEncoding: 'view' })
-    for (const byte of [1, 2]) await level.put(Uint8Array.of(byte), `${byte}`)
+    await level.open()
+    const key = new Uint8Array(1)
+    await level.batch().put(key.fill(1), '1').put(key.fill(2), '2').write()
+
     const gte = Uint8Array.of(2)
     const values = level.values({ gte })
     const cleared = level.clear({ gte })

@@ -81,6 +81,16 @@ it('ends with the grace period of close although it makes progress, and writes n
   expect(await storedKeyCount()).toBe(reportedCount)
 })
 
+it('lets the event loop run while it reads an input that never waits', async () => {
+  const { db } = await openDatabase()
+  let hasRun = false
+  setImmediate(() => (hasRun = true))
+  function* entries() {
+    for (let count = 0; count < 10_000 && !hasRun; count++) yield { key: [0], value: 0 }
+  }
+  expect(await db.import(entries())).toBeLessThan(10_000)
+})
+
 it('names the entry whose value cannot be stored', async () => {
   const { db } = await openDatabase()
   const entries = [1, { at: new Date() }].map((value) => ({ key: [1], value }))
