@@ -13,7 +13,10 @@ const minReclaimedLogBytes = MiB(2)
 const retryMs = 60_000
 /** Replaces `gc.life-time` and `gc.run-interval` while the disk is full. */
 const diskFullIntervalMs = 1000
-/** A new node keeps the usual history for this long, so that the watches that its start has interrupted can resume. */
+/**
+ * A full disk often restarts the node, after which watches must be able to resume. So a node keeps this much history while
+ * it has any, because their checkpoints lag, and the usual history for this long after its start.
+ */
 const resumeGraceMs = 5000
 /** The record in PD that has the encoded key at which an unfinished round continues, in hex. */
 const cursorRecord = '/stratakv/gc-cursor'
@@ -83,7 +86,9 @@ export class EmbeddedGcSchedule {
 
     const mayShorten = !embedded.isSet('gc.life-time') && node.clock.now() >= this.#startedAt + resumeGraceMs
     const isFull = mayShorten && diskSpace.availableBytes < config['storage.reserve-space']
-    const lifeTimeMs = isFull ? diskFullIntervalMs : config['gc.life-time']
+    const isWatched = isFull && store.isWatched({ start: emptyBytes, end: emptyBytes })
+    const shortLifeTimeMs = isWatched ? resumeGraceMs : diskFullIntervalMs
+    const lifeTimeMs = isFull ? shortLifeTimeMs : config['gc.life-time']
     const runIntervalMs = isFull ? diskFullIntervalMs : config['gc.run-interval']
     const nowMs = embedded.unixMs()
     const lastRoundMs = Math.max(this.#lastRoundMs, physicalMs(await placementDriver.gcSafePoint()) + lifeTimeMs)

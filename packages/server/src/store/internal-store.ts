@@ -1,4 +1,5 @@
 import type { ClientKeyspace } from '@stratakv/client'
+import type { KeyRange } from '@stratakv/core'
 import type { PdErrorLog } from '@stratakv/grpc'
 import type { RaftKv, RaftStore } from '@stratakv/raftstore'
 import type { Storage, StoreGeneration } from '@stratakv/storage'
@@ -32,6 +33,8 @@ export interface InternalStore extends Store {
   readonly pdLog: PdErrorLog
   /** `undefined` unless the node is an embedded database. */
   readonly embedded: EmbeddedState | undefined
+  /** True if a change feed is subscribed to any key in `range`. */
+  isWatched(range: KeyRange): boolean
   /** Like `keyspace`, but asks PD only the first time. @throws also InvalidArgumentError if the name has another ID */
   keyspaceById(keyspace: ClientKeyspace): Promise<EmbeddedClientApi>
 }

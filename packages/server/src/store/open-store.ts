@@ -529,7 +529,7 @@ async function openCommands(
     storageOptions(config),
   )
   raft.raftStore.setReadGuard(storage.replicaReadGuard)
-  return { clock, storage, kv, lockManager, slowCommands, safePointGuard, flowController: flow?.controller }
+  return { clock, storage, kv, lockManager, slowCommands, safePointGuard, isWatched, flowController: flow?.controller }
 }
 
 function rangeDestroyer({ raftStore, lockTable }: { raftStore: RaftStore; lockTable: MemoryLockTable }): DestroyRange {

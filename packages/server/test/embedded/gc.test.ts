@@ -42,3 +42,18 @@ it('lets watches resume before a new node shortens the history on a full disk', 
   await clock.advance(4000)
   expect(await safePointMs()).toBeGreaterThan(startMs)
 })
+
+it('keeps enough history on a full disk for a watch to resume from its checkpoint', async () => {
+  const clock = simulatedClock({ unixMs: 1_700_000_000_000 })
+  const parts = { diskSpace: () => async () => ({ capacityBytes: GiB(1), availableBytes: 0 }) }
+  const { database } = await openEmbedded(undefined, { clock, parts, config: { 'storage.reserve-space': '1MiB' } })
+  const batches = database.client.changes({ kind: 'txn' }).batches()[Symbol.asyncIterator]()
+  await clock.settle(batches.next(), 4000)
+
+  for (let second = 0; second < 10; second++) {
+    await clock.advance(1000)
+    const safePoint = await database.local!.store.placementDriver.gcSafePoint()
+    expect(clock.unixMs() - physicalMs(safePoint)).toBeGreaterThanOrEqual(5000)
+  }
+  await batches.return?.()
+})
