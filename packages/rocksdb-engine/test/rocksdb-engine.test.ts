@@ -71,6 +71,18 @@ describe('a scan', () => {
       },
     ],
   ])('fills the block cache only if it asks for that: %s', async (_, read) => {
+    // On a busy machine, time slices would keep the batches of a long scan as small as those of short ones.
+    const { scan } = Database.prototype
+    vi.spyOn(Database.prototype, 'scan').mockImplementation(function (
+      this: Database,
+      request,
+      snapshotId,
+      _stop,
+      state,
+    ) {
+      return scan.call(this, request, snapshotId, () => false, state)
+    })
+
     // The process has one cache, which earlier tests may have filled to its default size.
     await engine.close()
     engine = await openRocksdbEngine({ path, blockCacheBytes: MiB(4096) })
