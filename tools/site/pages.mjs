@@ -69,6 +69,7 @@ const howToGuides = {
     'operations',
     'engines',
     'backup',
+    'health',
     'recovery',
     'upgrades',
     'profiling',

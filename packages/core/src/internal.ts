@@ -30,9 +30,11 @@ export {
   backupSource,
   builtInGcCaller,
   externalGcMarkerKey,
+  keyspaceDeletionsPrefix,
   rangeDeletionSource,
   rangeDeletionsPrefix,
   removedStoresPrefix,
+  restoresPrefix,
   scatterRetryLimit,
   tidbGcMarker,
   tidbServersPrefix,
@@ -51,6 +53,7 @@ export { formatEpoch, formsQuorum, regionCheck } from './region.ts'
 export { formatRejection, parseRejection } from './rejection.ts'
 export type { ReplicaReadGuard } from './replica-read.ts'
 export { awaitPromise } from './steps.ts'
+export { drainLabelKey, parseStoreDrain, type StoreDrain } from './store-drain.ts'
 export { embeddedClock } from './system-clock.ts'
 export { nextIteration, queueMicrotask, setImmediate } from './timers.ts'
 export { logicalBits, logicalCount } from './timestamp.ts'

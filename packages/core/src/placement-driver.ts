@@ -90,6 +90,18 @@ export interface StoreStats {
   readonly resolvedTsStalledMs?: number
   /** How far the GC safe point is behind its target, in ms. Omitted unless this store runs GC and considers it blocked. */
   readonly gcBlockedMs?: number
+  /** True in the last heartbeat of a store that a failure has stopped. */
+  readonly hasFailed?: boolean
+  /** True while flow control limits the rate of writes. */
+  readonly isThrottled?: boolean
+  /** The store's wall clock when it sent the heartbeat, in Unix ms. */
+  readonly unixMs?: number
+  /** The version of StrataKV that the store runs. */
+  readonly release?: string
+  /** The ID of the PD member that starts and stops together with the store. Omitted if there is none. */
+  readonly pdMemberId?: number
+  /** Whether this store has recently reached each of the others, by ID, at its advertised address. */
+  readonly probes?: Readonly<Record<number, boolean>>
   /** Numbers of Raft snapshots currently being sent, received and applied. Default: 0. */
   readonly sendingSnapshotCount?: number
   readonly receivingSnapshotCount?: number
@@ -172,6 +184,10 @@ export const rangeDeletionsPrefix = '/stratakv/range-deletions/'
 export const backupMarksPrefix = '/stratakv/backups/'
 /** Prefix of the cluster records with the checkpoint of a followed backup. A description of its keys follows it. */
 export const backupFollowersPrefix = '/stratakv/backup-followers/'
+/** Prefix of the cluster records of unfinished restores. Each begins with the restored timestamp and a space. */
+export const restoresPrefix = '/stratakv/restores/'
+/** Prefix of the cluster records that exist while a keyspace is being deleted. Its ID follows it. */
+export const keyspaceDeletionsPrefix = '/stratakv/keyspace-deletions/'
 /** The `request_source` of backups and restores. */
 export const backupSource = 'stratakv-backup'
 /** The `request_source` with which a store deletes the keys of a range one by one. */

@@ -12,7 +12,7 @@ import {
 import { axisRange, parseTimeRange } from '../pages/charts/time-range.ts'
 import type { StoreHistory } from '../pages/data/store-histories.ts'
 
-const times = { requestedAtMs: 0, respondedAtMs: 0, error: undefined }
+const times = { error: undefined }
 
 function history(storeId: number, from: number, metrics: Readonly<Record<string, readonly (number | null)[]>>) {
   return { storeId, ...times, report: { unix_ms: 0, version: '1', from, interval_ms: 10, metrics } }

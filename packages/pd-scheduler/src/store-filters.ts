@@ -31,7 +31,11 @@ export function filterTargetStore(store: StoreView, sizeMiB: number, view: Clust
   return view.isWithinStoreLimit(store.id, 'add-peer', sizeMiB) ? undefined : temporary('store-limit')
 }
 
-function isLowOnSpace({ capacityBytes, availableBytes, load }: StoreView, lowSpaceRatio: number): boolean {
+/** True if the store has too little free space to be given more replicas. */
+export function isLowOnSpace(
+  { capacityBytes, availableBytes, load }: Pick<StoreView, 'capacityBytes' | 'availableBytes' | 'load'>,
+  lowSpaceRatio: number,
+): boolean {
   // An in-memory store reports a capacity of 0, so its free space is unknown.
   if (capacityBytes === 0) return false
   if (load.regionCount < initialMaxRegionCount && availableBytes > minFreeSpaceBytes) return false

@@ -1,5 +1,5 @@
 import type { BootstrapOutcome, Clock, Region, StoreId, StoreLabel, StoreMeta, Timestamp } from '@stratakv/core'
-import { removedStoresPrefix } from '@stratakv/core/internal'
+import { drainLabelKey, removedStoresPrefix } from '@stratakv/core/internal'
 import { labelValue, type PdConfig } from '@stratakv/pd-scheduler'
 import {
   countLocations,
@@ -142,20 +142,8 @@ export class ClusterRegistry {
     const record = this.liveStore(id)
     const { meta } = record
     if (record.isDestroyed && !options.force) throw storeDestroyedError(id)
-    const upStores = this.stores
-      .all({ includeTombstones: false })
-      .map((store) => store.meta)
-      .filter((store) => store.state === 'up' && canHoldVoters(store))
-    const remaining = upStores.filter((store) => store.id !== id)
-    const config = this.#deps.pdConfig()
-    // Another store in the same location, such as the same host, can take over all replicas.
-    const losesLocation = countLocations(remaining, config) < countLocations(upStores, config)
-    if (losesLocation && !options.force && remaining.length < config.maxReplicas) {
-      throw invalidStoreError(
-        id,
-        `only ${remaining.length} stores would remain up, but max-replicas is ${config.maxReplicas}; add a store first`,
-      )
-    }
+    const obstacle = options.force ? undefined : this.removalObstacle(id)
+    if (obstacle !== undefined) throw invalidStoreError(id, obstacle)
     const offline: StoreMeta = { ...meta, state: 'offline' }
     const settings = { ...getStoreSettings(record), isDestroyed: options.force }
     await this.#deps.metadata.commit([
@@ -165,6 +153,20 @@ export class ClusterRegistry {
     this.stores.put(offline)
     this.stores.configure(id, settings)
     await this.tombstoneEmptyStores()
+  }
+
+  /** Why the remaining stores are too few to remove this one; `undefined` if they are enough. */
+  removalObstacle(id: StoreId): string | undefined {
+    const upStores = this.stores
+      .all({ includeTombstones: false })
+      .map((store) => store.meta)
+      .filter((store) => store.state === 'up' && canHoldVoters(store))
+    const remaining = upStores.filter((store) => store.id !== id)
+    const config = this.#deps.pdConfig()
+    // Another store in the same location, such as the same host, can take over all replicas.
+    const losesLocation = countLocations(remaining, config) < countLocations(upStores, config)
+    if (!losesLocation || remaining.length >= config.maxReplicas) return undefined
+    return `only ${remaining.length} stores would remain up, but max-replicas is ${config.maxReplicas}; add a store first`
   }
 
   /** Changes the state of an offline store back to `up`. */
@@ -291,7 +293,7 @@ export class ClusterRegistry {
     if (missing !== undefined) {
       throw invalidStoreError(id, `label configuration is incorrect, need to specify the key: ${missing}`)
     }
-    const unknown = labels.find(({ key }) => ![...locationLabels, 'engine', 'engine_role'].includes(key))
+    const unknown = labels.find(({ key }) => ![...locationLabels, 'engine', 'engine_role', drainLabelKey].includes(key))
     if (unknown === undefined) return
     throw invalidStoreError(id, `key matching the label was not found in the PD, store label key: ${unknown.key}`)
   }

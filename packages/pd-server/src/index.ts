@@ -31,6 +31,7 @@ export {
   schedulersCheck,
   storeNotFoundError,
 } from '@stratakv/pd-scheduler/internal'
+export { findClusterProblems } from './cluster-problems.ts'
 export { InvalidEtcdRequestError } from './errors.ts'
 export type { EtcdKeyValue, EtcdRange } from './etcd-entry.ts'
 export type { EtcdEvent } from './etcd-history.ts'
@@ -56,6 +57,7 @@ export {
   type ServiceSafePointRecord,
   savedSafePointKey,
 } from './gc-safe-points.ts'
+export type { ClusterProblem, ProblemAction } from './health/problem.ts'
 export type { Heatmap, HeatmapQuery } from './key-visualizer/heatmap.ts'
 export type { HeatmapRange } from './key-visualizer/heatmap-rows.ts'
 export type { KeyVisualizer, KeyVisualizerOptions } from './key-visualizer/key-visualizer.ts'
@@ -64,7 +66,7 @@ export type { Keyspace, KeyspaceConfig, KeyspaceState } from './keyspace-record.
 export { type CreateKeyspaceRequest, type KeyspaceConfigChange, type Keyspaces, nullKeyspaceId } from './keyspaces.ts'
 export { MemberError } from './member/member-error.ts'
 export { PdNotLeaderError } from './member/member-errors.ts'
-export type { GroupMember, MemberId, MemberInfo } from './member/member-info.ts'
+export type { GroupMember, MemberHealth, MemberId, MemberInfo } from './member/member-info.ts'
 export type { MemberTimingOptions } from './member/member-timing.ts'
 export { PdMemberLogger, type PdMemberLoggerDeps } from './member/pd-member-logger.ts'
 export {

@@ -54,6 +54,7 @@ import { invalidCountError, invalidTimestampError, invalidVersionError, unknownR
 import { EtcdKv } from './etcd-kv.ts'
 import { etcdRecords } from './etcd-records.ts'
 import { GcSafePoints, neverExpires } from './gc-safe-points.ts'
+import { HealthHistory } from './health/health-history.ts'
 import { IdAllocator } from './id-allocator.ts'
 import {
   defaultKeyVisualizerOptions,
@@ -61,6 +62,7 @@ import {
   type KeyVisualizerOptions,
 } from './key-visualizer/key-visualizer.ts'
 import { Keyspaces } from './keyspaces.ts'
+import { addressOfMember, type MemberHealth } from './member/member-info.ts'
 import type { Metadata } from './metadata.ts'
 import { PdRequestError } from './pd-request-error.ts'
 import { decodeRegion, encodeDecimal, metadataKeys, PersistedValues } from './persisted-values.ts'
@@ -164,6 +166,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   readonly previousStaleTimeMs: number | undefined
   /** @internal */
   readonly servingTime: ServingTime
+  /** @internal */
+  readonly health = new HealthHistory()
+  /** The members of PD, including this one. @internal */
+  readonly memberHealth: () => readonly MemberHealth[]
   /** Scheduling options, which can change at run time. */
   readonly settings: PersistOptions
   readonly regions: RegionLookup
@@ -196,7 +202,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * Use {@link openPlacementDriver} instead of calling this constructor.
    * `releaseStorage` closes the storage behind `metadata`; called once, at the end of `close`. A member of a PD cluster
    * omits it, because its storage outlives its term as the leader. It sets `isFailover` if it has seen an earlier leader,
-   * and reports the state of its leader lease through `holdsLease`.
+   * and reports the state of its leader lease through `holdsLease`, and that of the members through `memberHealth`.
    */
   constructor(
     deps: PlacementDriverDeps,
@@ -206,7 +212,13 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       releaseStorage,
       isFailover = false,
       holdsLease,
-    }: { releaseStorage?: () => Promise<void>; isFailover?: boolean; holdsLease?: () => boolean } = {},
+      memberHealth,
+    }: {
+      releaseStorage?: () => Promise<void>
+      isFailover?: boolean
+      holdsLease?: () => boolean
+      memberHealth?: () => readonly MemberHealth[]
+    } = {},
   ) {
     const { clock, telemetry } = deps
     this.clock = clock
@@ -222,6 +234,11 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.settings = new PersistOptions({ metadata, values, queue: this.#queue, clock }, options.placement ?? {})
     this.id = values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId))
     this.memberId = values.required(metadataKeys.memberId, values.decimal(metadataKeys.memberId))
+    this.memberHealth =
+      memberHealth ??
+      (() => [
+        { id: Number(this.memberId), name: this.name, address: addressOfMember(this), isVoter: true, state: 'up' },
+      ])
     const savedIdEnd = values.required(metadataKeys.idWindowEnd, values.safeInteger(metadataKeys.idWindowEnd))
     this.#ids = new IdAllocator(savedIdEnd, (end) =>
       metadata.commit([{ key: metadataKeys.idWindowEnd, value: encodeDecimal(end) }]),
@@ -412,6 +429,11 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return this.#runSerialized(() => this.#cluster.removeStore(id, options))
   }
 
+  /** Why `removeStore` without `force` would refuse the store; `undefined` if it would not. @internal */
+  removalObstacle(id: StoreId): string | undefined {
+    return this.#cluster.removalObstacle(id)
+  }
+
   /**
    * Changes the state of an offline store back to `up`. It keeps the replicas that have not been moved yet. Resolves
    * when the change is durable. No-op for a store that is up.
@@ -514,7 +536,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   async #replaceRegions(regions: readonly Region[]): Promise<void> {
     for (const region of regions) {
       const overlapping = this.#regions.scan(region.startKey, region.endKey, 0).map((state) => state.region.id)
-      for (const id of [region.id, ...overlapping]) if (this.#regions.remove(id)) this.#regionSaver.remove(id)
+      for (const id of [region.id, ...overlapping]) if (this.dropCachedRegion(id)) this.#regionSaver.remove(id)
       this.#regions.restore(region)
       this.#regionSaver.save(region)
     }
@@ -526,8 +548,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     checkArgument('report', report, isStoreStats)
     this.#checkOpen()
     this.checkBootstrapped()
-    this.#cluster.liveStore(report.storeId)
-    this.#cluster.stores.recordHeartbeat(report, this.clock.unixMs(), this.servingTime.elapsedMs())
+    const unixMs = this.clock.unixMs()
+    const servingMs = this.servingTime.elapsedMs()
+    this.health.onStoreHeartbeat(this.#cluster.liveStore(report.storeId), report, unixMs, servingMs)
+    this.#cluster.stores.recordHeartbeat(report, unixMs, servingMs)
     // Check all offline stores on any store's heartbeat, because a dead store sends no heartbeats itself.
     if (this.#cluster.emptyOfflineStores().length + this.#cluster.unrecordedTombstones().length > 0)
       await this.#runSerialized(() => this.#cluster.tombstoneEmptyStores())
@@ -586,7 +610,11 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       this.#cluster.liveStore(report.leader.storeId)
       const result = this.#regions.report(report)
       if (result.needsPersist) this.#regionSaver.save(report.region)
-      for (const { region } of result.removed) this.#regionSaver.remove(region.id)
+      for (const { region } of result.removed) {
+        this.#regionSaver.remove(region.id)
+        this.health.onRegionRemoved(region.id)
+      }
+      this.health.onRegionHeartbeat(result.state, () => this.servingTime.elapsedMs())
       this.coordinator.onRegionHeartbeat(result)
       this.keyVisualizer.record(report.region, result.state, result.state.flowSeconds)
       this.#heartbeatCounter.add(1, storeId, 'report', 'ok')
@@ -602,6 +630,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @returns false if the region is unknown
    */
   dropCachedRegion(id: RegionId): boolean {
+    this.health.onRegionRemoved(id)
     return this.#regions.remove(id)
   }
 

@@ -48,7 +48,7 @@ describe('after the wall clock was ahead', () => {
     expect(findClusterProblems(pd)).toMatchObject([{ type: 'clock-offset', message: /6s ahead/ }])
     await world.advance(600_000)
     expect(await timeMs()).toBe(world.unixMs())
-    expect(findClusterProblems(pd)).toEqual([])
+    expect(findClusterProblems(pd).map(({ type }) => type)).not.toContain('clock-offset')
     expect(reported).toEqual([5900, 0])
   })
 

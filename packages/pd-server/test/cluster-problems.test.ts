@@ -1,5 +1,8 @@
-import { expect, it } from 'vitest'
+import type { RegionHeartbeat, StoreStats } from '@stratakv/core'
+import { pdHttp } from '@stratakv/pd-server/service'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { findClusterProblems } from '../src/cluster-problems.ts'
+import { MemberGroup } from './member-group.ts'
 import { region, report, sampleDriver, stats, storeMeta, wholeRange } from './sample-driver.ts'
 
 it.each([
@@ -23,20 +26,307 @@ it.each([
     expect(findClusterProblems(pd)).toEqual([])
     expect(recover).toThrow('store 2 is up and connected')
     await clock.advance(1)
-    expect(findClusterProblems(pd)).toMatchObject([{ type: 'quorum-lost', storeIds: [1, 2, 3] }])
+    expect(findClusterProblems(pd)[0]).toMatchObject({ type: 'quorum-lost', storeIds: [1, 2, 3] })
     expect(recover).not.toThrow()
     await beat(3)
-    expect(findClusterProblems(pd)).toEqual([])
+    expect(findClusterProblems(pd).map(({ type }) => type)).toEqual(['store-down', 'under-replicated'])
     await pd.close()
   },
 )
 
-it('reports a store that has no space for new data, until it has some again', async () => {
-  const { pd } = await sampleDriver()
-  await pd.bootstrap(storeMeta(1), region(2, wholeRange))
-  await pd.storeHeartbeat({ ...stats(1), availableBytes: 0 })
-  expect(findClusterProblems(pd)).toMatchObject([{ type: 'disk-full', severity: 'critical', storeIds: [1] }])
-  await pd.storeHeartbeat(stats(1))
-  expect(findClusterProblems(pd)).toEqual([])
-  await pd.close()
+/** A PD with one region on the first three stores. Time passes in heartbeats, whose content the tests change. */
+async function cluster(storeCount = 3) {
+  const sample = await sampleDriver()
+  onTestFinished(() => sample.pd.close())
+  const ids = Array.from({ length: storeCount }, (_, index) => index + 1)
+  const only = region(2, wholeRange, { stores: ids.slice(0, 3), confVer: 3 })
+  await sample.pd.bootstrap(storeMeta(1), region(2, wholeRange))
+  for (const id of ids) await sample.pd.putStore(storeMeta(id))
+
+  const it = {
+    sample,
+    peers: only.peers,
+    silent: [] as number[],
+    stats: {} as Record<number, Partial<StoreStats>>,
+    region: {} as Partial<RegionHeartbeat>,
+    async pass(seconds: number) {
+      for (let passed = 0; passed < seconds; passed += 10) {
+        await sample.clock.advance(10_000)
+        for (const id of ids.filter((each) => !it.silent.includes(each)))
+          await sample.pd.storeHeartbeat({ ...stats(id), release: '1.0.0', ...it.stats[id] })
+        await sample.pd.regionHeartbeat(report(only, it.region))
+      }
+    },
+    types: () => findClusterProblems(sample.pd).map(({ type }) => type),
+    problem: (type: string) => findClusterProblems(sample.pd).find((each) => each.type === type)!,
+    async request(method: string, path: string, body?: object) {
+      const { pathname, searchParams: query } = new URL(`http://pd/pd/api/v1${path}`)
+      const response = await pdHttp(sample.pd)({ method, path: pathname, query, body: JSON.stringify(body) ?? '' })
+      expect(response?.status, `${response?.body}`).toBe(200)
+    },
+    async follow(type: string) {
+      const { action } = it.problem(type).advice
+      if (action.kind !== 'pd-request') throw new Error(`the advice is ${action.kind}`)
+      await it.request(action.method, action.path, action.body)
+    },
+  }
+  await it.pass(10)
+  return it
+}
+
+it.each([1, 3, 4])('finds nothing in a healthy cluster of %s, also after a restart of PD', async (storeCount) => {
+  const { pass, types, sample } = await cluster(storeCount)
+  expect(types()).toEqual([])
+  await pass(200)
+  expect(types()).toEqual([])
+  await sample.reopen()
+  expect(types()).toEqual([])
+  await pass(200)
+  expect(types()).toEqual([])
+})
+
+it.each<[string, Partial<StoreStats>, number]>([
+  ['disk-full', { availableBytes: 0 }, 0],
+  ['disk-low', { availableBytes: 2 ** 30 }, 0],
+  ['disk-slow', { slowScore: 16 }, 0],
+  ['store-down', { hasFailed: true }, 0],
+  ['store-busy', { isBusy: true }, 30],
+  ['store-busy', { loopDelayMs: 800 }, 30],
+  ['writes-throttled', { isThrottled: true }, 60],
+  ['clock-skew', { unixMs: 1 }, 10],
+  ['mixed-versions', { release: '1.1.0' }, 0],
+  ['store-unreachable', { probes: { 3: false } }, 10],
+  ['resolved-ts-stalled', { resolvedTsStalledMs: 400_000 }, 0],
+  ['gc-blocked', { gcBlockedMs: 4_000_000 }, 0],
+])('reports %s for a store with %o after %s s, until that ends', async (type, fields, toleratedSeconds) => {
+  const it = await cluster()
+  it.stats[2] = fields
+  await it.pass(toleratedSeconds)
+  expect(it.types()).toEqual([])
+  await it.pass(10)
+  expect(it.types()[0]).toBe(type)
+  expect(it.problem(type).storeIds).toContain(2)
+
+  it.stats = {}
+  await it.pass(10)
+  expect(it.types()).toEqual([])
+})
+
+it('reports a replica that stays pending, but not while its store has just returned', async () => {
+  const it = await cluster()
+  it.region = { pendingPeers: [it.peers[2]!] }
+  it.silent = [3]
+  await it.pass(60)
+  it.silent = []
+  await it.pass(30)
+  expect(it.types()).toEqual([])
+  await it.pass(10)
+  expect(it.types()).toEqual(['replica-lagging', 'under-replicated'])
+  expect(it.problem('replica-lagging').storeIds).toEqual([3])
+
+  it.region = {}
+  await it.pass(10)
+  expect(it.types()).toEqual([])
+})
+
+it('reports a store as soon as its heartbeat stream ends', async () => {
+  const { sample, problem } = await cluster()
+  const stream = sample.pd.openRegionHeartbeats(2, () => {})
+  await sample.clock.advance(1)
+  stream.close()
+  expect(problem('store-down').message).toContain('store 2 (store2:20160)')
+})
+
+describe('the advice for a store that is down', () => {
+  it.each<[string, number, Partial<StoreStats>]>([
+    ['there is no other store', 3, {}],
+    ['the other store is nearly full', 4, { availableBytes: 1 }],
+  ])('is a restart if %s', async (_, storeCount, fourth) => {
+    const it = await cluster(storeCount)
+    it.stats[4] = fourth
+    it.silent = [3]
+    await it.pass(30)
+    expect(it.problem('store-down').advice.action).toEqual({ kind: 'restart' })
+  })
+
+  it('is its removal if another store can take its replicas', async () => {
+    const it = await cluster(4)
+    it.silent = [3]
+    await it.pass(30)
+    expect(it.problem('store-down').advice.command).toBe('curl -fsS -X DELETE http://127.0.0.1:2379/pd/api/v1/store/3')
+    await it.follow('store-down')
+    expect(it.types()).not.toContain('removal-blocked')
+  })
+
+  it('is not its removal if its regions have lost their quorum', async () => {
+    const it = await cluster(5)
+    it.silent = [2, 3]
+    await it.pass(30)
+    expect(it.problem('store-down').advice.action).toEqual({ kind: 'restart' })
+  })
+
+  it('is neither removal nor unsafe recovery while other stores reach it', async () => {
+    const it = await cluster(5)
+    it.silent = [2, 3]
+    it.stats[1] = { probes: { 2: true, 3: true } }
+    await it.pass(30)
+    expect(it.problem('store-down').message).toContain('other stores reach it')
+    expect(it.problem('quorum-lost').runbook).toBe('docs/guides/health.md#a-node-is-unreachable')
+  })
+})
+
+it.each<[string, string, object]>([
+  ['scheduling-paused', '/config', { 'replica-schedule-limit': 0 }],
+  ['scheduling-paused', '/config', { 'leader-schedule-limit': 0 }],
+  ['scheduling-paused', '/config', { 'enable-make-up-replica': 'false' }],
+  ['scheduling-paused', '/schedulers/balance-leader-scheduler', { delay: 86_400 }],
+  ['scheduling-paused', '/checker/rule', { delay: 86_400 }],
+  ['leaders-evicted', '/schedulers', { name: 'evict-leader-scheduler', store_id: 2 }],
+  ['leaders-evicted', '/schedulers', { name: 'grant-leader-scheduler', store_id: 2 }],
+])('reports %s after POST %s %o, with a request that undoes it', async (type, path, body) => {
+  const { request, types, follow } = await cluster()
+  await request('POST', path, body)
+  expect(types()).toEqual([type])
+  await follow(type)
+  expect(types()).toEqual([])
+})
+
+it('reports a store limit of 0, with a request that undoes it', async () => {
+  const { sample, follow, types } = await cluster()
+  await sample.pd.setStoreLimit([2], 'add-peer', 0)
+  await follow('scheduling-paused')
+  expect(types()).toEqual([])
+})
+
+it('reports a drain that lasts, but does not advise to return leaders to a slow store', async () => {
+  const it = await cluster()
+  const label = `0-1800-${Math.floor(it.sample.clock.unixMs() / 1000)}`
+  await it.request('POST', '/store/2/label', { 'stratakv-drain': label })
+  await it.request('POST', '/schedulers', { name: 'evict-leader-scheduler', store_id: 2 })
+  expect(it.types()).toEqual([])
+  await it.pass(30)
+  expect(it.problem('leaders-evicted').advice.command).toBe('stratakv drain 2 --undo --pd 127.0.0.1:2379')
+
+  it.stats[2] = { slowScore: 100 }
+  await it.pass(10)
+  expect(it.types()).toEqual(['disk-slow'])
+})
+
+it.each<[string, number, object]>([
+  ['two stores', 2, {}],
+  ['more replicas than stores', 3, { count: 5 }],
+  ['too few matching stores', 3, { label_constraints: [{ key: 'zone', op: 'notIn', values: ['a'] }] }],
+  ['too few zones', 3, { location_labels: ['zone'], isolation_level: 'zone' }],
+])('reports replicas that cannot be placed, with %s', async (_, storeCount, fields) => {
+  const { request, pass, types, problem } = await cluster(storeCount)
+  await request('POST', '/store/1/label', { zone: 'a' })
+  await request('POST', '/config/rule', { group_id: 'pd', id: 'default', role: 'voter', count: 3, ...fields })
+  expect(types(), 'stores may still be joining').toEqual([])
+  await pass(30)
+  expect(problem('under-replicated').advice.action).toEqual({ kind: 'add-store' })
+})
+
+it('reports a removal that no store has space for, with a request that cancels it', async () => {
+  const it = await cluster(4)
+  await it.request('DELETE', '/store/3')
+  expect(it.types()).toEqual([])
+  it.stats[4] = { availableBytes: 1 }
+  await it.pass(10)
+  await it.follow('removal-blocked')
+  expect(it.types()).toEqual(['disk-low'])
+})
+
+it('reports an operator that does not finish', async () => {
+  const it = await cluster(4)
+  it.sample.pd.openRegionHeartbeats(1, () => {})
+  await it.request('POST', '/operators', { name: 'add-learner', region_id: 2, store_id: 4 })
+  await it.pass(120)
+  expect(it.types()).toEqual([])
+  await it.pass(10)
+  expect(it.problem('operator-stuck').message).toContain('on store 4')
+})
+
+it('reports an unsafe recovery that a restart of PD has interrupted', async () => {
+  const it = await cluster()
+  it.silent = [2, 3]
+  await it.pass(30)
+  const { pd } = it.sample
+  pd.unsafeRecovery.start([2, 3], { timeoutMs: 600_000, isDryRun: false })
+  const plan = await pd.storeHeartbeat(stats(1))
+  await pd.storeHeartbeat(stats(1), { step: plan!.step, peers: [] })
+  expect(it.problem('recovery-unfinished').advice.action).toEqual({ kind: 'wait' })
+
+  await it.sample.reopen()
+  const args = ['recover', 'stores', '2,3', '--yes']
+  expect(it.problem('recovery-unfinished').advice.action).toEqual({ kind: 'stratakv', args })
+  expect(() => it.sample.pd.unsafeRecovery.start([2, 3], { timeoutMs: 1000, isDryRun: false })).not.toThrow()
+})
+
+it('advises to delete a service safe point with a request that works for any name', async () => {
+  const it = await cluster()
+  const { pd } = it.sample
+  await pd.updateServiceSafePoint("a/b'; rm x", 1n, 86_400)
+  await pd.updateServiceSafePoint('gc_worker', 2n, Number.POSITIVE_INFINITY, 'stratakv-gc')
+  it.stats[1] = { gcBlockedMs: 4_000_000 }
+  await it.pass(10)
+  expect(it.problem('gc-blocked').advice.command).toContain("/a%2Fb'\\''%3B%20rm%20x'")
+  await it.follow('gc-blocked')
+  expect(pd.gc.serviceSafePoints().map(({ serviceId }) => serviceId)).toEqual(['gc_worker'])
+})
+
+describe('a PD member', () => {
+  async function startGroup(count: number) {
+    const group = new MemberGroup(1, count)
+    onTestFinished(() => group.stop())
+    await group.start()
+    const leader = await group.leader()
+    await group.until(
+      () => leader.member!.current!.memberHealth().filter(({ state }) => state === 'up').length === count,
+    )
+    const problems = () => findClusterProblems(group.serving[0]!.member!.current!)
+    const follower = group.machines.find((machine) => machine !== leader)!
+    return { group, leader, follower, problems, memberNames: [follower.member!.self.name] }
+  }
+
+  it.each([
+    [3, 'PD stops if one more member fails'],
+    [5, '1 more member may fail'],
+  ])('is reported while it is down, among %s', async (count, margin) => {
+    const { group, follower, problems, memberNames } = await startGroup(count)
+    follower.crash()
+    await group.clock.advance(1500)
+    expect(problems()).toMatchObject([
+      { type: 'pd-member-down', memberNames, message: expect.stringContaining(margin) },
+    ])
+    await group.clock.settle(follower.start(), 10_000)
+    await group.clock.advance(1500)
+    expect(problems()).toEqual([])
+  })
+
+  it('is reported if it does not hear the leader, although the leader hears it', async () => {
+    const { group, leader, follower, problems, memberNames } = await startGroup(3)
+    group.cut.add(`${leader.address}>${follower.address}`)
+    await group.clock.advance(5000)
+    expect(problems()).toMatchObject([{ type: 'pd-member-down', memberNames }])
+  })
+
+  it('is reported while its disk keeps it behind', async () => {
+    const { group, leader, follower, problems, memberNames } = await startGroup(3)
+    follower.syncMs = 5000
+    await group.clock.settle(leader.member!.current!.records.replace('a', 0, 'b'), 1000)
+    await group.clock.advance(2000)
+    expect(problems()).toMatchObject([{ type: 'pd-member-lagging', memberNames }])
+    follower.syncMs = 0
+    await group.clock.advance(10_000)
+    expect(problems()).toEqual([])
+  })
+
+  it('is not reported because the leader has changed', async () => {
+    const { group, leader, problems } = await startGroup(3)
+    await group.clock.settle(leader.member!.resign(), 5000)
+    await group.leader()
+    expect(problems()).toEqual([])
+    await group.clock.advance(5000)
+    expect(problems()).toEqual([])
+  })
 })

@@ -12,10 +12,48 @@ const latencyKeys = [
   ['heartbeatIntervalMs', 'stratakv-heartbeat-interval-us'],
   ['resolvedTsStalledMs', 'stratakv-resolved-ts-stalled-us'],
   ['gcBlockedMs', 'stratakv-gc-blocked-us'],
+  ['unixMs', 'stratakv-unix-us'],
 ] as const
+/** The other extensions use the same list. A flag is present only if it is true. */
+const flagKeys = [
+  ['hasFailed', 'stratakv-failed'],
+  ['isThrottled', 'stratakv-throttled'],
+] as const
+const pdMemberKey = 'stratakv-pd-member'
+/** The version follows it. */
+const releasePrefix = 'stratakv-release-'
+/** A store's ID follows it. The value is 1 if the probe has succeeded. */
+const probePrefix = 'stratakv-probe-'
+
+type Extension = StoreStatsMessage['opLatencies'][number]
+
+function encodeExtensions(stats: StoreStats): Extension[] {
+  const { pdMemberId, release, probes = {} } = stats
+  const latencies = latencyKeys.map(([field, key]) => [key, stats[field]] as const)
+  return [
+    ...latencies.flatMap(([key, ms]) => (ms === undefined ? [] : [{ key, value: Math.round(ms * 1000) }])),
+    ...flagKeys.filter(([field]) => stats[field]).map(([, key]) => ({ key, value: 1 })),
+    ...(pdMemberId === undefined ? [] : [{ key: pdMemberKey, value: pdMemberId }]),
+    ...(release === undefined ? [] : [{ key: `${releasePrefix}${release}`, value: 1 }]),
+    ...Object.entries(probes).map(([id, isReached]) => ({ key: `${probePrefix}${id}`, value: Number(isReached) })),
+  ]
+}
+
+function decodeExtensions(extensions: readonly Extension[]): Partial<StoreStats> {
+  const named = (name: string) => extensions.filter(({ key }) => key === name)
+  const prefixed = (prefix: string) =>
+    extensions.filter(({ key }) => key.startsWith(prefix)).map(({ key, value }) => [key.slice(prefix.length), value])
+  const probes = prefixed(probePrefix).map(([id, value]) => [id, value === 1])
+  return Object.fromEntries([
+    ...latencyKeys.flatMap(([field, key]) => named(key).map(({ value }) => [field, value / 1000])),
+    ...flagKeys.flatMap(([field, key]) => named(key).map(() => [field, true])),
+    ...named(pdMemberKey).map(({ value }) => ['pdMemberId', value]),
+    ...prefixed(releasePrefix).map(([release]) => ['release', release]),
+    ...(probes.length === 0 ? [] : [['probes', Object.fromEntries(probes)]]),
+  ])
+}
 
 export function storeStatsToMessage(stats: StoreStats): StoreStatsMessage {
-  const latencies = latencyKeys.map(([field, key]) => [key, stats[field]] as const)
   return StoreStatsMessage.create({
     storeId: stats.storeId,
     capacity: stats.capacityBytes,
@@ -42,14 +80,11 @@ export function storeStatsToMessage(stats: StoreStats): StoreStatsMessage {
         queryStats: queries && QueryStats.create(queries),
       }),
     ),
-    opLatencies: latencies.flatMap(([key, ms]) => (ms === undefined ? [] : [{ key, value: Math.round(ms * 1000) }])),
+    opLatencies: encodeExtensions(stats),
   })
 }
 
 export function storeStatsFromMessage(message: StoreStatsMessage): StoreStats {
-  const latencies = latencyKeys.flatMap(([field, key]) =>
-    message.opLatencies.filter((pair) => pair.key === key).map(({ value }) => [field, value / 1000]),
-  )
   return {
     storeId: message.storeId,
     capacityBytes: message.capacity,
@@ -70,7 +105,7 @@ export function storeStatsFromMessage(message: StoreStatsMessage): StoreStats {
     startTimestamp: message.startTime,
     slowScore: message.slowScore,
     ...(message.peerStats.length === 0 ? {} : { hotReads: message.peerStats.map(toRegionReadStats) }),
-    ...Object.fromEntries(latencies),
+    ...decodeExtensions(message.opLatencies),
   }
 }
 

@@ -8,7 +8,7 @@ const pdTimeoutMs = 2000
 
 /**
  * `GET /ready` responds with 200 if the store can serve requests, and otherwise with 503: if it is stopping or has
- * failed, if PD is unavailable, or if one of its regions has lost its quorum. The body has one line for each of these
+ * failed, if PD is unavailable, or if a critical problem in PD's report names it. The body has one line for each of these
  * reasons, and for each problem that does not affect readiness.
  */
 export function readyRoute(
@@ -23,7 +23,8 @@ export function readyRoute(
     try {
       return ((await fetchClusterProblems(pdHttp, abort.signal))?.problems ?? []).map((problem) => {
         const isAffected = problem.severity === 'critical' && problem.store_ids.includes(storeId)
-        return `${isAffected ? 'error' : 'warning'}: ${problem.message} See ${problem.runbook}`
+        const sentences = [problem.message, problem.advice?.text, `See ${problem.runbook}`].filter(Boolean)
+        return `${isAffected ? 'error' : 'warning'}: ${sentences.join(' ')}`
       })
     } catch (error) {
       if (!(error instanceof StrataError) && !abort.signal.aborted) throw error

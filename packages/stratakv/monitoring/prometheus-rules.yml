@@ -18,15 +18,6 @@ groups:
             The "Write latency" row of the Grafana dashboard shows the slow stage. If no stage is slow, the process is CPU-bound:
             open the Profiles page of the StrataKV dashboard for the time when it started.
 
-      - alert: StrataKVEventLoopBusy
-        expr: stratakv_event_loop_delay_seconds > 0.1
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "Event loop delay on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
-          action: >-
-            The main thread is saturated. Check the store's CPU profile. Add stores, or move other processes off the machine.
-
       - alert: StrataKVTimestampsSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(pd_server_handle_tso_duration_seconds_bucket[5m]))) > 0.1
         for: 5m
@@ -48,35 +39,24 @@ groups:
             Restart PD. With several members, a majority must be running: check `stratakv pd members`. If clients work, Prometheus
             cannot reach PD's metrics port. If the members will not return, follow docs/guides/recovery.md#pd-is-lost.
 
-      - alert: StrataKVQuorumLost
-        expr: stratakv_cluster_problem{type="quorum-lost"} > 0
-        for: 30s
-        labels: { severity: critical }
-        annotations:
-          summary: "Regions have lost their quorum and are unavailable"
-          action: >-
-            `stratakv pd status` lists the unreachable stores. Restart them. If they will not return, follow
-            docs/guides/recovery.md#a-majority-of-stores-is-lost.
-
-      - alert: StrataKVStoreDown
-        expr: pd_cluster_status{type=~"store_(disconnected|down)_count"} > 0
+      # PD decides what is a problem: docs/guides/health.md lists the types. Do not repeat its checks in this file.
+      - alert: StrataKVCriticalProblem
+        expr: stratakv_cluster_problem{severity="critical"} > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} stores are disconnected or down"
+          summary: "The cluster has the critical problem {{ $labels.type }}"
           action: >-
-            `stratakv pd status` lists the stores. Check the end of their logs and restart them. If a machine is permanently lost, delete its
-            store, so that its replicas are rebuilt elsewhere.
+            `stratakv doctor --pd` names the nodes, and says what to do.
 
-      - alert: StrataKVReplicasMissing
-        # A cluster of one or two stores cannot have three replicas, so it does not trigger this alert.
-        expr: pd_regions_status{type="miss-peer-region-count"} > 0 and on (instance) pd_cluster_status{type="store_up_count"} >= 3
-        for: 15m
+      - alert: StrataKVProblem
+        expr: stratakv_cluster_problem{severity="warning"} > 0
+        for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} regions have been missing a replica for 15 minutes"
+          summary: "The cluster has the problem {{ $labels.type }}"
           action: >-
-            `stratakv pd status` shows what blocks the repair: usually a full store, or location labels that no store satisfies.
+            `stratakv doctor --pd` names the nodes, and says what to do.
 
       - alert: StrataKVCommandsFailing
         expr: >-
@@ -91,25 +71,6 @@ groups:
 
   - name: stratakv-disk
     rules:
-      - alert: StrataKVDiskNearlyFull
-        expr: tikv_store_size_bytes{type="available"} / ignoring (type) tikv_store_size_bytes{type="capacity"} < 0.1
-        for: 5m
-        labels: { severity: critical }
-        annotations:
-          summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} left"
-          action: >-
-            Below storage.reserve-space the store rejects writes. Free up or enlarge the disk, or add a store; replicas are then rebalanced
-            automatically.
-
-      - alert: StrataKVDiskSlow
-        expr: tikv_raftstore_slow_score >= 10
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "Disk I/O on {{ $labels.instance }} often takes over 500 ms (slow score {{ $value }})"
-          action: >-
-            Check for other processes that use the disk, and for errors in the kernel log. Use `stratakv drain` to evict the store's leaders meanwhile.
-
       - alert: StrataKVLogSyncSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(raft_engine_sync_log_duration_seconds_bucket[5m]))) > 0.2
         for: 5m
@@ -118,15 +79,6 @@ groups:
           summary: "P99 Raft log sync on {{ $labels.instance }} takes {{ $value | humanizeDuration }}"
           action: >-
             Put the Raft log on a faster disk (raft-engine.dir), or move other I/O off this one.
-
-      - alert: StrataKVWritesThrottled
-        expr: tikv_scheduler_throttle_flow > 0
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: "Writes on {{ $labels.instance }} are throttled to {{ $value | humanize1024 }}B/s"
-          action: >-
-            Compaction has been behind for 10 minutes. /flow-control on the status port shows the cause. Reduce the write load, use a faster disk, or add stores.
 
       - alert: StrataKVWritesRejected
         expr: increase(tikv_scheduler_too_busy_total[5m]) > 0
@@ -140,60 +92,6 @@ groups:
 
   - name: stratakv-transactions
     rules:
-      - alert: StrataKVLongTransaction
-        expr: tikv_resolved_ts_min_resolved_ts_gap_millis > 600000
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "A transaction on {{ $labels.instance }} has held its locks for over 10 minutes"
-          action: >-
-            Stale reads and change feeds lag until it ends. `stratakv locks` shows the lock holders. Make the application commit sooner.
-
-      - alert: StrataKVResolvedTsStalled
-        expr: stratakv_cluster_problem{type="resolved-ts-stalled"} > 0
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: "The resolved timestamp is stalled: stale reads, change feeds and followed backups lag"
-          action: >-
-            `stratakv pd status` names the stores. Follow docs/guides/recovery.md#the-resolved-timestamp-is-stalled.
-
-      - alert: StrataKVGcBlocked
-        expr: stratakv_cluster_problem{type="gc-blocked"} > 0
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: "GC is blocked, so old versions accumulate"
-          action: >-
-            `stratakv pd status` shows what blocks it. Follow docs/guides/recovery.md#gc-is-blocked.
-
-      - alert: StrataKVBackupBehind
-        expr: stratakv_cluster_problem{type="backup-behind"} > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "A followed backup has stopped, lags or lacks a keyspace"
-          action: >-
-            `stratakv pd status` names the backup. Follow docs/guides/recovery.md#a-followed-backup-is-behind.
-
-      - alert: StrataKVGcAbandoned
-        expr: stratakv_cluster_problem{type="gc-abandoned"} > 0
-        for: 1h
-        labels: { severity: warning }
-        annotations:
-          summary: "TiDB manages GC but is not running, so old versions accumulate"
-          action: >-
-            Start TiDB, or resume built-in GC. Follow docs/guides/recovery.md#tidb-has-left-gc-behind.
-
-      - alert: StrataKVClockOffset
-        expr: stratakv_pd_clock_offset_seconds > 5
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "Timestamps are ahead of the PD leader's wall clock"
-          action: >-
-            Check the clocks of all PD members. Follow docs/guides/recovery.md#timestamps-are-ahead-of-the-clock.
-
       - alert: StrataKVManyLockWaits
         expr: tikv_lock_manager_wait_table_status{type="txns"} > 100
         for: 5m

@@ -196,8 +196,9 @@ function formatStore({ directory, repairs, facts }: DoctorReport): string[] {
   ]
 }
 
-function formatFinding({ severity, code, location, detail, advice }: Finding): string[] {
-  return [`${severity}: ${code} ${location}`, `  ${detail}`, `  advice: ${advice}`, '']
+function formatFinding({ severity, code, location, detail, advice, command }: Finding): string[] {
+  const commandLines = command === undefined ? [] : [`  command: ${command}`]
+  return [`${severity}: ${code} ${location}`, `  ${detail}`, `  advice: ${advice}`, ...commandLines, '']
 }
 
 function formatSummary(findings: readonly Finding[]): string {

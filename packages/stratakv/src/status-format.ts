@@ -21,14 +21,15 @@ export function formatStatus(status: ClusterStatus): string {
   ]
     .filter(([count]) => count !== 0)
     .map(([count, label]) => `${count} ${label}`)
+  // A region's own heartbeats show a down peer only after minutes, and a lost quorum never.
   if (problems.some(({ type }) => type === 'quorum-lost')) unhealthyCounts.unshift('some without a quorum')
-  // Without heartbeats from their leaders, PD learns only after minutes that regions have down peers.
-  else if (unhealthyCounts.length === 0 && stores.some(isUnreachableWithPeers))
-    unhealthyCounts.push('some with unreachable peers')
+  else if (unhealthyCounts.length === 0 && problems.some(({ type }) => type === 'under-replicated'))
+    unhealthyCounts.push('some with too few healthy replicas')
   // An operator's `reason` is PD's `desc`. `>` right-aligns a column.
   const lines = [
-    ...problems.flatMap(({ severity, message, runbook }) => [
+    ...problems.flatMap(({ severity, message, advice, runbook }) => [
       `${severity.toUpperCase()}: ${message}`,
+      ...[advice?.text, advice?.command].filter((line) => line !== undefined).map((line) => `  ${line}`),
       `  See ${runbook}`,
       '',
     ]),
@@ -46,10 +47,6 @@ export function formatStatus(status: ClusterStatus): string {
     `running operators  ${operators.map(({ reason, count }) => `${count} ${reason}`).join(', ') || 'none'}`,
   ]
   return `${lines.join('\n')}\n`
-}
-
-function isUnreachableWithPeers({ state, notes, region_count }: StoreStatus): boolean {
-  return region_count > 0 && (state === 'Disconnected' || state === 'Down' || notes.includes('unreachable'))
 }
 
 function storeCells(store: StoreStatus): string[] {

@@ -91,7 +91,7 @@ describe(`the runbook "${heading}"`, () => {
     expect(await cli(command, 'doctor', '--pd', PD)).toMatchObject({ code: 1, output: expect.stringContaining(link) })
     expect(await get(survivor, '/dashboard/api/cluster')).toContain(link)
     expect(await (await fetch(`http://${PD}/metrics`)).text()).toContain(
-      'stratakv_cluster_problem{type="quorum-lost"} 1',
+      'stratakv_cluster_problem{type="quorum-lost",severity="critical"} 1',
     )
     expect((await cli(command, 'doctor', '-s', `${root}/b`)).output).toMatch(/not checked: the cluster\n$/)
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { ClusterRecords, KeyRange, Timestamp } from '@stratakv/core'
-import { fromHex, toHex } from '@stratakv/core/internal'
+import { fromHex, restoresPrefix, toHex } from '@stratakv/core/internal'
 import { contains } from './key-ranges.ts'
 
 /** A restore that has begun to write, and has neither finished nor been superseded. */
@@ -12,8 +12,6 @@ export interface UnfinishedRestore {
   readonly ranges: readonly KeyRange[]
 }
 
-const prefix = '/stratakv/restores/'
-
 /** The record of an unfinished restore, in the PD of its target. A custom PD without records keeps none. */
 export class RestoreRecord {
   readonly #records: ClusterRecords | undefined
@@ -22,7 +20,7 @@ export class RestoreRecord {
   /** @param identity equal for two restores of the same keys of the same backup into the same place */
   constructor(records: ClusterRecords | undefined, identity: string) {
     this.#records = records
-    this.#name = `${prefix}${createHash('sha256').update(identity).digest('hex').slice(0, 32)}`
+    this.#name = `${restoresPrefix}${createHash('sha256').update(identity).digest('hex').slice(0, 32)}`
   }
 
   async read(): Promise<UnfinishedRestore | undefined> {
@@ -38,7 +36,7 @@ export class RestoreRecord {
     const bounds = boundsOf(ranges)
     const hexBounds = bounds.map(({ start, end }) => `${toHex(start)}-${toHex(end)}`)
     await this.#write(this.#name, [ts, isLatest ? 'latest' : 'fixed', ...hexBounds].join(' '))
-    for (const { name, text } of (await this.#records?.read(prefix)) ?? []) {
+    for (const { name, text } of (await this.#records?.read(restoresPrefix)) ?? []) {
       const isCovered = decode(text)?.ranges.every((inner) => bounds.some((outer) => contains(outer, inner))) ?? true
       if (isCovered && name !== this.#name) await this.#write(name, undefined)
     }
@@ -54,10 +52,6 @@ export class RestoreRecord {
       if (record?.text === text || (await this.#records.replace(name, record?.revision ?? 0, text))) return
     }
   }
-}
-
-export async function readUnfinishedRestores(records: ClusterRecords): Promise<UnfinishedRestore[]> {
-  return (await records.read(prefix)).flatMap(({ text }) => decode(text) ?? [])
 }
 
 function decode(text: string): UnfinishedRestore | undefined {

@@ -1,33 +1,32 @@
-import { fetchClusterProblems, pdLostRunbook } from '@stratakv/client/internal/pd-http'
+import {
+  type ClusterProblem,
+  type ClusterProblems,
+  fetchClusterProblems,
+  pdLostRunbook,
+} from '@stratakv/client/internal/pd-http'
 import { PdHttpClient, type PdHttpOptions, PdHttpStatusError, type PdStore } from '@stratakv/client/pd-http'
-import { StrataError } from '@stratakv/core'
+import { StrataError, sleep } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
-import { formatTimestamp } from '../backup/errors.ts'
-import { readUnfinishedRestores, type UnfinishedRestore } from '../backup/restore-record.ts'
 import { systemDeps } from '../system-deps.ts'
 import { checkCertificates } from './certificate-check.ts'
 import type { DirectoryInfo } from './directory-inspection.ts'
 import type { Finding, FindingCode } from './finding.ts'
-import { findUnavailableRanges } from './region-probe.ts'
-
-const codes: Readonly<Record<string, FindingCode>> = {
-  'quorum-lost': 'QUORUM_LOST',
-  'disk-full': 'DISK_FULL',
-  'resolved-ts-stalled': 'RESOLVED_TS_STALLED',
-  'gc-blocked': 'GC_BLOCKED',
-  'gc-abandoned': 'GC_ABANDONED',
-  'clock-offset': 'CLOCK_OFFSET',
-  'backup-behind': 'BACKUP_BEHIND',
-}
+import { findSilentMembers, type SilentMember } from './member-probe.ts'
+import { findSilentStores, findUnavailableRanges, type SilentStore } from './region-probe.ts'
 
 /** Longer than the longest default election timeout, so that an election in progress is not reported. */
 const probePatienceMs = 25_000
+/** The same for the election of PD's leader. */
+const pdPatienceMs = 12_000
+const retryIntervalMs = 500
 const maxListedRangeCount = 10
+const unreachableRunbook = 'docs/guides/health.md#a-node-is-unreachable'
 
 /**
- * Asks a running cluster for its problems, and reads from every region. That takes 25 s if a region does not respond.
+ * Asks a running cluster for its problems. It also contacts every store and PD member, and reads from every region,
+ * which finds a fault before PD does, and one that only clients have. That takes 25 s if a region does not respond.
  * With TLS, it also reports certificates that expire within 30 days. An unavailable PD is a finding, not an error.
  * @param facts from {@link inspectDataDirectory}, to also check that the directory's store can rejoin this cluster
  * @throws InvalidArgumentError
@@ -44,7 +43,7 @@ export async function inspectCluster(options: PdHttpOptions, facts?: DirectoryIn
 
   async function checkCluster(): Promise<Finding[]> {
     try {
-      const report = await fetchClusterProblems(pd)
+      const report = await fetchAfterElection(pd)
       if (report === undefined) {
         const [detail, advice] = ['this PD does not report problems', 'use its own monitoring']
         return [{ severity: 'info', code: 'NOT_CHECKED', location, detail, advice }]
@@ -52,52 +51,100 @@ export async function inspectCluster(options: PdHttpOptions, facts?: DirectoryIn
       const clusterId = facts?.clusterIds.kv ?? facts?.clusterIds.marker
       if (clusterId !== undefined && String(clusterId) !== report.cluster_id)
         return error('CLUSTER_MISMATCH', `it belongs to cluster ${report.cluster_id}, not ${clusterId}`, pdAdvice)
-      const findings = report.problems.map(
-        ({ type, severity, message, runbook }): Finding => ({
-          severity: severity === 'critical' ? 'error' : 'warning',
-          code: codes[type] ?? 'NOT_CHECKED',
-          location: 'cluster',
-          detail: message,
-          advice: `see ${runbook}`,
-        }),
-      )
-      findings.unshift(...(await probeCluster(options, !findings.some(({ code }) => code === 'QUORUM_LOST'))))
+
+      const findings = await probeCluster(pd, options, report)
       if (facts?.storeId === undefined || !(await isTombstone(pd, facts.storeId))) return findings
       const advice = 'start the node with an empty data directory. `stratakv recover export` can still read this one'
       return [...error('STORE_REMOVED', `store ${facts.storeId} was removed from the cluster`, advice), ...findings]
     } catch (cause) {
       if (!(cause instanceof StrataError)) throw cause
-      return error('PD_UNAVAILABLE', cause.message, pdAdvice)
+      return [
+        ...error('PD_UNAVAILABLE', cause.message, pdAdvice),
+        ...(await findSilentMembers(options)).map(silentMember),
+      ]
     }
   }
 }
 
-async function probeCluster({ endpoints, security }: PdHttpOptions, readsRegions: boolean): Promise<Finding[]> {
+/** Retries while a member responds but has no leader, as after the death of one. */
+async function fetchAfterElection(pd: PdHttpClient): Promise<ClusterProblems | undefined> {
+  const { clock } = systemDeps()
+  const deadline = clock.now() + pdPatienceMs
+  for (;;) {
+    const startedAt = clock.now()
+    try {
+      return await fetchClusterProblems(pd)
+    } catch (error) {
+      // A member that forwards to a paused leader does not respond either.
+      const mayBeElecting =
+        error instanceof PdHttpStatusError ? error.status >= 500 : clock.now() - startedAt > pdPatienceMs / 2
+      if (!mayBeElecting || clock.now() >= deadline) throw error
+    }
+    await sleep(clock, retryIntervalMs)
+  }
+}
+
+/** Returns PD's problems, and what the probes find in addition. */
+async function probeCluster(pd: PdHttpClient, options: PdHttpOptions, first: ClusterProblems): Promise<Finding[]> {
+  const { endpoints, security } = options
   const { clock, random } = systemDeps()
   const rpc = grpcRpc({ clock, random }, security === undefined ? {} : { security })
   const placementDriver = new PdClient({ clock, random, rpc }, { endpoints, failFast: true })
+  const deps = { clock, rpc, placementDriver }
+  const hasLostQuorum = ({ problems }: ClusterProblems) => problems.some(({ type }) => type === 'quorum-lost')
   try {
-    const ranges = readsRegions ? await findUnavailableRanges({ clock, rpc, placementDriver }, probePatienceMs) : []
-    const restores = await readUnfinishedRestores(placementDriver.records)
-    return [...(ranges.length > 0 ? [quorumLost(ranges)] : []), ...restores.map(restoreUnfinished)]
+    const [members, stores, ranges] = await Promise.all([
+      findSilentMembers(options),
+      findSilentStores(deps),
+      hasLostQuorum(first) ? [] : findUnavailableRanges(deps, probePatienceMs),
+    ])
+
+    // PD may have noticed more while the probes were waiting.
+    const report = (await fetchAfterElection(pd)) ?? first
+    const down = report.problems.filter(({ type }) => type === 'store-down' || type === 'pd-member-down')
+    return [
+      ...members.filter(({ name }) => !down.some((each) => each.member_names?.includes(name))).map(silentMember),
+      ...stores.filter(({ id }) => !down.some((each) => each.store_ids.includes(id))).map(silentStore),
+      ...(ranges.length === 0 || hasLostQuorum(report) ? [] : [unavailableRegions(ranges)]),
+      ...report.problems.map(toFinding),
+    ]
   } finally {
     placementDriver.close()
     await rpc.close()
   }
 }
 
-function quorumLost(ranges: readonly string[]): Finding {
-  const more = ranges.length > maxListedRangeCount ? `, and ${ranges.length - maxListedRangeCount} more` : ''
-  const detail = `No leader has served a read of ${ranges.slice(0, maxListedRangeCount).join(', ')}${more}.`
-  const advice =
-    'check that this machine reaches the stores, and see docs/guides/recovery.md#a-majority-of-stores-is-lost'
-  return { severity: 'error', code: 'QUORUM_LOST', location: 'cluster', detail, advice }
+function toFinding({ type, severity, message, advice, runbook }: ClusterProblem): Finding {
+  return {
+    severity: severity === 'critical' ? 'error' : 'warning',
+    code: type.toUpperCase().replaceAll('-', '_'),
+    location: 'cluster',
+    detail: message,
+    advice: [advice?.text, `See ${runbook}`].filter(Boolean).join(' '),
+    ...(advice?.command !== undefined && { command: advice.command }),
+  }
 }
 
-function restoreUnfinished({ ts }: UnfinishedRestore): Finding {
-  const detail = `A restore to ${formatTimestamp(ts)} is running or was interrupted, so its keys may be inconsistent.`
-  const advice = 'wait for it, rerun it, or restore another backup over it: see docs/guides/backup.md#restore'
-  return { severity: 'warning', code: 'RESTORE_UNFINISHED', location: 'cluster', detail, advice }
+function probeFinding(code: FindingCode, detail: string): Finding {
+  const advice = `Restart the nodes that are down. If they run, check the network and their advertised addresses. See ${unreachableRunbook}`
+  return { severity: 'error', code, location: 'cluster', detail, advice }
+}
+
+function silentMember({ name, url, reason }: SilentMember): Finding {
+  return probeFinding(
+    'PD_MEMBER_UNREACHABLE',
+    `This machine gets no response from PD member ${name} (${url}): ${reason}`,
+  )
+}
+
+function silentStore({ id, address, reason }: SilentStore): Finding {
+  return probeFinding('STORE_UNREACHABLE', `This machine gets no response from store ${id} (${address}): ${reason}`)
+}
+
+function unavailableRegions(ranges: readonly string[]): Finding {
+  const more = ranges.length > maxListedRangeCount ? `, and ${ranges.length - maxListedRangeCount} more` : ''
+  const detail = `No leader has served a read of ${ranges.slice(0, maxListedRangeCount).join(', ')}${more}.`
+  return probeFinding('REGION_UNAVAILABLE', detail)
 }
 
 async function isTombstone(pd: PdHttpClient, storeId: number): Promise<boolean> {

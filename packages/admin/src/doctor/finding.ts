@@ -12,6 +12,8 @@ export interface Finding {
   readonly detail: string
   /** The recommended action. */
   readonly advice: string
+  /** The shell command for `advice`, if there is one. */
+  readonly command?: string
   /** The repair that `--repair` would apply, if any. */
   readonly repair?: RepairKind
 }
@@ -19,7 +21,10 @@ export interface Finding {
 /** The repairs that the option `repair` can apply. */
 export type RepairKind = 'rewrite-marker' | 'accept-lost-writes' | 'skip-lost-log'
 
-/** Kinds of findings. `NOT_CHECKED` marks the files of a custom engine or Raft log, which may or may not be intact. */
+/**
+ * Kinds of findings. `NOT_CHECKED` marks the files of a custom engine or Raft log, which may or may not be intact. A
+ * problem that PD reports has its type in upper case, such as `STORE_DOWN`: `docs/guides/health.md` lists them.
+ */
 export type FindingCode =
   | 'MARKER_MISSING'
   | 'MARKER_CORRUPTED'
@@ -45,15 +50,11 @@ export type FindingCode =
   | 'LOCK_WITHOUT_PRIMARY'
   | 'PD_UNAVAILABLE'
   | 'STORE_REMOVED'
-  | 'QUORUM_LOST'
-  | 'DISK_FULL'
-  | 'RESOLVED_TS_STALLED'
-  | 'GC_BLOCKED'
-  | 'GC_ABANDONED'
-  | 'CLOCK_OFFSET'
-  | 'BACKUP_BEHIND'
-  | 'RESTORE_UNFINISHED'
+  | 'STORE_UNREACHABLE'
+  | 'PD_MEMBER_UNREACHABLE'
+  | 'REGION_UNAVAILABLE'
   | 'CERTIFICATE_EXPIRES'
+  | (string & {})
 
 /** Maximum number of findings that are listed per code. Further findings with that code are only counted. */
 const maxListedPerCode = 20

@@ -8,7 +8,7 @@ import {
   StrataError,
   sleep,
 } from '@stratakv/core'
-import { toHex } from '@stratakv/core/internal'
+import { errorMessage, toHex } from '@stratakv/core/internal'
 import { tikvMethods } from '@stratakv/proto'
 import { Context, ScanLockRequest } from '@stratakv/proto/kvrpcpb'
 import { Peer } from '@stratakv/proto/metapb'
@@ -22,6 +22,7 @@ interface RegionProbeDeps {
 const pageSize = 1024
 const maxConcurrentReads = 64
 const readTimeoutMs = 3000
+const storeTimeoutMs = 5000
 const retryIntervalMs = 500
 
 /**
@@ -51,6 +52,30 @@ export async function findUnavailableRanges(deps: RegionProbeDeps, patienceMs: n
     if (failed.length + holes.length === 0 || clock.now() >= deadline) return [...failed, ...holes]
     await sleep(clock, retryIntervalMs)
   }
+}
+
+export interface SilentStore {
+  readonly id: number
+  readonly address: string
+  readonly reason: string
+}
+
+/** Contacts every store at its advertised address, as a client would. */
+export async function findSilentStores({ rpc, placementDriver }: RegionProbeDeps): Promise<SilentStore[]> {
+  if (!(await placementDriver.isBootstrapped())) return []
+  const probes = (await placementDriver.stores({ includeTombstones: false })).map(async ({ id, address }) => {
+    // No region has the ID 0, so the right store responds that it lacks the region.
+    const context = Context.create({ peer: Peer.create({ storeId: id }) })
+    const request = ScanLockRequest.create({ context, limit: 1 })
+    try {
+      const { regionError } = await rpc.unary(address, tikvMethods.kvScanLock, request, { timeoutMs: storeTimeoutMs })
+      return regionError?.storeNotMatch ? [{ id, address, reason: 'another store listens there' }] : []
+    } catch (error) {
+      if (!(error instanceof StrataError)) throw error
+      return [{ id, address, reason: errorMessage(error) }]
+    }
+  })
+  return (await Promise.all(probes)).flat()
 }
 
 async function listRegions(placementDriver: PlacementDriver): Promise<{ regions: Region[]; holes: string[] }> {

@@ -1,7 +1,7 @@
 import { keyspaceRange } from '@stratakv/api-v2'
 import { firstKeyFrom } from '@stratakv/client/internal'
 import { compareBytes, InvalidArgumentError, type KeyRange, RpcStatusError, rpcStatus, sleep } from '@stratakv/core'
-import { backupSource, checkArgument, is } from '@stratakv/core/internal'
+import { backupSource, checkArgument, is, keyspaceDeletionsPrefix } from '@stratakv/core/internal'
 import { peerToMessage, tikvMethods } from '@stratakv/proto'
 import { APIVersion, Context, DeleteRangeRequest, RawDeleteRangeRequest } from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
@@ -20,7 +20,7 @@ const maxAttemptCount = 120
 
 /**
  * Deletes a keyspace for good: disables it, aborts its transactions, archives it, deletes its keys, and makes it a
- * tombstone. It starts from any state, so repeating it resumes it. The name and the ID are never reused. It leaves the
+ * tombstone. It starts from any state, so repeating it resumes it, and PD reports it as unfinished meanwhile. The name and the ID are never reused. It leaves the
  * grants of access control alone.
  *
  * @throws InvalidArgumentError, ADMIN_DELETION_INCOMPLETE if a region is unavailable, or an error of the client
@@ -41,6 +41,11 @@ export async function deleteKeyspace(cluster: RemoteCluster, name: string): Prom
     if (keyspaceStates.indexOf(keyspace.state) < keyspaceStates.indexOf(state))
       await catalog.put({ ...keyspace, state })
   }
+  // The state does not show that a deletion has begun, because a keyspace can also be archived to be kept.
+  const recordName = `${keyspaceDeletionsPrefix}${keyspace.id}`
+  const { records } = connection.placementDriver
+  await records.replace(recordName, 0, name)
+
   // With API V1, a keyspace has no keys, and those with its prefix belong to somebody else.
   if ((await detectApiVersion({ v1: client })) === 'V2') {
     // Once it is archived, nobody can enable it while its keys are being deleted.
@@ -50,6 +55,9 @@ export async function deleteKeyspace(cluster: RemoteCluster, name: string): Prom
     for (const mode of ['raw', 'txn'] as const) await deleteRange(connection, mode, keyspaceRange(mode, keyspace.id))
   }
   await advanceTo('tombstone')
+
+  const record = (await records.read(recordName)).find((each) => each.name === recordName)
+  if (record !== undefined) await records.replace(recordName, record.revision, undefined)
 }
 
 async function deleteRange(connection: AdminConnection, mode: 'raw' | 'txn', { start, end }: KeyRange): Promise<void> {

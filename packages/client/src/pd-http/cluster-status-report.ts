@@ -9,19 +9,31 @@ export interface ClusterStatus {
   readonly problems?: readonly ClusterProblem[]
 }
 
-/** A condition that the cluster cannot resolve by itself. */
+/** A fault of the cluster, as `findClusterProblems` of `@stratakv/pd-server` describes it. */
 export interface ClusterProblem {
-  /**
-   * `quorum-lost`, `disk-full`, `resolved-ts-stalled`, `gc-blocked`, `gc-abandoned`, `clock-offset` or `backup-behind`.
-   * Later versions may add types.
-   */
+  /** Such as `store-down`. `docs/guides/health.md` lists the types, and later versions may add some. */
   readonly type: string
-  /** `critical` if requests fail now. */
+  /** `critical` if requests fail or a node is down. */
   readonly severity: 'critical' | 'warning'
   readonly message: string
-  /** The section of the documentation that says what to do, as a path in StrataKV's repository. */
+  /** The section of the documentation that explains the problem, as a path in StrataKV's repository. */
   readonly runbook: string
-  /** The stores that hold the affected regions, or that have reported the problem. */
+  /** The stores that have the fault. For `quorum-lost`, all stores of the affected regions. */
+  readonly store_ids: readonly number[]
+  /** The PD members that have the fault. PD 0.1.0 omits this and `advice`. */
+  readonly member_names?: readonly string[]
+  /** What to do, and the shell command for it if there is one. */
+  readonly advice?: { readonly text: string; readonly command?: string }
+}
+
+/** A PD member as the leader sees it. */
+export interface MemberStatus {
+  readonly name: string
+  /** `unknown` until it first responds to a new leader. */
+  readonly state: 'up' | 'lagging' | 'down' | 'unknown'
+  readonly is_voter: boolean
+  readonly is_leader: boolean
+  /** The stores that start and stop together with it, once they have sent a heartbeat to this leader. */
   readonly store_ids: readonly number[]
 }
 
@@ -30,8 +42,8 @@ export interface ClusterProblems {
   /** In decimal. */
   readonly cluster_id: string
   readonly problems: readonly ClusterProblem[]
-  /** Stores that have missed about two heartbeats. With a short heartbeat interval, their state may still be `Up`. */
-  readonly unreachable_store_ids: readonly number[]
+  /** PD 0.1.0 omits it. */
+  readonly members?: readonly MemberStatus[]
   /** Number of machines, or other isolated locations, that can hold a replica. */
   readonly location_count: number
   readonly max_replicas: number

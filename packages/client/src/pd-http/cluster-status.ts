@@ -1,11 +1,15 @@
 import { checkArgument, is } from '@stratakv/core/internal'
-import type { ClusterProblems, ClusterStatus, SchedulerStatus, StoreStatus } from './cluster-status-report.ts'
+import type {
+  ClusterProblem,
+  ClusterProblems,
+  ClusterStatus,
+  SchedulerStatus,
+  StoreStatus,
+} from './cluster-status-report.ts'
 import { type PdHttpClient, PdHttpStatusError, validPdHttp } from './pd-http.ts'
 import type { PdRegions, PdStore, PdStores } from './pd-responses.ts'
-import { getStoreDrain } from './store-drain-client.ts'
+import { getStoreDrain, type PdRequests } from './store-drain-client.ts'
 
-/** The slow score at which evict-slow-store-scheduler, if enabled, evicts a store's leaders. */
-const minSlowScore = 80
 /** Operators that finished within this window are used to estimate a scheduler's remaining time. */
 const rateWindowSeconds = 30
 
@@ -13,13 +17,10 @@ const rateWindowSeconds = 30
 export const pdLostRunbook = 'docs/guides/recovery.md#pd-is-lost'
 
 /**
- * Queries PD for lost quorums, a stalled resolved timestamp and blocked GC. Resolves to `undefined` if this PD does not
- * report them. @throws PdHttpUnreachableError, PdHttpStatusError
+ * Queries PD for the problems of the cluster. Resolves to `undefined` if this PD does not report them.
+ * @throws PdHttpUnreachableError, PdHttpStatusError
  */
-export async function fetchClusterProblems(
-  pd: PdHttpClient,
-  signal?: AbortSignal,
-): Promise<ClusterProblems | undefined> {
+export async function fetchClusterProblems(pd: PdRequests, signal?: AbortSignal): Promise<ClusterProblems | undefined> {
   checkArgument('pd', pd, validPdHttp)
   try {
     return await pd.get<ClusterProblems>('/cluster/problems', signal)
@@ -73,7 +74,7 @@ export async function fetchClusterStatus(pd: PdHttpClient, unixSeconds: number):
   return {
     placement_driver: { leader: members.leader?.name ?? 'none', member_count: members.members.length },
     stores: (stores.stores ?? [])
-      .map((store) => storeStatus(store, health?.unreachable_store_ids ?? []))
+      .map((store) => storeStatus(store, health?.problems ?? []))
       .sort((left, right) => left.id - right.id),
     regions: {
       count: stats.count,
@@ -109,14 +110,15 @@ async function undefinedIfRejected<T>(response: Promise<T>): Promise<T | undefin
   }
 }
 
-function storeStatus(response: PdStore, unreachableIds: readonly number[]): StoreStatus {
+function storeStatus(response: PdStore, problems: readonly ClusterProblem[]): StoreStatus {
   const { store, status } = response
   const drain = getStoreDrain(response)
+  const has = (type: string) => problems.some((each) => each.type === type && each.store_ids.includes(store.id))
   const notes = [
-    ...(unreachableIds.includes(store.id) && ['Up', 'Offline'].includes(store.state_name) ? ['unreachable'] : []),
+    ...(has('store-down') && ['Up', 'Offline'].includes(store.state_name) ? ['unreachable'] : []),
     ...(drain === undefined ? [] : ['drained']),
     ...(status.is_busy ? ['busy'] : []),
-    ...((status.slow_score ?? 0) >= minSlowScore ? ['slow'] : []),
+    ...(has('disk-slow') ? ['slow'] : []),
   ]
   return {
     id: store.id,

@@ -1,7 +1,14 @@
 // For StrataKV's other packages. This is not a public API.
 export { fetchClusterProblems, fetchClusterStatus, pdLostRunbook } from './cluster-status.ts'
-export type { ClusterStatus, SchedulerStatus, StoreStatus } from './cluster-status-report.ts'
+export type {
+  ClusterProblem,
+  ClusterProblems,
+  ClusterStatus,
+  MemberStatus,
+  SchedulerStatus,
+  StoreStatus,
+} from './cluster-status-report.ts'
 export { DrainWatcher } from './drain-watcher.ts'
 export { sendHttpRequest } from './http-request.ts'
 export { fetchKeyspaceSize, type KeyspaceOwner } from './keyspace-size.ts'
-export { getStoreDrain, StoreDrainClient } from './store-drain-client.ts'
+export { getStoreDrain, type PdRequests, StoreDrainClient } from './store-drain-client.ts'

@@ -1,34 +1,18 @@
-import { checkArgument, is } from '@stratakv/core/internal'
+import { checkArgument, drainLabelKey, is, parseStoreDrain, type StoreDrain } from '@stratakv/core/internal'
 import { type PdHttpClient, PdHttpStatusError, validPdHttp } from './pd-http.ts'
 import type { PdStore } from './pd-responses.ts'
 
-/** A drain: a store's leaders are temporarily evicted because the store is about to be restarted. */
-export interface StoreDrain {
-  /** Start time of the drained store process, in Unix seconds. The drain ends once the store has restarted. */
-  readonly startTimestamp: number
-  /** Timeout in seconds, after which the drain ends even if the store has not restarted. */
-  readonly timeoutSeconds: number
-  /**
-   * The value of the drain label, `<startTimestamp>-<timeoutSeconds>-<request time>`. The request time distinguishes
-   * repeated drains of the same store.
-   */
-  readonly labelValue: string
-}
+/** The methods of a {@link PdHttpClient} that a drain needs. */
+export type PdRequests = Pick<PdHttpClient, 'get' | 'change'>
 
 const validStore = is.having({ store: is.having({ id: is.integer(1) }) })
 
-const labelName = 'stratakv-drain'
 const schedulerName = 'evict-leader-scheduler'
 
 /** Returns a store's active drain, if any. */
 export function getStoreDrain(pdStore: PdStore): StoreDrain | undefined {
   checkArgument('pdStore', pdStore, validStore)
-  const { store } = pdStore
-  const labelValue = store.labels?.find(({ key }) => key === labelName)?.value ?? ''
-  const [, startTimestamp, timeoutSeconds] = /^(\d+)-(\d+)-\d+$/.exec(labelValue) ?? []
-  return startTimestamp === undefined
-    ? undefined
-    : { startTimestamp: Number(startTimestamp), timeoutSeconds: Number(timeoutSeconds), labelValue }
+  return parseStoreDrain(pdStore.store.labels ?? [])
 }
 
 /**
@@ -37,9 +21,9 @@ export function getStoreDrain(pdStore: PdStore): StoreDrain | undefined {
  * label are both stored in PD, so the drain ends even if the process that requested it has exited.
  */
 export class StoreDrainClient {
-  readonly #pd: PdHttpClient
+  readonly #pd: PdRequests
 
-  constructor(pd: PdHttpClient) {
+  constructor(pd: PdRequests) {
     checkArgument('pd', pd, validPdHttp)
     this.#pd = pd
   }
@@ -91,6 +75,6 @@ export class StoreDrainClient {
   }
 
   #setLabel(storeId: number, value: string, signal?: AbortSignal): Promise<void> {
-    return this.#pd.change('POST', `/store/${storeId}/label`, { [labelName]: value }, signal)
+    return this.#pd.change('POST', `/store/${storeId}/label`, { [drainLabelKey]: value }, signal)
   }
 }

@@ -7,9 +7,6 @@ export interface StoreHistory<Report = HistoryReport> {
   /** `undefined` if the request failed. */
   readonly report: Report | undefined
   readonly error: string | undefined
-  /** When the request was sent and the response received, by the browser's clock. */
-  readonly requestedAtMs: number
-  readonly respondedAtMs: number
 }
 
 /** The sampling interval of the history. */
@@ -41,14 +38,13 @@ export function useStoreHistories<Report = HistoryReport>(
 }
 
 async function readHistory<Report>(storeId: number, path: string, signal: AbortSignal): Promise<StoreHistory<Report>> {
-  const requestedAtMs = Date.now()
   try {
     const report = await readJson<Report>(`stores/${storeId}/${path}`, signal)
-    return { storeId, report, error: undefined, requestedAtMs, respondedAtMs: Date.now() }
+    return { storeId, report, error: undefined }
   } catch (error) {
     // The request was canceled.
     if (signal.aborted) throw error
     const reason = error instanceof Error ? error.message : String(error)
-    return { storeId, report: undefined, error: reason, requestedAtMs, respondedAtMs: Date.now() }
+    return { storeId, report: undefined, error: reason }
   }
 }

@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '@stratakv/client/internal/cluster-status'
+import type { ClusterProblem, ClusterStatus } from '@stratakv/client/internal/cluster-status'
 import { busiestCommands, failureSeries, findPeakStore, seriesByCommand } from '../charts/series.ts'
 import { StoreCharts } from '../charts/store-charts.tsx'
 import { parseTimeRange, spans } from '../charts/time-range.ts'
@@ -6,47 +6,28 @@ import { TimeRangePicker } from '../charts/time-range-picker.tsx'
 import { TimeSeriesChart } from '../charts/time-series-chart.tsx'
 import { useCluster } from '../data/cluster.ts'
 import { type StoreHistory, useStoreHistories } from '../data/store-histories.ts'
-import { type StoreResponse, useStoreResponses } from '../data/store-responses.ts'
 import { Link } from '../shell/link.tsx'
 import type { Page } from '../shell/page.ts'
 import { urlParam } from '../shell/url-state.ts'
 import { formatCount, formatMs } from '../ui/number-format.ts'
 import { Panel } from '../ui/panel.tsx'
-import { checkClusterHealth, type HealthFinding, type ProfileList } from './health-findings.ts'
 import { KeyspacesPanel } from './keyspaces-panel.tsx'
 
 export const overviewPage: Page = { name: 'overview', title: 'Overview', Content: Overview }
-
-/** Health findings always use this recent window, regardless of the charts' time range. */
-const healthWindowMs = 15 * 60_000
-const minuteMs = 60_000
-const hourMs = 60 * minuteMs
 
 function Overview() {
   const time = parseTimeRange(urlParam)
   const cluster = useCluster()
   const storeIds = cluster.value?.stores.map(({ id }) => id) ?? []
-  const recent = useStoreHistories(storeIds, healthWindowMs)
-  // Round down to the hour to keep the request path stable, because the polling hook discards its current result
-  // whenever the path changes.
-  const since = Math.floor((Date.now() - healthWindowMs) / hourMs) * hourMs
-  const profiles = useStoreResponses<ProfileList>(`profiles?kind=cpu&thread=main&from=${since}`, minuteMs)
   const chartHistories = useStoreHistories(storeIds, spans[time.span].ms, time.fixed)
   return (
     <>
       <Panel title="Cluster health" data={cluster}>
-        {(status) => (
-          <Health
-            status={status}
-            histories={recent.value ?? []}
-            profiles={profiles.value ?? []}
-            isStale={cluster.error !== undefined}
-          />
-        )}
+        {(status) => <Health status={status} isStale={cluster.error !== undefined} />}
       </Panel>
       {cluster.error !== undefined && (
         <ul class="advice">
-          <FindingItem {...pdUnavailable} />
+          <ProblemItem {...pdUnavailable} />
         </ul>
       )}
       <Panel title="Metrics" data={chartHistories}>
@@ -63,33 +44,34 @@ function Overview() {
   )
 }
 
-const pdUnavailable: HealthFinding = {
-  severity: 'danger',
+/** The only problem that PD cannot report. */
+const pdUnavailable: ClusterProblem = {
+  type: 'pd-unavailable',
+  severity: 'critical',
   message: 'This node or PD does not respond.',
-  help: "If PD's data or most of its members are lost, follow the runbook:",
-  reference: 'docs/guides/recovery.md#pd-is-lost',
+  advice: { text: "Restart PD's members. Follow the runbook only if its data or most of them are lost." },
+  runbook: 'docs/guides/recovery.md#pd-is-lost',
+  store_ids: [],
 }
 
 interface HealthProps {
   /** True if the last request for `status` has failed. */
   readonly isStale: boolean
   readonly status: ClusterStatus
-  readonly histories: readonly StoreHistory[]
-  readonly profiles: readonly StoreResponse<ProfileList>[]
 }
 
-function Health({ status, histories, profiles, isStale }: HealthProps) {
-  const findings = checkClusterHealth(status, histories, profiles)
-  const { stores, regions, operators } = status
+function Health({ status, isStale }: HealthProps) {
+  const { stores, regions, operators, problems } = status
   const operatorCount = operators.reduce((sum, { count }) => sum + count, 0)
   return (
     <>
-      {findings.length === 0 && !isStale ? (
+      {problems === undefined && <p class="muted">This PD does not report problems. Use its own monitoring.</p>}
+      {problems?.length === 0 && !isStale ? (
         <p class="healthy">No issues found.</p>
       ) : (
         <ul class="advice">
-          {findings.map((finding) => (
-            <FindingItem key={finding.message} {...finding} />
+          {problems?.map((problem) => (
+            <ProblemItem key={problem.message} {...problem} />
           ))}
         </ul>
       )}
@@ -102,16 +84,16 @@ function Health({ status, histories, profiles, isStale }: HealthProps) {
   )
 }
 
-const severityTitles = { danger: 'Critical', warning: 'Warning', note: 'Info' }
+const severityTitles = { critical: 'Critical', warning: 'Warning' }
 
-function FindingItem({ severity, message, help, reference, link }: HealthFinding) {
+function ProblemItem({ severity, message, advice, runbook, store_ids }: ClusterProblem) {
   return (
     <li class={`advice-${severity}`}>
       <strong class="advice-severity">{severityTitles[severity]}</strong> {message}{' '}
       <span class="muted">
-        {help} {reference && <code>{reference}</code>}
+        {advice?.text} {advice?.command && <code>{advice.command}</code>} See <code>{runbook}</code>
       </span>{' '}
-      {link && <Link to={link.to}>{link.title}</Link>}
+      {store_ids.length === 1 && <Link to={`?page=stores&store=${store_ids[0]}`}>Store {store_ids[0]}</Link>}
     </li>
   )
 }

@@ -11,3 +11,4 @@
 export { GrpcSetupError } from '../grpc-setup-error.ts'
 export { checkStoreIsStopped } from './duplicate-store.ts'
 export { GrpcTransport, type GrpcTransportDeps, type GrpcTransportOptions } from './grpc-transport.ts'
+export { StoreProber, type StoreProberDeps } from './store-prober.ts'

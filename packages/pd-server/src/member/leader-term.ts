@@ -1,6 +1,7 @@
 import { AssertionError, StrataError, type Term } from '@stratakv/core'
 import type { Metadata } from '../metadata.ts'
 import { EmbeddedPlacementDriver, type PlacementDriverDeps, type PlacementDriverOptions } from '../placement-driver.ts'
+import type { MemberHealth } from './member-info.ts'
 
 /** Owns the PD instance for one leader term. */
 export class LeaderTerm {
@@ -12,7 +13,15 @@ export class LeaderTerm {
     deps: PlacementDriverDeps,
     options: PlacementDriverOptions,
     metadata: Metadata,
-    { term, ...leadership }: { readonly term: Term; readonly isFailover: boolean; readonly holdsLease: () => boolean },
+    {
+      term,
+      ...leadership
+    }: {
+      readonly term: Term
+      readonly isFailover: boolean
+      readonly holdsLease: () => boolean
+      readonly memberHealth: () => readonly MemberHealth[]
+    },
   ) {
     this.term = term
     this.driver = new EmbeddedPlacementDriver(deps, options, metadata, leadership)

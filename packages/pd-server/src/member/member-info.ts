@@ -17,6 +17,20 @@ export interface GroupMember extends MemberInfo {
   readonly isVoter: boolean
 }
 
+/** A PD member as the leader sees it. */
+export interface MemberHealth {
+  readonly id: MemberId
+  readonly name: string
+  /** `host:port` */
+  readonly address: string
+  readonly isVoter: boolean
+  /**
+   * `down` if it has not responded for an election timeout, and `lagging` if it has lacked a committed entry for that
+   * long. `unknown` until it first responds to this leader.
+   */
+  readonly state: 'up' | 'lagging' | 'down' | 'unknown'
+}
+
 const maxTextLength = 1024
 const maxUrlCount = 16
 

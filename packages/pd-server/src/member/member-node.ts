@@ -17,6 +17,7 @@ import { decodeRecord, encodeRecord, type MetadataChange } from '../metadata-for
 import type { MetadataStore } from '../metadata-store.ts'
 import { validateChanges } from '../metadata-validation.ts'
 import { encodeDecimal, metadataKeys } from '../persisted-values.ts'
+import { FollowerMonitor } from './follower-monitor.ts'
 import { encodeApplyState, groupKeys, type MemberApplyState } from './group-records.ts'
 import { InflightWrites } from './inflight-writes.ts'
 import { LeaderLease } from './leader-lease.ts'
@@ -79,6 +80,7 @@ interface PendingReady {
  * the metadata. Raft keeps running meanwhile, so a slow disk delays entries but not heartbeats.
  */
 export class MemberNode {
+  readonly followers: FollowerMonitor
   readonly #deps: MemberNodeDeps
   readonly #options: MemberNodeOptions
   readonly #node: AsyncReadyNode
@@ -111,6 +113,7 @@ export class MemberNode {
     this.#applyState = applyState
     this.#confState = applyState.confState
     this.#lease = new LeaderLease(clock, leaseMs)
+    this.followers = new FollowerMonitor(electionTicks)
     this.#writes = new InflightWrites(clock, (error) => this.#fail(error))
     const isSoleVoter = applyState.confState.voters.length === 1 && applyState.confState.voters[0] === id
     this.#voteGuard = new RestartVoteGuard(startup === 'restored' && !isSoleVoter ? electionTicks : 0)
@@ -181,6 +184,7 @@ export class MemberNode {
       this.#node.tick()
     }
     const { role, term } = this.#node
+    this.followers.tick(role === 'leader' ? this.#node.progress : new Map(), this.#node.status.committed)
     // The leader transfer was aborted, but its MsgTimeoutNow may still reach the target. This leader can therefore
     // never hold a lease again in this term, so it steps down.
     const hasTransferFailed = role === 'leader' && this.#transferTerm === term && this.#node.status.transferee === 0
@@ -206,6 +210,8 @@ export class MemberNode {
     if (this.#isStopped || message.type === 'propose' || !this.#voteGuard.allows(message)) return
     // The snapshot data is passed separately from the snapshot message. Drop a message that comes without its data.
     if (message.type === 'snapshot' && entries === undefined) return
+    if (message.type === 'heartbeat-response' || message.type === 'append-response')
+      this.followers.onResponse(message.from)
     const wasSnapshotPending = this.#node.pendingSnapshot?.index === message.snapshot?.index
     try {
       this.#node.step(message)

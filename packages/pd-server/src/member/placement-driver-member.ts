@@ -38,7 +38,14 @@ import {
 } from './member-directory.ts'
 import { MemberError } from './member-error.ts'
 import { duplicateMemberError, joinListError, memberRemovedError } from './member-errors.ts'
-import { type GroupMember, isMemberInfo, isSameMemberInfo, type MemberId, type MemberInfo } from './member-info.ts'
+import {
+  addressOfMember,
+  type GroupMember,
+  isMemberInfo,
+  isSameMemberInfo,
+  type MemberId,
+  type MemberInfo,
+} from './member-info.ts'
 import { type DescribeResponse, type MemberResponse, memberMethods } from './member-methods.ts'
 import { MemberNode, type MemberNodeOptions } from './member-node.ts'
 import { MemberRaftLog } from './member-raft-log.ts'
@@ -495,6 +502,12 @@ export class PlacementDriverMember {
         term,
         isFailover: this.#hasSeenLeader,
         holdsLease: () => this.#node.holdsLease(term),
+        memberHealth: () =>
+          this.#members.map(({ clientUrls, ...member }) => ({
+            ...member,
+            address: addressOfMember({ clientUrls }),
+            state: member.id === this.self.id ? 'up' : this.#node.followers.stateOf(member.id),
+          })),
       })
     } catch (error) {
       this.#fail(error as Error)

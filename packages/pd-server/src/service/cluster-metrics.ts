@@ -1,7 +1,8 @@
 import { emptyBytes, sleep, type Telemetry } from '@stratakv/core'
 import type { StoreStateName } from '@stratakv/pd-scheduler'
 import { regionScore } from '@stratakv/pd-scheduler/internal'
-import { findClusterProblems, problemTypes } from '../cluster-problems.ts'
+import { findClusterProblems } from '../cluster-problems.ts'
+import { problemTypes } from '../health/problem.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { StoreRecord } from '../stores.ts'
 import { hotRegions, hotRegionsOnStore } from './hot-spot-routes.ts'
@@ -39,9 +40,15 @@ export async function updateClusterMetrics(pd: EmbeddedPlacementDriver, telemetr
     'type',
   )
   const hotSpots = gauge('pd_hotspot_status', 'Number of hot regions on each store', 'address', 'store', 'type')
-  const problems = gauge('stratakv_cluster_problem', '1 while the cluster has this problem, otherwise 0', 'type')
+  const problems = gauge(
+    'stratakv_cluster_problem',
+    '1 while the cluster has this problem, otherwise 0',
+    'type',
+    'severity',
+  )
   const found = findClusterProblems(pd)
-  for (const type of problemTypes) problems.set(Number(found.some((problem) => problem.type === type)), type)
+  for (const [type, [severity]] of Object.entries(problemTypes))
+    problems.set(Number(found.some((problem) => problem.type === type)), type, severity)
   gauge('stratakv_pd_clock_offset_seconds', "How far PD's time is ahead of its wall clock").set(pd.clockOffsetMs / 1000)
   const records = pd.storeRecords({ includeTombstones: true })
   for (const [type, value] of Object.entries(clusterStatus(pd, records))) cluster.set(value, type)

@@ -91,11 +91,22 @@ function clusterStatusJson(pd: EmbeddedPlacementDriver): Json {
 
 /** A StrataKV extension, from which `pd status`, `doctor`, the dashboard and `/ready` report the cluster's health. */
 function problemsJson(pd: EmbeddedPlacementDriver): Json {
-  const stores = pd.storeRecords({ includeTombstones: false }).map(({ meta }) => meta)
+  const records = pd.storeRecords({ includeTombstones: false })
+  const stores = records.map(({ meta }) => meta)
   return {
     cluster_id: String(pd.id),
-    problems: findClusterProblems(pd).map(({ storeIds, ...problem }) => ({ ...problem, store_ids: storeIds })),
-    unreachable_store_ids: stores.map(({ id }) => id).filter((id) => !pd.isStoreReachable(id)),
+    problems: findClusterProblems(pd).map(({ storeIds, memberNames, ...problem }) => ({
+      ...problem,
+      store_ids: storeIds,
+      member_names: memberNames,
+    })),
+    members: pd.memberHealth().map(({ id, name, isVoter, state }) => ({
+      name,
+      state,
+      is_voter: isVoter,
+      is_leader: id === Number(pd.memberId),
+      store_ids: records.filter(({ stats }) => stats?.pdMemberId === id).map(({ meta }) => meta.id),
+    })),
     location_count: countLocations(stores, pd.placement),
     max_replicas: pd.placement.maxReplicas,
   }

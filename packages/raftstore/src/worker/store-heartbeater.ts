@@ -66,7 +66,7 @@ const recoveryIdleMs = 30_000
 
 /**
  * Sends store heartbeats to PD and reports free disk space to the `DiskSpaceGuard`, which rejects writes on a nearly
- * full disk. A failed store stops sending heartbeats.
+ * full disk. A failed store sends one last heartbeat, which says so.
  */
 export class StoreHeartbeater {
   readonly #deps: StoreHeartbeaterDeps
@@ -82,6 +82,7 @@ export class StoreHeartbeater {
   /** The last recovery plan. Its `report` is set once it has been executed. */
   #recovery: { report?: StoreReport } | undefined
   #lastPlanAt = Number.NEGATIVE_INFINITY
+  #lastStats: StoreStats | undefined
   #isReclaiming = false
   #isShuttingDown = false
   #isClosed = false
@@ -103,6 +104,7 @@ export class StoreHeartbeater {
     this.#health = new StoreHealth({ ...this.#deps, loopDelay: this.#deps.openLoopDelay?.() }, this.#options)
     await this.#checkDisk()
     await this.#sendHeartbeat()
+    void this.#deps.store.failed.then(() => this.#reportFailure())
     this.#runPeriodically(
       'disk space check',
       () => diskCheckIntervalMs,
@@ -128,6 +130,12 @@ export class StoreHeartbeater {
   reportShutdown(): void {
     this.#isShuttingDown = true
     this.#sendHeartbeat().catch(() => {})
+  }
+
+  /** Repeats the last stats, because the engine may no longer respond. If this is lost, PD still notices the silence. */
+  #reportFailure(): void {
+    if (this.#isClosed || this.#lastStats === undefined) return
+    this.#deps.placementDriver.storeHeartbeat({ ...this.#lastStats, isBusy: true, hasFailed: true }).catch(() => {})
   }
 
   /**
@@ -210,7 +218,7 @@ export class StoreHeartbeater {
     const { sending, receiving, applying } = store.snapshotCounts
     const intervalEnd = this.#unixSeconds()
     const usedBytes = await this.#track(this.#usedBytes())
-    if (this.#isClosed) return
+    if (this.#isClosed || store.failure !== undefined) return
     const health = this.#health?.takeStats()
     const views = store.views()
     const stats: StoreStats = {
@@ -233,10 +241,12 @@ export class StoreHeartbeater {
       applyingSnapshotCount: applying,
       startTimestamp: this.#options.startTimestamp,
       heartbeatIntervalMs: this.#options.heartbeatIntervalMs,
+      unixMs: this.#deps.clock.unixMs(),
       hotReads: store.takeHotReads(),
       ...health,
       isBusy: this.#isShuttingDown || (health?.isBusy ?? false),
     }
+    this.#lastStats = stats
     this.#metrics.recordStats(stats, views.filter(({ isLeader }) => isLeader).length)
     this.#metrics.recordFlow(flow)
     this.#metrics.recordEngine(this.#deps.engine)

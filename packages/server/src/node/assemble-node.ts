@@ -16,7 +16,14 @@ import { reachableAddress } from '../http/port-access.ts'
 import { selectEngine } from '../parts/default-engine.ts'
 import { openEngines } from '../parts/engines.ts'
 import { createPart } from '../parts/parts.ts'
-import { type NodePd, openEmbeddedPd, type PdTimeOptions, remotePd, transferPdLeadership } from '../pd/node-pd.ts'
+import {
+  memberIdOf,
+  type NodePd,
+  openEmbeddedPd,
+  type PdTimeOptions,
+  remotePd,
+  transferPdLeadership,
+} from '../pd/node-pd.ts'
 import type { EmbeddedState, InternalStore } from '../store/internal-store.ts'
 import { type OpenStore, openStore } from '../store/open-store.ts'
 import { watchAccessMode } from './access-mode.ts'
@@ -97,6 +104,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
       directory,
       closePorts,
       embedded: embedding,
+      pdMemberId: pd && memberIdOf(pd),
     })
     const pdDirectories = pd?.serve === undefined ? [] : [placementDriverDirectory]
     await directory?.bindToCluster(opened.store.clusterId, await engines.requiredDirectories(pdDirectories), settings)

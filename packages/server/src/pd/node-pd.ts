@@ -53,6 +53,11 @@ export interface NodePd {
   serve?(stack: DisposalStack): Promise<string>
 }
 
+/** The ID of the PD member in this process; `undefined` if PD is external. */
+export function memberIdOf({ member, embedded }: NodePd): number | undefined {
+  return member?.self.id ?? (embedded && Number(embedded.memberId))
+}
+
 /** How the PD of an embedded database treats the wall clock. */
 export type PdTimeOptions = Pick<PlacementDriverOptions, 'ignoresWallClock'> & Pick<PlacementDriverDeps, 'onTimeJump'>
 

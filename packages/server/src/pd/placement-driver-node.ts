@@ -9,7 +9,7 @@ import { DisposalStack } from '../node/disposal-stack.ts'
 import { startupError } from '../node/errors.ts'
 import { Ports } from '../node/ports.ts'
 import { type NodeOptions, type NodeRuntime, nodeOptionChecks, setUpModules, withRuntime } from '../node/runtime.ts'
-import { type NodePd, openEmbeddedPd, transferPdLeadership } from './node-pd.ts'
+import { memberIdOf, type NodePd, openEmbeddedPd, transferPdLeadership } from './node-pd.ts'
 
 /** Options of a standalone PD. Config keys and modules that concern only stores have no effect. */
 export interface PlacementDriverNodeOptions extends NodeOptions {
@@ -77,6 +77,11 @@ export class PlacementDriverNode implements AsyncDisposable {
   /** The PD instance. `undefined` while another member is the leader, or there is no leader. */
   get placementDriver(): (PlacementDriver & { readonly records: ClusterRecords }) | undefined {
     return this.#runtime.pd.leader?.()
+  }
+
+  /** The ID of this PD member. */
+  get memberId(): number {
+    return memberIdOf(this.#pd)!
   }
 
   get config(): Config {

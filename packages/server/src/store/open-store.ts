@@ -77,6 +77,7 @@ import {
 import { serveCustomCommands } from './custom-commands.ts'
 import { decodeDataChanges } from './data-changes.ts'
 import { EmbeddedClient } from './embedded-client.ts'
+import { HealthStats } from './health-stats.ts'
 import type { EmbeddedState, InternalStore } from './internal-store.ts'
 import { regionObserverCheck } from './observer-check.ts'
 import { RangeDeletionGuard } from './range-deletion-guard.ts'
@@ -103,6 +104,8 @@ export interface StoreDeps extends Engines {
   /** `undefined` for an in-memory node. */
   readonly directory: DataDirectory | undefined
   readonly embedded: EmbeddedState | undefined
+  /** The PD member that runs in this process, if any. */
+  readonly pdMemberId: number | undefined
   /** Runs at shutdown, after the last command and before replication stops. */
   closePorts(): Promise<void>
 }
@@ -125,7 +128,14 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
   const { context, modules, stack, rpc } = runtime
   const { placementDriver, records, checksum } = deps
   const joined = await join(runtime, deps)
-  const replication = await openReplication(runtime, deps, joined, async () => pdWorker?.reportAll())
+  const health = stack.use(new HealthStats(runtime, deps))
+  const replication = await openReplication(
+    runtime,
+    deps,
+    joined,
+    async () => pdWorker?.reportAll(),
+    () => health.read(store),
+  )
   const { raftStore, raftKv, heartbeater, pdLog, recordCache } = replication
   // The PD worker starts later, but keeps reporting until the ports have closed.
   let pdWorker: PdWorker | undefined
@@ -232,6 +242,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
     failed: replication.failed,
     async register(addresses) {
       await placementDriver.putStore({ ...joined.description, ...addresses, id: store.storeId })
+      health.startProbes(store)
       address = addresses.address
       raftStore.broadcastWakeUp()
     },
@@ -317,6 +328,7 @@ async function openReplication(
   deps: StoreDeps,
   { identity, description, apiVersion, rangeDeletionLog }: JoinedStore,
   reportRegions: () => Promise<void>,
+  healthStats: StoreStatsSource,
 ) {
   const { parts, context, modules, stack, budgets, rpc } = runtime
   const { clock, telemetry, fileSystem } = context
@@ -433,7 +445,7 @@ async function openReplication(
       openLoopDelay: eventLoop.monitorDelay?.bind(eventLoop),
       beforeDataLoss: () => rangeDeletionLog?.markIncomplete(),
       logUsedBytes: () => deps.raftLog.usedBytes(),
-      extraStats: modules.intercept<'storeStats', StoreStatsSource>('storeStats', () => ({})),
+      extraStats: modules.intercept<'storeStats', StoreStatsSource>('storeStats', healthStats),
       logAvailableBytes: logPath
         ? async () => (await diskShare(fileSystem, logPath, config)).availableBytes
         : undefined,

@@ -10,7 +10,6 @@ export interface StoreSample {
   /** All sizes are 0 when the disk space is not known. */
   readonly diskSpace: DiskSpace
   /** True while flow control throttles writes. */
-  readonly isThrottled: boolean
 }
 
 /** Resource usage of the node's process. */
@@ -83,7 +82,7 @@ export class NodeHistory {
 
   #metricsSince(before: CounterSample, after: CounterSample): MetricValues {
     const { store, loopDelay } = this.#deps
-    const { regionCount, leaderCount, diskSpace, isThrottled } = store()
+    const { regionCount, leaderCount, diskSpace } = store()
     // Avoid dividing by zero. Two samples can have the same monotonic time only if the machine was suspended.
     const seconds = Math.max(0.001, (after.at - before.at) / 1000)
     const delay = loopDelay.take()
@@ -96,7 +95,6 @@ export class NodeHistory {
       ['disk_available_bytes', diskSpace.availableBytes],
       ['regions', regionCount],
       ['leaders', leaderCount],
-      ['throttled', isThrottled ? 1 : 0],
     ])
   }
 }

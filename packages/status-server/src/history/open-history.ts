@@ -32,7 +32,6 @@ export async function startHistory(
       regionCount: store.regions.length,
       leaderCount: store.leaderRegions.length,
       diskSpace: store.diskSpace,
-      isThrottled: isThrottled(store),
     }),
   })
   defer(() => history.close())
@@ -44,10 +43,4 @@ const microsecondsPerSecond = 1e6
 function processUsage(): ProcessUsage {
   const { user, system } = process.cpuUsage()
   return { cpuSeconds: (user + system) / microsecondsPerSecond, memoryBytes: process.memoryUsage.rss() }
-}
-
-function isThrottled({ flowController }: Store): boolean {
-  if (flowController === undefined) return false
-  const { bytesPerSecond, discardRatio } = flowController.limits
-  return bytesPerSecond !== Number.POSITIVE_INFINITY || discardRatio > 0
 }

@@ -50,7 +50,6 @@ it('records metrics in aligned intervals, and serves them', async () => {
       regionCount: 3,
       leaderCount: 2,
       diskSpace: { capacityBytes: 100, availableBytes: 40 },
-      isThrottled: false,
     }),
   })
   const http = routeHandler([historyRoute(clock, history)])

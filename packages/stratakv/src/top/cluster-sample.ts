@@ -1,4 +1,4 @@
-import { sendHttpRequest } from '@stratakv/client/internal/pd-http'
+import { fetchClusterProblems, sendHttpRequest } from '@stratakv/client/internal/pd-http'
 import type { PdHttpClient, PdStores } from '@stratakv/client/pd-http'
 import type { ChannelSecurityOptions, Clock, Instant } from '@stratakv/core'
 import { parseMetrics, type Sample } from './metrics-text.ts'
@@ -13,7 +13,7 @@ export interface ClusterSample {
 export interface StoreSample {
   readonly id: number
   readonly address: string
-  /** `Up`, `Disconnected`, `Down` or `Offline`. */
+  /** `Up`, `Disconnected`, `Down` or `Offline`. For a store that is `Up`, the type of its worst problem, if any. */
   readonly state: string
   readonly leaderCount: number
   readonly regionCount: number
@@ -57,17 +57,22 @@ const maxHotRegionCount = 50
 
 /** Queries PD and all stores. @throws PdHttpUnreachableError, PdHttpStatusError */
 export async function sampleCluster({ clock, pd, security }: SampleDeps, signal?: AbortSignal): Promise<ClusterSample> {
-  const [stores, writeFlow, readFlow] = await Promise.all([
+  const [report, stores, writeFlow, readFlow] = await Promise.all([
+    fetchClusterProblems(pd, signal),
     pd.get<PdStores>('/stores', signal),
     pd.get<PdFlowRegions>(`/regions/writeflow?limit=${maxHotRegionCount}`, signal),
     pd.get<PdFlowRegions>(`/regions/readflow?limit=${maxHotRegionCount}`, signal),
   ])
   const storeSamples = await Promise.all(
     (stores.stores ?? []).map(async ({ store, status }): Promise<StoreSample> => {
+      // A lost quorum also names the stores that have survived.
+      const problem = report?.problems.find(
+        ({ type, store_ids }) => type !== 'quorum-lost' && store_ids.includes(store.id),
+      )
       return {
         id: store.id,
         address: store.address,
-        state: store.state_name,
+        state: store.state_name === 'Up' ? (problem?.type ?? 'Up') : store.state_name,
         leaderCount: status.leader_count ?? 0,
         regionCount: status.region_count ?? 0,
         available: status.available ?? '',

@@ -1,0 +1,114 @@
+import { builtInGcServiceId, physicalMs } from '@stratakv/core'
+import {
+  backupFollowersPrefix,
+  keyspaceDeletionsPrefix,
+  parseBackupFollower,
+  restoresPrefix,
+} from '@stratakv/core/internal'
+import { encodeText } from '../persisted-values.ts'
+import { tidbServers } from '../tidb-servers.ts'
+import { type ClusterSurvey, formatSeconds } from './cluster-survey.ts'
+import type { Diagnosis } from './problem.ts'
+
+/** Finds stuck locks, blocked GC, and backups, restores and deletions that have not finished. */
+export function checkData(survey: ClusterSurvey): Diagnosis[] {
+  return [stalledResolvedTs, blockedGc, abandonedGc, backupsBehind, unfinishedRestores, unfinishedDeletions].flatMap(
+    (check) => check(survey),
+  )
+}
+
+const listLocks = { kind: 'stratakv', args: ['locks'] } as const
+
+/** The stores whose last heartbeat has this field, and its highest value as text. */
+function reportsOf(survey: ClusterSurvey, field: 'resolvedTsStalledMs' | 'gcBlockedMs') {
+  const storeIds = survey.reporting((stats) => stats[field] !== undefined)
+  return { storeIds, duration: formatSeconds(Math.max(0, ...survey.up.map(({ stats }) => stats?.[field] ?? 0))) }
+}
+
+function stalledResolvedTs(survey: ClusterSurvey): Diagnosis[] {
+  const { storeIds, duration } = reportsOf(survey, 'resolvedTsStalledMs')
+  if (storeIds.length === 0) return []
+  const message = `The resolved timestamp is ${duration} behind, which delays stale reads, change feeds and followed backups. Stores: ${storeIds.join(', ')}.`
+  const advice = 'The usual cause is a stuck lock. List the oldest locks, and end their transactions.'
+  return [{ type: 'resolved-ts-stalled', storeIds, message, advice, action: listLocks }]
+}
+
+function blockedGc(survey: ClusterSurvey): Diagnosis[] {
+  const { storeIds, duration } = reportsOf(survey, 'gcBlockedMs')
+  if (storeIds.length === 0) return []
+  const [lowest] = survey.pd.gc.serviceSafePoints().toSorted((left, right) => Number(left.safePoint - right.safePoint))
+  const blockedBy = `GC is ${duration} behind gc.life-time, so old versions accumulate. It is blocked by`
+  if (lowest === undefined || ['gc_worker', builtInGcServiceId].includes(lowest.serviceId)) {
+    const message = `${blockedBy} a long transaction or a failure, which the log of store ${storeIds[0]} names.`
+    const advice = 'List the oldest locks, and end their transactions.'
+    return [{ type: 'gc-blocked', storeIds, message, advice, action: listLocks }]
+  }
+  const message = `${blockedBy} the service safe point of "${lowest.serviceId}".`
+  const advice = 'Restart that backup or change feed. If it need not resume, delete its safe point.'
+  const path = `/gc/safepoint/${encodeURIComponent(lowest.serviceId)}`
+  return [{ type: 'gc-blocked', storeIds, message, advice, action: { kind: 'pd-request', method: 'DELETE', path } }]
+}
+
+function abandonedGc({ pd: { gc, etcd } }: ClusterSurvey): Diagnosis[] {
+  if (!gc.isManagedByTidb || tidbServers(etcd).length > 0) return []
+  const safePoint = gc.gcSafePoint === 0n ? '0' : formatTime(gc.gcSafePoint)
+  const message = `TiDB manages GC, but no TiDB server is running, so the safe point stays at ${safePoint} and old versions accumulate.`
+  const advice = 'Start TiDB. If it is gone for good, resume built-in GC.'
+  return [{ type: 'gc-abandoned', message, advice, action: { kind: 'stratakv', args: ['pd', 'resume-gc'] } }]
+}
+
+function backupsBehind(survey: ClusterSurvey): Diagnosis[] {
+  return readRecords(survey, backupFollowersPrefix).flatMap(({ suffix, text }): Diagnosis[] => {
+    const follower = parseBackupFollower(text)
+    if (follower === undefined) return []
+    const lagMs = Math.max(0, survey.pd.unixMs() - physicalMs(BigInt(follower.checkpoint)))
+    const isStopped = follower.state === 'stopped'
+    const faults = [
+      ...(isStopped || lagMs > follower.maxLagMs
+        ? [
+            `${isStopped ? 'has stopped' : 'lags or has crashed'}, with a checkpoint that is ${formatSeconds(lagMs)} old`,
+          ]
+        : []),
+      ...follower.missing.map((each) => `lacks ${each}`),
+    ]
+    if (faults.length === 0) return []
+    const message = `The followed backup ${follower.id} of ${suffix} ${faults.join(', and ')}.`
+    const advice = 'Check the output of its `stratakv backup --follow`, and run that command again if it has ended.'
+    return [{ type: 'backup-behind', message, advice }]
+  })
+}
+
+/** A migration to API V2 is a restore too. */
+function unfinishedRestores(survey: ClusterSurvey): Diagnosis[] {
+  return readRecords(survey, restoresPrefix).flatMap(({ text }): Diagnosis[] => {
+    const timestamp = /^\d{1,19}(?= )/.exec(text)?.[0]
+    if (timestamp === undefined) return []
+    const message = `A restore to ${timestamp} (${formatTime(BigInt(timestamp))}) is running or was interrupted, so its keys may be inconsistent.`
+    const advice = 'Wait for it, run the same `stratakv restore` again, or restore another backup over it.'
+    return [{ type: 'restore-unfinished', message, advice }]
+  })
+}
+
+function unfinishedDeletions(survey: ClusterSurvey): Diagnosis[] {
+  return readRecords(survey, keyspaceDeletionsPrefix).flatMap(({ suffix }): Diagnosis[] => {
+    const keyspace = survey.pd.keyspaces.byId(Number(suffix))
+    if (keyspace === undefined || keyspace.state === 'enabled' || keyspace.state === 'tombstone') return []
+    const message = `The deletion of keyspace ${keyspace.name} is running or was interrupted. Its keys still take space, and go into new backups.`
+    // Until the keyspace is archived, somebody may have decided to keep it, so the command must ask.
+    const args = ['keyspace', 'delete', ...(keyspace.state === 'archived' ? ['--yes'] : []), keyspace.name]
+    const advice = 'Wait for it, or run it again.'
+    return [{ type: 'keyspace-deletion-unfinished', message, advice, action: { kind: 'stratakv', args } }]
+  })
+}
+
+/** The cluster records whose names start with `prefix`, whose last character `/` precedes `0`. */
+function readRecords({ pd }: ClusterSurvey, prefix: string): { suffix: string; text: string }[] {
+  const decoder = new TextDecoder()
+  const keys = { key: encodeText(prefix), rangeEnd: encodeText(`${prefix.slice(0, -1)}0`) }
+  return pd.etcd.range(keys, 0).entries.map(({ key, value }) => ({
+    suffix: decoder.decode(key).slice(prefix.length),
+    text: decoder.decode(value),
+  }))
+}
+
+const formatTime = (timestamp: bigint) => new Date(physicalMs(timestamp)).toISOString()

@@ -1,0 +1,92 @@
+import type { RegionId, StoreId, StoreStats } from '@stratakv/core'
+import type { RegionState } from '@stratakv/pd-scheduler'
+import { isStoreReachable, type StoreRecord } from '../stores.ts'
+
+/** Clients notice an event loop that is blocked for this long at a time. */
+const maxLoopDelayMs = 100
+/** Includes the time that a heartbeat is under way. */
+const maxClockSkewMs = 1000
+
+/** Conditions that are normal for a moment, and faults only if one heartbeat after another reports them. */
+const symptoms = {
+  busy: ({ isBusy, loopDelayMs = 0 }: StoreStats) => isBusy || loopDelayMs > maxLoopDelayMs,
+  throttled: ({ isThrottled = false }: StoreStats) => isThrottled,
+  skewed: (stats: StoreStats, unixMs: number) => Math.abs((stats.unixMs ?? unixMs) - unixMs) > maxClockSkewMs,
+}
+
+type Symptom = keyof typeof symptoms
+
+interface StoreHistory {
+  readonly firstSeenMs: number
+  /** The first heartbeat after the store's latest restart or silence. */
+  readonly upSinceMs: number
+  readonly lastSeenMs: number
+  readonly symptomSinceMs: ReadonlyMap<string, number>
+}
+
+/**
+ * Remembers since when heartbeats have reported each condition. All times are serving times of this PD instance, so a
+ * new leader starts afresh.
+ */
+export class HealthHistory {
+  readonly #stores = new Map<StoreId, StoreHistory>()
+  /** Only regions with a pending or down peer have an entry. */
+  readonly #laggingSinceMs = new Map<RegionId, ReadonlyMap<StoreId, number>>()
+
+  /** @param before the store's record without this heartbeat */
+  onStoreHeartbeat(before: StoreRecord, stats: StoreStats, unixMs: number, nowMs: number): void {
+    const known = this.#stores.get(stats.storeId)
+    const hasStayedUp = isStoreReachable(before, nowMs) && before.stats?.startTimestamp === stats.startTimestamp
+    const continued = hasStayedUp ? known : undefined
+    const present = Object.entries(symptoms).filter(([, isPresent]) => isPresent(stats, unixMs))
+
+    this.#stores.set(stats.storeId, {
+      firstSeenMs: known?.firstSeenMs ?? nowMs,
+      upSinceMs: continued?.upSinceMs ?? nowMs,
+      lastSeenMs: nowMs,
+      symptomSinceMs: new Map(present.map(([name]) => [name, continued?.symptomSinceMs.get(name) ?? nowMs])),
+    })
+  }
+
+  onRegionHeartbeat({ region, pendingPeers, downPeers }: RegionState, nowMs: () => number): void {
+    if (pendingPeers.length + downPeers.length === 0) {
+      this.#laggingSinceMs.delete(region.id)
+      return
+    }
+    const known = this.#laggingSinceMs.get(region.id)
+    const storeIds = [...pendingPeers, ...downPeers.map(({ peer }) => peer)].map(({ storeId }) => storeId)
+    this.#laggingSinceMs.set(region.id, new Map(storeIds.map((id) => [id, known?.get(id) ?? nowMs()])))
+  }
+
+  onRegionRemoved(id: RegionId): void {
+    this.#laggingSinceMs.delete(id)
+  }
+
+  /** When this PD instance last saw a store for the first time; 0 if it has seen none. */
+  get lastJoinMs(): number {
+    return Math.max(0, ...[...this.#stores.values()].map(({ firstSeenMs }) => firstSeenMs))
+  }
+
+  /** `Infinity` before the store's first heartbeat. */
+  upSinceMs(id: StoreId): number {
+    return this.#stores.get(id)?.upSinceMs ?? Number.POSITIVE_INFINITY
+  }
+
+  /** The time between the first and the latest of the consecutive heartbeats with the symptom; 0 without it. */
+  durationMs(id: StoreId, symptom: Symptom): number {
+    const store = this.#stores.get(id)
+    return store === undefined ? 0 : store.lastSeenMs - (store.symptomSinceMs.get(symptom) ?? store.lastSeenMs)
+  }
+
+  /** The regions whose peer has been pending or down since `sinceMs` although its store was up, by that store. */
+  laggingRegions(sinceMs: number): Map<StoreId, Set<RegionId>> {
+    const lagging = new Map<StoreId, Set<RegionId>>()
+    for (const [regionId, peers] of this.#laggingSinceMs) {
+      for (const [storeId, peerSinceMs] of peers) {
+        if (Math.max(peerSinceMs, this.upSinceMs(storeId)) > sinceMs) continue
+        lagging.set(storeId, (lagging.get(storeId) ?? new Set()).add(regionId))
+      }
+    }
+    return lagging
+  }
+}

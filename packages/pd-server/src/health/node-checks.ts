@@ -1,0 +1,170 @@
+import type { StoreStats } from '@stratakv/core'
+import { formsQuorum } from '@stratakv/core/internal'
+import type { StoreRecord } from '../stores.ts'
+import { maxQuietOffsetMs } from '../tso-clock.ts'
+import { type ClusterSurvey, formatSeconds, hasProbedSince, idsOf, lastingMs, pluralize } from './cluster-survey.ts'
+import type { Diagnosis } from './problem.ts'
+
+/** The score at most doubles in 15 s, so a disk reaches this one only if it has been slow for a minute. */
+export const minSlowScore = 10
+/** Flow control often throttles a burst of writes for some seconds. */
+const maxThrottledMs = 60_000
+
+/** A store reports no available space once it is below its reserve. */
+export const isFull = ({ availableBytes, capacityBytes }: StoreStats) => availableBytes === 0 && capacityBytes > 0
+
+interface StoreCheck extends Pick<Diagnosis, 'type' | 'advice' | 'action'> {
+  readonly isAffected: (stats: StoreStats, survey: ClusterSurvey) => boolean
+  /** The names of the stores follow it. */
+  readonly message: string
+}
+
+/** The faults that show in a single store that is up. */
+const storeChecks: readonly StoreCheck[] = [
+  {
+    type: 'disk-full',
+    isAffected: isFull,
+    message: 'Free disk space is below storage.reserve-space, so new data is rejected',
+    advice: 'Free up or enlarge the disk. The store then resumes by itself.',
+    action: { kind: 'free-space' },
+  },
+  {
+    type: 'disk-low',
+    isAffected: (stats, survey) => !isFull(stats) && survey.isLowOnSpace(stats),
+    message: 'The disk is nearly full, and takes no more replicas',
+    advice: 'Free up or enlarge the disk, or add a store.',
+    action: { kind: 'free-space' },
+  },
+  {
+    type: 'disk-slow',
+    isAffected: ({ slowScore = 1 }) => slowScore >= minSlowScore,
+    message: 'The disk is slow: writes to the Raft log often take over 500 ms',
+    advice: 'Look for other processes that use the disk, and for errors in the kernel log.',
+  },
+  {
+    type: 'store-busy',
+    isAffected: ({ storeId }, { pd }) => pd.health.durationMs(storeId, 'busy') >= lastingMs,
+    message: 'Requests wait, because the event loop is blocked, the disk stalls, or there is a backlog to apply',
+    advice: "Look at the store's CPU profile and slow log in the dashboard, and at other processes on its machine.",
+  },
+  {
+    type: 'writes-throttled',
+    isAffected: ({ storeId }, { pd }) => pd.health.durationMs(storeId, 'throttled') >= maxThrottledMs,
+    message: 'Writes have been throttled for over a minute, because compaction cannot keep up',
+    advice: 'Reduce the write load, use a faster disk, or add stores.',
+  },
+  {
+    type: 'clock-skew',
+    // A single heartbeat may just have been delayed.
+    isAffected: ({ storeId }, { pd }) => pd.health.durationMs(storeId, 'skewed') > 0,
+    message: "The clock differs from that of PD's leader by over a second",
+    advice: "Synchronize the clocks of these machines and of PD's leader with NTP.",
+  },
+]
+
+/** Finds the faults of stores and PD members. */
+export function checkNodes(survey: ClusterSurvey): Diagnosis[] {
+  const reported = storeChecks.flatMap(({ isAffected, message, ...rest }) => {
+    const storeIds = survey.reporting((stats) => isAffected(stats, survey))
+    return storeIds.length === 0 ? [] : { ...rest, storeIds, message: `${message}: ${survey.describe(storeIds)}.` }
+  })
+  return [
+    ...noStore(survey),
+    ...survey.down.map((store) => downStore(survey, store)),
+    ...unreachableStores(survey),
+    ...reported,
+    ...faultyMembers(survey),
+    ...mixedVersions(survey),
+    ...clockOffset(survey),
+  ]
+}
+
+function noStore({ stores, nowMs }: ClusterSurvey): Diagnosis[] {
+  if (stores.length > 0 || nowMs < lastingMs) return []
+  const advice = 'Start `stratakv server` with the address of this PD as --pd-endpoints.'
+  return [{ type: 'no-store', message: 'No store has joined.', advice, action: { kind: 'add-store' } }]
+}
+
+function downStore(survey: ClusterSurvey, { meta, stats, lastHeartbeatServingMs = 0 }: StoreRecord): Diagnosis {
+  const { pd, nowMs } = survey
+  const { id } = meta
+  const name = survey.describe([id])
+  const problem = { type: 'store-down', storeIds: [id] } as const
+  if (survey.isCutOffFromPd(id)) {
+    const message = `PD gets no heartbeats from ${name}, although other stores reach it.`
+    const advice = 'Check its log, and the network from it to PD. Do not remove it: it may still serve.'
+    return { ...problem, message, advice, runbook: 'health.md#a-node-is-unreachable' }
+  }
+
+  const message = stats?.hasFailed
+    ? `A failure has stopped ${name}.`
+    : `PD has had no heartbeat for ${formatSeconds(nowMs - lastHeartbeatServingMs)} from ${name}, which is down.`
+  const restart = 'Fix the cause that the end of its log names, and restart it.'
+  const hasQuorums = pd.regions
+    .regionsOnStore(id)
+    .every(({ region }) =>
+      formsQuorum(region, ({ storeId }) => survey.isUp(storeId) && !survey.lagging.get(storeId)?.has(region.id)),
+    )
+  if (meta.state !== 'up' || !hasQuorums) return { ...problem, message, advice: restart, action: { kind: 'restart' } }
+  if (pd.removalObstacle(id) !== undefined || survey.countImmovable(id) > 0) {
+    const advice = `${restart} If it will not return, add a store first: no other can take its replicas.`
+    return { ...problem, message, advice, action: { kind: 'restart' } }
+  }
+  const advice = `${restart} If it will not return, remove it, so that other stores take its replicas.`
+  return { ...problem, message, advice, action: { kind: 'pd-request', method: 'DELETE', path: `/store/${id}` } }
+}
+
+function unreachableStores(survey: ClusterSurvey): Diagnosis[] {
+  return idsOf(survey.up).flatMap((id): Diagnosis[] => {
+    const upSinceMs = survey.pd.health.upSinceMs(id)
+    const sources = idsOf(
+      survey.up.filter((other) => other.stats?.probes?.[id] === false && hasProbedSince(other, upSinceMs)),
+    )
+    if (sources.length === 0) return []
+    const message = `PD gets heartbeats from ${survey.describe([id])}, but it cannot be reached from ${survey.describe(sources)}.`
+    const advice = 'Check the network and firewalls between them, their certificates, and its server.advertise-addr.'
+    return [{ type: 'store-unreachable', storeIds: [id, ...sources], message, advice }]
+  })
+}
+
+function faultyMembers({ pd }: ClusterSurvey): Diagnosis[] {
+  const members = pd.memberHealth()
+  const voters = members.filter(({ isVoter }) => isVoter)
+  const usableCount = voters.filter(({ state }) => state !== 'down' && state !== 'lagging').length
+  const spareCount = usableCount - (Math.floor(voters.length / 2) + 1)
+  const margin =
+    spareCount > 0 ? `${pluralize(spareCount, 'more member')} may fail.` : 'PD stops if one more member fails.'
+
+  return members.flatMap(({ name, address, state }): Diagnosis[] => {
+    const memberNames = [name]
+    if (state === 'down') {
+      const message = `PD member ${name} (${address}) is down, or cut off from the leader ${pd.name}. ${margin}`
+      const advice = 'Restart it, or repair its network. If its disk or machine is lost, replace the machine.'
+      return [{ type: 'pd-member-down', memberNames, message, advice, action: { kind: 'restart' } }]
+    }
+    if (state !== 'lagging') return []
+    const message = `PD member ${name} (${address}) responds, but its log is behind. ${margin}`
+    return [{ type: 'pd-member-lagging', memberNames, message, advice: 'Check its disk, its network and its log.' }]
+  })
+}
+
+function mixedVersions({ up }: ClusterSurvey): Diagnosis[] {
+  const known = up.filter(({ stats }) => stats?.release !== undefined)
+  const versionOf = ({ meta, stats }: StoreRecord) => `${stats?.release} (as TiKV ${meta.version})`
+  const versions = [...new Set(known.map(versionOf))]
+  if (versions.length < 2) return []
+  const groups = versions.map((version) => {
+    const ids = idsOf(known.filter((store) => versionOf(store) === version))
+    return `${version} on ${ids.map((id) => `store ${id}`).join(', ')}`
+  })
+  const message = `Stores run different versions: ${groups.join('; ')}.`
+  const advice = 'Finish the upgrade, so that all nodes have the same version and server.advertise-version.'
+  return [{ type: 'mixed-versions', storeIds: idsOf(known), message, advice }]
+}
+
+function clockOffset({ pd: { clockOffsetMs, name } }: ClusterSurvey): Diagnosis[] {
+  if (clockOffsetMs <= maxQuietOffsetMs) return []
+  const message = `Timestamps are ${formatSeconds(clockOffsetMs)} ahead of the wall clock of the PD leader ${name}. Either that clock is behind, or a clock was ahead earlier.`
+  const advice = 'Make sure that the clocks of all PD members are right. The offset then shrinks by itself.'
+  return [{ type: 'clock-offset', memberNames: [name], message, advice }]
+}
