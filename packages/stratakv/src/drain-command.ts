@@ -23,7 +23,7 @@ export function drainCommand(): Command {
     .description('Evict all leaders from a store before a restart. The eviction ends when the store has restarted.')
     .argument('<store>', 'store ID or address')
     .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
-    .option('--wait', 'wait until the store can be stopped without downtime')
+    .option('--wait', "wait until the regions and PD keep their quorums without the store's node")
     .addOption(
       new Option('--until-back', 'wait until the store has been restarted and has caught up').conflicts('wait'),
     )

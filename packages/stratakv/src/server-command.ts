@@ -1,4 +1,4 @@
-import { type Config, configSchema, type Module } from '@stratakv/server'
+import { type Config, configSchema, defineModule, type Module } from '@stratakv/server'
 import type { ConfigKeyName } from '@stratakv/server/internal'
 import { selectEngine } from '@stratakv/server/internal'
 import { Command, Option } from 'commander'
@@ -35,6 +35,7 @@ interface ServerFlags extends FaultFlags {
   readonly logFile?: string
   readonly stores?: string
   readonly supervised?: boolean
+  readonly pdMemberId?: string
   readonly onlineConfig?: string
 }
 
@@ -53,6 +54,7 @@ const configKeyByFlag: Record<
     | 'metricsAddr'
     | 'stores'
     | 'supervised'
+    | 'pdMemberId'
     | 'onlineConfig'
   >,
   ConfigKeyName
@@ -111,6 +113,7 @@ export function serverCommand(): Command {
     .addOption(pluginOption())
     .addOption(new Option('--metrics-addr <host:port>').hideHelp())
     .addOption(new Option('--supervised').hideHelp())
+    .addOption(new Option('--pd-member-id <id>').hideHelp())
     .addOption(new Option('--online-config <file>').hideHelp())
     .addHelpText(
       'after',
@@ -164,7 +167,7 @@ function runServer(flags: ServerFlags): Promise<void> {
       // Schedulers run in the supervisor's PD.
       return runNode({
         checkedConfig: { config: current, unknownKeys: [] },
-        composition: { ...composition, schedulers: [] },
+        composition: { ...composition, modules: [...composition.modules, ...machineMember(flags)], schedulers: [] },
         configFile,
         dataLocation,
         faults,
@@ -184,6 +187,18 @@ function runServer(flags: ServerFlags): Promise<void> {
     ]
     await runMachine({ checkedConfig, composition, configFile, storeCount, storeFlags })
   })
+}
+
+/** Tells PD that a supervised store stops together with the PD member of its supervisor. */
+function machineMember({ pdMemberId }: ServerFlags): Module[] {
+  if (pdMemberId === undefined) return []
+  const stats = { pdMemberId: Number(pdMemberId) }
+  return [
+    defineModule({
+      name: 'machine-member',
+      setup: (node) => void node.intercept({ storeStats: (next) => () => ({ ...next(), ...stats }) }),
+    }),
+  ]
 }
 
 /** The file's values of the keys that can change online. They may be newer than those that the supervisor has read. */

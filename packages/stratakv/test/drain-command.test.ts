@@ -1,9 +1,11 @@
 // @module-tag slow
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import type { PdRegion } from '@stratakv/client/pd-http'
-import type { RegionHeartbeat } from '@stratakv/core'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { PdHttpClient, type PdRegion } from '@stratakv/client/pd-http'
+import { inProcessRpc, type RegionHeartbeat } from '@stratakv/core'
+import { memberHttp } from '@stratakv/pd-server/service'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
+import { MemberGroup } from '../../pd-server/test/member-group.ts'
 import {
   region,
   report,
@@ -83,28 +85,76 @@ describe('a drain', () => {
     expect((await drainer.findStore('1')).store.labels ?? []).toEqual([])
   })
 
+  async function beat(...ids: number[]): Promise<void> {
+    for (const id of ids) await sample.pd.storeHeartbeat(stats(id))
+  }
+
+  /** Waits for a second, in which the stores `beating` send a heartbeat. */
+  async function awaitStoppable(id: number, beating: number[]): Promise<void> {
+    const done = drainer.awaitStoppable(await drainer.findStore(`${id}`), 1000)
+    sample.clock.after(100, () => void beat(...beating))
+    return sample.clock.settle(done, 5000)
+  }
+
+  const begin = async (id: number) => drainer.begin(await drainer.findStore(`${id}`), 60)
+
   it('does not complete while another store of the same regions is drained', async () => {
     await threeStores()
     await heartbeat(2)
-    const [first, second] = [await drainer.findStore('1'), await drainer.findStore('2')]
-    await drainer.begin(first, 60)
-    await drainer.awaitStoppable(first, 0)
-    await drainer.begin(second, 60)
-    await expect(drainer.awaitStoppable(second, 0)).rejects.toThrow('would lose quorum')
+    await begin(1)
+    await awaitStoppable(1, [2, 3])
+    await begin(2)
+    await expect(awaitStoppable(2, [1, 3])).rejects.toThrow('would lose quorum')
+  })
+
+  it('does not count a store that has just died, or whose disk is full', async () => {
+    await threeStores()
+    await heartbeat(2)
+    await begin(1)
+    await expect(awaitStoppable(1, [3])).rejects.toThrow('waiting for the next heartbeats')
+    await sample.pd.storeHeartbeat({ ...stats(2), availableBytes: 0 })
+    await expect(awaitStoppable(1, [3])).rejects.toThrow('would lose quorum')
+  })
+
+  it('checks the regions of all stores of the machine', async () => {
+    await threeStores()
+    for (const id of [1, 4]) await sample.pd.putStore(storeMeta(id, { labels: [{ key: 'host', value: 'a' }] }))
+    await beat(4)
+    await heartbeat(2, { pendingPeers: [fullRegion.peers[1]!] })
+    await begin(4)
+    await expect(awaitStoppable(4, [1, 2, 3])).rejects.toThrow('would lose quorum')
+  })
+
+  it('fails if it has been undone', async () => {
+    await threeStores()
+    await heartbeat(2)
+    await expect(awaitStoppable(1, [2, 3])).rejects.toThrow('has ended')
+  })
+
+  it('fails for the node of the only PD member', async () => {
+    await threeStores()
+    await heartbeat(2)
+    await sample.pd.storeHeartbeat({ ...stats(1), pdMemberId: Number(sample.pd.memberId) })
+    await begin(1)
+    await expect(awaitStoppable(1, [2, 3])).rejects.toThrow('stopping store 1 stops PD')
+  })
+
+  it('can begin although PD accepts only known labels', async () => {
+    await threeStores()
+    await sample.pd.settings.change({ strictlyMatchLabel: true })
+    expect(await begin(1)).toBe('drained')
   })
 
   it('does not complete on what a restarted PD has loaded from disk', async () => {
     await threeStores()
     await heartbeat(2)
+    await begin(1)
     await sample.reopen()
     drainer = new StoreDrainer({ pd: inProcessPd(sample.pd), clock: sample.clock, onProgress: () => {} })
-    const target = await drainer.findStore('1')
-    await expect(drainer.awaitStoppable(target, 0)).rejects.toThrow('have not reported')
+    await expect(awaitStoppable(1, [1])).rejects.toThrow('have not reported')
     await heartbeat(2)
-    await sample.pd.storeHeartbeat(stats(3))
-    await expect(drainer.awaitStoppable(target, 0)).rejects.toThrow('would lose quorum')
-    await sample.pd.storeHeartbeat(stats(2))
-    await drainer.awaitStoppable(target, 0)
+    await expect(awaitStoppable(1, [3])).rejects.toThrow('would lose quorum')
+    await awaitStoppable(1, [2, 3])
   })
 
   it('lists the known stores when the store is not found', async () => {
@@ -131,6 +181,7 @@ describe('a drain', () => {
     )
     expect(isDone).toBe(false)
     await heartbeat(1)
+    await beat(2, 3)
     await sample.clock.settle(done, 2000)
   })
 
@@ -159,6 +210,13 @@ describe('a drain', () => {
     await sample.clock.advance(2000)
     expect(progress.at(-1)).toBe('store 1 has not recovered: 1 replica still catching up')
     await heartbeat(1)
+    await sample.pd.storeHeartbeat({ ...stats(1), isBusy: true })
+    await sample.clock.advance(1000)
+    expect(progress.at(-1)).toBe('store 1 has not recovered: store 1 is busy')
+    await beat(1)
+    await sample.clock.advance(1000)
+    expect(progress.at(-1)).toBe('store 1 has not recovered: waiting for its next heartbeat')
+    await beat(1)
     await sample.clock.settle(back, 2000)
     expect(await drainer.end(target)).toBe(false)
   })
@@ -167,6 +225,89 @@ describe('a drain', () => {
     await threeStores()
     await inProcessPd(sample.pd).change('POST', '/schedulers', { name: 'evict-leader-scheduler', store_id: 1 })
     expect(await drainer.begin(await drainer.findStore('1'), 60)).toBe('already-evicted')
+  })
+})
+
+describe('a drain of a node with a PD member', () => {
+  /** Stores 1 to 3 run with the members, and store 4 alone. The region on stores 4 to 6 never stands in the way. */
+  async function startCluster() {
+    const group = new MemberGroup(1)
+    const { clock, machines } = group
+    await group.start()
+    const first = (await group.leader()).member!.current!
+    await clock.settle(first.bootstrap(storeMeta(4), region(2, wholeRange, { stores: [4] })), 5000)
+    for (const id of [1, 2, 3, 5, 6]) await clock.settle(first.putStore(storeMeta(id)), 5000)
+
+    const memberIds = machines.map(({ member }) => member!.self.id)
+    let timer = clock.after(0, function beat() {
+      timer = clock.after(500, beat)
+      const pd = group.serving[0]?.member?.current
+      for (const id of [1, 2, 3, 4, 5, 6])
+        void pd?.storeHeartbeat({ ...stats(id), ...(id <= 3 && { pdMemberId: memberIds[id - 1]! }) })
+      void pd?.regionHeartbeat(report(region(2, wholeRange, { stores: [5, 6, 4], confVer: 3 })))
+    })
+    onTestFinished(() => {
+      timer.cancel()
+      return group.stop()
+    })
+    await clock.advance(2000)
+
+    const deps = { rpc: inProcessRpc({ clock }, group.servers), forward: () => Promise.reject(new Error('no leader')) }
+    const pd = new PdHttpClient({ endpoints: ['pd:2379'] }, async ({ method, path, body }) => {
+      const request = { method, path, query: new URLSearchParams(), body: JSON.stringify(body) ?? '' }
+      const response = await memberHttp(group.serving[0]!.member!, deps)(request)
+      return { status: response!.status, text: String(response!.body) }
+    })
+    const drainer = new StoreDrainer({ pd, clock, onProgress: () => {} })
+    const drain = async (id: number) => {
+      const target = await drainer.findStore(`${id}`)
+      await drainer.begin(target, 60)
+      await drainer.awaitStoppable(target, 3000)
+    }
+    const leaderId = machines.indexOf(group.serving[0]!) + 1
+    const [one, other] = [1, 2, 3].filter((id) => id !== leaderId) as [number, number]
+    return {
+      group,
+      leaderId,
+      one,
+      other,
+      drain: (id: number) => clock.settle(drain(id), 20_000),
+      untilBack: (id: number) =>
+        clock.settle(
+          drainer.findStore(`${id}`).then((it) => drainer.awaitRecovered(it, 3000)),
+          20_000,
+        ),
+    }
+  }
+
+  it('does not complete while another member is down, unlike that of a plain store', async () => {
+    const { group, one, other, drain } = await startCluster()
+    group.machines[other - 1]!.crash()
+    await drain(4)
+    await expect(drain(one)).rejects.toThrow(`Down, behind or drained: pd-${other}`)
+  })
+
+  it('does not complete while another member is drained', async () => {
+    const { one, other, drain } = await startCluster()
+    await drain(other)
+    await expect(drain(one)).rejects.toThrow('PD would lose its quorum')
+  })
+
+  it('neither completes nor counts a node as back while a member is behind', async () => {
+    const { group, one, other, drain, untilBack } = await startCluster()
+    await untilBack(other)
+    group.machines[other - 1]!.syncMs = 8000
+    await group.clock.settle(group.serving[0]!.member!.current!.records.replace('a', 0, 'b'), 1000)
+    await group.clock.advance(1500)
+    await expect(drain(one)).rejects.toThrow('PD would lose its quorum')
+    await expect(untilBack(other)).rejects.toThrow(`its PD member pd-${other} has not caught up`)
+    group.machines[other - 1]!.syncMs = 0
+  })
+
+  it("moves PD's leadership away", async () => {
+    const { group, leaderId, drain } = await startCluster()
+    await drain(leaderId)
+    expect(await group.leader()).not.toBe(group.machines[leaderId - 1])
   })
 })
 

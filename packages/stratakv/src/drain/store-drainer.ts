@@ -1,7 +1,8 @@
-import { getStoreDrain, StoreDrainClient } from '@stratakv/client/internal/pd-http'
-import type { PdHttpClient, PdRegion, PdRegions, PdStore, PdStores } from '@stratakv/client/pd-http'
+import { getStoreDrain, type PdRequests, StoreDrainClient } from '@stratakv/client/internal/pd-http'
+import type { PdRegion, PdRegions, PdStore, PdStores } from '@stratakv/client/pd-http'
 import { type Clock, sleep } from '@stratakv/core'
 import { CommandError } from '../command-error.ts'
+import { ClusterSnapshot } from './cluster-snapshot.ts'
 import { regionsAtRisk, regionsWithLaggingPeer } from './quorum-check.ts'
 
 function unknownStoreError(idOrAddress: string, stores: readonly PdStore[]): CommandError {
@@ -10,7 +11,7 @@ function unknownStoreError(idOrAddress: string, stores: readonly PdStore[]): Com
 }
 
 export interface StoreDrainerDeps {
-  readonly pd: PdHttpClient
+  readonly pd: PdRequests
   readonly clock: Clock
   /** Called several times per second with a description of what the command is waiting for. */
   readonly onProgress: (text: string) => void
@@ -23,10 +24,23 @@ const pollIntervalMs = 250
  */
 const minOtherStores = 2
 
-// A PD that has just started or become the leader lists every store as up, and no leaders or lagging peers.
-const isRunning = ({ store, status }: PdStore) => store.state_name === 'Up' && status.last_heartbeat_ts !== undefined
+// A PD that has just started or become the leader lists no leaders or lagging peers.
 const isReported = ({ leader }: PdRegion) => Boolean(leader?.store_id)
 const unreportedReason = 'some of its regions have not reported to PD yet'
+
+/**
+ * Tells whether a store has sent a heartbeat since it was first asked about. PD's view is up to two heartbeats old, so
+ * only a new one shows that a store is alive, and whether it has a backlog.
+ */
+function heartbeatWatcher(): (store: PdStore) => boolean {
+  const first = new Map<number, string | undefined>()
+  return ({ store: { id }, status: { last_heartbeat_ts } }) => {
+    if (!first.has(id)) first.set(id, last_heartbeat_ts)
+    return last_heartbeat_ts !== undefined && last_heartbeat_ts !== first.get(id)
+  }
+}
+
+const waitError = (message: string) => new CommandError('STRATAKV_DRAIN_WAIT', message)
 
 /** Evicts the leaders from a store before it is stopped, and waits for it to recover. */
 export class StoreDrainer {
@@ -84,34 +98,86 @@ export class StoreDrainer {
   }
 
   /**
-   * Resolves when the store has no leaders and every region has a quorum without it.
-   * @throws STRATAKV_DRAIN_WAIT after `timeoutMs`, or if the drain has ended in the meantime
+   * Resolves when the store has no leaders, and PD and every region have a quorum without its node and the other drained
+   * nodes. A node is a store, its PD member, and the other stores of its machine. Moves PD's leadership off the node.
+   * Takes until the next heartbeats of the other stores.
+   *
+   * @throws STRATAKV_DRAIN_WAIT after `timeoutMs`, if the drain has ended in the meantime, or if PD has too few members
+   * on other nodes
    */
   async awaitStoppable({ store: { id, start_timestamp } }: PdStore, timeoutMs: number): Promise<void> {
+    const hasNewHeartbeat = heartbeatWatcher()
     await this.#pollUntil(`store ${id} cannot be stopped yet`, timeoutMs, async () => {
       const { store, status } = await this.#getStore(id)
       if (store.start_timestamp !== start_timestamp)
-        throw new CommandError('STRATAKV_DRAIN_WAIT', `store ${id} restarted in the meantime, which ended the drain`)
+        throw waitError(`store ${id} restarted in the meantime, which ended the drain`)
+      if (!(await this.#drainClient.isEvicted(id)))
+        throw waitError(`the drain of store ${id} has ended in the meantime`)
+
+      const cluster = await ClusterSnapshot.fetch(this.#deps.pd)
+      const alive = cluster.stores.filter(hasNewHeartbeat)
+      const pdReason = await this.#preparePd(cluster, id)
+      if (pdReason !== undefined) return pdReason
       if (status.leader_count) return `${pluralize(status.leader_count, 'leader')} left`
-      // Another drained store may be stopped at any moment, so it does not count toward a quorum.
-      const upStores = (await this.#listStores())
-        .filter((each) => isRunning(each) && getStoreDrain(each) === undefined)
-        .map(({ store }) => store.id)
-      const regions = await this.#listRegionsOnStore(id)
-      if (!regions.every(isReported)) return unreportedReason
-      const atRisk = regionsAtRisk(regions, id, new Set(upStores))
-      return atRisk.length === 0
-        ? undefined
-        : `${pluralize(atRisk.length, 'region')} would lose quorum without the store, including region ${atRisk[0]!.id}`
+      return this.#checkRegions(cluster, id, alive)
     })
   }
 
+  /** Returns why PD cannot do without the node of the store yet. */
+  async #preparePd(cluster: ClusterSnapshot, id: number): Promise<string | undefined> {
+    const { members, silentMembers } = cluster
+    // Any member may be on this node, then.
+    if (members.length === 0) return silentMembers[0] && `PD member ${silentMembers[0]} does not respond`
+    const stopping = cluster.stoppingWith(id)
+    const unknown = stopping.find(({ store, status }) => store.state_name === 'Up' && !status.last_heartbeat_ts)
+    if (unknown !== undefined) return `store ${unknown.store.id} has sent no heartbeat yet`
+    const [own] = cluster.membersOf(cluster.nodeOf(id))
+    if (!own?.is_voter) return undefined
+
+    const voters = members.filter(({ is_voter }) => is_voter)
+    if (voters.length < 3)
+      throw waitError(
+        `stopping store ${id} stops PD, which has no quorum without its member ${own.name}. Run three members, or drain without --wait and accept the downtime`,
+      )
+    const lost = voters.filter((each) => cluster.membersOf(stopping).includes(each) || !cluster.isMemberHealthy(each))
+    const remaining = voters.filter((each) => !lost.includes(each))
+    if (remaining.length * 2 <= voters.length) {
+      const names = lost.filter((each) => each !== own).map(({ name }) => name)
+      return `PD would lose its quorum without the member ${own.name}. Down, behind or drained: ${names.join(', ')}`
+    }
+
+    if (!own.is_leader) return undefined
+    await this.#deps.pd.change('POST', `/leader/transfer/${encodeURIComponent(remaining[0]!.name)}`)
+    return "PD's leader has just moved"
+  }
+
+  /** Returns why some region cannot do without the node of the store yet. */
+  async #checkRegions(cluster: ClusterSnapshot, id: number, alive: readonly PdStore[]): Promise<string | undefined> {
+    const stopping = cluster.stoppingWith(id)
+    const staying = cluster.stores.filter((each) => !stopping.includes(each) && cluster.faultOf(each) === undefined)
+    const toIds = (stores: readonly PdStore[]) => new Set(stores.map(({ store }) => store.id))
+
+    for (const { store } of cluster.nodeOf(id)) {
+      const regions = await this.#listRegionsOnStore(store.id)
+      if (!regions.every(isReported)) return unreportedReason
+      const atRisk = regionsAtRisk(regions, store.id, toIds(staying))
+      if (atRisk.length > 0)
+        return `${pluralize(atRisk.length, 'region')} would lose quorum without the store, including region ${atRisk[0]!.id}`
+      if (regionsAtRisk(regions, store.id, toIds(staying.filter((each) => alive.includes(each)))).length > 0)
+        return 'waiting for the next heartbeats of the other stores'
+    }
+    return undefined
+  }
+
   /**
-   * Resolves when the store has restarted since the drain began, is up, and its replicas have caught up. Ends the drain
-   * if the restarted store has not done so itself.
+   * Resolves when the store has restarted since the drain began, and its node has caught up: its stores are up and not
+   * busy, none of their replicas is pending, and its PD member has the leader's log. Ends the drain if the restarted
+   * store has not done so itself.
+   *
    * @throws STRATAKV_DRAIN_WAIT after `timeoutMs`
    */
   async awaitRecovered({ store: { id } }: PdStore, timeoutMs: number): Promise<void> {
+    const hasNewHeartbeat = heartbeatWatcher()
     await this.#pollUntil(`store ${id} has not recovered`, timeoutMs, async () => {
       const storeInfo = await this.#getStore(id)
       const drain = getStoreDrain(storeInfo)
@@ -121,13 +187,21 @@ export class StoreDrainer {
         await this.#drainClient.end(id)
       }
       if (storeInfo.store.state_name !== 'Up') return `it is ${storeInfo.store.state_name}`
-      if (!isRunning(storeInfo)) return 'it has sent no heartbeat yet'
-      const regions = await this.#listRegionsOnStore(id)
-      if (!regions.every(isReported)) return unreportedReason
-      const laggingRegions = regionsWithLaggingPeer(regions, id)
-      return laggingRegions.length === 0
-        ? undefined
-        : `${pluralize(laggingRegions.length, 'replica')} still catching up`
+
+      const cluster = await ClusterSnapshot.fetch(this.#deps.pd)
+      const node = cluster.nodeOf(id).filter(({ store }) => store.state_name !== 'Offline')
+      for (const each of node) {
+        const regions = await this.#listRegionsOnStore(each.store.id)
+        if (!regions.every(isReported)) return unreportedReason
+        const laggingCount = regionsWithLaggingPeer(regions, each.store.id).length
+        if (laggingCount > 0) return `${pluralize(laggingCount, 'replica')} still catching up`
+        const fault = cluster.faultOf(each)
+        if (fault !== undefined) return `store ${each.store.id} ${fault}`
+      }
+      // The heartbeat that a store sends at its start cannot show a backlog yet.
+      if (node.filter(hasNewHeartbeat).length < node.length) return 'waiting for its next heartbeat'
+      const member = cluster.membersOf(node).find((each) => !each.is_voter || !cluster.isMemberHealthy(each))
+      return member && `its PD member ${member.name} has not caught up`
     })
   }
 
@@ -158,7 +232,7 @@ export class StoreDrainer {
       })
       if (reason === undefined) return
       const now = clock.now()
-      if (now - startedAt >= timeoutMs) throw new CommandError('STRATAKV_DRAIN_WAIT', `${description}: ${reason}`)
+      if (now - startedAt >= timeoutMs) throw waitError(`${description}: ${reason}`)
       onProgress(`${description}: ${reason}`)
       // Listing the regions of a large store is expensive, so poll less often when the check is slow.
       await sleep(clock, Math.max(pollIntervalMs, 4 * (now - checkedAt)))

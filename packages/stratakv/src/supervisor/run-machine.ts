@@ -224,7 +224,7 @@ class Supervisor {
     const store = new SupervisedStore(this.#deps, {
       name: storeName(number),
       config: configSchema(this.#options.composition.modules).toToml(config),
-      flags: this.#options.storeFlags,
+      flags: [...this.#options.storeFlags, ...(this.#pd ? ['--pd-member-id', `${this.#pd.memberId}`] : [])],
       isRestartable: this.#directory !== undefined,
       maxStopMs: config['server.graceful-shutdown-timeout'] + closeTimeoutMs,
     })

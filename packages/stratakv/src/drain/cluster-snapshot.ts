@@ -1,0 +1,74 @@
+import {
+  type ClusterProblems,
+  fetchClusterProblems,
+  getStoreDrain,
+  type MemberStatus,
+  type PdRequests,
+} from '@stratakv/client/internal/pd-http'
+import type { PdStore, PdStores } from '@stratakv/client/pd-http'
+
+/** The stores that these problems name may fail to acknowledge writes. */
+const disablingProblems = ['store-down', 'disk-full', 'store-unreachable', 'replica-lagging']
+
+/** What PD says about its stores and members at one time. */
+export class ClusterSnapshot {
+  readonly stores: readonly PdStore[]
+  /** Empty if PD does not say which stores its members run with. */
+  readonly members: readonly MemberStatus[]
+  /** The names of the members that did not respond just now. */
+  readonly silentMembers: readonly string[]
+  readonly #report: ClusterProblems | undefined
+
+  private constructor(stores: readonly PdStore[], report: ClusterProblems | undefined, silentMembers: string[]) {
+    this.stores = stores
+    this.members = report?.members ?? []
+    this.silentMembers = silentMembers
+    this.#report = report
+  }
+
+  static async fetch(pd: PdRequests): Promise<ClusterSnapshot> {
+    // A store that has a heartbeat in the first response is listed with its member in the second.
+    const { stores } = await pd.get<PdStores>('/stores')
+    const report = await fetchClusterProblems(pd)
+    const health = await pd.get<readonly { name: string; health: boolean }[]>('/health')
+    return new ClusterSnapshot(
+      stores ?? [],
+      report,
+      health.filter((each) => !each.health).map(({ name }) => name),
+    )
+  }
+
+  /** The store, and those that stop together with it because they have its `host` label or its PD member. */
+  nodeOf(id: number): readonly PdStore[] {
+    const hostOf = (each: PdStore | undefined) => each?.store.labels?.find(({ key }) => key === 'host')?.value
+    const host = hostOf(this.stores.find(({ store }) => store.id === id))
+    const ids = [id, ...(this.members.find(({ store_ids }) => store_ids.includes(id))?.store_ids ?? [])]
+    return this.stores.filter((each) => ids.includes(each.store.id) || (host !== undefined && hostOf(each) === host))
+  }
+
+  /** The stores that may stop at any moment: those of the node of `id`, and of every node with a drained store. */
+  stoppingWith(id: number): readonly PdStore[] {
+    const drained = this.stores.filter((each) => getStoreDrain(each) !== undefined).map(({ store }) => store.id)
+    return [id, ...drained].flatMap((each) => this.nodeOf(each))
+  }
+
+  membersOf(stores: readonly PdStore[]): readonly MemberStatus[] {
+    return this.members.filter(({ store_ids }) => stores.some(({ store }) => store_ids.includes(store.id)))
+  }
+
+  isMemberHealthy({ name, state }: MemberStatus): boolean {
+    return state === 'up' && !this.silentMembers.includes(name)
+  }
+
+  /** Why the store does not count toward a quorum; `undefined` if it does. */
+  faultOf({ store, status }: PdStore): string | undefined {
+    if (store.state_name !== 'Up') return `is ${store.state_name}`
+    // A PD that has just started or become the leader lists every store as up.
+    if (status.last_heartbeat_ts === undefined) return 'has sent no heartbeat yet'
+    if (status.is_busy) return 'is busy'
+    const problem = this.#report?.problems.find(
+      ({ type, store_ids }) => disablingProblems.includes(type) && store_ids.includes(store.id),
+    )
+    return problem && `has the problem ${problem.type}`
+  }
+}
