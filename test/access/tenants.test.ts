@@ -173,7 +173,9 @@ describe('a tenant cannot', () => {
 
   it('keep locks that cannot be resolved from an administrator', async () => {
     await using admin = await cluster.connect('admin', 'blog')
-    const [a, b, forever, primary, secondary, again] = [...'abcdef'].map((key) => txnKey('blog', `stuck-${key}`))
+    const [a, b, forever, primary, secondary, again, early, late] = [...'abcdefgh'].map((key) =>
+      txnKey('blog', `stuck-${key}`),
+    )
     const { startVersion } = await prewrite('admin', [a!], { primaryLock: b, lockTtl: 1 })
     await prewrite('admin', [b!], { primaryLock: a, lockTtl: 1, startVersion })
     await prewrite('admin', [forever!], { lockTtl: Number.MAX_SAFE_INTEGER })
@@ -182,8 +184,12 @@ describe('a tenant cannot', () => {
     await commit('admin', again!, first.startVersion)
     await prewrite('admin', [again!], { ...first, primaryLock: a, skipConstraintCheck: true })
     const range = { start: 'stuck', end: 'stucl' }
+    const pushed = await prewrite('admin', [early!])
+    await commit('admin', early!, pushed.startVersion)
+    const minCommitTs = (await admin.timestamp()) + 1n
+    await prewrite('admin', [late!], { ...pushed, primaryLock: early, minCommitTs })
     await expect(admin.resolveLocksBefore(await admin.timestamp(), range)).rejects.toThrow(
-      new RegExp(`start ts ${startVersion} on key 737475636B2D6.* --abort`),
+      new RegExp(`start ts ${pushed.startVersion} on key 737475636B2D68.* --abort`),
     )
     await admin.resolveLocksBefore(await admin.timestamp(), range, { force: true })
     expect(await admin.resolveLocksBefore(await admin.timestamp(), range)).toMatchObject({
@@ -192,7 +198,7 @@ describe('a tenant cannot', () => {
     })
     const left = []
     for await (const { key } of (await admin.snapshot()).scan(range)) left.push(text(key))
-    expect(left).toEqual(['stuck-d', 'stuck-e', 'stuck-f'])
+    expect(left).toEqual(['stuck-d', 'stuck-e', 'stuck-f', 'stuck-g'])
   })
 
   it("abort another tenant's transaction with a forged deadlock", async () => {

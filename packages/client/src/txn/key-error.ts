@@ -43,11 +43,10 @@ export function extractKeyError(error: KeyError, startTs: Timestamp): StrataErro
   const safePoint = /is below the GC safe point (\d+)/.exec(abort)?.[1]
   if (safePoint !== undefined) return new SnapshotTooOldError(startTs, BigInt(safePoint))
   if (abort !== '') return apiVersionMismatch(abort) ?? new KeyRejectedError(abort)
-  const stuckKey = (error.primaryMismatch?.lockInfo ?? error.commitTsExpired)?.key
+  const stuckKey = error.commitTsExpired?.key
   if (stuckKey !== undefined) {
-    const kind = error.primaryMismatch === undefined ? 'commitTsExpired' : 'primaryMismatch'
     return new KeyRejectedError(
-      `the lock with start ts ${startTs} on key ${toHex(stuckKey)} contradicts its transaction (${kind}): remove it with \`stratakv locks --abort\``,
+      `the lock with start ts ${startTs} on key ${toHex(stuckKey)} contradicts its transaction (commitTsExpired): remove it with \`stratakv locks --abort\``,
     )
   }
   const field = Object.entries(error).find(([, value]) => value !== undefined && value !== '')?.[0]

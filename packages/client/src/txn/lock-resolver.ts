@@ -17,6 +17,7 @@ import { fetchTimestamp } from './fetch-timestamp.ts'
 import { extractKeyError } from './key-error.ts'
 import { LockRemover } from './lock-remover.ts'
 import { inParallel } from './parallel.ts'
+import { PrimaryChain } from './primary-chain.ts'
 import { type AsyncCommitStatus, SecondaryLocks } from './secondary-locks.ts'
 import { type FinalTxnStatus, groupByTransaction, parsePrimaryStatus, type TxnStatus, ttlLeftMs } from './txn-status.ts'
 
@@ -31,6 +32,8 @@ import { type FinalTxnStatus, groupByTransaction, parsePrimaryStatus, type TxnSt
 //   `SecondaryLocks`.
 // - Nothing. The primary's prewrite may still be in flight. Once the lock that was met has expired, a second request
 //   writes a rollback record, on which that prewrite will fail.
+// - A lock that names yet another primary, which only a faulty client writes. Once the lock that was met has expired,
+//   the resolver follows the chain, and the key at its end decides. A cycle has no end, so its smallest key decides.
 //
 // A prewrite lock is resolved only after the stores have made the outcome irreversible. So the owner and any number of
 // resolvers agree, and a TTL affects only who wins. A pessimistic lock has no data, and is only ever removed.
@@ -189,9 +192,10 @@ export class LockResolver {
     if (cached !== undefined && equalBytes(cached.primary, lock.primaryLock)) return cached.status
     this.#actionCounter.add(1, 'query_txn_status')
     const resolvingPessimisticLock = lock.lockType === kvrpcpb.Op.PessimisticLock
+    const chain = new PrimaryChain(lock)
     let forceSyncCommit = false
     let rollbackIfNotExist = false
-    // Each iteration either returns or sets one of the two flags, which are never reset, so the loop terminates.
+    // Each iteration returns, sets one of the two flags, which are never reset, or advances along a finite chain.
     for (;;) {
       // A store reports a TTL of 0 to make a pessimistic transaction resolve the lock without waiting. Passing the
       // maximum timestamp as `currentTs` makes the lock count as expired.
@@ -199,26 +203,30 @@ export class LockResolver {
       const response = await this.#deps.regions.callKey(
         scope,
         txnCommands.checkTxnStatus,
-        encodeBytes(lock.primaryLock),
+        encodeBytes(chain.primary),
         kvrpcpb.CheckTxnStatusRequest.create({
-          primaryKey: lock.primaryLock,
+          primaryKey: chain.primary,
           lockTs: lock.lockVersion,
           callerStartTs,
           currentTs,
           rollbackIfNotExist,
           forceSyncCommit,
           resolvingPessimisticLock,
-          verifyIsPrimary: true,
+          verifyIsPrimary: !chain.isCycle,
         }),
       )
       // A failed lock request has left this lock behind, and the transaction has picked another primary since.
       if (response.error?.primaryMismatch !== undefined && resolvingPessimisticLock) return { type: 'stale-lock' }
-      if (response.error?.txnNotFound !== undefined) {
+      const secondary = response.error?.primaryMismatch?.lockInfo
+      if (secondary !== undefined) chain.follow(secondary)
+      if (secondary !== undefined || response.error?.txnNotFound !== undefined) {
         // Keys are prewritten in any order, so the prewrite of the primary may still be in flight. Treat the
-        // transaction as alive until this lock expires.
-        const remainingMs = ttlLeftMs(lock.lockVersion, lock.lockTtl, currentTs)
+        // transaction as alive until the locks that lead to it expire.
+        const remainingMs = ttlLeftMs(lock.lockVersion, chain.ttlMs, currentTs)
         if (remainingMs >= 0) return { type: 'alive', ttlLeftMs: remainingMs, isMinCommitTsPushed: false }
-        rollbackIfNotExist = true
+        if (secondary === undefined) rollbackIfNotExist = true
+        // No lock of a cycle lists the secondaries, so it cannot have been committed asynchronously.
+        if (chain.isCycle) forceSyncCommit = true
         continue
       }
       if (response.error !== undefined) throw extractKeyError(response.error, lock.lockVersion)
