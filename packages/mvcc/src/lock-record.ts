@@ -36,6 +36,12 @@ export interface Lock {
    * write-record.ts. A list of {@link maxRollbackTsCount} timestamps may be incomplete.
    */
   readonly rollbackTs: readonly Timestamp[]
+  /**
+   * A timestamp that PD had issued before this two-phase commit lock was written. A backup or a change feed may have
+   * passed it, so the key must not commit at or below it. Unlike `minCommitTs`, clients do not see it, and readers do not
+   * push it. 0 if `startTs` is at least as high.
+   */
+  readonly closedTs: Timestamp
 }
 
 /** Limits `Lock.rollbackTs`, which any reader of the key can extend. */
@@ -58,6 +64,7 @@ export function createLock(
     useAsyncCommit: fields.useAsyncCommit ?? false,
     secondaries: fields.secondaries ?? [],
     rollbackTs: fields.rollbackTs ?? [],
+    closedTs: fields.closedTs ?? 0n,
   }
 }
 
@@ -85,6 +92,7 @@ const txnSizeTag = 0x74
 const minCommitTsTag = 0x63
 const asyncCommitTag = 0x61
 const rollbackTsTag = 0x72
+const closedTsTag = 0x43
 
 function kindOf(byte: number): LockKind | undefined {
   switch (byte) {
@@ -115,6 +123,7 @@ function encodedLength(lock: Lock): number {
     for (const secondary of lock.secondaries) length += compactBytesLength(secondary)
   }
   if (lock.rollbackTs.length > 0) length += 1 + varintBytes(lock.rollbackTs.length) + 8 * lock.rollbackTs.length
+  if (lock.closedTs !== 0n) length += taggedNumberBytes
   return length
 }
 
@@ -153,6 +162,10 @@ export function encodeLock(lock: Lock): Uint8Array {
     writer.varintNumber(lock.rollbackTs.length)
     for (const timestamp of lock.rollbackTs) writer.uint64(timestamp)
   }
+  if (lock.closedTs !== 0n) {
+    writer.byte(closedTsTag)
+    writer.uint64(lock.closedTs)
+  }
   return writer.finish()
 }
 
@@ -177,6 +190,7 @@ export function decodeLock(record: Uint8Array): Lock {
   let useAsyncCommit = false
   let secondaries: Uint8Array[] = []
   let rollbackTs: Timestamp[] = []
+  let closedTs: Timestamp = 0n
   let isKnownTag = true
   while (isKnownTag && !reader.isAtEnd) {
     switch (reader.byte()) {
@@ -204,6 +218,9 @@ export function decodeLock(record: Uint8Array): Lock {
         for (let count = reader.varintNumber(); count > 0; count--) rollbackTs.push(reader.uint64())
         break
       }
+      case closedTsTag:
+        closedTs = reader.uint64()
+        break
       default:
         isKnownTag = false
     }
@@ -220,5 +237,6 @@ export function decodeLock(record: Uint8Array): Lock {
     useAsyncCommit,
     secondaries,
     rollbackTs,
+    closedTs,
   }
 }

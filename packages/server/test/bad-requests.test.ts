@@ -3,7 +3,9 @@ import { MiB } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import * as pdpb from '@stratakv/proto/pdpb'
 import { BatchCommandsRequest } from '@stratakv/proto/tikvpb'
+import { internalsOf } from '@stratakv/server/internal'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { allowHandPickedTimestamps } from '../../storage/test/hand-picked-timestamps.ts'
 import { malformed, pdMethods, tikvMethods } from './support/rpc-client.ts'
 import { bytes, rawGet, rawPut, type ServedTestNode, serveTestNode } from './support/test-node.ts'
 
@@ -12,6 +14,7 @@ let earlier = 0
 
 beforeAll(async () => {
   served = await serveTestNode({ 'server.grpc-receive-size-max': MiB(16) })
+  allowHandPickedTimestamps(internalsOf(served.node.store).storage)
   await rawPut(served.store, served.route, 'kept', 'safe')
 })
 afterAll(async () => served[Symbol.asyncDispose]())

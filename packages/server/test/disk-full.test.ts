@@ -11,6 +11,7 @@ import { StorageNode } from '@stratakv/server'
 import { internalsOf } from '@stratakv/server/internal'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { allowHandPickedTimestamps } from '../../storage/test/hand-picked-timestamps.ts'
 import { createRawCommands } from '../../tikv-service/src/raw-commands.ts'
 import { createTxnCommands } from '../../tikv-service/src/txn-commands.ts'
 import { tikvMethods } from './support/rpc-client.ts'
@@ -209,6 +210,7 @@ describe('a nearly full disk', () => {
       regionEpoch: region.epoch,
       peer: peerToMessage(peer!),
     })
+    allowHandPickedTimestamps(internalsOf(node.store).storage)
     const value = bytes('v')
     const prewrite = (key: string, startVersion: bigint, tryOnePc = false, op: kvrpcpb.Op = kvrpcpb.Op.Put) =>
       txn.kvPrewrite(

@@ -1,4 +1,5 @@
 // @module-tag slow
+
 import {
   InProcessServers,
   inProcessRpc,
@@ -12,8 +13,10 @@ import { peerToMessage, tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsRequest, type BatchCommandsResponse } from '@stratakv/proto/tikvpb'
 import { type Parts, StorageNode } from '@stratakv/server'
+import { internalsOf } from '@stratakv/server/internal'
 import { flushPromises, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { allowHandPickedTimestamps } from '../../storage/test/hand-picked-timestamps.ts'
 import { simulatedParts } from './support/simulated-node.ts'
 import { anyPorts, bytes } from './support/test-node.ts'
 
@@ -56,6 +59,7 @@ beforeEach(async () => {
     config: { ...anyPorts, 'storage.engine': 'memory' },
   })
   await node.serve()
+  allowHandPickedTimestamps(internalsOf(node.store).storage)
   const region = node.store.regions[0]!
   const peer = peerToMessage(region.peers[0]!)
   context = kvrpcpb.Context.create({ regionId: region.id, regionEpoch: region.epoch, peer })

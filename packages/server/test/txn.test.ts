@@ -1,6 +1,8 @@
 import type { Timestamp } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
+import { internalsOf } from '@stratakv/server/internal'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { allowHandPickedTimestamps } from '../../storage/test/hand-picked-timestamps.ts'
 import { tikvMethods } from './support/rpc-client.ts'
 import { bytes, type ServedTestNode, serveTestNode } from './support/test-node.ts'
 
@@ -10,6 +12,7 @@ let served: ServedTestNode
 let context: kvrpcpb.Context
 beforeEach(async () => {
   served = await serveTestNode()
+  allowHandPickedTimestamps(internalsOf(served.node.store).storage)
   context = served.route.context
 })
 afterEach(async () => served[Symbol.asyncDispose]())

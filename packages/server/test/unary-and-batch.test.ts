@@ -1,10 +1,13 @@
 // @module-tag slow
+
 import { status } from '@grpc/grpc-js'
 import type { MethodDefinition } from '@stratakv/core'
 import * as coprocessor from '@stratakv/proto/coprocessor'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { BatchCommandsRequest_Request } from '@stratakv/proto/tikvpb'
+import { internalsOf } from '@stratakv/server/internal'
 import { describe, expect, it } from 'vitest'
+import { allowHandPickedTimestamps } from '../../storage/test/hand-picked-timestamps.ts'
 import { type RpcClient, tikvMethods } from './support/rpc-client.ts'
 import { bytes, type Route, serveTestNode } from './support/test-node.ts'
 
@@ -223,6 +226,7 @@ describe('a command returns the same response', () => {
     for (const [name, transport] of Object.entries(transports)) {
       // Each transport gets its own node, because the steps change the data. Both start with the same ids.
       await using served = await serveTestNode()
+      allowHandPickedTimestamps(internalsOf(served.node.store).storage)
       responses[name] = []
       for (const one of steps) responses[name].push(await transport(served.store, served.route, one))
     }

@@ -123,6 +123,7 @@ interface Task<R> {
   /** When the last snapshot was requested; `undefined` for a write that reads nothing. */
   readPeriod: DeletionPeriod | undefined
   guards: readonly KeyGuard[]
+  prewrite: WriteResult<R>['prewrite']
   /** The region's in-memory pessimistic locks as of the last snapshot; `undefined` before the first snapshot. */
   locks: MemoryLocks | undefined
   /** The pending removal of the in-memory pessimistic locks that the in-flight write replaces or deletes. */
@@ -316,6 +317,7 @@ export class CommandScheduler {
         snapshot: undefined,
         readPeriod: undefined,
         guards: noGuards,
+        prewrite: undefined,
         locks: undefined,
         lockRemoval: undefined,
         hasSubmittedWrite: false,
@@ -464,6 +466,7 @@ export class CommandScheduler {
   #onProcessed<R>(task: Task<R>, result: WriteResult<R>): void {
     // Store the guards first, so that any failure from here on releases them.
     task.guards = result.keyGuards ?? noGuards
+    task.prewrite = result.prewrite
     if (result.addsData !== undefined) task.target = { ...task.target, addsData: result.addsData }
     this.#releaseSnapshot(task)
     this.#handleResult(task, result)
@@ -688,6 +691,7 @@ export class CommandScheduler {
   }
 
   #releaseGuards<R>(task: Task<R>): void {
+    task.prewrite?.release()
     for (const guard of task.guards) guard.release()
     task.guards = noGuards
   }

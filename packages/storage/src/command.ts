@@ -12,6 +12,7 @@ import type {
   WritePurpose,
 } from '@stratakv/core'
 import type { ConcurrencyManager, KeyGuard } from './concurrency-manager.ts'
+import type { PrewriteInFlight } from './prewrites-in-flight.ts'
 
 /** The dependencies and settings that a write command can use besides its snapshot. */
 export interface CommandEnv {
@@ -52,6 +53,8 @@ export interface WriteResult<R> {
    * the store fails and the outcome of the write is unknown. A command that throws must release its guards first.
    */
   readonly keyGuards?: readonly KeyGuard[]
+  /** Released when the write is applied or has failed. A command that throws must release it first. */
+  readonly prewrite?: PrewriteInFlight
   /** Locks that other transactions may be waiting for. Waiters are woken when the changes are submitted to the Kv. */
   readonly released?: readonly ReleasedLocks[]
   /**

@@ -2,6 +2,7 @@ import { compareBytes, type RegionId, type Timestamp } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import type { Lock } from '@stratakv/mvcc'
 import { MaxTs, type MaxTsDeps } from './max-ts.ts'
+import { PrewritesInFlight } from './prewrites-in-flight.ts'
 
 /** Exclusive ownership of one key in the memory lock table. */
 export interface KeyGuard {
@@ -31,6 +32,7 @@ export interface ConcurrencyManager {
    * into the future.
    */
   readonly maxTsBound: Omit<MaxTs, 'value' | 'update'>
+  readonly prewrites: PrewritesInFlight
   maxTs(): Timestamp
   /** Raises `max_ts` to `timestamp`. `maxTimestamp` denotes a read of the latest version and is ignored. */
   updateMaxTs(timestamp: Timestamp): void
@@ -93,6 +95,7 @@ export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
 
   return {
     maxTsBound: maxTs,
+    prewrites: new PrewritesInFlight(),
     maxTs: () => maxTs.value,
     updateMaxTs: (timestamp) => maxTs.update(timestamp),
 

@@ -74,6 +74,11 @@ export class MaxTs {
     return this.#limit
   }
 
+  /** The last timestamp that this store has received from PD, or 0. Every timestamp that PD issues from now on is higher. */
+  get lastIssuedTs(): Timestamp {
+    return this.#lastIssuedTs
+  }
+
   /** Records a read. `maxTimestamp` denotes a read of the latest version and is ignored. */
   update(timestamp: Timestamp): void {
     if (timestamp === maxTimestamp) return

@@ -6,9 +6,11 @@ import {
   type ColumnFamily,
   KiB,
   type Kv,
+  MaxTimestampNotSyncedError,
   type MaybePromise,
   MiB,
   type PlacementDriver,
+  type RegionId,
   type RegionObserver,
   type Telemetry,
   type Timestamp,
@@ -16,7 +18,7 @@ import {
   type WriteAdmission,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
-import { ByteQuota, type RawWritesInFlight, type ReplicaReadGuard } from '@stratakv/core/internal'
+import { ByteQuota, backupSource, type RawWritesInFlight, type ReplicaReadGuard } from '@stratakv/core/internal'
 import type { KeyHistory, LockInfo } from '@stratakv/mvcc'
 import { BatchTsoProvider, type BatchTsoProviderOptions, defaultBatchTsoProviderOptions } from './batch-tso-provider.ts'
 import type { WriteCommand } from './command.ts'
@@ -238,7 +240,15 @@ export class Storage {
    *   manager, MvccWriteConflictError (isolation level `rc-check-ts`)
    */
   scan(request: ScanRequest): MaybePromise<readonly KvPair[]> {
-    return this.#reads.scan(request)
+    if (request.context.requestSource !== backupSource) return this.#reads.scan(request)
+    return this.#closeTimestamp(request.context.kv.regionId, request.version).then(() => this.#reads.scan(request))
+  }
+
+  /** Afterwards, a key of the region can commit at or below `timestamp` only if its lock is already visible. */
+  async #closeTimestamp(regionId: RegionId, timestamp: Timestamp): Promise<void> {
+    const { maxTsBound, prewrites } = this.concurrency
+    if (!(await maxTsBound.awaitIssued(timestamp))) throw new MaxTimestampNotSyncedError(regionId)
+    await prewrites.awaitBelow(regionId, timestamp)
   }
 
   /**

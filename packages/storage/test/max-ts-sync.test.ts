@@ -34,13 +34,14 @@ function unsynced(timestamps: () => Promise<Timestamp>, kv = memoryKv()) {
 describe('a region that the store has just become leader of', () => {
   it('calculates no commit timestamp until PD has returned a timestamp, but serves other requests', async () => {
     const response = deferred<Timestamp>()
-    const { storage } = unsynced(() => response.promise)
+    const { storage, clock } = unsynced(() => response.promise)
     const leading = lead(storage, 1)
     await expect(prewrite(storage, 5n)).rejects.toBeInstanceOf(MaxTimestampNotSyncedError)
     const async = { tryOnePhase: false, asyncCommitSecondaries: [] }
     await expect(prewrite(storage, 5n, async)).rejects.toBeInstanceOf(MaxTimestampNotSyncedError)
     expect(await storage.get({ context, key, version: 5n })).toBeUndefined()
-    expect(await prewrite(storage, 5n, { tryOnePhase: false })).toMatchObject({ locked: [], minCommitTs: 0n })
+    const twoPhase = clock.settle(prewrite(storage, 5n, { tryOnePhase: false }), 1000)
+    expect(await twoPhase).toMatchObject({ locked: [], minCommitTs: 0n })
     response.resolve(40n)
     await leading
     expect(await prewrite(storage, 6n, { mutations: [{ kind: 'put', key: bytes('other') }] })).toMatchObject({

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { composeTimestamp } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import * as pdpb from '@stratakv/proto/pdpb'
 import { describe, expect, it } from 'vitest'
@@ -99,11 +100,13 @@ describe("durability, verified from the server's system calls", () => {
         'read: KvGet',
         store.call(tikvMethods.kvGet, kvrpcpb.GetRequest.create({ context, key, version: 20n })),
       )
+      // It must be above the store's last timestamp from PD, and may be slightly ahead of PD.
+      const commitVersion = composeTimestamp(Date.now() + 100, 0)
       await trace(
         'write: KvCommit',
         store.call(
           tikvMethods.kvCommit,
-          kvrpcpb.CommitRequest.create({ context, keys: [key], startVersion: 10n, commitVersion: 11n }),
+          kvrpcpb.CommitRequest.create({ context, keys: [key], startVersion: 10n, commitVersion }),
         ),
       )
       await trace(

@@ -7,7 +7,8 @@ import type { Storage } from '@stratakv/storage'
  *
  * Async commit and one-phase commit atomically choose a timestamp greater than `max_ts` and acquire memory locks. The
  * locks are held until the write is acknowledged, and `commit_ts` is always greater than `start_ts`, so a lock's
- * `start_ts` is a safe bound for the resolved ts. Raw writes in API V2 take no locks and are tracked separately.
+ * `start_ts` is a safe bound for the resolved ts. Raw writes in API V2 and the prewrites of two-phase commits take no
+ * memory locks, and are tracked separately.
  */
 export function writesInFlight({
   concurrency,
@@ -23,6 +24,8 @@ export function writesInFlight({
       // `rawTs`, so 1 is subtracted. A transaction's `start_ts` is already lower than its `commit_ts`.
       const rawTs = rawWrites?.minInFlightTs(id)
       let lowest: Timestamp | undefined = rawTs === undefined ? undefined : rawTs - 1n
+      const closedTs = concurrency.prewrites.minClosedTs(id)
+      if (closedTs !== undefined && (lowest === undefined || closedTs < lowest)) lowest = closedTs
       concurrency.checkRange(startKey, endKey, ({ startTs }) => {
         if (lowest === undefined || startTs < lowest) lowest = startTs
       })

@@ -3,6 +3,7 @@ import { noTelemetry } from '@stratakv/core'
 import * as pb from '@stratakv/proto/kvrpcpb'
 import { flushPromises, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { allowHandPickedTimestamps } from '../../storage/test/hand-picked-timestamps.ts'
 import { createTxnCommands } from '../src/txn-commands.ts'
 import { openTestCluster, type TestCluster } from './client-txn/test-cluster.ts'
 
@@ -22,6 +23,7 @@ let kv: ReturnType<typeof createTxnCommands>
 beforeEach(async () => {
   clock = simulatedClock()
   cluster = await openTestCluster({ clock, random: seededRandom(1) }, { allowsAsyncCommit: true })
+  allowHandPickedTimestamps(cluster.storage)
   kv = createTxnCommands(cluster.storage, (error) => expect.unreachable(String(error)))
 })
 afterEach(() => cluster.close())

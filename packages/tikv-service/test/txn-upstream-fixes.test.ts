@@ -5,6 +5,7 @@ import { tikvMethods } from '@stratakv/proto'
 import * as pb from '@stratakv/proto/kvrpcpb'
 import { faultyRpc, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { allowHandPickedTimestamps } from '../../storage/test/hand-picked-timestamps.ts'
 import { createRawCommands } from '../src/raw-commands.ts'
 import { createTxnCommands } from '../src/txn-commands.ts'
 import { openTestCluster, type TestCluster } from './client-txn/test-cluster.ts'
@@ -28,6 +29,7 @@ let kv: ReturnType<typeof createTxnCommands>
 beforeEach(async () => {
   clock = simulatedClock()
   cluster = await openTestCluster({ clock, random: seededRandom(1) }, { allowsAsyncCommit: true })
+  allowHandPickedTimestamps(cluster.storage)
   kv = createTxnCommands(cluster.storage, rethrow)
 })
 afterEach(() => cluster.close())

@@ -1,7 +1,7 @@
 import type { Timestamp } from '@stratakv/core'
 import { type Steps, wait } from '@stratakv/core'
 import { CommitTsExpiredError, TxnLockNotFoundError } from '../errors.ts'
-import { decodeKey } from '../key.ts'
+import { decodeKey, isEncodedFrom } from '../key.ts'
 import { maxRollbackTsCount } from '../lock-record.ts'
 import type { MvccTxn } from '../mvcc-txn.ts'
 import type { MvccReader } from '../reader.ts'
@@ -13,6 +13,10 @@ import { maxTimestampOf } from './prewrite.ts'
  *
  * If the lock is pessimistic, it is removed and no write record is created: the key was never prewritten, so it is not
  * part of the commit (tikv#14557).
+ *
+ * A client that fetched `commitTs` before the prewrite may ask to commit at or below the lock's `closedTs`. For the primary,
+ * that is rejected. A secondary must follow its primary, so it commits just above `closedTs`, where backups and change
+ * feeds still see it.
  * @throws CommitTsExpiredError, TxnLockNotFoundError
  */
 export function* commitKey(
@@ -35,14 +39,18 @@ export function* commitKey(
   // At or below `forUpdateTs`, the new record could replace that of another transaction, or end up beneath it.
   const minCommitTs = maxTimestampOf(lock.minCommitTs, lock.forUpdateTs + 1n)
   if (commitTs < minCommitTs) throw new CommitTsExpiredError(startTs, commitTs, decodeKey(key), minCommitTs)
+  const recordTs = commitTs > lock.closedTs ? commitTs : lock.closedTs + 1n
+  if (recordTs !== commitTs && isEncodedFrom(key, lock.primary))
+    throw new CommitTsExpiredError(startTs, commitTs, decodeKey(key), recordTs)
+
   const overlapsRollback =
     lock.rollbackTs.length < maxRollbackTsCount
-      ? lock.rollbackTs.includes(commitTs)
-      : (yield* wait(reader.seekWrite(key, commitTs)))?.commitTs === commitTs
+      ? lock.rollbackTs.includes(recordTs)
+      : (yield* wait(reader.seekWrite(key, recordTs)))?.commitTs === recordTs
   const write = createWrite(writeKindOf(lock.kind), startTs, lock.shortValue)
   // A GC fence guards against rewriting a record that GC has already removed. This record is new, so it needs no
   // fence.
-  txn.putWrite(key, commitTs, overlapsRollback ? withOverlappedRollback(write, undefined) : write)
+  txn.putWrite(key, recordTs, overlapsRollback ? withOverlappedRollback(write, undefined) : write)
   txn.unlock(key)
   return 'committed'
 }

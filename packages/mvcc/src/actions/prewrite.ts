@@ -79,6 +79,8 @@ export interface PrewriteProperties {
   readonly lockTtlMs: number
   readonly txnSize: number
   readonly minCommitTs: Timestamp
+  /** See `Lock.closedTs`. Default: 0. */
+  readonly closedTs?: Timestamp
   readonly mode: PrewriteMode
   readonly assertionLevel: AssertionLevel
   readonly commitKind: CommitKind
@@ -288,7 +290,7 @@ function putLock(
   forUpdateTs: Timestamp,
   secondaries: readonly Uint8Array[] | undefined,
 ): Timestamp {
-  const { startTs, primary, commitKind, txnSize } = properties
+  const { startTs, primary, commitKind, txnSize, closedTs = 0n } = properties
   const kind = lockKindOf(mutation.kind)
   const isShort = mutation.value.length <= maxShortValueBytes
   if (kind === 'put' && !isShort) txn.putValue(mutation.key, startTs, mutation.value)
@@ -303,6 +305,7 @@ function putLock(
     shortValue: kind === 'put' && isShort ? mutation.value : undefined,
     forUpdateTs,
     txnSize,
+    closedTs: closedTs > startTs ? closedTs : 0n,
   })
 
   if (commitKind.type === 'two-phase' || !needsMinCommitTs(commitKind, secondaries)) {
@@ -317,10 +320,11 @@ function putLock(
     txn.putLock(mutation.key, baseLock)
     throw new CommitTsTooLargeError(startTs, minCommitTs, commitKind.maxCommitTs)
   }
+  // `minCommitTs` is above `maxTs`, and so above `closedTs`.
   const lock: Lock =
     secondaries === undefined
-      ? { ...baseLock, minCommitTs }
-      : { ...baseLock, minCommitTs, useAsyncCommit: true, secondaries }
+      ? { ...baseLock, minCommitTs, closedTs: 0n }
+      : { ...baseLock, minCommitTs, closedTs: 0n, useAsyncCommit: true, secondaries }
   concurrencyControl.setMemoryLock(mutation.key, lock)
   // With one-phase commit the lock is deferred, and is written only on a fallback to two-phase commit. See
   // `MvccTxn.commitDeferred` and `MvccTxn.putDeferredLocks`.

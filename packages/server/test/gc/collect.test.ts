@@ -11,6 +11,7 @@ import { internalsOf } from '@stratakv/server/internal'
 import { commitCommand, type PrewriteRequest, prewriteCommand } from '@stratakv/storage'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it, vi } from 'vitest'
+import { allowHandPickedTimestamps } from '../../../storage/test/hand-picked-timestamps.ts'
 import { openSimulatedOnDisk } from '../support/simulated-node.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
@@ -38,6 +39,7 @@ async function openNode(config: ConfigInput = {}) {
 
 async function write({ store }: StorageNode, key: string, value: string, startTs: bigint, commitTs: bigint) {
   const { storage, regions } = internalsOf(store)
+  allowHandPickedTimestamps(storage)
   const context = { kv: { regionId: regions[0]!.id } }
   const primary = bytes(key)
   const mutations = [{ kind: 'put' as const, key: primary, value: bytes(value) }]

@@ -41,6 +41,9 @@ import { txnCommand } from './txn-command.ts'
 // fall back to two-phase commit if a timestamp exceeds `maxCommitTs`, or if an earlier attempt has left a lock that
 // rules them out. Keys before the fallback keep their async-commit locks. That is safe, because a single ordinary lock
 // makes a lock resolver treat the whole transaction as a two-phase commit.
+//
+// A correct client fetches the commit timestamp of a two-phase commit after its prewrites, so it is above every timestamp
+// that the store has seen from PD. The locks record the last of those as `closedTs`, and `commitKey` enforces it.
 
 export interface Mutation {
   readonly kind: MutationKind
@@ -212,6 +215,7 @@ class Prewriter implements TxnConcurrencyControl {
    * committed.
    */
   private minCommitTsBeforeFallback: Timestamp = 0n
+  private closedTs: Timestamp = 0n
 
   constructor(request: PrewriteRequest, mutations: readonly KeyMutation[], env: CommandEnv) {
     this.request = request
@@ -235,9 +239,14 @@ class Prewriter implements TxnConcurrencyControl {
     // If start_ts is below the safe point, GC may have removed a conflicting write record or this transaction's
     // rollback record.
     this.env.checkSafePoint?.(this.request.startTs)
+
+    const { maxTsBound, prewrites } = this.env.concurrency
+    this.closedTs = maxTimestampOf(maxTsBound.lastIssuedTs, this.request.startTs)
+    const prewrite = prewrites.begin(this.request.context.kv.regionId, this.closedTs)
     try {
-      return yield* this.prewriteAll(reader)
+      return Object.assign(yield* this.prewriteAll(reader), { prewrite })
     } catch (error) {
+      prewrite.release()
       for (const guard of this.guards) guard.release()
       throw error
     }
@@ -246,12 +255,17 @@ class Prewriter implements TxnConcurrencyControl {
   /**
    * After a period without reads, the store's upper bound on max_ts is stale. Refreshing it from PD is cheaper than
    * falling back to two-phase commit.
+   *
+   * A new leader must know the timestamps that its predecessor has closed. If PD is unreachable, two-phase commit goes on
+   * without them, because only a faulty client depends on that.
    */
   private refreshMaxTsBound(): Promise<void> | undefined {
     const isAsyncOrOnePhase = this.tryOnePhase || this.secondaries !== undefined
-    return isAsyncOrOnePhase && this.maxTs() >= this.maxCommitTs()
-      ? this.env.concurrency.maxTsBound.refresh()
-      : undefined
+    const { concurrency } = this.env
+    const isStale = isAsyncOrOnePhase
+      ? this.maxTs() >= this.maxCommitTs()
+      : !concurrency.isMaxTsSynced(this.request.context.kv.regionId)
+    return isStale ? concurrency.maxTsBound.refresh() : undefined
   }
 
   maxTs(): Timestamp {
@@ -401,7 +415,9 @@ class Prewriter implements TxnConcurrencyControl {
 
   private properties(mode: PrewriteProperties['mode']): PrewriteProperties {
     const { startTs, primary, lockTtlMs, txnSize = 0, minCommitTs = 0n, assertionLevel = 'off' } = this.request
-    return { startTs, primary, lockTtlMs, txnSize, minCommitTs, mode, assertionLevel, commitKind: this.commitKind() }
+    const { closedTs } = this
+    const commitKind = this.commitKind()
+    return { startTs, primary, lockTtlMs, txnSize, minCommitTs, closedTs, mode, assertionLevel, commitKind }
   }
 
   private commitKind(): CommitKind {
