@@ -7,6 +7,7 @@ import {
   type RegionId,
   ServerIsBusyError,
 } from '@stratakv/core'
+import { tikvMethods } from '@stratakv/proto'
 import {
   type CommandCall,
   type CommandHandler,
@@ -18,6 +19,7 @@ import {
 import { FairScheduler } from './fair-scheduler.ts'
 import { guardFeeds } from './feed-guard.ts'
 import { type MeteredCommand, meteredCommands, responseBytes } from './metered-commands.ts'
+import { type PointReads, quotaRejection } from './size-quota.ts'
 import type { Tenant } from './tenant.ts'
 import { Tenants } from './tenants.ts'
 
@@ -57,12 +59,15 @@ export function keyspaceControl(): Module<KeyspaceControl | undefined> {
         path: '/keyspaces',
         handle: () => jsonResponse(200, { keyspaces: tenants.report() }),
       })
+      const reads: PointReads = {}
       node.intercept({
         storeMethod: (next) => guardFeeds({ clock, tenants }, next),
         command(next, { path }) {
+          for (const name of ['rawGet', 'kvGet'] as const)
+            if (path === tikvMethods[name].path) Object.assign(reads, { [name]: next })
           const metered = meteredCommands.get(path)
           if (metered === undefined || (store !== undefined && store.apiVersion.name !== 'V2')) return next
-          return control({ clock, tenants, scheduler }, metered as MeteredCommand<CommandRequest>, next)
+          return control({ clock, tenants, scheduler, reads }, metered as MeteredCommand<CommandRequest>, next)
         },
       })
       return {
@@ -79,10 +84,11 @@ interface ControlDeps {
   readonly clock: Clock
   readonly tenants: Tenants
   readonly scheduler: FairScheduler
+  readonly reads: PointReads
 }
 
 function control<Req extends CommandRequest, Res>(
-  { clock, tenants, scheduler }: ControlDeps,
+  { clock, tenants, scheduler, reads }: ControlDeps,
   metered: MeteredCommand<Req>,
   next: CommandHandler<Req, Res>,
 ): CommandHandler<Req, Res> {
@@ -103,7 +109,7 @@ function control<Req extends CommandRequest, Res>(
 
   const schedule = (tenant: Tenant, writeBytes: number, request: Req, call: CommandCall, now: number) => {
     tenant.totals.writtenBytes += writeBytes
-    if (writeBytes > 0 && metered.addsData?.(request)) tenant.onAdded(writeBytes)
+    tenant.onAdded(writeBytes)
     if (!scheduler.isContended(tenant.share, now)) return execute(tenant, request, call)
     const run = async () => execute(tenant, request, call)
     return scheduler.run(tenant.share, writeBytes, run, kind === 'read' ? responseBytes : () => 0)
@@ -112,11 +118,21 @@ function control<Req extends CommandRequest, Res>(
   const admit = (tenant: Tenant, request: Req, call: CommandCall, now: number): MaybePromise<Res> => {
     tenant.totals.requestCount++
     tenants.onCounted()
-    const reason = kind === 'commit' ? undefined : rejectionReason(tenant, metered, request)
-    if (reason !== undefined && !isOperator(request)) {
+    const isExempt = kind === 'commit' || isOperator(request)
+    const rejection = isExempt
+      ? undefined
+      : (tenant.disabledReason ?? quotaRejection(reads, tenant, metered, request, call))
+    if (rejection === undefined) return throttle(tenant, request, call, now)
+
+    return chain(rejection, (reason) => {
+      if (reason === undefined) return throttle(tenant, request, call, clock.now())
       tenant.totals.throttledCount++
+      tenants.onCounted()
       return call.reject(reason)
-    }
+    })
+  }
+
+  const throttle = (tenant: Tenant, request: Req, call: CommandCall, now: number): MaybePromise<Res> => {
     if (!isScheduled) return next(request, call)
     const writeBytes = metered.writeBytes?.(request) ?? 0
     const limiter = kind === 'read' ? tenant.readLimiter : tenant.writeLimiter
@@ -142,11 +158,4 @@ function control<Req extends CommandRequest, Res>(
 
 function isOperator({ context }: CommandRequest): boolean {
   return operatorSources.includes(context?.requestSource ?? '')
-}
-
-function rejectionReason<Req>(tenant: Tenant, metered: MeteredCommand<Req>, request: Req): string | undefined {
-  const { name, disabledReason, estimatedBytes, quotaBytes } = tenant
-  if (disabledReason !== undefined) return disabledReason
-  if (estimatedBytes < quotaBytes || !metered.addsData?.(request)) return undefined
-  return `keyspace ${name} has reached its size quota of ${quotaBytes} bytes: delete data, or ask an operator to raise it`
 }

@@ -13,8 +13,10 @@ export interface MeteredCommand<Req = never> {
   keyOf(request: Req): Uint8Array | undefined
   /** The size of the keys and values that it writes. */
   writeBytes?(request: Req): number
-  /** False for a write that only deletes. */
+  /** True for a write that stores a value. */
   addsData?(request: Req): boolean
+  /** The keys that it deletes one by one. */
+  deletedKeys?(request: Req): readonly Uint8Array[]
 }
 
 function command<Req>(method: MethodDefinition<Req, unknown>, metered: NoInfer<MeteredCommand<Req>>) {
@@ -79,12 +81,19 @@ export const meteredCommands: ReadonlyMap<string, MeteredCommand> = new Map([
     keyOf: key,
     writeBytes: pairBytes,
     addsData: (request) => !request.delete,
+    deletedKeys: (request) => [request.key],
   }),
-  command(tikv.rawDelete, { kind: 'write', keyOf: key, writeBytes: (request) => request.key.length }),
+  command(tikv.rawDelete, {
+    kind: 'write',
+    keyOf: key,
+    writeBytes: (request) => request.key.length,
+    deletedKeys: (request) => [request.key],
+  }),
   command(tikv.rawBatchDelete, {
     kind: 'write',
     keyOf: firstKey,
     writeBytes: ({ keys }) => keys.reduce((sum, { length }) => sum + length, 0),
+    deletedKeys: ({ keys }) => keys,
   }),
   command(tikv.rawDeleteRange, { kind: 'write', keyOf: startKey }),
   command(tikv.kvDeleteRange, { kind: 'write', keyOf: startKey }),
@@ -93,6 +102,7 @@ export const meteredCommands: ReadonlyMap<string, MeteredCommand> = new Map([
     keyOf: ({ mutations }) => mutations[0]?.key,
     writeBytes: ({ mutations }) => totalBytes(mutations),
     addsData: ({ mutations }) => mutations.some(({ op }) => op === Op.Put || op === Op.Insert),
+    deletedKeys: ({ mutations }) => mutations.filter(({ op }) => op === Op.Del).map(key),
   }),
 
   command(tikv.kvPessimisticLock, { kind: 'lock', keyOf: ({ mutations }) => mutations[0]?.key }),

@@ -69,6 +69,25 @@ it('stops a tenant at its size quota, lets it read and delete, and leaves the ot
   await expect.poll(() => write(0)).toBe('ok')
 })
 
+it.each(['raw', 'txn'])('counts %s deletions against the quota, and admits those that free space', async (mode) => {
+  const { shop } = await open({ 'stratakv.size-quota': '1000000' })
+  const newKeys = () => Array.from({ length: 25 }, () => randomBytes(4000))
+  const put = (key: Uint8Array) => (mode === 'raw' ? shop.raw.put(key, 'v') : shop.txn((txn) => txn.put(key, 'v')))
+  const remove = (keys: Uint8Array[]) =>
+    outcomeOf(mode === 'raw' ? shop.raw.batchDelete(keys) : shop.txn((txn) => keys.map((key) => txn.delete(key))))
+  const existing = newKeys()
+  for (const key of existing) await put(key)
+
+  let count = 0
+  while (count < 30 && (await remove(newKeys())) === 'ok') count++
+  expect(count, 'requests of 100 kB').toBeLessThanOrEqual(20)
+  expect(await outcomeOf(put(randomBytes(1)))).toContain('has reached its size quota')
+  expect(await remove([...newKeys(), ...Array(30).fill(existing[0])])).toContain('would free no space')
+  expect(await remove([...existing, randomBytes(4000)])).toBe('ok')
+  expect(await remove(existing), 'the same keys again').toContain('would free no space')
+  expect(await outcomeOf(shop.raw.deleteRange({ prefix: 'a' }))).toBe('ok')
+})
+
 it.each(['read', 'write'])('rejects what exceeds the %s limit with an error that the client retries', async (kind) => {
   const { shop, report } = await open({ [`stratakv.${kind}-limit`]: '10000' })
   await shop.raw.put('key', randomBytes(15_000))
