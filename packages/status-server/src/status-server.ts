@@ -85,7 +85,7 @@ function configRoutes(config: LiveConfig): ModuleRoute[] {
       : textResponse(400, `full must be true or false, got ${full}`)
   return [
     { method: 'GET', path: '/config', access: 'scrapers', handle: ({ query }) => show(query.get('full') ?? 'false') },
-    { method: 'POST', path: '/config', handle: ({ body }) => changeConfig(config, body) },
+    { method: 'POST', path: '/config', handle: ({ body, query }) => changeConfig(config, body, query) },
     { method: 'PUT', path: '/config/reload', handle: () => reloadConfig(config) },
   ]
 }
@@ -112,14 +112,18 @@ const configBody = v.pipe(
 )
 
 /**
- * Accepts a JSON object with dotted keys. As in TiKV, every failure has status 500; the message states whether the
- * change was applied.
+ * Accepts a JSON object with dotted keys, and saves it to the config file unless the query has `persist=false`. As in TiKV,
+ * a wrong query has status 400 and every other failure 500; the message states whether the change was applied.
  */
-async function changeConfig(config: LiveConfig, body: string): Promise<HttpResponse> {
+async function changeConfig(config: LiveConfig, body: string, query: URLSearchParams): Promise<HttpResponse> {
+  const parameters = query.toString()
+  if (!['', 'persist=true', 'persist=false'].includes(parameters))
+    return textResponse(400, `the only parameter is persist=true or persist=false, got ${parameters}\n`)
+
   const { success, output } = v.safeParse(configBody, body)
   if (!success) return textResponse(500, 'send a JSON object such as {"pessimistic-txn.pipelined": false}\n')
   try {
-    await config.change(output)
+    await config.change(output, { persist: parameters !== 'persist=false' })
     return textResponse(200, '')
   } catch (error) {
     if (

@@ -91,10 +91,16 @@ it('POST /config changes a node and its file', async () => {
   await writeFile(configFile, source)
   await using served = await serveStatusNode({}, { configFile })
   const url = `http://${served.endpoints.status}/config`
-  const post = async (body: string) => {
-    const response = await fetch(url, { method: 'POST', body })
+  const post = async (body: string, query = '') => {
+    const response = await fetch(url + query, { method: 'POST', body })
     return [response.status, await response.text()]
   }
+  const lifeTime = async () => ((await (await fetch(url)).json()) as { gc: Record<string, string> }).gc['life-time']
+  for (const query of ['?persist=no', '?persist', '?persits=false', '?persist=false&persist=true'])
+    expect((await post('{"gc.life-time": "2h"}', query))[0], query).toBe(400)
+  expect(await lifeTime()).toBe('10m')
+  expect(await post('{"gc.life-time": "2h"}', '?persist=false')).toEqual([200, ''])
+  expect(await lifeTime()).toBe('2h')
   expect(await post('{"pessimistic-txn.pipelined": false}')).toEqual([200, ''])
   expect(await (await fetch(url)).json()).toMatchObject({ 'pessimistic-txn': { pipelined: false } })
   expect(await readFile(configFile, 'utf8')).toBe(source.replace('pipelined = true', 'pipelined = false'))

@@ -48,6 +48,8 @@ export interface GcCoordinatorDeps {
 
 /** The schedule of a {@link GcCoordinator}, in milliseconds. */
 export interface GcCoordinatorOptions {
+  /** `gc.enable`: if false, scheduled runs do nothing. Default: true. */
+  readonly isEnabled?: boolean
   /** `gc.life-time`: how long an overwritten version is retained. */
   readonly lifeTimeMs: number
   /** `gc.run-interval`: the time between two runs. */
@@ -92,7 +94,7 @@ const minLimitTtlMs = 3_600_000
  */
 export class GcCoordinator {
   readonly #deps: GcCoordinatorDeps
-  readonly #options: GcCoordinatorOptions
+  #options: GcCoordinatorOptions
   readonly #runCounter: Counter
   readonly #stageDuration: Histogram
   readonly #abort = new AbortController()
@@ -102,6 +104,7 @@ export class GcCoordinator {
   #heldBackMs = 0
   /** When the first of the consecutive failed runs ended. */
   #failingSince: Instant | undefined
+  /** Set between scheduled runs. */
   #timer: Timer | undefined
 
   constructor(deps: GcCoordinatorDeps, options: GcCoordinatorOptions) {
@@ -136,6 +139,20 @@ export class GcCoordinator {
   }
 
   /**
+   * Changes the settings. The next run is scheduled as by `start`. A run in progress is abandoned if it would delete
+   * history that the new settings keep.
+   */
+  update(options: GcCoordinatorOptions): void {
+    const { isEnabled, lifeTimeMs, runIntervalMs } = this.#options
+    this.#options = options
+    const isSame =
+      options.isEnabled === isEnabled && options.lifeTimeMs === lifeTimeMs && options.runIntervalMs === runIntervalMs
+    if (isSame || this.#timer === undefined) return
+    this.#timer.cancel()
+    this.start()
+  }
+
+  /**
    * Aborts a run in progress, which is safe. Does not wait for it, because PD calls can take many seconds to fail.
    * Idempotent.
    */
@@ -147,6 +164,9 @@ export class GcCoordinator {
   /** Runs GC once. Runs must not overlap. @throws errors of the PD client and of `resolveLocksBefore` */
   async run(lifeTimeMs = this.#options.lifeTimeMs): Promise<GcRunResult> {
     const { placementDriver } = this.#deps
+    const began = this.#options
+    const keepsMore = () =>
+      this.#options.lifeTimeMs > began.lifeTimeMs || (this.#options.isEnabled === false && began.isEnabled !== false)
     const current = await placementDriver.gcSafePoint()
     // Upstream PD does not record that an application manages the safe point. The only sign of external GC is then
     // that the safe point has advanced since this coordinator last saw it.
@@ -165,6 +185,7 @@ export class GcCoordinator {
     // Check again: an application may have taken over GC while the locks were being resolved, and the next steps
     // cannot be undone. A TiDB that registers after this check has written nothing at or before `target`.
     if ((await this.#manager()) !== 'built-in') return { type: 'external', safePoint: current }
+    if (keepsMore()) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
     const minServiceSafePoint = await this.#advanceGcWorker(candidate)
     const safePoint = minServiceSafePoint.safePoint < candidate ? minServiceSafePoint.safePoint : candidate
     this.#heldBackMs = physicalMs(target) - physicalMs(safePoint)
@@ -172,6 +193,7 @@ export class GcCoordinator {
       return { type: 'blocked', safePoint: current, blockedBy: `service ${minServiceSafePoint.serviceId}` }
     await placementDriver.advanceTxnSafePoint(safePoint)
     await this.#sleep(this.#options.noticeMs ?? safePointCacheIntervalMs)
+    if (keepsMore()) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
     this.#lastSafePoint = await placementDriver.updateGcSafePoint(safePoint, builtInGcCaller)
     if (this.#lastSafePoint < safePoint) return { type: 'external', safePoint: this.#lastSafePoint }
     return { type: 'advanced', safePoint, resolvedLockCount: resolvedCount }
@@ -229,7 +251,11 @@ export class GcCoordinator {
   #scheduleRun(delayMs: number): void {
     if (this.#abort.signal.aborted) return
     this.#timer = this.#deps.clock.after(delayMs, () => {
-      void this.#tick().then((nextMs) => this.#scheduleRun(nextMs))
+      this.#timer = undefined
+      const { runIntervalMs } = this.#options
+      void this.#tick().then((nextMs) =>
+        runIntervalMs === this.#options.runIntervalMs ? this.#scheduleRun(nextMs) : this.start(),
+      )
     })
   }
 
@@ -238,9 +264,9 @@ export class GcCoordinator {
    */
   async #tick(): Promise<number> {
     const { logger, isGcLeader } = this.#deps
-    const { runIntervalMs } = this.#options
-    if (!isGcLeader()) {
-      // Another store is advancing the safe point. Forget the last value, so that this store does not mistake that
+    const { runIntervalMs, isEnabled = true } = this.#options
+    if (!isEnabled || !isGcLeader()) {
+      // Another store may be advancing the safe point. Forget the last value, so that this store does not mistake that
       // progress for external GC if it later becomes the GC leader.
       this.#lastSafePoint = undefined
       this.#heldBackMs = 0

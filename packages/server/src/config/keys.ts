@@ -225,10 +225,12 @@ export const configKeys = {
 
   ...causalTsKeys,
 
-  'gc.life-time': duration(
-    '10m',
-    '1s',
-    'How long an overwritten version is retained, and therefore how long a snapshot stays readable. Corresponds to tidb_gc_life_time in TiDB, where the minimum is 10m.',
+  'gc.life-time': online(
+    duration(
+      '10m',
+      '1s',
+      'How long an overwritten version is retained, and therefore how long a snapshot stays readable. Corresponds to tidb_gc_life_time in TiDB, where the minimum is 10m.',
+    ),
   ),
 
   'security.ca-path': optionalPath(

@@ -80,10 +80,12 @@ export class LiveConfig<Values extends Config = Config> {
   /**
    * Validates, applies and saves all values. Numbers and booleans may be given as strings, as TiKV's tools send them.
    *
+   * @param options.persist if false, the config file is left alone, so a restart or a reload undoes the change. Default: true
    * @throws SERVER_CONFIG_CHANGE, SERVER_CONFIG_NOT_SAVED
    */
-  async change(values: Readonly<Record<string, unknown>>): Promise<void> {
+  async change(values: Readonly<Record<string, unknown>>, options: { readonly persist?: boolean } = {}): Promise<void> {
     checkArgument('values', values, is.record)
+    checkArgument('options', options, is.options<typeof options>({ persist: is.boolean }))
     const parsedValues: Record<string, unknown> = {}
     const changes = new Map<string, unknown>()
     const rejections: string[] = []
@@ -108,6 +110,8 @@ export class LiveConfig<Values extends Config = Config> {
     }
     if (rejections.length > 0) throw new ConfigError('SERVER_CONFIG_CHANGE', rejections.join('\n'))
     this.#replace(updated)
+    if (options.persist === false) return
+
     const saved = this.#saving.then(() => this.#save(changes))
     this.#saving = saved.catch(() => {})
     try {

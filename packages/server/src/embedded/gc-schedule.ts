@@ -1,6 +1,7 @@
 import { emptyBytes, type Instant, MiB, physicalMs, type Timer } from '@stratakv/core'
 import { errorMessage, fromHex, toHex } from '@stratakv/core/internal'
 import type { GcCoordinator, GcWorker } from '@stratakv/storage'
+import { configKeys } from '../config/keys.ts'
 import type { gcKeys } from '../modules/gc-keys.ts'
 import type { ModuleContext } from '../modules/module.ts'
 import type { EmbeddedState, InternalStore } from '../store/internal-store.ts'
@@ -84,7 +85,8 @@ export class EmbeddedGcSchedule {
     const [cursor] = isFirst ? await records!.read(cursorRecord) : []
     if (cursor !== undefined) await this.#collect(fromHex(cursor.text))
 
-    const mayShorten = !embedded.isSet('gc.life-time') && node.clock.now() >= this.#startedAt + resumeGraceMs
+    const isChosen = embedded.isSet('gc.life-time') || config['gc.life-time'] !== configKeys['gc.life-time'].default
+    const mayShorten = !isChosen && node.clock.now() >= this.#startedAt + resumeGraceMs
     const isFull = mayShorten && diskSpace.availableBytes < config['storage.reserve-space']
     const isWatched = isFull && store.isWatched({ start: emptyBytes, end: emptyBytes })
     const shortLifeTimeMs = isWatched ? resumeGraceMs : diskFullIntervalMs

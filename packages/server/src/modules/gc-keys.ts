@@ -1,19 +1,25 @@
 import { duration, flag, online } from '../config/key-types.ts'
 
 export const gcKeys = {
-  'gc.enable': flag(
-    true,
-    'Lets this node advance the GC safe point, so that stores delete old versions. The node leaves the safe point alone once TiDB or another application manages it. Corresponds to tidb_gc_enable in TiDB.',
+  'gc.enable': online(
+    flag(
+      true,
+      'Lets this node advance the GC safe point, so that stores delete old versions. The node leaves the safe point alone once TiDB or another application manages it. Corresponds to tidb_gc_enable in TiDB.',
+    ),
   ),
-  'gc.run-interval': duration(
-    '10m',
-    '1s',
-    'Interval at which the GC safe point is advanced. Corresponds to tidb_gc_run_interval in TiDB.',
+  'gc.run-interval': online(
+    duration(
+      '10m',
+      '1s',
+      'Interval at which the GC safe point is advanced. Corresponds to tidb_gc_run_interval in TiDB.',
+    ),
   ),
-  'gc.blocked-threshold': duration(
-    '1h',
-    '1s',
-    'The health checks report GC as blocked if a transaction, a service safe point or failures hold the safe point this far behind `gc.life-time`.',
+  'gc.blocked-threshold': online(
+    duration(
+      '1h',
+      '1s',
+      'The health checks report GC as blocked if a transaction, a service safe point or failures hold the safe point this far behind `gc.life-time`.',
+    ),
   ),
   'storage.ttl-check-poll-interval': online(
     duration(

@@ -66,7 +66,7 @@ export function gc(): Module<void> {
         worker.start()
         // With versioned raw keys (API V2), the GC worker deletes expired values.
         if (store.apiVersion.hasTtl && store.apiVersion.rawVersions === undefined) startTtlChecker(node, store)
-        if (node.config.current['gc.enable']) coordinator.start()
+        coordinator.start()
       })
     },
   })
@@ -137,6 +137,13 @@ function createCoordinator(
   // The client is created on first use, so that an idle node does not export client metrics.
   let client: TikvClient | undefined
   defer(() => client?.close())
+  const options = () => ({
+    isEnabled: config.current['gc.enable'],
+    lifeTimeMs: config.current['gc.life-time'],
+    runIntervalMs: config.current['gc.run-interval'],
+    // The only store of an embedded database rejects reads below the safe point as soon as it has read it.
+    ...(store.embedded && { noticeMs: 0 }),
+  })
   const coordinator = new GcCoordinator(
     {
       clock,
@@ -151,13 +158,9 @@ function createCoordinator(
         return client.resolveLocksBefore(safePoint, {}, options)
       },
     },
-    {
-      lifeTimeMs: config.current['gc.life-time'],
-      runIntervalMs: config.current['gc.run-interval'],
-      // The only store of an embedded database rejects reads below the safe point as soon as it has read it.
-      ...(store.embedded && { noticeMs: 0 }),
-    },
+    options(),
   )
+  config.onChange(() => coordinator.update(options()))
   defer(() => coordinator.close())
   return coordinator
 }

@@ -111,6 +111,7 @@ export async function assembleNode(runtime: NodeRuntime, embedding?: Embedding):
     await modules.run('onStart', opened.store)
     return opened
   })
+  if (directory && !embedding) saveSettingsOnChange(runtime, directory)
   checkStatusPort(runtime)
   const diskFailed = directory && watchDirectory(runtime, directory, watchdogStack)
   let served: Promise<Endpoints> | undefined
@@ -177,6 +178,20 @@ async function openDirectory({ parts, context, stack }: NodeRuntime): Promise<Da
     })
   }
   return directory
+}
+
+/** An application that opens the directory later must keep the history that an online change has asked for. */
+function saveSettingsOnChange({ context: { config }, stack, closing }: NodeRuntime, directory: DataDirectory): void {
+  let saving = Promise.resolve()
+  const save = () => {
+    const settings = serverSettings(config.schema, config.current, directory.settings)
+    return directory.bindToCluster(directory.clusterId!, directory.requiredDirectories, settings)
+  }
+  config.onChange(() => {
+    if (!closing.aborted) saving = saving.then(save, save)
+    return saving
+  })
+  stack.defer(() => saving.catch(() => {}))
 }
 
 /** Creates the `placementDriver` part. `pd` is `undefined` if a custom factory did not call `createDefault`. */

@@ -515,7 +515,7 @@ async function openCommands(
   config.onChange((values) => lockManager.update(lockOptions(values)))
   raft.raftStore.observe(lockManager.observer)
   const waiterManager = await createPart(parts, 'waiterManager', context, () => lockManager.waiterManager)
-  const safePointGuard = stack.use(new SafePointGuard({ clock, placementDriver }, config.current['gc.life-time']))
+  const safePointGuard = stack.use(new SafePointGuard({ clock, placementDriver }, () => config.current['gc.life-time']))
   const slowCommands = new SlowCommandLog(clock, () => config.current['dashboard.slow-command-threshold'])
   const kv = modules.intercept<'kv', Store['kv']>('kv', raft.raftKv, identity.storeId)
   const isWatched = modules.intercept<'isWatched', WatchLookup>('isWatched', () => false)

@@ -53,6 +53,14 @@ it('saves the settings of an application that opens beside a tool, whose client 
   expect(await application.get()).toBe(7)
 })
 
+it("saves a server's online change, for an application that opens the directory later", async () => {
+  const dataDir = temporaryDirectory()
+  const node = await StorageNode.open({ dataDir })
+  await node.changeConfig({ 'gc.life-time': '24h' })
+  await node.close()
+  expect(JSON.parse(readFileSync(join(dataDir, 'STRATAKV'), 'utf8')).settings.values).toEqual(values)
+})
+
 it("lets a server change its own settings, and an application's only explicitly", () => {
   const schema = configSchema()
   const start = (config: DataSettings, saved?: SavedSettings) =>

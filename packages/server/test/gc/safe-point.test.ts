@@ -98,6 +98,27 @@ describe('a store', () => {
 })
 
 describe('built-in GC', () => {
+  it('follows online changes of its settings', async () => {
+    await using world = await simulatedNode({ 'gc.enable': false, 'gc.run-interval': 3_600_000 })
+    const { node, pd, clock } = world
+    const change = (values: Record<string, unknown>) => world.settle(node.changeConfig(values))
+    const historySeconds = async () => (clock.unixMs() - Number((await pd.gcSafePoint()) >> 18n)) / 1000
+
+    await change({ 'gc.enable': true, 'gc.life-time': '10s', 'gc.run-interval': '5s' })
+    await clock.advance(120_000)
+    expect(await historySeconds()).toBeLessThan(130)
+
+    // The next run has begun by now, and is waiting for clients to learn of its safe point.
+    const safePoint = await pd.gcSafePoint()
+    await change({ 'gc.life-time': '1h' })
+    await clock.advance(120_000)
+    expect(await pd.gcSafePoint(), 'with a longer life time').toBe(safePoint)
+
+    await change({ 'gc.life-time': '10s', 'gc.enable': false })
+    await clock.advance(120_000)
+    expect(await pd.gcSafePoint(), 'while GC is off').toBe(safePoint)
+  })
+
   it('keeps history for gc.life-time, however often it runs', async () => {
     const hourMs = 3_600_000
     await using world = await simulatedNode({ 'gc.life-time': 24 * hourMs, 'gc.run-interval': 5000 })

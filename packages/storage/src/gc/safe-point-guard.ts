@@ -22,17 +22,17 @@ export interface SafePointGuardDeps {
  */
 export class SafePointGuard {
   readonly #deps: SafePointGuardDeps
-  readonly #lifeTimeMs: number
+  readonly #lifeTimeMs: () => number
   #safePoint: Timestamp = 0n
   #validUntil: Instant = Number.NEGATIVE_INFINITY
   #timer: Timer | undefined
   #isClosed = false
 
   /**
-   * @param lifeTimeMs `gc.life-time`. While PD is unreachable, timestamps younger than this are assumed to be above the
+   * @param lifeTimeMs returns `gc.life-time`. While PD is unreachable, timestamps younger than this are assumed to be above the
    * safe point
    */
-  constructor(deps: SafePointGuardDeps, lifeTimeMs: number) {
+  constructor(deps: SafePointGuardDeps, lifeTimeMs: () => number) {
     this.#deps = deps
     this.#lifeTimeMs = lifeTimeMs
   }
@@ -67,7 +67,7 @@ export class SafePointGuard {
         `timestamp ${timestamp} is below the GC safe point ${this.#safePoint}: use a newer one, or raise gc.life-time`,
       )
     const { clock } = this.#deps
-    if (clock.now() >= this.#validUntil && physicalMs(timestamp) < clock.unixMs() - this.#lifeTimeMs) {
+    if (clock.now() >= this.#validUntil && physicalMs(timestamp) < clock.unixMs() - this.#lifeTimeMs()) {
       throw new ServerIsBusyError('cannot read the GC safe point from PD')
     }
   }
