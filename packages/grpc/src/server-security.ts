@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import type { PeerCertificate, SecureContextOptions, TLSSocket } from 'node:tls'
@@ -13,8 +14,8 @@ export interface ServerSecurityOptions {
   /** CA certificates for verifying clients. If set, every client must present a certificate. */
   readonly caPath?: string
   /**
-   * Only clients whose certificate has one of these common names are accepted. If empty, any certificate signed by the
-   * CA is accepted.
+   * Only clients whose certificate has one of these common names are accepted, or that of the server's own certificate,
+   * with which the nodes of a cluster call each other and themselves. If empty, any certificate signed by the CA is accepted.
    */
   readonly allowedCommonNames: readonly string[]
 }
@@ -50,6 +51,7 @@ export class ServerSecurity {
   readonly #deps: ServerSecurityDeps
   readonly #paths: readonly string[]
   #secureContextOptions: SecureContextOptions = {}
+  #ownNames: readonly string[] = []
   /** Inode, size and mtime of the files at the last check, whether or not they were valid. */
   #fingerprint = ''
   #pendingReload: Promise<void> | undefined
@@ -125,7 +127,8 @@ export class ServerSecurity {
   /** Whether a client whose certificate has these common names is accepted. */
   isAllowed(names: readonly string[]): boolean {
     const { allowedCommonNames } = this.#options
-    return allowedCommonNames.length === 0 || names.some((name) => allowedCommonNames.includes(name))
+    const isAllowed = (name: string) => allowedCommonNames.includes(name) || this.#ownNames.includes(name)
+    return allowedCommonNames.length === 0 || names.some(isAllowed)
   }
 
   reportRejected(clientAddress: string, reason: string): void {
@@ -155,6 +158,7 @@ export class ServerSecurity {
     const secureContextOptions: SecureContextOptions = { cert: cert!, key: key!, ...(ca ? { ca } : {}) }
     // Throws when the files are not PEM, or when the key does not belong to the certificate.
     nodeTls().createSecureContext(secureContextOptions)
+    this.#ownNames = [new X509Certificate(cert!).toLegacyObject().subject?.CN ?? []].flat()
     this.#deps.onLoaded?.({ node: `${cert}`, ca: `${ca ?? ''}` })
     return secureContextOptions
   }

@@ -247,7 +247,7 @@ export const configKeys = {
     whenEmpty: 'no TLS',
   }),
   'security.cert-allowed-cn': names(
-    'Allowed common names of client certificates. [] = any certificate signed by a trusted CA.',
+    'Allowed common names of client certificates, besides that of the node certificate. [] = any certificate signed by a trusted CA.',
   ),
   'security.redact-info-log': schema<boolean>(
     v.pipe(
