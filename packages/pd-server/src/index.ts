@@ -67,6 +67,7 @@ export { type CreateKeyspaceRequest, type KeyspaceConfigChange, type Keyspaces, 
 export { MemberError } from './member/member-error.ts'
 export { PdNotLeaderError } from './member/member-errors.ts'
 export type { GroupMember, MemberHealth, MemberId, MemberInfo } from './member/member-info.ts'
+export { describeMember } from './member/member-methods.ts'
 export type { MemberTimingOptions } from './member/member-timing.ts'
 export { PdMemberLogger, type PdMemberLoggerDeps } from './member/pd-member-logger.ts'
 export {

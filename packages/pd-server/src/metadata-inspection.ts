@@ -7,6 +7,7 @@ import { decodeRegion, decodeStore, type EntrySource, metadataKeys, PersistedVal
 /** The persisted state of a stopped PD. */
 export interface PlacementDriverRecords {
   readonly clusterId: ClusterId
+  readonly memberId: bigint
   readonly isBootstrapped: boolean
   readonly stores: readonly StoreMeta[]
   readonly regions: readonly Region[]
@@ -38,6 +39,7 @@ export async function readPlacementDriverRecords(
   }
   return {
     clusterId: values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId)),
+    memberId: values.decimal(metadataKeys.memberId)!,
     isBootstrapped: values.safeInteger(metadataKeys.bootstrapTime) !== undefined,
     stores: values.decodeAll(metadataKeys.storePrefix, decodeStore),
     regions: values.decodeAll(metadataKeys.regionPrefix, decodeRegion),

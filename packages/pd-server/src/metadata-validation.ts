@@ -68,6 +68,7 @@ const decoders = Object.entries<Decoder>({
   [columnPrefix]: (value) => new HeatmapColumn(value),
   [groupKeys.memberPrefix]: json(decodeMember),
   [groupKeys.removedPrefix]: opaque,
+  [groupKeys.replacedPrefix]: opaque,
 })
 
 /**

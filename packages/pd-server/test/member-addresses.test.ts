@@ -73,6 +73,28 @@ describe('a copy of a running member', () => {
   })
 })
 
+it('a member that a start with an empty directory has replaced takes its place back, again and again', async () => {
+  const { group, leader, machines } = await startedGroup(5)
+  const at = machines.findIndex((machine) => machine !== leader)
+  const original = machines[at]!
+  const standIn = new GroupMachine(group, original.address, 'empty')
+  standIn.disk = new GroupMachine(group, 'empty:1').disk
+
+  for (const machine of [standIn, original, standIn, original]) {
+    machines[at]!.crash()
+    machines[at] = machine
+    const { id } = (await group.clock.settle(machine.start(), 1000)).self
+    const isVoter = ({ member }: GroupMachine) =>
+      member!.members.length === 3 && member!.members.some((each) => each.id === id && each.isVoter)
+    await group.until(() => machines.every(isVoter))
+  }
+
+  leader.crash()
+  const pd = (await group.leader()).member!.current!
+  expect(await group.clock.settle(pd.allocateIds(5000), 1000)).toBeGreaterThan(0)
+  await group.stop()
+})
+
 it('a rebuilt PD stops the old members, and forms a new group with empty ones', async () => {
   const { group, machines } = await startedGroup(4)
   for (const machine of machines) machine.crash()

@@ -90,6 +90,7 @@ export interface GroupDiscoveryDeps {
   readonly addresses: MemberAddresses
   /** This member's record in the metadata. */
   readonly ownRecord: () => MemberInfo | undefined
+  readonly checkReplacement: ((endpoint: string) => Promise<string | undefined>) | undefined
   readonly onConflict: (reason: string) => void
   /** Called when this member turns out to be superseded by a rebuild, or a copy of a running member. */
   readonly onRejected: (response: MemberResponse) => void
@@ -113,6 +114,7 @@ export class GroupDiscovery {
   readonly #options: GroupDiscoveryOptions
   #timer: Timer | undefined
   #waitingFor: string | undefined
+  #isRunning = false
   #isClosed = false
 
   constructor(deps: GroupDiscoveryDeps, options: GroupDiscoveryOptions) {
@@ -126,17 +128,22 @@ export class GroupDiscovery {
   }
 
   /** Starts discovery, or resumes it after a membership change. */
-  async run(): Promise<void> {
-    this.#timer?.cancel()
-    this.#timer = undefined
+  start(): void {
+    if (this.#isRunning) return
+    this.#isRunning = true
+    void this.#run()
+  }
+
+  async #run(): Promise<void> {
     const membership = this.#deps.membership()
     const reason = membership === 'known' ? undefined : await this.#discover(membership)
     if (this.#isClosed) return
+    this.#isRunning = membership !== 'known'
     if (reason !== this.#waitingFor) {
       this.#waitingFor = reason
       this.#deps.onChange()
     }
-    if (membership !== 'known') this.#timer = this.#deps.clock.after(this.#options.intervalMs, () => void this.run())
+    if (membership !== 'known') this.#timer = this.#deps.clock.after(this.#options.intervalMs, () => void this.#run())
   }
 
   close(): void {
@@ -154,7 +161,10 @@ export class GroupDiscovery {
     const step = nextDiscoveryStep(self, this.#options, responses, this.#deps.clusterId(), this.#deps.rebuiltAtMs())
     if (step.type === 'conflict') this.#deps.onConflict(step.reason)
     if (step.type === 'wait' || step.type === 'conflict') return step.reason
-    if (step.type === 'join') return this.#join(step.address)
+    if (step.type === 'join') {
+      const isReplacing = [...responses.values()].some((it) => it.memberAddresses?.includes(addressOfMember(self)))
+      return (isReplacing ? await this.#deps.checkReplacement?.(step.address) : undefined) ?? this.#join(step.address)
+    }
     await createGroup(step.members)
     return 'a majority of the new cluster'
   }

@@ -12,6 +12,9 @@ export const groupKeys = {
   /** Ids of removed members, kept so that a removed member can be notified when it reconnects. */
   removed: (id: MemberId) => `group/removed/${id}`,
   removedPrefix: 'group/removed/',
+  /** The address at which a new member has replaced this one. It may have been a start with a wrong directory. */
+  replaced: (id: MemberId) => `group/replaced/${id}`,
+  replacedPrefix: 'group/replaced/',
 } as const
 
 /** True for member-local keys. All other keys are replicated. */

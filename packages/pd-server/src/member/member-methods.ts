@@ -35,6 +35,8 @@ export interface SnapshotRequest extends MemberRequestHeader {
 export interface MemberResponse {
   /** True when the group has removed the sender. */
   readonly isRemoved: boolean
+  /** True if another member has replaced the sender at its address, so that it must ask to join again. */
+  readonly isReplaced?: boolean
   /** Set if the sender is a copy: the address at which the member with its id is running. */
   readonly activeAt?: string | undefined
 }
@@ -47,6 +49,8 @@ export interface DescribeResponse {
   /** See {@link MemberRequestHeader.rebuiltAtMs}. */
   readonly rebuiltAtMs?: number | undefined
   readonly leader: MemberInfo | undefined
+  /** The addresses of the group's members. Version 0.1.0 omits them. */
+  readonly memberAddresses?: readonly string[] | undefined
   /** The member's sorted join list; `undefined` if it has none. */
   readonly join: readonly string[] | undefined
 }
@@ -145,6 +149,7 @@ const isDescribeResponse = is.having<DescribeResponse>({
   cluster: is.optional(is.string),
   rebuiltAtMs: is.optional(is.unsigned),
   leader: is.optional(isMemberInfo),
+  memberAddresses: is.optional(is.arrayOf(is.string)),
   join: is.optional(is.arrayOf(is.string)),
 })
 

@@ -13,7 +13,7 @@ export interface MemberRaftClientDeps {
   readonly timeRequest: (id: MemberId) => () => void
   /** Called when messages to a member may have been lost. */
   readonly onUnreachable: (id: MemberId) => void
-  /** Called when another member reports that this one was removed, or is a copy. */
+  /** Called when another member reports that this one was removed or replaced, or is a copy. */
   readonly onRejected: (response: MemberResponse) => void
 }
 
@@ -96,7 +96,8 @@ export class MemberRaftClient {
       const call = rpc.unary(address, memberMethods.step, request, { timeoutMs: this.#options.timeoutMs })
       const response: MemberResponse = isPromise(call) ? await call : call
       onResponse()
-      if ((response.isRemoved || response.activeAt !== undefined) && !this.#isClosed) onRejected(response)
+      if ((response.isRemoved || response.isReplaced || response.activeAt !== undefined) && !this.#isClosed)
+        onRejected(response)
     } catch {
       // Any process may be listening at that address, so even a malformed response is treated as an unreachable member
       // rather than as a bug. Raft retransmits lost messages as needed.

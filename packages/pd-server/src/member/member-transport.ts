@@ -12,13 +12,13 @@ import type { Message, Snapshot } from '@stratakv/raft'
 import { decodeMessage, RaftError } from '@stratakv/raft/wire'
 import type { MetadataStore } from '../metadata-store.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'
-import { groupKeys } from './group-records.ts'
 import type { MemberAddresses } from './member-addresses.ts'
 import { isMemberStore, readApplyState } from './member-directory.ts'
 import { addressOfMember, isMemberInfo, type MemberId, type MemberInfo } from './member-info.ts'
 import { type MemberRequestHeader, type MemberResponse, memberMethods } from './member-methods.ts'
 import type { MemberNode } from './member-node.ts'
 import { MemberRaftClient } from './member-raft-client.ts'
+import { formerMembership } from './membership-changes.ts'
 import { IncomingSnapshots, type MetadataEntries, sendSnapshot } from './snapshot-transfer.ts'
 
 export interface MemberTransportDeps {
@@ -29,7 +29,7 @@ export interface MemberTransportDeps {
   readonly store: MetadataStore
   readonly node: () => MemberNode
   readonly addresses: MemberAddresses
-  /** Called when another member reports that this one was removed, or is a copy. */
+  /** Called when another member reports that this one was removed or replaced, or is a copy. */
   readonly onRejected: (response: MemberResponse) => void
 }
 
@@ -196,7 +196,10 @@ export class MemberTransport {
     // was created, which has the member's cluster id and member id but not its vote or its Raft log.
     if (!isMemberStore(store))
       throw new RpcStatusError(rpcStatus.failedPrecondition, 'this node has not joined a PD group yet')
-    if (store.get(groupKeys.removed(from.id)) !== undefined) return handle(true)
+    const former = formerMembership(store, from)
+    if (former === 'removed') return handle(true)
+    // Its messages still count, because it may have rejoined in an entry that this member has not applied.
+    if (former === 'replaced') return { ...handle(false), isReplaced: true }
     if (addresses.tryAccept(from)) return handle(false)
     return addresses
       .verifyMove(from, { mayBeEmpty: false })

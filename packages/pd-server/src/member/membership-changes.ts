@@ -1,6 +1,7 @@
 import { checkArgument } from '@stratakv/core/internal'
 import type { ConfChangeSingle } from '@stratakv/raft'
 import type { MetadataChange } from '../metadata.ts'
+import type { MetadataStore } from '../metadata-store.ts'
 import { encodeMember, groupKeys } from './group-records.ts'
 import { memberChangeError, memberNotFoundError, PdNotLeaderError } from './member-errors.ts'
 import {
@@ -28,7 +29,7 @@ export interface MembershipChangesDeps {
   readonly node: MemberNode
   readonly self: MemberId
   readonly members: () => readonly GroupMember[]
-  readonly isRemoved: (id: MemberId) => boolean
+  readonly isRemoved: (info: MemberInfo) => boolean
 }
 
 /** Membership changes of the PD Raft group. On a follower, calls reject with PdNotLeaderError. */
@@ -49,7 +50,7 @@ export class MembershipChanges {
     const { node, members, isRemoved } = this.#deps
     checkArgument('member', info, isMemberInfo)
     if (node.activeLeaderTerm === undefined) throw new PdNotLeaderError(undefined)
-    if (isRemoved(info.id)) throw memberChangeError(`member ${info.id} was removed and cannot rejoin`)
+    if (isRemoved(info)) throw memberChangeError(`member ${info.id} was removed and cannot rejoin`)
     const existing = members().find(({ id }) => id === info.id)
     if (existing !== undefined && isSameMemberInfo(existing, info)) return
     if (existing === undefined && members().length >= maxMemberCount) {
@@ -61,7 +62,11 @@ export class MembershipChanges {
     if (members().some(isNamesake)) throw memberChangeError(`another member is named ${info.name}; remove it first`)
     const record = putMember(info)
     if (existing !== undefined) await node.propose([record])
-    else await node.proposeConfChange([{ type: 'add-learner-node', nodeId: info.id }], [record])
+    else
+      await node.proposeConfChange(
+        [{ type: 'add-learner-node', nodeId: info.id }],
+        [record, { key: groupKeys.replaced(info.id), value: undefined }],
+      )
   }
 
   /**
@@ -82,7 +87,10 @@ export class MembershipChanges {
         `only ${activeCount} of the ${voters.length} remaining voters are active, which is not a majority`,
       )
     }
-    await node.proposeConfChange([{ type: 'remove-node', nodeId: id }], deleteMember(id))
+    await node.proposeConfChange(
+      [{ type: 'remove-node', nodeId: id }],
+      [deleteMember(id), { key: groupKeys.removed(id), value: new Uint8Array(0) }],
+    )
   }
 
   /**
@@ -107,7 +115,10 @@ export class MembershipChanges {
     try {
       await node.proposeConfChange(
         changes,
-        replaced.flatMap(({ id }) => deleteMember(id)),
+        replaced.flatMap(({ id }) => [
+          deleteMember(id),
+          { key: groupKeys.replaced(id), value: new TextEncoder().encode(addressOfMember(learner)) },
+        ]),
       )
     } finally {
       this.#isPromoting = false
@@ -146,9 +157,20 @@ export function putMember(info: MemberInfo): MetadataChange {
   return { key: groupKeys.member(info.id), value: encodeMember(info) }
 }
 
-function deleteMember(id: MemberId): MetadataChange[] {
-  return [
-    { key: groupKeys.member(id), value: undefined },
-    { key: groupKeys.removed(id), value: new Uint8Array(0) },
-  ]
+function deleteMember(id: MemberId): MetadataChange {
+  return { key: groupKeys.member(id), value: undefined }
+}
+
+/**
+ * Why a process is no longer a member, if it is not. A `replaced` member can join again under its ID, which is safe because
+ * it still has its log and its vote.
+ */
+export function formerMembership(
+  store: Pick<MetadataStore, 'get'>,
+  info: MemberInfo,
+): 'removed' | 'replaced' | undefined {
+  if (store.get(groupKeys.removed(info.id)) !== undefined) return 'removed'
+  const address = store.get(groupKeys.replaced(info.id))
+  if (address === undefined) return undefined
+  return new TextDecoder().decode(address) === addressOfMember(info) ? 'replaced' : 'removed'
 }

@@ -51,7 +51,7 @@ import { MemberNode, type MemberNodeOptions } from './member-node.ts'
 import { MemberRaftLog } from './member-raft-log.ts'
 import { type MemberTiming, type MemberTimingOptions, memberTiming } from './member-timing.ts'
 import { MemberTransport } from './member-transport.ts'
-import { MembershipChanges } from './membership-changes.ts'
+import { formerMembership, MembershipChanges } from './membership-changes.ts'
 import { ReplicatedMetadata } from './replicated-metadata.ts'
 
 export interface PlacementDriverMemberDeps extends PlacementDriverDeps {
@@ -59,6 +59,11 @@ export interface PlacementDriverMemberDeps extends PlacementDriverDeps {
   readonly rpc: Rpc
   /** Stores the member's Raft log, and nothing else. Owned by the caller, who closes it after the member. */
   readonly logEngine: RaftLogEngine
+  /**
+   * Called before a member with an empty directory replaces the one at its address. `endpoint` is the address of another
+   * member. Resolves to what it must wait for first, as in {@link PlacementDriverMember.waitingFor}, or to `undefined`.
+   */
+  readonly checkReplacement?: ((endpoint: string) => Promise<string | undefined>) | undefined
 }
 
 export interface PlacementDriverMemberOptions extends PlacementDriverOptions, MemberTimingOptions {
@@ -118,6 +123,8 @@ export class PlacementDriverMember {
   #members: readonly GroupMember[] = []
   #leaderTerm: LeaderTerm | undefined
   #hasSeenLeader = false
+  /** True from when another member reports that this one was replaced, until it hears from a leader. */
+  #isReplaced = false
   #ticker: Timer | undefined
   #tickCount = 0
   #isRefreshScheduled = false
@@ -144,10 +151,12 @@ export class PlacementDriverMember {
     })
     const timeoutMs = this.#electionTimeoutMs
     const clusterId = () => this.clusterId?.toString()
-    const onRejected = ({ activeAt }: MemberResponse) =>
+    const onRejected = ({ activeAt, isReplaced }: MemberResponse) => {
+      if (isReplaced) return this.#rejoin()
       this.#fail(
         activeAt === undefined ? memberRemovedError(this.self.id) : duplicateMemberError(this.self.id, activeAt),
       )
+    }
     this.#addresses = new MemberAddresses(
       { rpc: deps.rpc, self: this.self, findMember: (id) => this.#findMember(id), clusterId },
       { timeoutMs },
@@ -178,6 +187,7 @@ export class PlacementDriverMember {
         addresses: this.#addresses,
         ownRecord: () => this.#findMember(this.self.id),
         onRejected,
+        checkReplacement: deps.checkReplacement,
         onConflict: (reason) => this.#fail(joinListError(reason)),
         onChange: () => this.#notify(),
       },
@@ -193,7 +203,8 @@ export class PlacementDriverMember {
    * - A standalone PD's directory: once all other members have confirmed that they have no data, this member creates
    *   the group from its existing data, and the others join. If any other member has data, `failed` resolves with a
    *   PD_JOIN_LIST.
-   * - A member's directory: it resumes as that member, even at another address.
+   * - A member's directory: it resumes as that member, even at another address. If a new member has replaced it at its
+   *   address meanwhile, it replaces that one in turn.
    *
    * @throws PD_JOIN_LIST, PD_MEMBER_LOG, FileLockedError
    * @throws PD_METADATA_CORRUPTION, PD_METADATA_VALUE, PD_METADATA_VERSION when the metadata file is corrupted,
@@ -211,7 +222,7 @@ export class PlacementDriverMember {
       const member = new PlacementDriverMember(deps, options, memberDirectory, join)
       await member.#start(memberDirectory.kind === 'new' ? 'new' : 'restored')
       member.#scheduleTick()
-      void member.#discovery.run()
+      member.#discovery.start()
       return member
     } catch (error) {
       await memberDirectory.store.close()
@@ -260,7 +271,15 @@ export class PlacementDriverMember {
       ...this.#transport.methods,
       unary(memberMethods.describe, (): DescribeResponse => {
         const cluster = this.clusterId?.toString()
-        return { self: this.self, cluster, rebuiltAtMs: this.#rebuiltAtMs, leader: this.leader, join: this.#joinList }
+        const memberAddresses = this.#members.map(addressOfMember)
+        return {
+          self: this.self,
+          cluster,
+          memberAddresses,
+          rebuiltAtMs: this.#rebuiltAtMs,
+          leader: this.leader,
+          join: this.#joinList,
+        }
       }),
       unary(memberMethods.join, async (info) => {
         try {
@@ -390,7 +409,7 @@ export class PlacementDriverMember {
       node: this.#node,
       self: this.self.id,
       members: () => this.#members,
-      isRemoved: (id) => store.get(groupKeys.removed(id)) !== undefined,
+      isRemoved: (info) => formerMembership(store, info) === 'removed',
     })
     this.#leaderTransfer = new LeaderTransfer(
       {
@@ -419,6 +438,12 @@ export class PlacementDriverMember {
     }
   }
 
+  #rejoin(): void {
+    if (this.#isReplaced || this.#node.leader !== 0) return
+    this.#isReplaced = true
+    this.#discovery.start()
+  }
+
   /** Keeps a copy of a running member from recording its own address. @throws PD_DUPLICATE_MEMBER, RpcStatusError */
   async #checkIdentity(info: MemberInfo): Promise<void> {
     checkArgument('member', info, isMemberInfo)
@@ -434,6 +459,7 @@ export class PlacementDriverMember {
 
   get #membership(): 'none' | 'outdated' | 'known' {
     if (this.#node.isUninitialized) return 'none'
+    if (this.#isReplaced) return 'outdated'
     const known = this.#findMember(this.self.id)
     return known !== undefined && isSameMemberInfo(known, this.self) ? 'known' : 'outdated'
   }
@@ -484,6 +510,7 @@ export class PlacementDriverMember {
     const { store } = this.#directory
     const node = this.#node
     this.#members = readMembers(store, node.applyState.confState)
+    if (node.leader !== 0) this.#isReplaced = false
     const term = node.activeLeaderTerm
     if (this.#leaderTerm !== undefined && this.#leaderTerm.term !== term) void this.#endLeaderTerm()
     if (this.#leaderTerm === undefined && this.#closing === undefined && term !== undefined && node.holdsLease(term)) {
