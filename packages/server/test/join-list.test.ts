@@ -1,8 +1,11 @@
-import { configSchema } from '@stratakv/server'
+import { silentLogger } from '@stratakv/core'
+import { configSchema, StorageNode } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
 import { ConfigValueError } from '../src/config/errors.ts'
-import { applyJoinList, type MachineAddresses } from '../src/config/join-list.ts'
+import { applyJoinList } from '../src/config/join-list.ts'
 import type { Config } from '../src/config/keys.ts'
+import type { MachineAddresses } from '../src/config/machine-addresses.ts'
+import { checkMemberAddress, checkStoreAddresses } from '../src/config/remote-cluster.ts'
 
 const names: Readonly<Record<string, string>> = { db1: '127.0.1.1', db2: '10.0.0.2', db3: '10.0.0.3' }
 
@@ -112,5 +115,52 @@ describe('a node in a join list', () => {
   it('cannot also use an external PD', () => {
     const both = { 'embedded-pd.join': ['db1:2379'], 'pd.endpoints': ['db2:2379'] }
     expect(() => configSchema().complete(both)).toThrow(ConfigValueError)
+  })
+})
+
+describe('a loopback address', () => {
+  const refusal = (key: string) => ({ code: 'SERVER_LOOPBACK_ADDRESS', message: expect.stringContaining(key) })
+  const checkStore = (given: Partial<Config>, pd: string, peers: string[] = []) =>
+    checkStoreAddresses(configSchema().complete({ ...given, 'pd.endpoints': [pd] }), peers, silentLogger(), machine)
+  const checkMember = async (join: string) => {
+    const given = configSchema().complete({ 'embedded-pd.join': join.split(',') })
+    return checkMemberAddress(await applyJoinList(given, machine), machine)
+  }
+
+  it.each(['10.0.0.2:2379', 'db2:2379'])('is refused for a store whose PD is at %s', async (pd) => {
+    await expect(checkStore({}, pd)).rejects.toMatchObject(refusal('server.addr'))
+    await expect(checkStore({ 'server.addr': '0.0.0.0:1' }, pd)).rejects.toMatchObject(refusal('server.advertise-addr'))
+  })
+
+  it.each(['127.0.0.1:2379', 'localhost:2379', '10.0.0.1:2379', 'db1:2379'])(
+    'is accepted with PD at %s',
+    async (pd) => {
+      expect(await checkStore({}, pd, ['127.0.0.1:1', '10.0.0.1:2'])).toBe(false)
+    },
+  )
+
+  it('is not advertised for the status port', async () => {
+    const given = { 'server.addr': '10.0.0.1:1' }
+    expect(await checkStore(given, 'db2:2379')).toBe(true)
+    expect(await checkStore({ ...given, 'server.status-addr': '0.0.0.0:2' }, 'db2:2379')).toBe(false)
+    const explicit = checkStore({ ...given, 'server.advertise-status-addr': 'localhost:2' }, 'db2:2379')
+    await expect(explicit).rejects.toMatchObject(refusal('server.advertise-status-addr'))
+  })
+
+  it('is refused for a PD member only if the list has another machine', async () => {
+    await expect(checkMember('127.0.0.1:2379,db2:2379')).rejects.toMatchObject(refusal('embedded-pd.advertise-addr'))
+    await checkMember('127.0.0.1:2379,127.0.0.1:2479')
+  })
+
+  it('keeps a node from registering with a cluster that has a store on another machine', async () => {
+    const config = {
+      'storage.engine': 'memory',
+      'server.addr': '127.0.0.1:0',
+      'embedded-pd.addr': '127.0.0.1:0',
+    } as const
+    await using first = await StorageNode.open({ config: { ...config, 'server.advertise-addr': '192.0.2.1:20160' } })
+    const opening = StorageNode.open({ config: { ...config, 'pd.endpoints': [(await first.serve()).pd] } })
+    await expect(opening).rejects.toMatchObject(refusal('192.0.2.1:20160'))
+    expect(await first.store.placementDriver.stores({ includeTombstones: true })).toHaveLength(1)
   })
 })

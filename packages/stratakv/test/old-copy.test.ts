@@ -45,6 +45,8 @@ describe('a start from an old copy of a directory', () => {
     await waitForReplicas(pds, 3)
     await nodes[2]!.stop('SIGTERM')
     await cp(`${root}/2/${name}`, `${root}/copy`, { recursive: true })
+    // Only Raft can detect this copy, like one that was taken during the last run.
+    await rm(`${root}/copy/STARTS`)
 
     // The first machine leads throughout, and while the second is down it commits nothing without the third.
     const third = await startNode(machines[2]!)

@@ -6,6 +6,8 @@ export class ConfigError extends CodedError<
   | 'SERVER_CONFIG_FILE'
   /** This node cannot determine which address in `embedded-pd.join` is its own. */
   | 'SERVER_JOIN_ADDRESS'
+  /** The node would advertise a loopback or wildcard address to a cluster with other machines. */
+  | 'SERVER_LOOPBACK_ADDRESS'
   /** A config change was rejected. None of the requested values were applied. */
   | 'SERVER_CONFIG_CHANGE'
   /** The change has taken effect, but is not in the configuration file: it is lost when the node restarts. */

@@ -1,18 +1,9 @@
-import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import { networkInterfaces } from 'node:os'
 import { isLoopback, parseAddress } from './addresses.ts'
 import { ConfigError } from './config-error.ts'
 import { ConfigValueError } from './errors.ts'
 import type { Config } from './keys.ts'
-
-/** The network information needed to find this machine in a list of addresses. */
-export interface MachineAddresses {
-  /** IP addresses of the network interfaces. */
-  readonly interfaceIps: ReadonlySet<string>
-  /** Resolves a host name to IP addresses; empty if it is unknown. */
-  resolve(host: string): Promise<readonly string[]>
-}
+import { isLocal, localMachineAddresses, type MachineAddresses, withHost } from './machine-addresses.ts'
 
 function joinAddressError(join: readonly string[], reason: string): ConfigError {
   return new ConfigError(
@@ -93,11 +84,7 @@ async function findOwnAddress(config: Config, machine: MachineAddresses): Promis
   }
   if (join.includes(config['embedded-pd.addr'])) return config['embedded-pd.addr']
   const localAddresses: string[] = []
-  for (const address of join) {
-    const { host } = parseAddress(address)!
-    const ips = isIP(host) === 0 ? await machine.resolve(host) : [host]
-    if (ips.some((ip) => machine.interfaceIps.has(ip) || isLoopback(withHost(ip, 0)))) localAddresses.push(address)
-  }
+  for (const address of join) if (await isLocal(address, machine)) localAddresses.push(address)
   if (localAddresses.length === 0)
     throw joinAddressError(
       join,
@@ -112,24 +99,4 @@ async function findOwnAddress(config: Config, machine: MachineAddresses): Promis
   if (ownAddress === undefined || others.length > 0)
     throw joinAddressError(join, `${localAddresses.join(' and ')} are on this machine`)
   return ownAddress
-}
-
-function withHost(host: string, port: number): string {
-  return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`
-}
-
-/** Reads this machine's addresses from the operating system. */
-function localMachineAddresses(): MachineAddresses {
-  const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
-  return {
-    interfaceIps: new Set(interfaces.map(({ address }) => address)),
-    async resolve(host) {
-      try {
-        return (await lookup(host, { all: true })).map(({ address }) => address)
-      } catch {
-        // A name that does not resolve is assumed to belong to another machine, which may not be in DNS yet.
-        return []
-      }
-    },
-  }
 }

@@ -21,6 +21,8 @@ export class DataDirectoryError extends CodedError<
    * without its data.
    */
   | 'SERVER_DATA_DIRECTORY_INCOMPLETE'
-  /** `pd/` belongs to a different cluster than the one in the marker. */
+  /** The directory belongs to another cluster than the other PD members, or than its own `pd/`. */
   | 'SERVER_DATA_DIRECTORY_CLUSTER'
+  /** The store or PD member has run from a newer copy of the directory. */
+  | 'SERVER_DATA_DIRECTORY_OUTDATED'
 > {}

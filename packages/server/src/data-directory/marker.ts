@@ -6,8 +6,6 @@ import type { ClusterId, FileSystem } from '@stratakv/core'
  * specifies it. Field names and their meanings never change.
  */
 export const markerFileName = 'STRATAKV'
-/** A new marker is written to this file, which is then renamed. */
-const tempMarkerFileName = `${markerFileName}.new`
 const product = 'stratakv'
 /**
  * The current format version. It is incremented when older versions would misread or corrupt what this version writes.
@@ -134,16 +132,21 @@ export async function readMarker(fs: FileSystem, directory: string): Promise<Mar
 
 /** Atomically and durably replaces the marker. */
 export async function writeMarker(fs: FileSystem, directory: string, marker: Marker): Promise<void> {
-  const tempPath = `${directory}/${tempMarkerFileName}`
+  await replaceFile(fs, directory, markerFileName, encodeMarker(marker))
+}
+
+/** Atomically and durably replaces a file, by way of `NAME.new`. */
+export async function replaceFile(fs: FileSystem, directory: string, name: string, text: string): Promise<void> {
+  const tempPath = `${directory}/${name}.new`
   const file = await fs.open(tempPath, 'create')
   try {
     await file.truncate(0)
-    await file.append([new TextEncoder().encode(encodeMarker(marker))])
+    await file.append([new TextEncoder().encode(text)])
     await file.sync('all')
   } finally {
     await file.close()
   }
-  await fs.rename(tempPath, `${directory}/${markerFileName}`)
+  await fs.rename(tempPath, `${directory}/${name}`)
   await fs.syncDirectory(directory)
 }
 

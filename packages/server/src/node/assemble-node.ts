@@ -209,7 +209,7 @@ async function openPd(runtime: NodeRuntime, ports: Ports, directory: DataDirecto
     pd =
       endpoints.length > 0
         ? remotePd(runtime, endpoints, async () => directory?.clusterId)
-        : await openEmbeddedPd(runtime, ports, directory?.placementDriverPath ?? '/pd', time)
+        : await openEmbeddedPd(runtime, ports, directory?.placementDriverPath ?? '/pd', time, directory)
     return pd.connect()
   })
   runtime.pd.records = placementDriver.records ?? runtime.pd.records

@@ -30,12 +30,15 @@ import {
 import { ConfigError } from '../config/config-error.ts'
 import { memberEndpoints } from '../config/join-list.ts'
 import { pdConfigOverrides } from '../config/raft-options.ts'
+import { checkMemberAddress } from '../config/remote-cluster.ts'
 import { clientTlsOptions, isTlsEnabled } from '../config/security.ts'
+import { StartCount } from '../data-directory/start-count.ts'
 import { withPdLogLevelHandler } from '../http/log-level-http.ts'
 import type { DisposalStack } from '../node/disposal-stack.ts'
 import type { Ports } from '../node/ports.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
 import { createLeaderForwarder } from './leader-forwarding.ts'
+import { checkMemberDirectory, waitBeforeReplacing } from './member-checks.ts'
 
 /** The PD that a node uses: embedded with one member, embedded with several, or external. */
 export interface NodePd {
@@ -61,15 +64,21 @@ export function memberIdOf({ member, embedded }: NodePd): number | undefined {
 /** How the PD of an embedded database treats the wall clock. */
 export type PdTimeOptions = Pick<PlacementDriverOptions, 'ignoresWallClock'> & Pick<PlacementDriverDeps, 'onTimeJump'>
 
-/** Opens an embedded PD with its metadata in `directory`. It has several members if `embedded-pd.join` is set. */
+/**
+ * Opens an embedded PD with its metadata in `directory`. It has several members if `embedded-pd.join` is set.
+ * @param store the data directory of the node's store, if it has one
+ */
 export function openEmbeddedPd(
   runtime: NodeRuntime,
   ports: Ports,
   directory: string,
   time: PdTimeOptions = {},
+  store?: { readonly clusterId: ClusterId | undefined },
 ): Promise<NodePd> {
   const isMultiMember = runtime.context.config.current['embedded-pd.join'].length > 0
-  return isMultiMember ? openMember(runtime, ports, directory) : openSingleMember(runtime, ports, directory, time)
+  return isMultiMember
+    ? openMember(runtime, ports, directory, store)
+    : openSingleMember(runtime, ports, directory, time)
 }
 
 /** A PD that is reached over the network. @param expectedClusterId resolves to the cluster id, if it is known */
@@ -141,7 +150,12 @@ async function openSingleMember(
 }
 
 /** Opens the member's port at once, because the other members can discover this one only through it. */
-async function openMember(runtime: NodeRuntime, ports: Ports, directory: string): Promise<NodePd> {
+async function openMember(
+  runtime: NodeRuntime,
+  ports: Ports,
+  directory: string,
+  store: { readonly clusterId: ClusterId | undefined } | undefined,
+): Promise<NodePd> {
   const { stack, rpc } = runtime
   const { memberHttp, memberServices } = await loadServices()
   const { deps, options, logger } = pdArguments(runtime, directory)
@@ -156,10 +170,17 @@ async function openMember(runtime: NodeRuntime, ports: Ports, directory: string)
     electionIntervalMs: config['election-interval'],
     leaseMs: 1000 * config.lease,
   }
+  if (runtime.parts.rpc === undefined) await checkMemberAddress(config)
   // Rejects a newer format before the log is opened, which writes to it.
-  await readPlacementDriverRecords(deps.fs, directory)
+  const saved = await readPlacementDriverRecords(deps.fs, directory)
+  const startsOf = (id: bigint | number) => new StartCount(deps.fs, directory, 'member', id)
+  if (saved) await checkMemberDirectory(runtime, { directory, ...saved, starts: startsOf(saved.memberId) })
+
+  const checkReplacement = store && ((endpoint: string) => waitBeforeReplacing(runtime, endpoint, store.clusterId))
   const logEngine = stack.use(await openMemberLog(runtime, `${directory}/raft`))
-  const member = stack.use(await PlacementDriverMember.open({ ...deps, rpc, logEngine }, memberOptions))
+  const member = stack.use(
+    await PlacementDriverMember.open({ ...deps, rpc, logEngine, checkReplacement }, memberOptions),
+  )
   stack.use(new PdMemberLogger({ member, clock: deps.clock, logger }))
   // The port authenticates requests before this member has joined, so it reads the token through a client of its own.
   const connection = new PdConnection({ ...runtime.context, rpc }, { endpoints, clusterId: member.clusterId })
@@ -172,8 +193,18 @@ async function openMember(runtime: NodeRuntime, ports: Ports, directory: string)
   const address = await listen(runtime, ports, memberServices(member, { ...deps, rpc: etcdRpc }), stack)
   if (config['embedded-pd.peer-addr'] !== '') await ports.listen('peer', ports.intercept(member.methods), stack)
   // The store always reaches the PD leader through the PD client, even if the leader is in this process.
+  const remote = remotePd(runtime, endpoints, (signal) => waitUntilJoined(member, signal))
   return {
-    ...remotePd(runtime, endpoints, (signal) => waitUntilJoined(member, signal)),
+    ...remote,
+    async connect() {
+      const client = await remote.connect()
+      const starts = startsOf(member.self.id)
+      await remote.withStartupRetries(async () => {
+        await starts.check(client.records)
+        await starts.increment(client.records)
+      })
+      return client
+    },
     member,
     serve: async () => address,
   }

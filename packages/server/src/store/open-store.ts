@@ -56,9 +56,11 @@ import {
 } from '@stratakv/tikv-service'
 import type { Config } from '../config/keys.ts'
 import { pdWorkerOptions, raftStoreOptions } from '../config/raft-options.ts'
+import { checkStoreAddresses } from '../config/remote-cluster.ts'
 import { clientTlsOptions } from '../config/security.ts'
 import { loadSplitOptions } from '../config/split-keys.ts'
 import type { DataDirectory } from '../data-directory/data-directory.ts'
+import { StartCount } from '../data-directory/start-count.ts'
 import type { DestroyRange, NodeContext, SafeTsLookup, StoreStatsSource, WatchLookup } from '../modules/module.ts'
 import { createUnexpectedErrorLogger } from '../node/ports.ts'
 import { createPdHttpClient, type NodeRuntime } from '../node/runtime.ts'
@@ -241,7 +243,8 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
     methods,
     failed: replication.failed,
     async register(addresses) {
-      await placementDriver.putStore({ ...joined.description, ...addresses, id: store.storeId })
+      const statusAddress = joined.advertisable(addresses.statusAddress)
+      await placementDriver.putStore({ ...joined.description, ...addresses, statusAddress, id: store.storeId })
       health.startProbes(store)
       address = addresses.address
       raftStore.broadcastWakeUp()
@@ -259,17 +262,28 @@ type JoinedStore = Awaited<ReturnType<typeof join>>
 /** Determines the store's API version, and registers the store with PD. */
 async function join(
   { parts, context, rpc, stack, startupSignal, options }: NodeRuntime,
-  { engine, raftLog, placementDriver, records }: StoreDeps,
+  { engine, raftLog, placementDriver, records, directory }: StoreDeps,
 ) {
   const config = context.config.current
   const workerOptions = pdWorkerOptions(config)
   const versionDeps = { engine, placementDriver, records }
   const current = async () => (await existingApiVersion(versionDeps)) ?? `V${options.defaultApiVersion ?? 2}`
   const apiVersion = await createPart(parts, 'apiVersion', context, () => apiVersionFromConfig(config, current))
+  const isPdShared = config['pd.endpoints'].length + config['embedded-pd.join'].length > 0
+  const ident = isPdShared ? await engine.get('default', storeIdentKey) : undefined
+  const others =
+    isPdShared && (await placementDriver.isBootstrapped())
+      ? await placementDriver.stores({ includeTombstones: false })
+      : []
+  // A custom network has addresses of its own. The other stores of a known one may all have moved with it.
+  const peers = ident === undefined ? others.map(({ address }) => address) : []
+  const hidesStatus =
+    isPdShared && parts.rpc === undefined && (await checkStoreAddresses(config, peers, context.logger))
+  const advertisable = (statusAddress: string) => (hidesStatus ? '' : statusAddress)
   const description: StoreDescription = {
     address: config['server.advertise-addr'] || config['server.addr'],
     peerAddress: '',
-    statusAddress: config['server.advertise-status-addr'] || config['server.status-addr'],
+    statusAddress: advertisable(config['server.advertise-status-addr'] || config['server.status-addr']),
     version: config['server.advertise-version'],
     gitHash: '',
     state: 'up',
@@ -277,10 +291,13 @@ async function join(
     startTimestamp: Math.floor(context.clock.unixMs() / 1000),
     deployPath: '',
   }
-  const isPdShared = config['pd.endpoints'].length + config['embedded-pd.join'].length > 0
-  const ident = isPdShared ? await engine.get('default', storeIdentKey) : undefined
-  if (ident !== undefined)
-    await checkStoreIsStopped({ rpc, placementDriver }, { ...decodeStoreIdent(storeIdentKey, ident), ...description })
+  const startsOf = (id: number) => directory && new StartCount(context.fileSystem, directory.path, 'store', id)
+  if (ident !== undefined) {
+    const known = decodeStoreIdent(storeIdentKey, ident)
+    await checkStoreIsStopped({ rpc, placementDriver }, { ...known, ...description })
+    // The only store of a cluster contradicts no replica, so it may be restored from a copy.
+    if (records && others.some(({ id }) => id !== known.storeId)) await startsOf(known.storeId)?.check(records)
+  }
   await checkClusterAllowsSwitch(versionDeps, apiVersion.name)
   if (records) await claimClusterApiVersion(engine, records, apiVersion.name)
   let rangeDeletionLog = undefined as RangeDeletionLog | undefined
@@ -291,6 +308,7 @@ async function join(
     })
   stack.defer(() => rangeDeletionLog?.close())
   const { clusterId, storeId } = await (isPdShared ? waitForAddress(register, context, startupSignal) : register())
+  if (records && isPdShared) await startsOf(storeId)?.increment(records)
   if (records) await publishClusterApiVersion(records, apiVersion.name)
   const generationDeps = { engine, placementDriver, logger: context.logger, key: storeGenerationKey, storeId }
   const generation = records && (await StoreGeneration.open({ ...generationDeps, records }))
@@ -299,7 +317,15 @@ async function join(
     'storage.api-version': apiVersion.name === 'V2' ? 2 : 1,
     'storage.enable-ttl': apiVersion.hasTtl,
   })
-  return { identity: { clusterId, storeId }, description, apiVersion, workerOptions, rangeDeletionLog, generation }
+  return {
+    identity: { clusterId, storeId },
+    description,
+    advertisable,
+    apiVersion,
+    workerOptions,
+    rangeDeletionLog,
+    generation,
+  }
 }
 
 /**
