@@ -73,14 +73,16 @@ describe('a commit timestamp that was fetched before the prewrite', () => {
   it.each([
     ['a backup', backUp],
     ['the resolved timestamp', (world: WireNode) => world.clock.advance(6000)],
-  ])('is rejected after %s has passed it, and the client can retry', async (_, pass) => {
+  ])('is rejected after %s has passed it, and the transaction is rolled back', async (_, pass) => {
     await using world = await wireNode()
     const [startTs, commitTs] = [await world.now(), await world.now()]
     await pass(world)
-    await prewrite(world, 'a', 'a', startTs)
+    for (const key of 'ab') await prewrite(world, key, 'a', startTs, { lockTtl: 3_600_000 })
 
-    expect((await commit(world, 'a', startTs, commitTs)).error?.commitTsExpired).toBeDefined()
-    expect((await commit(world, 'a', startTs, await world.now())).error).toBeUndefined()
+    const fields = { keys: [bytes('b'), bytes('a')], startVersion: startTs, commitVersion: commitTs }
+    expect((await world.send('kvCommit', fields)).error?.abort).toContain('older than the prewrite')
+    await world.clock.advance(10_000)
+    for (const key of 'ab') expect(await stateOf(world, key), key).toBe('rollback')
   })
 
   it('commits a late secondary of a committed transaction above the backup', async () => {

@@ -1,6 +1,6 @@
 import type { Timestamp } from '@stratakv/core'
 import { type Steps, wait } from '@stratakv/core'
-import { CommitTsExpiredError, TxnLockNotFoundError } from '../errors.ts'
+import { CommitTsExpiredError, InvalidTxnRequestError, TxnLockNotFoundError } from '../errors.ts'
 import { decodeKey, isEncodedFrom } from '../key.ts'
 import { maxRollbackTsCount } from '../lock-record.ts'
 import type { MvccTxn } from '../mvcc-txn.ts'
@@ -17,7 +17,7 @@ import { maxTimestampOf } from './prewrite.ts'
  * A client that fetched `commitTs` before the prewrite may ask to commit at or below the lock's `closedTs`. For the primary,
  * that is rejected. A secondary must follow its primary, so it commits just above `closedTs`, where backups and change
  * feeds still see it.
- * @throws CommitTsExpiredError, TxnLockNotFoundError
+ * @throws CommitTsExpiredError, TxnLockNotFoundError; InvalidTxnRequestError only for such a primary
  */
 export function* commitKey(
   reader: MvccReader,
@@ -41,7 +41,9 @@ export function* commitKey(
   if (commitTs < minCommitTs) throw new CommitTsExpiredError(startTs, commitTs, decodeKey(key), minCommitTs)
   const recordTs = commitTs > lock.closedTs ? commitTs : lock.closedTs + 1n
   if (recordTs !== commitTs && isEncodedFrom(key, lock.primary))
-    throw new CommitTsExpiredError(startTs, commitTs, decodeKey(key), recordTs)
+    throw new InvalidTxnRequestError(
+      `commit timestamp ${commitTs} is older than the prewrite, and a backup or watch may have passed it: fetch it from PD after the prewrite`,
+    )
 
   const overlapsRollback =
     lock.rollbackTs.length < maxRollbackTsCount

@@ -1,7 +1,9 @@
 import type { Steps, Timestamp } from '@stratakv/core'
 import {
+  cleanupKey,
   commitKey,
   encodeKeys,
+  InvalidTxnRequestError,
   InvalidTxnTsoError,
   type MvccReader,
   MvccTxn,
@@ -28,17 +30,26 @@ export interface CommitResponse {
 /**
  * Implements KvCommit: commits all keys or none. Throws InvalidTxnTsoError, InvalidTxnRequestError, CommitTsExpiredError,
  * TxnLockNotFoundError.
+ *
+ * A backdated commit of the primary rolls the transaction back before it fails. Its client is faulty and may leave the locks
+ * behind, which would hold up the backups and watches of all keyspaces for their whole TTL.
  */
 export function commitCommand(request: CommitRequest): WriteCommand<CommitResponse> {
   const keys = encodeKeys(distinctKeys(request.keys))
+  const state: CommitState = { rejection: undefined }
   return txnCommand({
     name: 'commit',
     purpose: 'release',
     context: request.context,
     keys,
     highestStoredTs: request.commitTs,
-    processWrite: (reader, env) => commitKeys(reader, env, request, keys),
+    processWrite: (reader, env) => commitKeys(reader, env, request, keys, state),
   })
+}
+
+interface CommitState {
+  /** Set by a round that rolls the transaction back, and thrown by the next. */
+  rejection: Error | undefined
 }
 
 function* commitKeys(
@@ -46,7 +57,9 @@ function* commitKeys(
   { clock, checkSafePoint }: CommandEnv,
   { startTs, commitTs }: CommitRequest,
   keys: readonly Uint8Array[],
+  state: CommitState,
 ): Steps<WriteResult<CommitResponse>> {
+  if (state.rejection !== undefined) throw state.rejection
   if (commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
   const txn = new MvccTxn(startTs)
   const yielder = new CommandYielder(clock)
@@ -56,7 +69,12 @@ function* commitKeys(
     } catch (error) {
       // GC may have removed the commit record of an earlier attempt, so a missing lock does not prove a rollback.
       if (error instanceof TxnLockNotFoundError) checkSafePoint?.(startTs)
-      throw error
+      if (!(error instanceof InvalidTxnRequestError)) throw error
+
+      state.rejection = error
+      const rollback = new MvccTxn(startTs)
+      yield* cleanupKey(reader, rollback, key, 0n, 'protected')
+      return { ...resultWithReleasedLocks(rollback, 0n, { commitTs }), continue: true }
     }
     if (yielder.isPauseDue()) yield yielder.pause()
   }
