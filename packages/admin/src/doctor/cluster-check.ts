@@ -13,7 +13,7 @@ import { systemDeps } from '../system-deps.ts'
 import { checkCertificates } from './certificate-check.ts'
 import type { DirectoryInfo } from './directory-inspection.ts'
 import type { Finding, FindingCode } from './finding.ts'
-import { findSilentMembers, type SilentMember } from './member-probe.ts'
+import { type ProbedMember, probeMembers } from './member-probe.ts'
 import { findSilentStores, findUnavailableRanges, type SilentStore } from './region-probe.ts'
 
 /** Longer than the longest default election timeout, so that an election in progress is not reported. */
@@ -32,14 +32,21 @@ const unreachableRunbook = 'docs/guides/health.md#a-node-is-unreachable'
  * @throws InvalidArgumentError
  */
 export async function inspectCluster(options: PdHttpOptions, facts?: DirectoryInfo): Promise<Finding[]> {
-  const pd = new PdHttpClient(options)
+  const given = new PdHttpClient(options)
   checkArgument('facts', facts, is.optional(is.having({ clusterIds: is.anyObject })))
   const location = `PD at ${options.endpoints.join(', ')}`
   const error = (code: FindingCode, detail: string, advice: string): Finding[] => [
     { severity: 'error', code, location, detail, advice },
   ]
   const pdAdvice = `check the addresses and start PD. If its data or most of its members are lost, see ${pdLostRunbook}`
-  return [...(await checkCertificates(options)), ...(await checkCluster())]
+  const [certificates, members] = await Promise.all([checkCertificates(options), probeMembers(options)])
+  const silentMembers = members.filter(({ error }) => error !== undefined)
+
+  // The given members may be the ones that are down or cut off.
+  const responding = members.filter(({ error }) => error === undefined).map(({ address }) => address)
+  const reachable = responding.length > 0 ? { ...options, endpoints: responding } : options
+  const pd = reachable === options ? given : new PdHttpClient(reachable)
+  return [...certificates, ...(await checkCluster())]
 
   async function checkCluster(): Promise<Finding[]> {
     try {
@@ -52,16 +59,13 @@ export async function inspectCluster(options: PdHttpOptions, facts?: DirectoryIn
       if (clusterId !== undefined && String(clusterId) !== report.cluster_id)
         return error('CLUSTER_MISMATCH', `it belongs to cluster ${report.cluster_id}, not ${clusterId}`, pdAdvice)
 
-      const findings = await probeCluster(pd, options, report)
+      const findings = await probeCluster(pd, reachable, report, silentMembers)
       if (facts?.storeId === undefined || !(await isTombstone(pd, facts.storeId))) return findings
       const advice = 'start the node with an empty data directory. `stratakv recover export` can still read this one'
       return [...error('STORE_REMOVED', `store ${facts.storeId} was removed from the cluster`, advice), ...findings]
     } catch (cause) {
       if (!(cause instanceof StrataError)) throw cause
-      return [
-        ...error('PD_UNAVAILABLE', cause.message, pdAdvice),
-        ...(await findSilentMembers(options)).map(silentMember),
-      ]
+      return [...error('PD_UNAVAILABLE', cause.message, pdAdvice), ...silentMembers.map(silentMember)]
     }
   }
 }
@@ -85,7 +89,12 @@ async function fetchAfterElection(pd: PdHttpClient): Promise<ClusterProblems | u
 }
 
 /** Returns PD's problems, and what the probes find in addition. */
-async function probeCluster(pd: PdHttpClient, options: PdHttpOptions, first: ClusterProblems): Promise<Finding[]> {
+async function probeCluster(
+  pd: PdHttpClient,
+  options: PdHttpOptions,
+  first: ClusterProblems,
+  members: readonly ProbedMember[],
+): Promise<Finding[]> {
   const { endpoints, security } = options
   const { clock, random } = systemDeps()
   const rpc = grpcRpc({ clock, random }, security === undefined ? {} : { security })
@@ -93,8 +102,7 @@ async function probeCluster(pd: PdHttpClient, options: PdHttpOptions, first: Clu
   const deps = { clock, rpc, placementDriver }
   const hasLostQuorum = ({ problems }: ClusterProblems) => problems.some(({ type }) => type === 'quorum-lost')
   try {
-    const [members, stores, ranges] = await Promise.all([
-      findSilentMembers(options),
+    const [stores, ranges] = await Promise.all([
       findSilentStores(deps),
       hasLostQuorum(first) ? [] : findUnavailableRanges(deps, probePatienceMs),
     ])
@@ -130,10 +138,10 @@ function probeFinding(code: FindingCode, detail: string): Finding {
   return { severity: 'error', code, location: 'cluster', detail, advice }
 }
 
-function silentMember({ name, url, reason }: SilentMember): Finding {
+function silentMember({ name, address, error }: ProbedMember): Finding {
   return probeFinding(
     'PD_MEMBER_UNREACHABLE',
-    `This machine gets no response from PD member ${name} (${url}): ${reason}`,
+    `This machine gets no response from PD member ${name} (${address}): ${error}`,
   )
 }
 

@@ -49,7 +49,8 @@ export type HttpTransport = (call: HttpRequestOptions) => Promise<Pick<HttpClien
  * forwards it to the leader.
  */
 export class PdHttpClient {
-  readonly #addresses: readonly string[]
+  /** The member that last had a leader comes first. */
+  #addresses: readonly string[]
   readonly #security: ChannelSecurityOptions | undefined
   readonly #send: HttpTransport
 
@@ -112,20 +113,28 @@ export class PdHttpClient {
     return text
   }
 
-  /** Tries the members in order and returns the first response. */
+  /** Tries the members in order, until one responds that has a leader. A member may be cut off from the others. */
   async #sendToAnyMember(call: Omit<HttpRequestOptions, 'address'>): ReturnType<HttpTransport> {
     checkArgument('path', call.path, is.string)
     checkArgument('signal', call.signal, is.optional(is.abortSignal))
     let cause: unknown
+    let refusal: Awaited<ReturnType<HttpTransport>> | undefined
     for (const address of this.#addresses) {
       try {
-        return await this.#send({ ...call, address })
+        const response = await this.#send({ ...call, address })
+        if (response.status >= 500 && /^(no leader|redirect )/.test(response.text)) {
+          refusal = response
+          continue
+        }
+        this.#addresses = [address, ...this.#addresses.filter((other) => other !== address)]
+        return response
       } catch (error) {
         // The transport has already tried several members itself if it throws PdHttpUnreachableError.
         if (call.signal?.aborted || error instanceof PdHttpUnreachableError) throw error
         cause = error
       }
     }
+    if (refusal !== undefined) return refusal
     throw new PdHttpUnreachableError(this.#addresses, cause)
   }
 }
