@@ -116,6 +116,16 @@ describe('a drain', () => {
     await expect(awaitStoppable(1, [3])).rejects.toThrow('would lose quorum')
   })
 
+  it('does not count stores that do not reach each other, unless one of them is the drained store', async () => {
+    await threeStores()
+    await heartbeat(2)
+    await begin(1)
+    await sample.pd.storeHeartbeat({ ...stats(2), probes: { 3: false } })
+    await expect(awaitStoppable(1, [3])).rejects.toThrow('would lose quorum')
+    await sample.pd.storeHeartbeat({ ...stats(2), probes: { 1: false } })
+    await expect(awaitStoppable(1, [3])).rejects.toThrow('waiting for the next heartbeats')
+  })
+
   it('checks the regions of all stores of the machine', async () => {
     await threeStores()
     for (const id of [1, 4]) await sample.pd.putStore(storeMeta(id, { labels: [{ key: 'host', value: 'a' }] }))

@@ -44,6 +44,8 @@ export interface ClusterProblems {
   readonly problems: readonly ClusterProblem[]
   /** PD 0.1.0 omits it. */
   readonly members?: readonly MemberStatus[]
+  /** Which store could not reach which, by their last heartbeats. This is a problem only if it lasts. PD 0.1.0 omits it. */
+  readonly failed_probes?: readonly { readonly from: number; readonly to: number }[]
   /** Number of machines, or other isolated locations, that can hold a replica. */
   readonly location_count: number
   readonly max_replicas: number

@@ -107,6 +107,11 @@ function problemsJson(pd: EmbeddedPlacementDriver): Json {
       is_leader: id === Number(pd.memberId),
       store_ids: records.filter(({ stats }) => stats?.pdMemberId === id).map(({ meta }) => meta.id),
     })),
+    failed_probes: records.flatMap(({ meta, stats }) =>
+      Object.entries(stats?.probes ?? {}).flatMap(([to, isReached]) =>
+        isReached ? [] : { from: meta.id, to: Number(to) },
+      ),
+    ),
     location_count: countLocations(stores, pd.placement),
     max_replicas: pd.placement.maxReplicas,
   }

@@ -8,7 +8,7 @@ import {
 import type { PdStore, PdStores } from '@stratakv/client/pd-http'
 
 /** The stores that these problems name may fail to acknowledge writes. */
-const disablingProblems = ['store-down', 'disk-full', 'store-unreachable', 'replica-lagging']
+const disablingProblems = ['store-down', 'disk-full', 'replica-lagging']
 
 /** What PD says about its stores and members at one time. */
 export class ClusterSnapshot {
@@ -60,7 +60,18 @@ export class ClusterSnapshot {
     return state === 'up' && !this.silentMembers.includes(name)
   }
 
-  /** Why the store does not count toward a quorum; `undefined` if it does. */
+  /**
+   * Returns one of `others` that cannot reach the store, or that it cannot reach. A new PD leader knows that with the
+   * first heartbeats, but needs longer to call it a problem.
+   */
+  findCutOff({ store: { id } }: PdStore, others: readonly PdStore[]): PdStore | undefined {
+    const failed = this.#report?.failed_probes ?? []
+    return others.find(({ store }) =>
+      failed.some(({ from, to }) => (from === id && to === store.id) || (from === store.id && to === id)),
+    )
+  }
+
+  /** Why the store by itself does not count toward a quorum; `undefined` if it does. */
   faultOf({ store, status }: PdStore): string | undefined {
     if (store.state_name !== 'Up') return `is ${store.state_name}`
     // A PD that has just started or become the leader lists every store as up.

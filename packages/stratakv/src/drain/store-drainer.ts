@@ -154,7 +154,8 @@ export class StoreDrainer {
   /** Returns why some region cannot do without the node of the store yet. */
   async #checkRegions(cluster: ClusterSnapshot, id: number, alive: readonly PdStore[]): Promise<string | undefined> {
     const stopping = cluster.stoppingWith(id)
-    const staying = cluster.stores.filter((each) => !stopping.includes(each) && cluster.faultOf(each) === undefined)
+    const healthy = cluster.stores.filter((each) => !stopping.includes(each) && cluster.faultOf(each) === undefined)
+    const staying = healthy.filter((each) => cluster.findCutOff(each, healthy) === undefined)
     const toIds = (stores: readonly PdStore[]) => new Set(stores.map(({ store }) => store.id))
 
     for (const { store } of cluster.nodeOf(id)) {
@@ -190,6 +191,7 @@ export class StoreDrainer {
 
       const cluster = await ClusterSnapshot.fetch(this.#deps.pd)
       const node = cluster.nodeOf(id).filter(({ store }) => store.state_name !== 'Offline')
+      const healthy = cluster.stores.filter((each) => cluster.faultOf(each) === undefined)
       for (const each of node) {
         const regions = await this.#listRegionsOnStore(each.store.id)
         if (!regions.every(isReported)) return unreportedReason
@@ -197,6 +199,8 @@ export class StoreDrainer {
         if (laggingCount > 0) return `${pluralize(laggingCount, 'replica')} still catching up`
         const fault = cluster.faultOf(each)
         if (fault !== undefined) return `store ${each.store.id} ${fault}`
+        const other = cluster.findCutOff(each, healthy)
+        if (other !== undefined) return `stores ${each.store.id} and ${other.store.id} do not reach each other`
       }
       // The heartbeat that a store sends at its start cannot show a backlog yet.
       if (node.filter(hasNewHeartbeat).length < node.length) return 'waiting for its next heartbeat'
