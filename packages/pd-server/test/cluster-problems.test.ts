@@ -274,6 +274,17 @@ it('advises to delete a service safe point with a request that works for any nam
   expect(pd.gc.serviceSafePoints().map(({ serviceId }) => serviceId)).toEqual(['gc_worker'])
 })
 
+it('reports an application that has taken GC over and has not run it for a day', async () => {
+  const { sample, pass, types } = await cluster(1)
+  await sample.pd.updateGcSafePoint(await sample.pd.timestamps(1), 'application')
+  expect(types()).toEqual([])
+  await sample.clock.advance(24 * 3_600_000)
+  await pass(10)
+  expect(types()).toEqual(['gc-abandoned'])
+  await sample.pd.gc.setExternal(false)
+  expect(types()).toEqual([])
+})
+
 describe('a PD member', () => {
   async function startGroup(count: number) {
     const group = new MemberGroup(1, count)

@@ -87,7 +87,7 @@ describe(`the runbook "${heading}"`, () => {
     await Promise.all(lost.map((node) => node.stop('SIGKILL')))
     const link = 'docs/guides/recovery.md#a-majority-of-stores-is-lost'
     await expect.poll(() => get(survivor, '/ready')).toMatch(new RegExp(`^503 not ready\n.*4 of 4 regions.*${link}`))
-    expect(await runbook.run('pd status', { PD })).toMatch(new RegExp(`^CRITICAL: 4 of 4 regions.*\n.*${link}`))
+    expect(await runbook.run('pd status', { PD })).toMatch(new RegExp(`^CRITICAL: 4 of 4 regions.*\n.*\n.*${link}`))
     expect(await cli(command, 'doctor', '--pd', PD)).toMatchObject({ code: 1, output: expect.stringContaining(link) })
     expect(await get(survivor, '/dashboard/api/cluster')).toContain(link)
     expect(await (await fetch(`http://${PD}/metrics`)).text()).toContain(

@@ -17,6 +17,9 @@ export function checkData(survey: ClusterSurvey): Diagnosis[] {
   )
 }
 
+/** PD does not know how much history an application wants. */
+const maxExternalGcAgeMs = 24 * 3_600_000
+
 const listLocks = { kind: 'stratakv', args: ['locks'] } as const
 
 /** The stores whose last heartbeat has this field, and its highest value as text. */
@@ -49,12 +52,21 @@ function blockedGc(survey: ClusterSurvey): Diagnosis[] {
   return [{ type: 'gc-blocked', storeIds, message, advice, action: { kind: 'pd-request', method: 'DELETE', path } }]
 }
 
-function abandonedGc({ pd: { gc, etcd } }: ClusterSurvey): Diagnosis[] {
-  if (!gc.isManagedByTidb || tidbServers(etcd).length > 0) return []
+function abandonedGc({ pd }: ClusterSurvey): Diagnosis[] {
+  const { gc, etcd } = pd
   const safePoint = gc.gcSafePoint === 0n ? '0' : formatTime(gc.gcSafePoint)
-  const message = `TiDB manages GC, but no TiDB server is running, so the safe point stays at ${safePoint} and old versions accumulate.`
-  const advice = 'Start TiDB. If it is gone for good, resume built-in GC.'
-  return [{ type: 'gc-abandoned', message, advice, action: { kind: 'stratakv', args: ['pd', 'resume-gc'] } }]
+  const problem = { type: 'gc-abandoned', action: { kind: 'stratakv', args: ['pd', 'resume-gc'] } } as const
+  if (gc.isManagedByTidb) {
+    if (tidbServers(etcd).length > 0) return []
+    const message = `TiDB manages GC, but no TiDB server is running, so the safe point stays at ${safePoint} and old versions accumulate.`
+    return [{ ...problem, message, advice: 'Start TiDB. If it is gone for good, resume built-in GC.' }]
+  }
+
+  const ageMs = pd.unixMs() - Math.max(physicalMs(gc.gcSafePoint), pd.bootstrapTimeMs ?? 0)
+  if (!gc.isExternal || ageMs <= maxExternalGcAgeMs) return []
+  const message = `An application manages GC, but the safe point is still at ${safePoint}, so old versions accumulate.`
+  const advice = 'Check that application. If nothing needs history beyond gc.life-time, resume built-in GC.'
+  return [{ ...problem, message, advice, runbook: 'operations.md#garbage-collection' }]
 }
 
 function backupsBehind(survey: ClusterSurvey): Diagnosis[] {
