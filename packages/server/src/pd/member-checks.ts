@@ -17,7 +17,12 @@ const timeoutMs = 1000
  */
 export async function checkMemberDirectory(
   runtime: NodeRuntime,
-  { directory, clusterId, starts }: { directory: string; clusterId: ClusterId; starts: StartCount },
+  {
+    directory,
+    clusterId,
+    memberId,
+    starts,
+  }: { directory: string; clusterId: ClusterId; memberId: bigint; starts: StartCount },
 ): Promise<void> {
   const join = runtime.context.config.current['embedded-pd.join']
   const responses = await Promise.all(join.map((address) => describeMember(runtime.rpc, address, timeoutMs)))
@@ -32,6 +37,8 @@ export async function checkMemberDirectory(
       `${directory} belongs to cluster ${clusterId}, but the members at ${join.join(', ')} belong to cluster ${foreign[0]!.cluster}: correct the data directory or --join`,
     )
 
+  // The members reject a copy of a running one themselves, and their error names the original.
+  if (own.some(({ self }) => BigInt(self.id) === memberId)) return
   if (!own.some(({ leader }) => leader !== undefined)) return
   const endpoints = own.flatMap(({ self }) => self.clientUrls)
   await withPd(runtime, endpoints, ({ records }) => starts.check(records)).catch((error) => {
