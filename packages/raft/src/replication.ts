@@ -18,7 +18,7 @@ export function sendAppend(core: RaftCore, to: NodeId, sendIfEmpty: boolean): bo
   const { log } = core
   try {
     const logTerm = log.term(index)
-    const isFull = progress.state === 'replicate' && progress.inflights.isFull
+    const isFull = progress.isReplicationPaused || (progress.state === 'replicate' && progress.inflights.isFull)
     const entries = isFull ? [] : log.entriesFrom(progress.next, core.options.maxMessageBytes)
     if (entries.length === 0 && !sendIfEmpty) return false
     const commit = log.committed

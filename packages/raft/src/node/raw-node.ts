@@ -175,6 +175,18 @@ export abstract class RawNode {
     else sendHeartbeat(this.raft.core, to)
   }
 
+  /**
+   * Stops or resumes sending entries to the follower `id`, for example while its disk is full. It still gets heartbeats,
+   * and a snapshot if the log is compacted beyond it. Replication resumes with the follower's next heartbeat response,
+   * and when the term ends. Does nothing unless this node is the leader and `id` is another member. (raft-rs:
+   * `adjust_max_inflight_msgs` with 0.)
+   */
+  pauseReplication(id: NodeId, isPaused: boolean): void {
+    const { core } = this.raft
+    const progress = core.role === 'leader' && id !== core.id ? core.progress(id) : undefined
+    if (progress !== undefined) progress.isReplicationPaused = isPaused
+  }
+
   transferLeader(to: NodeId): void {
     this.raft.step(newLocalMessage('transfer-leader', this.raft.core.id, { from: to }))
   }

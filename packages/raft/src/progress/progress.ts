@@ -28,6 +28,8 @@ export class Progress {
    * full.
    */
   isFlowPaused = false
+  /** Set by `RawNode.pauseReplication`. Appends then have no entries. */
+  isReplicationPaused = false
   isLearner: boolean
   /** The last commit index sent to the follower, capped at the last entry sent to it. */
   sentCommit: LogIndex = 0
@@ -71,6 +73,10 @@ export class Progress {
   /** Records that an append was sent, with `count` entries starting at `next` and `payloadBytes` bytes of payload. */
   recordSentEntries(count: number, payloadBytes: number): void {
     assert(this.state !== 'snapshot', 'cannot send an append in the snapshot state')
+    if (this.isReplicationPaused) {
+      this.isFlowPaused = true
+      return
+    }
     if (this.state === 'probe') {
       if (count > 0) this.isFlowPaused = true
       return
@@ -128,6 +134,7 @@ export class Progress {
     copy.state = this.state
     copy.pendingSnapshot = this.pendingSnapshot
     copy.isFlowPaused = this.isFlowPaused
+    copy.isReplicationPaused = this.isReplicationPaused
     copy.sentCommit = this.sentCommit
     copy.committed = this.committed
     return copy
