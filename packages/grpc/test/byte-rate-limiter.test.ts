@@ -28,6 +28,16 @@ describe('ByteRateLimiter', () => {
     expect(await clock.settle(second, 10_000)).toBe(60_500)
   })
 
+  it('uses a new rate at once', async () => {
+    const clock = simulatedClock()
+    const rate = new ByteRateLimiter(clock, 1)
+    await rate.consume(1000)
+    rate.setRate(1000)
+    await rate.consume(500)
+    await clock.settle(rate.consume(500), 10_000)
+    expect(clock.now()).toBe(500)
+  })
+
   it('has no limit at 0', async () => {
     const clock = simulatedClock()
     const rate = new ByteRateLimiter(clock, 0)

@@ -9,7 +9,7 @@ const burstMs = 50
  */
 export class ByteRateLimiter {
   readonly #clock: Clock
-  readonly #bytesPerSecond: number
+  #bytesPerSecond: number
   /** The time at which all bytes granted so far will have been sent at the configured rate. */
   #nextFreeAt: Instant = Number.NEGATIVE_INFINITY
 
@@ -17,6 +17,13 @@ export class ByteRateLimiter {
   constructor(clock: Clock, bytesPerSecond: number) {
     this.#clock = clock
     this.#bytesPerSecond = bytesPerSecond
+  }
+
+  /** Callers that are already waiting are not affected. @param bytesPerSecond 0: no limit */
+  setRate(bytesPerSecond: number): void {
+    if (bytesPerSecond === this.#bytesPerSecond) return
+    this.#bytesPerSecond = bytesPerSecond
+    this.#nextFreeAt = Number.NEGATIVE_INFINITY
   }
 
   /** Resolves when the caller may send `byteCount` bytes. */

@@ -155,6 +155,11 @@ export class GrpcTransport implements Transport {
     ]
   }
 
+  /** Changes `snapshotBytesPerSecond`, also for the snapshots in flight. */
+  setSnapshotRate(bytesPerSecond: number): void {
+    this.#rateLimiter.setRate(bytesPerSecond)
+  }
+
   start(receiver: TransportReceiver): void {
     this.#receiver = receiver
   }
