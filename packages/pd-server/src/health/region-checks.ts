@@ -20,8 +20,12 @@ export function checkRegions(survey: ClusterSurvey): Diagnosis[] {
   // none since PD started, the saved record may also lack a voter. Only overdue heartbeats count, as for unsafe recovery.
   const ids = idsOf(survey.stores)
   const reachable = new Set(ids.filter((id) => pd.isStoreReachable(id)))
-  const isLost = ({ region, leader }: RegionState) =>
-    (nowMs > firstReportTimeoutMs && !leader) || !formsQuorum(region, ({ storeId }) => reachable.has(storeId))
+  // A store that cannot reach PD may lead regions without reporting them.
+  const cutOff = ids.filter((id) => survey.isCutOffFromPd(id))
+  const isOverdue = ({ region, leader }: RegionState) =>
+    !leader && nowMs > firstReportTimeoutMs && region.peers.every(({ storeId }) => !cutOff.includes(storeId))
+  const isLost = (state: RegionState) =>
+    isOverdue(state) || !formsQuorum(state.region, ({ storeId }) => reachable.has(storeId))
   const states = pd.regions.scan(emptyBytes, emptyBytes, 0)
   const lost = states.filter(isLost).map(({ region }) => region)
   const serving = states.filter((state) => state.leader !== undefined && !isLost(state)).map(({ region }) => region)
