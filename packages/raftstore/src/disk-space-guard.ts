@@ -1,11 +1,34 @@
 import { GiB, type Modify } from '@stratakv/core'
 
+/**
+ * What a store's disk still has room for (disk_usage.DiskUsage).
+ * - `normal`: every write.
+ * - `almost-full`: no new data. The store is using its reserve.
+ * - `already-full`: no deletions either, until GC has removed the earlier ones.
+ */
+export type DiskUsage = 'normal' | 'almost-full' | 'already-full'
+
+/**
+ * What a write does to the disk space.
+ * - `data` adds data.
+ * - `deletion` takes space now, and lets GC free more later. Pessimistic locks count as deletions, which may need them.
+ * - `cleanup` finishes a transaction or frees space: commits, rollbacks, GC and range deletions.
+ */
+export type WriteKind = 'data' | 'deletion' | 'cleanup'
+
+/** @param addsData see `KvContext.addsData` */
+export function writeKindOf(changes: readonly Modify[], addsData: boolean | undefined): WriteKind {
+  if (addsData !== undefined) return addsData ? 'data' : 'deletion'
+  return changes.some(({ type, cf }) => type === 'put' && (cf === 'default' || cf === 'lock')) ? 'data' : 'cleanup'
+}
+
+/** True if a store with this usage accepts writes of this kind. */
+export function hasRoomFor(usage: DiskUsage, kind: WriteKind): boolean {
+  return usage === 'normal' || kind === 'cleanup' || (usage === 'almost-full' && kind === 'deletion')
+}
+
 export interface DiskSpaceGuardOptions {
-  /**
-   * `storage.reserve-space`. Below this much free space, writes that add data are rejected, so that the store can still
-   * finish transactions, delete and compact. 0 disables the check. If this is a function, it is called for each write,
-   * so the reserve can change at run time.
-   */
+  /** `storage.reserve-space`. 0 disables the guard. A function is called for each write, so the value can change. */
   readonly reserveBytes: number | (() => number)
   /**
    * Number of copies of a write that initially occupy the disk. Default: 3, for the Raft log, the engine's WAL and an
@@ -19,20 +42,38 @@ export interface DiskSpaceGuardOptions {
  * which arrive once a second.
  */
 const minHeadroomBytes = GiB(1)
+/** The last part of the reserve is left to Raft's own records and to PD, without which reads fail too. */
+const untouchableFraction = 1 / 128
 
 /**
- * Decides which writes are still accepted when the disk is almost full. It does no I/O; its owner reports the free
- * space periodically. The guard counts the bytes written between reports, because a fast disk can fill the reserve
- * within a second.
+ * Decides what a store still writes when its disk is nearly full. It does no I/O: `DiskMonitor` reports the free space,
+ * and the guard subtracts the writes since the last report, because a fast disk can fill the reserve within a second.
  *
- * Writes that add data (puts to CF default or lock: raw values, prewrites) are rejected, and so are one-phase commits
- * of values. Writes that finish transactions or free space (commit and rollback records, deletes and their
- * prewrites, range deletes) are allowed.
+ * The store keeps free the space that the engine needs for flushes and compactions, plus the reserve. Below that, it
+ * spends the reserve only on getting space back:
+ *
+ * | Reserve used   | The store                                                                      |
+ * | -------------- | ------------------------------------------------------------------------------ |
+ * | up to 1/2      | accepts deletions, and pauses them whenever their extra copies need reclaiming |
+ * | up to 3/4      | accepts only cleanup, which GC needs to free what the deletions have released  |
+ * | more than that | accepts no entries from leaders                                                |
+ *
+ * If another program has taken a part of the reserve, these are fractions of what it has left.
  */
 export class DiskSpaceGuard {
   readonly #getReserveBytes: () => number
   readonly #writeAmplification: number
   #availableBytes = Number.POSITIVE_INFINITY
+  #engineBytes = 0
+  /** The free space before the store first wrote into its reserve. */
+  #baselineBytes = 0
+  /** Upper bound on the space that has been written since then. */
+  #writtenBytes = 0
+  /** The part of `#writtenBytes` since the start of the last reclaim that has finished. */
+  #unreclaimedBytes = 0
+  #reclaim: (() => Promise<void>) | undefined
+  #isReclaiming = false
+  #waiters: (() => void)[] = []
 
   constructor(options: DiskSpaceGuardOptions) {
     const { reserveBytes } = options
@@ -40,41 +81,132 @@ export class DiskSpaceGuard {
     this.#writeAmplification = options.writeAmplification ?? 3
   }
 
+  /** Sets the function that frees the extra copies of recent writes, and then reports. It must not reject. */
+  setReclaimer(reclaim: () => Promise<void>): void {
+    this.#reclaim = reclaim
+  }
+
   /** Subtracts a write that is about to be issued from the estimated free space. */
   recordWrite(sizeBytes: number): void {
-    this.#availableBytes -= sizeBytes * this.#writeAmplification
-  }
-
-  /** Updates the free space. `availableBytes` is what the file system reports as available to this process. */
-  report(availableBytes: number): void {
-    this.#availableBytes = availableBytes
-  }
-
-  get isLow(): boolean {
-    // Check for a reserve of 0 (disabled) explicitly, because `#availableBytes` is an estimate that can be negative
-    // between two reports.
-    const reserveBytes = this.#getReserveBytes()
-    return reserveBytes > 0 && this.#availableBytes < reserveBytes
+    const bytes = sizeBytes * this.#writeAmplification
+    if (this.isLow) {
+      if (this.#writtenBytes === 0) this.#baselineBytes = this.#availableBytes
+      this.#writtenBytes += bytes
+      this.#unreclaimedBytes += bytes
+    }
+    this.#availableBytes -= bytes
+    if (this.#needsReclaim) this.#startReclaim()
   }
 
   /**
-   * True if there is enough free space to acknowledge writes before they reach the engine; see
-   * `RaftStoreDeps.canAckEarly`. Also true before the first report.
+   * @param availableBytes what the file system reports as available to this process
+   * @param engineBytes the free space that the engine may need for its flushes and compactions
+   */
+  report(availableBytes: number, engineBytes = 0): void {
+    this.#availableBytes = availableBytes
+    this.#engineBytes = engineBytes
+    if (!this.isLow || availableBytes >= this.#baselineBytes) this.renewReserve()
+    if (!this.#needsReclaim) this.#wakeWaiters()
+  }
+
+  /** Makes the space that is free now the reserve to spend. Call it when GC is about to run, and when it has. */
+  renewReserve(): void {
+    this.#writtenBytes = 0
+    this.#unreclaimedBytes = 0
+  }
+
+  /** The free space below which the store accepts no new data. 0 if the guard is disabled. */
+  get thresholdBytes(): number {
+    const reserveBytes = this.#getReserveBytes()
+    return reserveBytes === 0 ? 0 : reserveBytes + this.#engineBytes
+  }
+
+  /** The estimated free space. It can be negative between two reports. */
+  get availableBytes(): number {
+    return this.#availableBytes
+  }
+
+  /** True unless `usage` is `normal`. */
+  get isLow(): boolean {
+    const { thresholdBytes } = this
+    return thresholdBytes > 0 && this.#availableBytes < thresholdBytes
+  }
+
+  get usage(): DiskUsage {
+    if (!this.isLow) return 'normal'
+    return this.#hasUsed(1 / 2) ? 'already-full' : 'almost-full'
+  }
+
+  /** False if the store must drop the entries that leaders send it. */
+  get acceptsEntries(): boolean {
+    return !this.isLow || !this.#hasUsed(3 / 4)
+  }
+
+  /**
+   * True if there is enough free space to acknowledge writes before they reach the engine. If the engine write failed
+   * after that, the region could not be read on this store until a restart. Also true before the first report.
    */
   get hasDiskHeadroom(): boolean {
     return this.#availableBytes >= minHeadroomBytes
   }
 
-  /**
-   * Returns the reason to reject these changes, or `undefined` if they are allowed.
-   * @param addsData see `KvContext.addsData`
-   */
-  rejectionReason(changes: readonly Modify[], addsData?: boolean): string | undefined {
+  /** Returns a promise if a write of this kind must first wait until space has been reclaimed. It never rejects. */
+  waitForReclaim(kind: WriteKind): Promise<void> | undefined {
+    if (kind === 'data' || !this.#needsReclaim) return undefined
+    this.#startReclaim()
+    return new Promise((resolve) => this.#waiters.push(resolve))
+  }
+
+  /** Returns the reason to reject a write that this store is about to propose, or `undefined` if it is allowed. */
+  rejectionReason(kind: WriteKind, sizeBytes: number): string | undefined {
     if (!this.isLow) return undefined
-    const putsData = changes.some(
-      (change) => change.type === 'put' && (change.cf === 'default' || change.cf === 'lock'),
-    )
-    if (!(addsData ?? putsData)) return undefined
-    return `only ${this.#availableBytes} bytes are free, below storage.reserve-space (${this.#getReserveBytes()}): free disk space, or delete data and run stratakv gc`
+    const free = `only ${Math.max(0, this.#availableBytes)} bytes are free`
+    if (kind === 'data') {
+      const engine = this.#engineBytes === 0 ? '' : ` plus ${this.#engineBytes} for flushes and compactions`
+      return `${free}, below storage.reserve-space (${this.#getReserveBytes()})${engine}: free disk space, or delete data and run stratakv gc`
+    }
+    if (!hasRoomFor(this.usage, kind))
+      return `${free}, too few for more deletions until the earlier ones have been garbage collected: run stratakv gc`
+    if (sizeBytes * this.#writeAmplification > this.#availableBytes - this.#untouchableBytes)
+      return `${free}, too few for a write of ${sizeBytes} bytes: free disk space, or delete fewer keys at a time`
+    return undefined
+  }
+
+  get #untouchableBytes(): number {
+    return untouchableFraction * this.#getReserveBytes()
+  }
+
+  /** The space that the store's own writes have taken from the reserve. Both terms are upper bounds of it. */
+  get #usedBytes(): number {
+    return Math.max(0, Math.min(this.#writtenBytes, this.#baselineBytes - this.#availableBytes))
+  }
+
+  /** The reserve, or less if another program has taken a part of it. */
+  get #spendableBytes(): number {
+    return Math.min(this.#getReserveBytes(), this.#availableBytes + this.#usedBytes)
+  }
+
+  #hasUsed(fraction: number): boolean {
+    return this.#availableBytes < this.#untouchableBytes || this.#usedBytes > fraction * this.#spendableBytes
+  }
+
+  get #needsReclaim(): boolean {
+    if (this.#unreclaimedBytes === 0 || this.#reclaim === undefined) return false
+    return Math.min(this.#unreclaimedBytes, this.#usedBytes) > this.#spendableBytes / 4
+  }
+
+  #startReclaim(): void {
+    if (this.#isReclaiming) return
+    this.#isReclaiming = true
+    const reclaimedBytes = this.#unreclaimedBytes
+    void this.#reclaim!().then(() => {
+      this.#isReclaiming = false
+      this.#unreclaimedBytes = Math.max(0, this.#unreclaimedBytes - reclaimedBytes)
+      this.#wakeWaiters()
+    })
+  }
+
+  #wakeWaiters(): void {
+    for (const resolve of this.#waiters.splice(0)) resolve()
   }
 }

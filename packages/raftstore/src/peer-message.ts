@@ -1,5 +1,25 @@
-import type { Peer, Region, RegionEpoch, RegionId } from '@stratakv/core'
+import type { LogIndex, Peer, Region, RegionEpoch, RegionId } from '@stratakv/core'
 import type { Message } from '@stratakv/raft'
+import type { DiskUsage } from './disk-space-guard.ts'
+
+/** What a peer says about itself in its Raft messages. */
+export interface PeerStatus {
+  /** `undefined` from a store of version 0.1.0. */
+  readonly appliedIndex: LogIndex | undefined
+  /** True if the peer, or its store, applies entries much later than the leader. It then gets no leadership. */
+  readonly isBehind: boolean
+  /** False if the peer drops appends, because its disk is full or too many entries wait to be applied. */
+  readonly acceptsEntries: boolean
+  readonly diskUsage: DiskUsage
+}
+
+/** The status of a peer that does not report one. */
+export const unknownStatus: PeerStatus = {
+  appliedIndex: undefined,
+  isBehind: false,
+  acceptsEntries: true,
+  diskUsage: 'normal',
+}
 
 /** A message from one peer of a region to another (raft_serverpb.RaftMessage). */
 export interface PeerMessage {
@@ -27,6 +47,8 @@ export interface PeerMessage {
   readonly extra?: ExtraMessageKind | undefined
   /** With `stale-peer-response`: the peers of the region when the sender was removed. */
   readonly checkPeers?: readonly Peer[] | undefined
+  /** The sender's status. Default: {@link unknownStatus}. */
+  readonly status?: PeerStatus | undefined
   readonly message: Message
 }
 

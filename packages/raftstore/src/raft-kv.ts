@@ -28,7 +28,7 @@ import {
 } from '@stratakv/core'
 import { checkArgument, is } from '@stratakv/core/internal'
 import { estimateWriteBytes } from './command/region-command.ts'
-import type { DiskSpaceGuard } from './disk-space-guard.ts'
+import { type DiskSpaceGuard, writeKindOf } from './disk-space-guard.ts'
 import { RegionSnapshot } from './region-snapshot.ts'
 import { isSoleVoter } from './region-voters.ts'
 import type { Replica } from './replica/replica.ts'
@@ -172,6 +172,11 @@ export class RaftKv implements Kv {
   async write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void> {
     // A module can call this, and an error in the callback would stop the store.
     if (onStage !== undefined) checkArgument('onStage', onStage, is.function)
+    const kind = writeKindOf(changes, context.addsData)
+    let reclaimed = this.#diskSpace.waitForReclaim(kind)
+    // Of the writes that have waited together, the first ones may use up the reclaimed space.
+    for (; reclaimed !== undefined; reclaimed = this.#diskSpace.waitForReclaim(kind)) await reclaimed
+
     const replica = this.#validateLeaderRequest(context)
     const { region } = replica
     const writeBytes = estimateWriteBytes(changes)
@@ -180,8 +185,14 @@ export class RaftKv implements Kv {
     }
     const { failure } = this.#store
     if (failure !== undefined) throw writeErrorAfterFailure(this.#store.storeId, failure)
-    const rejection = this.#diskSpace.rejectionReason(changes, context.addsData)
+    const rejection = this.#diskSpace.rejectionReason(kind, writeBytes)
     if (rejection !== undefined) throw new StoreDiskFullError([this.#store.storeId], rejection)
+    const fullStores = replica.followers.admit(kind)
+    if (fullStores.length > 0) {
+      const reason = `region ${region.id} has no quorum with free disk space: free some, or delete data and run stratakv gc`
+      throw new StoreDiskFullError(fullStores, reason)
+    }
+
     this.#diskSpace.recordWrite(writeBytes)
     const sample = replica.keySampler?.nextRequest()
     if (sample !== undefined) for (const change of changes) if (change.type !== 'delete-range') sample.touch(change.key)

@@ -1,6 +1,7 @@
 import { NoSpaceError, type RegionError, StoreDiskFullError, type StoreId, StoreStoppedError } from '@stratakv/core'
 
-const outOfSpaceReason = 'no space left on the disk: this store accepts no more writes; free disk space and restart it'
+const outOfSpaceReason =
+  'no space left on the disk: this store accepts no writes until it is restarted, which `stratakv server` does when there is space'
 
 /** Returns the error for writes that arrive after an engine has failed. Such writes are never applied. */
 export function writeErrorAfterFailure(storeId: StoreId, failure: Error): RegionError {

@@ -1,27 +1,41 @@
 import type { Modify } from '@stratakv/core'
 import { expect, it } from 'vitest'
-import { DiskSpaceGuard } from '../src/disk-space-guard.ts'
+import { DiskSpaceGuard, writeKindOf } from '../src/disk-space-guard.ts'
 
 const [key, value] = [Uint8Array.of(1), Uint8Array.of(2)]
-const newData: readonly Modify[][] = [
-  [{ type: 'put', cf: 'default', key, value }],
-  [{ type: 'put', cf: 'lock', key, value }],
-]
-const others: readonly Modify[][] = [
-  [
+
+function guardWith(availableBytes: number, engineBytes = 0): DiskSpaceGuard {
+  const guard = new DiskSpaceGuard({ reserveBytes: 1000, writeAmplification: 1 })
+  guard.report(availableBytes, engineBytes)
+  return guard
+}
+
+it('classifies writes by their changes, unless the command says what they do', () => {
+  const lock: Modify = { type: 'put', cf: 'lock', key, value }
+  const commit: Modify[] = [
     { type: 'put', cf: 'write', key, value },
     { type: 'delete', cf: 'lock', key },
-  ],
-  [{ type: 'delete-range', cf: 'default', start: key, end: value }],
-]
+  ]
+  expect(writeKindOf([{ type: 'put', cf: 'default', key, value }], undefined)).toBe('data')
+  expect(writeKindOf([lock], undefined)).toBe('data')
+  expect(writeKindOf([lock], false)).toBe('deletion')
+  expect(writeKindOf(commit, undefined)).toBe('cleanup')
+  expect(writeKindOf(commit, true)).toBe('data')
+  expect(writeKindOf([{ type: 'delete-range', cf: 'default', start: key, end: value }], undefined)).toBe('cleanup')
+})
 
 it('below the reserve, new data is rejected but writes that finish transactions or free space pass', () => {
-  const guard = new DiskSpaceGuard({ reserveBytes: 1000 })
-  guard.report(999)
-  for (const changes of newData) expect(guard.rejectionReason(changes)).toMatch(/storage.reserve-space/)
-  for (const changes of others) expect(guard.rejectionReason(changes)).toBeUndefined()
+  const guard = guardWith(999)
+  expect(guard.rejectionReason('data', 1)).toMatch(/storage.reserve-space/)
+  expect(guard.rejectionReason('deletion', 1)).toBeUndefined()
+  expect(guard.rejectionReason('cleanup', 1)).toBeUndefined()
   guard.report(1000)
-  for (const changes of newData) expect(guard.rejectionReason(changes)).toBeUndefined()
+  expect(guard.rejectionReason('data', 1)).toBeUndefined()
+})
+
+it('the space for flushes and compactions comes on top of the reserve', () => {
+  expect(guardWith(1499, 500).rejectionReason('data', 1)).toMatch(/plus 500 for flushes and compactions/)
+  expect(guardWith(1500, 500).isLow).toBe(false)
 })
 
 it('every copy of the bytes written between two reports is counted', () => {
@@ -35,9 +49,55 @@ it('every copy of the bytes written between two reports is counted', () => {
   expect(guard.isLow).toBe(false)
 })
 
+it('deletions stop at half of the reserve, and entries from leaders at three quarters', () => {
+  const guard = guardWith(5999, 5000)
+  guard.recordWrite(500)
+  expect(guard.usage).toBe('almost-full')
+
+  guard.recordWrite(1)
+  expect(guard.rejectionReason('deletion', 1)).toMatch(/run stratakv gc/)
+  expect(guard.rejectionReason('cleanup', 1)).toBeUndefined()
+  expect(guard.acceptsEntries).toBe(true)
+
+  guard.recordWrite(250)
+  expect(guard.acceptsEntries).toBe(false)
+  guard.report(5900, 5000)
+  expect(guard.usage, 'after the extra copies are gone').toBe('almost-full')
+})
+
+it('deletions get half of what another program has left of the reserve', () => {
+  const guard = guardWith(900)
+  guard.report(100)
+  expect(guard.rejectionReason('deletion', 10)).toBeUndefined()
+  expect(guard.rejectionReason('deletion', 100)).toMatch(/fewer keys at a time/)
+  guard.recordWrite(51)
+  expect(guard.usage).toBe('already-full')
+})
+
+it('a deletion waits while the copies of earlier ones are reclaimed', async () => {
+  const guard = guardWith(999)
+  let finishReclaim = () => {}
+  guard.setReclaimer(
+    () =>
+      new Promise((resolve) => {
+        finishReclaim = resolve
+      }),
+  )
+  guard.recordWrite(200)
+  expect(guard.waitForReclaim('deletion')).toBeUndefined()
+
+  guard.recordWrite(100)
+  const reclaimed = guard.waitForReclaim('deletion')
+  expect(reclaimed).toBeDefined()
+  finishReclaim()
+  await reclaimed
+  expect(guard.waitForReclaim('deletion'), 'even if nothing was freed').toBeUndefined()
+})
+
 it('a reserve of 0 rejects nothing, even if more was written than was free', () => {
   const guard = new DiskSpaceGuard({ reserveBytes: 0 })
-  guard.report(1000)
+  guard.report(1000, 5000)
   guard.recordWrite(1000)
-  for (const changes of [...newData, ...others]) expect(guard.rejectionReason(changes)).toBeUndefined()
+  expect(guard.rejectionReason('data', 1)).toBeUndefined()
+  expect(guard.acceptsEntries).toBe(true)
 })

@@ -1,6 +1,7 @@
 import type { KvEngine, RaftLogEngine, Region } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
+import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import type { ApplyDelegate } from '../src/apply/apply-entry.ts'
 import { ApplyLoop } from '../src/store/apply-loop.ts'
@@ -49,6 +50,7 @@ function heldLoop() {
   }
   const loop = new ApplyLoop(
     {
+      clock: simulatedClock(),
       engine,
       confChangeCodec: eraftConfChangeCodec,
       onFailed,

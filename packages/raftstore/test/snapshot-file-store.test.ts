@@ -4,6 +4,8 @@ import { newMessage } from '@stratakv/raft/internal'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
+import { DiskSpaceGuard } from '../src/disk-space-guard.ts'
+import { SnapshotAdmission } from '../src/snapshot/snapshot-admission.ts'
 import { SnapshotFileStore } from '../src/snapshot/snapshot-file-store.ts'
 import { SnapshotManager } from '../src/snapshot/snapshot-manager.ts'
 import { snapshotChunks } from '../src/snapshot/snapshot-source.ts'
@@ -51,13 +53,15 @@ describe('a completely received snapshot', () => {
     const fileSystem = createMemoryDisk({ random: seededRandom(1) })
     const snapshotFiles = await spooled(fileSystem)
     const failures: Error[] = []
+    const common = { engine: createMemoryEngine(), clock: simulatedClock(), snapshotFiles }
+    const diskSpace = new DiskSpaceGuard({ reserveBytes: 0 })
     const manager = new SnapshotManager(
       {
-        engine: createMemoryEngine(),
+        ...common,
+        admission: new SnapshotAdmission({ ...common, diskSpace, logBytes: () => 0 }),
+        onReplaced() {},
         logEngine: createMemoryRaftLog(),
-        clock: simulatedClock(),
         checksum,
-        snapshotFiles,
         transport: { send() {}, sendSnapshot() {} },
         findOverlaps: () => ({ blockers: [], replaced: [] }),
         predatesRemovedSource: () => false,

@@ -1,5 +1,4 @@
-import { spawnSync } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type DiskSpace, KiB, type Logger, MiB, noTelemetry, silentLogger } from '@stratakv/core'
@@ -16,22 +15,8 @@ import { createRawCommands } from '../../tikv-service/src/raw-commands.ts'
 import { createTxnCommands } from '../../tikv-service/src/txn-commands.ts'
 import { tikvMethods } from './support/rpc-client.ts'
 import { openSimulated } from './support/simulated-node.ts'
+import { mountSmallDisk, run, whyNoMount } from './support/small-disk.ts'
 import { bytes, rawGet, rawPut, type ServedTestNode, serveTestNode } from './support/test-node.ts'
-
-/**
- * Why a small file system cannot be mounted here, if it cannot. Containers often run as root without that capability.
- */
-function whyNoMount(): string | undefined {
-  if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'mounting a small disk needs Linux and root'
-  const probe = join(tmpdir(), `stratakv-mount-probe-${process.pid}`)
-  const script = 'mkdir "$0" && mount -t tmpfs -o size=4k none "$0" && umount "$0"; s=$?; rmdir "$0"; exit $s'
-  return spawnSync('sh', ['-c', script, probe]).status === 0 ? undefined : 'mount is not permitted here'
-}
-
-function run(command: string, ...parameters: string[]): void {
-  const { status, stderr } = spawnSync(command, parameters, { encoding: 'utf8' })
-  if (status !== 0) throw new Error(`${command} failed: ${stderr}`)
-}
 
 /** An incompressible value. */
 function noise(seed: number, lengthBytes: number): Uint8Array {
@@ -57,8 +42,9 @@ describe('a full disk', () => {
   it.skipIf(whyNot)('the store rejects writes with DiskFull when only the separate Raft log disk is full', async () => {
     const dataDir = await mkdtemp(join(tmpdir(), 'stratakv-full-'))
     const logDir = await mkdtemp(join(tmpdir(), 'stratakv-full-'))
-    run('mount', '-t', 'tmpfs', '-o', 'size=24m', 'none', logDir)
+    run('mount', '-t', 'tmpfs', '-o', 'size=96m', 'none', logDir)
     try {
+      await writeFile(join(logDir, 'other'), new Uint8Array(MiB(40)))
       await using served = await serveTestNode({ 'raft-engine.dir': join(logDir, 'log') }, { dataDir })
       const request = kvrpcpb.RawPutRequest.create({
         context: served.route.context,
@@ -137,7 +123,7 @@ describe('a full disk', () => {
           // Later writes are rejected with advice. Reads and PD requests are still served.
           const next = await put(0)
           expect(next.regionError?.diskFull?.storeId).toEqual([route.storeId])
-          expect(next.regionError?.diskFull?.reason).toContain('free disk space and restart')
+          expect(next.regionError?.diskFull?.reason).toContain('until it is restarted')
           expect(await rawGet(store, route, 'kept')).toBe('safe')
           expect(await countIntact(served, acknowledged)).toBe(acknowledged)
         }
@@ -154,6 +140,48 @@ describe('a full disk', () => {
     },
   )
 })
+
+describe.skipIf(whyNoMount())('a small disk', () => {
+  it('is refused if the reserve, the Raft log and flushes leave no room for data', async () => {
+    await using disk = await mountSmallDisk(66)
+    const opened = StorageNode.open({ dataDir: disk.path })
+    await expect(opened).rejects.toThrow(/storage.reserve-space: expected a reserve that leaves room for data/)
+  })
+
+  it('keeps room for GC and compactions while long keys are deleted', {
+    tags: ['long', 'rocksdb'],
+  }, async () => {
+    await using disk = await mountSmallDisk(28)
+    const config = { 'storage.reserve-space': MiB(8) }
+    await using node = await StorageNode.open({ dataDir: disk.path, config, defaultApiVersion: 1 })
+    await using client = node.store.createClient({ retriesDiskFull: false })
+    const keysOf = (batch: number) => Array.from({ length: 100 }, (_, index) => noise(100 * batch + index, 2000))
+    const putBatch = (batch: number) =>
+      client.txn((txn) => {
+        for (const key of keysOf(batch)) txn.put(key, 'v')
+      })
+    let batchCount = 0
+    while (await putBatch(batchCount).then(() => true, falseIfDiskFull)) batchCount++
+    expect(batchCount).toBeGreaterThan(5)
+
+    // Deletes all keys, and then some that never existed, until the store wants GC to run first.
+    const deleteBatch = (batch: number) =>
+      client.txn((txn) => {
+        for (const key of keysOf(batch)) txn.delete(key)
+      })
+    let deletedCount = 0
+    while (await deleteBatch(deletedCount).then(() => true, falseIfDiskFull)) deletedCount++
+    expect(deletedCount).toBeGreaterThan(0)
+    await internalsOf(node.store).raftStore.reclaimAllDiskSpace()
+    expect(internalsOf(node.store).raftStore.failure).toBeUndefined()
+  })
+})
+
+/** Returns false for a DiskFullError, and rethrows any other error. */
+function falseIfDiskFull(error: Error): false {
+  if (error.name !== 'DiskFullError') throw error
+  return false
+}
 
 /** No error in these tests may be reported as an internal error. */
 const expectNoInternalError = (error: unknown) => expect(error).toBeUndefined()

@@ -968,6 +968,9 @@ export interface RaftMessage {
   extraMsg: ExtraMessage | undefined
   extraCtx: Uint8Array
   diskUsage: disk_usage.DiskUsage
+  appliedIndex: number
+  isBehind: boolean
+  dropsEntries: boolean
 }
 
 export const RaftMessage: MessageDefinition<RaftMessage> = {
@@ -985,6 +988,9 @@ export const RaftMessage: MessageDefinition<RaftMessage> = {
     extraMsg: init?.extraMsg,
     extraCtx: init?.extraCtx ?? emptyBytes,
     diskUsage: init?.diskUsage ?? 0,
+    appliedIndex: init?.appliedIndex ?? 0,
+    isBehind: init?.isBehind ?? false,
+    dropsEntries: init?.dropsEntries ?? false,
   }),
   encode: (message) => encodeWith(writeRaftMessage, message),
   decode: (bytes, budget) => decodeWith('raft_serverpb.RaftMessage', readRaftMessage, bytes, budget),
@@ -992,10 +998,10 @@ export const RaftMessage: MessageDefinition<RaftMessage> = {
   writeTo: writeRaftMessage,
 }
 
-const RaftMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]
+const RaftMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 101, 102, 103]
 
 function readRaftMessage(reader: WireReader, end: number, into?: RaftMessage): RaftMessage {
-  const message: RaftMessage = into ?? { regionId: 0, fromPeer: undefined, toPeer: undefined, message: undefined, regionEpoch: undefined, isTombstone: false, startKey: emptyBytes, endKey: emptyBytes, mergeTarget: undefined, extraMsg: undefined, extraCtx: emptyBytes, diskUsage: 0 }
+  const message: RaftMessage = into ?? { regionId: 0, fromPeer: undefined, toPeer: undefined, message: undefined, regionEpoch: undefined, isTombstone: false, startKey: emptyBytes, endKey: emptyBytes, mergeTarget: undefined, extraMsg: undefined, extraCtx: emptyBytes, diskUsage: 0, appliedIndex: 0, isBehind: false, dropsEntries: false }
   while (reader.pos < end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1035,6 +1041,15 @@ function readRaftMessage(reader: WireReader, end: number, into?: RaftMessage): R
       case 96:
         message.diskUsage = reader.int32() as disk_usage.DiskUsage
         break
+      case 808:
+        message.appliedIndex = reader.uint64Number()
+        break
+      case 816:
+        message.isBehind = reader.bool()
+        break
+      case 824:
+        message.dropsEntries = reader.bool()
+        break
       default:
         reader.skip(tag, RaftMessageFields)
     }
@@ -1044,6 +1059,18 @@ function readRaftMessage(reader: WireReader, end: number, into?: RaftMessage): R
 }
 
 function writeRaftMessage(writer: WireWriter, message: RaftMessage): void {
+  if (message.dropsEntries) {
+    writer.bool(message.dropsEntries)
+    writer.tag(824)
+  }
+  if (message.isBehind) {
+    writer.bool(message.isBehind)
+    writer.tag(816)
+  }
+  if (message.appliedIndex !== 0) {
+    writer.uint64Number(message.appliedIndex)
+    writer.tag(808)
+  }
   if (message.diskUsage !== 0) {
     writer.int32(message.diskUsage)
     writer.tag1(96)

@@ -1,7 +1,8 @@
-import type { LogIndex } from '@stratakv/core'
+import type { LogIndex, PeerId } from '@stratakv/core'
+import type { AsyncReadyNode, Progress } from '@stratakv/raft'
 import type { ApplyState, MergeState } from '../region-state.ts'
+import type { Followers, FollowersContext } from './followers.ts'
 import type { PeerStorage } from './peer-storage.ts'
-import type { PeerTracker } from './peer-tracker.ts'
 
 export interface LogGcOptions {
   /**
@@ -9,11 +10,11 @@ export interface LogGcOptions {
    */
   readonly threshold: number
   /**
-   * `raftstore.raft-log-gc-count-limit`: if the log has more entries than this, half of it is compacted even if a
-   * follower still lacks those entries. That follower then needs a snapshot.
+   * `raftstore.raft-log-gc-count-limit`: a log with more entries is cut to half as many, even if a follower still lacks
+   * them. That follower then needs a snapshot.
    */
   readonly maxCount: number
-  /** `raftstore.raft-log-gc-size-limit`: like `maxCount`, but in bytes. Only entries in the entry cache are counted. */
+  /** `raftstore.raft-log-gc-size-limit`: like `maxCount`, for the size of the entries. */
   readonly maxBytes: number
   /**
    * `raftstore.raft-log-reserve-max-ticks`: after this many GC rounds with fewer than `threshold` compactable entries,
@@ -22,47 +23,13 @@ export interface LogGcOptions {
   readonly maxReserveRounds: number
 }
 
-export interface LogGcState {
-  readonly firstIndex: LogIndex
-  readonly lastIndex: LogIndex
-  readonly applied: LogIndex
-  /** Every peer has the log up to this index. */
-  readonly replicated: LogIndex
-  readonly cachedBytes: number
-  /** Number of consecutive GC rounds that skipped compaction because of `threshold`. */
-  readonly skippedRounds: number
-}
-
 /**
- * Returns the index up to which a leader should compact its log, or `undefined` to skip this round. Normally only
- * entries that all peers have are compacted. An oversized log is cut in half regardless, so that a down follower cannot
- * make it grow without bound. (TiKV components/raftstore/src/store/fsm/peer.rs, on_raft_gc_log_tick.)
+ * How much a round of log GC wants the space back.
+ * - `routine`: it waits for `LogGcOptions.threshold`.
+ * - `eager`: it compacts whatever no follower needs.
+ * - `forced`: it also compacts what only followers that are down or behind need. They then need a snapshot.
  */
-function computeCompactIndex(state: LogGcState, options: LogGcOptions): LogIndex | undefined {
-  const { firstIndex, lastIndex, applied, replicated } = state
-  const isTooLong = applied - firstIndex + 1 > options.maxCount || state.cachedBytes > options.maxBytes
-  let keepFrom: LogIndex
-  if (isTooLong) keepFrom = Math.max(firstIndex + Math.floor((lastIndex - firstIndex) / 2), replicated)
-  else if (replicated < firstIndex || lastIndex - firstIndex < 3) return undefined
-  else if (replicated - firstIndex < options.threshold && state.skippedRounds < options.maxReserveRounds)
-    return undefined
-  else keepFrom = replicated
-  // Keep the last entry that all peers have, because Raft looks up its term.
-  const index = Math.min(keepFrom, applied) - 1
-  return index >= firstIndex ? index : undefined
-}
-
-interface PeerProgress {
-  readonly match: LogIndex
-  readonly isRecentlyActive: boolean
-}
-
-/** The last entry that may be evicted from the entry cache: it is applied, and every active peer has it. */
-function evictableIndex(applied: LogIndex, peers: Iterable<PeerProgress>): LogIndex {
-  let index = applied
-  for (const { match, isRecentlyActive } of peers) if (isRecentlyActive) index = Math.min(index, match)
-  return index
-}
+export type LogGcUrgency = 'routine' | 'eager' | 'forced'
 
 /**
  * Entry cache size, in entries, above which applied entries are evicted immediately instead of in the next GC round.
@@ -70,32 +37,39 @@ function evictableIndex(applied: LogIndex, peers: Iterable<PeerProgress>): LogIn
 const maxCachedCount = 128
 
 /** The live replica state that log GC reads. */
-export interface LogGcContext {
+export interface LogGcContext extends Pick<FollowersContext, 'meta' | 'downPeers'> {
   readonly isLeader: boolean
   readonly log: PeerStorage
   readonly progress: ApplyState
   readonly merging: MergeState | undefined
-  readonly peerTracker: Pick<PeerTracker, 'otherPeersProgress'>
+  readonly node: Pick<AsyncReadyNode, 'progress'>
+  readonly followers: Pick<Followers, 'isBehind' | 'isShortOfSpace'>
 }
 
 /**
  * Raft log GC for one replica: evicts entries from the entry cache, and chooses the index up to which a leader compacts
- * the log.
+ * the log. (TiKV components/raftstore/src/store/fsm/peer.rs, on_raft_gc_log_tick.)
  */
 export class RaftLogGc {
   readonly #replica: LogGcContext
+  readonly #responseTimeoutMs: number
+  /** Number of consecutive rounds that skipped compaction because of `threshold`. */
   #skippedRounds = 0
 
-  constructor(replica: LogGcContext) {
+  /** @param responseTimeoutMs a follower that has not responded for this long counts as down */
+  constructor(replica: LogGcContext, responseTimeoutMs: number) {
     this.#replica = replica
+    this.#responseTimeoutMs = responseTimeoutMs
   }
 
-  /** Evicts cached entries that are applied and that every active peer has. */
+  /** Evicts the applied entries from the cache, except those that a follower which keeps up is about to get. */
   evict(): void {
-    const { isLeader, log, progress, merging, peerTracker } = this.#replica
-    const evictable = evictableIndex(progress.applied.index, isLeader ? peerTracker.otherPeersProgress : [])
+    const { isLeader, log, progress, merging } = this.#replica
+    let index = progress.applied.index
+    for (const [id, follower] of isLeader ? this.#followers : [])
+      if (follower.isRecentlyActive && this.#keepsUp(id, follower)) index = Math.min(index, follower.match)
     // A prepared merge still needs the entries from `minIndex` on.
-    log.evictTo(Math.min(evictable, (merging?.minIndex ?? Number.POSITIVE_INFINITY) - 1))
+    log.evictTo(Math.min(index, (merging?.minIndex ?? Number.POSITIVE_INFINITY) - 1))
   }
 
   /**
@@ -110,19 +84,52 @@ export class RaftLogGc {
    * Leader only: runs one GC round. Returns the last index to compact, or `undefined` if too few entries are
    * compactable to justify a CompactLog.
    */
-  nextCompactIndex(options: LogGcOptions): LogIndex | undefined {
-    const { log, progress, peerTracker } = this.#replica
-    const applied = progress.applied.index
+  nextCompactIndex(options: LogGcOptions, urgency: LogGcUrgency): LogIndex | undefined {
+    const { log, progress, followers } = this.#replica
     const firstIndex = log.firstIndex()
     const lastIndex = log.lastIndex()
-    const replicated = peerTracker.otherPeersProgress.reduce((least, { match }) => Math.min(least, match), lastIndex)
-    const { cachedBytes } = log
-    const skippedRounds = this.#skippedRounds++
-    const compactIndex = computeCompactIndex(
-      { firstIndex, lastIndex, applied, replicated, cachedBytes, skippedRounds },
-      options,
-    )
-    if (compactIndex !== undefined || replicated < firstIndex || lastIndex - firstIndex < 3) this.#skippedRounds = 0
-    return compactIndex
+    const applied = progress.applied.index
+    // A follower cannot compact its log by itself, so its leader must when it is short of space.
+    const isForced =
+      urgency === 'forced' ||
+      this.#followers.some(([id, follower]) => followers.isShortOfSpace(id) && this.#keepsUp(id, follower))
+    let keepFrom = this.#replicatedIndex(isForced)
+
+    if (applied - firstIndex + 1 > options.maxCount || log.sizeBytes > options.maxBytes) {
+      const byCount = lastIndex - Math.floor(options.maxCount / 2)
+      keepFrom = Math.max(keepFrom, byCount, log.firstIndexWithin(options.maxBytes / 2))
+    } else if (keepFrom < firstIndex || lastIndex - firstIndex < 3) keepFrom = firstIndex
+    else if (urgency === 'routine' && !isForced && keepFrom - firstIndex < options.threshold) {
+      if (this.#skippedRounds++ < options.maxReserveRounds) return undefined
+    }
+
+    this.#skippedRounds = 0
+    // Keep the last entry that all peers have, because Raft looks up its term.
+    const index = Math.min(keepFrom, applied) - 1
+    return index >= firstIndex ? index : undefined
+  }
+
+  /** The index up to which the log has reached every follower that is worth keeping it for. */
+  #replicatedIndex(isForced: boolean): LogIndex {
+    const { log } = this.#replica
+    const down = this.#replica.downPeers(this.#responseTimeoutMs)
+    let index = log.lastIndex()
+    for (const [id, follower] of this.#followers) {
+      const isDown = down.some(({ peer }) => peer.id === id)
+      // It will need a snapshot anyway, and is not about to get one.
+      const isBeyondLog = follower.next < log.firstIndex() && (isDown || follower.isReplicationPaused)
+      const isLeftBehind = isBeyondLog || (isForced && (isDown || !this.#keepsUp(id, follower)))
+      if (!isLeftBehind) index = Math.min(index, follower.match)
+    }
+    return index
+  }
+
+  #keepsUp(id: PeerId, { state, isReplicationPaused }: Readonly<Progress>): boolean {
+    return state === 'replicate' && !isReplicationPaused && !this.#replica.followers.isBehind(id)
+  }
+
+  get #followers(): [PeerId, Readonly<Progress>][] {
+    const { node, meta } = this.#replica
+    return [...node.progress].filter(([id]) => id !== meta.id)
   }
 }

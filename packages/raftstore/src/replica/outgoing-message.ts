@@ -1,7 +1,7 @@
 import type { LogIndex, Peer, Region, RegionId, Term } from '@stratakv/core'
 import type { Message } from '@stratakv/raft'
 import { newMessage } from '@stratakv/raft/internal'
-import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
+import type { ExtraMessageKind, PeerMessage, PeerStatus } from '../peer-message.ts'
 
 /** The live state of the replica that sends a message. */
 export interface SenderContext {
@@ -21,12 +21,13 @@ export function toPeerMessage(
   message: Message,
   { regionId, region, meta }: Pick<SenderContext, 'regionId' | 'region' | 'meta'>,
   to: Peer,
+  status?: PeerStatus,
 ): PeerMessage {
   const { type, commit } = message
   const isInitialMessage = type === 'vote' || type === 'pre-vote' || (type === 'heartbeat' && commit === 0)
   const { startKey, endKey, epoch } = region
   const range = isInitialMessage ? { startKey, endKey } : undefined
-  return { regionId, from: meta, to, epoch, range, isTombstone: false, message }
+  return { regionId, from: meta, to, epoch, range, isTombstone: false, status, message }
 }
 
 /** Builds an ExtraMessage for hibernation. */

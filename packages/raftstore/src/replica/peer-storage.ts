@@ -79,6 +79,8 @@ export class PeerStorage implements RaftStorage {
   #cacheFirstIndex: LogIndex
   #cacheBytes = 0
   #lastIndex: LogIndex
+  /** For each index in `[truncated, lastIndex]`, the payload bytes of all entries up to it, from an arbitrary origin. */
+  #offsets: number[] = [0]
   /** Entries fetched from the log engine for a follower that lags behind the cache. */
   #fetched: readonly Entry[] = []
   #isFetching = false
@@ -111,12 +113,24 @@ export class PeerStorage implements RaftStorage {
     return this.#cache.length
   }
 
-  /**
-   * Total payload size of the cached entries. It excludes the per-entry overhead, which is proportional to
-   * `cachedCount`.
-   */
-  get cachedBytes(): number {
-    return this.#cacheBytes
+  /** Total payload size of the log's entries, cached or not. */
+  get sizeBytes(): number {
+    return this.bytesBetween(this.#truncated, this.#lastIndex)
+  }
+
+  /** Total payload size of the entries `(from, to]` that the log has. */
+  bytesBetween(from: LogIndex, to: LogIndex): number {
+    return Math.max(0, this.#offsetAt(to) - this.#offsetAt(from))
+  }
+
+  /** The first index of the longest tail of the log that has at most `maxBytes`. */
+  firstIndexWithin(maxBytes: number): LogIndex {
+    const minOffset = this.#offsets.at(-1)! - maxBytes
+    return this.#truncated + 1 + this.#offsets.findIndex((offset) => offset >= minOffset)
+  }
+
+  #offsetAt(index: LogIndex): number {
+    return this.#offsets[Math.min(Math.max(index, this.#truncated), this.#lastIndex) - this.#truncated]!
   }
 
   /** Memory of the cached entries, and of those that were fetched for a lagging follower. */
@@ -165,6 +179,7 @@ export class PeerStorage implements RaftStorage {
       if (this.#terms.at(this.#lastIndex) !== entry.term) this.#terms.set(entry.index, entry.term)
       this.#cache.push(entry)
       this.#cacheBytes += entry.data.length
+      this.#offsets.push(this.#offsets.at(-1)! + entry.data.length)
       this.#lastIndex = entry.index
     }
   }
@@ -174,6 +189,7 @@ export class PeerStorage implements RaftStorage {
     if (index <= this.#truncated) return
     assert(index <= this.#lastIndex, 'cannot compact a log beyond its last index')
     this.#terms.compactTo(index)
+    this.#offsets = this.#offsets.slice(index - this.#truncated)
     this.#truncated = index
     this.evictTo(index)
     if ((this.#fetched.at(-1)?.index ?? 0) <= index) this.#fetched = []
@@ -187,6 +203,7 @@ export class PeerStorage implements RaftStorage {
     this.#cache = []
     this.#cacheFirstIndex = index + 1
     this.#cacheBytes = 0
+    this.#offsets = [0]
     this.#fetched = []
   }
 
@@ -212,6 +229,7 @@ export class PeerStorage implements RaftStorage {
     }
     for (const { data } of this.#cache.splice(index - this.#cacheFirstIndex)) this.#cacheBytes -= data.length
     this.#lastIndex = index - 1
+    this.#offsets.length = index - this.#truncated
     this.#terms.set(index, this.#terms.at(index - 1))
   }
 

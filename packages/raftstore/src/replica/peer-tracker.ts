@@ -1,6 +1,7 @@
 import type { Clock, DownPeer, Instant, Peer, PeerId, StoreId } from '@stratakv/core'
 import type { AsyncReadyNode, Progress } from '@stratakv/raft'
 import type { PeerMessage } from '../peer-message.ts'
+import type { Followers } from './followers.ts'
 import { createExtraMessage, type SenderContext } from './outgoing-message.ts'
 import { PeerActivity } from './peer-activity.ts'
 import type { PeerStorage } from './peer-storage.ts'
@@ -11,6 +12,7 @@ export interface PeerTrackerContext extends SenderContext {
   readonly isHibernating: boolean
   readonly log: Pick<PeerStorage, 'firstIndex'>
   readonly node: AsyncReadyNode
+  readonly followers: Pick<Followers, 'isBehind'>
 }
 
 export interface PeerTrackerDeps {
@@ -62,7 +64,7 @@ export class PeerTracker {
 
   /**
    * Leader only: watches peers that were reported as down or pending. Calls `onRecovered` once, when the first of them
-   * has responded and needs no snapshot. Replaces the previous watch.
+   * has responded and is not pending. Replaces the previous watch.
    */
   watchUnhealthy(unhealthy: readonly Peer[], onRecovered: () => void): void {
     this.#unhealthy = unhealthy.length === 0 ? noPeers : new Set(unhealthy.map(({ id }) => id))
@@ -71,7 +73,7 @@ export class PeerTracker {
 
   /** Leader only: must be called after Raft has stepped a message from this peer. */
   onResponse(id: PeerId): void {
-    if (!this.#unhealthy.has(id) || this.#needsSnapshot(id)) return
+    if (!this.#unhealthy.has(id) || this.#isPending(id)) return
     this.#unhealthy = noPeers
     this.#onRecovered()
   }
@@ -149,14 +151,18 @@ export class PeerTracker {
     })
   }
 
-  /** Leader only: the peers that need a snapshot, because the log no longer has their next entry. */
+  /** Leader only: the peers that need a snapshot, or have a backlog to apply. */
   get pending(): Peer[] {
-    return this.others.filter(({ id }) => this.#needsSnapshot(id))
+    return this.others.filter(({ id }) => this.#isPending(id))
   }
 
   /** Leader only: true for the leader itself, and for a peer that has responded since `since` and needs no snapshot. */
   isHealthy(id: PeerId, since: Instant): boolean {
     return id === this.#replica.meta.id || (this.#activity.lastSeen(id) >= since && !this.#needsSnapshot(id))
+  }
+
+  #isPending(id: PeerId): boolean {
+    return this.#needsSnapshot(id) || this.#replica.followers.isBehind(id)
   }
 
   #needsSnapshot(id: PeerId): boolean {

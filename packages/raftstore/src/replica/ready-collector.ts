@@ -1,6 +1,6 @@
 import type { LogIndex, RegionId } from '@stratakv/core'
 import type { AsyncReadyNode, HardState, Message, RaftRole } from '@stratakv/raft'
-import type { PeerMessage } from '../peer-message.ts'
+import type { PeerMessage, PeerStatus } from '../peer-message.ts'
 import { encodePeerId, peerIdKey } from '../state-records.ts'
 import { readyToLogChanges } from './log-changes.ts'
 import { type SenderContext, toPeerMessage } from './outgoing-message.ts'
@@ -17,6 +17,7 @@ export interface ReadyContext extends SenderContext {
   readonly log: PeerStorage
   readonly node: AsyncReadyNode
   readonly peerTracker: PeerTracker
+  reportStatus(): PeerStatus
 }
 
 export interface ReadyCollectorDeps {
@@ -97,10 +98,14 @@ export class ReadyCollector {
       this.#hasWrittenPeerId = true
       changes.push({ type: 'put', regionId, key: peerIdKey, value: encodePeerId(meta.id) })
     }
+    const status =
+      ready.messages.length + ready.persistedMessages.length === 0 ? undefined : this.#replica.reportStatus()
+    // These messages are sent when the snapshot has been applied.
+    const laterStatus = status && snapshot ? { ...status, appliedIndex: snapshot.index, isBehind: false } : status
     return {
       changes,
-      messages: this.#peerMessages(ready.messages),
-      persistedMessages: this.#peerMessages(ready.persistedMessages),
+      messages: this.#peerMessages(ready.messages, status),
+      persistedMessages: this.#peerMessages(ready.persistedMessages, laterStatus),
       committedEntries,
       snapshot,
       number,
@@ -123,7 +128,7 @@ export class ReadyCollector {
     this.#applyingIndex = index
   }
 
-  #peerMessages(messages: readonly Message[]): PeerMessage[] {
+  #peerMessages(messages: readonly Message[], status: PeerStatus | undefined): PeerMessage[] {
     const peerMessages: PeerMessage[] = []
     for (const message of messages) {
       const to = this.#replica.peerTracker.byId(message.to)
@@ -132,7 +137,7 @@ export class ReadyCollector {
       if (message.snapshot !== undefined)
         this.sentSnapshotIndex = Math.max(this.sentSnapshotIndex, message.snapshot.index)
       if (message.type === 'timeout-now') this.#deps.reads.revokeLease(message.term)
-      peerMessages.push(toPeerMessage(message, this.#replica, to))
+      peerMessages.push(toPeerMessage(message, this.#replica, to, status))
     }
     return peerMessages
   }

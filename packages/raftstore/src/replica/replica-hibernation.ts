@@ -3,6 +3,7 @@ import { formsQuorum } from '@stratakv/core/internal'
 import type { AsyncReadyNode } from '@stratakv/raft'
 import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
 import type { ApplyState } from '../region-state.ts'
+import type { Followers } from './followers.ts'
 import { createExtraMessage, type SenderContext } from './outgoing-message.ts'
 import type { PeerStorage } from './peer-storage.ts'
 import type { HibernationOptions, ReplicaDeps, ReplicaOptions } from './replica-options.ts'
@@ -163,6 +164,7 @@ export interface HibernationContext extends SenderContext {
     'leader' | 'status' | 'progress' | 'hasReady' | 'lastIndex' | 'ping' | 'addMissedTicks'
   >
   readonly log: Pick<PeerStorage, 'evictTo'>
+  readonly followers: Pick<Followers, 'isBehind' | 'onHibernate'>
   downPeers(downMs: number): DownPeer[]
 }
 
@@ -314,8 +316,9 @@ export class ReplicaHibernation {
   }
 
   #hibernate(): void {
-    const { log, progress } = this.#replica
+    const { log, progress, followers } = this.#replica
     this.#state.hibernate()
+    followers.onHibernate()
     log.evictTo(progress.applied.index)
   }
 
@@ -338,11 +341,12 @@ export class ReplicaHibernation {
   }
 
   get #canLeaderHibernate(): boolean {
-    const { region, node, progress, hasWork } = this.#replica
+    const { region, node, progress, hasWork, followers } = this.#replica
     if (!formsQuorum(region, ({ id }) => !this.#absentPeers.has(id))) return false
     const { lastIndex, committed, transferee } = node.status
     const matches = [...node.progress].filter(([id]) => !this.#absentPeers.has(id)).map(([, { match }]) => match)
-    const isBusy = hasWork || transferee !== 0
+    // A follower that is behind would stay pending until the region wakes up.
+    const isBusy = hasWork || transferee !== 0 || this.#others.some(({ id }) => followers.isBehind(id))
     return canLeaderHibernate({ lastIndex, committed, applied: progress.applied.index, matches, hasWork: isBusy })
   }
 }

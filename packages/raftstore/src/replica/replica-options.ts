@@ -2,12 +2,25 @@ import type { Clock, LogIndex, RaftLogChange, Random } from '@stratakv/core'
 import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import type { ConfChangeCodec, Entry, Snapshot } from '@stratakv/raft'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
+import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { CommandLimits } from './command-checks.ts'
 import type { CommitLatencyHistogram } from './commit-latency-histogram.ts'
 import type { ReadEntries } from './peer-storage.ts'
 
+/** The entries of all regions that a store has yet to apply. */
+export interface StoreBacklog {
+  /** How long the oldest entry has been waiting. */
+  readonly delayMs: number
+  /** True if entries wait so long to be applied that a new leader on this store could not serve reads. */
+  readonly isLong: boolean
+  /** A follower with more committed entries to apply than this accepts no further ones. */
+  readonly maxRegionBytes: number
+}
+
 export interface ReplicaDeps {
+  readonly diskSpace: DiskSpaceGuard
+  readonly backlog: StoreBacklog
   readonly clock: Clock
   readonly random: Random
   readonly confChangeCodec: ConfChangeCodec
@@ -68,8 +81,9 @@ export interface HibernationOptions {
   readonly staleCheckTicks: number
 }
 
-/** Time is counted in ticks; see `RaftStoreOptions.baseTickMs`. */
 export interface ReplicaOptions {
+  /** `raftstore.raft-base-tick-interval`. */
+  readonly baseTickMs: number
   /** `raftstore.raft-election-timeout-ticks`. */
   readonly electionTicks: number
   /** `raftstore.raft-heartbeat-ticks`. */

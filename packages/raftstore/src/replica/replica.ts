@@ -28,16 +28,19 @@ import type { AppliedEntry, ApplyDelegate } from '../apply/apply-entry.ts'
 import { confStateOfRegion, peerChangeError } from '../apply/change-peers.ts'
 import type { RegionCommand } from '../command/region-command.ts'
 import { outdatedDirectoryError } from '../errors.ts'
-import type { PeerMessage } from '../peer-message.ts'
+import { type PeerMessage, type PeerStatus, unknownStatus } from '../peer-message.ts'
 import type { ApplyState, LogPosition, MergeState, RegionState } from '../region-state.ts'
 import { isSoleVoter } from '../region-voters.ts'
 import type { KeySampler } from '../worker/key-sampler.ts'
 import type { QueryCounter } from '../worker/query-counter.ts'
+import { ApplyLag, maxApplyLagMs } from './apply-lag.ts'
 import { checkCommand, isForwardable } from './command-checks.ts'
 import { createRaftNode } from './create-raft-node.ts'
+import { Followers } from './followers.ts'
 import { Handover } from './handover.ts'
 import type { LoadedReplica } from './load-replica.ts'
-import { type LogGcOptions, RaftLogGc } from './log-gc.ts'
+import { type LogGcOptions, type LogGcUrgency, RaftLogGc } from './log-gc.ts'
+import { createExtraMessage } from './outgoing-message.ts'
 import { PeerStorage } from './peer-storage.ts'
 import { PeerTracker } from './peer-tracker.ts'
 import { Proposer } from './proposer.ts'
@@ -64,11 +67,18 @@ export class Replica {
   readonly #proposer: Proposer
   readonly #handover: Handover
   readonly peerTracker: PeerTracker
+  readonly followers: Followers
+  readonly #applyLag = new ApplyLag()
+  /** What this replica has last said about itself as a follower. */
+  #reportedStatus = unknownStatus
   readonly reads: ReplicaReads
   readonly hibernation: ReplicaHibernation
   #leaderTerm: Term | undefined
   /** When this replica last became leader. */
   #leaderSince: Instant = 0
+  /** Set while this leader cannot serve reads: the index that a follower must have applied to replace it. */
+  #successorIndex: LogIndex | undefined
+  readonly #electionTimeoutMs: number
   /** Total bytes of the writes applied since the replica was opened. */
   bytesWritten = 0
   keysWritten = 0
@@ -97,7 +107,7 @@ export class Replica {
    * the snapshot covers.
    */
   snapshotEpoch: RegionEpoch | undefined
-  readonly #logGc = new RaftLogGc(this)
+  readonly #logGc: RaftLogGc
   readonly #voteGuard: RestartVoteGuard
   #needsSnapshot: boolean
   #isForceLeader = false
@@ -127,6 +137,10 @@ export class Replica {
     }
     this.#deps = deps
     this.peerTracker = new PeerTracker(this, deps)
+    const electionTimeoutMs = options.electionTicks * options.baseTickMs
+    this.#electionTimeoutMs = electionTimeoutMs
+    this.followers = new Followers(this, () => deps.diskSpace.usage, electionTimeoutMs)
+    this.#logGc = new RaftLogGc(this, electionTimeoutMs)
     this.hibernation = new ReplicaHibernation(this, deps, options)
     const confState = confStateOfRegion(region)
     this.#voteGuard = new RestartVoteGuard(isRestart && !isSoleVoter(region, meta) ? options.electionTicks : 0)
@@ -242,10 +256,67 @@ export class Replica {
     if (!this.hibernation.shouldTick()) return
     this.#voteGuard.tick()
     this.node.tick()
+    if (this.isLeader) {
+      this.followers.update()
+      this.#stepAsideIfBacklogged()
+    }
     this.#handover.onTick()
     this.reads.onTick()
     if (this.node.hasReady) this.#deps.notifyReady()
     this.hibernation.onTick()
+  }
+
+  /**
+   * A leader that cannot serve reads, because it has too much to apply, passes the leadership on to a follower that can.
+   * That is mostly a new one, since Raft elects the longest log, however much of it is unapplied. Delaying the campaign
+   * of such a replica instead would prolong the election whenever it is the only one that can win.
+   */
+  #stepAsideIfBacklogged(): void {
+    const { clock, backlog } = this.#deps
+    const isBacklogged = this.hasAppliedCurrentTerm
+      ? backlog.delayMs > this.#electionTimeoutMs
+      : clock.now() - this.#leaderSince > maxApplyLagMs
+    if (!isBacklogged || this.#isForceLeader || this.#handover.isActive) {
+      this.#successorIndex = undefined
+      return
+    }
+
+    this.#successorIndex ??= this.node.lastIndex
+    const index = this.#successorIndex
+    const successor = this.peerTracker.others.find(
+      ({ id, role }) => role === 'voter' && this.followers.canTakeOver(id, index),
+    )
+    if (successor !== undefined) this.transferLeader(successor.id).catch(() => {})
+  }
+
+  /** Returns what this replica says about itself in the messages that it is about to send. */
+  reportStatus(): PeerStatus {
+    const { diskSpace, backlog } = this.#deps
+    const appliedIndex = this.progress.applied.index
+    if (this.isLeader) return { appliedIndex, isBehind: false, acceptsEntries: true, diskUsage: diskSpace.usage }
+    const isBehind = this.isBehind || backlog.isLong
+    this.#reportedStatus = { appliedIndex, isBehind, acceptsEntries: this.#acceptsEntries, diskUsage: diskSpace.usage }
+    return this.#reportedStatus
+  }
+
+  /** True if the replica has not applied what its leader applied a while ago, or has had no leader since it was opened. */
+  get isBehind(): boolean {
+    if (this.isLeader) return !this.hasAppliedCurrentTerm
+    return !this.hasData || this.#applyLag.isBehind(this.#deps.clock.now())
+  }
+
+  /**
+   * A follower keeps unapplied entries in memory and in its log, and only applying a CompactLog shortens that. So
+   * without this limit, one that applies slowly would grow without bound.
+   */
+  get #acceptsEntries(): boolean {
+    const { diskSpace, backlog } = this.#deps
+    if (!diskSpace.acceptsEntries) return false
+    const applied = this.progress.applied.index
+    const { maxRegionBytes } = backlog
+    if (this.log.bytesBetween(applied, this.log.lastIndex()) <= maxRegionBytes) return true
+    // Uncommitted entries do not count, because committing them may take a further entry.
+    return this.log.bytesBetween(applied, this.node.status.committed) <= maxRegionBytes
   }
 
   /** Wakes up the replica. Must be called for each request to it. */
@@ -262,11 +333,14 @@ export class Replica {
 
   /** Steps a message from another peer into Raft. */
   step(peerMessage: PeerMessage): void {
-    const { from, message } = peerMessage
+    const { from, message, status = unknownStatus } = peerMessage
     if (!this.#voteGuard.allows(message)) return
+    // It would bypass the check that the target can take over.
+    if (message.type === 'transfer-leader') return
     if (message.type === 'propose' && !isForwardable(message.entries)) return
     this.peerTracker.recordMessage(from)
     this.hibernation.onRaftMessage(peerMessage)
+    if (!this.#readStatus(from, message, status)) return
     const isReadIndex = message.type === 'read-index' && this.isLeader
     const raftMessage = isReadIndex ? this.reads.onFollowerReadIndex(message) : message
     if (raftMessage === undefined) return
@@ -286,6 +360,24 @@ export class Replica {
     }
     if (this.isLeader) this.peerTracker.onResponse(from.id)
     this.#deps.notifyReady()
+  }
+
+  /** Returns false if the message must be dropped. */
+  #readStatus(from: Peer, { type, term, entries }: Message, status: PeerStatus): boolean {
+    if (term < this.term) return true
+    if (type === 'append-response' || type === 'heartbeat-response') {
+      if (this.isLeader) this.followers.onResponse(from.id, status)
+      return true
+    }
+    if (type !== 'append' && type !== 'heartbeat') return true
+
+    const { clock, diskSpace } = this.#deps
+    this.#applyLag.onLeaderMessage(status.appliedIndex ?? 0, this.progress.applied.index, clock.now())
+    if (entries.length === 0) return true
+    // The leader learns of it from the next response, and then sends no more.
+    if (!this.#acceptsEntries) return false
+    diskSpace.recordWrite(entries.reduce((sum, { data }) => sum + data.length, 0))
+    return true
   }
 
   campaign(): void {
@@ -384,14 +476,14 @@ export class Replica {
     )
   }
 
-  /** Leader only: the peers that need a snapshot, because the log no longer has their next entry. */
+  /** Leader only: the peers that need a snapshot, or have a backlog to apply. */
   get pendingPeers(): Peer[] {
     return this.peerTracker.pending
   }
 
   /**
    * Starts a leader transfer once the store's observers are ready, and resolves when it has started. Raft aborts a
-   * transfer that does not finish within an election timeout.
+   * transfer that does not finish within an election timeout. The caller must have checked `Followers.canTakeOver`.
    * @throws NotLeaderError, and errors from an observer
    */
   transferLeader(to: PeerId): Promise<void> {
@@ -417,9 +509,9 @@ export class Replica {
   }
 
   /** Evicts entries that are no longer needed from the cache. A leader also proposes to compact the log. */
-  gcLog(options: LogGcOptions): void {
+  gcLog(options: LogGcOptions, urgency: LogGcUrgency): void {
     this.#logGc.evict()
-    const index = this.isLeader ? this.#logGc.nextCompactIndex(options) : undefined
+    const index = this.isLeader ? this.#logGc.nextCompactIndex(options, urgency) : undefined
     if (index === undefined) return
     const body = { type: 'compact-log', index, term: this.log.term(index) } as const
     this.propose({ epoch: this.region.epoch, body }).catch(() => {})
@@ -487,6 +579,7 @@ export class Replica {
     this.#readyCollector.onSnapshotApplied(position.index)
     this.#proposer.onSnapshotApplied(position)
     this.reads.onApplied(position.index)
+    this.#reportProgress(position.index)
   }
 
   /** Must be called, in log order, when entries have been applied to the engine. */
@@ -514,8 +607,23 @@ export class Replica {
     }
     this.reads.onApplied(index)
     this.#logGc.onApplied()
+    this.#reportProgress(index)
     if (this.hasAppliedCurrentTerm) this.#leadershipWaiters.resolve()
     this.#deps.notifyReady()
+  }
+
+  #reportProgress(applied: LogIndex): void {
+    if (this.#applyLag.isAwaited(applied)) this.#applyLag.onApplied(applied, this.#deps.clock.now())
+    const { isBehind, acceptsEntries } = this.#reportedStatus
+    const hasRecovered = acceptsEntries
+      ? isBehind && !this.isBehind && !this.#deps.backlog.isLong
+      : this.#acceptsEntries
+    if (!hasRecovered) return
+
+    // A quorum or an operator may be waiting for this replica, so the leader should not wait until its next heartbeat.
+    this.#reportedStatus = unknownStatus
+    const { leader } = this
+    if (leader !== undefined && !this.isLeader) this.#deps.send(createExtraMessage(this, leader, 'wake-up'))
   }
 
   /**
@@ -546,6 +654,8 @@ export class Replica {
     if (role === previous) return
     this.#leaderTerm = role === 'leader' ? this.term : undefined
     if (role === 'leader') this.#leaderSince = this.#deps.clock.now()
+    this.#successorIndex = undefined
+    this.followers.reset()
     if (role === 'leader' || previous === 'leader') this.#deps.onRoleChange(role === 'leader')
     this.#handover.onRoleChange()
     this.#proposer.onRoleChange()
@@ -553,7 +663,9 @@ export class Replica {
   }
 
   #onEntriesFetched(): void {
-    // Followers that need these entries get them after their next heartbeat response.
+    // Raft sends the entries when a follower that lacks them responds.
+    for (const [id, { next }] of this.isLeader ? this.node.progress : [])
+      if (next <= this.log.lastIndex() && id !== this.meta.id) this.node.ping(id)
     this.#deps.notifyReady()
   }
 }

@@ -81,21 +81,22 @@ export class OutgoingSnapshots {
 
   /**
    * Acquires the data of a snapshot returned by `request`; `undefined` if it has been dropped since. The caller must
-   * release it.
+   * release it. A snapshot that was not accepted is not reused: the receiver may have room only for a newer one.
    */
   acquire(
     { index }: Snapshot,
     regionId: RegionId,
-  ): { region: Region; engine: EngineSnapshot; release(): void } | undefined {
+  ): { region: Region; engine: EngineSnapshot; release(isAccepted: boolean): void } | undefined {
     const acquired = this.#current.get(regionId)
     if (acquired === undefined || acquired.snapshot.index !== index) return undefined
     acquired.refCount++
     let isReleased = false
-    const release = () => {
+    const release = (isAccepted: boolean) => {
       if (isReleased) return
       isReleased = true
       acquired.refCount--
-      this.#releaseIfUnused(acquired)
+      if (!isAccepted && acquired.isCurrent) this.#evict(regionId, acquired)
+      else this.#releaseIfUnused(acquired)
     }
     return { region: acquired.region, engine: acquired.engineSnapshot, release }
   }

@@ -32,6 +32,8 @@ export class SnapshotFileStore {
   readonly #directory: string
   readonly #checksum: Checksum
   #tempFileCount = 0
+  /** By path. Files from before the store was opened are removed at startup, and do not count. */
+  readonly #sizes = new Map<string, number>()
 
   private constructor(fileSystem: FileSystem, directory: string, checksum: Checksum) {
     this.#fileSystem = fileSystem
@@ -50,6 +52,13 @@ export class SnapshotFileStore {
     return new SnapshotFileStore(fileSystem, directory, checksum)
   }
 
+  /** Total size of the snapshots that are being received, or have not been applied yet. */
+  get sizeBytes(): number {
+    let bytes = 0
+    for (const size of this.#sizes.values()) bytes += size
+    return bytes
+  }
+
   /**
    * Writes a snapshot of `region` to its file, which is durable when this resolves.
    * @throws RAFTSTORE_SNAPSHOT_CORRUPTION, NoSpaceError, FileIoError
@@ -57,15 +66,16 @@ export class SnapshotFileStore {
   async receive(key: SnapshotKey, region: Region, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const temporary = `${this.#directory}/${++this.#tempFileCount}.incoming`
     const file = await this.#fileSystem.open(temporary, 'create-new')
+    let offset = 0
     try {
       const checker = createChecker(region)
-      let offset = 0
       for await (const chunk of chunks) {
         checker.check(decodeChunk(chunk, this.#checksum))
         const length = new Uint8Array(lengthPrefixBytes)
         new DataView(length.buffer).setUint32(0, chunk.length, true)
         await file.writeAt([length, chunk], offset)
         offset += lengthPrefixBytes + chunk.length
+        this.#sizes.set(temporary, offset)
       }
       if (!checker.isComplete) throw snapshotCorruptionError('the stream ended before the end marker')
       await file.sync('all')
@@ -73,9 +83,12 @@ export class SnapshotFileStore {
       await file.close()
       await this.#fileSystem.remove(temporary).catch(() => {})
       throw error
+    } finally {
+      this.#sizes.delete(temporary)
     }
     await file.close()
     await this.#fileSystem.rename(temporary, this.#pathOf(key))
+    this.#sizes.set(this.#pathOf(key), offset)
     await this.#fileSystem.syncDirectory(this.#directory)
   }
 
@@ -111,6 +124,7 @@ export class SnapshotFileStore {
    * Removes the file of a snapshot. A missing file is not an error, because two callers may remove it at the same time.
    */
   async remove(key: SnapshotKey): Promise<void> {
+    this.#sizes.delete(this.#pathOf(key))
     try {
       await this.#fileSystem.remove(this.#pathOf(key))
     } catch (error) {

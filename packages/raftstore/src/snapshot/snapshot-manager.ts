@@ -9,6 +9,7 @@ import { decodeSnapshotData } from '../wire/snapshot-codec.ts'
 import { AcceptedSnapshots } from './accepted-snapshots.ts'
 import { type ApplySnapshotDeps, applySnapshot, type IncomingSnapshot, type ReplacedRegion } from './apply-snapshot.ts'
 import { OutgoingSnapshots } from './outgoing-snapshots.ts'
+import type { SnapshotAdmission } from './snapshot-admission.ts'
 import type { SnapshotKey } from './snapshot-file-store.ts'
 import { snapshotChunks } from './snapshot-source.ts'
 
@@ -24,6 +25,9 @@ export interface SnapshotManagerDeps extends ApplySnapshotDeps {
   readonly clock: Clock
   readonly checksum: Checksum
   readonly transport: PeerTransport
+  readonly admission: SnapshotAdmission
+  /** Called when a snapshot has replaced a replica's earlier data, which has left tombstones in this range. */
+  readonly onReplaced: (region: Region) => void
   readonly findOverlaps: (region: Region) => SnapshotOverlaps
   /**
    * See `ReplicaTable.predatesRemovedSource`. If it returns true, the snapshot is discarded and the leader sends a
@@ -107,7 +111,7 @@ export class SnapshotManager {
     this.#deps.transport.sendSnapshot(message, chunks, (isAccepted) => {
       this.#sendingCount--
       try {
-        release()
+        release(isAccepted)
         replica.reportSnapshot(to, isAccepted)
       } catch (error) {
         this.#deps.onFailed(error as Error)
@@ -133,7 +137,8 @@ export class SnapshotManager {
       throw snapshotRejectedError(regionId, 'another snapshot of the region is being received')
     this.#receiving.add(regionId)
     try {
-      await this.#deps.snapshotFiles.receive({ regionId, index: snapshot.index, term: snapshot.term }, region, chunks)
+      const { snapshotFiles, admission } = this.#deps
+      await snapshotFiles.receive(snapshotKeyOf(regionId, snapshot), region, admission.admit(region, chunks))
       // Another region may have started to overlap this one during the transfer.
       if (this.#deps.findOverlaps(region).blockers.length > 0) this.discard({ regionId, message })
       this.#checkOverlap(region)
@@ -212,6 +217,7 @@ export class SnapshotManager {
       const incoming = { region, position, hardState: replica.hardState }
       const isApplied = await applySnapshot(this.#deps, incoming, previousRegion, replaced)
       this.#accepted.markApplied(key)
+      if (previousRegion !== undefined) this.#deps.onReplaced(previousRegion)
       if (!isApplied) return onCorrupted(incoming)
       replica.onSnapshotApplied(region, position)
       onApplied()

@@ -1,4 +1,4 @@
-import type { KeyChange, KvEngine, RegionId } from '@stratakv/core'
+import type { Clock, Instant, KeyChange, KvEngine, RegionId } from '@stratakv/core'
 import { assert } from '@stratakv/core/internal'
 import type { ConfChangeCodec, Entry } from '@stratakv/raft'
 import {
@@ -23,6 +23,7 @@ interface ApplyTask {
 interface SequencedTask extends ApplyTask {
   /** Sequence number. The tasks of one replica are completed in this order. */
   readonly sequence: number
+  readonly addedAt: Instant
   /** True if the ranges that the first entry deletes have been deleted already. */
   readonly isDeleted?: boolean
 }
@@ -31,6 +32,7 @@ interface SequencedTask extends ApplyTask {
 interface StagedTask {
   readonly target: ApplyDelegate
   readonly sequence: number
+  readonly addedAt: Instant
   /** At least one entry, unless the task only starts `deletion`. */
   readonly staged: readonly AppliedEntry[]
   readonly deletion?: BackgroundDeletion
@@ -73,6 +75,7 @@ export interface MergeCandidate {
 }
 
 export interface ApplyLoopDeps {
+  readonly clock: Clock
   readonly engine: KvEngine
   readonly confChangeCodec: ConfChangeCodec
   readonly onFailed: (error: Error) => void
@@ -108,6 +111,7 @@ export interface ApplyLoopOptions {
  * so that a crash repeats the deletion.
  */
 export class ApplyLoop {
+  readonly #clock: Clock
   readonly #engine: KvEngine
   readonly #context: ApplyContext
   readonly #getMergeCandidate: (regionId: RegionId) => MergeCandidate | undefined
@@ -136,6 +140,7 @@ export class ApplyLoop {
 
   constructor(deps: ApplyLoopDeps, { maxBatchBytes }: ApplyLoopOptions) {
     const { engine, confChangeCodec, onFailed, onDeleted, getMergeCandidate, shouldAckEarly } = deps
+    this.#clock = deps.clock
     this.#engine = engine
     this.#shouldAckEarly = shouldAckEarly
     this.#onDeleted = onDeleted
@@ -155,8 +160,14 @@ export class ApplyLoop {
    */
   add({ target, entries }: ApplyTask): void {
     if (this.#isFailed) return
-    this.#queue.push({ target, entries, sequence: ++this.#addedCount })
+    this.#queue.push({ target, entries, sequence: ++this.#addedCount, addedAt: this.#clock.now() })
     this.#stage()
+  }
+
+  /** How long the oldest entry has been waiting to reach the engine. Entries behind a range deletion do not count. */
+  get delayMs(): number {
+    const oldest = this.#inFlight[0] ?? this.#staged[0] ?? this.#queue[0]
+    return oldest === undefined ? 0 : this.#clock.now() - oldest.addedAt
   }
 
   /** True if entries have been staged since the last `flush`. */
@@ -248,7 +259,7 @@ export class ApplyLoop {
   }
 
   #stageNext(): void {
-    const { target, entries, sequence, isDeleted = false } = this.#queue[0]!
+    const { target, entries, sequence, addedAt, isDeleted = false } = this.#queue[0]!
     const running = this.#deletions.size === 0 ? undefined : this.#deletions.get(target)
     if (running !== undefined) {
       running.tasks.push(this.#queue.shift()!)
@@ -275,19 +286,19 @@ export class ApplyLoop {
       if (isLastOfBatch(result) || this.#stagedBytes >= this.#maxBatchBytes) break
     }
     if (target.isMerged || staged.length === entries.length) this.#queue.shift()
-    else this.#queue[0] = { target, sequence, entries: entries.slice(staged.length) }
+    else this.#queue[0] = { target, sequence, addedAt, entries: entries.slice(staged.length) }
     if (staged.length === 0) return
-    this.#staged.push({ target, sequence, staged })
+    this.#staged.push({ target, sequence, addedAt, staged })
     this.#stagedCount++
     if (ackEarly) target.onStaged(staged)
   }
 
   /** The deletion starts as part of the next batch, so that the engine orders it after the changes staged so far. */
   #pause(task: SequencedTask, ranges: readonly RangeDeletion[]): void {
-    const { target, sequence } = task
+    const { target, sequence, addedAt } = task
     const deletion: BackgroundDeletion = { type: 'background', target, ranges, tasks: [{ ...task, isDeleted: true }] }
     this.#deletions.set(target, deletion)
-    this.#staged.push({ target, sequence, staged: [], deletion })
+    this.#staged.push({ target, sequence, addedAt, staged: [], deletion })
     this.#stagedCount++
     this.#isUrgent = true
   }
@@ -297,7 +308,8 @@ export class ApplyLoop {
       await Promise.all(ranges.map((range) => this.#deleteRange(target, range)))
       if (this.#isFailed) return
       this.#deletions.delete(target)
-      this.#queue.unshift(...tasks)
+      const addedAt = this.#clock.now()
+      this.#queue.unshift(...tasks.map((task) => ({ ...task, addedAt })))
       this.#stage()
       this.flush()
     } catch (error) {

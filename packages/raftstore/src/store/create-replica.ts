@@ -11,9 +11,11 @@ import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import { decodeEntry, eraftConfChangeCodec } from '@stratakv/raft/wire'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import { estimateWriteBytes } from '../command/region-command.ts'
+import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import type { CommitLatencyHistogram } from '../replica/commit-latency-histogram.ts'
 import type { LoadedReplica } from '../replica/load-replica.ts'
 import { Replica } from '../replica/replica.ts'
+import type { StoreBacklog } from '../replica/replica-options.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import { initialTerm } from '../state-records.ts'
 import type { ApplyScheduler } from './apply-scheduler.ts'
@@ -28,6 +30,8 @@ export interface StoreContext {
   readonly random: Random
   readonly logEngine: RaftLogEngine
   readonly replicas: ReplicaTable
+  readonly diskSpace: DiskSpaceGuard
+  readonly backlog: StoreBacklog
   readonly poller: RaftPoller
   readonly applyScheduler: ApplyScheduler
   readonly observers: RegionObservers
@@ -53,6 +57,8 @@ export function createReplica(
     random,
     logEngine,
     replicas,
+    diskSpace,
+    backlog,
     poller,
     applyScheduler,
     observers,
@@ -72,6 +78,8 @@ export function createReplica(
     {
       clock,
       random,
+      diskSpace,
+      backlog,
       confChangeCodec: eraftConfChangeCodec,
       commitLatencyHistogram,
       limits: {

@@ -1,85 +1,105 @@
-import { type Clock, type Instant, type PeerId, sleep } from '@stratakv/core'
+import { type Clock, type Instant, type LogIndex, type PeerId, sleep } from '@stratakv/core'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
-/** How often to check whether the transfers have finished. A transfer takes a round trip and a log write. */
+// A leader is transferred only to a follower that has applied what was committed when the transfer was requested.
+// Having the entries is not enough: a new leader serves no reads until it has applied them. A follower reports its
+// applied index in its responses, so the leader sends it heartbeats while it waits.
+
+/** How often to check whether a transfer can start or has finished. Either takes a round trip and a write. */
 const pollIntervalMs = 10
+/** The interval grows to this while a follower does not get ready. */
+const maxPollIntervalMs = 200
 /**
  * A store is preferred as a transfer target once it has been reachable for this long. By then, clients have reconnected
  * to it after its restart.
  */
 const stableUptimeMs = 10_000
+
+const nextPollIntervalMs = (waitedMs: number) => Math.min(Math.max(pollIntervalMs, waitedMs / 4), maxPollIntervalMs)
+
 /**
- * Maximum log lag, in entries, at which a peer counts as caught up. One or two append messages are enough to close such
- * a gap.
+ * Transfers the leadership to the peer `id` once it can take over. Does nothing if it cannot within `timeoutMs`, or if
+ * the replica stops being the leader.
+ * @throws NotLeaderError, and errors from an observer
  */
-const maxLogLag = 1000
+export async function transferWhenReady(replica: Replica, id: PeerId, clock: Clock, timeoutMs: number): Promise<void> {
+  const startedAt = clock.now()
+  const index = replica.node.status.committed
+  while (!replica.followers.canTakeOver(id, index)) {
+    const waitedMs = clock.now() - startedAt
+    if (waitedMs >= timeoutMs) return
+    replica.hibernation.wakeUpPeer(id)
+    await sleep(clock, nextPollIntervalMs(waitedMs))
+    if (!replica.isLeader || replica.stopped !== undefined) return
+  }
+  return replica.transferLeader(id)
+}
 
 /**
  * Transfers the leadership of every region that this store leads to a voter on another store. Resolves when no
  * transferable region is left, or after `timeoutMs`. Without this, those regions have no leader for an election timeout
- * after the store shuts down. A region whose other voters are down keeps its leader.
+ * after the store shuts down. A region whose other voters are down, or do not catch up in time, keeps its leader.
  */
 export async function evictLeaders(
   { replicas, clock }: { readonly replicas: ReplicaTable; readonly clock: Clock },
   timeoutMs: number,
 ): Promise<void> {
-  const deadline = clock.now() + timeoutMs
-  while (transferAll(replicas, clock.now()) && clock.now() < deadline) await sleep(clock, pollIntervalMs)
+  const startedAt = clock.now()
+  const committed = new Map<Replica, LogIndex>()
+  while (transferAll(replicas, committed, clock.now()) && clock.now() < startedAt + timeoutMs)
+    await sleep(clock, nextPollIntervalMs(clock.now() - startedAt))
 }
 
-/** Starts the transfers. Returns true if this store still leads a region that has a transfer target. */
-function transferAll(replicas: ReplicaTable, now: Instant): boolean {
+/**
+ * Starts the transfers. Returns true if this store still leads a region that has a connected voter.
+ * @param committed each leader's commit index when it was first seen; filled by this function
+ */
+function transferAll(replicas: ReplicaTable, committed: Map<Replica, LogIndex>, now: Instant): boolean {
   let hasRemaining = false
   let roundRobinIndex = 0
   for (const replica of replicas.values()) {
-    const target = pickTransferee(replica, now, roundRobinIndex++)
-    if (target === undefined) continue
+    const voters = replica.isLeader ? connectedVoters(replica) : []
+    if (voters.length === 0) continue
     hasRemaining = true
-    if (replica.isHandingOver) continue
     // Raft aborts a transfer if the target does not respond within an election timeout.
-    const { transferee } = replica.node.status
-    if (transferee === 0 || !isReplicating(replica, transferee)) {
-      // A failed transfer is retried after `pollIntervalMs`.
-      replica.transferLeader(target).catch(() => {})
+    if (replica.isHandingOver || voters.includes(replica.node.status.transferee)) continue
+
+    const index = committed.get(replica) ?? replica.node.status.committed
+    const isFirstAttempt = !committed.has(replica)
+    committed.set(replica, index)
+    const ready = voters.filter((id) => replica.followers.canTakeOver(id, index))
+    // An applied index may be out of date. Ask for it before choosing, or one store would get all leaders.
+    if (ready.length === 0 || (isFirstAttempt && ready.length < voters.length)) {
+      for (const id of voters) replica.hibernation.wakeUpPeer(id)
+      continue
     }
+    // A failed transfer is retried by the next call.
+    replica.transferLeader(pickTransferee(replica, ready, now, roundRobinIndex++)).catch(() => {})
   }
   return hasRemaining
 }
 
 /**
- * Picks the transferee round-robin among the caught-up voters, so that no single store receives all leaders. Stores
- * that were recently down are skipped, because clients back off from them for up to several seconds. If all caught-up
- * voters were recently down, picks the one that has been up the longest. If no voter is caught up, picks the one with
- * the smallest lag.
+ * Picks round-robin, so that no single store receives all leaders. Stores that are short of space or were recently down
+ * are skipped, because the former reject writes, and clients back off from the latter for up to several seconds. If that
+ * leaves none, picks the one that has been up the longest.
  */
-function pickTransferee(replica: Replica, now: Instant, roundRobinIndex: number): PeerId | undefined {
-  if (!replica.isLeader) return undefined
-  const { node, region, meta } = replica
-  const voters = region.peers
-    .filter(({ id, role }) => role === 'voter' && id !== meta.id && isReplicating(replica, id))
-    .map(({ id }) => ({ id, since: replica.peerTracker.reachableSince(id), match: node.progress.get(id)!.match }))
-  const caughtUp = voters.filter(({ match }) => node.lastIndex - match <= maxLogLag)
-  const stable = caughtUp.filter(({ since }) => now - since >= stableUptimeMs)
-  if (stable.length > 0) return stable[roundRobinIndex % stable.length]!.id
-  if (caughtUp.length > 0) return caughtUp.sort((left, right) => left.since - right.since)[0]!.id
-  return voters.sort((left, right) => right.match - left.match)[0]?.id
+function pickTransferee(replica: Replica, ready: readonly PeerId[], now: Instant, roundRobinIndex: number): PeerId {
+  const { peerTracker, followers } = replica
+  const withSpace = ready.filter((id) => !followers.isShortOfSpace(id))
+  const candidates = withSpace.length > 0 ? withSpace : ready
+  const stable = candidates.filter((id) => now - peerTracker.reachableSince(id) >= stableUptimeMs)
+  if (stable.length > 0) return stable[roundRobinIndex % stable.length]!
+  return candidates.toSorted((left, right) => peerTracker.reachableSince(left) - peerTracker.reachableSince(right))[0]!
 }
 
 /**
- * True if the peer can become leader quickly, because it is reachable and its log lag is small. This matters because
- * the region rejects writes during a transfer. A transfer to a peer that has just restarted could stall until the next
- * heartbeat.
+ * The other voters that get entries. A down peer is in the state `probe`. The recent-active flag is unsuitable, because
+ * Raft clears it for all peers once per election timeout.
  */
-export function isTransferReady(replica: Replica, id: PeerId): boolean {
-  const { node } = replica
-  return isReplicating(replica, id) && node.lastIndex - node.progress.get(id)!.match <= maxLogLag
-}
-
-/**
- * True if the peer is in the `replicate` state, which implies that it is reachable; a down peer is in `probe`. The
- * recent-active flag is unsuitable, because Raft clears it for all peers once per election timeout.
- */
-function isReplicating(replica: Replica, id: PeerId): boolean {
-  return replica.node.progress.get(id)?.state === 'replicate'
+function connectedVoters({ node, peerTracker }: Replica): PeerId[] {
+  const { progress } = node
+  const isConnected = (id: PeerId) => progress.get(id)?.state === 'replicate' && !progress.get(id)!.isReplicationPaused
+  return peerTracker.others.filter(({ id, role }) => role === 'voter' && isConnected(id)).map(({ id }) => id)
 }

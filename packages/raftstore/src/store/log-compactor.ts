@@ -33,6 +33,16 @@ export class LogCompactor {
     this.#scheduleNext()
   }
 
+  /** Removes the scheduled entries now, instead of after the interval. */
+  async flush(): Promise<void> {
+    while (this.#isRunning) await this.#compacting
+    if (this.#isClosed || this.#pending.size === 0) return
+    this.#timer?.cancel()
+    this.#timer = undefined
+    this.#compacting = this.#compact()
+    await this.#compacting
+  }
+
   close(): void {
     this.#isClosed = true
     this.#timer?.cancel()

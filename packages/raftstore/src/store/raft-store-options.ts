@@ -2,6 +2,7 @@ import {
   type Checksum,
   type Clock,
   type FileSystem,
+  GiB,
   KiB,
   type KvEngine,
   MiB,
@@ -12,10 +13,11 @@ import {
   type StoreId,
   type Telemetry,
 } from '@stratakv/core'
+import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import type { PeerTransport } from '../peer-message.ts'
-import type { LogGcOptions } from '../replica/log-gc.ts'
 import type { MergeLimits } from '../replica/merge-readiness.ts'
 import type { ReplicaOptions } from '../replica/replica-options.ts'
+import type { StoreLogGcOptions } from './log-gc-driver.ts'
 import type { CompactionOptions } from './space-reclaimer.ts'
 
 export interface RaftStoreDeps {
@@ -29,12 +31,8 @@ export interface RaftStoreDeps {
   readonly fileSystem: FileSystem
   /** Default: no metrics. */
   readonly telemetry?: Telemetry
-  /**
-   * Returns true if writes may be acknowledged before they reach the engine. Default: always true. If the engine write
-   * fails after an early acknowledgement, the region cannot be read on this store until a restart. On a nearly full
-   * disk it is therefore better to wait for the engine; see `DiskSpaceGuard.hasDiskHeadroom`.
-   */
-  readonly canAckEarly?: () => boolean
+  /** Decides what the store writes on a nearly full disk. Default: it assumes unlimited space. */
+  readonly diskSpace?: DiskSpaceGuard
   /**
    * Called when a received snapshot cannot be read back. Its replica serves no requests until the leader has sent a new
    * snapshot. Must not throw.
@@ -58,18 +56,14 @@ export interface RegionView {
 }
 
 export interface RaftStoreOptions extends ReplicaOptions {
-  readonly logGc: LogGcOptions & {
-    /** `raftstore.raft-log-gc-tick-interval`. */
-    readonly intervalMs: number
-  }
+  /** Can be changed later with `RaftStore.setLogGc`. */
+  readonly logGc: StoreLogGcOptions
   readonly merge: MergeLimits & {
     /** `raftstore.merge-check-tick-interval`: how often the store tries to finish prepared merges. */
     readonly checkIntervalMs: number
   }
   readonly compaction: CompactionOptions
   readonly storeId: StoreId
-  /** `raftstore.raft-base-tick-interval`. */
-  readonly baseTickMs: number
   /**
    * `raftstore.store-io-pool-size`: maximum number of log writes in flight. With 0, poll rounds are suspended during a
    * write.
@@ -116,7 +110,14 @@ export const defaultRaftStoreOptions: Omit<RaftStoreOptions, 'storeId' | 'snapsh
   consistencyCheckIntervalMs: 0,
   logCompactSyncIntervalMs: 2000,
   logPurgeIntervalMs: 10_000,
-  logGc: { intervalMs: 3000, threshold: 50, maxCount: 73_728, maxBytes: MiB(72), maxReserveRounds: 6 },
+  logGc: {
+    intervalMs: 3000,
+    threshold: 50,
+    maxCount: 73_728,
+    maxBytes: MiB(72),
+    maxStoreBytes: GiB(5),
+    maxReserveRounds: 6,
+  },
   merge: { checkIntervalMs: 2000, maxLogGap: 10, maxEntryBytes: MiB(8) },
   // TiKV checks every five minutes, because it reads the properties of SST files to do so.
   compaction: { checkIntervalMs: 10_000, minTombstones: 10_000, tombstonesPercent: 30, fullIntervalMs: 600_000 },

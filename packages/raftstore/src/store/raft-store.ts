@@ -2,6 +2,7 @@ import {
   type Clock,
   type ColumnFamily,
   compareBytes,
+  type KeyRange,
   type KvEngine,
   type MemoryUsage,
   type Peer,
@@ -17,6 +18,7 @@ import {
 import type { ReplicaReadGuard } from '@stratakv/core/internal'
 import { queueMicrotask } from '@stratakv/core/internal'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
+import { DiskSpaceGuard } from '../disk-space-guard.ts'
 import { regionObserverError, StoreRemovedError, snapshotRejectedError } from '../errors.ts'
 import { dataEndKey, dataKey, outdatedStoreKey } from '../keys.ts'
 import type { PeerMessage } from '../peer-message.ts'
@@ -27,8 +29,10 @@ import { CommitLatencyHistogram } from '../replica/commit-latency-histogram.ts'
 import type { LoadedReplica } from '../replica/load-replica.ts'
 import type { Replica } from '../replica/replica.ts'
 import { type ReplicaView, replicaView } from '../replica/replica-view.ts'
+import { SnapshotAdmission } from '../snapshot/snapshot-admission.ts'
 import { SnapshotFileStore } from '../snapshot/snapshot-file-store.ts'
 import { type SnapshotCounts, SnapshotManager } from '../snapshot/snapshot-manager.ts'
+import { ApplyBacklog } from './apply-backlog.ts'
 import { ApplyLoop } from './apply-loop.ts'
 import { ApplyResultHandler } from './apply-result-handler.ts'
 import { ApplyScheduler } from './apply-scheduler.ts'
@@ -38,6 +42,7 @@ import { HotReadTracker } from './hot-read-tracker.ts'
 import { Inbox } from './inbox.ts'
 import { evictLeaders } from './leader-eviction.ts'
 import { LogCompactor } from './log-compactor.ts'
+import { LogGcDriver, type StoreLogGcOptions } from './log-gc-driver.ts'
 import { checkLogOwner } from './log-owner.ts'
 import { LogPurger } from './log-purger.ts'
 import { LogWriter } from './log-writer.ts'
@@ -74,9 +79,13 @@ export class RaftStore {
   readonly #options: RaftStoreOptions
   readonly #applyLoop: ApplyLoop
   readonly #applyScheduler: ApplyScheduler
+  readonly #backlog: ApplyBacklog
+  readonly #diskSpace: DiskSpaceGuard
+  readonly #logGc: LogGcDriver
   readonly #compactor: LogCompactor
   readonly #purger: LogPurger
   readonly #spaceReclaimer: SpaceReclaimer
+  readonly #snapshotAdmission: SnapshotAdmission
   readonly #snapshots: SnapshotManager
   readonly #lifecycle: ReplicaLifecycle
   readonly #observers: RegionObservers
@@ -128,6 +137,12 @@ export class RaftStore {
       { intervalMs: options.consistencyCheckIntervalMs },
     )
     const metrics = createRaftStoreMetrics(deps.clock, deps.telemetry)
+    const { clock } = deps
+    const { replicas } = this
+    const diskSpace = deps.diskSpace ?? new DiskSpaceGuard({ reserveBytes: 0 })
+    this.#diskSpace = diskSpace
+    const logGc = new LogGcDriver({ replicas, diskSpace, metrics }, options.logGc)
+    this.#logGc = logGc
     const writer = new LogWriter(
       deps.logEngine,
       { poolSize: options.storeIoPoolSize, metrics },
@@ -136,16 +151,19 @@ export class RaftStore {
     this.#writer = writer
     this.#applyLoop = new ApplyLoop(
       {
+        clock,
         engine: deps.engine,
         confChangeCodec: eraftConfChangeCodec,
         onFailed,
         reserveSplit: (created) => this.#lifecycle.reserveSplit(created),
         getMergeCandidate: (id) => this.#lifecycle.getMergeCandidate(id),
         onDeleted: (regionId, deleted) => this.#recordDeletes(regionId, deleted),
-        shouldAckEarly: () => !this.#applyScheduler.hasRecentBlockedReads && (deps.canAckEarly?.() ?? true),
+        shouldAckEarly: () => !this.#applyScheduler.hasRecentBlockedReads && diskSpace.hasDiskHeadroom,
       },
       { maxBatchBytes: options.maxApplyBatchBytes },
     )
+    const electionTimeoutMs = options.electionTicks * options.baseTickMs
+    this.#backlog = new ApplyBacklog({ clock, replicas, applyLoop: this.#applyLoop, logGc }, electionTimeoutMs)
     const defer = deps.schedule ?? queueMicrotask
     const schedule = (run: () => void) => defer(() => this.#runGuarded(run))
     this.#applyScheduler = new ApplyScheduler(
@@ -153,12 +171,16 @@ export class RaftStore {
       options,
     )
     this.#compactor = new LogCompactor({ ...deps, onFailed }, { intervalMs: options.logCompactSyncIntervalMs })
-    const onCompactionNeeded = (regions: readonly RegionId[]) => this.#gcLogs(regions)
+    const onCompactionNeeded = (regions: readonly RegionId[]) => logGc.compact(regions)
     this.#purger = new LogPurger({ ...deps, onCompactionNeeded, onFailed }, { intervalMs: options.logPurgeIntervalMs })
+    const logBytes = (id: RegionId) => replicas.get(id)?.log.sizeBytes ?? 0
+    this.#snapshotAdmission = new SnapshotAdmission({ ...deps, diskSpace, snapshotFiles, logBytes })
     this.#snapshots = new SnapshotManager(
       {
         ...deps,
         snapshotFiles,
+        admission: this.#snapshotAdmission,
+        onReplaced: (region) => this.#recordClearedRange(region),
         findOverlaps: (region) => findSnapshotOverlaps(region, this.replicas),
         predatesRemovedSource: (region) => this.replicas.predatesRemovedSource(region),
         onFailed,
@@ -180,10 +202,7 @@ export class RaftStore {
         onRemoved: (replica) => {
           this.#poller.remove(replica)
           this.#consistency.onReplicaRemoved(replica.regionId)
-          if (!replica.isInitialized || replica.applyTarget.isMerged) return
-          const range = { start: dataKey(replica.region.startKey), end: dataEndKey(replica.region.endKey) }
-          for (const cf of ['default', 'write'] as const)
-            this.#spaceReclaimer.recordDeletes(replica.regionId, estimateDeletion(deps.engine, cf, range))
+          if (replica.isInitialized && !replica.applyTarget.isMerged) this.#recordClearedRange(replica.region)
         },
         observers: this.#observers,
         onFailed,
@@ -223,6 +242,8 @@ export class RaftStore {
       clock: deps.clock,
       random: deps.random,
       logEngine: deps.logEngine,
+      diskSpace,
+      backlog: this.#backlog,
       poller: this.#poller,
       applyScheduler: this.#applyScheduler,
       observers: this.#observers,
@@ -230,7 +251,10 @@ export class RaftStore {
       commitLatencies: this.#commitLatencies,
       readGuard: () => this.#readGuard,
       onApplied: (replica, entries) => {
-        if (!this.#isClosed) resultHandler.onApplied(replica, entries)
+        if (this.#isClosed) return
+        resultHandler.onApplied(replica, entries)
+        if (diskSpace.isLow && entries.some(({ keysWritten }) => keysWritten > 0))
+          this.#spaceReclaimer.recordWrites(replica.regionId, dataRangeOf(replica.region))
       },
       onFailed,
     }
@@ -240,6 +264,8 @@ export class RaftStore {
         clock: deps.clock,
         poller: this.#poller,
         merges: this.#merges,
+        logGc,
+        backlog: this.#backlog,
       },
       options,
     )
@@ -259,6 +285,7 @@ export class RaftStore {
     const store = new RaftStore(deps, options, snapshotFiles)
     await store.#recovery.load()
     await store.#lifecycle.load(records)
+    store.#backlog.start()
     store.#ticker.scheduleNext()
     store.#purger.start()
     store.#spaceReclaimer.start()
@@ -360,6 +387,16 @@ export class RaftStore {
   /** Returns the read flow of the store's hot regions since the last call, for both leaders and followers. */
   takeHotReads(): readonly RegionReadStats[] {
     return this.#hotReads.take(this.replicas.values())
+  }
+
+  /** True if the store should get no leaders: it has not caught up since its start, or it applies entries too late. */
+  hasBacklog(): boolean {
+    return this.#backlog.isCatchingUp() || this.#backlog.isLong
+  }
+
+  /** Replaces the limits of the Raft logs. */
+  setLogGc(options: StoreLogGcOptions): void {
+    this.#logGc.options = options
   }
 
   /** The numbers of Raft snapshots in flight. */
@@ -469,12 +506,24 @@ export class RaftStore {
     if (!this.#isStopped) await this.#spaceReclaimer.reclaim()
   }
 
-  /** Like `reclaimDiskSpace`, but compacts every range in which keys have been deleted. */
-  async reclaimAllDiskSpace(): Promise<void> {
+  /** Frees the extra copies of recent writes, in the Raft log and the WAL, and compacts every range with deletes. */
+  async reclaimRecentWrites(): Promise<void> {
+    await this.waitForLogSync()
     await this.awaitApplied()
     await this.reclaimLogSpace()
     await this.#spaceReclaimer.reclaimAll()
-    if (!this.#isStopped) await this.reclaimLogSpace()
+    await this.reclaimLogSpace()
+  }
+
+  /**
+   * Frees all the space it can, after GC. Followers that are down or full lose their place in the logs. A full one is
+   * then sent snapshots, which no longer have the deleted data.
+   */
+  async reclaimAllDiskSpace(): Promise<void> {
+    if (this.#isStopped) return
+    this.#snapshotAdmission.forgetSizes()
+    this.#logGc.limitTotal(0)
+    await this.reclaimRecentWrites()
   }
 
   /**
@@ -482,9 +531,22 @@ export class RaftStore {
    * the logs use less than `minBytes`.
    */
   async reclaimLogSpace(minBytes = 0): Promise<void> {
-    if (this.#logEngine.usedBytes() < minBytes) return
-    this.#gcLogs([...this.replicas.values()].map(({ regionId }) => regionId))
-    await this.#purger.purge()
+    if (this.#isStopped || this.#logEngine.usedBytes() < minBytes) return
+    const forced = this.#logGc.limitTotal()
+    this.#logGc.compact([...this.replicas.values()].map(({ regionId }) => regionId).filter((id) => !forced.has(id)))
+    await this.#compactor.flush()
+    if (!this.#isStopped) await this.#purger.purge()
+  }
+
+  /**
+   * Reclaims log space if the log's files have outgrown `logGc.maxStoreBytes`. Call it often: at a high write rate, a
+   * small disk would fill up between the periodic rounds of log GC, compaction and purging.
+   */
+  async limitLogSpace(): Promise<void> {
+    if (this.#isStopped || this.#logEngine.usedBytes() <= 2 * this.#logGc.options.maxStoreBytes) return
+    this.#logGc.limitTotal()
+    await this.#compactor.flush()
+    if (!this.#isStopped) await this.#purger.purge()
   }
 
   /**
@@ -509,6 +571,11 @@ export class RaftStore {
     for (const [index, { startKey }] of regions.entries())
       if (compareBytes(from, startKey) < 0) await deleteUpTo(startKey, regions[index - 1]?.id ?? 0, false)
     await deleteUpTo(end, regions.at(-1)?.id ?? 0, true)
+  }
+
+  #recordClearedRange(region: Region): void {
+    for (const cf of ['default', 'write'] as const)
+      this.#spaceReclaimer.recordDeletes(region.id, estimateDeletion(this.engine, cf, dataRangeOf(region)))
   }
 
   #recordDeletes(regionId: RegionId, deleted: DeletedKeys): void {
@@ -596,10 +663,8 @@ export class RaftStore {
     this.replicas.add(replica)
     return replica
   }
+}
 
-  /** Compacts these regions' logs up to the index replicated to all peers, ignoring `logGc.threshold`. */
-  #gcLogs(regions: readonly RegionId[]): void {
-    if (this.#isStopped) return
-    for (const id of regions) this.replicas.get(id)?.gcLog({ ...this.#options.logGc, threshold: 1 })
-  }
+function dataRangeOf({ startKey, endKey }: Region): KeyRange {
+  return { start: dataKey(startKey), end: dataEndKey(endKey) }
 }

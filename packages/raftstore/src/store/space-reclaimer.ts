@@ -114,6 +114,14 @@ export class SpaceReclaimer {
     if (this.#burstTimer === undefined && this.#isBurst(id)) this.#awaitBurstEnd()
   }
 
+  /**
+   * Makes a region's range a candidate for `reclaimAll`. Compacting a deletion marker together with the version that it
+   * hides shrinks it to a few bytes, because their keys are nearly equal.
+   */
+  recordWrites(regionId: RegionId, range: KeyRange): void {
+    for (const cf of ['write', 'lock', 'default'] as const) this.recordDeletes(regionId, { ...range, cf, keyCount: 0 })
+  }
+
   /** True if the range may be compacted without waiting for a check. That happens at most once in several checks. */
   #isBurst(id: string): boolean {
     const keyCount = this.#candidates.get(id)?.keyCount ?? 0
@@ -146,7 +154,7 @@ export class SpaceReclaimer {
   /** For a nearly full disk: compacts the range with the most deleted keys, however few they are. */
   async reclaim(): Promise<void> {
     const [best] = [...this.#candidates]
-      .filter(([id]) => !this.#isCoolingDown(id))
+      .filter(([id, { keyCount }]) => keyCount > 0 && !this.#isCoolingDown(id))
       .sort(([, left], [, right]) => right.keyCount - left.keyCount)
     if (best === undefined) return
     this.#cooldownUntil.set(best[0], this.#deps.clock.now() + lowSpaceCooldownMs)

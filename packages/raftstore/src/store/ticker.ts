@@ -1,7 +1,7 @@
 import type { Clock, Instant, RegionId, Timer } from '@stratakv/core'
+import type { LogGcDriver } from './log-gc-driver.ts'
 import type { MergeDriver } from './merge-driver.ts'
 import type { RaftPoller } from './raft-poller.ts'
-import type { RaftStoreMetrics } from './raft-store-metrics.ts'
 import type { RaftStoreOptions } from './raft-store-options.ts'
 import type { ReplicaTable } from './replica-table.ts'
 import { TickSlots } from './tick-slots.ts'
@@ -11,7 +11,8 @@ export interface TickerDeps {
   readonly replicas: ReplicaTable
   readonly poller: RaftPoller
   readonly merges: MergeDriver
-  readonly metrics: RaftStoreMetrics
+  readonly logGc: LogGcDriver
+  readonly backlog: { update(): void }
   readonly isStopped: () => boolean
 }
 
@@ -20,7 +21,8 @@ export class Ticker {
   readonly #deps: TickerDeps
   readonly #options: RaftStoreOptions
   readonly #slots: TickSlots
-  #logGcDue: Instant
+  #logGcAt: Instant
+  #backlogCheckDue: Instant = 0
   #mergeCheckDue: Instant
   #timer: Timer | undefined
   #isClosed = false
@@ -30,7 +32,7 @@ export class Ticker {
     this.#options = options
     const now = deps.clock.now()
     this.#slots = new TickSlots(options.baseTickMs, now)
-    this.#logGcDue = now + options.logGc.intervalMs
+    this.#logGcAt = now
     this.#mergeCheckDue = now + options.merge.checkIntervalMs
   }
 
@@ -65,19 +67,15 @@ export class Ticker {
   }
 
   #runPeriodicChecks(now: Instant): void {
-    const { replicas, merges, metrics } = this.#deps
-    const { logGc, merge } = this.#options
-    if (now >= this.#logGcDue) {
-      this.#logGcDue = now + logGc.intervalMs
-      for (const replica of replicas.values()) {
-        if (replica.isHibernating) continue
-        if (replica.isLeader) {
-          const lastIndex = replica.log.lastIndex()
-          const lags = replica.peerTracker.otherPeersProgress.map(({ match }) => lastIndex - match)
-          metrics.logLag.observe(Math.max(0, ...lags))
-        }
-        replica.gcLog(logGc)
-      }
+    const { replicas, merges, logGc, backlog } = this.#deps
+    const { merge, baseTickMs } = this.#options
+    if (now >= this.#backlogCheckDue) {
+      this.#backlogCheckDue = now + baseTickMs / 2
+      backlog.update()
+    }
+    if (now >= this.#logGcAt + logGc.options.intervalMs) {
+      this.#logGcAt = now
+      logGc.run()
     }
     if (now >= this.#mergeCheckDue) {
       this.#mergeCheckDue = now + merge.checkIntervalMs

@@ -1,10 +1,12 @@
 import { FieldBudget, type Peer } from '@stratakv/core'
 import { isError } from '@stratakv/core/internal'
 import { peerFromMessage, peerToMessage, regionFromMessage, regionToMessage } from '@stratakv/proto'
+import * as diskUsagePb from '@stratakv/proto/disk-usage'
 import { RegionEpoch } from '@stratakv/proto/metapb'
 import { ExtraMessage, ExtraMessageType, RaftMessage } from '@stratakv/proto/raft-serverpb'
 import { messageFromProto, messageToProto } from '@stratakv/raft/internal'
-import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
+import type { DiskUsage } from '../disk-space-guard.ts'
+import { type ExtraMessageKind, type PeerMessage, type PeerStatus, unknownStatus } from '../peer-message.ts'
 import { RaftstoreError } from '../raftstore-error.ts'
 
 const extraTypes: Readonly<Record<ExtraMessageKind, ExtraMessageType>> = {
@@ -14,6 +16,15 @@ const extraTypes: Readonly<Record<ExtraMessageKind, ExtraMessageType>> = {
   'stale-peer-response': ExtraMessageType.MsgCheckStalePeerResponse,
 }
 const extraKindsByType = new Map(Object.entries(extraTypes).map(([extra, type]) => [type, extra as ExtraMessageKind]))
+
+const diskUsageNumbers: Readonly<Record<DiskUsage, diskUsagePb.DiskUsage>> = {
+  normal: diskUsagePb.DiskUsage.Normal,
+  'almost-full': diskUsagePb.DiskUsage.AlmostFull,
+  'already-full': diskUsagePb.DiskUsage.AlreadyFull,
+}
+const diskUsagesByNumber = new Map(
+  Object.entries(diskUsageNumbers).map(([usage, number]) => [number, usage as DiskUsage]),
+)
 
 function peerMessageError(detail: string, options?: ErrorOptions): RaftstoreError {
   return new RaftstoreError(
@@ -29,6 +40,7 @@ function peerMessageError(detail: string, options?: ErrorOptions): RaftstoreErro
  */
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
   const { regionId, from, to, epoch, range, isTombstone, mergedInto, extra, checkPeers = [] } = message
+  const { status = unknownStatus } = message
   return RaftMessage.encode(
     RaftMessage.create({
       regionId,
@@ -43,6 +55,10 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       extraCtx: range === undefined ? noBytes : rangeMarker,
       extraMsg: extra && ExtraMessage.create({ type: extraTypes[extra], checkPeers: checkPeers.map(peerToMessage) }),
       message: messageToProto(message.message),
+      diskUsage: diskUsageNumbers[status.diskUsage],
+      appliedIndex: status.appliedIndex ?? 0,
+      isBehind: status.isBehind,
+      dropsEntries: !status.acceptsEntries,
     }),
   )
 }
@@ -85,8 +101,16 @@ function fromRaftMessage(record: RaftMessage): PeerMessage {
     ...(mergeTarget && { mergedInto: regionFromMessage(mergeTarget) }),
     ...(extraMsg && { extra: parseExtraKind(extraMsg) }),
     ...(checkPeers.length > 0 && { checkPeers }),
+    status: parseStatus(record),
     message: messageFromProto(message),
   }
+}
+
+function parseStatus({ appliedIndex, isBehind, dropsEntries, diskUsage: number }: RaftMessage): PeerStatus | undefined {
+  const diskUsage = diskUsagesByNumber.get(number)
+  if (diskUsage === undefined) throw peerMessageError(`unknown disk usage ${number}`)
+  if (appliedIndex === 0 && !isBehind && !dropsEntries && diskUsage === 'normal') return undefined
+  return { appliedIndex: appliedIndex || undefined, isBehind, acceptsEntries: !dropsEntries, diskUsage }
 }
 
 function parseExtraKind({ type }: ExtraMessage): ExtraMessageKind {

@@ -30,7 +30,7 @@ import type { PeerConfChange } from '../command/region-command.ts'
 import { RaftstoreError } from '../raftstore-error.ts'
 import { isSoleVoter } from '../region-voters.ts'
 import type { Replica } from '../replica/replica.ts'
-import { isTransferReady } from '../store/leader-eviction.ts'
+import { transferWhenReady } from '../store/leader-eviction.ts'
 import type { RaftStore } from '../store/raft-store.ts'
 import { createRegionSizeHistogram } from '../store/raft-store-metrics.ts'
 import { type LoadSplit, type LoadSplitOptions, LoadSplitter, loadCheckIntervalMs } from './load-splitter.ts'
@@ -268,7 +268,7 @@ export class PdWorker {
       case 'change-peers':
         return this.#changePeers(replica, step.changes.map(toConfChange))
       case 'transfer-leader':
-        return this.#transferLeader(replica, step.peer.id)
+        return transferWhenReady(replica, step.peer.id, this.#deps.clock, maxCatchUpMs)
       case 'split': {
         if (step.policy === 'use-keys') this.#checkSplitKeySizes(step.keys)
         const keys = step.policy === 'use-keys' ? step.keys : await this.#halfSplitKeys(region)
@@ -305,22 +305,6 @@ export class PdWorker {
       await sleep(clock, catchUpPollIntervalMs)
     }
     return replica.propose({ epoch: region.epoch, body: { type: 'change-peers', changes } })
-  }
-
-  /**
-   * Transfers leadership once the target has caught up. Returns without a transfer on timeout; PD then resends the
-   * step.
-   */
-  async #transferLeader(replica: Replica, targetPeerId: PeerId): Promise<void> {
-    const { clock } = this.#deps
-    const deadline = clock.now() + maxCatchUpMs
-    // The leader may not know that the target has recovered, because the region is hibernating or a message was lost.
-    if (!isTransferReady(replica, targetPeerId)) replica.hibernation.wakeUpPeer(targetPeerId)
-    while (!isTransferReady(replica, targetPeerId)) {
-      if (this.#isClosed || !replica.isLeader || clock.now() >= deadline) return
-      await sleep(clock, catchUpPollIntervalMs)
-    }
-    return replica.transferLeader(targetPeerId)
   }
 
   async #halfSplitKeys(region: Region): Promise<readonly Uint8Array[]> {

@@ -1,8 +1,6 @@
 import type {
   Clock,
   DiskSpace,
-  KvEngine,
-  Logger,
   LoopDelayMonitor,
   PlacementDriver,
   RecoveryPlan,
@@ -11,31 +9,20 @@ import type {
   Telemetry,
   Timer,
 } from '@stratakv/core'
-import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import type { KvFlow, RaftKv } from '../raft-kv.ts'
-import type { RaftStore } from '../store/raft-store.ts'
+import { DiskMonitor, type DiskMonitorDeps } from './disk-monitor.ts'
 import { queriesSince } from './query-counter.ts'
 import { StoreHealth } from './store-health.ts'
 import { createStoreMetrics, type StoreMetrics } from './store-metrics.ts'
 
 /** The dependencies of a {@link StoreHeartbeater}. The caller owns all of them. */
-export interface StoreHeartbeaterDeps {
+export interface StoreHeartbeaterDeps extends DiskMonitorDeps {
   readonly clock: Clock
   readonly telemetry: Telemetry
   readonly placementDriver: PlacementDriver
-  readonly store: RaftStore
   readonly kv: RaftKv
-  readonly engine: KvEngine
-  readonly diskSpaceGuard: DiskSpaceGuard
-  /** If `undefined`, heartbeats report a disk size of 0. */
-  readonly diskSpace: (() => Promise<DiskSpace>) | undefined
-  /** Returns the free space of the Raft log's disk, if the log may be on a different disk than the engine. */
-  readonly logAvailableBytes?: (() => Promise<number>) | undefined
-  /** Returns the size of the Raft log, which counts toward `capacityBytes`. */
-  readonly logUsedBytes?: (() => number) | undefined
   /** If `undefined`, event loop delay is not measured. */
   readonly openLoopDelay: (() => LoopDelayMonitor) | undefined
-  readonly logger: Logger
   /** Returns additional fields for each heartbeat. */
   readonly extraStats?: (() => Partial<StoreStats>) | undefined
   /** Sends a heartbeat for every region that the store leads. Called after each step of an unsafe recovery. */
@@ -58,15 +45,14 @@ export interface StoreHeartbeaterOptions {
   readonly capacityBytes?: number
 }
 
-/** Interval between disk space checks. */
-const diskCheckIntervalMs = 1000
+/** Interval between checks of the disk space and the apply backlog. */
+const checkIntervalMs = 1000
 /** Unsafe recovery advances one step per heartbeat, so heartbeats are this frequent until PD has sent no plan for a while. */
 const recoveryHeartbeatIntervalMs = 500
 const recoveryIdleMs = 30_000
 
 /**
- * Sends store heartbeats to PD and reports free disk space to the `DiskSpaceGuard`, which rejects writes on a nearly
- * full disk. A failed store sends one last heartbeat, which says so.
+ * Sends store heartbeats to PD, and runs the `DiskMonitor`. A failed store sends one last heartbeat, which says so.
  */
 export class StoreHeartbeater {
   readonly #deps: StoreHeartbeaterDeps
@@ -76,39 +62,41 @@ export class StoreHeartbeater {
   readonly #timers = new Set<Timer>()
   /** In-flight disk and engine operations, which `close` waits for. */
   readonly #running = new Set<Promise<unknown>>()
-  #space: DiskSpace = { capacityBytes: 0, availableBytes: 0 }
+  readonly #disk: DiskMonitor
+  /** What the last heartbeat said. PD must hear of a change at once, because it decides where leaders may go. */
+  #reported = { isDiskLow: false, hasBacklog: false }
   #reportedFlow: KvFlow = { bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0, queries: {} }
   #intervalStart: number
   /** The last recovery plan. Its `report` is set once it has been executed. */
   #recovery: { report?: StoreReport } | undefined
   #lastPlanAt = Number.NEGATIVE_INFINITY
   #lastStats: StoreStats | undefined
-  #isReclaiming = false
   #isShuttingDown = false
   #isClosed = false
 
   constructor(deps: StoreHeartbeaterDeps, options: StoreHeartbeaterOptions) {
     this.#deps = deps
     this.#options = options
+    this.#disk = new DiskMonitor(deps, options.capacityBytes ?? 0)
     this.#metrics = createStoreMetrics(deps.telemetry)
     this.#intervalStart = this.#unixSeconds()
   }
 
   /** Disk space at the last check. Zero if unknown. */
   get diskSpace(): DiskSpace {
-    return this.#space
+    return this.#disk.space
   }
 
   /** Resolves after the first disk check and the first heartbeat, then repeats both periodically. */
   async start(): Promise<void> {
     this.#health = new StoreHealth({ ...this.#deps, loopDelay: this.#deps.openLoopDelay?.() }, this.#options)
-    await this.#checkDisk()
+    await this.#disk.check()
     await this.#sendHeartbeat()
     void this.#deps.store.failed.then(() => this.#reportFailure())
     this.#runPeriodically(
       'disk space check',
-      () => diskCheckIntervalMs,
-      () => this.#checkDisk(),
+      () => checkIntervalMs,
+      () => this.#check(),
     )
     this.#runPeriodically(
       'store heartbeat',
@@ -146,7 +134,7 @@ export class StoreHeartbeater {
     this.#isClosed = true
     for (const timer of this.#timers) timer.cancel()
     this.#health?.close()
-    await Promise.allSettled(this.#running)
+    await Promise.allSettled([...this.#running, this.#disk.close()])
   }
 
   #runPeriodically(taskName: string, intervalMs: () => number, work: () => Promise<void>): void {
@@ -170,44 +158,13 @@ export class StoreHeartbeater {
     }
   }
 
-  async #checkDisk(): Promise<void> {
-    const { diskSpace, diskSpaceGuard, logAvailableBytes, logger, store } = this.#deps
-    if (diskSpace === undefined) return
-    const wasLow = diskSpaceGuard.isLow
-    this.#space = await this.#track(this.#withinCapacity(diskSpace()))
-    let { availableBytes } = this.#space
-    if (logAvailableBytes !== undefined && !this.#isClosed)
-      availableBytes = Math.min(availableBytes, await this.#track(logAvailableBytes()))
-    if (this.#isClosed) return
-    diskSpaceGuard.report(availableBytes)
-    if (diskSpaceGuard.isLow && store.failure === undefined) this.#reclaimSpace()
-    if (diskSpaceGuard.isLow === wasLow) return
-    const fields = { availableBytes }
-    if (wasLow) logger.info('disk space is back above storage.reserve-space: accepting new data again', fields)
-    else logger.warn('disk space is below storage.reserve-space: rejecting new data', fields)
-  }
-
-  async #withinCapacity(measured: Promise<DiskSpace>): Promise<DiskSpace> {
-    const [disk, { capacityBytes }] = [await measured, this.#options]
-    if (!capacityBytes) return disk
-    const usedBytes = (await this.#usedBytes()) + (this.#deps.logUsedBytes?.() ?? 0)
-    return {
-      capacityBytes: Math.min(disk.capacityBytes, capacityBytes),
-      availableBytes: Math.min(disk.availableBytes, Math.max(0, capacityBytes - usedBytes)),
-    }
-  }
-
-  /**
-   * Reclaims space in the background without blocking disk checks. Does nothing if reclamation is already in progress.
-   */
-  #reclaimSpace(): void {
-    if (this.#isReclaiming) return
-    this.#isReclaiming = true
-    this.#track(this.#deps.store.reclaimDiskSpace())
-      .catch((error) => this.#deps.logger.warn('failed to reclaim disk space', { error: String(error) }))
-      .then(() => {
-        this.#isReclaiming = false
-      })
+  async #check(): Promise<void> {
+    const { store, pdLog } = this.#deps
+    await this.#disk.check()
+    const { isDiskLow, hasBacklog } = this.#reported
+    if (this.#isClosed || (isDiskLow === this.#disk.isLow && hasBacklog === store.hasBacklog())) return
+    // Not awaited, because the disk must be checked while PD is unreachable too.
+    this.#sendHeartbeat().catch((error) => this.#isClosed || pdLog.recordFailure('store heartbeat failed', error))
   }
 
   async #sendHeartbeat(): Promise<void> {
@@ -221,12 +178,15 @@ export class StoreHeartbeater {
     if (this.#isClosed || store.failure !== undefined) return
     const health = this.#health?.takeStats()
     const views = store.views()
+    const { space, isLow: isDiskLow } = this.#disk
+    const hasBacklog = store.hasBacklog()
+    this.#reported = { isDiskLow, hasBacklog }
     const stats: StoreStats = {
       ...this.#deps.extraStats?.(),
       storeId: store.storeId,
-      capacityBytes: this.#space.capacityBytes,
+      capacityBytes: space.capacityBytes,
       // A store that rejects new data reports no free space, so that PD moves its leaders elsewhere.
-      availableBytes: this.#deps.diskSpaceGuard.isLow ? 0 : this.#space.availableBytes,
+      availableBytes: isDiskLow ? 0 : space.availableBytes,
       usedBytes,
       regionCount: views.length,
       bytesWritten: flow.bytesWritten - reported.bytesWritten,
@@ -244,7 +204,7 @@ export class StoreHeartbeater {
       unixMs: this.#deps.clock.unixMs(),
       hotReads: store.takeHotReads(),
       ...health,
-      isBusy: this.#isShuttingDown || (health?.isBusy ?? false),
+      isBusy: this.#isShuttingDown || hasBacklog || (health?.isBusy ?? false),
     }
     this.#lastStats = stats
     this.#metrics.recordStats(stats, views.filter(({ isLeader }) => isLeader).length)

@@ -9,7 +9,9 @@ import { StalePeerChecker } from '../../src/worker/stale-peer-checker.ts'
 import { electionMs, learner, Scenario } from './scenario.ts'
 
 /** Log GC would turn the appends that these tests wait for into snapshots. */
-const options = { logGc: { intervalMs: 1e9, threshold: 50, maxCount: 1e4, maxBytes: 1e6, maxReserveRounds: 6 } }
+const options = {
+  logGc: { intervalMs: 1e9, threshold: 50, maxCount: 1e4, maxBytes: 1e6, maxStoreBytes: 2 ** 40, maxReserveRounds: 6 },
+}
 
 async function stateOn4(s: Scenario, regionId = 1) {
   const record = await s.on(4).engines.engine.get('raft', regionStateKey(regionId))

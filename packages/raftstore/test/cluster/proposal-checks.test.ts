@@ -148,7 +148,16 @@ it('the first heartbeat after a split reports a peer that does not exist yet as 
 })
 
 describe('a merge', () => {
-  const options = { logGc: { intervalMs: far, threshold: 50, maxCount: far, maxBytes: far, maxReserveRounds: 6 } }
+  const options = {
+    logGc: {
+      intervalMs: far,
+      threshold: 50,
+      maxCount: far,
+      maxBytes: far,
+      maxStoreBytes: 2 ** 40,
+      maxReserveRounds: 6,
+    },
+  }
 
   it('a merge is rejected while a snapshot of the source region that is ahead of a follower is in flight', async () => {
     const s = await Scenario.start({ options })

@@ -33,6 +33,7 @@ describe('clusters under random faults', () => {
             // A peer that was down catches up from a snapshot or from the log.
             maxCount: randomBelow(optionsRandom, 2) === 0 ? 60 : 5_000,
             maxBytes: 1024 * 1024,
+            maxStoreBytes: 2 ** 40,
             maxReserveRounds: 3,
           },
         },

@@ -201,7 +201,16 @@ describe('a follower that needs compacted entries', () => {
   it('catches up from a snapshot, wherever the transfer is interrupted', async () => {
     const cluster = await SimulatedCluster.start(seededRandom(1), {
       storeCount: 3,
-      options: { logGc: { intervalMs: 100, threshold: 5, maxCount: 20, maxBytes: 1024 * 1024, maxReserveRounds: 2 } },
+      options: {
+        logGc: {
+          intervalMs: 100,
+          threshold: 5,
+          maxCount: 20,
+          maxBytes: 1024 * 1024,
+          maxStoreBytes: 2 ** 40,
+          maxReserveRounds: 2,
+        },
+      },
     })
     await cluster.clock.advance(2 * electionMs)
     const away = [1, 2, 3].find((id) => id !== cluster.leaderOf(1)!.store.id)!

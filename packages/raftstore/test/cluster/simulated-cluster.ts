@@ -14,6 +14,7 @@ import { strictObserver } from './strict-observer.ts'
 
 export const baseTickMs = 100
 export const electionTicks = 10
+export const reserveBytes = 1024 * 1024
 
 export interface ClusterOptions {
   readonly storeCount: number
@@ -28,6 +29,8 @@ export interface ClusterStore {
   readonly engines: CrashableEngines
   readonly store: RaftStore
   readonly kv: RaftKv
+  /** Has unlimited space until a test reports some. */
+  readonly diskSpace: DiskSpaceGuard
 }
 
 /** Stores on one simulated clock and network. When a store crashes, its disks may lose what was not synced. */
@@ -95,9 +98,19 @@ export class SimulatedCluster {
     })
     const { engine, logEngine } = engines
     const fileSystem = this.#disks.get(id)!
+    const diskSpace = new DiskSpaceGuard({ reserveBytes })
     const store = await this.clock.settle(
       RaftStore.open(
-        { engine, logEngine, fileSystem, checksum: createReferenceChecksum(), transport, clock: this.clock, random },
+        {
+          engine,
+          logEngine,
+          fileSystem,
+          diskSpace,
+          checksum: createReferenceChecksum(),
+          transport,
+          clock: this.clock,
+          random,
+        },
         anyStoreOptions({ storeId: id, ...this.#options.options, ...options }),
       ),
       60_000,
@@ -109,11 +122,8 @@ export class SimulatedCluster {
       },
     })
     store.observe(strictObserver())
-    const kv = new RaftKv(
-      { store, diskSpace: new DiskSpaceGuard({ reserveBytes: 0 }) },
-      { raftEntryMaxBytes: 64 * 1024 },
-    )
-    const running = { id, engines, store, kv }
+    const kv = new RaftKv({ store, diskSpace }, { raftEntryMaxBytes: 64 * 1024 })
+    const running = { id, engines, store, kv, diskSpace }
     this.#running.set(id, running)
     return running
   }

@@ -325,6 +325,7 @@ describe('unsafe recovery', () => {
             threshold: 10,
             maxCount: below(2) ? 20 : 5000,
             maxBytes: 2 ** 20,
+            maxStoreBytes: 2 ** 40,
             maxReserveRounds: 3,
           },
         },

@@ -136,10 +136,12 @@ export const configKeys = {
     { min: 1, max: 1024 },
     'Maximum number of Raft snapshots received concurrently.',
   ),
-  'server.snap-max-write-bytes-per-sec': size(
-    '100MiB',
-    { min: '0B' },
-    'Rate limit for sending Raft snapshots, in bytes per second. 0 = no limit. In TiKV, this limits the disk writes for snapshots.',
+  'server.snap-max-write-bytes-per-sec': online(
+    size(
+      '100MiB',
+      { min: '0B' },
+      'Rate limit for sending Raft snapshots, in bytes per second. 0 = no limit. In TiKV, this limits the disk writes for snapshots.',
+    ),
   ),
 
   'storage.data-dir': path('./stratakv-data', 'The data directory, which holds all persistent state of the node.'),
@@ -173,7 +175,7 @@ export const configKeys = {
     size(
       '64MiB',
       { min: '0B' },
-      'Writes of new data are rejected when free disk space falls below this. Reads, deletes and commits still work. TiKV reserves 5 GB; this default is small so that a node can run on a laptop. 0 = disabled.',
+      'Free disk space that the store keeps for deletions and GC, on top of what RocksDB needs for flushes and compactions. Below that, it accepts no new data, from clients or from other stores. Reads, deletes and commits still work. TiKV reserves 5 GB; this default is small so that a node can run on a laptop. 0 = disabled.',
     ),
   ),
   'storage.stores-per-disk': integer(

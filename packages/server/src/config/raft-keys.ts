@@ -1,4 +1,4 @@
-import { duration, flag, integer, oneOf, optionalPath, size } from './key-types.ts'
+import { duration, flag, integer, oneOf, online, optionalPath, size } from './key-types.ts'
 
 /**
  * Config keys for replication and the Raft log. Names and defaults are TiKV's, unless the description explains a
@@ -32,30 +32,32 @@ export const raftKeys = {
     { min: 1, max: 16_384 },
     'Maximum number of in-flight append messages per follower of a region.',
   ),
-  'raftstore.raft-log-gc-tick-interval': duration(
-    '3s',
-    '100ms',
-    'Interval between checks for Raft log entries that can be truncated.',
+  'raftstore.raft-log-gc-tick-interval': online(
+    duration('3s', '100ms', 'Interval between checks for Raft log entries that can be truncated.'),
   ),
-  'raftstore.raft-log-gc-threshold': integer(
-    50,
-    { min: 1, max: 1_000_000 },
-    'Minimum number of obsolete entries that triggers Raft log truncation.',
+  'raftstore.raft-log-gc-threshold': online(
+    integer(50, { min: 1, max: 1_000_000 }, 'Minimum number of obsolete entries that triggers Raft log truncation.'),
   ),
-  'raftstore.raft-log-gc-count-limit': integer(
-    73_728,
-    { min: 1, max: 100_000_000 },
-    'Maximum number of entries retained for a lagging follower. A follower that lags further behind receives a Raft snapshot instead.',
+  'raftstore.raft-log-gc-count-limit': online(
+    integer(
+      73_728,
+      { min: 1, max: 100_000_000 },
+      'Maximum number of entries retained for a lagging follower. A follower that lags further behind receives a Raft snapshot instead.',
+    ),
   ),
-  'raftstore.raft-log-gc-size-limit': size(
-    '72MiB',
-    { min: '1KiB' },
-    'Like raft-log-gc-count-limit, but limits the size of the entries held in memory.',
+  'raftstore.raft-log-gc-size-limit': online(
+    size(
+      '72MiB',
+      { min: '1KiB' },
+      'Like raft-log-gc-count-limit, but limits the size of the entries. A follower stops accepting entries while it has half as much to apply.',
+    ),
   ),
-  'raftstore.raft-log-reserve-max-ticks': integer(
-    6,
-    { min: 1, max: 1_000_000 },
-    'Number of log GC ticks after which the log is truncated even if raft-log-gc-threshold is not reached.',
+  'raftstore.raft-log-reserve-max-ticks': online(
+    integer(
+      6,
+      { min: 1, max: 1_000_000 },
+      'Number of log GC ticks after which the log is truncated even if raft-log-gc-threshold is not reached.',
+    ),
   ),
   'raftstore.merge-max-log-gap': integer(
     10,
@@ -199,7 +201,7 @@ export const raftKeys = {
   'raft-engine.purge-threshold': size(
     '10GiB',
     { min: '1KiB' },
-    'Total log size above which old files are purged. Must be at least target-file-size. On a small disk, it is capped at 1/16 of the disk, but no less than 16MiB.',
+    'Total log size above which old files are purged. Must be at least target-file-size. It is capped at 1/16 of the disk, but no less than 2MiB. The entries that all regions retain for lagging followers are limited to half of it.',
   ),
   'raft-engine.format-version': oneOf(
     2,

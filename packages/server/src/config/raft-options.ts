@@ -1,7 +1,8 @@
-import { MiB, type StoreId } from '@stratakv/core'
+import type { StoreId } from '@stratakv/core'
 import { type PdConfig, pdOptions } from '@stratakv/pd-server'
 import type { RaftEngineOptions } from '@stratakv/raft-engine'
 import { defaultRaftStoreOptions, type PdWorkerOptions, type RaftStoreOptions } from '@stratakv/raftstore'
+import { raftLogBudgetBytes, raftLogShareBytes } from './disk-budgets.ts'
 import { ConfigValueError } from './errors.ts'
 import { type Config, configKeys } from './keys.ts'
 
@@ -9,6 +10,7 @@ import { type Config, configKeys } from './keys.ts'
 export function raftStoreOptions(
   config: Config,
   store: { readonly storeId: StoreId; readonly snapshotDirectory: string },
+  logDiskBytes = Number.POSITIVE_INFINITY,
 ): RaftStoreOptions {
   const baseTickMs = config['raftstore.raft-base-tick-interval']
   const electionTicks = config['raftstore.raft-election-timeout-ticks']
@@ -37,13 +39,7 @@ export function raftStoreOptions(
     consistencyCheckIntervalMs: config['raftstore.consistency-check-interval'],
     logCompactSyncIntervalMs: config['raftstore.raft-log-compact-sync-interval'],
     logPurgeIntervalMs: config['raftstore.raft-engine-purge-interval'],
-    logGc: {
-      intervalMs: config['raftstore.raft-log-gc-tick-interval'],
-      threshold: config['raftstore.raft-log-gc-threshold'],
-      maxCount: config['raftstore.raft-log-gc-count-limit'],
-      maxBytes: config['raftstore.raft-log-gc-size-limit'],
-      maxReserveRounds: config['raftstore.raft-log-reserve-max-ticks'],
-    },
+    logGc: logGcOptions(config, logDiskBytes),
     compaction: {
       checkIntervalMs: config['raftstore.region-compact-check-interval'],
       minTombstones: config['raftstore.region-compact-min-tombstones'],
@@ -55,6 +51,19 @@ export function raftStoreOptions(
       maxLogGap: config['raftstore.merge-max-log-gap'],
       maxEntryBytes: config['raftstore.raft-entry-max-size'],
     },
+  }
+}
+
+/** @param logDiskBytes size of the disk that holds the Raft log */
+export function logGcOptions(config: Config, logDiskBytes: number): RaftStoreOptions['logGc'] {
+  return {
+    intervalMs: config['raftstore.raft-log-gc-tick-interval'],
+    threshold: config['raftstore.raft-log-gc-threshold'],
+    maxCount: config['raftstore.raft-log-gc-count-limit'],
+    maxBytes: config['raftstore.raft-log-gc-size-limit'],
+    maxReserveRounds: config['raftstore.raft-log-reserve-max-ticks'],
+    // The other half is for entries that are compacted, but whose files have not been purged yet.
+    maxStoreBytes: raftLogBudgetBytes(config, logDiskBytes) / 2,
   }
 }
 
@@ -89,13 +98,6 @@ export function pdWorkerOptions(config: Config): PdWorkerOptions {
 }
 
 /**
- * Old Raft log files are purged once the log exceeds this fraction of the disk, even if raft-engine.purge-threshold is
- * higher.
- */
-const maxLogDiskFraction = 1 / 16
-/** Minimum purge threshold on a small disk. */
-const minLogBytes = MiB(16)
-/**
  * Minimum number of log files that fit within the purge threshold, because space is reclaimed one whole file at a time.
  */
 const minLogFileCount = 4
@@ -103,7 +105,6 @@ const minLogFileCount = 4
 /** @param diskBytes size of the disk that holds `directory` */
 export function raftEngineOptions(config: Config, directory: string, diskBytes: number): RaftEngineOptions {
   const formatVersion = config['raft-engine.format-version']
-  const maxLogBytes = Math.max(minLogBytes, Math.floor(diskBytes * maxLogDiskFraction))
   return {
     directory,
     recoveryMode: config['raft-engine.recovery-mode'],
@@ -111,8 +112,11 @@ export function raftEngineOptions(config: Config, directory: string, diskBytes: 
     recoveryThreads: config['raft-engine.recovery-threads'],
     batchCompressionThreshold: config['raft-engine.batch-compression-threshold'],
     bytesPerSync: config['raft-engine.bytes-per-sync'],
-    targetFileSize: Math.min(config['raft-engine.target-file-size'], Math.floor(maxLogBytes / minLogFileCount)),
-    purgeThreshold: Math.min(config['raft-engine.purge-threshold'], maxLogBytes),
+    targetFileSize: Math.min(
+      config['raft-engine.target-file-size'],
+      Math.floor(raftLogShareBytes(diskBytes) / minLogFileCount),
+    ),
+    purgeThreshold: raftLogBudgetBytes(config, diskBytes),
     formatVersion: formatVersion === 1 ? 1 : 2,
     enableLogRecycle: config['raft-engine.enable-log-recycle'] && formatVersion !== 1,
     prefillForRecycle: config['raft-engine.prefill-for-recycle'],

@@ -5,7 +5,6 @@ import { configKeys } from '../config/keys.ts'
 import type { gcKeys } from '../modules/gc-keys.ts'
 import type { ModuleContext } from '../modules/module.ts'
 import type { EmbeddedState, InternalStore } from '../store/internal-store.ts'
-import type { DeletionLimiter } from './deletion-limiter.ts'
 
 const tickMs = 250
 /** The Raft log of earlier processes is reclaimed in this many ticks: it is compacted first, and then purged. */
@@ -28,7 +27,6 @@ interface GcScheduleDeps {
   readonly embedded: EmbeddedState
   readonly coordinator: GcCoordinator
   readonly worker: GcWorker
-  readonly limiter: DeletionLimiter
 }
 
 /**
@@ -77,7 +75,7 @@ export class EmbeddedGcSchedule {
 
   async #tick(): Promise<void> {
     const { node, store, embedded, coordinator } = this.#deps
-    const { raftStore, records, placementDriver, diskSpace } = store
+    const { raftStore, records, placementDriver, diskSpaceGuard } = store
     const config = node.config.current
     const isFirst = this.#tickCount === 0
     if (this.#tickCount++ < logTickCount) await raftStore.reclaimLogSpace(minReclaimedLogBytes)
@@ -87,7 +85,7 @@ export class EmbeddedGcSchedule {
 
     const isChosen = embedded.isSet('gc.life-time') || config['gc.life-time'] !== configKeys['gc.life-time'].default
     const mayShorten = !isChosen && node.clock.now() >= this.#startedAt + resumeGraceMs
-    const isFull = mayShorten && diskSpace.availableBytes < config['storage.reserve-space']
+    const isFull = mayShorten && diskSpaceGuard.isLow
     const isWatched = isFull && store.isWatched({ start: emptyBytes, end: emptyBytes })
     const shortLifeTimeMs = isWatched ? resumeGraceMs : diskFullIntervalMs
     const lifeTimeMs = isFull ? shortLifeTimeMs : config['gc.life-time']
@@ -115,10 +113,10 @@ export class EmbeddedGcSchedule {
 
   /** Removes the old versions from `start` on, and compacts if that frees much of the space. */
   async #collect(start: Uint8Array): Promise<void> {
-    const { node, store, worker, limiter } = this.#deps
+    const { node, store, worker } = this.#deps
     const { clock, config } = node
     let savedAt = clock.now()
-    const { safePoint, deletedCount } = await worker.runRound(start, async (position) => {
+    const { deletedCount } = await worker.runRound(start, async (position) => {
       if (clock.now() < savedAt + tickMs) return
       await this.#saveCursor(position)
       savedAt = clock.now()
@@ -130,7 +128,7 @@ export class EmbeddedGcSchedule {
     const compacted = deletedCount === 0 || deletedCount < minCount ? [] : (['default', 'write'] as const)
     // Not awaited by `close`: closing the engine cancels a compaction.
     void Promise.allSettled(compacted.map((cf) => engine.compactRange?.(cf, emptyBytes, emptyBytes))).then(() =>
-      limiter.onCollected(physicalMs(safePoint)),
+      store.diskSpaceGuard.renewReserve(),
     )
   }
 

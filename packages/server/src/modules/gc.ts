@@ -19,7 +19,6 @@ import {
   TtlChecker,
 } from '@stratakv/storage'
 import { holdGcAfterStaleTime } from '../embedded/database-time.ts'
-import { DeletionLimiter } from '../embedded/deletion-limiter.ts'
 import { EmbeddedGcSchedule } from '../embedded/gc-schedule.ts'
 import { type InternalStore, internalsOf } from '../store/internal-store.ts'
 import { gcKeys } from './gc-keys.ts'
@@ -41,26 +40,16 @@ export function gc(): Module<void> {
           return { ...next(), ...(lagMs > node.config.current['gc.blocked-threshold'] && { gcBlockedMs: lagMs }) }
         },
       })
-      let store: InternalStore | undefined
-      const limiter = new DeletionLimiter({
-        unixMs: () => store!.embedded!.unixMs(),
-        scarceBytes() {
-          const availableBytes = store?.diskSpace.availableBytes ?? Number.POSITIVE_INFINITY
-          return availableBytes < node.config.current['storage.reserve-space'] ? availableBytes : undefined
-        },
-      })
-      if (node.isEmbedded && node.dataDir !== undefined)
-        node.intercept({ kv: (next, storeId) => limiter.wrap(next, storeId) })
       if (!node.isEmbedded) node.beforeStart((opened) => node.service(reclaimMethods(node, internalsOf(opened))))
       if (node.isEmbedded)
         node.beforeStart((opened) => holdGcAfterStaleTime(internalsOf(opened), node.config.current['gc.life-time']))
       node.onStart((started) => {
-        store = internalsOf(started)
+        const store = internalsOf(started)
         const { embedded } = store
         const worker = createWorker(node, store)
         coordinator = createCoordinator(node, store)
         if (embedded !== undefined) {
-          const schedule = new EmbeddedGcSchedule({ node, store, embedded, coordinator, worker, limiter })
+          const schedule = new EmbeddedGcSchedule({ node, store, embedded, coordinator, worker })
           return node.defer(() => schedule.close())
         }
         worker.start()
@@ -107,9 +96,10 @@ function reclaimMethods(node: GcContext, store: InternalStore): MethodBinding[] 
   const collect = () => {
     // The other worker polls, and would start a round only after two intervals.
     worker ??= createWorker(node, store)
+    store.diskSpaceGuard.renewReserve()
     return worker.runRound(emptyBytes, async () => {})
   }
-  const reclaim = () => store.raftStore.reclaimAllDiskSpace()
+  const reclaim = () => store.raftStore.reclaimAllDiskSpace().then(() => store.diskSpaceGuard.renewReserve())
   return [unary(collectGarbageMethod, serve(collect)), unary(reclaimSpaceMethod, serve(reclaim))]
 }
 

@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { KiB, type KvEngine, type Logger, MiB } from '@stratakv/core'
+import { memtableBytesOf } from '../config/disk-budgets.ts'
 import { ConfigValueError } from '../config/errors.ts'
 import type { Config } from '../config/keys.ts'
 import type { MemoryBudgets } from '../config/memory-budgets.ts'
@@ -96,14 +97,12 @@ async function openSqlite({ path, config, budgets, diskCapacityBytes }: DefaultE
 
 async function openRocksdb(options: DefaultEngineOptions): Promise<KvEngine> {
   const { path, config, logger, budgets } = options
-  // During a flush, a memtable's data is on disk twice: in the WAL and in the new SST file.
-  const memtableBytes = clamp(options.diskCapacityBytes / 64, MiB(1), budgets.memtableBytes)
   const { openInUniqueDirectory } = await import('@stratakv/rocksdb-engine/internal')
   return openInUniqueDirectory({
     path,
     logger,
     blockCacheBytes: budgets.blockCacheBytes,
-    memtableBytes: config['rocksdb.defaultcf.write-buffer-size'] || memtableBytes,
+    memtableBytes: memtableBytesOf(config, budgets, options.diskCapacityBytes),
     maxMemtableCount: config['rocksdb.defaultcf.max-write-buffer-number'],
     maxBackgroundJobs: config['rocksdb.max-background-jobs'] || clamp(availableParallelism() - 1, 2, 9),
     maxOpenFiles: config['rocksdb.max-open-files'],

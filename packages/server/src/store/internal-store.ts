@@ -1,7 +1,7 @@
 import type { ClientKeyspace } from '@stratakv/client'
 import type { KeyRange } from '@stratakv/core'
 import type { PdErrorLog } from '@stratakv/grpc'
-import type { RaftKv, RaftStore } from '@stratakv/raftstore'
+import type { DiskSpaceGuard, RaftKv, RaftStore } from '@stratakv/raftstore'
 import type { Storage, StoreGeneration } from '@stratakv/storage'
 import type { LockManager, SlowCommandLog } from '@stratakv/tikv-service'
 import type { EmbeddedClientApi, Store } from './store.ts'
@@ -25,6 +25,7 @@ export interface InternalStore extends Store {
   /** Like `kv`, without interceptors and with access to the Raft state. */
   readonly raftKv: RaftKv
   readonly raftStore: RaftStore
+  readonly diskSpaceGuard: DiskSpaceGuard
   readonly lockManager: LockManager
   readonly slowCommands: SlowCommandLog
   /** Shows backups that the data directory was replaced with an earlier copy. `undefined` if `records` is. */

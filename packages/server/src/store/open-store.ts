@@ -1,12 +1,8 @@
 import {
   type ClusterRecords,
-  columnFamilies,
   composeTimestamp,
-  type DiskSpace,
   EnginePoisonedError,
-  emptyBytes,
   KiB,
-  type KvEngine,
   type MemoryLockTable,
   type MethodBinding,
   MiB,
@@ -21,7 +17,6 @@ import { checkStoreIsStopped } from '@stratakv/grpc/transport'
 import { openRecordCache } from '@stratakv/mvcc'
 import { createLockTable } from '@stratakv/pessimistic-lock'
 import {
-  DiskSpaceGuard,
   decodeStoreIdent,
   joinCluster,
   openWriteBackEngine,
@@ -55,7 +50,7 @@ import {
   tikvService,
 } from '@stratakv/tikv-service'
 import type { Config } from '../config/keys.ts'
-import { pdWorkerOptions, raftStoreOptions } from '../config/raft-options.ts'
+import { logGcOptions, pdWorkerOptions, raftStoreOptions } from '../config/raft-options.ts'
 import { checkStoreAddresses } from '../config/remote-cluster.ts'
 import { clientTlsOptions } from '../config/security.ts'
 import { loadSplitOptions } from '../config/split-keys.ts'
@@ -64,10 +59,9 @@ import { StartCount } from '../data-directory/start-count.ts'
 import type { DestroyRange, NodeContext, SafeTsLookup, StoreStatsSource, WatchLookup } from '../modules/module.ts'
 import { createUnexpectedErrorLogger } from '../node/ports.ts'
 import { createPdHttpClient, type NodeRuntime } from '../node/runtime.ts'
-import { diskShare } from '../parts/disk-share.ts'
 import type { Engines } from '../parts/engines.ts'
 import { type FlowManager, openFlowControl } from '../parts/flow-manager.ts'
-import { checkedDiskSpace, createPart } from '../parts/parts.ts'
+import { createPart } from '../parts/parts.ts'
 import { createStoreTransport } from '../parts/store-transport.ts'
 import { apiVersionFromConfig, enableRawWriteCaching, rawVersionKeyRange, storageOptions } from './api-version.ts'
 import {
@@ -78,6 +72,7 @@ import {
 } from './cluster-api-version.ts'
 import { serveCustomCommands } from './custom-commands.ts'
 import { decodeDataChanges } from './data-changes.ts'
+import { openDisks } from './disks.ts'
 import { EmbeddedClient } from './embedded-client.ts'
 import { HealthStats } from './health-stats.ts'
 import type { EmbeddedState, InternalStore } from './internal-store.ts'
@@ -88,7 +83,7 @@ import type { Store } from './store.ts'
 /** Maximum size of one write that persists in-memory locks before a leader transfer or merge. */
 const maxHandoverWriteBytes = KiB(512)
 
-function writeBackOptions({ capacityBytes }: DiskSpace): WriteBackEngineOptions {
+function writeBackOptions(capacityBytes: number): WriteBackEngineOptions {
   return {
     // The Raft log has made the writes durable already.
     maxDelayMs: 200,
@@ -189,6 +184,7 @@ export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<
     },
     raftStore,
     raftKv,
+    diskSpaceGuard: replication.diskSpaceGuard,
     checksum,
     placementDriver,
     records,
@@ -357,16 +353,15 @@ async function openReplication(
   healthStats: StoreStatsSource,
 ) {
   const { parts, context, modules, stack, budgets, rpc } = runtime
-  const { clock, telemetry, fileSystem } = context
+  const { clock, telemetry } = context
   const { placementDriver, directory } = deps
   const config = context.config.current
   const logger = withComponent(context.logger, 'raftstore')
   const cacheOptions = { maxBytes: budgets.maxRecordCacheBytes, rawVersions: rawVersionKeyRange(apiVersion) }
+  const disks = await openDisks(runtime, deps)
+  const { diskSpaceGuard } = disks
   const buffered = directory
-    ? openWriteBackEngine(
-        { engine: deps.engine, clock },
-        writeBackOptions(await diskShare(fileSystem, directory.path, config)),
-      )
+    ? openWriteBackEngine({ engine: deps.engine, clock }, writeBackOptions(disks.dataDiskBytes))
     : deps.engine
   const onCloseError = (error: unknown) => {
     if (!(error instanceof EnginePoisonedError)) throw error
@@ -380,17 +375,6 @@ async function openReplication(
     schedule: (poll: () => void) => void setImmediate(poll),
     monitorDelay: createLoopDelayMonitor,
   }))
-  const measureDisk = await createPart(parts, 'diskSpace', context, () =>
-    directory
-      ? () => diskShare(fileSystem, directory.path, config)
-      : () => memoryEngineDiskSpace(engine, budgets.maxMemoryEngineBytes),
-  )
-  const diskSpace = parts.diskSpace ? checkedDiskSpace(measureDisk) : measureDisk
-  const diskSpaceGuard = new DiskSpaceGuard({
-    reserveBytes: () => context.config.current['storage.reserve-space'],
-    // The memory engine stores each key and value only once, so it has no write amplification.
-    ...(directory === undefined && { writeAmplification: 1 }),
-  })
   // The transport is needed to open the store, but closes before it, so that no message arrives at a closed store.
   let raftStore: RaftStore | undefined
   stack.defer(() => raftStore?.close())
@@ -400,6 +384,7 @@ async function openReplication(
     const logger = withComponent(context.logger, 'transport')
     const created = createStoreTransport({ ...transportContext, logger }, identity, config)
     defaultMethods = created.methods
+    context.config.onChange((values) => created.setSnapshotRate(values['server.snap-max-write-bytes-per-sec']))
     return created
   })
   const methods = transport.methods ?? defaultMethods
@@ -415,9 +400,7 @@ async function openReplication(
       checksum: deps.checksum,
       transport: storeTransport,
       schedule: (poll) => eventLoop.schedule(poll),
-      // Do not acknowledge a write before it is applied if the disk is nearly full: the engine might run out of space
-      // while applying it.
-      canAckEarly: () => diskSpaceGuard.hasDiskHeadroom,
+      diskSpace: diskSpaceGuard,
       onEngineError: (error) => logger.error('storage engine error', { error: String(error) }),
       onObserverRejected: (error) => logger.error('an async region observer rejected', { error: String(error) }),
       onSnapshotCorrupted: (regionId, error) =>
@@ -426,8 +409,13 @@ async function openReplication(
           error: `${error}`,
         }),
     },
-    raftStoreOptions(config, { storeId: identity.storeId, snapshotDirectory: directory?.snapshotPath ?? '/snap' }),
+    raftStoreOptions(
+      config,
+      { storeId: identity.storeId, snapshotDirectory: directory?.snapshotPath ?? '/snap' },
+      disks.logDiskBytes,
+    ),
   )
+  context.config.onChange((values) => raftStore.setLogGc(logGcOptions(values, disks.logDiskBytes)))
   storeTransport.deliverTo(raftStore)
   const failed = raftStore.failed.then((error) => {
     const cause =
@@ -454,7 +442,6 @@ async function openReplication(
     { raftEntryMaxBytes: config['raftstore.raft-entry-max-size'] },
   )
   const pdLog = new PdErrorLog(withComponent(context.logger, 'pd-client'))
-  const logPath = directory && config['raft-engine.enable'] && config['raft-engine.dir']
   const heartbeater = new StoreHeartbeater(
     {
       clock,
@@ -463,18 +450,13 @@ async function openReplication(
       pdLog,
       placementDriver,
       engine,
-      diskSpaceGuard,
-      diskSpace,
+      ...disks,
       reportRegions,
       store: raftStore,
       kv: raftKv,
       openLoopDelay: eventLoop.monitorDelay?.bind(eventLoop),
       beforeDataLoss: () => rangeDeletionLog?.markIncomplete(),
-      logUsedBytes: () => deps.raftLog.usedBytes(),
       extraStats: modules.intercept<'storeStats', StoreStatsSource>('storeStats', healthStats),
-      logAvailableBytes: logPath
-        ? async () => (await diskShare(fileSystem, logPath, config)).availableBytes
-        : undefined,
     },
     {
       heartbeatIntervalMs: config['raftstore.pd-store-heartbeat-tick-interval'],
@@ -484,7 +466,7 @@ async function openReplication(
     },
   )
   stack.use(heartbeater)
-  return { engine, recordCache, raftStore, raftKv, lockTable, heartbeater, pdLog, methods, failed }
+  return { engine, recordCache, raftStore, raftKv, diskSpaceGuard, lockTable, heartbeater, pdLog, methods, failed }
 }
 
 /**
@@ -616,11 +598,4 @@ export function clientMethods(runtime: NodeRuntime, store: InternalStore, { isIn
 function createForwarder({ context, parts, stack, rpc }: NodeRuntime, { placementDriver }: Store): RequestForwarder {
   const ownRpc = parts.rpc === undefined ? stack.use(grpcRpc(context, clientTlsOptions(context.config.current))) : rpc
   return new RequestForwarder({ ...context, placementDriver, rpc: ownRpc })
-}
-
-/** Reports a memory engine's usage as disk space: `capacityBytes` minus the size of its keys and values is available. */
-async function memoryEngineDiskSpace(engine: KvEngine, capacityBytes: number): Promise<DiskSpace> {
-  const sizes = await Promise.all(columnFamilies.map((cf) => engine.approximateSizeBytes(cf, emptyBytes, emptyBytes)))
-  const usedBytes = sizes.reduce((sum, size) => sum + size, 0)
-  return { capacityBytes, availableBytes: Math.max(0, capacityBytes - usedBytes) }
 }

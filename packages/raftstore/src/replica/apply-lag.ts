@@ -1,0 +1,45 @@
+import type { Instant, LogIndex } from '@stratakv/core'
+
+/** A replica that applies an entry more than this long after its leader is behind. As a leader, it would delay reads. */
+export const maxApplyLagMs = 1000
+
+/**
+ * Tells whether a follower keeps up with applying its leader's log. The lag is measured in time, because no number of
+ * entries or bytes suits both a fast disk under load and a slow one. The follower takes the leader's applied index as a
+ * target, times how long it needs to get there, and then takes the next one.
+ */
+export class ApplyLag {
+  #leaderApplied: LogIndex = 0
+  /** 0 while the follower has applied as much as the leader is known to have. */
+  #target: LogIndex = 0
+  #targetSetAt: Instant = 0
+  /** True if the last target took too long. A replica that has just been opened must first prove that it is current. */
+  #wasSlow = true
+
+  /** Must be called for each message from the leader, with the applied indexes of both. */
+  onLeaderMessage(leaderApplied: LogIndex, applied: LogIndex, now: Instant): void {
+    this.#leaderApplied = leaderApplied
+    if (this.#target === 0) this.#setTarget(applied, now)
+  }
+
+  /** True if `onApplied` must be called once this index is applied. */
+  isAwaited(applied: LogIndex): boolean {
+    return this.#target !== 0 && applied >= this.#target
+  }
+
+  onApplied(applied: LogIndex, now: Instant): void {
+    this.#wasSlow = now - this.#targetSetAt > maxApplyLagMs
+    this.#setTarget(applied, now)
+  }
+
+  isBehind(now: Instant): boolean {
+    return this.#wasSlow || (this.#target !== 0 && now - this.#targetSetAt > maxApplyLagMs)
+  }
+
+  #setTarget(applied: LogIndex, now: Instant): void {
+    const isCurrent = applied >= this.#leaderApplied
+    this.#target = isCurrent ? 0 : this.#leaderApplied
+    this.#targetSetAt = now
+    if (isCurrent) this.#wasSlow = false
+  }
+}

@@ -1,0 +1,130 @@
+import type { DownPeer, LogIndex, Peer, PeerId, Region, StoreId } from '@stratakv/core'
+import { formsQuorum } from '@stratakv/core/internal'
+import type { AsyncReadyNode } from '@stratakv/raft'
+import { type DiskUsage, hasRoomFor, type WriteKind } from '../disk-space-guard.ts'
+import type { PeerStatus } from '../peer-message.ts'
+
+/** The live replica state that {@link Followers} reads. */
+export interface FollowersContext {
+  readonly region: Region
+  readonly meta: Peer
+  readonly node: Pick<AsyncReadyNode, 'progress' | 'lastIndex' | 'pauseReplication'>
+  downPeers(downMs: number): DownPeer[]
+}
+
+const isConstrained = ({ diskUsage, acceptsEntries }: PeerStatus) => diskUsage !== 'normal' || !acceptsEntries
+const noStores: readonly StoreId[] = []
+
+/**
+ * What a leader knows of its followers beyond Raft's progress: the {@link PeerStatus} in their last responses. It
+ * decides which of them get entries, and which can take over.
+ *
+ * A follower gets no entries while it says that it would drop them. One whose disk is nearly full gets none that add
+ * data, unless the region has no quorum without it. It does get deletions and log compactions that no data precedes,
+ * because they give it space. (TiKV components/raftstore/src/store/peer.rs, refill_disk_full_peers.)
+ */
+export class Followers {
+  readonly #replica: FollowersContext
+  readonly #ownDiskUsage: () => DiskUsage
+  readonly #responseTimeoutMs: number
+  readonly #statuses = new Map<PeerId, PeerStatus>()
+  /** The followers that are short of space or accept no entries. Usually none, and then nothing else is evaluated. */
+  readonly #constrained = new Set<PeerId>()
+  /** The entries up to here may add data. */
+  #dataIndex: LogIndex = 0
+
+  /** @param responseTimeoutMs a follower that has not responded for this long does not count toward a quorum */
+  constructor(replica: FollowersContext, ownDiskUsage: () => DiskUsage, responseTimeoutMs: number) {
+    this.#replica = replica
+    this.#ownDiskUsage = ownDiskUsage
+    this.#responseTimeoutMs = responseTimeoutMs
+  }
+
+  /** Must be called when the replica's role changes. The entries of earlier leaders may be of any kind. */
+  reset(): void {
+    this.#statuses.clear()
+    this.#constrained.clear()
+    this.#dataIndex = this.#replica.node.lastIndex - 1
+  }
+
+  /** Must be called before Raft steps the response, which may make it send entries. */
+  onResponse(id: PeerId, status: PeerStatus): void {
+    this.#statuses.set(id, status)
+    if (isConstrained(status)) this.#constrained.add(id)
+    else if (this.#constrained.delete(id)) this.#replica.node.pauseReplication(id, false)
+    this.update()
+  }
+
+  /** A hibernating follower does not report that its disk has space again, so assume that it has. */
+  onHibernate(): void {
+    for (const id of this.#constrained)
+      this.onResponse(id, { ...this.#statuses.get(id)!, diskUsage: 'normal', acceptsEntries: true })
+  }
+
+  /**
+   * Must be called before a write is proposed. Returns the stores whose lack of space keeps it from reaching a quorum.
+   * If there are any, it must be rejected.
+   */
+  admit(kind: WriteKind): readonly StoreId[] {
+    if (this.#constrained.size > 0 && !this.#hasQuorumFor(kind)) {
+      const full = this.#replica.region.peers.filter((peer) => peer.role !== 'learner' && !this.#hasRoom(peer.id, kind))
+      if (full.length > 0) return full.map(({ storeId }) => storeId)
+    }
+
+    if (kind === 'data') {
+      this.#dataIndex = this.#replica.node.lastIndex + 1
+      this.update()
+    }
+    return noStores
+  }
+
+  /** Pauses and resumes replication. Must also be called on each tick, because a follower may have stopped responding. */
+  update(): void {
+    if (this.#constrained.size === 0) return
+    const { node } = this.#replica
+    const { progress } = node
+    const canSpareFullPeers = this.#hasQuorumFor('data')
+    for (const id of this.#constrained) {
+      const next = progress.get(id)?.next
+      if (next === undefined) this.#constrained.delete(id)
+      else
+        node.pauseReplication(
+          id,
+          !this.#statuses.get(id)!.acceptsEntries || (canSpareFullPeers && next <= this.#dataIndex),
+        )
+    }
+  }
+
+  /** True if the follower has reported that it, or its store, has a backlog to apply. */
+  isBehind(id: PeerId): boolean {
+    return this.#statuses.get(id)?.isBehind === true
+  }
+
+  isShortOfSpace(id: PeerId): boolean {
+    return !this.#hasRoom(id, 'data')
+  }
+
+  /**
+   * True if the follower could serve requests as soon as it is elected: it is connected, has applied the log up to
+   * `index`, and has no backlog. (TiKV: ready_to_transfer_leader.)
+   */
+  canTakeOver(id: PeerId, index: LogIndex): boolean {
+    const progress = this.#replica.node.progress.get(id)
+    const status = this.#statuses.get(id)
+    if (progress?.state !== 'replicate' || progress.isReplicationPaused || status === undefined) return false
+    return !status.isBehind && (status.appliedIndex ?? progress.match) >= index
+  }
+
+  #hasRoom(id: PeerId, kind: WriteKind): boolean {
+    const usage = id === this.#replica.meta.id ? this.#ownDiskUsage() : this.#statuses.get(id)?.diskUsage
+    return hasRoomFor(usage ?? 'normal', kind)
+  }
+
+  #hasQuorumFor(kind: WriteKind): boolean {
+    const down = this.#replica.downPeers(this.#responseTimeoutMs)
+    return formsQuorum(
+      this.#replica.region,
+      ({ id }) => this.#hasRoom(id, kind) && down.every(({ peer }) => peer.id !== id),
+    )
+  }
+}
