@@ -1,4 +1,4 @@
-import { type Logger, MiB, NoSpaceError, StrataError, systemClock } from '@stratakv/core'
+import { type Logger, MiB, StrataError, systemClock } from '@stratakv/core'
 import { embeddedClock } from '@stratakv/core/internal'
 import type { Dashboard } from '@stratakv/dashboard'
 import { type FaultOptions, type Faults, faultInjection } from '@stratakv/fault-injection'
@@ -14,6 +14,7 @@ import {
 import { memberEndpoints, memoryBudgets, redactKeys } from '@stratakv/server/internal'
 import type { Profiler } from '@stratakv/status-server'
 import { pinoLogger } from '@stratakv/telemetry'
+import { isNoSpace, restartWhenSpaceIsFree } from './disk-full-restart.ts'
 import { limitHeapGrowth } from './heap-growth.ts'
 import { formatImplementations } from './implementation-lines.ts'
 import type { Plugin } from './node-modules.ts'
@@ -61,9 +62,8 @@ export async function runNode({
   warnAboutUnknownKeys(unknownKeys, logger)
   const stopReason = waitForStopSignal({ onHangUp: tidb !== undefined })
   const signal = startupSignal(stopReason)
-  let node: StorageNode
-  try {
-    node = await StorageNode.open({
+  const open = () =>
+    StorageNode.open({
       ...composition,
       modules: [...(faults ? [faultInjection(faults)] : []), ...composition.modules],
       config,
@@ -74,6 +74,9 @@ export async function runNode({
       defaultApiVersion: 1,
       ...(configFile === undefined ? {} : { configFile }),
     })
+  let node: StorageNode
+  try {
+    node = await open()
   } catch (error) {
     if (isSupervised && error instanceof StoreRemovedError) {
       const storeRemoved: StoreRemoved = { storeId: error.storeId, replicaCount: error.replicaCount }
@@ -114,7 +117,18 @@ export async function runNode({
         ),
         logger,
       )
-    reason = await Promise.race([stopReason, waitForFatalError(node), ...(tidb ? [tidb.failure()] : [])])
+    const ended = Promise.race([stopReason, ...(tidb ? [tidb.failure()] : [])])
+    for (;;) {
+      const outcome = await Promise.race([ended, node.failed])
+      if (typeof outcome === 'string' || !isNoSpace(outcome)) {
+        reason = typeof outcome === 'string' ? outcome : handleFatalError(node, outcome)
+        break
+      }
+      node = await restartWhenSpaceIsFree(node, open, { logger, signal })
+      if (!signal.aborted) continue
+      reason = await stopReason
+      break
+    }
   } catch (error) {
     if (isSupervised) await reportLateRemoval(error)
     await tidb?.stop()
@@ -133,12 +147,8 @@ async function reportLateRemoval(error: unknown): Promise<void> {
     await new Promise((resolve) => process.send?.({ isRemovedLate: true }, resolve))
 }
 
-/**
- * Resolves with the shutdown reason when the store has failed and the process should exit. Never resolves if the
- * failure is a full disk, because the store can still serve reads.
- */
-async function waitForFatalError(node: StorageNode): Promise<string> {
-  const error = await node.failed
+/** Sets the exit code for a node that has failed, and returns the shutdown reason. */
+function handleFatalError(node: StorageNode, error: Error): string {
   if (error instanceof DiskHangError) {
     // Bypass the logger and `process.exit`: the log file may be on the hung disk, and `process.exit` would wait for
     // the threads that are blocked on that disk.
@@ -147,8 +157,6 @@ async function waitForFatalError(node: StorageNode): Promise<string> {
     // Fallback for PID 1 in a container, where a SIGKILL that the process sends to itself is ignored.
     process.abort()
   }
-  const isDiskFull = error instanceof NoSpaceError || error.cause instanceof NoSpaceError
-  if (isDiskFull) return new Promise(() => {})
   process.exitCode = 1
   return `fatal error (${node.config['security.redact-info-log'] ? redactKeys(error.message) : error.message})`
 }
