@@ -9,6 +9,9 @@ import { cpuSeconds, SeedRunner } from './seed-runner.ts'
 const usage = `npm run sim -- [options]
   --kv            simulate processes that share a directory through @stratakv/kv, instead of a cluster;
                   with --kept or --bugs, select only such seeds or bugs
+  --lasting       simulate faults that last for minutes to hours, with finite disks and an operator;
+                  with --kept or --bugs, select only such seeds or bugs
+  --minutes N     with --lasting, how long each fault lasts (default: 5 to 120)
   --seed N        the first seed (default: random; with --bugs: 1)
   --seeds N       number of seeds (default: 10; with --seed: 1; with --bugs: up to 500 per bug)
   --seconds S     run seeds for S seconds of real time
@@ -23,6 +26,8 @@ const usage = `npm run sim -- [options]
   --bugs          plant each known bug in turn, and fail unless all are caught
   --log           print the seed's settings and the stores' logs on standard error`
 
+const modes = ['kv', 'lasting'] as const
+
 async function main(args: string[]): Promise<number> {
   const [stringOption, booleanOption, listOption] = [
     { type: 'string' },
@@ -33,6 +38,8 @@ async function main(args: string[]): Promise<number> {
     args,
     options: {
       kv: booleanOption,
+      lasting: booleanOption,
+      minutes: stringOption,
       seed: stringOption,
       seeds: stringOption,
       seconds: stringOption,
@@ -60,11 +67,14 @@ async function main(args: string[]): Promise<number> {
   const firstSeed = parsePositiveInteger('--seed', values.seed)
   const seedCount = parsePositiveInteger('--seeds', values.seeds)
   const seconds = parsePositiveInteger('--seconds', values.seconds)
-  if (values.kv)
-    rejectOptionsExcept('kv', 'seed', 'seeds', 'seconds', 'kept', 'keep-going', 'fault', 'rounds', 'bug', 'bugs', 'log')
-  const isSelected = (options: SeedOptions | undefined) => !values.kv || options?.kv === true
+  const ofEveryMode = ['seed', 'seeds', 'seconds', 'kept', 'keep-going', 'fault', 'rounds', 'bug', 'bugs', 'log']
+  if (values.kv) rejectOptionsExcept('kv', ...ofEveryMode)
+  if (values.lasting) rejectOptionsExcept('lasting', 'minutes', ...ofEveryMode)
+  else if (values.minutes !== undefined) throw new Error('--minutes needs --lasting')
+  const mode = modes.find((name) => values[name])
+  const isSelected = (options: SeedOptions | undefined) => mode === undefined || options?.[mode] === true
   if (values.bugs) {
-    rejectOptionsExcept('bugs', 'bug', 'seed', 'seeds', 'kv')
+    rejectOptionsExcept('bugs', 'bug', 'seed', 'seeds', ...modes)
     const bugs = values.bug?.split(',').map(getBug) ?? plantedBugs.filter((bug) => isSelected(bug.seedOptions))
     const missed = await detectPlantedBugs(
       bugs,
@@ -74,9 +84,11 @@ async function main(args: string[]): Promise<number> {
     console.log(missed.length === 0 ? `\nall ${bugs.length} bugs caught` : `\nnot caught: ${missed.join(', ')}`)
     return missed.length === 0 ? 0 : 1
   }
-  if (values.kept) rejectOptionsExcept('kept', 'keep-going', 'bug', 'kv')
+  if (values.kept) rejectOptionsExcept('kept', 'keep-going', 'bug', ...modes)
   const options: SeedOptions = {
     kv: values.kv,
+    lasting: values.lasting,
+    minutes: parsePositiveInteger('--minutes', values.minutes),
     features: values.feature?.flatMap((names) => names.split(',')),
     without: values.without?.flatMap((names) => names.split(',')),
     only: values.only,
@@ -90,7 +102,9 @@ async function main(args: string[]): Promise<number> {
     for (let seed = start; seed < end && performance.now() < deadline; seed++) yield { seed, options }
   }
   const bug = values.bug === undefined ? undefined : getBug(values.bug)
-  if (bug?.seedOptions?.kv && !values.kv && !values.kept) throw new Error(`--bug ${bug.name} needs --kv`)
+  const bugMode = modes.find((name) => bug?.seedOptions?.[name])
+  if (bugMode !== undefined && bugMode !== mode && !values.kept)
+    throw new Error(`--bug ${bug!.name} needs --${bugMode}`)
   const runs = values.kept ? loadRegressionSeeds().filter((run) => isSelected(run.options)) : newSeeds()
   const runner = new SeedRunner({ bug })
   const reports: SeedReport[] = []
@@ -133,10 +147,19 @@ function parsePositiveInteger(name: string, text: string | undefined): number | 
 }
 
 function formatReplayCommand({ seed, options }: SeedRun, bug: PlantedBug | undefined): string {
-  const { kv, features, without, only, fault, roundCount } = options
-  const flags = { seed, feature: features, without, fault: fault && `"${fault}"`, rounds: roundCount, bug: bug?.name }
+  const { features, without, only, fault, roundCount, minutes } = options
+  const mode = modes.find((name) => options[name])
+  const flags = {
+    seed,
+    feature: features,
+    without,
+    fault: fault && `"${fault}"`,
+    rounds: roundCount,
+    minutes,
+    bug: bug?.name,
+  }
   const definedFlags = Object.entries(flags).filter(([, value]) => value !== undefined)
-  return `npm run sim -- ${kv ? '--kv ' : ''}${definedFlags.map(([name, value]) => `--${name} ${value}`).join(' ')}${only ? ' --only' : ''}`
+  return `npm run sim -- ${mode ? `--${mode} ` : ''}${definedFlags.map(([name, value]) => `--${name} ${value}`).join(' ')}${only ? ' --only' : ''}`
 }
 
 function formatSummary({ features, simulatedMs, calls, messageCount, digest }: SeedReport): string {

@@ -24,7 +24,7 @@ export function loadRegressionSeeds(): SeedRun[] {
  * @returns the path of the file
  */
 export function saveRegressionSeed({ seed, options }: SeedRun, violation: string): string {
-  const path = join(directory, `${options.kv ? 'kv-' : ''}${seed}.json`)
+  const path = join(directory, `${options.kv ? 'kv-' : options.lasting ? 'lasting-' : ''}${seed}.json`)
   const record = { seed, options, commit: gitRevision(), violation: violation.split('\n')[0] }
   writeFileSync(path, `${JSON.stringify(record, null, 2)}\n`)
   return relative(process.cwd(), path)

@@ -25,6 +25,10 @@ import { SimulatedCluster, type SimulatedClusterOptions } from './world/simulate
 export interface SeedOptions extends FeatureSelection {
   /** Simulates processes that share a directory through `@stratakv/kv`, instead of a cluster. It has no features. */
   readonly kv?: boolean | undefined
+  /** Simulates faults that last for minutes to hours, instead of seconds. It has no features. */
+  readonly lasting?: boolean | undefined
+  /** With `lasting`: how long each fault lasts. Default: chosen by the seed. */
+  readonly minutes?: number | undefined
   /** Number of rounds per seed; each round injects one fault. Default: 3. */
   readonly roundCount?: number | undefined
   /** The only fault to inject, by its name in the report. Default: any. */
@@ -231,7 +235,7 @@ async function waitUntilNoProblem(
 }
 
 /** Returns the violations that the continuous checks have found so far. */
-function observedViolations(cluster: SimulatedCluster): string[] {
+export function observedViolations(cluster: SimulatedCluster): string[] {
   const timestampViolation = cluster.timestamps.violation()
   return [
     ...cluster.raftChecker.violations,
@@ -259,7 +263,7 @@ function isInjected(error: unknown): boolean {
   return isInjected(error.cause)
 }
 
-function describeError(error: unknown): string {
+export function describeError(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   const cause = error.cause === undefined ? '' : ` <- ${describeError(error.cause)}`
   return `${error.stack ?? error.message}${cause}`

@@ -25,7 +25,8 @@ export async function detectPlantedBugs(
       missed.push(bug.name)
       return `NOT CAUGHT | ${error.message.replaceAll('\n', ' ')}`
     })
-    const features = bug.seedOptions?.kv ? 'kv' : (bug.seedOptions?.features?.join(', ') ?? 'random')
+    const mode = (['kv', 'lasting'] as const).find((name) => bug.seedOptions?.[name])
+    const features = mode ?? bug.seedOptions?.features?.join(', ') ?? 'random'
     print(`| ${bug.name} | ${features} | ${outcome} |`)
   }
   await baselineRunner.close()

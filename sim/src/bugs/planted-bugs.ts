@@ -403,4 +403,56 @@ export const plantedBugs: readonly PlantedBug[] = [
       for (const { key, value } of (await this.#read(tx, id, maxDeleteCount)).pending) tables.deleteWaiting(tx, value, key)`,
     seedOptions: { kv: true },
   },
+  {
+    name: 'log-grows-while-store-is-down',
+    summary: 'the limits of the Raft log count only the entries in the cache',
+    file: 'raftstore/src/replica/peer-storage.ts',
+    find: 'return this.bytesBetween(this.#truncated, this.#lastIndex)',
+    replacement: 'return this.#cacheBytes',
+    seedOptions: { lasting: true },
+  },
+  {
+    name: 'leader-goes-to-backlog',
+    summary: 'a replica counts as caught up as soon as it has the entries, whether or not it has applied them',
+    file: 'raftstore/src/replica/followers.ts',
+    find: 'return !status.isBehind && (status.appliedIndex ?? progress.match) >= index',
+    replacement: 'return progress.match >= index',
+    extraChanges: [
+      { find: 'return this.#statuses.get(id)?.isBehind === true', replacement: 'return false' },
+      {
+        file: 'raftstore/src/store/apply-backlog.ts',
+        find: 'return this.#catchingUp.length > 0',
+        replacement: 'return false',
+      },
+      {
+        file: 'raftstore/src/store/apply-backlog.ts',
+        find: 'return this.delayMs > maxApplyLagMs',
+        replacement: 'return false',
+      },
+    ],
+    seedOptions: { lasting: true, fault: 'restart with a backlog' },
+  },
+  {
+    name: 'full-follower-takes-entries',
+    summary: 'a follower accepts replicated data however full its disk is',
+    file: 'raftstore/src/replica/followers.ts',
+    find: "diskUsage !== 'normal' || !acceptsEntries",
+    replacement: '!acceptsEntries',
+    extraChanges: [
+      {
+        file: 'raftstore/src/replica/replica.ts',
+        find: 'if (!diskSpace.acceptsEntries) return false',
+        replacement: '',
+      },
+    ],
+    seedOptions: { lasting: true },
+  },
+  {
+    name: 'drain-ignores-pd-quorum',
+    summary: 'drain calls a node safe to stop although PD needs its member',
+    file: 'stratakv/src/drain/store-drainer.ts',
+    find: 'remaining.length * 2 <= voters.length',
+    replacement: 'false',
+    seedOptions: { lasting: true },
+  },
 ]

@@ -27,6 +27,10 @@ export interface LoggedEngineDeps {
   readonly readDelay?: ReadDelay
   /** Stalls writes when compaction is behind. Default: no stalls. */
   readonly compaction?: SimulatedCompaction
+  /** Delays writes. Default: no delay. */
+  readonly writeDelay?: (sizeBytes: number) => Promise<void> | undefined
+  /** The log is rewritten each time it has grown by this much. Default: only when the engine is opened. */
+  readonly rewriteAfterBytes?: number | undefined
 }
 
 /**
@@ -38,11 +42,16 @@ export interface LoggedEngineDeps {
  */
 export async function openLoggedEngine(deps: LoggedEngineDeps, directory: string): Promise<KvEngine> {
   const { fileSystem } = deps
-  const path = `${directory}/log`
   const memory = createMemoryEngine()
   await fileSystem.createDirectory(directory)
   await fileSystem.syncDirectory(parentDirectory(directory))
-  await replay(deps, path, memory)
+  await replay(deps, `${directory}/log`, memory)
+  return new LoggedEngine(memory, await rewrite(deps, directory, memory), directory, deps)
+}
+
+/** Replaces the log with one that has only the current data. Like a compaction, that needs space for both. */
+async function rewrite(deps: LoggedEngineDeps, directory: string, memory: KvEngine): Promise<File> {
+  const { fileSystem } = deps
   const newPath = `${directory}/log.new`
   if ((await fileSystem.stat(newPath)) !== undefined) await fileSystem.remove(newPath)
   const file = await fileSystem.open(newPath, 'create-new')
@@ -52,13 +61,13 @@ export async function openLoggedEngine(deps: LoggedEngineDeps, directory: string
       if (batch.length > 0) await file.append([encodeRecord({ type: 'write', batch }, deps.checksum)])
     }
     await file.sync('all')
-    await fileSystem.rename(newPath, path)
+    await fileSystem.rename(newPath, `${directory}/log`)
     await fileSystem.syncDirectory(directory)
   } catch (error) {
     await file.close().catch(() => {})
     throw error
   }
-  return new LoggedEngine(memory, file, deps)
+  return file
 }
 
 async function replay({ fileSystem, checksum }: LoggedEngineDeps, path: string, memory: KvEngine): Promise<void> {
@@ -96,21 +105,23 @@ function apply(engine: KvEngine, record: EngineRecord): Promise<void> {
 class LoggedEngine implements KvEngine {
   readonly supports = { durable: true }
   readonly #memory: KvEngine
-  readonly #file: File
-  readonly #checksum: Checksum
-  readonly #readDelay: ReadDelay | undefined
+  #file: File
+  readonly #directory: string
+  readonly #deps: LoggedEngineDeps
+  #appendedBytes = 0
+  readonly #syncs = new Set<Promise<void>>()
   readonly flowControlFactors?: SimulatedCompaction
   /** Serializes appends. */
   #lastAppend: Promise<void> = Promise.resolve()
   #poisonCause: Error | undefined
   #closing: Promise<void> | undefined
 
-  constructor(memory: KvEngine, file: File, { checksum, readDelay, compaction }: LoggedEngineDeps) {
+  constructor(memory: KvEngine, file: File, directory: string, deps: LoggedEngineDeps) {
     this.#memory = memory
     this.#file = file
-    this.#checksum = checksum
-    this.#readDelay = readDelay
-    if (compaction !== undefined) this.flowControlFactors = compaction
+    this.#directory = directory
+    this.#deps = deps
+    if (deps.compaction !== undefined) this.flowControlFactors = deps.compaction
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
@@ -127,7 +138,8 @@ class LoggedEngine implements KvEngine {
 
   snapshot(): EngineSnapshot {
     const snapshot = this.#memory.snapshot()
-    return this.#readDelay === undefined ? snapshot : new SlowSnapshot(snapshot, this.#readDelay)
+    const { readDelay } = this.#deps
+    return readDelay === undefined ? snapshot : new SlowSnapshot(snapshot, readDelay)
   }
 
   approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number> {
@@ -162,11 +174,15 @@ class LoggedEngine implements KvEngine {
   async #appendAndApply(record: EngineRecord, sync: boolean): Promise<void> {
     this.#checkOpen()
     // Encode immediately, because the caller may reuse its buffers as soon as the write fails.
-    const bytes = encodeRecord(record, this.#checksum)
+    const bytes = encodeRecord(record, this.#deps.checksum)
     const appended = this.#lastAppend.then(async () => {
       if (record.type === 'write') await this.flowControlFactors?.admit(record.batch)
+      const delay = this.#deps.writeDelay?.(bytes.length)
+      if (delay !== undefined) await delay
       this.#checkNotPoisoned()
       try {
+        if (this.#appendedBytes > (this.#deps.rewriteAfterBytes ?? Number.POSITIVE_INFINITY)) await this.#rewrite()
+        this.#appendedBytes += bytes.length
         await this.#file.append([bytes])
       } catch (error) {
         this.#poisonCause = error as Error
@@ -179,13 +195,25 @@ class LoggedEngine implements KvEngine {
     if (sync) await this.#sync()
   }
 
+  async #rewrite(): Promise<void> {
+    const old = this.#file
+    this.#file = await rewrite(this.#deps, this.#directory, this.#memory)
+    this.#appendedBytes = 0
+    await Promise.allSettled(this.#syncs)
+    await old.close()
+  }
+
   async #sync(): Promise<void> {
     this.#checkNotPoisoned()
+    const synced = this.#file.sync('data')
+    this.#syncs.add(synced)
     try {
-      await this.#file.sync('data')
+      await synced
     } catch (error) {
       this.#poisonCause = error as Error
       throw error
+    } finally {
+      this.#syncs.delete(synced)
     }
   }
 

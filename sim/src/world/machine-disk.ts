@@ -30,7 +30,9 @@ export interface DiskBehavior {
   readMs: number
   /** Compaction throughput. 0 stalls compaction. */
   compactionBytesPerSecond: number
-  /** The free space that the disk reports. It does not limit writes: ENOSPC comes from `errorRate`. */
+  /** How fast the KV engine takes writes. */
+  engineBytesPerSecond: number
+  /** The free space that the disk reports, unless it has a capacity. It does not limit writes: ENOSPC comes from `errorRate`. */
   availableBytes: number
 }
 
@@ -41,6 +43,7 @@ export const healthyDisk: DiskBehavior = {
   lateSyncErrorRate: 0,
   readMs: 0,
   compactionBytesPerSecond: MiB(20),
+  engineBytesPerSecond: Number.POSITIVE_INFINITY,
   availableBytes: GiB(100),
 }
 
@@ -61,10 +64,33 @@ export class MachineDisk {
   #disk: MemoryDisk
   readonly behavior: DiskBehavior = { ...healthyDisk }
 
-  constructor(globalClock: Clock, random: SeededRandom) {
+  /** @param capacityBytes writes beyond it fail with ENOSPC. Default: practically unlimited */
+  constructor(globalClock: Clock, random: SeededRandom, capacityBytes?: number) {
     this.#globalClock = globalClock
     this.#random = random
-    this.#disk = createMemoryDisk({ random: random.fork('disk') }, { durable: true })
+    this.#disk = createMemoryDisk(
+      { random: random.fork('disk') },
+      { durable: true, ...(capacityBytes !== undefined && { capacityBytes }) },
+    )
+  }
+
+  /** The files as another program sees them, without delays or faults. */
+  get files(): FileSystem {
+    return this.#disk
+  }
+
+  /** Resolves after the time that the KV engine needs for a write of this size; `undefined` if it needs none. */
+  engineWriteDelay(clock: ProcessClock, sizeBytes: number): Promise<void> | undefined {
+    return this.behavior.engineBytesPerSecond === Number.POSITIVE_INFINITY ? undefined : this.#pace(clock, sizeBytes)
+  }
+
+  /** In steps, so that a write in progress notices that the disk has recovered. */
+  async #pace(clock: ProcessClock, sizeBytes: number): Promise<void> {
+    for (let leftBytes = sizeBytes; leftBytes > 0; ) {
+      const { engineBytesPerSecond } = this.behavior
+      await sleep(clock, 1000 * Math.min(1, leftBytes / engineBytesPerSecond))
+      leftBytes -= engineBytesPerSecond
+    }
   }
 
   /**

@@ -1,11 +1,11 @@
-import { type Clock, noTelemetry, type SeededRandom } from '@stratakv/core'
+import { type Clock, type HttpHandler, noTelemetry, type SeededRandom } from '@stratakv/core'
 import {
   type EmbeddedPlacementDriver,
   openPlacementDriver,
   type PdConfig,
   PlacementDriverMember,
 } from '@stratakv/pd-server'
-import { memberServices, pdServices } from '@stratakv/pd-server/service'
+import { memberHttp, memberServices, pdServices } from '@stratakv/pd-server/service'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { MachineDisk } from './machine-disk.ts'
 import type { Host } from './network.ts'
@@ -17,6 +17,8 @@ export interface PdMachineDeps {
   readonly random: SeededRandom
   readonly servers: SimulatedServers
   readonly placement: Partial<PdConfig>
+  /** Default: short timeouts, which fit more elections into a run. */
+  readonly hasProductionTimers?: boolean | undefined
 }
 
 export interface PdMachineOptions {
@@ -29,6 +31,7 @@ export interface PdMachineOptions {
 interface PdProcess {
   readonly current: () => EmbeddedPlacementDriver | undefined
   readonly member?: PlacementDriverMember
+  readonly http?: HttpHandler
   readonly stopServing: () => void
 }
 
@@ -71,6 +74,11 @@ export class PdMachine {
 
   get member(): PlacementDriverMember | undefined {
     return this.#running?.member
+  }
+
+  /** The HTTP API of a running member. It does not forward requests, so call the leader's. */
+  get http(): HttpHandler | undefined {
+    return this.#running?.http
   }
 
   /** Kills the process and discards its data, so that it restarts with an empty data directory. */
@@ -140,8 +148,9 @@ export class PdMachine {
       { fileSystem: deps.fs, clock },
       { directory: `/pd-raft-${this.#wipeCount}`, targetFileSize: 64 * 1024, purgeThreshold: 256 * 1024 },
     )
-    // Short timeouts fit more elections into a run.
-    const timing = { tickIntervalMs: 200, electionIntervalMs: 1000, leaseMs: 1000 }
+    const timing = this.#deps.hasProductionTimers
+      ? {}
+      : { tickIntervalMs: 200, electionIntervalMs: 1000, leaseMs: 1000 }
     const member = await PlacementDriverMember.open(
       { ...deps, rpc, logEngine },
       { ...this.#driverOptions, ...timing, name: this.host, join: this.group!.map(pdAddressOf) },
@@ -150,6 +159,7 @@ export class PdMachine {
     const stopServing = this.#serve(clock, memberServices(member, { ...deps, rpc }))
     return {
       member,
+      http: memberHttp(member, { rpc, forward: () => Promise.reject(new Error('not the leader')) }),
       current: () => member.current,
       stopServing() {
         stopServing()

@@ -28,6 +28,8 @@ export interface SimulatedClusterOptions extends StoreTuning {
   readonly storeCount: number
   /** Number of PD members. With 1, PD is standalone and does not use Raft. */
   readonly pdCount: number
+  /** See `PdMachineDeps`. */
+  readonly hasProductionTimers?: boolean
   readonly config: ConfigInput
   /**
    * Very small values for config keys that set limits. They override `config`, regardless of the order in which
@@ -104,9 +106,9 @@ export class SimulatedCluster {
   }
 
   #createPdMachines(): PdMachine[] {
-    const { pdCount, placement } = this.#options
+    const { pdCount, placement, hasProductionTimers } = this.#options
     const random = this.#random
-    const deps = { globalClock: this.clock, random, servers: this.servers, placement }
+    const deps = { globalClock: this.clock, random, servers: this.servers, placement, hasProductionTimers }
     if (pdCount === 1) return [new PdMachine(deps, { host: 'pd', clock: { rate: 1, wallOffsetMs: 0 } })]
     const group = Array.from({ length: pdCount }, (_, index) => `pd-${index + 1}`)
     return group.map(

@@ -10,7 +10,7 @@ import {
 } from '@stratakv/core'
 import { PdUnavailableError } from '@stratakv/grpc/pd-client'
 import { openRaftEngine, type RaftEngineOptions } from '@stratakv/raft-engine'
-import { type ConfigInput, cdc, gc, type Parts, resolvedTs, StorageNode } from '@stratakv/server'
+import { type ConfigInput, cdc, gc, type Module, type Parts, resolvedTs, StorageNode } from '@stratakv/server'
 import { pick } from '../pick.ts'
 import { openLoggedEngine } from './logged-engine.ts'
 import { healthyDisk, MachineDisk } from './machine-disk.ts'
@@ -40,6 +40,11 @@ export interface StoreTuning {
    * run in a microtask.
    */
   readonly maxPollDelayMs?: number
+  /**
+   * Gives each store a disk of this size. The store then measures its free space itself, and sizes its Raft log from its
+   * config, so `raftLog` has no effect. Default: unlimited.
+   */
+  readonly diskBytes?: number
 }
 
 export interface StoreMachineDeps {
@@ -64,7 +69,7 @@ export interface StoreProcess {
 /** One store machine: a persistent disk, a slightly inaccurate clock, and a store process that can be restarted. */
 export class StoreMachine {
   readonly host: Host
-  readonly disk: MachineDisk
+  #disk: MachineDisk
   readonly #deps: StoreMachineDeps
   readonly #clockOptions: ProcessClockOptions
   #clock: ProcessClock
@@ -75,6 +80,8 @@ export class StoreMachine {
   #exitIfFailed = () => {}
   #cleanups: (() => void)[] = []
   storeId: StoreId | undefined
+  /** Modules for the next start, besides the default ones. */
+  modules: Module<void>[] = []
   /** The errors with which the process failed to start or stopped. */
   readonly failures: Error[] = []
 
@@ -82,9 +89,20 @@ export class StoreMachine {
     this.host = `store-${storeNumber}`
     this.#deps = deps
     this.#clockOptions = clockOptions
-    this.disk = new MachineDisk(deps.globalClock, deps.random.fork('disk'))
+    this.#disk = new MachineDisk(deps.globalClock, deps.random.fork('disk'), deps.tuning.diskBytes)
     this.#clock = new ProcessClock(deps.globalClock, clockOptions)
     this.#clock.kill()
+  }
+
+  get disk(): MachineDisk {
+    return this.#disk
+  }
+
+  /** Kills the process and installs an empty disk, so that the machine starts as a new store. */
+  replaceDisk(): void {
+    const { globalClock, random, tuning } = this.#deps
+    this.crash()
+    this.#disk = new MachineDisk(globalClock, random.fork(`disk after start ${this.#startCount}`), tuning.diskBytes)
   }
 
   get running(): StoreProcess | undefined {
@@ -113,14 +131,18 @@ export class StoreMachine {
         defaultApiVersion: 1,
         config: { ...config, 'server.addr': this.address, 'pd.endpoints': pdEndpoints },
         // The default module `drain-watcher` is left out, because it calls PD over real HTTP.
-        modules: [resolvedTs(), cdc(), gc()],
+        modules: [resolvedTs(), cdc(), gc(), ...this.modules],
         logger: this.#createLogger(),
         parts: {
           ...this.#createParts(clock),
           engine: async ({ fileSystem, directory }) => {
             const readDelay = () => this.disk.readDelay(clock)
             const compaction = new SimulatedCompaction(this.disk, clock)
-            engine = await openLoggedEngine({ ...this.#deps, fileSystem, readDelay, compaction }, directory)
+            const writeDelay = (sizeBytes: number) => this.disk.engineWriteDelay(clock, sizeBytes)
+            const { diskBytes } = this.#deps.tuning
+            const rewriteAfterBytes = diskBytes && diskBytes / 64
+            const deps = { ...this.#deps, fileSystem, readDelay, writeDelay, compaction, rewriteAfterBytes }
+            engine = await openLoggedEngine(deps, directory)
             return engine
           },
         },
@@ -168,11 +190,13 @@ export class StoreMachine {
         defer(server.close)
         return { address }
       },
-      raftLog: ({ directory }) =>
-        openRaftEngine({ fileSystem, clock }, { directory, ...smallRaftLogOptions, ...tuning.raftLog }),
-      diskSpace: () => async () => ({
-        capacityBytes: healthyDisk.availableBytes,
-        availableBytes: disk.behavior.availableBytes,
+      ...(tuning.diskBytes === undefined && {
+        raftLog: ({ directory }) =>
+          openRaftEngine({ fileSystem, clock }, { directory, ...smallRaftLogOptions, ...tuning.raftLog }),
+        diskSpace: () => async () => ({
+          capacityBytes: healthyDisk.availableBytes,
+          availableBytes: disk.behavior.availableBytes,
+        }),
       }),
       eventLoop: () => ({
         schedule(poll) {
