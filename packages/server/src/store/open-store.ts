@@ -291,8 +291,9 @@ async function join(
   if (ident !== undefined) {
     const known = decodeStoreIdent(storeIdentKey, ident)
     await checkStoreIsStopped({ rpc, placementDriver }, { ...known, ...description })
-    // The only store of a cluster contradicts no replica, so it may be restored from a copy.
-    if (records && others.some(({ id }) => id !== known.storeId)) await startsOf(known.storeId)?.check(records)
+    // The only store of a cluster contradicts no replica, so it may be restored from a copy. PD refuses a removed one.
+    const isOneOfSeveral = others.length > 1 && others.some(({ id }) => id === known.storeId)
+    if (records && isOneOfSeveral) await startsOf(known.storeId)?.check(records)
   }
   await checkClusterAllowsSwitch(versionDeps, apiVersion.name)
   if (records) await claimClusterApiVersion(engine, records, apiVersion.name)
