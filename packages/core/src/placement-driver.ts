@@ -90,6 +90,8 @@ export interface StoreStats {
   readonly resolvedTsStalledMs?: number
   /** How far the GC safe point is behind its target, in ms. Omitted unless this store runs GC and considers it blocked. */
   readonly gcBlockedMs?: number
+  /** The store rejects new data when it has less free space than this. Default: 0. */
+  readonly reserveBytes?: number
   /** True in the last heartbeat of a store that a failure has stopped. */
   readonly hasFailed?: boolean
   /** True while flow control limits the rate of writes. */

@@ -39,6 +39,7 @@ export const isStoreStats = is.having<StoreStats>({
   heartbeatIntervalMs: is.optional(isFiniteNumber),
   resolvedTsStalledMs: is.optional(isFiniteNumber),
   gcBlockedMs: is.optional(isFiniteNumber),
+  reserveBytes: optionalNumber,
   hasFailed: is.optional(is.boolean),
   isThrottled: is.optional(is.boolean),
   unixMs: optionalNumber,

@@ -88,6 +88,7 @@ it.each([1, 3, 4])('finds nothing in a healthy cluster of %s, also after a resta
 it.each<[string, Partial<StoreStats>, number]>([
   ['disk-full', { availableBytes: 0 }, 0],
   ['disk-low', { availableBytes: 2 ** 30 }, 0],
+  ['disk-low', { capacityBytes: 1000, availableBytes: 600, reserveBytes: 500 }, 0],
   ['disk-slow', { slowScore: 16 }, 0],
   ['store-down', { hasFailed: true }, 0],
   ['store-busy', { isBusy: true }, 30],

@@ -19,7 +19,10 @@ const flagKeys = [
   ['hasFailed', 'stratakv-failed'],
   ['isThrottled', 'stratakv-throttled'],
 ] as const
-const pdMemberKey = 'stratakv-pd-member'
+const integerKeys = [
+  ['pdMemberId', 'stratakv-pd-member'],
+  ['reserveBytes', 'stratakv-reserve-bytes'],
+] as const
 /** The version follows it. */
 const releasePrefix = 'stratakv-release-'
 /** A store's ID follows it. The value is 1 if the probe has succeeded. */
@@ -28,12 +31,14 @@ const probePrefix = 'stratakv-probe-'
 type Extension = StoreStatsMessage['opLatencies'][number]
 
 function encodeExtensions(stats: StoreStats): Extension[] {
-  const { pdMemberId, release, probes = {} } = stats
+  const { release, probes = {} } = stats
   const latencies = latencyKeys.map(([field, key]) => [key, stats[field]] as const)
   return [
     ...latencies.flatMap(([key, ms]) => (ms === undefined ? [] : [{ key, value: Math.round(ms * 1000) }])),
     ...flagKeys.filter(([field]) => stats[field]).map(([, key]) => ({ key, value: 1 })),
-    ...(pdMemberId === undefined ? [] : [{ key: pdMemberKey, value: pdMemberId }]),
+    ...integerKeys.flatMap(([field, key]) =>
+      stats[field] === undefined ? [] : [{ key, value: Math.ceil(stats[field]) }],
+    ),
     ...(release === undefined ? [] : [{ key: `${releasePrefix}${release}`, value: 1 }]),
     ...Object.entries(probes).map(([id, isReached]) => ({ key: `${probePrefix}${id}`, value: Number(isReached) })),
   ]
@@ -47,7 +52,7 @@ function decodeExtensions(extensions: readonly Extension[]): Partial<StoreStats>
   return Object.fromEntries([
     ...latencyKeys.flatMap(([field, key]) => named(key).map(({ value }) => [field, value / 1000])),
     ...flagKeys.flatMap(([field, key]) => named(key).map(() => [field, true])),
-    ...named(pdMemberKey).map(({ value }) => ['pdMemberId', value]),
+    ...integerKeys.flatMap(([field, key]) => named(key).map(({ value }) => [field, value])),
     ...prefixed(releasePrefix).map(([release]) => ['release', release]),
     ...(probes.length === 0 ? [] : [['probes', Object.fromEntries(probes)]]),
   ])

@@ -20,6 +20,7 @@ const stats: StoreStats = {
   slowScore: 80,
   commitLatencyMs: 12.345,
   loopDelayMs: 0.5,
+  reserveBytes: 100,
   hasFailed: true,
   isThrottled: true,
   unixMs: 1_700_000_010_123,

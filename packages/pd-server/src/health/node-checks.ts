@@ -13,6 +13,10 @@ const maxThrottledMs = 60_000
 /** A store reports no available space once it is below its reserve. */
 export const isFull = ({ availableBytes, capacityBytes }: StoreStats) => availableBytes === 0 && capacityBytes > 0
 
+/** On a small disk, the reserve is reached long before `low-space-ratio`. */
+const isNearReserve = ({ availableBytes, capacityBytes, reserveBytes = 0 }: StoreStats) =>
+  capacityBytes > 0 && availableBytes < 1.25 * reserveBytes
+
 interface StoreCheck extends Pick<Diagnosis, 'type' | 'advice' | 'action'> {
   readonly isAffected: (stats: StoreStats, survey: ClusterSurvey) => boolean
   /** The names of the stores follow it. */
@@ -30,8 +34,8 @@ const storeChecks: readonly StoreCheck[] = [
   },
   {
     type: 'disk-low',
-    isAffected: (stats, survey) => !isFull(stats) && survey.isLowOnSpace(stats),
-    message: 'The disk is nearly full, and takes no more replicas',
+    isAffected: (stats, survey) => !isFull(stats) && (survey.isLowOnSpace(stats) || isNearReserve(stats)),
+    message: 'The disk is nearly full',
     advice: 'Free up or enlarge the disk, or add a store.',
     action: { kind: 'free-space' },
   },

@@ -187,6 +187,7 @@ export class StoreHeartbeater {
       capacityBytes: space.capacityBytes,
       // A store that rejects new data reports no free space, so that PD moves its leaders elsewhere.
       availableBytes: isDiskLow ? 0 : space.availableBytes,
+      reserveBytes: this.#deps.diskSpaceGuard.thresholdBytes,
       usedBytes,
       regionCount: views.length,
       bytesWritten: flow.bytesWritten - reported.bytesWritten,
