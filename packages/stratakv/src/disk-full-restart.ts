@@ -20,9 +20,10 @@ export function isNoSpace(error: unknown): boolean {
  */
 export async function restartWhenSpaceIsFree(
   failed: StorageNode,
-  open: () => Promise<StorageNode>,
+  open: (config: Config) => Promise<StorageNode>,
   { logger, signal }: { readonly logger: Logger; readonly signal: AbortSignal },
 ): Promise<StorageNode> {
+  // It has the changes that were made online.
   const { config } = failed
   logger.warn('the disk is full: the node will restart when there is space', { neededBytes: neededBytesOf(config) })
   let node = failed
@@ -32,7 +33,7 @@ export async function restartWhenSpaceIsFree(
       while (!(await hasSpace(config)))
 
       await node.close().catch((error) => logger.warn('failed to close the node cleanly', { error: String(error) }))
-      node = await open()
+      node = await open(config)
       await node.serve()
       logger.info('the node has restarted after a full disk')
       return node

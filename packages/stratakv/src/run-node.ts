@@ -62,11 +62,11 @@ export async function runNode({
   warnAboutUnknownKeys(unknownKeys, logger)
   const stopReason = waitForStopSignal({ onHangUp: tidb !== undefined })
   const signal = startupSignal(stopReason)
-  const open = () =>
+  const open = (values: Config) =>
     StorageNode.open({
       ...composition,
       modules: [...(faults ? [faultInjection(faults)] : []), ...composition.modules],
-      config,
+      config: values,
       logger,
       signal,
       processMetrics: true,
@@ -76,7 +76,7 @@ export async function runNode({
     })
   let node: StorageNode
   try {
-    node = await open()
+    node = await open(config)
   } catch (error) {
     if (isSupervised && error instanceof StoreRemovedError) {
       const storeRemoved: StoreRemoved = { storeId: error.storeId, replicaCount: error.replicaCount }
