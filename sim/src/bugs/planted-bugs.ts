@@ -101,8 +101,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'one-phase-commit-fills-disk',
     summary: 'a one-phase commit of short values bypasses the disk-space check',
     file: 'raftstore/src/raft-kv.ts',
-    find: 'rejectionReason(changes, context.addsData)',
-    replacement: 'rejectionReason(changes)',
+    find: 'writeKindOf(changes, context.addsData)',
+    replacement: 'writeKindOf(changes, undefined)',
     seedOptions: { features: ['disk-space'], only: true, fault: 'all disks full' },
   },
   {

@@ -141,7 +141,8 @@ class LastingRun {
     const others = this.#nodes.filter((node) => node !== victim)
     const fault = await lastingFaults[name]!({ cluster, random: this.#random, victim, others })
     const startedAt = cluster.clock.now()
-    const endsAt = startedAt + minuteMs * (this.#options.minutes ?? pick(this.#random, faultMinutes))
+    const durationMs = minuteMs * (this.#options.minutes ?? pick(this.#random, faultMinutes))
+    const endsAt = startedAt + durationMs
     let namedAt = startedAt
     this.#checkFault = async () => {
       const problems = this.#problems()
@@ -153,7 +154,7 @@ class LastingRun {
 
     const actions = [() => this.#followAdvice(), () => this.#restartByRunbook(pick(this.#random, others), minuteMs)]
     while (cluster.clock.now() < endsAt) {
-      await this.#advance(Math.min(endsAt - cluster.clock.now(), randomBelow(this.#random, (endsAt - startedAt) / 2)))
+      await this.#advance(Math.min(endsAt - cluster.clock.now(), randomBelow(this.#random, durationMs / 2)))
       if (cluster.clock.now() < endsAt) await pick(this.#random, actions)()
     }
 
