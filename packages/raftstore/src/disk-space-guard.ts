@@ -150,9 +150,13 @@ export class DiskSpaceGuard {
     return this.#availableBytes >= minHeadroomBytes
   }
 
-  /** Returns a promise if a write of this kind must first wait until space has been reclaimed. It never rejects. */
-  waitForReclaim(kind: WriteKind): Promise<void> | undefined {
-    if (kind === 'data' || !this.#needsReclaim) return undefined
+  /** True if a write of this kind must first wait for `reclaim`. */
+  mustReclaimBefore(kind: WriteKind): boolean {
+    return kind !== 'data' && this.#needsReclaim
+  }
+
+  /** Resolves when a reclaim has finished, or is no longer needed. Never rejects. */
+  reclaim(): Promise<void> {
     this.#startReclaim()
     return new Promise((resolve) => this.#waiters.push(resolve))
   }

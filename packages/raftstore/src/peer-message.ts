@@ -11,6 +11,8 @@ export interface PeerStatus {
   /** False if the peer drops appends, because its disk is full or too many entries wait to be applied. */
   readonly acceptsEntries: boolean
   readonly diskUsage: DiskUsage
+  /** True if the logs on the peer's store are above their limit, and this one is among the longest. */
+  readonly isLogTooLong: boolean
 }
 
 /** The status of a peer that does not report one. */
@@ -19,6 +21,7 @@ export const unknownStatus: PeerStatus = {
   isBehind: false,
   acceptsEntries: true,
   diskUsage: 'normal',
+  isLogTooLong: false,
 }
 
 /** A message from one peer of a region to another (raft_serverpb.RaftMessage). */

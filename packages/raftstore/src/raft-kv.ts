@@ -78,6 +78,8 @@ export class RaftKv implements Kv {
   readonly #diskSpace: DiskSpaceGuard
   readonly #safeTs: (regionId: RegionId, appliedIndex: LogIndex) => Timestamp
   readonly #raftEntryMaxBytes: number
+  /** Set while writes wait for disk space to be reclaimed. Resolves when the last of them has been proposed. */
+  #lastDelayedWrite: Promise<void> | undefined
   #bytesWritten = 0
   #keysWritten = 0
   #bytesRead = 0
@@ -173,9 +175,19 @@ export class RaftKv implements Kv {
     // A module can call this, and an error in the callback would stop the store.
     if (onStage !== undefined) checkArgument('onStage', onStage, is.function)
     const kind = writeKindOf(changes, context.addsData)
-    let reclaimed = this.#diskSpace.waitForReclaim(kind)
-    // Of the writes that have waited together, the first ones may use up the reclaimed space.
-    for (; reclaimed !== undefined; reclaimed = this.#diskSpace.waitForReclaim(kind)) await reclaimed
+    if (this.#lastDelayedWrite !== undefined || this.#diskSpace.mustReclaimBefore(kind)) {
+      // Writes must be proposed in the order of their calls, or a range deletion could overtake a commit in its range.
+      const previous = this.#lastDelayedWrite
+      let resumeNext = () => {}
+      const delayed = new Promise<void>((resolve) => {
+        resumeNext = resolve
+      })
+      this.#lastDelayedWrite = delayed
+      await previous
+      while (this.#diskSpace.mustReclaimBefore(kind)) await this.#diskSpace.reclaim()
+      if (this.#lastDelayedWrite === delayed) this.#lastDelayedWrite = undefined
+      resumeNext()
+    }
 
     const replica = this.#validateLeaderRequest(context)
     const { region } = replica

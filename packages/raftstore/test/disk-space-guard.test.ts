@@ -84,14 +84,14 @@ it('a deletion waits while the copies of earlier ones are reclaimed', async () =
       }),
   )
   guard.recordWrite(200)
-  expect(guard.waitForReclaim('deletion')).toBeUndefined()
+  expect(guard.mustReclaimBefore('deletion')).toBe(false)
 
   guard.recordWrite(100)
-  const reclaimed = guard.waitForReclaim('deletion')
-  expect(reclaimed).toBeDefined()
+  expect(guard.mustReclaimBefore('deletion')).toBe(true)
+  const reclaimed = guard.reclaim()
   finishReclaim()
   await reclaimed
-  expect(guard.waitForReclaim('deletion'), 'even if nothing was freed').toBeUndefined()
+  expect(guard.mustReclaimBefore('deletion'), 'even if nothing was freed').toBe(false)
 })
 
 it('a reserve of 0 rejects nothing, even if more was written than was free', () => {

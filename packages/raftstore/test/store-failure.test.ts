@@ -89,7 +89,7 @@ describe('a store whose disk is full', () => {
     })
     await expect(kv.write({ regionId: 1 }, [change])).rejects.toMatchObject({
       code: 'REGION_DISK_FULL',
-      reason: expect.stringContaining('free disk space and restart'),
+      reason: expect.stringContaining('until it is restarted'),
     })
     const snapshot = await kv.snapshot({ regionId: 1 })
     expect(await snapshot.get('default', change.key)).toEqual(change.value)

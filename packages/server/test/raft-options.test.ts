@@ -17,7 +17,8 @@ it('the Raft log is limited to 1/16 of the disk, in files small enough to purge'
   }
   expect(sizesOn(GiB(1000))).toEqual([GiB(10), MiB(128)])
   expect(sizesOn(GiB(4))).toEqual([MiB(256), MiB(64)])
-  expect(sizesOn(MiB(100))).toEqual([MiB(16), MiB(4)])
+  expect(sizesOn(MiB(128))).toEqual([MiB(8), MiB(2)])
+  expect(sizesOn(MiB(16))).toEqual([MiB(2), MiB(0.5)])
 })
 
 it("an explicit leader schedule limit applies even if it equals PD's default", () => {

@@ -971,6 +971,7 @@ export interface RaftMessage {
   appliedIndex: number
   isBehind: boolean
   dropsEntries: boolean
+  isLogTooLong: boolean
 }
 
 export const RaftMessage: MessageDefinition<RaftMessage> = {
@@ -991,6 +992,7 @@ export const RaftMessage: MessageDefinition<RaftMessage> = {
     appliedIndex: init?.appliedIndex ?? 0,
     isBehind: init?.isBehind ?? false,
     dropsEntries: init?.dropsEntries ?? false,
+    isLogTooLong: init?.isLogTooLong ?? false,
   }),
   encode: (message) => encodeWith(writeRaftMessage, message),
   decode: (bytes, budget) => decodeWith('raft_serverpb.RaftMessage', readRaftMessage, bytes, budget),
@@ -998,10 +1000,10 @@ export const RaftMessage: MessageDefinition<RaftMessage> = {
   writeTo: writeRaftMessage,
 }
 
-const RaftMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 101, 102, 103]
+const RaftMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 101, 102, 103, 104]
 
 function readRaftMessage(reader: WireReader, end: number, into?: RaftMessage): RaftMessage {
-  const message: RaftMessage = into ?? { regionId: 0, fromPeer: undefined, toPeer: undefined, message: undefined, regionEpoch: undefined, isTombstone: false, startKey: emptyBytes, endKey: emptyBytes, mergeTarget: undefined, extraMsg: undefined, extraCtx: emptyBytes, diskUsage: 0, appliedIndex: 0, isBehind: false, dropsEntries: false }
+  const message: RaftMessage = into ?? { regionId: 0, fromPeer: undefined, toPeer: undefined, message: undefined, regionEpoch: undefined, isTombstone: false, startKey: emptyBytes, endKey: emptyBytes, mergeTarget: undefined, extraMsg: undefined, extraCtx: emptyBytes, diskUsage: 0, appliedIndex: 0, isBehind: false, dropsEntries: false, isLogTooLong: false }
   while (reader.pos < end) {
     const tag = reader.tag()
     switch (tag) {
@@ -1050,6 +1052,9 @@ function readRaftMessage(reader: WireReader, end: number, into?: RaftMessage): R
       case 824:
         message.dropsEntries = reader.bool()
         break
+      case 832:
+        message.isLogTooLong = reader.bool()
+        break
       default:
         reader.skip(tag, RaftMessageFields)
     }
@@ -1059,6 +1064,10 @@ function readRaftMessage(reader: WireReader, end: number, into?: RaftMessage): R
 }
 
 function writeRaftMessage(writer: WireWriter, message: RaftMessage): void {
+  if (message.isLogTooLong) {
+    writer.bool(message.isLogTooLong)
+    writer.tag(832)
+  }
   if (message.dropsEntries) {
     writer.bool(message.dropsEntries)
     writer.tag(824)

@@ -19,7 +19,8 @@ export class ApplyLag {
   /** Must be called for each message from the leader, with the applied indexes of both. */
   onLeaderMessage(leaderApplied: LogIndex, applied: LogIndex, now: Instant): void {
     this.#leaderApplied = leaderApplied
-    if (this.#target === 0) this.#setTarget(applied, now)
+    // After an unsafe recovery, the log may end before the target.
+    if (this.#target === 0 || leaderApplied < this.#target) this.#setTarget(applied, now)
   }
 
   /** True if `onApplied` must be called once this index is applied. */

@@ -1,19 +1,28 @@
 import type { DownPeer, LogIndex, Peer, PeerId, Region, StoreId } from '@stratakv/core'
 import { formsQuorum } from '@stratakv/core/internal'
-import type { AsyncReadyNode } from '@stratakv/raft'
+import type { AsyncReadyNode, Progress } from '@stratakv/raft'
 import { type DiskUsage, hasRoomFor, type WriteKind } from '../disk-space-guard.ts'
 import type { PeerStatus } from '../peer-message.ts'
+import type { PeerStorage } from './peer-storage.ts'
 
 /** The live replica state that {@link Followers} reads. */
 export interface FollowersContext {
   readonly region: Region
   readonly meta: Peer
-  readonly node: Pick<AsyncReadyNode, 'progress' | 'lastIndex' | 'pauseReplication'>
+  readonly node: Pick<AsyncReadyNode, 'progress' | 'lastIndex' | 'pauseReplication' | 'reportSnapshot'>
+  readonly log: Pick<PeerStorage, 'firstIndex'>
   downPeers(downMs: number): DownPeer[]
 }
 
 const isConstrained = ({ diskUsage, acceptsEntries }: PeerStatus) => diskUsage !== 'normal' || !acceptsEntries
 const noStores: readonly StoreId[] = []
+/** A follower that had no room for a snapshot is offered the next one after this many ticks, or when it has space. */
+const snapshotBackoffTicks = 30
+
+/** True if the leader's log no longer has the entries that the follower lacks. */
+export function needsSnapshot({ state, next }: Readonly<Progress>, firstIndex: LogIndex): boolean {
+  return state === 'snapshot' || next < firstIndex
+}
 
 /**
  * What a leader knows of its followers beyond Raft's progress: the {@link PeerStatus} in their last responses. It
@@ -30,6 +39,8 @@ export class Followers {
   readonly #statuses = new Map<PeerId, PeerStatus>()
   /** The followers that are short of space or accept no entries. Usually none, and then nothing else is evaluated. */
   readonly #constrained = new Set<PeerId>()
+  /** The followers whose failed snapshot Raft has not been told of yet, with the ticks that are left until then. */
+  readonly #snapshotBackoffs = new Map<PeerId, number>()
   /** The entries up to here may add data. */
   #dataIndex: LogIndex = 0
 
@@ -44,6 +55,7 @@ export class Followers {
   reset(): void {
     this.#statuses.clear()
     this.#constrained.clear()
+    this.#snapshotBackoffs.clear()
     this.#dataIndex = this.#replica.node.lastIndex - 1
   }
 
@@ -52,7 +64,22 @@ export class Followers {
     this.#statuses.set(id, status)
     if (isConstrained(status)) this.#constrained.add(id)
     else if (this.#constrained.delete(id)) this.#replica.node.pauseReplication(id, false)
-    this.update()
+    this.#update()
+  }
+
+  /** Tells Raft that a snapshot was not accepted, which makes it send another after the next heartbeat. */
+  onSnapshotFailed(id: PeerId): void {
+    if (this.isShortOfSpace(id)) this.#snapshotBackoffs.set(id, snapshotBackoffTicks)
+    else this.#replica.node.reportSnapshot(id, false)
+  }
+
+  onTick(): void {
+    for (const [id, ticksLeft] of this.#snapshotBackoffs) {
+      if (ticksLeft > 0 && this.isShortOfSpace(id)) this.#snapshotBackoffs.set(id, ticksLeft - 1)
+      else if (this.#snapshotBackoffs.delete(id)) this.#replica.node.reportSnapshot(id, false)
+    }
+    // A follower may have stopped responding.
+    this.#update()
   }
 
   /** A hibernating follower does not report that its disk has space again, so assume that it has. */
@@ -67,30 +94,32 @@ export class Followers {
    */
   admit(kind: WriteKind): readonly StoreId[] {
     if (this.#constrained.size > 0 && !this.#hasQuorumFor(kind)) {
-      const full = this.#replica.region.peers.filter((peer) => peer.role !== 'learner' && !this.#hasRoom(peer.id, kind))
+      const full = this.#replica.region.peers.filter(
+        (peer) => peer.role !== 'learner' && this.isShortOfSpace(peer.id) && !this.#canAppend(peer.id, kind),
+      )
       if (full.length > 0) return full.map(({ storeId }) => storeId)
     }
 
     if (kind === 'data') {
       this.#dataIndex = this.#replica.node.lastIndex + 1
-      this.update()
+      this.#update()
     }
     return noStores
   }
 
-  /** Pauses and resumes replication. Must also be called on each tick, because a follower may have stopped responding. */
-  update(): void {
+  /** Pauses and resumes replication. */
+  #update(): void {
     if (this.#constrained.size === 0) return
     const { node } = this.#replica
     const { progress } = node
     const canSpareFullPeers = this.#hasQuorumFor('data')
     for (const id of this.#constrained) {
-      const next = progress.get(id)?.next
-      if (next === undefined) this.#constrained.delete(id)
+      const match = progress.get(id)?.match
+      if (match === undefined) this.#constrained.delete(id)
       else
         node.pauseReplication(
           id,
-          !this.#statuses.get(id)!.acceptsEntries || (canSpareFullPeers && next <= this.#dataIndex),
+          !this.#statuses.get(id)!.acceptsEntries || (canSpareFullPeers && match < this.#dataIndex),
         )
     }
   }
@@ -98,6 +127,11 @@ export class Followers {
   /** True if the follower has reported that it, or its store, has a backlog to apply. */
   isBehind(id: PeerId): boolean {
     return this.#statuses.get(id)?.isBehind === true
+  }
+
+  /** True if the follower asks for a shorter log, which only its leader can give it. */
+  needsShorterLog(id: PeerId): boolean {
+    return this.isShortOfSpace(id) || this.#statuses.get(id)?.isLogTooLong === true
   }
 
   isShortOfSpace(id: PeerId): boolean {
@@ -120,11 +154,20 @@ export class Followers {
     return hasRoomFor(usage ?? 'normal', kind)
   }
 
+  #canAppend(id: PeerId, kind: WriteKind): boolean {
+    const { node, log, meta } = this.#replica
+    if (!this.#hasRoom(id, kind)) return false
+    if (id === meta.id) return true
+    const progress = node.progress.get(id)
+    if (progress === undefined || needsSnapshot(progress, log.firstIndex())) return false
+    return this.#statuses.get(id)?.acceptsEntries !== false
+  }
+
   #hasQuorumFor(kind: WriteKind): boolean {
     const down = this.#replica.downPeers(this.#responseTimeoutMs)
     return formsQuorum(
       this.#replica.region,
-      ({ id }) => this.#hasRoom(id, kind) && down.every(({ peer }) => peer.id !== id),
+      ({ id }) => this.#canAppend(id, kind) && down.every(({ peer }) => peer.id !== id),
     )
   }
 }

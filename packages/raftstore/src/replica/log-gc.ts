@@ -1,7 +1,7 @@
 import type { LogIndex, PeerId } from '@stratakv/core'
 import type { AsyncReadyNode, Progress } from '@stratakv/raft'
 import type { ApplyState, MergeState } from '../region-state.ts'
-import type { Followers, FollowersContext } from './followers.ts'
+import { type Followers, type FollowersContext, needsSnapshot } from './followers.ts'
 import type { PeerStorage } from './peer-storage.ts'
 
 export interface LogGcOptions {
@@ -43,7 +43,7 @@ export interface LogGcContext extends Pick<FollowersContext, 'meta' | 'downPeers
   readonly progress: ApplyState
   readonly merging: MergeState | undefined
   readonly node: Pick<AsyncReadyNode, 'progress'>
-  readonly followers: Pick<Followers, 'isBehind' | 'isShortOfSpace'>
+  readonly followers: Pick<Followers, 'isBehind' | 'needsShorterLog'>
 }
 
 /**
@@ -89,10 +89,9 @@ export class RaftLogGc {
     const firstIndex = log.firstIndex()
     const lastIndex = log.lastIndex()
     const applied = progress.applied.index
-    // A follower cannot compact its log by itself, so its leader must when it is short of space.
     const isForced =
       urgency === 'forced' ||
-      this.#followers.some(([id, follower]) => followers.isShortOfSpace(id) && this.#keepsUp(id, follower))
+      this.#followers.some(([id, follower]) => followers.needsShorterLog(id) && this.#keepsUp(id, follower))
     let keepFrom = this.#replicatedIndex(isForced)
 
     if (applied - firstIndex + 1 > options.maxCount || log.sizeBytes > options.maxBytes) {
@@ -117,7 +116,7 @@ export class RaftLogGc {
     for (const [id, follower] of this.#followers) {
       const isDown = down.some(({ peer }) => peer.id === id)
       // It will need a snapshot anyway, and is not about to get one.
-      const isBeyondLog = follower.next < log.firstIndex() && (isDown || follower.isReplicationPaused)
+      const isBeyondLog = needsSnapshot(follower, log.firstIndex()) && (isDown || follower.isReplicationPaused)
       const isLeftBehind = isBeyondLog || (isForced && (isDown || !this.#keepsUp(id, follower)))
       if (!isLeftBehind) index = Math.min(index, follower.match)
     }

@@ -68,8 +68,10 @@ export class Replica {
   readonly #handover: Handover
   readonly peerTracker: PeerTracker
   readonly followers: Followers
+  /** Set by the store. See `PeerStatus.isLogTooLong`. */
+  isLogTooLong = false
   readonly #applyLag = new ApplyLag()
-  /** What this replica has last said about itself as a follower. */
+  /** What this replica has last said about itself. */
   #reportedStatus = unknownStatus
   readonly reads: ReplicaReads
   readonly hibernation: ReplicaHibernation
@@ -257,7 +259,7 @@ export class Replica {
     this.#voteGuard.tick()
     this.node.tick()
     if (this.isLeader) {
-      this.followers.update()
+      this.followers.onTick()
       this.#stepAsideIfBacklogged()
     }
     this.#handover.onTick()
@@ -292,10 +294,14 @@ export class Replica {
   /** Returns what this replica says about itself in the messages that it is about to send. */
   reportStatus(): PeerStatus {
     const { diskSpace, backlog } = this.#deps
-    const appliedIndex = this.progress.applied.index
-    if (this.isLeader) return { appliedIndex, isBehind: false, acceptsEntries: true, diskUsage: diskSpace.usage }
-    const isBehind = this.isBehind || backlog.isLong
-    this.#reportedStatus = { appliedIndex, isBehind, acceptsEntries: this.#acceptsEntries, diskUsage: diskSpace.usage }
+    const { isLeader, isLogTooLong } = this
+    this.#reportedStatus = {
+      appliedIndex: this.progress.applied.index,
+      isBehind: !isLeader && (this.isBehind || backlog.isLong),
+      acceptsEntries: isLeader || this.#acceptsEntries,
+      diskUsage: diskSpace.usage,
+      isLogTooLong,
+    }
     return this.#reportedStatus
   }
 
@@ -373,10 +379,13 @@ export class Replica {
 
     const { clock, diskSpace } = this.#deps
     this.#applyLag.onLeaderMessage(status.appliedIndex ?? 0, this.progress.applied.index, clock.now())
-    if (entries.length === 0) return true
+    let payloadBytes = 0
+    for (const { data } of entries) payloadBytes += data.length
+    // A new leader serves no reads until its empty entry is committed.
+    if (payloadBytes === 0) return true
     // The leader learns of it from the next response, and then sends no more.
     if (!this.#acceptsEntries) return false
-    diskSpace.recordWrite(entries.reduce((sum, { data }) => sum + data.length, 0))
+    diskSpace.recordWrite(payloadBytes)
     return true
   }
 
@@ -566,7 +575,8 @@ export class Replica {
 
   /** Must be called when sending a snapshot to a peer has succeeded or failed. */
   reportSnapshot(to: PeerId, isAccepted: boolean): void {
-    this.node.reportSnapshot(to, isAccepted)
+    if (isAccepted) this.node.reportSnapshot(to, true)
+    else this.followers.onSnapshotFailed(to)
     this.#deps.notifyReady()
   }
 

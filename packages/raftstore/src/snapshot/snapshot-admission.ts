@@ -26,7 +26,7 @@ const retryIntervalMs = 10_000
  * what it replaces. That exception is how a full follower, which gets no entries, benefits from deletions.
  *
  * A snapshot's size is unknown until its last chunk, so a transfer is aborted when it no longer fits. Its leader offers
- * it again after each heartbeat, and is turned away at once while the part that was received still does not fit.
+ * it again later, and is turned away at once while the part that was received still does not fit.
  */
 export class SnapshotAdmission {
   readonly #deps: SnapshotAdmissionDeps
@@ -51,8 +51,8 @@ export class SnapshotAdmission {
     const rejection = (sizeBytes: number) =>
       snapshotRejectedError(region.id, `the disk has no room for its ${sizeBytes} bytes or more`)
 
-    for (const [id, { expiresAt }] of this.#aborted) if (expiresAt <= clock.now()) this.#aborted.delete(id)
-    const knownBytes = this.#aborted.get(region.id)?.sizeBytes
+    const aborted = this.#aborted.get(region.id)
+    const knownBytes = aborted !== undefined && clock.now() < aborted.expiresAt ? aborted.sizeBytes : undefined
     if (knownBytes !== undefined && !(await fits(knownBytes, knownBytes))) throw rejection(knownBytes)
     this.#aborted.delete(region.id)
 

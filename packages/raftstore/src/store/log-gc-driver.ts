@@ -21,8 +21,8 @@ export interface LogGcDriverDeps {
 const lowSpaceFraction = 1 / 8
 
 /**
- * Runs Raft log GC for the regions of a store, and keeps their total within its limit. Only a leader can compact a log.
- * But each store chooses the longest logs, so the leaders of a store's followers choose about the same ones.
+ * Runs Raft log GC for the regions of a store, and keeps their total within its limit. Only a leader can compact a log,
+ * so a follower whose log must shrink says so in its responses.
  */
 export class LogGcDriver {
   readonly #deps: LogGcDriverDeps
@@ -59,12 +59,14 @@ export class LogGcDriver {
     const replicas = [...this.#deps.replicas.values()]
     const forced = new Set<RegionId>()
     let totalBytes = replicas.reduce((sum, { log }) => sum + log.sizeBytes, 0)
+    for (const replica of replicas) replica.isLogTooLong = false
     if (totalBytes <= maxBytes) return forced
 
     for (const replica of replicas.sort((left, right) => right.log.sizeBytes - left.log.sizeBytes)) {
       if (totalBytes <= maxBytes) break
       totalBytes -= replica.log.sizeBytes
       forced.add(replica.regionId)
+      replica.isLogTooLong = true
       replica.gcLog(this.options, 'forced')
     }
     return forced

@@ -506,12 +506,12 @@ export class RaftStore {
     if (!this.#isStopped) await this.#spaceReclaimer.reclaim()
   }
 
-  /** Frees the extra copies of recent writes, in the Raft log and the WAL, and compacts every range with deletes. */
-  async reclaimRecentWrites(): Promise<void> {
+  /** Frees the extra copies of recent writes, in the Raft log and the WAL, and compacts ranges with deletes until `shouldStop`. */
+  async reclaimRecentWrites(shouldStop?: () => boolean): Promise<void> {
     await this.waitForLogSync()
     await this.awaitApplied()
     await this.reclaimLogSpace()
-    await this.#spaceReclaimer.reclaimAll()
+    await this.#spaceReclaimer.reclaimAll(shouldStop)
     await this.reclaimLogSpace()
   }
 

@@ -162,10 +162,11 @@ export class SpaceReclaimer {
   }
 
   /** Compacts all ranges with deleted keys, those with the most first, and one at a time to need little free space. */
-  async reclaimAll(): Promise<void> {
+  async reclaimAll(shouldStop = () => false): Promise<void> {
     for (const [id] of [...this.#candidates].sort(([, left], [, right]) => right.keyCount - left.keyCount)) {
+      if (this.#isClosed || shouldStop()) return
       const candidate = this.#candidates.get(id)
-      if (candidate !== undefined && !this.#isClosed) await this.#compact(id, candidate)
+      if (candidate !== undefined) await this.#compact(id, candidate)
     }
   }
 

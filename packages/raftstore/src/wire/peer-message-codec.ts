@@ -59,6 +59,7 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       appliedIndex: status.appliedIndex ?? 0,
       isBehind: status.isBehind,
       dropsEntries: !status.acceptsEntries,
+      isLogTooLong: status.isLogTooLong,
     }),
   )
 }
@@ -106,11 +107,12 @@ function fromRaftMessage(record: RaftMessage): PeerMessage {
   }
 }
 
-function parseStatus({ appliedIndex, isBehind, dropsEntries, diskUsage: number }: RaftMessage): PeerStatus | undefined {
-  const diskUsage = diskUsagesByNumber.get(number)
-  if (diskUsage === undefined) throw peerMessageError(`unknown disk usage ${number}`)
-  if (appliedIndex === 0 && !isBehind && !dropsEntries && diskUsage === 'normal') return undefined
-  return { appliedIndex: appliedIndex || undefined, isBehind, acceptsEntries: !dropsEntries, diskUsage }
+function parseStatus(record: RaftMessage): PeerStatus | undefined {
+  const { appliedIndex, isBehind, dropsEntries, isLogTooLong } = record
+  const diskUsage = diskUsagesByNumber.get(record.diskUsage)
+  if (diskUsage === undefined) throw peerMessageError(`unknown disk usage ${record.diskUsage}`)
+  if (appliedIndex === 0 && !isBehind && !dropsEntries && !isLogTooLong && diskUsage === 'normal') return undefined
+  return { appliedIndex: appliedIndex || undefined, isBehind, acceptsEntries: !dropsEntries, diskUsage, isLogTooLong }
 }
 
 function parseExtraKind({ type }: ExtraMessage): ExtraMessageKind {

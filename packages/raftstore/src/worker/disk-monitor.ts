@@ -17,6 +17,9 @@ export interface DiskMonitorDeps {
   readonly engineWorkingBytes?: ((fileBytes: number) => number) | undefined
 }
 
+/** Commits wait for a reclaim, so it starts no further compaction after this long. */
+const maxReclaimMs = 2000
+
 /** Measures the free disk space for the `DiskSpaceGuard`, and reclaims space when it is short. */
 export class DiskMonitor {
   readonly #deps: DiskMonitorDeps
@@ -34,7 +37,9 @@ export class DiskMonitor {
     this.#capacityBytes = capacityBytes
     deps.diskSpaceGuard.setReclaimer(() =>
       this.#reclaim(async () => {
-        await deps.store.reclaimRecentWrites()
+        const { clock } = deps.store
+        const deadline = clock.now() + maxReclaimMs
+        await deps.store.reclaimRecentWrites(() => this.#isClosed || clock.now() >= deadline)
         await this.#measure()
       }),
     )

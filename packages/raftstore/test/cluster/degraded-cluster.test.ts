@@ -1,6 +1,7 @@
 // @module-tag slow
 import { GiB, KiB, type Modify, type RegionId, StoreDiskFullError, type StoreId, sleep } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
+import { ApplyLag } from '../../src/replica/apply-lag.ts'
 import { transferWhenReady } from '../../src/store/leader-eviction.ts'
 import type { StoreLogGcOptions } from '../../src/store/log-gc-driver.ts'
 import { anyStoreOptions } from '../store-fixture.ts'
@@ -95,6 +96,16 @@ describe('the Raft log', () => {
     await s.end()
   })
 
+  it("is cut when a follower's store has a lower limit than its leader's", async () => {
+    const s = await start()
+    await s.cluster.crashStore(3)
+    s.on(2).store.setLogGc({ ...anyStoreOptions({ storeId: 2 }).logGc, maxStoreBytes: 10 * valueBytes })
+    await putMany(s, 20)
+    await s.run()
+    expect(s.replica(2)!.log.sizeBytes).toBeLessThan(2 * valueBytes)
+    await s.end()
+  })
+
   it('stays bounded, on disk and in memory, on a follower that applies slowly', async () => {
     const s = await start({ maxBytes: 20 * valueBytes })
     const speedUp = slowDownApply(s, 3)
@@ -182,6 +193,29 @@ it('a leader whose store applies far too slowly passes the leadership on', async
   await s.end()
 })
 
+it('a write does not overtake one that waits for disk space to be reclaimed', async () => {
+  const s = await start()
+  const { diskSpace, kv } = s.on(1)
+  const reclaimMs = 100
+  diskSpace.setReclaimer(() => sleep(s.cluster.clock, reclaimMs))
+  diskSpace.report(reserveBytes - 1)
+  diskSpace.recordWrite(reserveBytes / 10)
+  const commit = kv.write({ regionId: 1 }, [{ type: 'put', cf: 'write', key: text('k'), value: text('v') }])
+  diskSpace.renewReserve()
+  const deletion = kv.write({ regionId: 1 }, [{ type: 'delete-range', cf: 'write', start: text('a'), end: text('z') }])
+  await s.cluster.clock.settle(Promise.all([commit, deletion]), electionMs)
+  await s.run()
+  expect(await s.on(1).engines.engine.get('write', text('zk'))).toBeUndefined()
+  await s.end()
+})
+
+it('a follower is current again after an unsafe recovery has shortened the log', () => {
+  const lag = new ApplyLag()
+  lag.onLeaderMessage(1000, 500, 0)
+  lag.onLeaderMessage(501, 501, 60_000)
+  expect(lag.isBehind(60_000)).toBe(false)
+})
+
 describe('a follower whose disk is nearly full', () => {
   it('gets no new data, and catches up when there is space', async () => {
     const s = await start()
@@ -202,7 +236,7 @@ describe('a follower whose disk is nearly full', () => {
     await putMany(s, 100)
     await s.leader().transferLeader(102)
     await s.run()
-    expect(await s.value(3, 'a99')).toBeUndefined()
+    expect(await s.value(3, 'a0')).toBeUndefined()
     await s.end()
   })
 
@@ -226,6 +260,30 @@ describe('a follower whose disk is nearly full', () => {
     await s.end()
   })
 
+  it('is not left out in favour of a follower that has no room for its snapshot', async () => {
+    const s = await start({ maxBytes: 10 * valueBytes })
+    await s.cluster.crashStore(3)
+    await putMany(s, 30)
+    await s.run()
+    await s.cluster.startStore(3)
+    s.on(3).diskSpace.report(reserveBytes + valueBytes)
+    await fillDisk(s, 2)
+    await s.run()
+    await expect(put(s, 'b')).rejects.toThrow(StoreDiskFullError)
+    await remove(s, 'a0')
+    await s.end()
+  })
+
+  it('lets a new leader serve reads, and makes it reject the writes that it would drop', async () => {
+    const s = await start()
+    s.on(3).diskSpace.report(0)
+    await s.cluster.crashStore(1)
+    await s.until(() => s.cluster.leaderOf(1)?.replica.hasAppliedCurrentTerm)
+    await s.run()
+    await expect(remove(s, 'a')).rejects.toThrow(StoreDiskFullError)
+    await s.end()
+  })
+
   it('drops entries before its reserve is gone, whatever the leader sends', async () => {
     const s = await start()
     await fillDisk(s, 3)
@@ -245,10 +303,12 @@ describe('a follower whose disk is nearly full', () => {
     }
     await collectGarbage()
     expect(String(s.cluster.network.rejections[0])).toContain('no room')
+    expect(s.cluster.network.rejections, 'offers after each heartbeat').toHaveLength(1)
     expect(await s.value(3, 'b0')).toBeUndefined()
 
     await write(s, { type: 'delete-range', cf: 'default', start: text('a'), end: text('b9') })
     await collectGarbage()
+    await s.run()
     expect(await s.value(3, 'a0')).toBeUndefined()
     expect(await s.value(3, 'b9')).toBeDefined()
     await s.end()
