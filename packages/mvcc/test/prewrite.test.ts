@@ -48,6 +48,7 @@ describe('an optimistic prewrite', () => {
       useAsyncCommit: false,
       secondaries: [],
       rollbackTs: [],
+      closedTs: 0n,
     })
     await store.put(5n, 'b', new Uint8Array(255))
     expect(store.lock('b')?.shortValue).toHaveLength(255)
