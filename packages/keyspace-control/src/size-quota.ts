@@ -17,6 +17,7 @@ import type { Tenant } from './tenant.ts'
 // - At the quota, writes of values are rejected.
 // - Somewhat above it, a deletion is admitted only if it frees space: at least half of its bytes are keys that exist. A key
 //   can be deleted only once, since it cannot be written again, so the tombstones are bounded by the tenant's data.
+//   In a prewrite all of them must exist, because the client could commit only the others, again and again.
 
 /** The store's handlers of point reads, beneath this module. */
 export interface PointReads {
@@ -40,7 +41,12 @@ export function quotaRejection<Req extends CommandRequest>(
   if (metered.addsData?.(request)) return `${reached}: delete data, or ask an operator to raise it`
   if (metered.deletedKeys === undefined || estimatedBytes < quotaBytes + marginBytes(quotaBytes)) return undefined
 
-  return hasExistingKeys(reads, request, call, metered.deletedKeys(request), metered.writeBytes!(request) / 2).then(
+  // A batch of a deleting transaction may only lock or check keys.
+  const keys = metered.deletedKeys(request)
+  if (keys.length === 0) return undefined
+
+  const deletedBytes = keys.reduce((sum, { length }) => sum + length, 0)
+  return hasExistingKeys(reads, request, call, keys, 'mutations' in request ? deletedBytes : deletedBytes / 2).then(
     (freesSpace) =>
       freesSpace
         ? undefined

@@ -83,7 +83,16 @@ it.each(['raw', 'txn'])('counts %s deletions against the quota, and admits those
   expect(count, 'requests of 100 kB').toBeLessThanOrEqual(20)
   expect(await outcomeOf(put(randomBytes(1)))).toContain('has reached its size quota')
   expect(await remove([...newKeys(), ...Array(30).fill(existing[0])])).toContain('would free no space')
-  expect(await remove([...existing, randomBytes(4000)])).toBe('ok')
+  if (mode === 'txn') {
+    expect(await remove([...existing, randomBytes(4000)])).toContain('would free no space')
+    const lockAndDelete = (keys: Uint8Array[]) =>
+      shop.txn((txn) => {
+        txn.lock(...newKeys())
+        for (const key of keys) txn.delete(key)
+      })
+    expect(await outcomeOf(lockAndDelete([existing.pop()!]))).toBe('ok')
+  }
+  expect(await remove(mode === 'raw' ? [...existing, randomBytes(4000)] : existing)).toBe('ok')
   expect(await remove(existing), 'the same keys again').toContain('would free no space')
   expect(await outcomeOf(shop.raw.deleteRange({ prefix: 'a' }))).toBe('ok')
 })
